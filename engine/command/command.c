@@ -18,6 +18,7 @@
 #include "observe/inspect/profile.h"
 #include "observe/inspect/state.h"
 #include "observe/inspect/whole_job.h"
+#include "observe/web/showing.h"
 #include "observe/web/web.h"
 #include "pipeline/script/host_lua.h"
 #include "pipeline/script/values.h"
@@ -85,7 +86,19 @@ static int write_stdout(void *context, const void *bytes, size_t size, struct er
 static int show_rows(void *context, const struct publication *p, struct error *e)
 {
     struct command_run *run = context;
-    return web_show_rows(run->web, p, e);
+    return showing_add(web_showing(run->web), p, e);
+}
+
+static void shown_commit_into(void *context, struct store_batch *batch)
+{
+    struct command_run *run = context;
+    showing_commit_into(web_showing(run->web), batch);
+}
+
+static void shown_committed(void *context)
+{
+    struct command_run *run = context;
+    showing_committed(web_showing(run->web));
 }
 
 static void on_epoch(void *context, const struct epoch_report *report)
@@ -169,6 +182,8 @@ static int create_web(lua_State *L, struct command_run *run, struct job_options 
     options.port = (uint32_t)lua_tointeger(L, -1);
     lua_pop(L, 2);
     job->show_rows = show_rows;
+    job->shown_commit_into = shown_commit_into;
+    job->shown_committed = shown_committed;
     return web_create(&run->web, &options, e);
 }
 

@@ -104,7 +104,7 @@ int world_open(struct output_world *w)
         .store_id = WORLD_STORE_ID,
         .store = w->store,
         .epoch = w->epoch,
-        .sinks = {w, take_stdout, take_batch, NULL},
+        .sinks = {.context = w, .write_stdout = take_stdout, .call_function = take_batch},
     };
     w->error = (struct error){0};
     int rc = output_open(&w->env, &w->graph, 5, &w->output, &w->error);

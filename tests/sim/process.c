@@ -142,7 +142,7 @@ static int open_outputs(struct sim *s, struct error *e)
         .store = &s->store,
         .epoch = p->last_number,
         .ids = &p->ids,
-        .sinks = {s, write_stdout, call_batch, NULL},
+        .sinks = {.context = s, .write_stdout = write_stdout, .call_function = call_batch},
     };
     int rc = batch_ids_open(&p->ids, &s->store, p->last_number, chance_next(&s->chance), e);
     for (uint32_t i = 0; i < all_outputs(s) && rc == 0; i++) {

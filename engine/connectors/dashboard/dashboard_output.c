@@ -17,6 +17,7 @@ static const struct manifest_ops chart_ops = {
     .number = 15,
     .framing = ROWS_FRAMED,
     .is_shown_only = true,
+    .needs_web = true,
     .publish = publish,
 };
 

@@ -6,6 +6,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/profile/activity.h"
+#include "job/start/outputs.h"
 #include "pipeline/flow/accounting.h"
 #include "pipeline/flow/received_input.h"
 #include "pipeline/output/output.h"
@@ -315,6 +316,9 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
         rc = rc == 0 ? commit_put_record(c->job->data, &c->record, batch, e) : rc;
         batch_ids_commit_into(c->job->env.ids, c->job->data->last.number, batch);
         add_manifests(c, batch);
+        if (c->job->options.show_rows != NULL) {
+            outputs_note_shown(c->record.number, batch);
+        }
     }
     if (c->job->publisher_open) {
         publisher_commit_into(&c->job->publisher, batch);

@@ -7,6 +7,7 @@
 #include "job/past/blob.h"
 #include "job/past/past.h"
 #include "job/past/usage.h"
+#include "job/start/outputs.h"
 #include "pipeline/output/published_epoch.h"
 #include "pipeline/state/keys.h"
 
@@ -28,21 +29,6 @@ int edit_batch_check_alone(struct store *store, struct error *e)
 }
 
 /* --- what every epoch writes --- */
-
-/* A value that was saved at the job's last stop begins with the number of its epoch. Raise that
- * number to the edit's, so that the value stays valid. */
-static int carry_over(const struct data_folder *data, const char *name, struct store_batch *batch,
-                      struct error *e)
-{
-    OWNED_BUFFER saved = {.max = BYTES_MAX};
-    int rc = meta_find(data->store, store_key_text(name), &saved, e);
-    if (rc == 1 && saved.size >= sizeof(uint64_t) &&
-        bytes_get_u64(saved.data) == data->last.number) {
-        bytes_put_u64(saved.data, data->last.number + 1);
-        meta_put(batch, store_key_text(name), buffer_slice(&saved));
-    }
-    return rc < 0 ? rc : 0;
-}
 
 static int add_ids(const struct data_folder *data, const struct driver *d,
                    struct store_batch *batch, struct error *e)
@@ -79,8 +65,7 @@ static int add_epoch(const struct data_folder *data, const struct driver *d,
     int rc = data->last.number == 0 && d == NULL ? begin_store(data, e) : 0;
     rc = rc == 0 ? commit_put_record(data, record, batch, e) : rc;
     rc = rc == 0 ? add_ids(data, d, batch, e) : rc;
-    rc = rc == 0 ? carry_over(data, "dashboard", batch, e) : rc;
-    return rc == 0 ? carry_over(data, "metrics", batch, e) : rc;
+    return rc == 0 ? outputs_carry_shown(data, record->number, batch, e) : rc;
 }
 
 /* --- the past --- */

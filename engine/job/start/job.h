@@ -99,7 +99,9 @@ struct job_options {
     bool trace;       /**< hosts note what LuaJIT compiles (explain) */
     int (*write_stdout)(void *context, const void *bytes, size_t size, struct error *e);
     int (*show_rows)(void *context, const struct publication *p, struct error *e); /**< or NULL */
-    void *context; /**< of write_stdout and show_rows */
+    void (*shown_commit_into)(void *context, struct store_batch *batch); /**< as in output_sinks */
+    void (*shown_committed)(void *context);
+    void *context; /**< of the functions before */
 };
 
 /** Whether time moves with the job's epochs, and not with the machine's clock. */

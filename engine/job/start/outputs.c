@@ -12,6 +12,7 @@
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/state/keys.h"
 
 /* --- the sinks --- */
 
@@ -33,6 +34,46 @@ static int show_rows(void *context, const struct publication *p, struct error *e
 {
     struct job *job = context;
     return job->options.show_rows(job->options.context, p, e);
+}
+
+static void shown_commit_into(void *context, struct store_batch *batch)
+{
+    struct job *job = context;
+    if (job->options.shown_commit_into != NULL) {
+        job->options.shown_commit_into(job->options.context, batch);
+    }
+}
+
+static void shown_committed(void *context)
+{
+    struct job *job = context;
+    if (job->options.shown_committed != NULL) {
+        job->options.shown_committed(job->options.context);
+    }
+}
+
+void outputs_note_shown(uint64_t epoch, struct store_batch *batch)
+{
+    char value[sizeof epoch];
+    bytes_put_u64(value, epoch);
+    meta_put(batch, store_key_text(OUTPUT_SHOWN_EPOCH_KEY), (struct slice){value, sizeof value});
+}
+
+/* Releases up to 0.3.0 began the charts and the series themselves with their epoch. */
+int outputs_carry_shown(const struct data_folder *d, uint64_t epoch, struct store_batch *batch,
+                        struct error *e)
+{
+    static const char *const names[] = {OUTPUT_SHOWN_EPOCH_KEY, "dashboard", "metrics"};
+    int rc = 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names && rc >= 0; i++) {
+        OWNED_BUFFER saved = {.max = SIZE_MAX / 2};
+        rc = meta_find(d->store, store_key_text(names[i]), &saved, e);
+        if (rc == 1 && saved.size >= sizeof epoch && bytes_get_u64(saved.data) == d->last.number) {
+            bytes_put_u64(saved.data, epoch);
+            meta_put(batch, store_key_text(names[i]), buffer_slice(&saved));
+        }
+    }
+    return rc < 0 ? rc : 0;
 }
 
 static int open_ids(struct job *job, struct error *e)
@@ -61,7 +102,8 @@ int outputs_find_env(struct job *job, struct error *e)
         .share = job->options.share,
         .is_once = job->options.once,
         .sinks = {job, write_stdout, call_function,
-                  job->options.show_rows == NULL ? NULL : show_rows},
+                  job->options.show_rows == NULL ? NULL : show_rows, shown_commit_into,
+                  shown_committed},
     };
     int rc = publisher_check(&d->disk, d->path, d->store_id, d->last.number, e);
     return rc == 0 ? open_ids(job, e) : rc;

@@ -18,3 +18,10 @@ int outputs_find_env(struct job *job, struct error *e);
  */
 int outputs_open(struct job *job, struct error *e);
 void outputs_close(struct job *job);
+
+/** Note that the stored charts and series miss no rows up to an epoch (observe/web/showing.h). */
+void outputs_note_shown(uint64_t epoch, struct store_batch *batch);
+/** For an epoch that runs no stage: if they miss no rows so far, they miss none after it.
+ *  @return 0, or the store's error */
+int outputs_carry_shown(const struct data_folder *d, uint64_t epoch, struct store_batch *batch,
+                        struct error *e);

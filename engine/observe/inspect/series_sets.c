@@ -6,11 +6,8 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "pipeline/output/outbox_rows.h"
-#include "pipeline/state/keys.h"
 
-#define META_KEY        "metrics"
-#define SAVED_BYTES_MAX ((size_t)4 * LIMIT_SERIES_BYTES * LIMIT_OUTPUTS_MAX)
-#define ROWS_PER_LOCK   4096
+#define ROWS_PER_LOCK 4096
 
 struct series_set {
     char *shape;
@@ -81,14 +78,16 @@ static bool has_shape(const struct graph *g, const char *shape)
     return false;
 }
 
-void series_sets_prune(struct series_sets *all, const struct graph *g)
+bool series_sets_prune(struct series_sets *all, const struct graph *g)
 {
     LOCKED(&all->lock);
+    uint32_t before = all->count;
     for (uint32_t i = all->count; i-- > 0;) {
         if (!has_shape(g, all->sets[i].shape)) {
             remove_set(all, i);
         }
     }
+    return all->count < before;
 }
 
 static struct series_rules rules_of(const struct graph_output *output)
@@ -104,12 +103,12 @@ static struct series_rules rules_of(const struct graph_output *output)
 
 /* @return as outbox_rows_next */
 static int add_some(struct series_sets *all, const struct publication *p, struct outbox_rows *rows,
-                    struct series_row *row, struct error *e)
+                    struct series_row *row, int64_t age_ms, struct error *e)
 {
     LOCKED(&all->lock);
     struct series_set *set = set_of(all, p->output->graph);
     struct series_rules rules = rules_of(p->output->graph);
-    int64_t time_ms = now_ms();
+    int64_t time_ms = now_ms() - age_ms;
     struct slice bytes;
     int rc = 1;
     series_expire(&set->series, &rules, time_ms);
@@ -133,7 +132,8 @@ static void warn(const struct graph_output *output, const char *reason)
                   settings_text(&output->settings, "name"), reason);
 }
 
-int series_sets_add(struct series_sets *all, const struct publication *p, struct error *e)
+int series_sets_add(struct series_sets *all, const struct publication *p, int64_t age_ms,
+                    struct error *e)
 {
     const struct graph_output *output = p->output->graph;
     struct outbox_rows rows;
@@ -141,7 +141,7 @@ int series_sets_add(struct series_sets *all, const struct publication *p, struct
     series_row_init(&row, &output->settings);
     int rc = outbox_rows_open(&rows, p, e);
     for (rc = rc < 0 ? rc : 1; rc == 1;) {
-        rc = add_some(all, p, &rows, &row, e);
+        rc = add_some(all, p, &rows, &row, age_ms, e);
     }
     outbox_rows_close(&rows);
     series_row_deinit(&row);
@@ -188,43 +188,36 @@ void series_sets_write(struct series_sets *all, const struct graph *g, struct bu
     }
 }
 
-/* --- from a stop to the next start --- */
-
-int series_sets_save(struct series_sets *all, struct store *s, uint64_t epoch, struct error *e)
+bool series_sets_can_expire(struct series_sets *all, const struct graph *g)
 {
-    if (all->count == 0) {
-        return 0;
+    LOCKED(&all->lock);
+    bool can = false;
+    for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
+        can = can || (series_sets_take(o) && rules_of(o).expire_ms > 0 &&
+                      fresh_set_of(all, o)->series.count > 0);
     }
-    OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
-    (void)!bytes_add_u64(&saved, epoch);
-    for (const struct series_set *set = all->sets; set < all->sets + all->count; set++) {
-        (void)!bytes_add_string(&saved, set->shape, strlen(set->shape));
-        series_save(&set->series, now_ms(), &saved);
-    }
-    if (saved.failed) {
-        return error_set(e, MILL_ELIMIT, "the series are too large to be stored");
-    }
-    OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text(META_KEY), buffer_slice(&saved));
-    return store_write(s, batch, true, e);
+    return can;
 }
 
-int series_sets_restore(struct series_sets *all, struct store *s, uint64_t epoch, struct error *e)
+/* --- the stored form --- */
+
+void series_sets_save(struct series_sets *all, struct buffer *into)
 {
-    OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
-    int rc = meta_find(s, store_key_text(META_KEY), &saved, e);
-    if (rc <= 0) {
-        return rc;
-    }
     LOCKED(&all->lock);
-    struct reader from;
-    reader_init(&from, saved.data, saved.size);
-    bool is_current = reader_u64(&from) == epoch;
-    while (is_current && reader_left(&from) > 0 && !from.failed) {
-        struct slice shape = reader_string(&from);
-        if (!from.failed) {
-            series_restore(&add_set(all, shape)->series, now_ms(), &from);
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct series_set *set = &all->sets[i];
+        (void)!bytes_add_string(into, set->shape, strlen(set->shape));
+        series_save(&set->series, now_ms(), into);
+    }
+}
+
+void series_sets_restore(struct series_sets *all, struct reader *from, int64_t age_ms)
+{
+    LOCKED(&all->lock);
+    while (reader_left(from) > 0 && !from->failed) {
+        struct slice shape = reader_string(from);
+        if (!from->failed) {
+            series_restore(&add_set(all, shape)->series, now_ms() - age_ms, from);
         }
     }
-    return 0;
 }

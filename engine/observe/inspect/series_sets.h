@@ -3,8 +3,6 @@
  * reads them. A large batch lets go of the lock now and then, so the loop need not wait for it.
  *
  * A set is known by the setting `shape`: the set outlives a reload that keeps the shape.
- *
- *     META "metrics" -> epoch u64, and for each set its shape and its series
  */
 #pragma once
 
@@ -39,19 +37,24 @@ void series_sets_deinit(struct series_sets *all);
 bool series_sets_take(const struct graph_output *output);
 /**
  * Add the rows of a manifest.
+ * @param age_ms  how long the job has run since they first came
  * @return 0, or why they cannot be read.
  * @thread the publishing thread
  */
-int series_sets_add(struct series_sets *all, const struct publication *p, struct error *e);
-/** Forget the sets that a new script does not have: they would be outdated if they came back. */
-void series_sets_prune(struct series_sets *all, const struct graph *g);
+int series_sets_add(struct series_sets *all, const struct publication *p, int64_t age_ms,
+                    struct error *e);
+/** Forget the sets that a new script does not have: they would be outdated if they came back.
+ *  @return whether there were any */
+bool series_sets_prune(struct series_sets *all, const struct graph *g);
+/** Whether any series will expire unless it gets a row. */
+bool series_sets_can_expire(struct series_sets *all, const struct graph *g);
 
 struct series_figures series_sets_figures(struct series_sets *all,
                                           const struct graph_output *output);
 /** Append the script's metrics in Prometheus' text format. */
 void series_sets_write(struct series_sets *all, const struct graph *g, struct buffer *into);
 
-/** Store the sets for the next start. Nothing may be publishing. @param epoch the last */
-int series_sets_save(struct series_sets *all, struct store *s, uint64_t epoch, struct error *e);
-/** Load the stored sets, unless the job has gone on without them: they would be outdated. */
-int series_sets_restore(struct series_sets *all, struct store *s, uint64_t epoch, struct error *e);
+/** Append each set's shape and series. No rows may be added meanwhile. */
+void series_sets_save(struct series_sets *all, struct buffer *into);
+/** @param age_ms  how long the job has run since they were saved */
+void series_sets_restore(struct series_sets *all, struct reader *from, int64_t age_ms);

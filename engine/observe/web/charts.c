@@ -5,11 +5,8 @@
 #include "base/log.h"
 #include "observe/web/chart.h"
 #include "pipeline/output/outbox_rows.h"
-#include "pipeline/state/keys.h"
 
-#define META_KEY        "dashboard"
-#define SETTINGS_MAX    32 /* a chart has fewer */
-#define SAVED_BYTES_MAX (2 * LIMIT_CHART_BYTES * LIMIT_OUTPUTS_MAX)
+#define SETTINGS_MAX 32 /* a chart has fewer */
 
 void charts_init(struct charts *b)
 {
@@ -124,36 +121,38 @@ bool charts_write(struct charts *b, const struct graph *g, uint64_t *version, st
     return has_any;
 }
 
-/* --- from a stop to the next start --- */
-
-static void save_chart(const struct charts_slot *place, struct buffer *into)
+bool charts_prune(struct charts *b, const struct graph *g)
 {
-    OWNED_BUFFER settings = {.max = SAVED_BYTES_MAX};
-    into->failed |= settings_encode(&place->settings, &settings) != 0;
-    (void)!bytes_add_string(into, settings.data, settings.size);
-    chart_save(place->chart, into);
-}
-
-int charts_save(struct charts *b, const struct graph *g, struct store *s, uint64_t epoch,
-                struct error *e)
-{
-    if (b->version == 0) {
-        return 0;
-    }
-    OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
-    (void)!bytes_add_u64(&saved, epoch);
+    LOCKED(&b->lock);
+    bool is_used[LIMIT_OUTPUTS_MAX] = {false};
     for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
         const struct charts_slot *place = find(b, &o->settings);
         if (place != NULL) {
-            save_chart(place, &saved);
+            is_used[place - b->places] = true;
         }
     }
-    if (saved.failed) {
-        return error_set(e, MILL_ELIMIT, "the charts are too large to be stored");
+    bool has_any = false;
+    for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
+        if (!is_used[i] && b->places[i].version > 0) {
+            clear(&b->places[i]);
+            has_any = true;
+        }
     }
-    OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text(META_KEY), buffer_slice(&saved));
-    return store_write(s, batch, true, e);
+    return has_any;
+}
+
+/* --- the stored form --- */
+
+void charts_save(const struct charts *b, struct buffer *into)
+{
+    for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
+        OWNED_BUFFER settings = {.max = into->max};
+        if (b->places[i].version > 0) {
+            into->failed |= settings_encode(&b->places[i].settings, &settings) != 0;
+            (void)!bytes_add_string(into, settings.data, settings.size);
+            chart_save(b->places[i].chart, into);
+        }
+    }
 }
 
 /* A stored chart has no label, so its warnings name the kind of output that shows charts. */
@@ -167,7 +166,7 @@ static const char *label_of_stored(void)
     return "--http";
 }
 
-static void restore_charts(struct charts *b, struct reader *from)
+void charts_restore(struct charts *b, struct reader *from)
 {
     struct arena arena;
     struct settings settings;
@@ -179,19 +178,4 @@ static void restore_charts(struct charts *b, struct reader *from)
         post(b, place, label_of_stored());
     }
     arena_deinit(&arena);
-}
-
-int charts_restore(struct charts *b, struct store *s, uint64_t epoch, struct error *e)
-{
-    OWNED_BUFFER saved = {.max = SAVED_BYTES_MAX};
-    int rc = meta_find(s, store_key_text(META_KEY), &saved, e);
-    if (rc <= 0) {
-        return rc;
-    }
-    struct reader from;
-    reader_init(&from, saved.data, saved.size);
-    if (reader_u64(&from) == epoch) {
-        restore_charts(b, &from);
-    }
-    return 0;
 }

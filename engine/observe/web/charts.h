@@ -4,8 +4,6 @@
  *
  * A chart is known by its settings: it outlives a reload that does not change them. The threshold
  * does not count as a setting here, since only the page draws it.
- *
- *     META "dashboard" -> epoch u64, and for each chart its settings and its rows
  */
 #pragma once
 
@@ -43,13 +41,10 @@ int charts_show(struct charts *b, const struct publication *p, struct error *e);
  */
 bool charts_write(struct charts *b, const struct graph *g, uint64_t *version, struct buffer *into);
 
-/**
- * Store the script's charts for the next start. Nothing may be publishing.
- * @param epoch  the last committed epoch
- */
-int charts_save(struct charts *b, const struct graph *g, struct store *s, uint64_t epoch,
-                struct error *e);
-/**
- * Load the stored charts, unless the job has gone on without them: they would show outdated values.
- */
-int charts_restore(struct charts *b, struct store *s, uint64_t epoch, struct error *e);
+/** Forget the charts that a script does not have. Nothing may be publishing.
+ *  @return whether there were any */
+bool charts_prune(struct charts *b, const struct graph *g);
+
+/** Append each chart's settings and rows. No rows may be added meanwhile. */
+void charts_save(const struct charts *b, struct buffer *into);
+void charts_restore(struct charts *b, struct reader *from);

@@ -3,13 +3,13 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "observe/inspect/series_sets.h"
 #include "observe/web/answer.h"
 #include "observe/web/command_route.h"
 #include "observe/web/event_stream.h"
 #include "observe/web/metrics.h"
 #include "observe/web/report.h"
 #include "observe/web/script_route.h"
+#include "observe/web/showing.h"
 #include "observe/web/state_route.h"
 #include "observe/web/token.h"
 #include "pipeline/receive/http_guard.h"
@@ -44,8 +44,7 @@ struct web {
     struct runner *runner;
     struct http_listener *listener;
     struct tls_server *tls; /* NULL: plain text */
-    struct charts charts;
-    struct series_sets series;
+    struct showing showing;
     struct event_stream event_stream;
     struct state_route states;
     struct script_route script;
@@ -108,7 +107,7 @@ static void metrics(struct web *w, struct http_call *call)
     OWNED_BUFFER text = {.max = METRICS_BYTES_MAX};
     report_pack(w->runner, &w->event_stream.time_series, false, &report);
     metrics_write(buffer_slice(&report), &w->event_stream.time_series, &text);
-    series_sets_write(&w->series, w->runner->now->job.graph, &text);
+    series_sets_write(&w->showing.series, w->runner->now->job.graph, &text);
     http_answer(call, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_slice(&text));
 }
 
@@ -233,8 +232,7 @@ int web_create(struct web **web, const struct web_options *options, struct error
     if (rc == 0) {
         *web = memory_alloc(sizeof **web);
         **web = (struct web){.options = *options, .is_exposed = is_exposed, .token = token};
-        charts_init(&(*web)->charts);
-        series_sets_init(&(*web)->series);
+        showing_init(&(*web)->showing);
     }
     return rc;
 }
@@ -281,17 +279,16 @@ int web_start(struct web *w, struct runner *r, struct error *e)
         .refuse_tls = refuse_tls,
         .context = w,
     };
-    if (charts_restore(&w->charts, r->data.store, r->data.last.number, e) != 0 ||
-        series_sets_restore(&w->series, r->data.store, r->data.last.number, e) != 0 ||
+    if (showing_restore(&w->showing, &r->data, e) != 0 ||
         http_listen(&w->listener, &options, e) != 0) {
         return error_prefix(e, "--http: ");
     }
     w->runner = w->states.runner = w->script.runner = r;
     w->changes = (struct command_route){.runner = r, .command = ROUTE_CHANGES};
     w->diff = (struct command_route){.runner = r, .command = ROUTE_DIFF};
-    r->notes.series = &w->series;
-    series_sets_prune(&w->series, r->now->job.graph);
-    event_stream_start(&w->event_stream, r, &w->charts);
+    r->notes.series = &w->showing.series;
+    showing_start(&w->showing, &r->now->job);
+    event_stream_start(&w->event_stream, r, &w->showing.charts);
     invite(w);
     return 0;
 }
@@ -303,11 +300,9 @@ static void save_shown(struct web *w)
     if (r->ending.end == RUNNER_FAILED || r->data.store == NULL) {
         return;
     }
-    if (series_sets_save(&w->series, r->data.store, r->data.last.number, &e) != 0) {
-        log_warn("%s; to_metrics will begin empty at the next start", e.message);
-    }
-    if (charts_save(&w->charts, r->now->job.graph, r->data.store, r->data.last.number, &e) != 0) {
-        log_warn("%s; the charts will begin empty at the next start", e.message);
+    if (showing_save(&w->showing, r->now->job.graph, &r->data, &e) != 0) {
+        log_warn("%s; the charts and metrics may lack their newest rows at the next start",
+                 e.message);
     }
 }
 
@@ -332,8 +327,7 @@ void web_destroy(struct web *w)
 {
     if (w != NULL) {
         http_listener_destroy(w->listener);
-        charts_deinit(&w->charts);
-        series_sets_deinit(&w->series);
+        showing_deinit(&w->showing);
         buffer_deinit(&w->script.json);
         memory_free(w->token);
         memory_free(w);
@@ -349,12 +343,11 @@ void web_count_epoch(struct web *w, const struct epoch_report *report)
         const struct script_run *now = w->runner->now;
         time_series_follow_script(&w->event_stream.time_series, report, now->job.script_hash,
                                   now->stats.epochs);
-        series_sets_prune(&w->series, w->runner->now->job.graph);
+        showing_follow(&w->showing, now->job.graph);
     }
 }
 
-int web_show_rows(struct web *w, const struct publication *p, struct error *e)
+struct showing *web_showing(struct web *w)
 {
-    return series_sets_take(p->output->graph) ? series_sets_add(&w->series, p, e)
-                                              : charts_show(&w->charts, p, e);
+    return &w->showing;
 }

@@ -10,6 +10,7 @@
 #include "pipeline/client/tls/tls_context.h"
 #include "runtime/run/runner.h"
 
+struct showing;
 struct web;
 
 /** The texts are borrowed until web_stop. */
@@ -30,5 +31,5 @@ void web_stop(struct web *w);
 void web_destroy(struct web *w);
 
 void web_count_epoch(struct web *w, const struct epoch_report *report);
-/** The sink of to_dashboard and to_metrics. @param w not NULL @thread the publishing thread */
-int web_show_rows(struct web *w, const struct publication *p, struct error *e);
+/** The sink of to_dashboard and to_metrics. @param w not NULL @thread any */
+struct showing *web_showing(struct web *w);

@@ -39,6 +39,9 @@ struct remote_ops;
 struct row_form;
 struct row_view_ops;
 
+/** In META: the newest epoch that ran with a dashboard, u64 (observe/web/showing.h). */
+#define OUTPUT_SHOWN_EPOCH_KEY "dashboard_epoch"
+
 /** The destinations that the engine itself provides: standard output, functions and charts. */
 struct output_sinks {
     void *context;
@@ -49,6 +52,10 @@ struct output_sinks {
                          const char *path, struct error *e);
     /** Add rows of to_dashboard to their chart. NULL: the job has no dashboard */
     int (*show_rows)(void *context, const struct publication *p, struct error *e);
+    /** Add what was shown to the batch that removes published manifests. May be NULL */
+    void (*shown_commit_into)(void *context, struct store_batch *batch);
+    /** That batch was written. NULL as the function before */
+    void (*shown_committed)(void *context);
 };
 
 /** What all outputs of a job share. It outlives them. */
@@ -87,6 +94,7 @@ struct publication {
      * manifest. NULL: there is no such manifest, or the kind does not ask for it
      * (output/remote.h). */
     const struct publication *next;
+    bool is_unstored; /**< its epoch is not in the store, and the next one has the same number */
 };
 
 /** A kind of manifest: how its rows are found and published. */
@@ -94,6 +102,7 @@ struct manifest_ops {
     uint8_t number;            /**< in the store: it never changes */
     enum rows_framing framing; /**< of rows in outbox/ */
     bool is_shown_only; /**< only for display: an epoch is not stored just for this manifest */
+    bool needs_web;     /**< without sinks.show_rows, its rows are dropped */
     bool needs_output;  /**< it can be published only while the script has the output */
     /**
      * Returns the path of the file with the rows. NULL: the file is in outbox/ of the data folder.

@@ -63,6 +63,7 @@ struct publisher {
     struct publisher_done *done; /**< not yet in a commit; oldest first */
     uint32_t done_count;
     uint32_t done_capacity;
+    bool has_unseen;         /**< rows of charts were dropped, so the stored ones are outdated */
     uint32_t in_batch_count; /**< how many of `done` the commit under way removes */
 };
 

@@ -26,6 +26,7 @@ void publisher_retire(struct publisher *p, struct lane_item *item)
         char *path = ops->find_file == NULL       ? outbox_find_file(p->env, m)
                      : ops->find_leftover != NULL ? ops->find_leftover(m)
                                                   : NULL;
+        p->has_unseen = p->has_unseen || (ops->needs_web && p->env->sinks.show_rows == NULL);
         p->done = memory_room(p->done, p->done_count, &p->done_capacity, sizeof *p->done);
         p->done[p->done_count++] = (struct publisher_done){m->epoch, m->output, path};
     }
@@ -84,6 +85,12 @@ void publisher_commit_into(struct publisher *p, struct store_batch *batch)
     }
     p->in_batch_count = p->done_count;
     remotes_commit_into(&p->remotes, batch);
+    if (p->has_unseen && p->done_count > 0) {
+        meta_remove(batch, store_key_text(OUTPUT_SHOWN_EPOCH_KEY));
+    }
+    if (p->env->sinks.shown_commit_into != NULL) {
+        p->env->sinks.shown_commit_into(p->env->sinks.context, batch);
+    }
 }
 
 /* Forget the entries of `done` that the commit has removed. Later entries were published since. */
@@ -109,6 +116,9 @@ void publisher_committed(struct publisher *p)
 {
     struct texts paths = {0};
     remotes_committed(&p->remotes);
+    if (p->env->sinks.shown_committed != NULL) {
+        p->env->sinks.shown_committed(p->env->sinks.context);
+    }
     forget_done(p, &paths);
     for (uint32_t i = 0; i < paths.count; i++) {
         disk_remove(p->env->disk, paths.items[i], NULL);

@@ -77,7 +77,8 @@ static struct attempt begin_attempt(const struct publisher *p, struct lane *l)
                                          a.paths[i],
                                          output,
                                          m->epoch <= p->old_epoch,
-                                         i + 1 < a.count ? &a.list[i + 1] : NULL};
+                                         i + 1 < a.count ? &a.list[i + 1] : NULL,
+                                         item->is_unstored};
     }
     return a;
 }

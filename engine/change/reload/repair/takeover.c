@@ -287,6 +287,9 @@ static int write_batch(struct job *job, const struct takeover_plan *plan,
     rc = rc == 0 ? unsent_withdraw(d, unsent, plan->first, batch, e) : rc;
     rc = rc == 0 ? add_script(job, plan, batch, e) : rc;
     rc = rc == 0 ? add_record(d, record, batch) : rc;
+    if (rc == 0 && job->options.show_rows != NULL) { /* the charts get their corrections */
+        rc = outputs_carry_shown(d, record->number, batch, e);
+    }
     batch_ids_commit_into(job->env.ids, d->last.number, batch);
     note_unused_targets(&job->publisher, batch);
     remotes_commit_into(&job->publisher.remotes, batch);

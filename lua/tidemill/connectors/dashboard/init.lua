@@ -91,8 +91,8 @@ return {
             page = "connectors/dashboard.md#to_dashboard",
             is = "output", code = "charts",
             can = {
-               delivery = "at most once", in_cluster = "own", shows_chart = true,
-               delivery_note = "A chart begins empty after a crash.",
+               delivery = "exactly once", in_cluster = "own", shows_chart = true,
+               delivery_note = "After a run without `--http`, a chart begins empty.",
             },
          },
          to_metrics = {
@@ -107,8 +107,8 @@ return {
             page = "connectors/dashboard.md#to_metrics",
             is = "output", code = "metrics",
             can = {
-               delivery = "at most once", in_cluster = "own", shows_metrics = true,
-               delivery_note = "After a crash, a series is missing until its next row.",
+               delivery = "exactly once", in_cluster = "own", shows_metrics = true,
+               delivery_note = "After a run without `--http`, a series waits for its next row.",
             },
          },
       },

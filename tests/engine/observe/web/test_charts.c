@@ -67,19 +67,21 @@ static void charts_of_earlier_scripts_give_way(void **state)
     }
 }
 
-static void charts_come_back_only_at_the_same_epoch(void **state)
+static void charts_come_back_unless_the_script_has_lost_them(void **state)
 {
     (void)state;
-    struct store *store = store_create_memory();
+    OWNED_BUFFER saved = {.max = MIB};
+    struct reader from;
     show_seven(NULL);
-    assert_int_equal(charts_save(&charts, &graph, store, 5, NULL), 0);
+    charts_save(&charts, &saved);
     charts_deinit(&charts);
     charts_init(&charts);
-    assert_int_equal(charts_restore(&charts, store, 6, NULL), 0);
-    assert_false(has_seven(&(uint64_t){0}));
-    assert_int_equal(charts_restore(&charts, store, 5, NULL), 0);
+    reader_init(&from, saved.data, saved.size);
+    charts_restore(&charts, &from);
+    assert_false(charts_prune(&charts, &graph));
     assert_true(has_seven(&(uint64_t){0}));
-    store_close(store);
+    assert_true(charts_prune(&charts, &(struct graph){.outputs = &described}));
+    assert_false(has_seven(&(uint64_t){0}));
 }
 
 TEST_SUITE()
@@ -87,7 +89,8 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_change_comes_once, begin, end),
         cmocka_unit_test_setup_teardown(charts_of_earlier_scripts_give_way, begin, end),
-        cmocka_unit_test_setup_teardown(charts_come_back_only_at_the_same_epoch, begin, end),
+        cmocka_unit_test_setup_teardown(charts_come_back_unless_the_script_has_lost_them, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
