@@ -139,7 +139,9 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
                 .write_stdout = write_stdout,
             },
         .data_folder = lua_tostring(L, -1),
-        .fresh = values_flag(L, 2, "fresh"),
+        .fresh = values_flag(L, 2, "discard") ? FRESH_DISCARD
+                 : values_flag(L, 2, "fresh") ? FRESH_ON
+                                              : FRESH_OFF,
         .is_supervised = values_flag(L, 2, "supervised"),
         .methods = inspect_methods_with_rooms(),
         .open_instance = instance_open,

@@ -53,7 +53,7 @@ static int stop_if_running(struct mover *m, const char *data_path, struct error 
 static int open_data(struct data_folder *d, const char *path, struct error *e)
 {
     int rc = data_folder_check(path, e);
-    return rc == 0 ? data_folder_open(d, path, NULL, false, e) : rc;
+    return rc == 0 ? data_folder_open(d, path, NULL, FRESH_OFF, e) : rc;
 }
 
 int moving_adopt(const struct moving *o, const char *data_path, struct error *e)

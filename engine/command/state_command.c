@@ -116,7 +116,7 @@ static int edit_stopped(const char *path, const struct state_edit *edit, struct 
 {
     struct data_folder data;
     struct state_edit_result result;
-    int rc = data_folder_open(&data, path, NULL, false, e);
+    int rc = data_folder_open(&data, path, NULL, FRESH_OFF, e);
     if (rc != 0) {
         return rc;
     }

@@ -165,7 +165,7 @@ def check_word_count(place, out="out", input_folder="in"):
 # --- what may be left -----------------------------------------------------------------------------
 
 DATA_ENTRIES = {"LOCK", "EPOCHS", "store", "outbox", "spill", "dead_letters",
-                "received", "late", "past"}
+                "received", "late", "past", "before-fresh"}
 
 
 def check_nothing_temporary(data_folder, *out_folders):

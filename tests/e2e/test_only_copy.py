@@ -92,6 +92,7 @@ def too_many_errors_of_received_input_do_not_recommend_fresh(place):
         .says_not("from its beginning")
     place.write(".tidemill/job/late/1.json", "{}\n")
     place.write(".tidemill/job/refused/1.json", "{}\n{}\n")
-    feed(place, "", "--fresh").exits(0).says("--fresh deletes 100 dead letters in",
-                                             "deletes 1 late record in", "deletes 2 refused rows in")
+    feed(place, "", "--fresh", "--discard").exits(0).says(
+        "--fresh deletes 100 dead letters in", "deletes 1 late record in",
+        "deletes 2 refused rows in")
     feed(place, "", "--fresh").exits(0).says_not("deletes")

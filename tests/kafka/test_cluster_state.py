@@ -31,11 +31,23 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
 
 
 @test
+def cluster_state_that_fresh_has_set_aside_can_refill_the_changelogs(place):
+    job = Counting(place, broker.shared())
+    job.run("a")
+    job.kafka.delete_topic(*job.topics("changelog"))
+    for said in ("aside in a/before-fresh", "stays in a/before-fresh"):
+        job.start("a", "--fresh").wait().exits(3).says(said)
+    place.run("restore", "a/before-fresh", "--data", "a").exits(0)
+    place.run("cluster", "refill", "--data", "a").exits(0)
+    job.run("a")
+
+
+@test
 def cluster_state_without_any_copy_begins_empty_under_a_new_name(place):
     job = Counting(place, broker.shared())
     job.run("a")
     job.kafka.delete_topic(*job.topics("changelog"))
-    job.start("a", "--fresh").wait().exits(3).says("cluster refill")
+    job.start("a", "--fresh").wait().exits(3).says("cluster refill", "aside in a/before-fresh")
     job.write(state_name="others")
     job.counts.clear()
     job.start("a", "--fresh", "--adopt", "job.lua")

@@ -72,7 +72,7 @@ int error_ratio_check(const struct epoch_record *record, uint64_t errors, double
         is_received ? ", to go on after this batch. The job cannot read its input "
                       "again, so the dead letters are "
                       "the only copy of these records: `tidemill retry` feeds them in again; do "
-                      "not use --fresh, which deletes them"
+                      "not use --fresh, which sets them aside"
                     : ": with --fresh to read the input from its beginning, "
                       "without it to go on after this batch";
     return error_set(

@@ -17,6 +17,8 @@
  *     swap/           only while a repair takes over (store_swap.h)
  *     repair.lock     held by the command that repairs the job (change/reload/repair/lock.h)
  *     FRESH           only while --fresh is at work
+ *     setting-aside/  likewise; it becomes...
+ *     before-fresh/   ...what --fresh has set aside (set_aside.h)
  *     FORMER          stores that --fresh has removed, for remote targets
  *                     (pipeline/output/remote_notes.h)
  *     waiting/        only of a backup: rows that waited elsewhere

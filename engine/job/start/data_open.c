@@ -9,7 +9,6 @@
 #include "job/start/backups/backup_copy.h"
 #include "job/start/backups/restore_swap.h"
 #include "job/start/foreign_files.h"
-#include "job/start/fresh.h"
 #include "job/start/lock_file.h"
 #include "job/start/store_swap.h"
 
@@ -28,7 +27,8 @@ static int make_private(const struct data_folder *d, struct error *e)
     return disk_make_folder(&d->disk, d->path, e); /* says what is wrong */
 }
 
-static int open_folder(struct data_folder *d, const char *script, bool fresh, struct error *e)
+static int open_folder(struct data_folder *d, const char *script, enum fresh_mode fresh,
+                       struct error *e)
 {
     int rc = make_private(d, e);
     rc = rc == 0 ? foreign_files_check(d->path, script != NULL, e) : rc;
@@ -36,8 +36,7 @@ static int open_folder(struct data_folder *d, const char *script, bool fresh, st
     rc = rc == 0 ? restore_swap_recover(d->path, e) : rc;
     rc = rc == 0 ? backup_check(d, e) : rc;
     rc = rc == 0 ? store_swap_recover(d, e) : rc;
-    rc = rc == 0 ? fresh_finish(d, e) : rc;
-    rc = rc == 0 && fresh ? fresh_start(d, e) : rc;
+    rc = rc == 0 ? fresh_run(d, fresh, e) : rc;
     rc = rc == 0 ? data_folder_open_store(d, e) : rc;
     rc = rc == 0 ? fresh_done(d, e) : rc;
     if (rc != 0) {
@@ -46,8 +45,8 @@ static int open_folder(struct data_folder *d, const char *script, bool fresh, st
     return rc;
 }
 
-int data_folder_open(struct data_folder *d, const char *path, const char *script, bool fresh,
-                     struct error *e)
+int data_folder_open(struct data_folder *d, const char *path, const char *script,
+                     enum fresh_mode fresh, struct error *e)
 {
     data_folder_init(d, path);
     return open_folder(d, script, fresh, e);
@@ -61,5 +60,5 @@ int data_folder_open_existing(struct data_folder *d, const char *path, struct er
     }
     data_folder_init(d, path);
     d->is_only_read = true;
-    return open_folder(d, NULL, false, e);
+    return open_folder(d, NULL, FRESH_OFF, e);
 }

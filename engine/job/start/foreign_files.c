@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "job/start/owner.h"
+#include "job/start/set_aside.h"
 
 #define NAMED_MAX 3
 #define DEPTH_MAX 4
@@ -35,11 +36,12 @@ static bool is_written_again(const char *path, const char *name)
            strstr(path, "/received/") != NULL;
 }
 
-/* A file system's own folder, and files that are made again if they cannot be used. */
+/* A file system's own folder, files that are made again if they cannot be used, and a folder that
+ * no job reads. */
 static bool is_harmless(const char *name)
 {
     return strcmp(name, "lost+found") == 0 || strcmp(name, "control.sock") == 0 ||
-           strcmp(name, "http.token") == 0;
+           strcmp(name, "http.token") == 0 || strcmp(name, SET_ASIDE_FOLDER) == 0;
 }
 
 static void add(struct found *f, const char *path, uid_t uid)

@@ -11,6 +11,8 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "job/start/kept_files.h"
+#include "job/start/removed.h"
+#include "job/start/set_aside.h"
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/files/remote_roll.h"
 #include "pipeline/output/files/roll.h"
@@ -25,6 +27,13 @@
 
 #define FRESH_BYTES_MAX ((size_t)16 << 20)
 
+/* What goes from the data directory. The first three are only emptied, unless they are set aside.
+ */
+static const char *const entries[] = {"outbox",       "dead_letters",  "late",     "past",
+                                      "store",        PUBLISHED_EPOCH, "given_up", "refused",
+                                      WAITING_FOLDER, "received",      "repairs",  NULL};
+#define EMPTIED_COUNT 3
+
 static char *marker_path(const struct data_folder *d)
 {
     return text_path(d->path, "FRESH");
@@ -35,10 +44,11 @@ struct emptying {
     struct error *e;
 };
 
-struct marking {
+/* --- what the store has --- */
+
+struct listing {
     const struct disk *disk;
-    uint64_t store_id;
-    struct buffer *text;
+    struct set_aside_results *results;
     struct error *e;
 };
 
@@ -46,14 +56,9 @@ struct marking {
  * and would be removed. */
 static int add_target(void *context, const char *folder)
 {
-    struct marking *m = context;
-    int rc = folder_mark_check_unused(m->disk, folder, m->store_id, m->e);
-    if (rc != 0) {
-        return rc;
-    }
-    return buffer_printf(m->text, "%s\n", folder) == 0
-               ? 0
-               : error_set(m->e, MILL_ELIMIT, "the job has written to too many folders");
+    const struct listing *l = context;
+    texts_add(&l->results->folders, memory_text(folder));
+    return folder_mark_check_unused(l->disk, folder, l->results->store_id, l->e);
 }
 
 static int add_rows(void *rows, const struct manifest *m)
@@ -87,42 +92,67 @@ static int read_id(struct store *store, uint64_t *id)
     return rc == 1 ? 0 : MILL_ENOENT;
 }
 
-static uint64_t count_unread_of(struct data_folder *d, struct store *store, uint16_t number)
-{
-    OWNED char *folder = text_format("%s/%u", d->received, number);
-    struct receiver_log_options log = {.disk = &d->disk, .folder = folder, .name = folder};
-    uint64_t bytes = 0;
-    if (read_id(store, &log.key) != 0 ||
-        receiver_source_count(&log, number, store, &bytes, NULL) != 0) {
-        bytes = 0; /* a log that cannot be read is deleted too */
-    }
-    return bytes;
-}
-
 struct counting {
     struct data_folder *d;
     struct store *store;
-    uint64_t bytes;
+    uint64_t store_id;
+    uint64_t unread; /* bytes that no committed epoch has read */
+    bool has_damage;
 };
 
-static int count_unread_folder(void *context, const char *name)
+static int count_log(void *context, const char *name)
 {
     struct counting *c = context;
     char *end = NULL;
     unsigned long number = strtoul(name, &end, 10);
-    if (*end == '\0' && number > 0 && number < UINT16_MAX) {
-        c->bytes += count_unread_of(c->d, c->store, (uint16_t)number);
+    if (*end != '\0' || number == 0 || number >= UINT16_MAX) {
+        return 0;
     }
+    OWNED char *folder = text_path(c->d->received, name);
+    struct receiver_log_options log = {
+        .disk = &c->d->disk, .folder = folder, .name = folder, .key = c->store_id};
+    uint64_t bytes = 0;
+    c->has_damage |= receiver_source_count(&log, (uint16_t)number, c->store, &bytes, NULL) != 0;
+    c->unread += bytes;
     return 0;
 }
 
-/* Return the bytes that were received and that no committed epoch has read. */
-static uint64_t count_unread(struct data_folder *d, struct store *store)
+static bool has_key(struct store *store, const char *name)
 {
-    struct counting c = {.d = d, .store = store};
-    disk_list(&d->disk, d->received, count_unread_folder, &c, NULL);
-    return c.bytes;
+    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
+    return meta_find(store, store_key_text(name), &value, NULL) != 0;
 }
+
+/* Whether an epoch has read received input. In doubt, it has. */
+static bool has_read_received(struct data_folder *d, struct store *store)
+{
+    OWNED_ITERATOR *i =
+        store_iterate(store, STORE_META, (struct slice){"l", 1}, (struct slice){"m", 1});
+    struct slice key;
+    struct slice value;
+    int rc = 0;
+    while ((rc = store_next(i, &key, &value, NULL)) == 1) {
+        uint64_t place[2] = {0}; /* of the text, and of the log's end */
+        if (key.size == store_key_position('l', 0).size &&
+            (position_load(store, 'l', bytes_get_u16(key.data + 1), place, 2, NULL) < 0 ||
+             place[0] > 0)) {
+            return true;
+        }
+    }
+    /* Up to 0.3.0, a log that was removed left only its empty parent. */
+    return rc != 0 || has_key(store, REMOVED_LOG_KEY) ||
+           disk_has_any(&d->disk, d->received, NULL) == 0;
+}
+
+/* An instance that has committed nothing has only what it has just read from the brokers. */
+static bool has_cluster_state(struct store *store)
+{
+    struct slice first_operator = {"\0\1", 2};
+    return has_key(store, "cluster") && has_key(store, "epoch") &&
+           store_has_any(store, STORE_STATE, first_operator, (struct slice){"", 0}, NULL) != 0;
+}
+
+/* --- step 1 --- */
 
 static void report_kept(struct data_folder *d, const char *folder, const char *what)
 {
@@ -142,50 +172,79 @@ static void report_all_kept(struct data_folder *d)
     report_kept(d, refused, "refused row");
 }
 
-static int write_marker(struct data_folder *d, struct store *store, struct error *e)
+static void report_dropped(struct store *store, uint64_t unread)
 {
-    uint64_t id = 0;
-    if (read_id(store, &id) != 0) {
-        return 0; /* a store without an id has written nothing */
-    }
-    OWNED_BUFFER text = {.max = FRESH_BYTES_MAX};
-    int rc = buffer_printf(&text, "%016" PRIx64 "\n", id);
-    struct marking marking = {&d->disk, id, &text, e};
-    rc = rc == 0 ? target_each(store, add_target, &marking, e) : rc;
-    rc = rc == 0 ? remote_notes_retire(&d->disk, d->path, store, id, e) : rc;
     uint64_t rows = count_waiting_rows(store);
     if (rows > 0) {
         log_warn("--fresh drops %" PRIu64 " rows that were committed and not yet published", rows);
     }
-    uint64_t unread = count_unread(d, store);
     if (unread > 0) {
         log_warn("--fresh drops %" PRIu64 " bytes that were received and not yet read", unread);
     }
+}
+
+static int write_marker(struct data_folder *d, const struct set_aside_results *results,
+                        struct error *e)
+{
+    OWNED_BUFFER text = {.max = FRESH_BYTES_MAX};
     OWNED char *path = marker_path(d);
-    rc = rc == 0 ? disk_replace(&d->disk, path, text.data, text.size, e) : rc;
+    int rc = buffer_printf(&text, "%016" PRIx64 "\n", results->store_id);
+    for (uint32_t i = 0; i < results->folders.count && rc == 0; i++) {
+        rc = buffer_printf(&text, "%s\n", results->folders.items[i]);
+    }
+    if (rc != 0) {
+        return error_set(e, MILL_ELIMIT, "the job has written to too many folders");
+    }
+    rc = disk_replace(&d->disk, path, text.data, text.size, e);
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_marker, e) : rc;
+}
+
+static int mark_store(struct data_folder *d, struct store *store, bool may_keep, struct error *e)
+{
+    struct set_aside_results results = {.store_id = 0};
+    if (read_id(store, &results.store_id) != 0) {
+        return 0; /* a store without an id has written nothing */
+    }
+    struct counting c = {.d = d, .store = store, .store_id = results.store_id};
+    (void)disk_list(&d->disk, d->received, count_log, &c, NULL);
+    bool keeps = may_keep && (c.unread > 0 || c.has_damage || has_read_received(d, store) ||
+                              has_cluster_state(store));
+    int rc = target_each(store, add_target, &(struct listing){&d->disk, &results, e}, e);
+    rc = rc == 0 && keeps ? set_aside_begin(d, &results, e) : rc;
+    rc = rc == 0 ? remote_notes_retire(&d->disk, d->path, store, results.store_id, e) : rc;
+    if (rc == 0 && !keeps) {
+        report_dropped(store, c.unread);
+    }
+    rc = rc == 0 ? write_marker(d, &results, e) : rc;
+    texts_clear(&results.folders);
+    return rc;
 }
 
 /* Write FRESH without folders: the store cannot be read, so they are not known.
  * @param what  is wrong with the store, for the message */
-static int write_bare_marker(struct data_folder *d, const char *what, struct error *e)
+static int mark_without_store(struct data_folder *d, const char *what, bool keeps, struct error *e)
 {
+    const struct set_aside_results none = {.store_id = 0};
     log_warn("%s: the stored state %s; --fresh removes what is left, but results elsewhere stay",
              d->path, what);
-    OWNED char *path = marker_path(d);
-    return disk_replace(&d->disk, path, "0000000000000000\n", 17, e);
+    int rc = keeps ? set_aside_begin(d, &none, e) : 0;
+    return rc == 0 ? write_marker(d, &none, e) : rc;
 }
 
-/* EPOCHS is still there after a store was removed by hand, and would not fit a new store. */
-static int check_leftovers(struct data_folder *d, struct error *e)
+/* After a store was removed by hand, EPOCHS and received/ would not fit a new store.
+ * @param has_rest  some of the store's files are left */
+static int mark_leftovers(struct data_folder *d, bool has_rest, bool may_keep, struct error *e)
 {
     OWNED char *path = text_path(d->path, PUBLISHED_EPOCH);
     struct disk_entry entry;
+    bool has_logs = disk_has_any(&d->disk, d->received, NULL) == 1;
     int rc = disk_stat(&d->disk, path, &entry, e);
-    return rc == 0 && entry.exists ? write_bare_marker(d, "is gone", e) : rc;
+    return rc == 0 && (entry.exists || has_logs)
+               ? mark_without_store(d, "is gone", may_keep && (has_logs || has_rest), e)
+               : rc;
 }
 
-int fresh_start(struct data_folder *d, struct error *e)
+static int mark(struct data_folder *d, bool may_keep, struct error *e)
 {
     OWNED char *path = text_path(d->path, "store");
     struct store *store = NULL;
@@ -197,18 +256,17 @@ int fresh_start(struct data_folder *d, struct error *e)
         rc = opened == MILL_ENOSPC ? opened : rc; /* it can be read when there is space */
     }
     if (rc == 0 && opened == 0) {
-        rc = write_marker(d, store, e);
+        rc = mark_store(d, store, may_keep, e);
         store_close(store);
     } else if (rc == 0 && opened != MILL_ENOENT) {
-        rc = write_bare_marker(d, "cannot be opened", e);
+        rc = mark_without_store(d, "cannot be opened", may_keep, e);
     } else if (rc == 0) {
-        rc = check_leftovers(d, e);
+        rc = mark_leftovers(d, disk_has_any(&d->disk, path, NULL) == 1, may_keep, e);
     }
-    if (rc == 0) {
-        report_all_kept(d);
-    }
-    return rc == 0 ? fresh_finish(d, e) : rc;
+    return rc;
 }
+
+/* --- step 2 --- */
 
 /* A service's log is the only trace of a deletion, so report it there.
  * runtime/run/service/manager.h sets the variable. */
@@ -219,27 +277,40 @@ static void report_deleted(const char *what, const char *folder)
     }
 }
 
-static int remove_targets(struct data_folder *d, char *text, struct error *e)
+/* @return 0; MILL_ENOENT: there is no FRESH; MILL_ECORRUPT; a disk error */
+static int read_marker(struct data_folder *d, struct set_aside_results *results, struct error *e)
 {
-    char *line_end = strchr(text, '\n');
-    if (line_end == NULL) {
-        return error_set(e, MILL_ECORRUPT, "%s/FRESH is damaged", d->path);
+    OWNED char *path = marker_path(d);
+    OWNED_BUFFER text = {.max = FRESH_BYTES_MAX};
+    int rc = disk_read(&d->disk, path, &text, e);
+    rc = rc == 0 ? buffer_append_byte(&text, 0) : rc;
+    if (rc != 0) {
+        return rc;
     }
-    uint64_t id = strtoull(text, NULL, 16);
+    const char *end = strchr(text.data, '\n');
+    if (end == NULL) {
+        return error_set(e, MILL_ECORRUPT, "%s is damaged", path);
+    }
+    results->store_id = strtoull(text.data, NULL, 16);
+    for (const char *line = end + 1; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+        texts_add(&results->folders, memory_copy(line, (size_t)(end - line)));
+    }
+    return 0;
+}
+
+static int remove_targets(struct data_folder *d, const struct set_aside_results *results,
+                          struct error *e)
+{
     int rc = 0;
-    for (char *line = line_end + 1; *line != '\0' && rc == 0; line = line_end + 1) {
-        line_end = strchr(line, '\n');
-        if (line_end == NULL) {
-            break;
-        }
-        *line_end = '\0';
+    for (uint32_t i = 0; i < results->folders.count && rc == 0; i++) {
+        const char *folder = results->folders.items[i];
         struct disk_entry entry;
-        rc = disk_stat(&d->disk, line, &entry, e);
+        rc = disk_stat(&d->disk, folder, &entry, e);
         if (rc == 0 && entry.exists) {
-            rc = target_remove(&d->disk, line, id, e);
+            rc = target_remove(&d->disk, folder, results->store_id, NULL, e);
         }
         if (rc == 0 && entry.exists) {
-            report_deleted("the files that the job wrote", line);
+            report_deleted("the files that the job wrote", folder);
         }
     }
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_outputs, e) : rc;
@@ -264,10 +335,8 @@ static int remove_rejected(struct data_folder *d, const char *folder, struct err
 
 static int remove_store(struct data_folder *d, struct error *e)
 {
-    static const char *const entries[] = {"past",    "store",        PUBLISHED_EPOCH, "given_up",
-                                          "refused", WAITING_FOLDER, "received",      "repairs"};
     int rc = 0;
-    for (size_t i = 0; i < sizeof entries / sizeof *entries && rc == 0; i++) {
+    for (size_t i = EMPTIED_COUNT; entries[i] != NULL && rc == 0; i++) {
         OWNED char *path = text_path(d->path, entries[i]);
         rc = tree_remove(path, e);
     }
@@ -281,19 +350,44 @@ static int remove_store(struct data_folder *d, struct error *e)
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_store, e) : rc;
 }
 
-int fresh_finish(struct data_folder *d, struct error *e)
+static int remove_marked(struct data_folder *d, const struct set_aside_results *results,
+                         struct error *e)
 {
-    OWNED char *path = marker_path(d);
-    OWNED_BUFFER text = {.max = FRESH_BYTES_MAX};
-    int rc = disk_read(&d->disk, path, &text, e);
-    if (rc == 0) {
-        rc = buffer_append_byte(&text, 0);
-        rc = rc == 0 ? remove_targets(d, text.data, e) : rc;
-        rc = rc == 0 ? remove_store(d, e) : rc;
-    } else if (rc == MILL_ENOENT) {
-        rc = 0;
+    int rc = set_aside_has_begun(d, e);
+    if (rc != 0) {
+        return rc == 1 ? set_aside_finish(d, entries, results, e) : rc;
     }
+    report_all_kept(d);
+    set_aside_report_earlier(d);
+    rc = remove_targets(d, results, e);
+    return rc == 0 ? remove_store(d, e) : rc;
+}
+
+/* Without FRESH, nothing has moved to a folder that a kill or a refusal has left. */
+static int finish(struct data_folder *d, struct error *e)
+{
+    struct set_aside_results results = {.store_id = 0};
+    int rc = read_marker(d, &results, e);
+    if (rc == 0) {
+        rc = remove_marked(d, &results, e);
+    } else if (rc == MILL_ENOENT) {
+        rc = set_aside_cancel(d, e);
+    }
+    texts_clear(&results.folders);
     return rc;
+}
+
+int fresh_run(struct data_folder *d, enum fresh_mode mode, struct error *e)
+{
+    int rc = mode == FRESH_DISCARD ? set_aside_cancel(d, e) : 0;
+    rc = rc == 0 ? finish(d, e) : rc;
+    if (rc != 0 || mode == FRESH_OFF) {
+        return rc;
+    }
+    rc = fresh_done(d, e); /* the marker of an interrupted --fresh would be finished again */
+    rc = rc == 0 && mode == FRESH_DISCARD ? set_aside_discard_earlier(d, e) : rc;
+    rc = rc == 0 ? mark(d, mode == FRESH_ON, e) : rc;
+    return rc == 0 ? finish(d, e) : rc;
 }
 
 int fresh_done(struct data_folder *d, struct error *e)

@@ -1,9 +1,10 @@
 /*
  * --fresh: start over. The store is removed with all that it has written; otherwise old and new
- * results would mix.
+ * results would mix. If that may be the only copy, it is set aside (set_aside.h), and not deleted:
+ * the job has received input, it has a cluster's state, or its store cannot be read.
  *
  *     1. write and sync FRESH: the store's id, and every folder that it has written to
- *     2. remove its part files and hidden folders there; then the store, EPOCHS, outbox/
+ *     2. remove its part files and hidden folders there, and the store, EPOCHS, outbox/
  *        and received/
  *     3. a new store is made
  *     4. remove FRESH
@@ -18,12 +19,16 @@
 #include "base/error.h"
 #include "job/start/data_folder.h"
 
+enum fresh_mode {
+    FRESH_OFF,
+    FRESH_ON,
+    FRESH_DISCARD /**< set nothing aside, and delete what was set aside before */
+};
+
 /**
- * Do steps 1 and 2, if there is a store. Logs how many unpublished rows and unread bytes are
- * dropped.
+ * Do step 2 if FRESH exists. Then do steps 1 and 2 if `mode` asks for that. Logs what is set aside,
+ * or how many unpublished rows and unread bytes are dropped.
  */
-int fresh_start(struct data_folder *d, struct error *e);
-/** Do step 2, if FRESH exists. */
-int fresh_finish(struct data_folder *d, struct error *e);
+int fresh_run(struct data_folder *d, enum fresh_mode mode, struct error *e);
 /** Do step 4, once the new store exists. */
 int fresh_done(struct data_folder *d, struct error *e);

@@ -102,6 +102,7 @@ void removed_logs_commit_into(const struct removed_logs *g, struct store_batch *
 {
     for (uint32_t i = 0; i < g->count; i++) {
         meta_remove(batch, store_key_position('l', g->numbers[i]));
+        meta_put(batch, store_key_text(REMOVED_LOG_KEY), (struct slice){"", 0});
     }
 }
 

@@ -17,6 +17,7 @@
  *     "clock"                       what the machine's clock has done (epoch/stored_clock.h)
  *     "clock_in_silence"            of a cluster's instance (epoch/times_store.c)
  *     "last_repair"                 the batches of the newest repair (past/repaired.h)
+ *     "input_gone"                  empty: a receiver log was removed (start/removed.h)
  *     "ids"                         what the ids of epochs are made of (output/batch_ids.h)
  *     "dashboard"..., "metrics"     the charts and the series (web/showing.h)
  *     "e" u64                       record of an epoch (history)

@@ -41,7 +41,7 @@ static bool is_settled(struct checkup *c, const char *store)
                      "a restore was interrupted; the next start finishes it. Nothing was read");
     } else if (has(c->path, "FRESH")) {
         findings_add(f, FOUND_NOTE, "FRESH",
-                     "--fresh was interrupted; the next start deletes all. Nothing was read");
+                     "--fresh was interrupted; the next start finishes it. Nothing was read");
     } else if (!has(c->path, store)) {
         findings_add(f, FOUND_STORE, store, "it is missing");
     } else {

@@ -25,6 +25,7 @@
 #include "cluster/cluster.h"
 #include "job/epoch/retry/retry_run.h"
 #include "job/start/data_folder.h"
+#include "job/start/fresh.h"
 #include "pipeline/receive/receiver.h"
 #include "runtime/control/server.h"
 #include "runtime/run/capture.h"
@@ -43,7 +44,7 @@ struct runner;
 struct runner_options {
     struct job_options job;
     const char *data_folder; /**< NULL: a store in memory */
-    bool fresh;
+    enum fresh_mode fresh;
     bool is_supervised; /**< signals after the first change nothing (command/supervised.h) */
     const struct control_method *methods; /**< of the control socket; NULL: there is no socket */
     const struct retry_client

@@ -249,7 +249,9 @@ function M.make(has_failpoints)
    run:flag("--once", "Process the existing input, commit, publish and exit.")
    run:flag("--watch", "Reload the script whenever it is saved, and restart the job if it fails.")
    run:flag("--test", "With --watch: run the script's tests first, and reload it if they pass.")
-   run:flag("--fresh", "Delete the job's state and results, and start over.")
+   run:flag("--fresh", "Start over: delete the job's state and results, or set them aside if they "
+      .. "may be the only copy.")
+   run:flag("--discard", "With --fresh: set nothing aside, and delete what was set aside before.")
    run:flag("--keep-open", "With --once: leave open windows for the next run.")
    run:option("--cut", "With --once: `time` also ends batches at the batch interval.")
       :choices { "time" }

@@ -185,7 +185,7 @@ local function run_version(options)
    local text, stopped, is_withdrawn
    code, text, stopped, is_withdrawn = launch:run {
       shuns_withdrawn = shuns_withdrawn(plan, options),
-      data = data, started = started, once = options.once,
+      data = data, started = started, once = options.once, discard = options.discard,
       fresh = options.fresh, keep_open = options.keep_open, cut_by_time = options.cut == "time",
       virtual_clock = options.clock == "virtual", manual_clock = options.clock == "manual",
       clock_start = options.clock_start, jit_off = options.jit == "off",
@@ -228,6 +228,9 @@ local function contradiction(options)
    if options.test and not options.watch then
       return "--test needs --watch; to run the tests alone: tidemill test " .. options.script
    end
+   if options.discard and not options.fresh then
+      return "--discard needs --fresh; add that, or leave it out"
+   end
    local found = contradiction_of_clock(options)
       or require("tidemill.tools.http").contradiction(options)
    if found then return found end
@@ -251,7 +254,7 @@ local function run_script(options)
          or not wait_for_save(options, spec, begun_ms) then
          return code, text
       end
-      options.fresh = false
+      options.fresh, options.discard = false, false
    end
 end
 

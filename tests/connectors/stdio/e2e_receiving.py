@@ -220,8 +220,8 @@ def fresh_says_what_it_drops(place):
     feed(running, b"a\nb\n")
     wait_until(lambda: oracle.received_lines(jobs.data_of(place)) == b"a\nb\n", "it is received")
     running.kill()
-    jobs.run_once(place, "job.lua", "--fresh").exits(0).says("--fresh drops 4 bytes that were "
-                                                             "received and not yet read")
+    jobs.run_once(place, "job.lua", "--fresh", "--discard").exits(0).says(
+        "--fresh drops 4 bytes that were received and not yet read")
     check_equal(came(place), b"", "lines")
 
 

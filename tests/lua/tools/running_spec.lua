@@ -54,6 +54,7 @@ describe("run", function()
          options_of("--data", "d", "--once", "--fresh", "--cut", "time", "--clock", "virtual",
             "--jit", "off", "-q", "PATH"))
       assert.is_true(options_of("--clock", "manual", "-q", "PATH").manual_clock)
+      assert.is_true(options_of("--fresh", "--discard", "PATH").discard)
    end)
 
    it("says as much as is wanted, and how", function()

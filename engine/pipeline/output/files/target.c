@@ -143,7 +143,7 @@ static int refuse_later(const struct scan *scan)
                      ": it is older than its results, as a backup is. Restore the newer data "
                      "directory; or go on with --publish-again %s, which removes the newer results "
                      "to compute them again, or sets them aside if the input cannot be read again; "
-                     "or start over with --fresh, which deletes all results",
+                     "or start over with --fresh, which removes all results",
                      folder, scan->newest, scan->epoch, folder);
 }
 

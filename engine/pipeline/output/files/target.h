@@ -110,5 +110,9 @@ int target_remove_later(const struct target *t, uint64_t epoch, const char *asid
                         struct error *e);
 
 /** Remove what a store wrote to a folder (--fresh): its part files, the folders of
- *  save_as_text_files if nothing else is in them, and the hidden folder. */
-int target_remove(const struct disk *disk, const char *folder, uint64_t store_id, struct error *e);
+ *  save_as_text_files if nothing else is in them, and the hidden folder.
+ *  @param aside  a folder that they are moved to, on any file system; NULL: they are deleted */
+int target_remove(const struct disk *disk, const char *folder, uint64_t store_id, const char *aside,
+                  struct error *e);
+/** Returns the bytes of the files that target_remove would take, as far as they can be listed. */
+uint64_t target_measure(const struct disk *disk, const char *folder, uint64_t store_id);

@@ -3,6 +3,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "pipeline/output/files/target.h"
 #include "pipeline/output/files/target_internal.h"
 
@@ -18,13 +19,24 @@ struct removal {
     const char *aside; /* the folder that they are moved to; NULL: they are deleted */
 };
 
+/* No rename leads to another file system. The file stays until its copy is synced. */
 static int move_aside(const struct removal *removal, const char *path, const char *name)
 {
+    const struct disk *disk = removal->disk;
     OWNED char *to = text_path(removal->aside, name);
-    int rc =
-        removal->count > 1 ? 0 : disk_make_folder_safe(removal->disk, removal->aside, removal->e);
-    rc = rc == 0 ? disk_rename(removal->disk, path, to, removal->e) : rc;
-    return rc == 0 ? disk_sync_folder(removal->disk, removal->aside, removal->e) : rc;
+    int rc = removal->count > 1 ? 0 : disk_make_folder_safe(disk, removal->aside, removal->e);
+    if (rc != 0) {
+        return rc;
+    }
+    if (disk->ops != NULL) { /* a test's disk is one file system */
+        return disk_rename(disk, path, to, removal->e);
+    }
+    if (disk_rename(disk, path, to, NULL) == 0) {
+        return 0;
+    }
+    rc = tree_copy(path, to, removal->e);
+    rc = rc == 0 ? disk_sync_folder(disk, removal->aside, removal->e) : rc;
+    return rc == 0 ? disk_remove(disk, path, removal->e) : rc;
 }
 
 static int remove_one(void *context, const char *name)
@@ -42,6 +54,14 @@ static int remove_one(void *context, const char *name)
     OWNED char *path = text_path(removal->folder, name);
     return removal->aside != NULL ? move_aside(removal, path, name)
                                   : disk_remove(removal->disk, path, removal->e);
+}
+
+static int remove_files(struct removal *removal)
+{
+    int rc = disk_list(removal->disk, removal->folder, remove_one, removal, removal->e);
+    return rc == 0 && removal->aside != NULL && removal->count > 0
+               ? disk_sync_folder(removal->disk, removal->aside, removal->e)
+               : rc;
 }
 
 /* save_as_text_files ends names in "-<time in ms>" and perhaps a suffix. */
@@ -74,7 +94,7 @@ static int remove_sub_folder(void *context, const char *name)
     int rc = disk_stat(parent->disk, path, &entry, parent->e);
     if (rc == 0 && entry.is_folder &&
         disk_list(parent->disk, path, target_is_hidden_name, NULL, NULL) != 1) {
-        rc = disk_list(parent->disk, path, remove_one, &parts, parent->e);
+        rc = remove_files(&parts);
         rc = rc == 0 ? disk_list(parent->disk, path, remove_sub_folder, &parts, parent->e) : rc;
         parent->count += parts.count;
         if (is_partition && parts.count == 0) {
@@ -88,16 +108,25 @@ static int remove_sub_folder(void *context, const char *name)
 }
 
 /* STORE goes last, so that the next start can finish a removal that was cut short. */
-static int remove_all(const struct disk *disk, const struct target *t, struct error *e)
+static int remove_all(const struct target *t, const char *aside, struct error *e)
 {
-    struct removal parts = {disk, t->folder, t->store8, e, 0, 0, NULL};
-    struct removal hidden = {disk, t->hidden, NULL, e, 0, 0, NULL};
-    int rc = disk_list(disk, t->folder, remove_one, &parts, e);
+    const struct disk *disk = t->disk;
+    OWNED char *hidden_aside =
+        aside == NULL ? NULL : text_format("%s/" HIDDEN_PREFIX "%s", aside, t->store8);
+    struct removal parts = {disk, t->folder, t->store8, e, 0, 0, aside};
+    struct removal hidden = {disk, t->hidden, NULL, e, 0, 0, hidden_aside};
+    int rc = remove_files(&parts);
     rc = rc == 0 ? disk_list(disk, t->folder, remove_sub_folder, &parts, e) : rc;
-    rc = rc == 0 ? disk_list(disk, t->hidden, remove_one, &hidden, e) : rc;
+    rc = rc == 0 ? remove_files(&hidden) : rc;
     rc = rc == 0 ? disk_sync_folder(disk, t->folder, e) : rc;
     OWNED char *path = target_hidden_path(t, STORE_FILE);
-    rc = rc == 0 ? disk_remove(disk, path, e) : rc;
+    if (rc == 0 && aside != NULL) {
+        hidden.count++;
+        rc = move_aside(&hidden, path, STORE_FILE);
+        rc = rc == 0 ? disk_sync_folder(disk, hidden_aside, e) : rc;
+    } else if (rc == 0) {
+        rc = disk_remove(disk, path, e);
+    }
     rc = rc == 0 ? disk_remove_folder(disk, t->hidden, e) : rc;
     return rc == 0 ? disk_sync_folder(disk, t->folder, e) : rc;
 }
@@ -106,21 +135,22 @@ int target_remove_later(const struct target *t, uint64_t epoch, const char *asid
                         struct error *e)
 {
     struct removal parts = {t->disk, t->folder, t->store8, e, epoch, 0, aside};
-    int rc = disk_list(t->disk, t->folder, remove_one, &parts, e);
+    int rc = remove_files(&parts);
     rc = rc == 0 ? disk_list(t->disk, t->folder, remove_sub_folder, &parts, e) : rc;
     rc = rc == 0 && parts.count > 0 ? disk_sync_folder(t->disk, t->folder, e) : rc;
     *count = parts.count;
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
-int target_remove(const struct disk *disk, const char *folder, uint64_t store_id, struct error *e)
+int target_remove(const struct disk *disk, const char *folder, uint64_t store_id, const char *aside,
+                  struct error *e)
 {
     struct target t;
     target_init(&t, disk, folder, store_id);
     uint64_t id = 0;
     int rc = target_read_store_file(disk, t.hidden, &id, NULL);
     if (rc == 0 && id == store_id) {
-        rc = remove_all(disk, &t, e);
+        rc = remove_all(&t, aside, e);
     } else if (rc == MILL_ENOENT) {
         /* An interrupted claim or removal may have left a hidden folder without STORE. */
         OWNED char *path = target_hidden_path(&t, STORE_FILE ".tmp");
@@ -132,4 +162,40 @@ int target_remove(const struct disk *disk, const char *folder, uint64_t store_id
     }
     target_deinit(&t);
     return rc;
+}
+
+struct measure {
+    const struct target *t;
+    const char *folder;
+    uint64_t bytes;
+};
+
+static int measure_one(void *context, const char *name)
+{
+    struct measure *m = context;
+    char store8[STORE8_BYTES + 1];
+    uint64_t epoch = 0;
+    struct disk_entry entry = {.exists = false};
+    OWNED char *path = text_path(m->folder, name);
+    (void)disk_stat(m->t->disk, path, &entry, NULL);
+    if (!entry.is_folder) {
+        bool is_part = target_parse_part(name, store8, &epoch) && strcmp(store8, m->t->store8) == 0;
+        m->bytes += is_part || strcmp(m->folder, m->t->hidden) == 0 ? entry.size : 0;
+    } else if (strchr(name, '=') != NULL || is_folder_of_batch(name) ||
+               strcmp(path, m->t->hidden) == 0) {
+        struct measure inner = {m->t, path, 0};
+        (void)disk_list(m->t->disk, path, measure_one, &inner, NULL);
+        m->bytes += inner.bytes;
+    }
+    return 0;
+}
+
+uint64_t target_measure(const struct disk *disk, const char *folder, uint64_t store_id)
+{
+    struct target t;
+    target_init(&t, disk, folder, store_id);
+    struct measure m = {&t, folder, 0};
+    (void)disk_list(disk, folder, measure_one, &m, NULL);
+    target_deinit(&t);
+    return m.bytes;
 }

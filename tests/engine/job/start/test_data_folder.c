@@ -51,7 +51,7 @@ static int open_again(struct fixture *x)
 {
     shut(x);
     x->e = (struct error){0};
-    int rc = data_folder_open(&x->d, x->path, NULL, false, &x->e);
+    int rc = data_folder_open(&x->d, x->path, NULL, FRESH_OFF, &x->e);
     x->is_open = rc == 0;
     return rc;
 }

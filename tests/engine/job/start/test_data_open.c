@@ -28,13 +28,13 @@ static void a_second_engine_is_refused(void **state)
     struct error e = {0};
     char pid[32];
     char *path = text_path(*state, "a/job");
-    assert_int_equal(data_folder_open(&first, path, NULL, false, &e), 0);
-    assert_int_equal(data_folder_open(&second, path, NULL, false, &e), MILL_EREFUSED);
+    assert_int_equal(data_folder_open(&first, path, NULL, FRESH_OFF, &e), 0);
+    assert_int_equal(data_folder_open(&second, path, NULL, FRESH_OFF, &e), MILL_EREFUSED);
     snprintf(pid, sizeof pid, "(process %ld)", (long)getpid());
     assert_non_null(strstr(e.message, "is in use by another tidemill"));
     assert_non_null(strstr(e.message, pid));
     data_folder_close(&first);
-    assert_int_equal(data_folder_open(&second, path, NULL, true, &e), 0);
+    assert_int_equal(data_folder_open(&second, path, NULL, FRESH_ON, &e), 0);
     data_folder_close(&second);
     memory_free(path);
 }
@@ -47,7 +47,7 @@ static void a_file_in_its_place_is_an_error(void **state)
     FILE *f = fopen(parent, "w");
     assert_non_null(f);
     fclose(f);
-    assert_int_equal(data_folder_open(&d, path, NULL, false, NULL), MILL_EIO);
+    assert_int_equal(data_folder_open(&d, path, NULL, FRESH_OFF, NULL), MILL_EIO);
     memory_free(path);
     memory_free(parent);
 }

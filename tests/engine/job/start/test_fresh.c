@@ -17,7 +17,7 @@ static const char script[] = "local s = job:text_file_stream('FOLDER/in')\n"
 static void run(struct run *x, bool fresh)
 {
     run_plan(x, "", script);
-    x->options.fresh = fresh;
+    x->options.fresh = fresh ? FRESH_ON : FRESH_OFF;
     if (run_once(x) != 0) {
         fail_msg("%s", x->error.message);
     }
@@ -79,7 +79,7 @@ static void rows_that_are_dropped_are_counted(void **state)
     assert_int_equal(run_once(x), MILL_EPIPE);
     x->out_code = 0;
     run_plan(x, "", "job:text_file_stream('FOLDER/in'):to_stdout()");
-    x->options.fresh = true;
+    x->options.fresh = FRESH_ON;
     assert_int_equal(run_once(x), 0);
     assert_string_equal(x->out, "\"one\"\n\"two\"\n");
 }
@@ -93,7 +93,7 @@ static void folders_of_any_name_are_remembered(void **state)
     assert_int_equal(chdir(x->folder), 0);
     for (int fresh = 0; fresh < 2; fresh++) {
         run_plan(x, "", "job:text_file_stream('FOLDER/in'):to_files('ext1')");
-        x->options.fresh = fresh != 0;
+        x->options.fresh = fresh != 0 ? FRESH_ON : FRESH_OFF;
         int rc = run_once(x);
         if (rc != 0) {
             assert_int_equal(chdir(here), 0);
@@ -123,7 +123,7 @@ static void it_is_finished_wherever_it_ends(void **state)
     for (size_t i = 0; i < sizeof points / sizeof *points; i++) {
         set_failpoint(points[i], "eio@1+");
         run_plan(x, "", script);
-        x->options.fresh = true;
+        x->options.fresh = FRESH_ON;
         assert_int_equal(run_once(x), MILL_EIO);
         set_failpoint(points[i], "delay@1000000");
         run(x, false);
@@ -155,7 +155,7 @@ static void a_store_that_cannot_be_opened_is_removed(void **state)
     run_plan(x, "", "job:text_file_stream('FOLDER/in'):to_stdout()");
     assert_int_not_equal(run_once(x), 0);
     run_plan(x, "", "job:text_file_stream('FOLDER/in'):to_stdout()");
-    x->options.fresh = true;
+    x->options.fresh = FRESH_ON;
     if (run_once(x) != 0) {
         fail_msg("%s", x->error.message);
     }

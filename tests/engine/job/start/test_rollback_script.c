@@ -37,7 +37,7 @@ static bool is_kept(struct run *x)
     struct store_key key = store_key_rollback_script(STATE);
     buffer_init(&value, MIB);
     char *data = memory_text(run_path(x, "data"));
-    if (data_folder_open(&d, data, NULL, false, &x->error) != 0) {
+    if (data_folder_open(&d, data, NULL, FRESH_OFF, &x->error) != 0) {
         fail_msg("%s", x->error.message);
     }
     memory_free(data);

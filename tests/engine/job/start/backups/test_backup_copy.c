@@ -63,11 +63,11 @@ static void a_copy_that_was_broken_off_is_refused(void **state)
     begin(x, &b, &d);
     assert_int_equal(backup_take(&d, &x->error), 0);
     data_folder_close(&d);
-    assert_int_equal(data_folder_open(&d, run_path(x, "data/backup"), NULL, true, &x->error),
+    assert_int_equal(data_folder_open(&d, run_path(x, "data/backup"), NULL, FRESH_ON, &x->error),
                      MILL_EREFUSED);
     close(b.lock); /* the client was killed */
     memory_free(b.folder);
-    assert_int_equal(data_folder_open(&d, run_path(x, "data/backup"), NULL, true, &x->error),
+    assert_int_equal(data_folder_open(&d, run_path(x, "data/backup"), NULL, FRESH_ON, &x->error),
                      MILL_EREFUSED);
     assert_non_null(strstr(x->error.message, "an incomplete backup"));
     assert_int_equal(data_folder_open_existing(&d, run_path(x, "data"), &x->error), 0);

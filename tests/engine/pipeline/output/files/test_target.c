@@ -390,12 +390,12 @@ static void removing_takes_the_store_s_own_only(void **state)
     write(w, "out/part-99999999-0000000001-0000.json", "x");
     write(w, "out/notes.txt", "x");
     write(w, HIDDEN "/open-1-0000000001", "x");
-    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL), 0);
+    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL), 0);
     assert_false(exists(w, "out/part-1a2b3c4d-0000000001-0000.json"));
     assert_false(exists(w, HIDDEN));
     assert_true(exists(w, "out/part-99999999-0000000001-0000.json"));
     assert_true(exists(w, "out/notes.txt"));
-    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL), 0);
+    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL), 0);
 }
 
 static void removing_takes_what_a_claim_left_that_was_cut_short(void **state)
@@ -404,7 +404,7 @@ static void removing_takes_what_a_claim_left_that_was_cut_short(void **state)
     assert_int_equal(open_at(w, 0), 0);
     assert_int_equal(disk_remove(&w->disk, STORE, NULL), 0);
     write(w, HIDDEN "/STORE.tmp", "x");
-    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL), 0);
+    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL), 0);
     assert_false(exists(w, HIDDEN));
 }
 
@@ -426,7 +426,7 @@ static void removing_takes_the_folders_of_batches(void **state)
     write(w, "out/words-1700000001000.txt/part-1a2b3c4d-0000000002-0000.txt", "x");
     write(w, "out/words-1700000003000/part-99999999-0000000001-0000.txt", "x");
     write(w, "out/words-1700000003000/part-1a2b3c4d-0000000001-0000.txt", "x");
-    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL), 0);
+    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL), 0);
     for (size_t i = 0; i < 3; i++) {
         assert_false(exists(w, folders[i]));
     }
@@ -442,7 +442,7 @@ static void what_another_store_has_taken_over_is_not_removed(void **state)
     assert_int_equal(open_at(w, 0), 0);
     write(w, STORE, "1a2b3c4d00000000\n");
     write(w, "out/part-1a2b3c4d-0000000001-0000.json", "x");
-    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL), 0);
+    assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL), 0);
     assert_true(exists(w, "out/part-1a2b3c4d-0000000001-0000.json"));
     assert_true(exists(w, STORE));
 }
@@ -460,9 +460,9 @@ static void a_removal_can_be_done_again(void **state)
         write(w, HIDDEN "/open-1-0000000001", "x");
         write(w, "out/notes.txt", "x");
         fake_disk_fail(w->fake, step, MILL_EIO);
-        (void)target_remove(&w->disk, "out", WORLD_STORE_ID, NULL);
+        (void)target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL);
         fake_disk_fail(w->fake, 0, 0);
-        assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL), 0);
+        assert_int_equal(target_remove(&w->disk, "out", WORLD_STORE_ID, NULL, NULL), 0);
         assert_false(exists(w, "out/part-1a2b3c4d-0000000001-0000.json"));
         assert_false(exists(w, HIDDEN));
         assert_true(exists(w, "out/notes.txt"));
