@@ -134,6 +134,8 @@ static void succeed(struct file_watch *w, struct known_file *f, struct known_fil
         f->packed_size = f->next_packed_size = old->packed_size;
         f->head = old->head;
         f->text = old->text;
+        old->offset = old->next_offset = 0; /* its bytes are not lost when it is forgotten */
+        old->packed_size = old->next_packed_size = 0;
     } else if (old->offset > 0) {
         log_warn("%s was replaced by other content, which is read from its start", url);
     }

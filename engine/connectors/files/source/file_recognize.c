@@ -150,6 +150,9 @@ static void move(struct recognizer *c, const struct file_relative *relative, uin
     bool is_assumed = !is_sure(c, i, relative, sample);
     listed->size = sample->now.size; /* the copy may have grown since the listing */
     listed->mtime_ns = sample->now.mtime_ns;
+    if (!sample->content.is_packed && sample->content.size < f->offset) {
+        file_registry_lose(c->registry, f, f->offset - sample->content.size);
+    }
     known_file_continue(f, &sample->content, &sample->packed, sample->now.size);
     file_registry_move(c->registry, f, i);
     if (is_assumed) {

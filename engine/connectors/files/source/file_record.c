@@ -7,7 +7,8 @@
 #include "base/memory.h"
 #include "pipeline/client/s3/s3.h"
 
-#define SOURCE_VERSION  1
+#define SOURCE_VERSION  2
+#define VERSION_NO_LOSS 1 /* in this version the record of a source lacked `lost` */
 #define RECORD_VERSION  2
 #define VERSION_NO_TAIL 1 /* in this version a record ended with `missed` */
 #define SOURCE_KEY_SIZE 3
@@ -164,10 +165,23 @@ int file_record_decode(struct slice key, struct slice value, struct known_file *
     return 0;
 }
 
+void file_losses_add(struct file_losses *l, const struct known_file *f, uint64_t bytes)
+{
+    if (bytes > 0) {
+        l->files += bytes == f->offset;
+        l->bytes += bytes;
+        l->serial_end = f->serial < l->serial_end ? l->serial_end : f->serial + 1;
+    }
+}
+
 void file_source_record_encode(const struct file_source_record *record, struct buffer *into)
 {
     int failed = bytes_add_u8(into, SOURCE_VERSION);
     failed |= bytes_add_u32(into, record->next_serial);
+    failed |= bytes_add_u32(into, record->lost.files);
+    failed |= bytes_add_u64(into, record->lost.bytes);
+    failed |= bytes_add_u32(into, record->lost.uncounted);
+    failed |= bytes_add_u32(into, record->lost.serial_end);
     failed |= bytes_add_u8(into, record->was_polled);
     check(failed == 0);
 }
@@ -178,10 +192,18 @@ int file_source_record_decode(struct slice key, struct slice value,
     struct reader r;
     reader_init(&r, value.data, value.size);
     uint8_t version = reader_u8(&r);
-    record->next_serial = reader_u32(&r);
+    *record = (struct file_source_record){.next_serial = reader_u32(&r),
+                                          .lacks_losses = version == VERSION_NO_LOSS};
+    if (!record->lacks_losses) {
+        record->lost.files = reader_u32(&r);
+        record->lost.bytes = reader_u64(&r);
+        record->lost.uncounted = reader_u32(&r);
+        record->lost.serial_end = reader_u32(&r);
+    }
     uint8_t was_polled = reader_u8(&r);
     record->was_polled = was_polled == 1;
-    if (r.failed || reader_left(&r) > 0 || version != SOURCE_VERSION || was_polled > 1) {
+    bool is_version_known = record->lacks_losses || version == SOURCE_VERSION;
+    if (r.failed || reader_left(&r) > 0 || !is_version_known || was_polled > 1) {
         return fail(key, e);
     }
     return 0;

@@ -1,14 +1,16 @@
 /*
  * How a source's files are written in the store, in META (big endian):
  *
- *     "f" u16 source              ->  version u8, next serial u32, was polled u8
+ *     "f" u16 source              ->  version u8, next serial u32, lost {files u32, bytes u64,
+ *                                     uncounted u32, serial end u32}, was polled u8
  *     "f" u16 source u32 serial   ->  version u8, flags u8, device u64, inode u64, birth u64,
  *                                     name, head {size u32, hash u64, marks u32...}, offset u64,
  *                                     packed size u64, size u64, mtime u64, missed u64,
  *                                     tail u64, copy of u32, text {size u32, hash u64}
  *
- * Version 1 of the second one ends with `missed`, and can still be read. The first one sorts
- * directly before the others. A record that no encoder can have written is damage.
+ * Version 1 of the first one lacks `lost`, and that of the second one ends with `missed`. Both can
+ * still be read. The first one sorts directly before the others. A record that no encoder can have
+ * written is damage.
  */
 #pragma once
 
@@ -23,10 +25,23 @@
 
 #define FILE_RECORD_BYTES_MAX 4096
 
+/** What was read, and is in no known file any more. */
+struct file_losses {
+    uint32_t files;      /**< of which nothing is left */
+    uint64_t bytes;      /**< of text, also of files of which a part is left */
+    uint32_t uncounted;  /**< files that a release without this count has forgotten, read or not */
+    uint32_t serial_end; /**< all these files have smaller serials */
+};
+
+/** @param bytes  of what was read of the file; 0 changes nothing */
+void file_losses_add(struct file_losses *l, const struct known_file *f, uint64_t bytes);
+
 /** What the store keeps of a source as a whole. */
 struct file_source_record {
     uint32_t next_serial; /**< never given to two files */
     bool was_polled;      /**< its folder was listed once */
+    struct file_losses lost;
+    bool lacks_losses; /**< it was decoded from version 1 */
 };
 
 struct store_key file_record_source_key(uint16_t source);

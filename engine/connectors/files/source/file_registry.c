@@ -283,8 +283,15 @@ void file_registry_retire(struct file_registry *r, struct known_file *f)
     f->is_dirty = true;
 }
 
+void file_registry_lose(struct file_registry *r, const struct known_file *f, uint64_t bytes)
+{
+    file_losses_add(&r->source.lost, f, bytes);
+    r->has_lost = true; /* also without bytes: in version 1 the file would count as uncounted */
+}
+
 static void forget_content(struct file_registry *r, struct known_file *f)
 {
+    file_registry_lose(r, f, f->offset);
     r->has_few_touched = false;
     f->offset = f->next_offset = 0;
     f->packed_size = f->next_packed_size = 0;
@@ -346,6 +353,7 @@ static int add_all(struct file_registry *r, bool was_inside, bool is_read, struc
 
 static void forget(struct file_registry *r, struct known_file *f)
 {
+    file_registry_lose(r, f, f->offset);
     file_numbers_add(&r->forgotten, f->serial);
     memory_free(f->name);
 }
@@ -412,6 +420,24 @@ static int load_one(struct file_registry *r, struct slice key, struct slice valu
     return 0;
 }
 
+/* Each serial was given to a file. If that has no record, or one without content after --reread,
+ * nobody knows how much of it was read. */
+static void find_uncounted(struct file_registry *r)
+{
+    struct file_losses *lost = &r->source.lost;
+    uint32_t expected = 0;
+    lost->uncounted = r->source.next_serial;
+    for (uint32_t i = 0; i < r->count; i++) {
+        const struct known_file *f = &r->files[i];
+        if ((f->flags & FILE_RETIRED) == 0 || f->head.size > 0) {
+            lost->uncounted--;
+            lost->serial_end = f->serial > expected ? f->serial : lost->serial_end;
+            expected = f->serial + 1;
+        }
+    }
+    lost->serial_end = r->source.next_serial > expected ? r->source.next_serial : lost->serial_end;
+}
+
 int file_registry_load(struct file_registry *r, uint16_t source, struct store *store,
                        struct error *e)
 {
@@ -427,6 +453,9 @@ int file_registry_load(struct file_registry *r, uint16_t source, struct store *s
         rc = rc == 0 ? store_next(i, &key, &value, e) : rc;
     }
     store_iterate_end(i);
+    if (rc == 0 && r->source.lacks_losses) {
+        find_uncounted(r);
+    }
     return rc;
 }
 
@@ -451,7 +480,7 @@ void file_registry_commit_into(struct file_registry *r, uint16_t source, struct 
 {
     struct buffer value;
     buffer_init(&value, FILE_RECORD_BYTES_MAX);
-    if (r->is_source_dirty) {
+    if (r->is_source_dirty || r->has_lost) {
         struct store_key key = file_record_source_key(source);
         file_source_record_encode(&r->source, &value);
         put(batch, &key, &value);
@@ -483,7 +512,7 @@ void file_registry_committed(struct file_registry *r)
         f->packed_size = f->next_packed_size;
         f->tail = f->next_tail;
     }
-    r->is_source_dirty = false;
+    r->is_source_dirty = r->has_lost = false;
     r->forgotten.count = 0;
     r->touched.count = 0;
     r->has_few_touched = true;

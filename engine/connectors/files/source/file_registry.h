@@ -13,6 +13,7 @@
  *   the listing: by (mtime, name).
  * - A missing file is forgotten after FILE_FORGET_MS, a file that was written again after ten
  *   minutes. A listing without any files does not count: the folder may not be mounted.
+ * - What was read of a file counts as lost when the file is forgotten, skipped or read again.
  * - Two names of one file are one file. The first name in the listing counts.
  *
  * Pure: no files, no clock. Owner: one file source. Pointers to files hold until the next finish.
@@ -54,6 +55,7 @@ struct file_registry {
     uint32_t capacity;
     struct file_source_record source; /**< what is kept of the source itself */
     bool is_source_dirty;             /**< it is to be written with the next commit */
+    bool has_lost;                    /**< so it is; but that alone is no reason for a commit */
     struct file_backlog backlog;      /**< what there is to read; filled after a listing */
     struct file_numbers touched;      /**< indices of files that changed since the last commit */
     bool has_few_touched; /**< no other file is to be written, or has next_... of its own */
@@ -118,6 +120,9 @@ void file_registry_reread(struct file_registry *r, struct known_file *f);
 
 /** Nothing of the file is read any more, until it is written again. */
 void file_registry_skip(struct file_registry *r, struct known_file *f);
+
+/** Count bytes that were read of a file as lost. Call this before its offset changes. */
+void file_registry_lose(struct file_registry *r, const struct known_file *f, uint64_t bytes);
 
 /** A file is read or changed in the running epoch. Between a listing and the commit, each change of
  * a file must be noted with this. */
