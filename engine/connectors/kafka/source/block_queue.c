@@ -117,7 +117,7 @@ bool block_queue_next(struct block_queue *f, struct source_block *block)
 {
     struct message_batch *p = NULL;
     while ((p = f->is_rerun ? take_again(f) : take_new(f)) != NULL) {
-        f->positions->items[p->partition].handed = p->after;
+        positions_hand(&f->positions->items[p->partition], &p->messages, p->after);
         f->positions->items[p->partition].is_at_end = p->is_at_end;
         if (p->messages.count > 0) {
             *block = hand_out(f, p);

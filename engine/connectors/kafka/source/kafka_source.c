@@ -26,7 +26,6 @@
 #include "pipeline/state/keys.h"
 #include "pipeline/state/shard_notes.h"
 
-#define RECORD_BYTES_MAX ((size_t)LIMIT_KAFKA_PARTITIONS_MAX * 512)
 /* Stands for the partitions that the source may not know. */
 #define UNKNOWN_PARTITIONS LIMIT_KAFKA_PARTITIONS_MAX
 
@@ -276,13 +275,14 @@ static uint32_t changed_shards(const struct kafka_source *s)
 static int put_positions(struct kafka_source *s, uint32_t shards, struct store_batch *batch,
                          struct error *e)
 {
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
+    OWNED_BUFFER value = {.max = POSITIONS_BYTES_MAX};
     if (positions_encode(&s->positions, shards, &value) != 0) {
         return error_set(e, MILL_ELIMIT, "%s: the names of topics are too long", s->label);
     }
     struct slice bytes = {value.size > 0 ? value.data : "", value.size};
     if (s->share == NULL) {
         meta_put(batch, store_key_position('p', s->base.store_id), bytes);
+        positions_put_histories(&s->positions, s->base.store_id, batch);
     } else {
         shard_note_put(batch, shards_next(shards, 0), s->note, bytes);
     }
@@ -341,7 +341,7 @@ static void each_partition(const struct source *base, source_partition_fn fn, vo
 
 static int load_note(struct kafka_source *s, struct store *store, uint32_t shard, struct error *e)
 {
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
+    OWNED_BUFFER value = {.max = POSITIONS_BYTES_MAX};
     int rc = shard_note_find(store, shard, s->note, &value, e);
     s->begun |= (uint32_t)(rc == 1) << shard;
     return rc == 1 ? positions_decode(&s->positions, buffer_slice(&value), e) : rc;
@@ -485,11 +485,10 @@ static void close_source(struct source *base)
 
 static int load_positions(struct kafka_source *s, struct store *store, struct error *e)
 {
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
-    int rc = meta_find(store, store_key_position('p', s->base.store_id), &value, e);
+    int rc = positions_load(&s->positions, store, s->base.store_id, e);
     s->shards = SHARDS_ALL;
     s->begun = rc == 1 ? SHARDS_ALL : 0;
-    return rc == 1 ? positions_decode(&s->positions, buffer_slice(&value), e) : rc;
+    return rc < 0 ? rc : 0;
 }
 
 static int start_threads(struct kafka_source *s, const struct source_options *o, struct error *e)

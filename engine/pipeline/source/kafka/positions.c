@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/state/keys.h"
 
 /* The hash covers only what is kept of a message that is too large. */
 struct kafka_position position_after(const struct message *m)
@@ -71,6 +72,8 @@ struct kafka_partition *positions_add(struct positions *all, struct slice topic,
             .name = p->name,
             .committed = at,
             .handed = at,
+            .history.first = OFFSET_UNKNOWN,
+            .handed_history.first = OFFSET_UNKNOWN,
             .end = OFFSET_UNKNOWN,
             .shard = share_shard_of(p->topic, number),
         };
@@ -85,6 +88,21 @@ void positions_forget(struct positions *all)
         all->items[i].is_assigned = false;
         all->items[i].is_forgotten = all->has_forgotten = true;
     }
+}
+
+/* A partition goes back only if its topic was created again, and the loss was accepted. */
+void positions_hand(struct kafka_partition *p, const struct messages *m,
+                    struct kafka_position after)
+{
+    struct kafka_history *h = &p->handed_history;
+    uint64_t from = m->count > 0 ? m->entries[0].offset : after.next;
+    if (from < p->handed.next) {
+        uint64_t lost = h->lost + (h->is_late ? p->handed.next : h->count);
+        *h = (struct kafka_history){.first = OFFSET_UNKNOWN, .lost = lost};
+    }
+    h->first = h->first == OFFSET_UNKNOWN && m->count > 0 ? from : h->first;
+    h->count += m->count;
+    p->handed = after;
 }
 
 static bool has_moved(const struct kafka_partition *p)
@@ -107,6 +125,7 @@ void positions_commit(struct positions *all)
         struct kafka_partition *p = &all->items[i];
         p->may_skip = p->may_skip && !has_moved(p) && !p->is_at_end;
         p->committed = p->handed;
+        p->history = p->handed_history;
         p->block_count = 0;
     }
 }
@@ -117,6 +136,7 @@ void positions_rewind(struct positions *all)
         struct kafka_partition *p = &all->items[i];
         p->is_at_end = p->is_at_end && !has_moved(p);
         p->handed = p->committed;
+        p->handed_history = p->history;
         p->block_count = 0;
     }
 }
@@ -137,6 +157,11 @@ int positions_encode(const struct positions *all, uint32_t shards, struct buffer
     return into->failed ? MILL_ELIMIT : 0;
 }
 
+static int fail(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "the stored offsets of a Kafka source are damaged");
+}
+
 int positions_decode(struct positions *all, struct slice bytes, struct error *e)
 {
     struct reader r;
@@ -149,8 +174,66 @@ int positions_decode(struct positions *all, struct slice bytes, struct error *e)
         at.mark_hash = reader_u64(&r);
         bool is_valid = !r.failed && number >= 0 && at.next <= INT64_MAX && at.mark_end <= at.next;
         if (!is_valid || positions_add(all, topic, number, at) == NULL) {
-            return error_set(e, MILL_ECORRUPT, "the stored offsets of a Kafka source are damaged");
+            return fail(e);
         }
     }
     return 0;
+}
+
+/* --- a job that runs alone --- */
+
+static struct store_key history_key(uint16_t source)
+{
+    struct store_key key = store_key_position('p', source);
+    key.bytes[key.size++] = 'h';
+    return key;
+}
+
+/* Without a record, the history of a partition that was read begins now. */
+static int load_histories(struct positions *all, struct store *store, uint16_t source,
+                          struct error *e)
+{
+    OWNED_BUFFER value = {.max = POSITIONS_BYTES_MAX};
+    int rc = meta_find(store, history_key(source), &value, e);
+    struct reader r;
+    reader_init(&r, value.size > 0 ? value.data : "", value.size);
+    for (uint32_t i = 0; i < all->count; i++) {
+        struct kafka_partition *p = &all->items[i];
+        if (rc == 1) {
+            p->history.first = reader_u64(&r);
+            p->history.count = reader_u64(&r);
+            p->history.lost = reader_u64(&r);
+            p->history.is_late = reader_u8(&r) != 0;
+        } else if (p->committed.mark_end > 0) {
+            p->history = (struct kafka_history){.first = p->committed.next, .is_late = true};
+        }
+        p->handed_history = p->history;
+    }
+    return rc < 0 ? rc : r.failed || reader_left(&r) > 0 ? fail(e) : 1;
+}
+
+int positions_load(struct positions *all, struct store *store, uint16_t source, struct error *e)
+{
+    OWNED_BUFFER value = {.max = POSITIONS_BYTES_MAX};
+    int rc = meta_find(store, store_key_position('p', source), &value, e);
+    if (rc != 1) {
+        return rc;
+    }
+    rc = positions_decode(all, buffer_slice(&value), e);
+    return rc == 0 ? load_histories(all, store, source, e) : rc;
+}
+
+void positions_put_histories(const struct positions *all, uint16_t source,
+                             struct store_batch *batch)
+{
+    OWNED_BUFFER value = {.max = POSITIONS_BYTES_MAX};
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct kafka_history *h = &all->items[i].handed_history;
+        (void)!bytes_add_u64(&value, h->first);
+        (void)!bytes_add_u64(&value, h->count);
+        (void)!bytes_add_u64(&value, h->lost);
+        (void)!bytes_add_u8(&value, h->is_late);
+    }
+    meta_put(batch, history_key(source),
+             (struct slice){value.size > 0 ? value.data : "", value.size});
 }

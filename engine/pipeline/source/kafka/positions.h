@@ -7,17 +7,22 @@
  *
  * The store keeps, in META, "p" u16 source -> for each partition: string topic, u32 number,
  * u64 next, u64 mark_end, u64 mark_hash. In a cluster, each shard has such a list in a note.
+ * A job that runs alone also keeps "p" u16 source "h" -> for each partition, in the same order:
+ * u64 first, u64 count, u64 lost, u8 is_late. Releases up to 0.3.0 lack that record.
  *
  * Pure. Owner: the source. Partitions are never removed, so their indexes and names stay valid.
  */
 #pragma once
 
 #include "base/error.h"
+#include "base/limits.h"
 #include "pipeline/data/messages.h"
 #include "pipeline/flow/share.h"
+#include "pipeline/state/store.h"
 
-#define OFFSET_UNKNOWN UINT64_MAX
-#define POSITIONS_NOTE "source\n%s" /**< with the source's identity */
+#define OFFSET_UNKNOWN      UINT64_MAX
+#define POSITIONS_BYTES_MAX ((size_t)LIMIT_KAFKA_PARTITIONS_MAX * 512) /**< of a record */
+#define POSITIONS_NOTE      "source\n%s" /**< with the source's identity */
 
 struct kafka_position {
     uint64_t next;     /**< the first offset that was not read */
@@ -25,19 +30,29 @@ struct kafka_position {
     uint64_t mark_hash;
 };
 
+/** What was read of a partition before its position. */
+struct kafka_history {
+    uint64_t first; /**< the offset of the first message; OFFSET_UNKNOWN: there was none */
+    uint64_t count; /**< of the messages from there on */
+    uint64_t lost;  /**< messages of former topics of this name */
+    bool is_late;   /**< the history begins at `first`, and the job had read messages before */
+};
+
 struct kafka_partition {
     char *topic;
     int32_t number;
     char *name; /**< as Kafka's tools write it: "clicks-3" */
     struct kafka_position committed;
-    struct kafka_position handed; /**< with the blocks of the running epoch */
-    uint32_t block_count;         /**< the number of those blocks */
-    uint64_t end;                 /**< as the brokers said last, or OFFSET_UNKNOWN */
-    uint32_t shard;               /**< the shard that reads it in a cluster */
-    bool is_forgotten;            /**< its position is void; positions_find skips it */
-    bool is_assigned;             /**< the source reads it */
-    bool is_at_end;               /**< it had no more messages at `handed` */
-    bool may_skip;                /**< if `committed` is lost, go on with what the topic has */
+    struct kafka_position handed;        /**< with the blocks of the running epoch */
+    uint32_t block_count;                /**< the number of those blocks */
+    struct kafka_history history;        /**< up to `committed`... */
+    struct kafka_history handed_history; /**< ...and up to `handed` */
+    uint64_t end;                        /**< as the brokers said last, or OFFSET_UNKNOWN */
+    uint32_t shard;                      /**< the shard that reads it in a cluster */
+    bool is_forgotten;                   /**< its position is void; positions_find skips it */
+    bool is_assigned;                    /**< the source reads it */
+    bool is_at_end;                      /**< it had no more messages at `handed` */
+    bool may_skip; /**< if `committed` is lost, go on with what the topic has */
 };
 
 struct positions {
@@ -62,6 +77,10 @@ struct kafka_partition *positions_add(struct positions *all, struct slice topic,
 /** Forget all partitions. A partition that is added again gets its old index. */
 void positions_forget(struct positions *all);
 
+/** The running epoch takes the next messages of a partition. @param m  may be empty */
+void positions_hand(struct kafka_partition *p, const struct messages *m,
+                    struct kafka_position after);
+
 /** Returns the shards of the partitions that the running epoch has moved; 0 if nothing moved. */
 uint32_t positions_moved_shards(const struct positions *all);
 void positions_commit(struct positions *all);
@@ -75,3 +94,10 @@ void positions_rewind(struct positions *all);
 int positions_encode(const struct positions *all, uint32_t shards, struct buffer *into);
 /** @return 0, or MILL_ECORRUPT */
 int positions_decode(struct positions *all, struct slice bytes, struct error *e);
+
+/** Loads the positions and histories of a job that runs alone.
+ *  @return 1; 0: the source has never run; MILL_ECORRUPT, MILL_EIO */
+int positions_load(struct positions *all, struct store *store, uint16_t source, struct error *e);
+/** Adds the histories to a batch, as they are after the running epoch. */
+void positions_put_histories(const struct positions *all, uint16_t source,
+                             struct store_batch *batch);

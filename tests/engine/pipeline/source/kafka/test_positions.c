@@ -43,6 +43,28 @@ static void the_record_comes_back_whole_or_is_refused(void **state)
     assert_null(positions_find(&back, topic, 2));
 }
 
+static void hand_offsets(struct kafka_partition *p, uint64_t from, uint32_t count)
+{
+    const struct messages m = {.entries = &(struct message_entry){.offset = from}, .count = count};
+    positions_hand(p, &m, (struct kafka_position){from + count, from + count, 1});
+}
+
+static void the_history_begins_again_with_another_topic(void **state)
+{
+    (void)state;
+    OWNED_POSITIONS all = {0};
+    struct kafka_partition *p = positions_add(&all, topic, 3, start);
+    hand_offsets(p, 6, 9);
+    positions_rewind(&all);
+    hand_offsets(p, 7, 2);
+    hand_offsets(p, 10, 3);
+    positions_commit(&all);
+    assert_true(p->history.first == 7 && p->history.count == 5 && p->history.lost == 0);
+    hand_offsets(p, 0, 20);
+    positions_commit(&all);
+    assert_true(p->history.first == 0 && p->history.count == 20 && p->history.lost == 5);
+}
+
 static void their_number_has_a_limit(void **state)
 {
     (void)state;
@@ -58,6 +80,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_commit_ends_the_right_to_skip),
         cmocka_unit_test(the_record_comes_back_whole_or_is_refused),
+        cmocka_unit_test(the_history_begins_again_with_another_topic),
         cmocka_unit_test(their_number_has_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
