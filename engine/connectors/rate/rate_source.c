@@ -21,7 +21,8 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "pipeline/source/past_kind.h"
+#include "base/text.h"
+#include "pipeline/source/earlier_kind.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_report.h"
@@ -273,20 +274,30 @@ static void close_source(struct source *base)
     memory_free(of(base));
 }
 
+/* @return as position_load */
+static int load_rate(struct store *store, uint16_t store_id, struct rate *rate, uint64_t *position,
+                     struct error *e)
+{
+    uint64_t n[NUMBER_COUNT];
+    int rc = position_load(store, 'n', store_id, n, NUMBER_COUNT, e);
+    if (rc == 1 && (n[3] == 0 || n[1] > n[0])) {
+        return error_set(e, MILL_ECORRUPT, "the record META n/%u of a source's position is damaged",
+                         store_id);
+    }
+    *rate = (struct rate){.first = n[1], .since_ms = (int64_t)n[2], .rows_per_second = n[3]};
+    *position = n[0];
+    return rc;
+}
+
 /* A rate that changed begins with the first value that was not committed. */
 static int load_position(struct rate_source *s, struct store *store, struct error *e)
 {
-    uint64_t n[NUMBER_COUNT];
-    int rc = position_load(store, 'n', s->base.store_id, n, NUMBER_COUNT, e);
+    struct rate old = {0};
+    int rc = load_rate(store, s->base.store_id, &old, &s->position, e);
     if (rc <= 0) {
         return rc;
     }
-    struct rate old = {.first = n[1], .since_ms = (int64_t)n[2], .rows_per_second = n[3]};
-    if (old.rows_per_second == 0 || old.first > n[0]) {
-        return error_set(e, MILL_ECORRUPT, "the record META n/%u of a source's position is damaged",
-                         s->base.store_id);
-    }
-    s->position = s->at = s->plan_end = n[0];
+    s->at = s->plan_end = s->position;
     s->has_begun = true;
     s->is_stored = old.rows_per_second == s->rate.rows_per_second;
     if (s->is_stored) {
@@ -336,16 +347,20 @@ static bool add_location(const struct source *base, const struct reason_location
 
 /* --- the past: the details are the rate --- */
 
+static void add_rate(const struct rate *rate, struct buffer *details)
+{
+    (void)!bytes_add_u64(details, rate->first);
+    (void)!bytes_add_u64(details, (uint64_t)rate->since_ms);
+    (void)!bytes_add_u64(details, rate->rows_per_second);
+    (void)!bytes_add_u64(details, (uint64_t)rate->offset_ms);
+}
+
 static void describe(struct source *base, const struct source_block *block,
                      const struct source_done *done, struct buffer *details)
 {
     (void)block;
     (void)done;
-    const struct rate *rate = &of(base)->rate;
-    (void)!bytes_add_u64(details, rate->first);
-    (void)!bytes_add_u64(details, (uint64_t)rate->since_ms);
-    (void)!bytes_add_u64(details, rate->rows_per_second);
-    (void)!bytes_add_u64(details, (uint64_t)rate->offset_ms);
+    add_rate(&of(base)->rate, details);
 }
 
 static int take(struct source_finder *f, const struct recorded_block *b, struct source_block *block,
@@ -363,11 +378,62 @@ static int take(struct source_finder *f, const struct recorded_block *b, struct 
     return in.failed || !is_right ? section_fail(e) : 0;
 }
 
+/* --- earlier input: the values since the rate last changed --- */
+
+struct rate_earlier {
+    struct source_earlier base;
+    struct rate rate;
+    uint64_t at;
+    uint64_t end;
+};
+
+static int open_earlier(struct source_earlier *base, struct store *store, uint16_t store_id,
+                        struct error *e)
+{
+    struct rate_earlier *x = (struct rate_earlier *)base;
+    int rc = load_rate(store, store_id, &x->rate, &x->end, e);
+    x->at = x->rate.first;
+    if (x->at > 0) {
+        struct earlier_amount gone = earlier_count(x->at, "value", "values");
+        earlier_miss(
+            base, text_format("rate_stream made %s at another rate, which is not kept", gone.text));
+    }
+    return rc < 0 ? rc : 0;
+}
+
+static int fill_earlier(struct source_earlier *base, struct error *e)
+{
+    (void)e;
+    struct rate_earlier *x = (struct rate_earlier *)base;
+    OWNED_BUFFER details = {.max = sizeof x->rate};
+    add_rate(&x->rate, &details);
+    base->room = base->is_first ? 1 : base->room;
+    while (x->at < x->end && !earlier_is_full(base)) {
+        uint64_t count = least_offset(BLOCK_VALUES, (base->room - 1) / RECORD_BYTES + 1);
+        count = least_offset(count, x->end - x->at);
+        struct source_block block = {.partition_name = "rate",
+                                     .start = x->at,
+                                     .end = x->at + count,
+                                     .bytes = count * RECORD_BYTES};
+        earlier_add(base,
+                    (struct recorded_block){block, block.end, .details = buffer_slice(&details)});
+        x->at = block.end;
+    }
+    return 0;
+}
+
+static const struct source_earlier_ops earlier_ops = {
+    .size = sizeof(struct rate_earlier),
+    .open = open_earlier,
+    .fill = fill_earlier,
+};
+
 static const struct source_past_ops past_ops = {
     .letter = 'n',
     .describe = describe,
     .size = sizeof(struct source_finder),
     .take = take,
+    .earlier = &earlier_ops,
     .add_location = add_location,
 };
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/backoff.h"
+#include "connectors/files/source/again/file_earlier.h"
 #include "connectors/s3/object_list.h"
 #include "pipeline/source/source_past.h"
 
@@ -25,14 +26,19 @@ static struct object_finder *of(struct source_finder *f)
     return (struct object_finder *)f;
 }
 
-void object_past_describe(const struct known_file *known, const struct source_block *block,
-                          const struct source_done *done, struct buffer *details)
+static void add_object(const struct known_file *known, struct buffer *details)
 {
     (void)!bytes_add_string(details, known->name, strlen(known->name));
     (void)!bytes_add_u64(details, (uint64_t)known->identity.birth_ns);
     (void)!bytes_add_u64(details, known->size);
     (void)!bytes_add_u64(details, (uint64_t)known->mtime_ns);
     (void)!bytes_add_u64(details, known->identity.device);
+}
+
+void object_past_describe(const struct known_file *known, const struct source_block *block,
+                          const struct source_done *done, struct buffer *details)
+{
+    add_object(known, details);
     file_past_describe(known, block, done, details);
 }
 
@@ -153,3 +159,19 @@ uint64_t object_past_find_line(struct source_finder *base, const struct reason_l
     bool has_copy = f->copy.path != NULL && f->partition == at->partition;
     return has_copy ? file_past_find_line(&f->files.base, &in_copy, bytes_max) : 0;
 }
+
+/* --- earlier input --- */
+
+static int open_earlier(struct source_earlier *x, struct store *store, uint16_t store_id,
+                        struct error *e)
+{
+    ((struct file_earlier *)x)->add_details = add_object;
+    return file_earlier_open(x, store, store_id, e);
+}
+
+const struct source_earlier_ops object_earlier_ops = {
+    .size = sizeof(struct file_earlier),
+    .open = open_earlier,
+    .fill = file_earlier_fill,
+    .close = file_earlier_close,
+};

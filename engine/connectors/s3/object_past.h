@@ -21,6 +21,9 @@ struct object_finder {
 void object_past_describe(const struct known_file *known, const struct source_block *block,
                           const struct source_done *done, struct buffer *details);
 
+/** As for files (files/source/again/file_earlier.h). */
+extern const struct source_earlier_ops object_earlier_ops;
+
 /* As in source_past_ops. */
 int object_past_open(struct source_finder *f, const struct source_options *o, struct error *e);
 void object_past_close(struct source_finder *f);

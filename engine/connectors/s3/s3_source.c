@@ -527,6 +527,7 @@ static const struct source_past_ops past_ops = {
     .find = object_past_find,
     .take = object_past_take,
     .give_back = file_past_give_back,
+    .earlier = &object_earlier_ops,
     .find_line = object_past_find_line,
     .add_location = file_watch_add_location,
 };

@@ -20,6 +20,8 @@ struct source_finder {
     bool reads_otherwise;
 };
 
+struct source_earlier_ops;
+
 struct source_past_ops {
     char letter; /**< the first byte of its sections; it is stored */
 
@@ -43,6 +45,8 @@ struct source_past_ops {
                 struct error *e);
     /** Releases the `input` of a block once no worker holds it. May be NULL. */
     void (*give_back)(struct source_finder *f, void *input);
+
+    const struct source_earlier_ops *earlier; /**< source/earlier_kind.h */
 
     /** As in source_report_ops, with the same meaning of NULL. */
     uint64_t (*find_line)(struct source_finder *f, const struct reason_location *at,

@@ -11,9 +11,10 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/source/earlier_kind.h"
 #include "pipeline/source/joined_reader.h"
-#include "pipeline/source/past_kind.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/requests.h"
 #include "pipeline/source/source.h"
@@ -315,11 +316,86 @@ static int take(struct source_finder *f, const struct recorded_block *b, struct 
     return 0;
 }
 
+/* --- earlier input: the batches of this script's list --- */
+
+struct queue_finder {
+    struct source_finder base;
+    const struct slice *batches; /* borrowed */
+    uint32_t count;
+};
+
+struct queue_earlier {
+    struct source_earlier base;
+    uint64_t at;
+    uint64_t end;
+};
+
+static int open_finder(struct source_finder *base, const struct source_options *o, struct error *e)
+{
+    (void)e;
+    struct queue_finder *f = (struct queue_finder *)base;
+    f->batches = o->batches;
+    f->count = o->batch_count;
+    return 0;
+}
+
+static int open_earlier(struct source_earlier *base, struct store *store, uint16_t store_id,
+                        struct error *e)
+{
+    struct queue_earlier *x = (struct queue_earlier *)base;
+    uint64_t read = 0;
+    int rc = position_load(store, 'q', store_id, &read, 1, e);
+    x->end = least_offset(read, ((const struct queue_finder *)base->finder)->count);
+    if (read > x->end) {
+        struct earlier_amount gone = earlier_count(read - x->end, "batch", "batches");
+        earlier_miss(base, text_format("%s of queue_stream %s not in the script any more",
+                                       gone.text, earlier_verb(read - x->end)));
+        base->has_gap = true;
+    }
+    return rc < 0 ? rc : 0;
+}
+
+static bool has_records(const struct graph_source *graph, struct slice batch)
+{
+    uint32_t count = 0;
+    return graph->gives_values
+               ? msgpack_array_header(batch.data, batch.size, &count) == 0 || count > 0
+               : batch.size > 0;
+}
+
+static int fill_earlier(struct source_earlier *base, struct error *e)
+{
+    (void)e;
+    struct queue_earlier *x = (struct queue_earlier *)base;
+    const struct graph_source *graph = base->finder->graph;
+    for (; x->at < x->end && base->section.block_count == 0; x->at++) {
+        struct slice batch = ((const struct queue_finder *)base->finder)->batches[x->at];
+        struct source_block block = {.partition_name = graph_source_name(graph),
+                                     .start = x->at,
+                                     .end = x->at + 1,
+                                     .bytes = batch.size,
+                                     .starts_a_record = true,
+                                     .takes_unfinished = true};
+        if (has_records(graph, batch)) {
+            earlier_add(base, (struct recorded_block){block, block.end, .details = batch});
+        }
+    }
+    return 0;
+}
+
+static const struct source_earlier_ops earlier_ops = {
+    .size = sizeof(struct queue_earlier),
+    .open = open_earlier,
+    .fill = fill_earlier,
+};
+
 static const struct source_past_ops past_ops = {
     .letter = 'q',
     .describe = describe,
-    .size = sizeof(struct source_finder),
+    .size = sizeof(struct queue_finder),
+    .open = open_finder,
     .take = take,
+    .earlier = &earlier_ops,
     .add_location = add_value_location,
 };
 

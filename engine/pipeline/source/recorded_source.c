@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "pipeline/source/past_kind.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/source_past.h"
 
@@ -148,6 +147,7 @@ int source_feed(struct source *base, struct slice section, struct error *e)
     s->finder->reads_otherwise =
         s->kind->cuts_bytes && s->section.reading != section_reading(s->finder->graph);
     if (s->finder->reads_otherwise) {
+        check(!s->section.blocks[0].is_earlier); /* it was cut for another script */
         cut_anew(s);
     }
     return 0;
@@ -225,7 +225,7 @@ static void block_done(struct source *base, const struct source_block *block,
     }
     const struct recorded_block *b = &s->section.blocks[s->out[at].index];
     bool is_same = done->next == b->next && (!block->is_summed || done->sum == b->sum);
-    if (!is_same && !s->finder->reads_otherwise && !is_empty(s->kind, b)) {
+    if (!is_same && !b->is_earlier && !s->finder->reads_otherwise && !is_empty(s->kind, b)) {
         error_set(&s->changed, MILL_ENOENT,
                   "%s was changed after the job had read it, between bytes %" PRIu64
                   " and %" PRIu64,
@@ -320,6 +320,13 @@ int recorded_source_open(const struct source_ops *kind, const struct source_opti
     }
     *result = &s->base;
     return 0;
+}
+
+struct source_finder *recorded_source_finder(struct source *s, const struct source_past_ops **kind)
+{
+    check(s->fed.data != NULL);
+    *kind = of(s)->kind;
+    return of(s)->finder;
 }
 
 /* --- checking --- */

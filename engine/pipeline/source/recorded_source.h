@@ -4,8 +4,11 @@
  */
 #pragma once
 
-#include "pipeline/source/source.h"
+#include "pipeline/source/past_kind.h"
 
 /** As source_open. @param kind  of the source that the job has */
 int recorded_source_open(const struct source_ops *kind, const struct source_options *o,
                          struct source **result, struct error *e);
+
+/** Borrowed until the source is closed. @param kind  out: the functions of that finder */
+struct source_finder *recorded_source_finder(struct source *s, const struct source_past_ops **kind);

@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 
-enum { STARTS_A_RECORD = 1, TAKES_UNFINISHED = 2, IS_STREAM = 4, IS_SUMMED = 8 };
+enum { STARTS_A_RECORD = 1, TAKES_UNFINISHED = 2, IS_STREAM = 4, IS_SUMMED = 8, IS_EARLIER = 16 };
 
 #define SEQUENCE_MASK (SOURCE_ORDER(1, 0) - 1)
 
@@ -170,7 +170,8 @@ static void encode_block(const struct recorded_block *r, struct buffer *into)
     }
     (void)!bytes_add_u8(into, (uint8_t)(b->starts_a_record * STARTS_A_RECORD +
                                         b->takes_unfinished * TAKES_UNFINISHED +
-                                        b->is_stream * IS_STREAM + b->is_summed * IS_SUMMED));
+                                        b->is_stream * IS_STREAM + b->is_summed * IS_SUMMED +
+                                        r->is_earlier * IS_EARLIER));
     (void)!bytes_add_string(into, b->partition_name, strlen(b->partition_name));
     (void)!bytes_add_string(into, r->details.data, r->details.size);
 }
@@ -209,6 +210,7 @@ static void decode_block(struct section *s, struct reader *in)
     b->takes_unfinished = (flags & TAKES_UNFINISHED) != 0;
     b->is_stream = (flags & IS_STREAM) != 0;
     b->is_summed = (flags & IS_SUMMED) != 0;
+    r.is_earlier = (flags & IS_EARLIER) != 0;
     struct slice name = reader_string(in);
     r.details = reader_string(in);
     in->failed = in->failed || b->start > b->end;

@@ -31,6 +31,9 @@ struct recorded_block {
     struct slice details; /**< the kind's own: how the bytes are found and recognized */
     /** For joined blocks: the first block's; `details` are the last block's. */
     struct slice first_details;
+    /** No batch has read this very block (source_earlier.h). `next` is how far its partition was
+     *  read, and not where its own records end. */
+    bool is_earlier;
 };
 
 /** All zero: it is empty. */

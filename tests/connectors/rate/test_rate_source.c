@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/source/earlier_given.h"
 #include "pipeline/source/reading.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_given.h"
@@ -258,6 +259,28 @@ static void a_damaged_position_is_said(void **state)
     assert_non_null(strstr(e.message, "META n/7"));
 }
 
+static void earlier_values_are_made_again_since_the_rate_changed(void **state)
+{
+    struct fixture *f = *state;
+    struct earlier_given g = {0};
+    struct source_block block;
+    run(f, 2000, 0, 8);
+    assert_string_equal(earlier_begin(&g, f->given.options), "");
+    assert_true(*earlier_read(&g, 1000) != '\0' && g.values == 1);
+    assert_true(*earlier_read(&g, 1000) != '\0' && g.values == 7);
+    assert_int_equal(earlier_feed(&g, 1000), 0);
+    given_number(&f->given, "rows_per_second", 2);
+    reopen(f);
+    run(f, 4000, 8, 12);
+    assert_string_equal(earlier_begin(&g, f->given.options),
+                        "rate_stream made 8 values at another rate, which is not kept");
+    assert_true(earlier_feed(&g, 1000) > 0 && earlier_feed(&g, 1000) > 0);
+    assert_int_equal(g.source->ops->next_block(g.source, &block, NULL), 1);
+    assert_true(block.start == 9 && block.end == 12);
+    expect_record(&block, 11, 3500);
+    earlier_end(&g);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 TEST_SUITE()
@@ -274,6 +297,7 @@ TEST_SUITE()
         TEST(rows_end_it),
         TEST(with_once_all_are_taken_at_once),
         TEST(a_damaged_position_is_said),
+        TEST(earlier_values_are_made_again_since_the_rate_changed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "connectors/files/source/again/file_earlier.h"
 #include "connectors/files/source/again/file_past.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/file_poll.h"
@@ -515,6 +516,7 @@ static const struct source_past_ops past_ops = {
     .find = file_past_find,
     .take = file_past_take,
     .give_back = file_past_give_back,
+    .earlier = &file_earlier_ops,
     .find_line = file_past_find_line,
     .add_location = file_watch_add_location,
 };

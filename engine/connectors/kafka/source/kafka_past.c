@@ -28,6 +28,7 @@ struct wanted {
     uint64_t mark_end;
     uint64_t mark_hash;
     struct kafka_lane *lane;
+    bool is_span; /* any messages before mark_end will do, up to `count` */
 };
 
 static struct kafka_finder *of(struct source_finder *f)
@@ -162,24 +163,32 @@ static int say_other(const struct wanted *w, struct error *e)
                      w->block->partition_name, w->block->start, w->mark_end - 1);
 }
 
-static int find_range(struct kafka_finder *f, const struct wanted *w, bool asks, struct error *e)
+static int ask_range(struct kafka_finder *f, const struct wanted *w, struct error *e)
 {
     struct kafka_lane *l = w->lane;
-    if (asks || (uint64_t)l->end < w->mark_end) {
-        int64_t first = 0;
-        int64_t end = 0;
-        rd_kafka_resp_err_t code = kafka.query_watermark_offsets(
-            f->client.handle, l->name, l->number, &first, &end, (int)answer_ms());
-        if (code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION ||
-            code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
-            return say_other(w, e);
-        }
-        if (code != 0) {
-            return error_set(e, MILL_EFAILED, "%s: %s cannot be read again: %s", f->label,
-                             w->block->partition_name, kafka.err2str(code));
-        }
-        l->first = first;
-        l->end = end;
+    int64_t first = 0;
+    int64_t end = 0;
+    rd_kafka_resp_err_t code = kafka.query_watermark_offsets(f->client.handle, l->name, l->number,
+                                                             &first, &end, (int)answer_ms());
+    if (code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION ||
+        code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
+        return say_other(w, e);
+    }
+    if (code != 0) {
+        return error_set(e, MILL_EFAILED, "%s: %s cannot be read again: %s", f->label,
+                         w->block->partition_name, kafka.err2str(code));
+    }
+    l->first = first;
+    l->end = end;
+    return 0;
+}
+
+static int find_range(struct kafka_finder *f, const struct wanted *w, bool asks, struct error *e)
+{
+    const struct kafka_lane *l = w->lane;
+    int rc = asks || (uint64_t)l->end < w->mark_end ? ask_range(f, w, e) : 0;
+    if (rc != 0) {
+        return rc;
     }
     if ((uint64_t)l->first > w->block->start) {
         return error_set(e, MILL_ENOENT,
@@ -216,7 +225,7 @@ static int add_message(struct kafka_finder *f, const struct wanted *w, const rd_
 {
     struct message message = fetcher_read_message(m, f->wants_headers ? &f->headers : NULL);
     w->lane->next = message.offset + 1;
-    if (message.offset < w->block->start) {
+    if (message.offset < w->block->start || (w->is_span && message.offset >= w->mark_end)) {
         return 0;
     }
     if (converter_is_needed(&f->converter) &&
@@ -231,8 +240,12 @@ static int add_message(struct kafka_finder *f, const struct wanted *w, const rd_
 static int take_error(struct kafka_finder *f, const struct wanted *w, const rd_kafka_message_t *m,
                       struct error *e)
 {
+    if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF && (uint64_t)m->offset < w->mark_end) {
+        return find_range(f, w, true, e);
+    }
     if (m->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-        return (uint64_t)m->offset >= w->mark_end ? say_other(w, e) : find_range(f, w, true, e);
+        w->lane->next = w->mark_end;
+        return w->is_span ? 0 : say_other(w, e);
     }
     if (m->err == RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET) {
         int rc = find_range(f, w, true, e);
@@ -245,13 +258,19 @@ static int take_error(struct kafka_finder *f, const struct wanted *w, const rd_k
     return 0;
 }
 
+static bool lacks_messages(const struct wanted *w, const struct messages *m)
+{
+    return w->lane->next < w->mark_end && m->count < w->count &&
+           !(w->is_span && messages_are_full(m));
+}
+
 static int read_messages(struct kafka_finder *f, const struct wanted *w, struct messages *into,
                          struct error *e)
 {
     struct kafka_lane *l = w->lane;
     int64_t silent_us = 0; /* when the silence began */
     int rc = 0;
-    while (rc == 0 && l->next < w->mark_end && into->count < w->count) {
+    while (rc == 0 && lacks_messages(w, into)) {
         rd_kafka_message_t *m = kafka.consume_queue(l->queue, silent_us == 0 ? 0 : WAIT_MS);
         if (m != NULL && m->err == 0) {
             silent_us = 0;
@@ -292,25 +311,119 @@ static bool are_wanted(const struct messages *m, const struct wanted *w)
     return mark.mark_end == w->mark_end && mark.mark_hash == w->mark_hash;
 }
 
+/* @param result  is set unless this fails */
+static int fetch(struct kafka_finder *f, const struct wanted *w, struct message_batch **result,
+                 struct error *e)
+{
+    int rc = w->lane->queue == NULL ? find_range(f, w, false, e) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    if (w->lane->queue == NULL || w->lane->next > w->block->start) {
+        start_lane(f, w->lane, w->block->start);
+    }
+    struct message_batch *p = message_batch_create(&f->spares);
+    rc = read_messages(f, w, &p->messages, e);
+    rc = rc == 0 && !w->is_span && !are_wanted(&p->messages, w) ? say_other(w, e) : rc;
+    if (rc != 0) {
+        stop_lane(w->lane);
+        kafka_past_give_back(&f->base, p);
+        return rc;
+    }
+    *result = p;
+    return 0;
+}
+
+/* --- spans --- */
+
+/* @param block  out: `w` points to it */
+static int want_span(struct kafka_finder *f, const struct kafka_span *span,
+                     struct source_block *block, struct wanted *w, struct error *e)
+{
+    const struct kafka_partition *p = span->partition;
+    struct slice topic = {p->topic, least_offset(strlen(p->topic), TOPIC_BYTES_MAX)};
+    *block = (struct source_block){.partition_name = p->name, .start = span->from};
+    *w = (struct wanted){block, UINT32_MAX, .mark_end = span->end, .is_span = true};
+    int rc = f->has_client ? 0 : open_client(f, e);
+    w->lane = rc == 0 ? lane_of(f, span->index, topic, p->number) : NULL;
+    return rc;
+}
+
+int kafka_past_find_oldest(struct kafka_finder *f, const struct kafka_span *span, uint64_t *oldest,
+                           struct error *e)
+{
+    struct source_block block;
+    struct wanted w;
+    int rc = want_span(f, span, &block, &w, e);
+    rc = rc == 0 ? ask_range(f, &w, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    *oldest = (uint64_t)w.lane->first;
+    return (uint64_t)w.lane->end < span->end ? say_other(&w, e) : 0;
+}
+
+int kafka_past_read(struct kafka_finder *f, struct kafka_span *span, bool only_one,
+                    struct message_batch **result, struct error *e)
+{
+    struct source_block block;
+    struct wanted w;
+    int rc = want_span(f, span, &block, &w, e);
+    w.count = only_one ? 1 : w.count;
+    rc = rc == 0 ? fetch(f, &w, result, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct message_batch *p = *result;
+    span->from = least_offset(w.lane->next, span->end);
+    if (only_one || span->from == span->end) {
+        stop_lane(w.lane);
+    }
+    if (p->messages.count == 0) {
+        kafka_past_give_back(&f->base, p);
+        return 0;
+    }
+    p->partition = span->index;
+    p->after = mark_of(&p->messages);
+    p->messages.topic = (struct slice){w.lane->name, strlen(w.lane->name)};
+    p->messages.partition = w.lane->number;
+    *(f->ahead == NULL ? &f->ahead : &f->last_ahead->next) = p;
+    f->last_ahead = p;
+    return 0;
+}
+
+static struct message_batch *take_ahead(struct kafka_finder *f)
+{
+    struct message_batch *p = f->ahead;
+    f->ahead = p->next;
+    p->next = NULL;
+    return p;
+}
+
+void kafka_past_drop_ahead(struct kafka_finder *f)
+{
+    while (f->ahead != NULL) {
+        kafka_past_give_back(&f->base, take_ahead(f));
+    }
+}
+
+/* --- the finder --- */
+
+static bool is_ahead(const struct kafka_finder *f, const struct wanted *w)
+{
+    return f->ahead != NULL && f->ahead->partition == w->block->partition &&
+           are_wanted(&f->ahead->messages, w);
+}
+
 int kafka_past_take(struct source_finder *base, const struct recorded_block *b,
                     struct source_block *block, struct error *e)
 {
     struct kafka_finder *f = of(base);
     struct wanted w;
     int rc = read_details(f, b, &w, e);
-    rc = rc == 0 && w.lane->queue == NULL ? find_range(f, &w, false, e) : rc;
+    struct message_batch *p = rc == 0 && is_ahead(f, &w) ? take_ahead(f) : NULL;
+    rc = rc == 0 && p == NULL ? fetch(f, &w, &p, e) : rc;
     if (rc != 0) {
-        return rc;
-    }
-    if (w.lane->queue == NULL || w.lane->next > block->start) {
-        start_lane(f, w.lane, block->start);
-    }
-    struct message_batch *p = message_batch_create(&f->spares);
-    rc = read_messages(f, &w, &p->messages, e);
-    rc = rc == 0 && !are_wanted(&p->messages, &w) ? say_other(&w, e) : rc;
-    if (rc != 0) {
-        stop_lane(w.lane);
-        kafka_past_give_back(base, p);
         return rc;
     }
     p->messages.topic.size = strlen(w.lane->name);
@@ -350,5 +463,6 @@ void kafka_past_close(struct source_finder *base)
     }
     memory_free(f->lanes);
     message_batches_destroy(f->spares);
+    message_batches_destroy(f->ahead);
     buffer_deinit(&f->headers);
 }

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "connectors/kafka/source/block_queue.h"
 #include "connectors/kafka/source/discovery.h"
+#include "connectors/kafka/source/kafka_earlier.h"
 #include "connectors/kafka/source/kafka_past.h"
 #include "pipeline/client/codec.h"
 #include "pipeline/source/source_cluster.h"
@@ -557,6 +558,7 @@ static const struct source_past_ops past_ops = {
     .find = kafka_past_find,
     .take = kafka_past_take,
     .give_back = kafka_past_give_back,
+    .earlier = &kafka_earlier_ops,
     .add_location = add_location,
 };
 

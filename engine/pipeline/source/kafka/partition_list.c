@@ -200,6 +200,16 @@ static int start_at(struct partition_list *s, const char *name, uint64_t offset,
     return 0;
 }
 
+bool partition_list_starts_at_oldest(const struct settings *settings)
+{
+    for (uint32_t i = 0; i < settings->count; i++) {
+        if (text_starts_with(settings->items[i].name, OFFSET_PREFIX)) {
+            return false;
+        }
+    }
+    return strcmp(settings_text(settings, "start"), "earliest") == 0;
+}
+
 static int use_given_offsets(const struct settings *settings, struct partition_list *s,
                              struct error *e)
 {

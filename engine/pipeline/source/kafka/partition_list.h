@@ -55,6 +55,9 @@ int partition_list_take(const struct partition_list_request *request,
 int partition_list_compare(const struct partition_list_request *request,
                            const struct partition_list *known, bool *is_same, struct error *e);
 
+/** Whether a source with these settings begins each partition at its oldest message. */
+bool partition_list_starts_at_oldest(const struct settings *settings);
+
 /** @owns the caller */
 struct partition_list *partition_list_create(void);
 /** @param entry  its topic must live as long as the list */

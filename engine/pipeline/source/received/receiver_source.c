@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/source/earlier_kind.h"
 #include "pipeline/source/joined_reader.h"
 #include "pipeline/source/received/receiver_past.h"
 #include "pipeline/source/source.h"
@@ -448,6 +449,25 @@ static void describe(struct source *base, const struct source_block *block,
     receiver_past_describe(of(base)->log, base->store_id, block, details);
 }
 
+/* The past keeps only the log files that its recorded batches need. */
+static int open_earlier(struct source_earlier *x, struct store *store, uint16_t store_id,
+                        struct error *e)
+{
+    struct receiver_committed committed;
+    int rc = load_committed(store, store_id, &committed, e);
+    if (rc == 0 && committed.text > 0) {
+        struct earlier_amount bytes = earlier_bytes(committed.text);
+        earlier_miss(x, text_format("what %s has received is not kept (%s)", x->finder->graph->kind,
+                                    bytes.text));
+    }
+    return rc;
+}
+
+static const struct source_earlier_ops earlier_ops = {
+    .size = sizeof(struct source_earlier),
+    .open = open_earlier,
+};
+
 static const struct source_past_ops past_ops = {
     .letter = 'l',
     .describe = describe,
@@ -458,6 +478,7 @@ static const struct source_past_ops past_ops = {
     .find = receiver_past_find,
     .take = receiver_past_take,
     .give_back = receiver_past_give_back,
+    .earlier = &earlier_ops,
 };
 
 static const struct source_epoch_ops epoch_ops = {

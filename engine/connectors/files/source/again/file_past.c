@@ -17,6 +17,9 @@
 
 #define STEP_BYTES         ((size_t)LIMIT_CHUNK_BYTES)
 #define ENCODING_BYTES_MAX 255
+#define NS_PER_S           1000000000
+/* Earlier input may lack thousands of files, and all names of a folder may begin alike. */
+#define EARLIER_GUESSES_MAX 64
 
 /* The details of a block. */
 struct wanted {
@@ -65,17 +68,16 @@ static uint64_t tail_of(const struct input_file *file, uint64_t next)
     return tail != 0 && input_file_is_rewritten(file) ? 0 : tail;
 }
 
-void file_past_describe(const struct known_file *known, const struct source_block *block,
-                        const struct source_done *done, struct buffer *details)
+static void add_details(const struct known_file *known, const struct input_file *file,
+                        int64_t mtime_ns, uint64_t tail, struct buffer *details)
 {
-    const struct input_file *file = block->input;
     const char *encoding = file->reading.encoding == NULL ? "" : file->reading.encoding;
     struct file_text bytes = {file->head_size, file->head_hash};
     struct file_text text = file->packed.head.size > 0 ? file->packed.head : known->text;
     (void)!bytes_add_u64(details, known->identity.inode);
-    (void)!bytes_add_u64(details, (uint64_t)known->opened_mtime_ns);
+    (void)!bytes_add_u64(details, (uint64_t)mtime_ns);
     add_head(details, file->is_packed ? text : bytes);
-    (void)!bytes_add_u64(details, tail_of(file, done->next));
+    (void)!bytes_add_u64(details, tail);
     (void)!bytes_add_string(details, encoding, strnlen(encoding, ENCODING_BYTES_MAX));
     (void)!bytes_add_u8(details, file->reading.is_binary);
     (void)!bytes_add_u8(details, file->is_packed);
@@ -85,6 +87,27 @@ void file_past_describe(const struct known_file *known, const struct source_bloc
         (void)!bytes_add_u64(details, file->read);
         (void)!bytes_add_u64(details, file->packed.end);
     }
+}
+
+void file_past_describe(const struct known_file *known, const struct source_block *block,
+                        const struct source_done *done, struct buffer *details)
+{
+    const struct input_file *file = block->input;
+    add_details(known, file, known->opened_mtime_ns, tail_of(file, done->next), details);
+}
+
+void file_past_describe_known(const struct known_file *known, const struct graph_source *graph,
+                              struct buffer *details)
+{
+    const struct input_file file = {
+        .size = known->packed_size,
+        .is_packed = (known->flags & FILE_PACKED) != 0,
+        .reading = file_reading_of(graph),
+        .head_size = known->head.size,
+        .head_hash = known->head.hash,
+        .packed.end = known->offset,
+    };
+    add_details(known, &file, known->mtime_ns, known->tail, details);
 }
 
 static int read_details(const struct recorded_block *b, struct wanted *w, struct error *e)
@@ -184,9 +207,38 @@ static int unpack(struct file_finder *f, const struct wanted *w, struct found_fi
     int rc = copy_text(f, bytes, got, &fd, e);
     if (rc == 0) {
         forget(file);
-        *file = (struct found_file){true, fd, true, true, now.mtime_ns};
+        *file = (struct found_file){true, fd, true, true, .mtime_ns = now.mtime_ns};
     }
     return rc;
+}
+
+/* @return 1: the file has the block, or its unpacked text has; 0: it has not; or an error */
+static int try_as_recorded(struct file_finder *f, const struct wanted *w, struct found_file *file,
+                           struct error *e)
+{
+    bool has = has_block(f, file, w);
+    file->is_text = !has;
+    has = has || has_block(f, file, w);
+    int rc = has ? 0 : unpack(f, w, file, e);
+    return rc != 0 ? rc : has || (file->is_unpacked && has_block(f, file, w));
+}
+
+/* Likewise, but only text counts. If the head of the text is not known, that of the bytes is. */
+static int try_as_text(struct file_finder *f, const struct wanted *w, struct found_file *file,
+                       struct error *e)
+{
+    if (w->head.size == 0 && !has_head(file->fd, w->packed_head)) {
+        return 0;
+    }
+    int rc = unpack(f, w, file, e);
+    if (rc != 0) {
+        return rc;
+    }
+    bool was_plain = !w->is_packed && w->reading.encoding == NULL;
+    file->is_text =
+        file->is_unpacked || was_plain || (f->stream != NULL && text_stream_is_plain(f->stream));
+    file->earlier = w->b->block.partition + 1;
+    return file->is_text && has_block(f, file, w);
 }
 
 /* @return 1: `path` has the block, and is now open in `file`; 0: it has not; or an error */
@@ -198,23 +250,26 @@ static int try_path(struct file_finder *f, const struct wanted *w, const char *p
         return errno == ENOENT ? 0 : error_set_system(e, errno, "cannot open %s", path);
     }
     tried.is_open = true;
-    bool has = has_block(f, &tried, w);
-    tried.is_text = !has;
-    has = has || has_block(f, &tried, w);
-    int rc = has ? 0 : unpack(f, w, &tried, e);
-    has = has || (tried.is_unpacked && has_block(f, &tried, w));
-    forget(has ? file : &tried);
-    *file = has ? tried : *file;
-    return rc != 0 ? rc : has;
+    int rc = w->b->is_earlier ? try_as_text(f, w, &tried, e) : try_as_recorded(f, w, &tried, e);
+    forget(rc == 1 ? file : &tried);
+    *file = rc == 1 ? tried : *file;
+    return rc;
 }
 
 /* --- searching for the file --- */
 
-static bool is_related(const struct listed_file *file, const struct wanted *w, const char *name)
+/* @param guesses  in and out: files so far that have only the beginning of the name in common */
+static bool is_related(const struct listed_file *file, const struct wanted *w, const char *name,
+                       uint32_t *guesses)
 {
-    size_t stem = strcspn(name, ".");
-    return file->mtime_ns == w->mtime_ns || strncmp(file->name, name, stem) == 0 ||
-           file_name_is_rotated(file->name, name);
+    if (file->mtime_ns == w->mtime_ns || file_name_is_rotated(file->name, name)) {
+        return true;
+    }
+    if (strncmp(file->name, name, strcspn(name, ".")) != 0) {
+        return false;
+    }
+    return !w->b->is_earlier || (file->mtime_ns / NS_PER_S >= w->mtime_ns / NS_PER_S &&
+                                 (*guesses)++ < EARLIER_GUESSES_MAX);
 }
 
 /* Skips files that cannot be opened: they may belong to another user. */
@@ -223,11 +278,12 @@ static int search_list(struct file_finder *f, const struct wanted *w, struct fou
 {
     const char *slash = strrchr(w->b->block.partition_name, '/');
     const char *name = slash == NULL ? w->b->block.partition_name : slash + 1;
+    uint32_t guesses = 0;
     int rc = 0;
     for (uint32_t i = 0; i < 2 * f->list.count && rc == 0; i++) {
         const struct listed_file *listed = &f->list.files[i % f->list.count];
         bool is_same = listed->identity.inode == w->inode;
-        if (i < f->list.count ? is_same : !is_same && is_related(listed, w, name)) {
+        if (i < f->list.count ? is_same : !is_same && is_related(listed, w, name, &guesses)) {
             OWNED char *path = text_path(f->folder, listed->name);
             rc = try_path(f, w, path, file, e);
             rc = rc == 1 || rc == MILL_ENOSPC ? rc : 0;
@@ -242,9 +298,12 @@ static int search_folder(struct file_finder *f, const struct wanted *w, struct f
     OWNED char *folder = text_folder_of(w->b->block.partition_name);
     bool is_listed = f->folder != NULL && strcmp(f->folder, folder) == 0;
     int rc = is_listed ? search_list(f, w, file, e) : 0;
-    if (rc != 0) {
+    int64_t changed_ns = 0;
+    bool is_same = file_list_changed_at(folder, &changed_ns) == 0 && changed_ns == f->changed_ns;
+    if (rc != 0 || (is_listed && is_same && w->b->is_earlier && f->only_checks)) {
         return rc;
     }
+    f->changed_ns = changed_ns;
     memory_free(f->folder);
     f->folder = memory_text(folder);
     return file_list_read(&f->list, folder, "*", NULL) == 0 ? search_list(f, w, file, e) : 0;
@@ -281,7 +340,8 @@ static int find(struct file_finder *f, const struct recorded_block *b, struct wa
                          "bytes",
                          b->block.partition_name);
     }
-    if (rc != 0 || has_block(f, file, w)) {
+    bool may_have = !b->is_earlier || file->earlier == b->block.partition + 1;
+    if (rc != 0 || (may_have && has_block(f, file, w))) {
         return rc;
     }
     rc = try_path(f, w, f->copy != NULL ? f->copy : b->block.partition_name, file, e);
@@ -313,7 +373,8 @@ void file_past_close(struct source_finder *base)
 static void leave(struct found_file *file, const struct recorded_block *b)
 {
     struct listed_file now;
-    if (file->is_unpacked && file_fstat(file->fd, &now) == 0 && b->next >= now.size) {
+    if (file->is_unpacked && file_fstat(file->fd, &now) == 0 &&
+        (b->is_earlier ? b->block.end >= b->block.limit : b->next >= now.size)) {
         forget(file);
     }
 }
@@ -322,7 +383,9 @@ int file_past_find(struct source_finder *f, const struct recorded_block *b, stru
 {
     struct wanted w;
     struct found_file *file = NULL;
+    of(f)->only_checks = true;
     int rc = find(of(f), b, &w, &file, e);
+    of(f)->only_checks = false;
     leave(file, b);
     return rc;
 }
@@ -348,7 +411,7 @@ static void begin_text(const struct file_finder *f, const struct wanted *w, uint
     block->limit = least_offset(block->limit, w->is_packed ? w->text_end : UINT64_MAX);
     block->limit = input->size = least_offset(block->limit, size);
     block->end = least_offset(block->end, block->limit);
-    if (w->is_packed || f->base.reads_otherwise) {
+    if (w->is_packed || w->b->is_earlier || f->base.reads_otherwise) {
         block->is_stream = input_file_is_stream(input, block->limit, block->graph);
     }
 }
@@ -368,7 +431,8 @@ int file_past_take(struct source_finder *base, const struct recorded_block *b,
     if (fd < 0) {
         return error_set_system(e, errno, "cannot read %s", block->partition_name);
     }
-    if (!b->block.is_summed && (file->is_unpacked ? file->mtime_ns : now.mtime_ns) != w.mtime_ns) {
+    int64_t mtime_ns = file->is_unpacked ? file->mtime_ns : now.mtime_ns;
+    if (!b->block.is_summed && !b->is_earlier && mtime_ns != w.mtime_ns) {
         log_warn_once(
             block->partition_name,
             "fork: %s was written to after the job had read it; only samples show that the "

@@ -7,6 +7,9 @@
  *
  * The block's checksum then shows whether all its bytes are the same. Large files that stand still
  * have none (file_plan.c): their time shows it, and there is a warning if that is another.
+ *
+ * A block of earlier input (file_earlier.h) has no checksum. Its file is always read as plain text,
+ * from an unpacked copy if need be, so that it can be cut.
  */
 #pragma once
 
@@ -23,6 +26,7 @@ struct found_file {
     bool is_text;     /**< false: its bytes are those that the job has unpacked or converted */
     bool is_unpacked; /**< `fd` is a copy of its text */
     int64_t mtime_ns; /**< of that copy's original */
+    uint64_t earlier; /**< its partition + 1, if it was found for earlier input; else 0 */
 };
 
 struct file_finder {
@@ -30,6 +34,8 @@ struct file_finder {
     struct found_file files[FILE_FINDER_FILES]; /**< by partition */
     char *folder;                               /**< that `list` is of; NULL: none */
     struct file_list list;
+    int64_t changed_ns; /**< the folder's time before it was listed */
+    bool only_checks;   /**< the block is not taken */
     struct text_stream *stream;
     struct line_numbers lines;
     const char *copy; /**< not NULL: the next block is in this file, whatever its name; borrowed */
@@ -38,6 +44,9 @@ struct file_finder {
 /** @param known  the block's file, before the block is done */
 void file_past_describe(const struct known_file *known, const struct source_block *block,
                         const struct source_done *done, struct buffer *details);
+/** The details of a block of earlier input: all that was read of a file. */
+void file_past_describe_known(const struct known_file *known, const struct graph_source *graph,
+                              struct buffer *details);
 
 /* As in source_past_ops. */
 int file_past_open(struct source_finder *f, const struct source_options *o, struct error *e);
