@@ -27,6 +27,18 @@
 ---     head       function(node): how the loops after the stage begin
 ---     migration  function(linker, node, f): what brings the stage's states into their present
 ---                form, if that is not f itself, the script's function (api/migration.lua)
+---     lineage    function(t, node, row...): tells the tracer t (compile/lineage.lua) what the
+---                stage keeps of a row of each input, and returns the rows that it gives. Without
+---                it, both depend on all of the row
+---
+--- Some `settings` of a stage with state are for the core, which rebuilds it from the past:
+---
+---     memory_ms       its state depends only on so much of the latest input. Without this, on its
+---                     open windows, or on all input
+---     may_begin_late  a part of the input is enough, if there is no more
+---     follows_input   it keeps nothing between batches but what its input has
+---     outlives_rows   it reads changing rows, and keeps what they gave when they are settled
+---     is_symmetric    its two inputs may change places. Its head then gets `is_mirrored`
 ---
 --- A head is a table. Its loop goes through groups: each group g is a key with its values.
 ---

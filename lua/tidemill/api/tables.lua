@@ -225,6 +225,11 @@ function M.make(tables, place, given, is_test)
    return handle_type(#tables - 1)
 end
 
+--- @return integer the number of the table that a value is, from 1; 0 for any other value
+function M.number_of(value)
+   return ffi.istype(handle_type, value) and value.tidemill_index_ + 1 or 0
+end
+
 --- The tables as plain values, for C.
 ---@param spelled table list of names of fields in the script
 function M.describe(tables, spelled)

@@ -160,6 +160,11 @@ function terminal.output(w, plan, ending)
    local index = ending.to
    local node = plan.outputs[index].node
    w:arrive(node)
+   local from = plan.rows_from and plan.rows_from[index] -- in a rebuild: graph_output.rows_from_ms
+   if from then
+      w:add("if %s then %s end", w.time and ("%s < %.0f"):format(w.time, from) or "true",
+         w:next_element())
+   end
    if w.object then return objects.write_output(w, index) end
    local function writer_of(name, deletes)
       return w:upvalue(name .. index,

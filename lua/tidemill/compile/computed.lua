@@ -1,6 +1,6 @@
---- Says what the built-in aggregates of an operator compute. The store keeps this text, so that a
---- start or a reload can tell what has changed under open windows (start/aggregate_changes.h).
---- It has a line for each aggregate, with tabs between:
+--- Hashes what functions compute, and says what the built-in aggregates of an operator do. The
+--- store keeps that text, by which a state can be read without its script. It has a line for each
+--- aggregate, with tabs between:
 ---
 ---     its name in summarize, or nothing; its kind; what it reads
 ---
@@ -11,6 +11,9 @@ local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fingerprint = require "tidemill.compile.fingerprint"
 local jutil = require "jit.util"
+local records = require "tidemill.values.records"
+local tables = require "tidemill.api.tables"
+local traced = require "tidemill.api.stages.traced"
 
 local M = {}
 
@@ -106,6 +109,47 @@ function M.hash(list)
    return abi.C.mill_hash(text, #text)
 end
 
+--- The plain values in a table, as a text.
+---@param object table
+---@return string
+local function plain_values(object)
+   local texts = {}
+   for key, value in next, object do
+      if PLAIN[type(value)] then texts[#texts + 1] = text_of(key) .. text_of(value) end
+   end
+   table.sort(texts)
+   return table.concat(texts, " ")
+end
+
+--- Make the function that names the values of the engine, whose insides are none of the script's.
+---@param side_tables table[] of the plan
+---@return fun(value: any): string?
+function M.namer(side_tables)
+   return function(value)
+      local kind = type(value)
+      if kind == "cdata" then
+         local t = side_tables[tables.number_of(value)]
+         return t and ("%s %s"):format(t.settings and t.settings.query or t.path, t.options.key)
+      elseif kind == "table" then
+         if rawget(value, "with") == records.with then return "mill" end
+         return fingerprint.is_ours(value) and "object " .. plain_values(value) or nil
+      elseif kind ~= "function" then
+         return nil
+      end
+      local info = debug.getinfo(value, "S")
+      if field_names.of(value)[1] then return table.concat(field_names.of(value), " ") end
+      if info.what == "C" then return tostring(value):match "builtin.*" or "C" end
+      if not fingerprint.is_library(value) then return nil end
+      return info.source .. (read_code(value)) -- its line moves from version to version
+   end
+end
+
+--- Hash a value with all that it can reach.
+---@param value any
+---@param name_of function? from M.namer
+---@return string
+function M.digest(value, name_of) return fingerprint.of_value(value, read_code, name_of) end
+
 local function quoted(name)
    return '"' .. name:gsub("%c", "?") .. '"'
 end
@@ -114,13 +158,6 @@ local function reads(f)
    if not f then return "the value" end
    local field = field_names.of(f)[1]
    return field and "the field " .. quoted(field) or "a function #" .. hash_of(f)
-end
-
-local function kind_of(aggregate)
-   if aggregate.kind ~= "histogram" then return aggregate.kind end
-   local bounds = {}
-   for i, bound in ipairs(aggregate.asked.numbers) do bounds[i] = ("%.15g"):format(bound) end
-   return ("histogram {%s}"):format(table.concat(bounds, ", "))
 end
 
 local FOLDS = { sum = true, min = true, max = true, avg = true }
@@ -148,7 +185,7 @@ function M.of(node)
    local lines = {}
    for i, aggregate in ipairs(node.parts or {}) do
       lines[i] = ("%s\t%s\t%s\n"):format(node.is_single and "" or quoted(aggregate.name),
-         kind_of(aggregate), reads(aggregate.fn))
+         traced.kind_of(aggregate), reads(aggregate.fn))
    end
    return node.parts and table.concat(lines) or of_single(node)
 end

@@ -6,6 +6,7 @@ local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local graph = require "tidemill.compile.graph"
 local ledgers = require "tidemill.compile.ledgers"
+local lineage = require "tidemill.compile.lineage"
 local migration = require "tidemill.api.migration"
 local operators = require "tidemill.api.operators"
 local stages = require "tidemill.api.stages"
@@ -22,7 +23,7 @@ local function role_of(node)
    return operators.of(node).role or "single"
 end
 
-local function describe_operators(plan)
+local function describe_operators(plan, traced)
    local list = {}
    for i, operator in ipairs(plan.operators) do
       local node = operator.node
@@ -33,6 +34,7 @@ local function describe_operators(plan)
          was = node.was, place = graph.place_of(node),
          role = operator.needed and role_of(node) or "unused", inputs = inputs,
          aggregates = computed.of(node),
+         content = plan.events[2] and plan.event_of[node] and traced:of_event(node),
       }
    end
    return list
@@ -144,9 +146,13 @@ local function describe_stage(plan, node)
    return described
 end
 
-local function describe_stages(plan)
+local function describe_stages(plan, traced)
    local list = {}
-   for i, stage in ipairs(plan.stages) do list[i] = describe_stage(plan, stage.node) end
+   for i, stage in ipairs(plan.stages) do
+      list[i] = describe_stage(plan, stage.node)
+      list[i].lineage = list[i].has_state and not stage.node.derived_name and traced:of(stage.node)
+         or nil
+   end
    return list
 end
 
@@ -222,12 +228,12 @@ function M.of(plan)
    for i, handler in ipairs(plan.handlers) do
       handlers[i] = { event = handler.event, label = handler.label }
    end
-   local spelled = fields.spelled(plan.job)
+   local spelled, traced = fields.spelled(plan.job), lineage.new(plan)
    return {
       handlers = handlers, name = plan.name, options = plan.options, settings = plan.cluster,
-      operators = describe_operators(plan),
+      operators = describe_operators(plan, traced),
       sides = tables.describe(plan.tables or {}, spelled),
-      sources = describe_sources(plan, spelled), stages = describe_stages(plan),
+      sources = describe_sources(plan, spelled), stages = describe_stages(plan, traced),
       segments = describe_segments(plan), outputs = describe_outputs(plan), splitters = splitters,
       tees = plan.tee_count, events = describe_events(plan), ledgers = ledgers.describe(plan),
    }

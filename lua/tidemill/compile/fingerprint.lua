@@ -37,6 +37,8 @@ local function is_ours(t)
    return false
 end
 
+M.is_library, M.is_ours = is_library, is_ours
+
 local Walk = { left = MEMBERS_MAX, depth_max = DEPTH_MAX }
 Walk.__index = Walk
 
@@ -92,7 +94,8 @@ local function hash_plain(v)
 end
 
 function Walk:value(v, depth)
-   local kind = type(v)
+   local kind, name = type(v), self.name_of and self.name_of(v)
+   if name then return hash("named", name) end
    if kind ~= "table" and kind ~= "function" then return hash_plain(v) end
    if depth > self.depth_max or kind == "table" and is_ours(v) then return hash(kind) end
    local known = self.known[v]
@@ -110,9 +113,11 @@ end
 ---@param value any
 ---@param read_code fun(f: function): string, table returns a function's code and the values that
 ---   it names. They then count in place of where it is written
+---@param name_of (fun(value: any): string?)? a value that has a name counts by it
 ---@return string hash
-function M.of_value(value, read_code)
-   local walk = { known = {}, left = math.huge, depth_max = LUA_DEPTH_MAX, read_code = read_code }
+function M.of_value(value, read_code, name_of)
+   local walk = { known = {}, left = math.huge, depth_max = LUA_DEPTH_MAX, read_code = read_code,
+      name_of = name_of }
    return setmetatable(walk, Walk):value(value, 1)
 end
 

@@ -207,6 +207,8 @@ function M.plan(spec)
    local made = plan.make(job)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    made.is_offline, made.answers = spec.is_offline, spec.answers
+   made.texts = { spec.text }
+   for _, module in pairs(spec.modules) do table.insert(made.texts, module.text) end
    check_sources(made, spec.allowed)
    ask_for_headers(made, spec)
    beside.mark(spec, made)
@@ -218,6 +220,14 @@ function M.plan(spec)
    spec.is_running = true
    for i, operator in ipairs(made.operators) do spec.labels[i] = operator.label end
    return made
+end
+
+--- Load a script that ran earlier, only to describe it for C (script/plan_read.h).
+---@param spec table
+---@return table
+function M.describe(spec)
+   spec.is_offline = true
+   return require("tidemill.compile.description").of(M.plan(spec))
 end
 
 --- Load a script only for a function: migrate_back of the operator with a number.

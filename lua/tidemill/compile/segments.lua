@@ -269,10 +269,12 @@ local function set_migrations(linker)
    end
 end
 
---- A stage whose state was built in its former meaning goes on in it (struct graph_stage).
+--- A stage whose state was built in its former meaning goes on in it, and a join whose
+--- inputs have changed places keeps its sides (engine/job/start/meanings.h).
 local function set_meanings(plan, host)
    for i, kind in ipairs(host.stage_kinds or {}) do
       local node = plan.stages[i].node
+      node.is_mirrored = host.mirrored and host.mirrored[i]
       if kind ~= node.stage then
          node.stage, node.reads_changes = kind, nil
          ledgers.mark_skips(plan)
@@ -295,6 +297,7 @@ function M.link(plan, host)
    if plan.is_tested then rules.watch(plan) end
    spelling.set_nulls(plan.options.nulls)
    set_meanings(plan, host)
+   plan.rows_from = host.rows_from
    local linker = new_linker(plan, host)
    set_migrations(linker)
    tables.bind(host.sides, host.side_count)

@@ -195,8 +195,22 @@ local function takes_key(f)
    return info and (info.isvararg or info.nparams > 1)
 end
 
+local RULES = { "hold", "silent_after", "repeat_every", "forget_after" }
+
+--- A status stays true under other conditions: the next value of its key is judged by them.
+local function lineage(t, node, row)
+   t:keeps_key(row)
+   t:keeps_value(row.value)
+   for _, f in pairs { node.alert.when, node.alert.clear } do t:rule(t.read(f, row)) end
+   for _, name in ipairs(RULES) do t:rule(name, node.alert[name]) end
+   local origin = t.result("alert", row.key, row.origin)
+   return t.with(row, { key = t.terms.NIL, origin = origin,
+      value = t.terms.table({ key = row.key, value = row.value }, origin) })
+end
+
 return {
    methods = { alert = alert },
+   lineage = lineage,
 
    describe = function(node)
       local given = node.alert
@@ -206,7 +220,7 @@ return {
             takes_values = true,
             has_when = given.when ~= nil, is_by_time = node.is_by_time, hold_ms = given.hold,
             silent_ms = given.silent_after, repeat_ms = given.repeat_every,
-            forget_ms = given.forget_after,
+            forget_ms = given.forget_after, may_begin_late = true,
          },
       }
    end,

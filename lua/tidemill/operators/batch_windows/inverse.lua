@@ -3,6 +3,7 @@
 --- reduce_by_key.
 local groups = require "tidemill.api.stages.groups"
 local tables = require "tidemill.operators.aggregates.tables"
+local traced = require "tidemill.api.stages.traced"
 
 local function add(a, b) return a + b end
 
@@ -56,11 +57,13 @@ local HEAD = {
 return {
    describe = function(node)
       return {
-         has_state = true, has_table = true, settings = { size_ms = node.covers },
+         has_state = true, has_table = true,
+         settings = { size_ms = node.covers, memory_ms = node.covers + node.every },
          -- The store keeps this text: it must not change.
          detail = ("%d ms every %d ms"):format(node.covers, node.every),
       }
    end,
+   lineage = traced.lineage,
    gather = tables.gather,
    head = function() return HEAD end,
 }

@@ -13,6 +13,7 @@ local parts = require "tidemill.operators.changes.parts"
 local rows = require "tidemill.operators.changes.rows"
 local stages = require "tidemill.api.stages"
 local summary = require "tidemill.api.stages.summary"
+local traced = require "tidemill.api.stages.traced"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 
@@ -80,6 +81,15 @@ function M.adapt(node, input, is_new)
    node[is_released and "row_time" or "event"] = inference.time_of(input)
 end
 
+--- Whether results depend on rows that a refresh does not give again.
+---@param node table
+---@return true?
+local function outlives_rows(node)
+   local changes = node.input.changes
+   local may_settle = changes.has_events or changes.for_ms < math.huge
+   return may_settle and not traced.follows_input(node) or nil
+end
+
 ---@param node table
 ---@return table
 function M.describe(node)
@@ -92,11 +102,13 @@ function M.describe(node)
          parts = parts.tags(node), top_count = node.n, has_ties = node.ties,
          expires = has_windows, waits = waits, has_deadlines = node.merges_windows,
          closes = waits or has_windows and not window.correct_for,
+         outlives_rows = outlives_rows(node), may_begin_late = node.merges_windows or nil,
       },
    }
 end
 
 M.gives_changes = true
+M.lineage = traced.lineage
 
 --- Write the first window of the row in hand into p and e, and how many it is in into n.
 ---@param w table

@@ -5,6 +5,7 @@ local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.operators.changes.rows"
+local timed_joins = require "tidemill.operators.state.timed_joins"
 local timing = require "tidemill.api.timing"
 
 local M = {}
@@ -100,6 +101,7 @@ function M.gather(w, node, _, input)
 end
 
 M.gives_changes = true
+M.lineage = timed_joins.lineage
 
 local HEAD = {
    write = function(w, node)

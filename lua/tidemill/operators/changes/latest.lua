@@ -87,6 +87,17 @@ local HEAD = {
    end,
 }
 
+---@param t table compile/lineage.lua
+---@param node table
+---@param row table
+---@return table row
+function M.lineage(t, node, row)
+   t:keeps_key(row)
+   t:keeps_value(row.value)
+   t:rule("ttl", node.ttl)
+   return t.with(row, { origin = t.result("latest", row.key, row.origin) })
+end
+
 ---@return table
 function M.head() return HEAD end
 

@@ -99,8 +99,10 @@ local HEAD = {
    drops_key = drops_key,
    write = function(w, node)
       local uses = sides.after(w.after)
-      w:add("local v = {left = %s, right = %s}", write_side(w, node, uses.left, "g.first"),
-         write_side(w, node, uses.right, "g.first + 1"))
+      local left, right = "g.first", "g.first + 1"
+      if node.is_mirrored then left, right = right, left end
+      w:add("local v = {left = %s, right = %s}", write_side(w, node, uses.left, left),
+         write_side(w, node, uses.right, right))
       w:add("local tm = g.start_ms")
       w.time = "tm"
    end,
@@ -109,6 +111,7 @@ local HEAD = {
 return {
    join_in_time = join_in_time,
    gives_changes = true,
+   lineage = timed_joins.lineage,
 
    describe = function(node)
       return {
@@ -116,6 +119,8 @@ return {
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
+            memory_ms = node.within and node.within + 1,
+            is_symmetric = node.within and not node.keeps_left == not node.keeps_right or nil,
          },
       }
    end,

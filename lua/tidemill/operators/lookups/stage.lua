@@ -195,6 +195,14 @@ local HEAD = {
 
 function M.head() return HEAD end
 
+--- The cache knows its own request, so it has no lineage.
+function M.lineage(t, node, row)
+   local server = node.server
+   local asked = t.terms.constant(server.meaning)
+   local answer = t.result("lookup", t:call_on_row(node.fn, row)[1], asked)
+   return t.with(row, { value = t.terms.table({ [server.into] = answer }, row.value) })
+end
+
 M.passes_records = true
 
 return M

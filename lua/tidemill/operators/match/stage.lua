@@ -283,9 +283,24 @@ function M.describe(node)
       only_frees = not gives_at_end(node), legend = "", takes_values = true,
       steps = #node.steps, within_ms = pattern.within or 0, max_open = pattern.max_open,
       partial = pattern.partial, overlap = pattern.overlap, one_at_a_time = pattern.one_at_a_time,
+      memory_ms = pattern.within and 2 * pattern.within,
    }
    for i in ipairs(node.steps) do describe_step(settings, node.steps, i) end
    return { has_state = true, detail = detail_of(node), settings = settings }
+end
+
+--- The conditions of the steps only rule new records.
+function M.lineage(t, node, row)
+   local fields, origin = { key = row.key }, t.result("match", row.key, row.origin,
+      t.terms.constant(detail_of(node)))
+   t:keeps_key(row)
+   t:keeps_value(row.value)
+   t:rule("within", node.pattern.within)
+   for _, step in ipairs(node.steps) do
+      t:rule(t.call(step.f, row.value, t.terms.symbol("m"))[1])
+      fields[step.name] = step.times and t.result("list", row.value) or row.value
+   end
+   return t.with(row, { key = t.terms.NIL, value = t.terms.table(fields, origin), origin = origin })
 end
 
 M.has_calls = true

@@ -119,7 +119,13 @@ function M.methods.in_time_order(stream, given)
 end
 
 function M.describe()
-   return { has_state = true, settings = { is_by_time = true } }
+   return { has_state = true, settings = { is_by_time = true, memory_ms = 1 } }
+end
+
+function M.lineage(t, _, row)
+   t:keeps_key(row)
+   t:keeps_value(row.value)
+   return row
 end
 
 function M.head() return HEAD end

@@ -60,6 +60,28 @@ function M.node(name, stream, other)
    }
 end
 
+--- The lineage of all joins that keep records (api/stages.lua).
+---@param t table compile/lineage.lua
+---@param node table
+---@param left table
+---@param right table
+---@return table row
+function M.lineage(t, node, left, right)
+   local either = t.terms.either
+   for input, row in ipairs { left, right } do
+      t:keeps_key(row, input)
+      t:keeps_value(row.value, input)
+   end
+   t:rule("within", node.within)
+   if node.fn then t:rule(t.read(node.fn, left)) end
+   local key = either { left.key, right.key }
+   return t.with(left, {
+      key = key, value = t.terms.table { left = left.value, right = right.value },
+      time = either { left.time, right.time },
+      origin = t.result("join", key, either { left.origin, right.origin }),
+   })
+end
+
 M.METHODS = {}
 
 function M.METHODS.join_latest(stream, other)
@@ -83,7 +105,7 @@ function M.METHODS.drop_duplicates(stream, f, given)
    local before = stream:key_by(field_names.check("drop_duplicates", by,
       { is_key = true, may_be_empty = true }))
    local node = {
-      fn = first_of(within), has_timers = within ~= nil, version = 1,
+      fn = first_of(within), within = within, has_timers = within ~= nil, version = 1,
       refuses_late = within and stream.node.event and true, only_frees = true, chooses = true,
    }
    return time_order.add_order("drop_duplicates", node, before.node, checked.order), before

@@ -37,6 +37,14 @@ return {
       end,
    },
    describe = function() return { has_state = true, settings = { takes_values = true } } end,
+   lineage = function(t, node, row)
+      local fold = t.call(node.fn, t.terms.make("list", nil, { row.value }), t.terms.STATE, row.key,
+         t.terms.symbol("time"))
+      t:keeps_key(row)
+      t:keeps("fold", t.terms.make("steps", nil, { fold.effects, fold[1] }))
+      return t.with(row, { value = t.result("state", fold[1], fold.effects, row.key),
+         origin = t.result("keys", row.key, row.origin) })
+   end,
    takes_states = true,
    gives_changes = function(node) return node.emit ~= "all" end,
    head = function() return HEAD end,

@@ -228,8 +228,26 @@ end
 
 for name, method in pairs(timed_joins.METHODS) do methods[name] = method end
 
+--- What the function does to its state is the fold. What it returns changes no state of its own.
+local function lineage(t, node, row, other)
+   if other then return timed_joins.lineage(t, node, row, other) end
+   t:keeps_key(row)
+   if node.chooses then
+      t:rule("within", node.within)
+      t:rule(t.result("first of", row.key))
+      return t.with(row, { key = t.terms.NIL })
+   end
+   local effects = t.call(node.fn, row.key, row.value, t.terms.STATE, t.EMIT).effects
+   t:keeps("fold", effects)
+   t:rule("timeout", node.timeout)
+   local outcome = t.call(node.fn, row.key, row.value, t.result("state", effects, row.key), t.EMIT)
+   if not node.emits then outcome.emitted = { outcome } end
+   return unpack(t.emitted(row, outcome, node.gives_pairs))
+end
+
 return {
    methods = methods,
+   lineage = lineage,
 
    describe = function(node)
       return {
@@ -239,6 +257,7 @@ return {
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
             checks_order = node.checks_order, only_frees = node.only_frees,
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
+            memory_ms = node.within and 2 * node.within + 1,
          },
       }
    end,

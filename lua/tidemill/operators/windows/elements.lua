@@ -5,6 +5,7 @@ local groups = require "tidemill.api.stages.groups"
 local migration = require "tidemill.api.migration"
 local panes = require "tidemill.api.stages.panes"
 local values = require "tidemill.values.values"
+local traced = require "tidemill.api.stages.traced"
 
 local C = abi.C
 
@@ -37,6 +38,8 @@ local LIST = {
 local SINGLE = { write = groups.read_value }
 
 return {
+   lineage = traced.lineage,
+
    describe = function(node, plan)
       local is_list = node.elements ~= "distinct"
       return {
@@ -44,6 +47,7 @@ return {
          settings = panes.describe_keys({
             updates = node.window.emit == "update", is_list = is_list,
             is_single = node.elements == "single", is_filled = node.is_filled,
+            follows_input = traced.follows_input(node),
          }, node, plan),
       }
    end,

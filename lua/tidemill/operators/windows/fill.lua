@@ -93,6 +93,7 @@ function M.node_after(of, fill)
       holds = fill.gaps_only and fill.for_ms + fill.longest_ms or nil,
    }
    if not node.is_previous then node.constant = constant_of(of, fill.value) end
+   of.repeats_results = node.is_previous and of.parts and not of.is_single
    return node
 end
 
@@ -126,7 +127,7 @@ function M.describe(node, plan)
       settings = {
          window_stage = plan.stage_of[node.input], fill_ms = node.fill.for_ms,
          correct_ms = node.input.window.correct_for or 0, is_previous = node.is_previous,
-         gaps_only = node.fill.gaps_only,
+         gaps_only = node.fill.gaps_only, memory_ms = node.fill.for_ms + node.fill.longest_ms,
       },
    }
 end
@@ -145,6 +146,11 @@ local HEAD = {
       w:unmark("v")
    end,
 }
+
+function M.lineage(t, node, row)
+   t:rule("fill", node.fill.value)
+   return row
+end
 
 function M.head() return HEAD end
 

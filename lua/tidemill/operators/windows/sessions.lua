@@ -23,6 +23,7 @@ end
 
 return {
    describe = windows.describe,
+   lineage = windows.lineage,
    gives_changes = true,
 
    gather = function(w, node, t)

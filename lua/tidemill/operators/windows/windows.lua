@@ -8,6 +8,7 @@ local panes = require "tidemill.api.stages.panes"
 local ranks = require "tidemill.operators.windows.ranks"
 local summary = require "tidemill.api.stages.summary"
 local top_keys = require "tidemill.operators.windows.top_keys"
+local traced = require "tidemill.api.stages.traced"
 
 local M = {}
 
@@ -82,6 +83,7 @@ function M.describe(node, plan)
          best_count = node.ranked and node.n or nil, is_filled = node.is_filled,
          keeps_list = node.built_in == "list" or nil,
          keeps_set = node.built_in == "distinct" or nil,
+         follows_input = traced.follows_input(node), may_begin_late = node.merges_windows or nil,
       }, node, plan),
    }
 end
@@ -89,6 +91,15 @@ end
 --- A list or top keeps values of the script in entries of its own.
 function M.migration(linker, node, f)
    return node.built_in and accumulators.migrate_values(linker, f) or f
+end
+
+--- fill = "previous" keeps results in the state of its window, with the names of their fields.
+function M.lineage(t, node, row)
+   local given = traced.lineage(t, node, row)
+   for _, part in ipairs(node.repeats_results and node.parts or {}) do
+      t:keeps("result", t.terms.symbol(part.name))
+   end
+   return given
 end
 
 function M.gives_changes(node) return node.window.is_endless end

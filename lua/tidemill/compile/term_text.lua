@@ -1,0 +1,196 @@
+--- Writes terms (terms.lua) for people, and hashes them for the store.
+local abi = require "tidemill.abi"
+local computed = require "tidemill.compile.computed"
+local terms = require "tidemill.compile.terms"
+local traversal = require "tidemill.values.traversal"
+
+local M = {}
+
+local TEXT_MAX = 100
+
+-- The order of their operands does not count.
+local UNORDERED = { ["+"] = true, ["*"] = true, ["=="] = true, either = true }
+local RANKS = {
+   ["or"] = 1, ["and"] = 2, ["<"] = 3, ["<="] = 3, ["=="] = 3, [".."] = 4, ["+"] = 5, ["-"] = 5,
+   ["*"] = 6, ["/"] = 6, ["%"] = 6, ["^"] = 8, ["="] = 0,
+}
+local UNARY_RANK, ATOM_RANK = 7, 9
+local TURNED = { ["<"] = ">", ["<="] = ">=", ["=="] = "==" }
+
+local Writer = {}
+Writer.__index = Writer
+
+---@param name_of fun(value: any): string? a lasting name for a value of the engine
+---@param is_public fun(text: string): boolean whether a captured string may be shown
+---@return table writer
+function M.new(name_of, is_public)
+   return setmetatable({
+      name_of = name_of, is_public = is_public, texts = {}, ranks = {}, digests = {},
+      hashes = { whole = {}, shape = {}, own = {} },
+   }, Writer)
+end
+
+---@param parts string[]
+---@return string
+local function hash(parts)
+   local text = table.concat(parts, "\0")
+   return ("%.0f"):format(abi.C.mill_hash(text, #text))
+end
+
+---@param value any
+---@return string
+function Writer:digest(value)
+   if type(value) ~= "table" and type(value) ~= "function" then
+      return computed.digest(value, self.name_of)
+   end
+   self.digests[value] = self.digests[value] or computed.digest(value, self.name_of)
+   return self.digests[value]
+end
+
+--- Other numbers or strings in the same place surely mean something else, and so do other values
+--- under the same keys. Other code need not.
+---@param value any
+---@return string
+function Writer:shape_of(value)
+   local kind = type(value)
+   if kind == "function" then return self.name_of(value) and kind or self:digest(value) end
+   if kind ~= "table" then return kind end
+   local keys = {}
+   for key, element in traversal.pairs(value) do
+      keys[#keys + 1] = type(element) == "function" and self:digest(element) or self:digest(key)
+   end
+   return hash(keys)
+end
+
+---@param term table
+---@param way "whole"|"shape"|"own" shape: without constants; own: without what earlier stages read
+---@return string
+function Writer:hash(term, way)
+   local known = self.hashes[way]
+   if known[term] then return known[term] end
+   local parts = {}
+   if term.op == "constant" then
+      parts[1] = way == "shape" and self:shape_of(term.value) or self:digest(term.value)
+   elseif way ~= "own" or term.op ~= "result" then
+      for i, operand in ipairs(term) do parts[i] = self:hash(operand, way) end
+   end
+   if UNORDERED[term.op] then table.sort(parts) end
+   parts[#parts + 1] = way == "shape" and term.op == "<=" and "<" or term.op
+   parts[#parts + 1] = term.op ~= "constant" and term.name or ""
+   known[term] = hash(parts)
+   return known[term]
+end
+
+---@param term table
+---@param rank integer below which it needs parentheses
+---@return string
+function Writer:operand(term, rank)
+   local text = self:text(term)
+   return self.ranks[term] < rank and "(" .. text .. ")" or text
+end
+
+---@param term table
+---@param first integer
+---@param between string?
+---@return string
+function Writer:list(term, first, between)
+   local texts = {}
+   for i = first, #term do texts[#texts + 1] = self:text(term[i]) end
+   return table.concat(texts, between or ", ")
+end
+
+-- Each gives a term's text, and its rank if that is not the highest.
+local write = {}
+
+function write.constant(w, term)
+   local value = term.value
+   if type(value) == "number" then return ("%.14g"):format(value) end
+   if type(value) == "string" and (not term.name or w.is_public(value)) then
+      return ("%q"):format(value)
+   end
+   local is_object = type(value) == "table" or type(value) == "function"
+   return term.name or is_object and type(value) or tostring(value)
+end
+
+function write.symbol(_, term) return term.name end
+
+function write.result(w, term) return ("%s(%s)"):format(term.name, w:text(term[1] or terms.NIL)) end
+
+function write.either(w, term) return w:list(term, 1, " | "), 0 end
+
+function write.field(w, term)
+   local form = term.name:find("^[%a_][%w_]*$") and "%s.%s" or "%s[%q]"
+   return form:format(w:operand(term[1], ATOM_RANK), term.name)
+end
+
+function write.index(w, term)
+   return ("%s[%s]"):format(w:operand(term[1], ATOM_RANK), w:text(term[2]))
+end
+
+function write.call(w, term)
+   local callee = term[1]
+   if callee.op == "field" and callee[1] == term[2] then
+      return ("%s:%s(%s)"):format(w:operand(term[2], ATOM_RANK), callee.name, w:list(term, 3))
+   end
+   return ("%s(%s)"):format(w:operand(callee, ATOM_RANK), w:list(term, 2))
+end
+
+function write.table(w, term)
+   local texts, base = {}, term[#term.keys + 1]
+   for i, key in ipairs(term.keys) do
+      texts[i] = (key == i and "" or key .. " = ") .. w:text(term[i])
+   end
+   local text = "{" .. table.concat(texts, ", ") .. "}"
+   return base and ("mill.with(%s, %s)"):format(w:text(base), text) or text
+end
+
+function write.time(w, term) return w:text(term[1]), w.ranks[term[1]] end
+
+function write.steps(w, term)
+   local texts = {}
+   for _, one in ipairs(term) do
+      if one ~= terms.NIL and w:text(one) ~= "nothing" then texts[#texts + 1] = w:text(one) end
+   end
+   return texts[1] and table.concat(texts, "; ") or "nothing", texts[2] and 0 or nil
+end
+
+function write.choice(w, term)
+   local condition, yes, no = term[1], term[2], term[3]
+   if yes == terms.TRUE and no == terms.FALSE then
+      return w:text(condition), w.ranks[condition]
+   elseif yes == terms.FALSE and no == terms.TRUE then
+      return "not " .. w:operand(condition, UNARY_RANK), UNARY_RANK
+   elseif yes == condition then
+      return w:operand(yes, 1) .. " or " .. w:operand(no, 1), 1
+   elseif no == terms.FALSE or no == condition then
+      return w:operand(condition, 2) .. " and " .. w:operand(yes, 2), 2
+   end
+   return ("if %s then %s else %s"):format(w:text(condition), w:text(yes), w:text(no)), 0
+end
+
+---@param w table
+---@param term table
+---@return string, integer?
+local function write_operator(w, term)
+   local sign, rank, a, b = term.op, RANKS[term.op], term[1], term[2]
+   if not b then return term.name .. w:operand(a, UNARY_RANK), UNARY_RANK end
+   if not rank then return ("%s(%s)"):format(sign, w:list(term, 1)) end
+   if TURNED[sign] and a.op == "constant" then sign, a, b = TURNED[sign], b, a end
+   return ("%s %s %s"):format(w:operand(a, rank), sign, w:operand(b, rank + 1)), rank
+end
+
+--- One line, which is cut if it is long.
+---@param term table
+---@return string
+function Writer:text(term)
+   if not self.texts[term] then
+      local text, rank = (write[term.op] or write_operator)(self, term)
+      if #text > TEXT_MAX then
+         text = text:sub(1, TEXT_MAX - 3):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+      end
+      self.texts[term], self.ranks[term] = text:gsub("%c", "?"), rank or ATOM_RANK
+   end
+   return self.texts[term]
+end
+
+return M
