@@ -1,5 +1,6 @@
 #include "base/buffer.h"
 
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -126,4 +127,16 @@ uint32_t mill_buffer_size(const struct buffer *b)
 bool mill_buffer_failed(const struct buffer *b)
 {
     return b->failed;
+}
+
+void buffer_append_count(struct buffer *b, uint64_t count)
+{
+    uint64_t unit = 1;
+    while (count / unit >= 1000) {
+        unit *= 1000;
+    }
+    (void)!buffer_printf(b, "%" PRIu64, count / unit);
+    while ((unit /= 1000) > 0) {
+        (void)!buffer_printf(b, ",%03" PRIu64, count / unit % 1000);
+    }
 }

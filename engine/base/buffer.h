@@ -65,3 +65,6 @@ int buffer_append_text(struct buffer *b, const char *text) __attribute__((warn_u
 /** Append formatted text. @return 0, or MILL_ELIMIT. */
 int buffer_printf(struct buffer *b, const char *format, ...)
     __attribute__((format(printf, 2, 3), warn_unused_result));
+
+/** Append a count for people: "1,204". A full buffer is marked as failed. */
+void buffer_append_count(struct buffer *b, uint64_t count);

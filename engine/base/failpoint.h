@@ -72,6 +72,9 @@
     X(redo_after_part)                                                                             \
     X(redo_before_apply)                                                                           \
     X(repair_after_hold)                                                                           \
+    X(rebuild_after_graft)                                                                         \
+    X(rebuild_between_letters)                                                                     \
+    X(rebuild_after_note)                                                                          \
     X(repair_after_merge)                                                                          \
     X(repair_after_removal)                                                                        \
     X(repair_while_held)                                                                           \

@@ -70,3 +70,14 @@ int override_refuse(const struct override *c, const char *what, const struct buf
                            option, c->name, what, (int)names->size, names->data,
                            names->failed ? ", and more" : "");
 }
+
+struct override *overrides_find(const struct overrides *list, enum override_kind kind,
+                                const char *name)
+{
+    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
+        if (list->items[i].kind == kind && strcmp(list->items[i].name, name) == 0) {
+            return &list->items[i];
+        }
+    }
+    return NULL;
+}

@@ -22,8 +22,12 @@
       "nothing that was written there is missing")                                                 \
     X(OVERRIDE_DROP_OUTPUT, "--drop-output", "the script has it, or no rows wait for it")          \
     X(OVERRIDE_DROP_STATE, "--drop-state", "the script has it")                                    \
+    X(OVERRIDE_KEEP_STATE, "--keep-state", "its meaning has not changed")                          \
     X(OVERRIDE_PUBLISH_AGAIN, "--publish-again", "nothing that was written there is missing")      \
     X(OVERRIDE_REREAD, "--reread", "it is not smaller than the part already read")                 \
+    X(OVERRIDE_RESET_STATE, "--reset-state",                                                       \
+      "the start before had it too. To empty it again, give it to reload, or start without it "    \
+      "first")                                                                                     \
     X(OVERRIDE_RESET_TIME, "--reset-time",                                                         \
       "the start before had it too. To take the watermark back again, "                            \
       "give it to reload, or run a batch without it first")                                        \
@@ -48,6 +52,9 @@ struct overrides {
 
 /** Return the option, such as "--adopt". */
 const char *override_option(enum override_kind kind);
+/** Find the override of a kind with this name. @param list  may be NULL. @return NULL: none */
+struct override *overrides_find(const struct overrides *list, enum override_kind kind,
+                                const char *name);
 /** Return why an override was not needed. Public for tests. */
 const char *override_idle(enum override_kind kind);
 /** Warn that an override was not needed. */

@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "change/reload/auto_reload.h"
+#include "change/reload/review.h"
 #include "change/reload/withdrawal.h"
 #include "command/attach.h"
 #include "command/cluster_instance.h"
@@ -40,6 +41,7 @@ struct command_run {
     struct job_service service;
     struct whole_job whole;
     struct advance advance;
+    struct review review;
     struct auto_reload *reload; /* NULL: the script is not watched */
     struct web *web;            /* NULL: without --http */
     bool is_tested;             /* the script's own tests run before a reload */
@@ -54,6 +56,7 @@ static void end(struct launch *l)
         auto_reload_destroy(l->run->reload);
         web_destroy(l->run->web);
         whole_job_deinit(&l->run->whole);
+        buffer_deinit(&l->run->review.plan);
         memory_free(l->run);
         l->run = NULL;
     }
@@ -64,6 +67,7 @@ static struct command_run *begin(struct launch *l, struct runner_options *option
     struct command_run *run = memory_zero(1, sizeof *run);
     options->context = run;
     options->job.context = run;
+    run->review = (struct review){.is_start = true, .keeps = true};
     l->run = run;
     l->end_run = end;
     return run;
@@ -117,6 +121,14 @@ static void on_tick(void *context)
     status_show(&run->status, &run->runner);
 }
 
+/* A plan ends this start: the caller carries it out, and starts again. */
+static int review(struct runner *r, struct job_options *options, struct error *e)
+{
+    struct review *x = &((struct command_run *)r->options.context)->review;
+    int rc = review_stored(x, &r->trials, &r->data, options, e);
+    return rc == 0 && x->plan.size > 0 ? error_set(e, MILL_EREFUSED, "states must be rebuilt") : rc;
+}
+
 static void read_options(lua_State *L, struct launch *l, struct runner_options *o)
 {
     luaL_checktype(L, 2, LUA_TTABLE);
@@ -146,6 +158,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
         .methods = inspect_methods_with_rooms(),
         .open_instance = instance_open,
         .withdraw = withdrawal_begin,
+        .review = review,
         .on_epoch = on_epoch,
     };
     lua_getfield(L, 2, "clock_start");
@@ -216,7 +229,7 @@ static int run_watched(struct command_run *run, const struct runner_options *opt
 }
 
 /* -> exit code, message or nil, whether a signal or `tidemill stop` ended it, whether the script
- * was refused because it is withdrawn */
+ * was refused because it is withdrawn; or only the plan of a rebuild that must come first */
 static int launch_run(lua_State *L)
 {
     struct launch *l = launch_check(L, 1);
@@ -225,6 +238,8 @@ static int launch_run(lua_State *L)
     read_options(L, l, &options);
     struct command_run *run = begin(l, &options);
     run->is_tested = values_flag(L, 2, "test");
+    run->review.is_asked = values_flag(L, 2, "rebuild");
+    run->review.keeps = values_flag(L, 2, "keeps");
     log_write_without_waiting();
     status_open(&run->status, values_flag(L, 2, "show_status"));
     options.on_tick = run->status.is_live ? on_tick : NULL;
@@ -234,6 +249,11 @@ static int launch_run(lua_State *L)
     lua_pop(L, 1); /* the table still holds it */
     rc = rc == 0 ? run_watched(run, &options, started, values_flag(L, 2, "watch"), &e) : rc;
     status_close(&run->status);
+    if (run->review.plan.size > 0) {
+        lua_pushlstring(L, run->review.plan.data, run->review.plan.size);
+        end(l);
+        return 1;
+    }
     if (rc == 0) {
         error_clear(&e);
         status_describe_end(&run->runner, &e);

@@ -125,10 +125,10 @@ static int on_progress(void *context, const struct comparison_progress *p, struc
     if (comparing_is_due()) {
         OWNED_BUFFER text = {.max = LINE_BYTES};
         (void)!buffer_append_text(&text, steps[p->step]);
-        report_add_count(&text, p->done);
+        buffer_append_count(&text, p->done);
         if (p->all > 0) {
             (void)!buffer_append_text(&text, " of ");
-            report_add_count(&text, p->all);
+            buffer_append_count(&text, p->all);
         }
         (void)!buffer_append_text(&text, p->step == COMPARING_STATES ? " keys" : " batches");
         if (p->all > 0) {

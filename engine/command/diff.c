@@ -101,9 +101,9 @@ static int show_so_far(struct diff *d, int64_t left_ms, struct error *e)
     }
     comparing_add_time(&text, left_ms);
     (void)!buffer_append_text(&text, " left  rows so far: ");
-    report_add_count(&text, same);
+    buffer_append_count(&text, same);
     (void)!buffer_append_text(&text, " same, ");
-    report_add_count(&text, differing);
+    buffer_append_count(&text, differing);
     (void)!buffer_append_text(&text, " different");
     comparing_show(buffer_slice(&text));
     return rc;

@@ -153,7 +153,7 @@ static void on_hangup(uv_async_t *handle)
         s->is_reloading = true;
         log_info("SIGHUP: reloading %s", s->runner->now->job.options.source->path);
         reload_begin(s->runner, buffer_slice(&as_now),
-                     &(struct reload_watcher){s, say, NULL, on_reloaded});
+                     &(struct reload_watcher){s, say, NULL, on_reloaded, NULL});
     }
 }
 

@@ -22,10 +22,10 @@
 
 /* --- the arguments; their table holds the texts --- */
 
-static struct slice get_slice(lua_State *L, int table, const char *field)
+struct slice repairing_get_slice(lua_State *L, const char *field)
 {
     struct slice s = {NULL, 0};
-    lua_getfield(L, table, field);
+    lua_getfield(L, 1, field);
     s.data = lua_tolstring(L, -1, &s.size);
     lua_pop(L, 1);
     return s;
@@ -67,7 +67,7 @@ static int say_partial(const struct repair *r, struct error *e)
     return rc;
 }
 
-static void say_edits(const struct repair *r)
+void repairing_say_edits(const struct repair *r)
 {
     const char *fate = r->options.skips_edits
                            ? "that is left out"
@@ -113,17 +113,22 @@ static int ask_person(const struct repair *r, struct error *e)
     return rc != 0 || agrees ? rc : error_set(e, MILL_ESTOPPED, "nothing was changed");
 }
 
-static void say_done(const struct repair *r)
+void repairing_say_listed(const struct repair *r)
 {
     uint64_t listed = r->corrected->listed;
-    say_corrections(&r->corrected->revised);
-    log_info("repaired in batch %" PRIu64 ", as if the script had run since batch %" PRIu64,
-             r->batch, r->span.first.number);
     if (listed > 0) {
         OWNED char *path = repaired_list_path(r->options.data, r->batch);
         log_warn("%" PRIu64 " %s not be corrected, and %s listed in %s", listed,
                  listed == 1 ? "row could" : "rows could", listed == 1 ? "is" : "are", path);
     }
+}
+
+static void say_done(const struct repair *r)
+{
+    say_corrections(&r->corrected->revised);
+    log_info("repaired in batch %" PRIu64 ", as if the script had run since batch %" PRIu64,
+             r->batch, r->span.first.number);
+    repairing_say_listed(r);
 }
 
 static int run(lua_State *L, struct repair *r, struct error *e)
@@ -133,7 +138,7 @@ static int run(lua_State *L, struct repair *r, struct error *e)
     rc = rc == 0 ? say_partial(r, e) : rc;
     if (rc == 0) {
         say_reach(r);
-        say_edits(r);
+        repairing_say_edits(r);
         say_corrections(&r->corrected->lines);
     }
     if (rc != 0 || values_flag(L, 1, "check")) {
@@ -161,17 +166,17 @@ int repairing_from_lua(lua_State *L)
     }
     get_list(L, "resend", &resend);
     struct repair_options options = {
-        .data = get_slice(L, 1, "data").data,
+        .data = repairing_get_slice(L, "data").data,
         .modules = launch_modules(L),
-        .request = get_slice(L, 1, "request"),
+        .request = repairing_get_slice(L, "request"),
         .text = lua_istable(L, 2) ? &version : NULL,
-        .choices = get_slice(L, 1, "choices"),
+        .choices = repairing_get_slice(L, "choices"),
         .resend = &resend,
         .is_undo = values_flag(L, 1, "is_undo"),
         .skips_edits = values_flag(L, 1, "skips_edits"),
         .has_consent = values_flag(L, 1, "consent"),
     };
-    int rc = since_parse(get_slice(L, 1, "since").data, &options.since, &e);
+    int rc = since_parse(repairing_get_slice(L, "since").data, &options.since, &e);
     if (rc == 0) {
         struct repair r;
         options.watcher = comparing_begin(values_flag(L, 1, "shows_status"));

@@ -85,9 +85,9 @@ static void show_progress(const struct span *s, uint64_t index)
     uint64_t from = is_before ? s->checkpoint : s->first.index - 1;
     uint64_t all = (is_before ? s->first.index - 1 : s->last.index) - from;
     (void)!buffer_append_text(&text, is_before ? "restoring the state: " : "replaying: ");
-    report_add_count(&text, index - from);
+    buffer_append_count(&text, index - from);
     (void)!buffer_append_text(&text, " of ");
-    report_add_count(&text, all);
+    buffer_append_count(&text, all);
     (void)!buffer_printf(&text, " batches  %" PRIu64 " %%", (index - from) * 100 / all);
     comparing_show(buffer_slice(&text));
 }

@@ -24,6 +24,7 @@
 #include "command/job_list.h"
 #include "command/job_search.h"
 #include "command/past_history.h"
+#include "command/rebuilding.h"
 #include "command/repairing.h"
 #include "command/replay.h"
 #include "command/state_command.h"
@@ -239,6 +240,8 @@ void tools_register(lua_State *L)
         {"past", past_history_list},
         {"check_past", past_history_check},
         {"repair", repairing_from_lua},
+        {"rebuild", rebuilding_from_lua},
+        {"review", rebuilding_review_from_lua},
         {"failpoints", failpoints},
         {"dismiss_doubts", dismiss_doubts},
         {"log_as", log_as},

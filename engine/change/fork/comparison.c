@@ -37,7 +37,9 @@ int comparison_start(struct comparison **result, const struct span *span,
     c->span = span;
     c->options = *options;
     c->options.after = (struct fork_options){0};
-    struct fork_options before = {.name = "before", .has_consent = options->after.has_consent};
+    struct fork_options before = {.name = "before",
+                                  .has_consent = options->after.has_consent,
+                                  .rebuild = options->after.rebuild};
     struct fork_options after = options->after;
     after.name = "after";
     OWNED char *path = text_path(span->folder, "difference");
@@ -141,6 +143,8 @@ static int take_frame(struct comparison *c, enum difference_side side, struct er
     s->has_ended = frame.kind == FORK_END || s->has_reached;
     if (side == DIFFERENCE_BEFORE) {
         c->result.record_count += frame.kind == FORK_END ? frame.records : 0;
+        void *context = c->options.before_context;
+        rc = context == NULL ? 0 : c->options.on_frame(context, &frame, e);
     } else {
         c->result.script = frame.script;
         if (frame.stops && c->result.stops_after == 0) {

@@ -34,7 +34,8 @@ struct comparison_watcher {
 };
 
 struct comparison_options {
-    struct fork_options after; /**< `name` is ignored; has_consent applies to both forks */
+    struct fork_options
+        after; /**< `name` is ignored; has_consent and rebuild apply to both forks */
     struct comparison_watcher watcher;
     /**
      * Sees each frame of the new script's fork; or NULL.
@@ -42,6 +43,7 @@ struct comparison_options {
      */
     int (*on_frame)(void *context, const struct fork_frame *frame, struct error *e);
     void *context;
+    void *before_context; /**< not NULL: on_frame sees the other fork's frames too, with this */
 };
 
 struct comparison_result {

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
-#include "change/fork/report.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/keyset.h"
 
@@ -390,7 +389,7 @@ char *correction_describe(const struct correction_counts *c)
     for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
         if (phrases[i].count > 0) {
             json_add_text(&text, text.size > 0 ? ", " : "");
-            report_add_count(&text, phrases[i].count);
+            buffer_append_count(&text, phrases[i].count);
             (void)!buffer_printf(&text, " %s",
                                  phrases[i].count == 1 ? phrases[i].one : phrases[i].many);
         }

@@ -182,8 +182,8 @@ static int take_rows(void *context, const struct fork_frame *frame, struct error
  */
 static int look_back(struct corrections *c, struct error *e)
 {
-    struct earlier_reader reader = {take_script, take_rows, c, c->options.has_consent,
-                                    c->options.watcher};
+    struct earlier_reader reader = {
+        take_script, take_rows, c, c->options.has_consent, c->options.rebuild, c->options.watcher};
     int rc = earlier_rows_read(c->span, &reader, &c->reach, e);
     c->has_looked_back = true;
     c->trusts_earlier = rc == 0;
@@ -309,7 +309,9 @@ static struct correction_input input_of(const struct corrections *c, uint32_t in
         .view = o->view,
         .name = o->name,
         .is_removed = o->after == NULL,
-        .is_reshaped = o->is_reshaped && o->after != NULL,
+        /* If only the latest rows are compared, an earlier rebuild may have written the same keys.
+         */
+        .is_reshaped = o->after != NULL && (o->is_reshaped || o->after->graph.rows_from_ms != 0),
         .is_stopped = !c->span->is_running,
         .resends = resends(c, o),
         .trusts_earlier = is_alone && c->trusts_earlier,
@@ -325,6 +327,9 @@ static char *reason_of(const struct corrections *c, const struct compared_output
     if (o->after == NULL) {
         return memory_text(o->is_changed ? "the new script has another key or form there"
                                          : "the new script does not write there");
+    }
+    if (counts->missing > 0 && c->options.rebuild.size > 0) {
+        return memory_text("a rebuild sends it nothing");
     }
     if (counts->missing > 0) {
         OWNED char *word = text_shell_word(o->name);
@@ -350,7 +355,8 @@ static char *reason_of(const struct corrections *c, const struct compared_output
 static bool may_be_withdrawn(const struct corrections *c, const struct compared_output *o,
                              const struct correction_counts *counts)
 {
-    return c->list.path == NULL && o->before != NULL && counts->extra + counts->stale > 0 &&
+    return c->list.path == NULL && c->options.rebuild.size == 0 && o->before != NULL &&
+           counts->extra + counts->stale > 0 &&
            (o->view->effect == ROW_ACTS || output_ops_of(&o->view->output)->remote != NULL);
 }
 
@@ -375,6 +381,8 @@ static void describe(struct corrections *c, uint32_t index, const struct correct
     } else if (o->after != NULL && o->view->effect == ROW_SHOWS &&
                difference_size(&o->counts) > 0) {
         texts_add(lines, text_format("%s: shows what it has until newer rows replace it", o->name));
+    } else if (c->options.rebuild.size > 0 && o->after != NULL && !o->after->graph.is_left_out) {
+        texts_add(lines, text_format("%s: gets no correction", o->name));
     }
 }
 

@@ -23,6 +23,7 @@
 struct corrections_options {
     const struct texts *resend; /**< outputs, as the user has named them; or NULL */
     bool has_consent;           /**< as in struct fork_options */
+    struct slice rebuild;       /**< likewise */
     struct comparison_watcher watcher;
 };
 

@@ -85,7 +85,8 @@ static int read_kept(const struct span *kept, uint64_t end, const struct earlier
                      struct earlier_reach *reach, struct error *e)
 {
     struct look l = {.reader = reader, .progress = {COMPARING_EARLIER, 0, end - kept->first.index}};
-    struct fork_options options = {.name = "earlier", .has_consent = reader->has_consent};
+    struct fork_options options = {
+        .name = "earlier", .has_consent = reader->has_consent, .rebuild = reader->rebuild};
     int rc = fork_start(&l.fork, kept, &options, e);
     if (rc == 0 && !kept->is_from_start) {
         rc = run_to(&l, kept->first.index - 1, e);

@@ -18,6 +18,7 @@ struct earlier_reader {
     int (*rows)(void *context, const struct fork_frame *frame, struct error *e);
     void *context;
     bool has_consent;
+    struct slice rebuild; /**< as in struct fork_options */
     struct comparison_watcher watcher;
 };
 

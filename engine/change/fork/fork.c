@@ -108,6 +108,7 @@ int fork_start(struct fork **result, const struct span *span, const struct fork_
         .memory = buffer_slice(&memory),
         .request = options->request,
         .text = buffer_slice(&text),
+        .rebuild = options->rebuild,
         .key = options->key,
         .parent = getpid(),
         .has_consent = options->has_consent,

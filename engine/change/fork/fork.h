@@ -42,6 +42,7 @@ struct fork_options {
     bool has_consent;               /**< scripts that allow io, os or ffi may run */
     bool keeps_past;                /**< the fork records its own batches, for a takeover */
     bool skips_edits;               /**< of state, from span.first to span.linked */
+    struct slice rebuild;           /**< an encoded rebuild_plan: only its part runs; or empty */
     struct slice key;               /**< to trace, as story_log_open takes it; empty: none */
 };
 

@@ -102,7 +102,9 @@ static int open_fork(struct forked *f, struct slice bytes, struct error *e)
     journal_reader_open(&f->journal, start->links, start->checkpoint + 1);
     data_folder_init(&f->data, start->own);
     OWNED char *story = text_format("%s-story", start->own);
-    int rc = start->request.size > 0 ? forked_load_new_script(f, e) : 0;
+    f->rebuild = start->rebuild.size > 0 ? arena_alloc(&f->arena, sizeof *f->rebuild) : NULL;
+    int rc = f->rebuild != NULL ? rebuild_plan_decode(start->rebuild, f->rebuild, e) : 0;
+    rc = rc == 0 && start->request.size > 0 ? forked_load_new_script(f, e) : rc;
     if (rc == 0 && start->key.size > 0) {
         story_events_observe();
         rc = story_log_open(story, start->key, e);

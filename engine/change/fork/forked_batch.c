@@ -2,6 +2,9 @@
 
 #include <inttypes.h>
 
+#include "base/tree.h"
+#include "change/fork/forked_earlier.h"
+#include "change/fork/forked_scope.h"
 #include "change/fork/forked_state.h"
 #include "change/fork/priority.h"
 #include "change/fork/reach.h"
@@ -71,7 +74,7 @@ struct driver_callbacks forked_callbacks(struct forked *f)
     };
 }
 
-static int drive(struct forked *f, struct error *e)
+int forked_drive(struct forked *f, struct error *e)
 {
     struct driver *d = &f->now->driver;
     f->is_over = false;
@@ -222,8 +225,9 @@ static int change_script(struct forked *f, const struct recorded *first, struct 
     struct forked_script *before = f->now;
     bool was_new = before != NULL && before->is_new;
     struct forked_script *s = NULL;
-    struct forked_opening how = {&f->data, &f->sources, &f->callbacks,
-                                 *first,   &f->known,   b->is_first_of_run ? NULL : before};
+    struct forked_opening how = {&f->data,  &f->sources, &f->callbacks,
+                                 *first,    &f->known,   b->is_first_of_run ? NULL : before,
+                                 f->rebuild};
     int rc = load_script(f, b, &s, e);
     if (rc == 0 && before == NULL) {
         data_folder_set_cache(&f->data, (size_t)s->options.graph->options.state_cache);
@@ -322,6 +326,15 @@ static int begin_frames(struct forked *f, struct error *e)
     return rc == 0 ? forked_send_mark(f, FORK_BATCH, 0, e) : rc;
 }
 
+static int prepare_rebuilt(struct forked *f, const struct recorded *next, struct error *e)
+{
+    bool is_first = f->now->is_new && next->batch->index == f->start.first;
+    int rc = is_first ? forked_earlier_run(f, next, e) : 0;
+    forked_scope_give_times(&f->rebuild->scope, &f->now->driver.commit.times, next->batch,
+                            f->now->is_new);
+    return rc;
+}
+
 static int run_batch(struct forked *f, const struct past_batch *b, struct error *e)
 {
     bool is_wanted = b->index >= f->start.first;
@@ -329,13 +342,14 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     int rc = follow_recorded_script(f, b, e);
     rc = rc == 0 && needs_other_script(f, b) ? change_script(f, &recorded, e) : rc;
     rc = rc == 0 && is_wanted ? begin_frames(f, e) : rc;
+    rc = rc == 0 && f->rebuild != NULL ? prepare_rebuilt(f, &recorded, e) : rc;
     rc = rc == 0 && is_wanted ? forked_story_begin(&f->story, &f->out, &f->now->job, e) : rc;
     if (rc != 0) {
         return rc;
     }
     struct commit *c = &f->now->driver.commit;
     c->recorded = recorded;
-    if (drive(f, e) != 0) {
+    if (forked_drive(f, e) != 0) {
         return explain_failure(f, b, e);
     }
     bool stops = f->now->driver.fault.code != 0;
@@ -345,7 +359,7 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     }
     if (!f->now->is_new) {
         rc = forked_check(f->now, e);
-        rc = rc == 0 ? forked_state_check(f->now, f->start.data, e) : rc;
+        rc = rc == 0 && f->rebuild == NULL ? forked_state_check(f->now, f->start.data, e) : rc;
     }
     rc = rc == 0 && is_wanted ? forked_send_rows(&f->out, c, e) : rc;
     rc = rc == 0 ? forked_story_end(&f->story, &f->out, &f->now->job, e) : rc;
@@ -399,15 +413,15 @@ static void mark_as_skipped(struct past_batch *copy, const struct past_batch *ed
     past_add(copy, PAST_OVERRIDE, 0, (struct slice){choice, size});
 }
 
-/*
- * Pass on a record that changes nothing: a skipped edit, or the note of a repair. A repair after
- * the fork began is refused, because it has replaced the past that the fork is reading.
- */
+static bool is_rebuild(const struct past_batch *b)
+{
+    return past_find(b, PAST_REBUILD, 0).data != NULL;
+}
+
+/* Pass on a record that changes nothing: a skipped edit, the note of a repair, or that of a rebuild
+ * which a new script takes the place of. */
 static int pass_note(struct forked *f, const struct past_batch *b, struct error *e)
 {
-    if (b->index > f->start.linked && past_find(b, PAST_REPAIR, 0).data != NULL) {
-        return error_set(e, MILL_EREFUSED, "the job was repaired meanwhile; try again");
-    }
     if (f->data.past != NULL) {
         struct past_batch copy;
         past_batch_init(&copy);
@@ -415,6 +429,8 @@ static int pass_note(struct forked *f, const struct past_batch *b, struct error 
         copy.script = f->now->driver.commit.recording.script;
         if (is_edit(b)) {
             mark_as_skipped(&copy, b);
+        } else if (is_rebuild(b)) {
+            buffer_clear(&copy.sections);
         }
         copy.is_stored = false;
         copy.number = f->data.last.number + 1;
@@ -425,8 +441,42 @@ static int pass_note(struct forked *f, const struct past_batch *b, struct error 
     return rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_END, 0, e) : rc;
 }
 
+/* Go on from the checkpoint that follows a rebuild, and give the outputs what it gave them. */
+static int repeat_rebuild(struct forked *f, const struct past_batch *b, struct error *e)
+{
+    struct recorded note = {b, &f->ran, past_of(f, b->index)};
+    OWNED char *store = text_path(f->start.own, "store");
+    OWNED_BUFFER memory = {.max = WIRE_BYTES_MAX};
+    forked_script_destroy(f->now);
+    f->now = NULL;
+    f->is_script_sent = false;
+    f->start.memory = (struct slice){NULL, 0};
+    data_folder_close(&f->data);
+    data_folder_init(&f->data, f->start.own);
+    int rc = tree_remove(store, e);
+    rc = rc == 0 ? checkpoint_restore(f->start.data, b->index, f->start.own, &memory, e) : rc;
+    rc = rc == MILL_ENOENT ? error_set(e, MILL_EREFUSED, "the job has dropped its past meanwhile")
+                           : rc;
+    rc = rc == 0 ? data_folder_open_store(&f->data, e) : rc;
+    if (rc != 0 || b->index < f->start.first) {
+        return rc;
+    }
+    rc = follow_recorded_script(f, b, e);
+    rc = rc == 0 ? change_script(f, &note, e) : rc;
+    rc = rc == 0 ? begin_frames(f, e) : rc;
+    rc = rc == 0 ? forked_send_corrections(&f->out, &f->now->driver.commit, &note, e) : rc;
+    return rc == 0 ? forked_send_mark(f, FORK_END, 0, e) : rc;
+}
+
+/* A repair after the fork began has replaced the past that the fork is reading. */
 int forked_run_batch(struct forked *f, const struct past_batch *b, struct error *e)
 {
+    if (b->index > f->start.linked && past_find(b, PAST_REPAIR, 0).data != NULL) {
+        return error_set(e, MILL_EREFUSED, "the job was repaired meanwhile; try again");
+    }
+    if (is_rebuild(b) && !is_for_new_script(f, b)) {
+        return repeat_rebuild(f, b, e);
+    }
     return is_edit(b) && !is_skipped(f, b) ? repeat_edit(f, b, e)
            : b->is_note                    ? pass_note(f, b, e)
                                            : run_batch(f, b, e);

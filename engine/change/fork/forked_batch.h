@@ -29,6 +29,7 @@ struct forked {
     uint64_t ran_name;      /* the name of the blob that has `ran` */
     struct past_script ran; /* the script that ran the current batch in the job */
     struct identity_set known;
+    struct rebuild_plan *rebuild; /* or NULL */
 
     struct forked_script *now;
     struct forked_script *next; /* the new script, until its first batch */
@@ -57,3 +58,6 @@ int forked_run_batch(struct forked *f, const struct past_batch *b, struct error 
 
 /** Send a frame without bytes. @return as forked_send */
 int forked_send_mark(struct forked *f, uint32_t kind, uint64_t count, struct error *e);
+
+/** Run f->now's next batch, which commit.recorded has, up to its commit. */
+int forked_drive(struct forked *f, struct error *e);

@@ -4,7 +4,10 @@
 
 #include "base/lock.h"
 #include "change/fork/reach.h"
-#include "job/start/aggregate_changes.h"
+#include "job/past/blob.h"
+#include "job/past/rebuilt.h"
+#include "job/start/state_report.h"
+#include "pipeline/output/row_view.h"
 
 #define WAITING_BYTES ((size_t)64 << 10)
 
@@ -42,20 +45,12 @@ int forked_send(struct forked_out *out, struct wire_head head, struct slice byte
 
 /* --- a script --- */
 
-static void note_changed_aggregates(struct forked_out *out, const struct job *job)
+static void note_mixed_states(struct forked_out *out, const struct job *job)
 {
-    for (uint32_t k = 0; k < job->identities.count; k++) {
-        const struct identity *i = &job->identities.items[k];
-        const struct identity *b = identity_numbered(&job->changes.before, i->category, i->number);
-        OWNED_BUFFER lines = {.max = WAITING_BYTES};
-        if (i->is_present && b != NULL) {
-            aggregate_changes_describe(b, i, "", &lines);
-        }
-        for (size_t at = 0, end = 0; end < lines.size; end++) {
-            if (lines.data[end] == '\n') {
-                forked_note(out, text_format("at --since: %.*s", (int)(end - at), lines.data + at));
-                at = end + 1;
-            }
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        OWNED_BUFFER line = {.max = WAITING_BYTES};
+        if (job->states[i].outcome == STATE_MIXED && state_report_outcome(job, i, &line)) {
+            forked_note(out, text_format("at --since: %.*s", (int)line.size - 1, line.data));
         }
     }
 }
@@ -112,7 +107,9 @@ int forked_send_script(struct forked_out *out, const struct forked_script *s, st
     }
     if (s->is_new) {
         script.empty_count = find_empties(job, empties);
-        note_changed_aggregates(out, job);
+        note_mixed_states(out, job);
+    }
+    if (s->is_new && job->options.members == NULL) {
         note_dropped_states(out, job);
     }
     OWNED_BUFFER bytes = {.max = WIRE_BYTES_MAX};
@@ -199,7 +196,56 @@ int forked_send_rows(struct forked_out *out, struct commit *c, struct error *e)
         used.size > 0 ? forked_send(out, (struct wire_head){.kind = FORK_RETRIED}, used, e) : 0;
     rc = rc == 0 ? send_fed(out, &c->retry, e) : rc;
     for (uint32_t i = 0; i < c->job->graph->output_count && rc == 0; i++) {
-        rc = send_output(out, c, i, e);
+        const struct graph *g = c->job->graph;
+        bool is_late = g->outputs[i].operator_id == 0 && i != g->dead_letters;
+        rc =
+            g->outputs[i].is_left_out || (is_late && g->is_partial) ? 0 : send_output(out, c, i, e);
+    }
+    return rc;
+}
+
+int forked_send_keyed_rows(struct forked_out *out, struct commit *c, struct error *e)
+{
+    const struct graph *g = c->job->graph;
+    int rc = 0;
+    for (uint32_t i = 0; i < g->output_count && g->outputs[i].operator_id != 0 && rc == 0; i++) {
+        struct row_view *view = row_view_create(&g->outputs[i]);
+        rc = row_view_has_keys(view) && !g->outputs[i].is_left_out ? send_output(out, c, i, e) : 0;
+        row_view_destroy(view);
+    }
+    return rc == 0 ? forked_flush(out, e) : rc;
+}
+
+/* The rows of a rebuild have no times, so an output that takes only later rows gets none. */
+static int send_correction(struct forked_out *out, struct commit *c, const struct past_section *s,
+                           const char *blobs, struct error *e)
+{
+    const struct graph *g = c->job->graph;
+    bool has_letters = s->member == REBUILT_LETTERS;
+    struct wire_head head = {.kind = has_letters ? FORK_FAILED : FORK_ROWS,
+                             .output = has_letters ? g->dead_letters : s->member};
+    const struct graph_output *o = &g->outputs[head.output];
+    if (o->is_left_out || o->rows_from_ms != 0 || (has_letters && !g->is_partial)) {
+        return 0;
+    }
+    if (s->bytes.size < sizeof(uint64_t)) {
+        forked_note(out, text_format("%s: the rebuild in batch %" PRIu64 " gave it more rows than "
+                                     "the past keeps, so its keys may stay as that left them",
+                                     o->label, out->batch.number));
+        return 0;
+    }
+    OWNED_BUFFER rows = {.max = WIRE_BYTES_MAX};
+    int rc = blob_read(blobs, bytes_get_u64(s->bytes.data), &rows, e);
+    return rc == 0 ? send_whole(out, c, head, &rows, e) : rc;
+}
+
+int forked_send_corrections(struct forked_out *out, struct commit *c, const struct recorded *note,
+                            struct error *e)
+{
+    struct past_section s;
+    int rc = 0;
+    for (size_t at = 0; rc == 0 && past_next_section(note->batch, &at, &s);) {
+        rc = s.kind == PAST_CORRECTIONS ? send_correction(out, c, &s, note->blobs, e) : 0;
     }
     return rc;
 }
@@ -246,6 +292,9 @@ static char *compare_output(const struct commit *c, uint32_t output)
     const struct graph_output *o = &g->outputs[output];
     struct past_rows now = recording_rows(&c->recording, output);
     struct past_rows then = past_find_rows(c->recorded.batch, output);
+    if (o->is_left_out || o->rows_from_ms != 0 || (o->operator_id == 0 && g->is_partial)) {
+        return NULL;
+    }
     if (o->operator_id == 0) {
         return now.count == then.count
                    ? NULL

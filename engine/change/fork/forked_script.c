@@ -2,6 +2,7 @@
 
 #include <lua.h>
 
+#include "change/fork/forked_scope.h"
 #include "job/start/start.h"
 #include "pipeline/script/story/story_log.h"
 #include "pipeline/script/values.h"
@@ -140,6 +141,7 @@ static int set_options(struct forked_script *s, const struct forked_opening *how
     o->recorded = how->sources;
     o->is_as_recorded = !s->is_new;
     o->known = s->is_new ? how->known : &s->known;
+    o->members = s->is_new && how->rebuild != NULL ? &how->rebuild->members : NULL;
     o->once = ran->once;
     o->keep_open = ran->keep_open;
     o->virtual_clock = ran->virtual_clock;
@@ -154,6 +156,9 @@ int forked_script_open(struct forked_script *s, const struct forked_opening *how
     struct forked_script *before = how->before;
     int rc = set_options(s, how, e);
     rc = rc == 0 ? job_open(&s->job, how->data, &s->options, e) : rc;
+    if (rc == 0 && how->rebuild != NULL) {
+        forked_scope_apply(&how->rebuild->scope, &s->job);
+    }
     rc = rc == 0 ? driver_prepare(&s->driver, &s->job, &clock_machine, how->callbacks, e) : rc;
     rc = rc == 0 ? driver_take_over(&s->driver, before == NULL ? NULL : &before->driver, e) : rc;
     s->driver.commit.ratio.on_probation = false; /* the user must see the failed records */

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "change/reload/candidate.h"
+#include "change/reload/rebuild_plan.h"
 #include "job/epoch/driver.h"
 
 struct forked_script {
@@ -46,6 +47,7 @@ struct forked_opening {
     struct recorded first;            /**< the batch that the script will run first */
     const struct identity_set *known; /**< of a new script: job_options.known */
     struct forked_script *before;     /**< that ran the previous batch, in the same run; or NULL */
+    const struct rebuild_plan *rebuild; /**< or NULL */
 };
 
 /**

@@ -70,18 +70,6 @@ int report_each_output(struct report *r, int (*fn)(struct report *, uint32_t, st
 
 /* --- the report --- */
 
-void report_add_count(struct buffer *b, uint64_t count)
-{
-    uint64_t unit = 1;
-    while (count / unit >= 1000) {
-        unit *= 1000;
-    }
-    (void)!buffer_printf(b, "%" PRIu64, count / unit);
-    while ((unit /= 1000) > 0) {
-        (void)!buffer_printf(b, ",%03" PRIu64, count / unit % 1000);
-    }
-}
-
 int report_write(struct comparison *c, const struct report_options *options, struct error *e)
 {
     struct report r = {.comparison = c, .options = options};

@@ -26,6 +26,3 @@ struct report_options {
 
 /** @return 0, or the error of `write` or of the scratch store */
 int report_write(struct comparison *c, const struct report_options *options, struct error *e);
-
-/** Append a number as the report writes it: 88,113. */
-void report_add_count(struct buffer *b, uint64_t count);

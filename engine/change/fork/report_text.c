@@ -20,7 +20,7 @@ static const char *const reject_names[] = {"failed records", "late records"};
 static void add_count(struct report *r, const char *before, uint64_t count, const char *after)
 {
     json_add_text(&r->text, before);
-    report_add_count(&r->text, count);
+    buffer_append_count(&r->text, count);
     json_add_text(&r->text, after);
 }
 

@@ -97,8 +97,13 @@ static void add_choice(struct timeline *t, const struct past_batch *b, struct sl
     }
 }
 
-static char *describe(const struct past_section *s)
+static char *describe(const struct past_batch *b, const struct past_section *s)
 {
+    if (s->kind == PAST_REPAIR && past_find(b, PAST_REBUILD, 0).data != NULL) {
+        return text_format("rebuilt: the states that this script has changed, from batch %" PRIu64
+                           " on",
+                           bytes_get_u64(s->bytes.data));
+    }
     if (s->kind == PAST_REPAIR && s->bytes.size >= sizeof(uint64_t)) {
         return text_format("repaired: as if this script had run since batch %" PRIu64,
                            bytes_get_u64(s->bytes.data));
@@ -118,7 +123,7 @@ static void add_events(struct timeline *t, const struct past_batch *b)
         if (s.kind == PAST_OVERRIDE) {
             add_choice(t, b, s.bytes);
         } else if (kind != NULL && (said & 1u << s.kind) == 0) {
-            OWNED char *plain = describe(&s);
+            OWNED char *plain = describe(b, &s);
             struct slice remark = past_find(b, PAST_REMARK, s.kind);
             add_event(t, b, kind,
                       remark.data != NULL ? remark : (struct slice){plain, strlen(plain)});

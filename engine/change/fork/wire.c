@@ -118,6 +118,7 @@ void wire_start_encode(const struct wire_start *s, struct buffer *into)
     add_slice(into, s->memory);
     add_slice(into, s->request);
     add_slice(into, s->text);
+    add_slice(into, s->rebuild);
     add_slice(into, s->key);
 }
 
@@ -132,6 +133,7 @@ void wire_start_decode(struct slice bytes, struct arena *arena, struct wire_star
     s->memory = take_slice(&in, arena);
     s->request = take_slice(&in, arena);
     s->text = take_slice(&in, arena);
+    s->rebuild = take_slice(&in, arena);
     s->key = take_slice(&in, arena);
     check(!in.failed);
 }

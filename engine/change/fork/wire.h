@@ -67,6 +67,7 @@ struct wire_start {
     struct slice memory; /**< of the checkpoint */
     struct slice request;
     struct slice text; /**< fork_options.text, encoded; or empty */
+    struct slice rebuild;
     struct slice key;
     int32_t parent;
     bool has_consent;

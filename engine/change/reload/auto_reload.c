@@ -85,7 +85,7 @@ static void begin(struct auto_reload *a)
         pack_name(&request, "test");
         pack_boolean(&request, true);
     }
-    struct reload_watcher watcher = {a, say, add_path, on_ended};
+    struct reload_watcher watcher = {a, say, add_path, on_ended, NULL};
     a->is_running = true;
     a->is_outdated = false;
     a->read_ms = clock_now_ms(&clock_machine);

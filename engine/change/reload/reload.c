@@ -13,6 +13,10 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "change/reload/candidate.h"
+#include "change/reload/rebuild_child.h"
+#include "change/reload/rebuild_plan.h"
+#include "change/reload/review.h"
+#include "change/reload/sample.h"
 #include "change/reload/script_tests.h"
 #include "change/reload/trial.h"
 #include "cluster/script_check.h"
@@ -28,6 +32,7 @@
 #include "pipeline/script/values.h"
 #include "pipeline/source/source_reload.h"
 #include "runtime/run/background.h"
+#include "runtime/run/recent_file.h"
 #include "runtime/run/service/service.h"
 
 #define FIRST_COMMIT_POLL_US 10000
@@ -49,6 +54,9 @@ struct reload {
     const struct graph_source *running[LIMIT_SOURCES_MAX]; /* by source; NULL: a new source */
     uint64_t failed;                                       /* records that failed in the trial */
     bool keeps_recent; /* the next script can be tried on the same records */
+    struct review review;
+    struct buffer recent; /* the records of the sample */
+    bool is_sampled;
     bool is_check;
     bool is_accepted;              /* by the cluster: the previous script cannot go on */
     uint64_t round;                /* in which the cluster accepted the script */
@@ -65,6 +73,8 @@ static void destroy(void *owner)
     candidate_close(&x->candidate);
     fallback_destroy(x->fallback);
     buffer_deinit(&x->request);
+    buffer_deinit(&x->recent);
+    buffer_deinit(&x->review.plan);
     memory_free(x);
 }
 
@@ -112,7 +122,8 @@ static void say_bad_tls_files(const struct reload *x)
 static void finish(struct reload *x, const struct error *e)
 {
     struct runner *r = x->runner;
-    bool has_taken_over = e == NULL && !x->is_check;
+    bool has_plan = e == NULL && x->review.plan.size > 0;
+    bool has_taken_over = e == NULL && !x->is_check && !has_plan;
     if (has_taken_over) {
         r->notes.reload_refused_us = r->notes.withdrawn_us = 0;
         fallback_push(&r->fallbacks, x->fallback, r->now->driver.last.number);
@@ -127,7 +138,11 @@ static void finish(struct reload *x, const struct error *e)
     }
     const struct reload_watcher *w = &x->watcher;
     uint64_t epoch = r->now->driver.last.number;
-    if (x->is_accepted && x->given.script == NULL && !runner_is_ending(r)) {
+    if (has_plan && w->plans != NULL && pack_is_true(buffer_slice(&x->request), "takes_plan")) {
+        w->plans(w->context, buffer_slice(&x->review.plan));
+    } else if (has_plan && !x->is_check) {
+        rebuild_child_start(r, buffer_slice(&x->review.plan), w);
+    } else if (x->is_accepted && x->given.script == NULL && !runner_is_ending(r)) {
         agreement_await(r->agreement,
                         (struct verdict){x->round, epoch, w->says, w->ended, w->context});
     } else {
@@ -241,7 +256,15 @@ static int prepare(struct reload *x)
         x->failed = judge.failed;
         rc = rc == 0 ? probe_sources(x) : rc;
     }
-    return rc == 0 ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;
+    bool takes_over = rc == 0 && x->review.plan.size == 0;
+    return takes_over ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;
+}
+
+static int sample(struct reload *x)
+{
+    sample_run(&x->runner->trials, &x->run->job, x->runner->now->job.options.source,
+               buffer_slice(&x->recent), &x->review.decided);
+    return 0;
 }
 
 static void on_work(void *context)
@@ -436,6 +459,10 @@ static void on_prepared(void *context)
     if (!goes_on(x)) {
         return;
     }
+    if (x->review.plan.size > 0) {
+        end(x, NULL);
+        return;
+    }
     if (a == NULL) {
         handover(x);
         return;
@@ -517,6 +544,29 @@ static int check_first_batch(struct reload *x)
     return 0;
 }
 
+/* A script that the job goes back to by itself, or that the cluster has chosen, keeps all. */
+static int compare(struct reload *x)
+{
+    bool is_free = x->back == NULL && !x->given.is_foreign && x->given.withdraws == 0;
+    int rc = 0;
+    if (is_free && !x->is_sampled) {
+        x->review.is_asked = pack_is_true(buffer_slice(&x->request), "rebuild");
+        x->review.is_start = x->given.script != NULL;
+        rc = review_begin(&x->review, &x->options, &x->runner->data, &x->error);
+        x->run->job.options.review = x->options.review;
+    }
+    x->review.decided.round = x->options.basis.round;
+    return rc == 0 ? compare_with_store(&x->run->job, &x->error) : rc;
+}
+
+static int judge(struct reload *x)
+{
+    int rc = check_cluster(x);
+    rc = rc == 0 ? review_judge(&x->review, &x->run->job, &x->error) : rc;
+    x->review.plan.max = LIMIT_CONTROL_ANSWER_BYTES - KIB;
+    return rc == 1 ? rebuild_plan_make(&x->run->job, &x->review.plan, &x->error) : rc;
+}
+
 /*
  * Compare the script with the store. First wait until the running script has committed a batch, and
  * until the store is open: it is closed while the disk is full.
@@ -543,8 +593,18 @@ static void on_comparable(void *context)
         run_in_background(x, wait_a_little, on_comparable);
         return;
     }
-    if (check_name(x, &x->error) != 0 || compare_with_store(&x->run->job, &x->error) != 0 ||
-        check_cluster(x) != 0) {
+    if (check_name(x, &x->error) != 0 || compare(x) != 0) {
+        end(x, &x->error);
+        return;
+    }
+    if (!x->is_sampled && x->options.review != NULL && sample_is_wanted(&x->run->job)) {
+        x->is_sampled = true;
+        x->recent.max = RECENT_FILE_BYTES_MAX;
+        recent_file_collect(&r->now->job, &x->runner->recent, &x->recent);
+        run_in_background(x, sample, on_comparable);
+        return;
+    }
+    if (judge(x) != 0) {
         end(x, &x->error);
         return;
     }

@@ -2,9 +2,9 @@
  * Reloading: another script, or the same script after it was saved, takes over in a running job.
  *
  * The script is loaded while the job runs, on a thread of libuv's pool (change/reload/candidate.h),
- * and compared with the store: what is refused at a start is refused here. Then it is tried on the
- * recent records (change/reload/trial.h), and gets its workers. At the end of the running epoch it
- * takes over (runtime/run/handover.h).
+ * and compared with the store: what is refused at a start is refused here. Then it is reviewed
+ * (review.h), tried on the recent records (change/reload/trial.h), and gets its workers. At the end
+ * of the running epoch it takes over (runtime/run/handover.h).
  *
  * In a cluster it first waits until all instances agree (cluster/agreement.h).
  *
@@ -30,6 +30,9 @@ struct reload_watcher {
      * @param e  NULL, or why the job goes on as before
      */
     void (*ended)(void *context, uint64_t epoch, const struct error *e);
+    /** In place of `ended`, if the request has takes_plan: the caller is to carry out this plan
+     *  (rebuild_plan.h). NULL: the job does that itself (rebuild_child.h). */
+    void (*plans)(void *context, struct slice plan);
 };
 
 /**
@@ -45,6 +48,8 @@ struct reload_watcher {
  *                 choices  list of {option, name}, decisions about refusals
  *                 check    true: only compare
  *                 saved    true: --watch asks, not a user, so a withdrawn text is refused
+ *                 rebuild  true: as with on_change = "rebuild", and for mixed states too
+ *                 takes_plan   true: see reload_watcher.plans
  *                 test     true: run the script's own tests first
  */
 void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher);

@@ -10,6 +10,7 @@
 
 #define DEADLINE_MS      1000
 #define MADE_RECORDS_MAX 1000
+#define EMPTY_BATCHES    3
 #define DEAD_LETTERS_MAX ((uint64_t)64 << 20)
 
 enum trial_state { TRIAL_RUNS, TRIAL_IS_OVER, TRIAL_HAS_FAILED };
@@ -265,7 +266,8 @@ int trial_run(struct trials *all, const struct job_options *options,
         t.run.job.changes.is_decided = true;
     }
     if (rc == 0) {
-        rc = trials_add(all, &t.entry, &t.run.driver.pool) ? run_epoch(&t, e) : 0;
+        t.entry.workers = &t.run.driver.pool;
+        rc = trials_add(all, &t.entry) ? run_epoch(&t, e) : 0;
         rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
     }
     if (rc == 0 && inspector->inspect != NULL) {
@@ -276,5 +278,63 @@ int trial_run(struct trials *all, const struct job_options *options,
     inspector->failed = t.run.driver.commit.totals.errors;
     script_run_close(&t.run);
     store_close(t.data.store);
+    return rc;
+}
+
+/* --- from empty states --- */
+
+/* Windows stay open until the last batch, which closes all that have records. */
+static void give_times(struct times *t, bool is_last)
+{
+    for (uint32_t i = 0; i < t->count; i++) {
+        int64_t ms = t->marks[i].largest_ms;
+        ms = is_last && ms != WATERMARK_NONE ? ms + t->sizes_ms + 1 : WATERMARK_NONE;
+        t->given[i] = (struct times_given){true, ms, ms};
+    }
+}
+
+static int run_batches(struct trial *t, const struct trial_inspector *inspector, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 1; i <= EMPTY_BATCHES && rc == 0; i++) {
+        t->state = TRIAL_RUNS;
+        give_times(&t->run.driver.commit.times, i == EMPTY_BATCHES);
+        rc = run_epoch(t, e);
+        if (rc == 0) {
+            inspector->inspect(inspector->context, &t->run.driver);
+        }
+    }
+    return rc;
+}
+
+int trial_run_empty(struct trials *all, const struct job_options *options,
+                    const struct slice *records, int64_t batch_ms,
+                    const struct trial_inspector *inspector, struct error *e)
+{
+    struct trial t = {.state = TRIAL_RUNS};
+    struct graph graph = *options->graph;
+    struct slice batches[LIMIT_SOURCES_MAX][EMPTY_BATCHES];
+    struct job_queue queues[LIMIT_SOURCES_MAX];
+    struct job_options own = {.modules = options->modules,
+                              .source = options->source,
+                              .graph = &graph,
+                              .initials = options->initials,
+                              .virtual_clock = true};
+    graph.options.batch_ms = batch_ms;
+    for (uint32_t i = 0; i < graph.source_count; i++) {
+        for (uint32_t k = 0; k < EMPTY_BATCHES; k++) {
+            batches[i][k] = records[i];
+        }
+        queues[i] = (struct job_queue){batches[i], records[i].size > 0 ? EMPTY_BATCHES : 0};
+    }
+    int rc = data_folder_open_memory(&t.data, e);
+    rc = rc == 0 ? open_run(&t, &own, queues, e) : rc;
+    if (rc == 0) {
+        t.entry.workers = &t.run.driver.pool;
+        rc = trials_add(all, &t.entry) ? run_batches(&t, inspector, e) : 0;
+        rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
+    }
+    script_run_close(&t.run);
+    data_folder_close(&t.data);
     return rc;
 }

@@ -30,3 +30,13 @@ struct trial_inspector {
 int trial_run(struct trials *all, const struct job_options *options,
               const struct job_queue *records, const struct data_folder *data,
               struct trial_inspector *inspector, struct error *e);
+
+/**
+ * Run a script from empty states, on a virtual clock. It gets the records in each of three batches,
+ * and its windows close in the last. The inspector looks after each batch.
+ * @param records  by source
+ * @return 0, or why the script has failed; MILL_ESTOPPED
+ */
+int trial_run_empty(struct trials *all, const struct job_options *options,
+                    const struct slice *records, int64_t batch_ms,
+                    const struct trial_inspector *inspector, struct error *e);

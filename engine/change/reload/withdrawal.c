@@ -131,6 +131,6 @@ bool withdrawal_begin(struct runner *r)
     describe(r->now, &r->notes.withdrawal);
     error_prefix(&r->notes.withdrawal, "%s is withdrawn: ", r->now->job.options.source->path);
     log_error("%s", r->notes.withdrawal.message);
-    reload_begin_fallback(r, f, &(struct reload_watcher){r, say, NULL, on_ended});
+    reload_begin_fallback(r, f, &(struct reload_watcher){r, say, NULL, on_ended, NULL});
     return true;
 }

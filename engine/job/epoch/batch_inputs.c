@@ -136,7 +136,9 @@ int batch_inputs_feed(struct job *job, struct stages *stages, const struct past_
     const struct graph *g = job->graph;
     int rc = 0;
     for (uint32_t i = 0; i < g->source_count && rc == 0; i++) {
-        rc = source_feed(job->sources[i], past_find(b, PAST_INPUT, job->sources[i]->store_id), e);
+        struct slice input = past_find(b, PAST_INPUT, job->sources[i]->store_id);
+        rc = source_feed(job->sources[i],
+                         graph_reads_source(g, i) ? input : (struct slice){NULL, 0}, e);
     }
     for (uint32_t i = 0; i < g->side_count && rc == 0; i++) {
         rc = feed_table(job, i, b, ran, data_path, e);

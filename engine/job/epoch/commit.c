@@ -210,7 +210,8 @@ static void check_accounting(const struct commit *c)
 #ifdef TIDEMILL_DEBUG
     const struct host_counts *counts = &c->results.counts;
     struct error e = {0};
-    if (accounting_check(c->job->graph, counts->operators, counts->heads, &e) != 0) {
+    if (!c->job->graph->is_partial &&
+        accounting_check(c->job->graph, counts->operators, counts->heads, &e) != 0) {
         log_error("batch %" PRIu64 ": %s", c->record.number, e.message);
         check(false);
     }

@@ -163,6 +163,33 @@ static void add_overrides(const struct overrides *list, struct past_batch *b)
     }
 }
 
+static void add_times(const struct times *t, struct past_batch *b)
+{
+    for (uint32_t i = 0; i < t->count; i++) {
+        const struct watermark *w = &t->marks[i];
+        const int64_t times[] = {w->next_ms, w->next_earned_ms, w->next_largest_ms,
+                                 w->next.believed.time_ms};
+        char bytes[sizeof times];
+        for (size_t k = 0; k < sizeof times / sizeof *times; k++) {
+            bytes_put_u64(bytes + k * sizeof *times, (uint64_t)times[k]);
+        }
+        past_add(b, PAST_TIMES, t->numbers[i], (struct slice){bytes, sizeof bytes});
+    }
+}
+
+bool recording_find_times(const struct past_batch *b, uint16_t event, struct recorded_times *t)
+{
+    struct slice bytes = past_find(b, PAST_TIMES, event);
+    if (bytes.size != sizeof *t) {
+        return false;
+    }
+    int64_t *times[] = {&t->watermark_ms, &t->earned_ms, &t->largest_ms, &t->believed_ms};
+    for (size_t k = 0; k < sizeof times / sizeof *times; k++) {
+        *times[k] = (int64_t)bytes_get_u64(bytes.data + k * sizeof(int64_t));
+    }
+    return true;
+}
+
 static void add_sections(struct recording *r, struct past_batch *b)
 {
     if (b->is_first_of_script) {
@@ -170,6 +197,7 @@ static void add_sections(struct recording *r, struct past_batch *b)
     }
     batch_inputs_add(r->job, r->stages, b);
     skips_record(r->skips, b);
+    add_times(r->times, b);
     if (r->times->count > 0) {
         silence_record(r->silence, b);
     }

@@ -59,6 +59,17 @@ void recording_committed(struct recording *r);
  */
 struct past_rows recording_rows(const struct recording *r, uint32_t output);
 
+/** Where a batch has left an event time. WATERMARK_NONE: there is no such time yet. */
+struct recorded_times {
+    int64_t watermark_ms;
+    int64_t earned_ms;
+    int64_t largest_ms; /**< of all records so far */
+    int64_t believed_ms;
+};
+
+/** @param event  its number in the store. @return false: the record does not have it */
+bool recording_find_times(const struct past_batch *b, uint16_t event, struct recorded_times *t);
+
 /** In a fork, before its first epoch: take what the job had in memory only at a checkpoint.
  *  @return 0, MILL_ECORRUPT */
 int recording_restore(struct recording *r, struct slice memory, struct error *e);

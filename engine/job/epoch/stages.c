@@ -312,7 +312,7 @@ static bool lacks_refresh(const struct stages *s, int64_t clock_ms)
 static bool is_skipped(const struct stages *s, uint32_t stage)
 {
     const struct graph *g = s->job->graph;
-    bool skipped = false;
+    bool skipped = g->stages[stage].is_left_out;
     for (uint32_t i = 0; i < g->ledger_count && s->skips_readers && !skipped; i++) {
         skipped = g->ledgers[i].reader == stage && g->stages[stage].reads_changes;
     }
@@ -362,9 +362,9 @@ bool stages_rest(struct stages *s, int64_t clock_ms)
     for (uint32_t i = 0; i < s->job->graph->stage_count && all_rest; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, clock_ms);
-        all_rest = stage_ops_of(g)->is_idle != NULL && shards_rest(s, &t) &&
-                   (stage_migrates_lazily(g) || !has_old_states(s, &t)) &&
-                   !ledgers_want_refresh(s->job->graph, &t);
+        all_rest = g->is_left_out || (stage_ops_of(g)->is_idle != NULL && shards_rest(s, &t) &&
+                                      (stage_migrates_lazily(g) || !has_old_states(s, &t)) &&
+                                      !ledgers_want_refresh(s->job->graph, &t));
     }
     return all_rest;
 }

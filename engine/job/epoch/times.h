@@ -25,6 +25,13 @@
 #include "pipeline/flow/batch_window.h"
 #include "pipeline/flow/watermark.h"
 
+/** Where an epoch is to move a watermark, whatever it reads: in a rebuild, and in a sample. */
+struct times_given {
+    bool is_given;
+    int64_t watermark_ms; /**< WATERMARK_NONE: it stays */
+    int64_t earned_ms;
+};
+
 struct times {
     const struct job *job;     /**< borrowed */
     struct exchange *exchange; /**< borrowed; NULL: the job runs alone */
@@ -42,7 +49,8 @@ struct times {
     bool is_reset;    /**< --reset-time waits for a commit, which must be stored */
     int64_t reset_from_ms[LIMIT_EVENT_TIMES_MAX]; /**< the watermarks before the reset */
     bool is_uncovered[LIMIT_EVENT_TIMES_MAX]; /**< the epoch closes windows beyond the watermark */
-    struct batch_times batch;                 /**< of the epoch, for windows over batches */
+    struct times_given given[LIMIT_EVENT_TIMES_MAX];
+    struct batch_times batch; /**< of the epoch, for windows over batches */
 };
 
 /** Load the stored watermarks. The job is open. @return 0, MILL_ECORRUPT, MILL_EIO */

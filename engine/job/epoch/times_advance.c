@@ -96,6 +96,13 @@ static void take_all_seen(struct times *t, const struct pool *pool)
     }
 }
 
+static void move_to(struct watermark *w, const struct times_given *given)
+{
+    watermark_stay(w);
+    watermark_step(w, given->watermark_ms);
+    w->next_earned_ms = given->earned_ms > w->earned_ms ? given->earned_ms : w->earned_ms;
+}
+
 void times_advance(struct times *t, const struct pool *pool, const struct range_list *ranges,
                    int64_t elapsed_ms, bool closes_all)
 {
@@ -106,6 +113,9 @@ void times_advance(struct times *t, const struct pool *pool, const struct range_
     for (uint32_t i = 0; i < t->count; i++) {
         find_partitions(t, i, ranges);
         watermark_advance(&t->marks[i], elapsed_ms);
+        if (t->given[i].is_given) {
+            move_to(&t->marks[i], &t->given[i]);
+        }
     }
     if (t->exchange != NULL) {
         t->exchange->ops->announce(t->exchange, t->marks, ranges->count > 0);

@@ -33,7 +33,11 @@ enum past_section_kind {
     PAST_REPAIR = 10,   /**< a fork took over */
     PAST_BLOB = 11,     /**< u64: a blob that other sections name; past.h adds these */
     PAST_REMARK = 13,   /**< text for `history` about sections of the kind in `member` */
-    PAST_SILENCE = 14   /**< u8: what the batch did with idle times (epoch/silence.h) */
+    PAST_SILENCE = 14,  /**< u8: what the batch did with idle times (epoch/silence.h) */
+    PAST_TIMES =
+        15, /**< of an event time, by its number: struct recorded_times (epoch/recording.h) */
+    PAST_REBUILD = 16,    /**< no bytes: the PAST_REPAIR of this note was a rebuild (rebuilt.h) */
+    PAST_CORRECTIONS = 17 /**< u64: the blob of the rows that this rebuild gave an output */
 };
 
 struct past_batch {

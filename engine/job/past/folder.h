@@ -6,6 +6,7 @@
  *     blobs/<hash>            scripts, versions of side tables and the like (blob.h)
  *     received/<source>/      files of a receiver's log that batches have read. While the folder
  *                             received/ is there, they are moved into it, and not removed
+ *     recent                  the latest records (runtime/run/recent_file.h)
  *     forks/<name>/           the files of a command; removed when no process holds its lock
  *
  * Indexes and hashes in names have 16 hex digits. @thread any

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "job/past/past.h"
+#include "job/past/rebuilt.h"
 #include "job/start/data_open.h"
 #include "job/start/store_swap.h"
 #include "pipeline/data/lines.h"
@@ -143,6 +144,23 @@ static int keep_list(const struct data_folder *d, uint64_t batch, struct error *
     return rc == 0 ? disk_sync_folder(&d->disk, folder, e) : rc;
 }
 
+static int put_in_place(struct data_folder *d, struct repaired r, struct error *e)
+{
+    struct error why;
+    OWNED char *folder = text_path(d->path, STORE_SWAP_FOLDER);
+    bool is_rebuild = rebuilt_is_waiting(d);
+    int rc = is_rebuild ? rebuilt_replace_letters(d, r.first, e)
+                        : replace_part_files(d, "dead_letters", r.first, e);
+    rc = rc == 0 && !is_rebuild ? replace_part_files(d, "late", r.first, e) : rc;
+    rc = rc == 0 ? keep_list(d, r.batch, e) : rc;
+    if (rc == 0 &&
+        (is_rebuild ? rebuilt_add_note(d, &why) : past_splice(d->path, folder, &why)) != 0) {
+        log_warn("the %s has taken effect, but the past before it is dropped: %s",
+                 is_rebuild ? "rebuild" : "repair", why.message);
+    }
+    return rc;
+}
+
 /* If --fresh has run since the decision, the store knows no repair. */
 int repaired_finish(struct data_folder *d, const char *to, struct error *e)
 {
@@ -150,16 +168,9 @@ int repaired_finish(struct data_folder *d, const char *to, struct error *e)
         return 0;
     }
     struct repaired r;
-    struct error why;
-    OWNED char *folder = text_path(d->path, STORE_SWAP_FOLDER);
     int rc = repaired_read(d->store, &r, e);
     bool is_due = r.batch > 0 && r.batch == d->last.number;
-    rc = rc == 0 && is_due ? replace_part_files(d, "dead_letters", r.first, e) : rc;
-    rc = rc == 0 && is_due ? replace_part_files(d, "late", r.first, e) : rc;
-    rc = rc == 0 && is_due ? keep_list(d, r.batch, e) : rc;
-    if (rc == 0 && is_due && past_splice(d->path, folder, &why) != 0) {
-        log_warn("the repair has taken effect, but the past before it is dropped: %s", why.message);
-    }
+    rc = rc == 0 && is_due ? put_in_place(d, r, e) : rc;
     return rc == 0 ? store_swap_end(d, to, e) : rc;
 }
 

@@ -9,6 +9,8 @@
  *
  *     META "last_repair"   of the newest repair: its own batch u64, the span's first batch u64
  *
+ * A rebuild leaves other things: rebuilt.h.
+ *
  * Owner: the opener of the data directory, whose past is closed.
  */
 #pragma once

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "job/start/aggregate_changes.h"
 #include "job/start/meanings.h"
 #include "job/start/script_link.h"
+#include "job/start/state_report.h"
 #include "job/start/versions.h"
 #include "pipeline/stage/changes/ledger_note.h"
 
@@ -27,6 +27,9 @@ static void describe_member(const struct job *job, const struct identity *i, str
     };
     const struct identity *b =
         i->is_new ? NULL : identity_numbered(&job->changes.before, i->category, i->number);
+    if (i->category == IDENTITY_STATE && state_report_outcome(job, i->index, into)) {
+        return;
+    }
     if (b == NULL && i->reads_changes) {
         ADD_LINE(into, "+ %s: begins with the rows that can still change", i->identity);
     } else if (b == NULL || !b->is_present) {
@@ -43,8 +46,9 @@ static void describe_member(const struct job *job, const struct identity *i, str
     } else if (i->category == IDENTITY_STATE) {
         ADD_LINE(into, "= %s: keeps its state", i->identity);
     }
-    if (b != NULL) {
-        aggregate_changes_describe(b, i, "! ", into);
+    OWNED char *remark = i->category == IDENTITY_STATE ? state_report_remark(job, i->index) : NULL;
+    if (remark != NULL) {
+        ADD_LINE(into, "  %s", remark);
     }
 }
 
@@ -101,7 +105,7 @@ static void describe_target(const struct job *job, const struct identity *i, con
     }
     const struct identity *was = find_derived(before, b);
     const struct identity *is = find_derived(&job->identities, i);
-    if (is != NULL && is->is_new) {
+    if (is != NULL && is->is_new && job->states[is->index].outcome != STATE_FOLLOWS) {
         ADD_LINE(into,
                  "%s%s: gets all current rows, and from then on their withdrawals. Other rows that "
                  "it got before are not withdrawn; a new, empty target gets only the current ones",
@@ -150,7 +154,7 @@ static void describe_refreshes(const struct job *job, struct buffer *into)
             continue;
         }
         const struct identity *i = identity_find(&job->identities, IDENTITY_STATE, l->reader);
-        ADD_LINE(into, "! %s: the first batch computes its input again, about %" PRIu64 " row%s%s",
+        ADD_LINE(into, "~ %s: the first batch computes its input again, about %" PRIu64 " row%s%s",
                  identity_is_derived(i) ? i->target : i->identity, count, count == 1 ? "" : "s",
                  job->options.share != NULL ? " on this instance" : "");
     }
@@ -245,25 +249,44 @@ static void describe_other_file(const struct job *job, struct buffer *into)
     }
 }
 
+static void log_lines(enum log_level level, const struct buffer *lines)
+{
+    for (size_t at = 0, end = 0; end < lines->size; end++) {
+        if (lines->data[end] == '\n') {
+            OWNED char *line = memory_copy(lines->data + at, end - at);
+            log_text(level, line);
+            at = end + 1;
+        }
+    }
+}
+
+void changes_log_states(const struct job *job)
+{
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        const struct identity *i = &job->identities.items[k];
+        if (i->category != IDENTITY_STATE || !i->is_present || !is_shown(i)) {
+            continue;
+        }
+        enum state_outcome outcome = job->states[i->index].outcome;
+        OWNED char *remark = state_report_remark(job, i->index);
+        OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
+        if (!state_report_outcome(job, i->index, &lines) && remark != NULL) {
+            ADD_LINE(&lines, "%s keeps its state; %s", i->identity, remark);
+        }
+        log_lines(outcome == STATE_MIXED || outcome == STATE_RESET ? LOG_WARN : LOG_INFO, &lines);
+    }
+}
+
 void changes_warn(const struct job *job)
 {
     OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
     describe_other_file(job, &lines);
     describe_lost_values(job, &lines);
-    for (uint32_t k = 0; k < job->identities.count; k++) {
-        const struct identity *i = &job->identities.items[k];
-        const struct identity *b = identity_numbered(&job->changes.before, i->category, i->number);
-        if (i->is_present && !i->is_new && b != NULL) {
-            aggregate_changes_describe(b, i, "", &lines);
-        }
-    }
     meanings_describe(job, "", &lines);
     describe_targets(job, "", &lines);
-    for (size_t at = 0, end = 0; end < lines.size; end++) {
-        if (lines.data[end] == '\n') {
-            log_warn("%.*s", (int)(end - at), lines.data + at);
-            at = end + 1;
-        }
+    log_lines(LOG_WARN, &lines);
+    if (!job->options.capture && job->options.recorded == NULL) {
+        changes_log_states(job);
     }
 }
 
@@ -285,5 +308,7 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
     meanings_describe(job, "! ", into);
     describe_targets(job, "! ", into);
     describe_refreshes(job, into);
-    describe_options(&before->options, &job->graph->options, into);
+    if (before != NULL) {
+        describe_options(&before->options, &job->graph->options, into);
+    }
 }

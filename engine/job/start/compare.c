@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/kinds.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "job/start/catalog/catalog_store.h"
@@ -10,6 +9,7 @@
 #include "job/start/recorded_match.h"
 #include "job/start/removed.h"
 #include "job/start/script_link.h"
+#include "job/start/stored_lineages.h"
 #include "job/start/versions.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/flow/identity_match.h"
@@ -108,7 +108,8 @@ static int compare_script(struct job *job, struct error *e)
     bool has_moved = strcmp(newest.path, source->canonical) != 0;
     enum script_link link = SCRIPT_LINK_NONE;
     rc = script_link_find(job->data->store, source, &link, e);
-    bool is_decided = job->options.is_agreed || job->options.recorded != NULL;
+    bool is_decided =
+        job->options.is_agreed || job->options.recorded != NULL || job->options.members != NULL;
     if (rc == 0 && has_moved && link != SCRIPT_LINK_KNOWN && !is_decided) {
         rc = check_path(job, &newest, e);
     }
@@ -240,12 +241,16 @@ static int match(struct job *job, struct error *e)
     const struct identity_set *before = &job->changes.before;
     int rc = identity_set_of_graph(job->options.graph, &job->identities, e);
     rc = rc == 0 ? rename_members(job, e) : rc;
-    if (rc == 0 && job->options.recorded != NULL) {
+    state_changes_clear(job);
+    state_changes_allow(job);
+    if (rc == 0 && (job->options.recorded != NULL || job->options.members != NULL)) {
         rc = recorded_match(job, e);
     } else if (rc == 0) {
         rc = identity_match(before, &job->identities, e);
         rc = rc == 0 ? meanings_renew(job, e) : rc;
     }
+    bool is_decided = job->options.is_as_recorded || job->options.members != NULL;
+    rc = rc == 0 && !is_decided ? state_changes_decide(job, e) : rc;
     rc = rc == 0 ? state_versions_match(before, &job->identities, e) : rc;
     return rc == 0 ? match_initials(job, e) : rc;
 }
@@ -260,47 +265,39 @@ static int find_backs(struct job *job, struct error *e)
                                 &job->identities, e);
 }
 
-/* Take the states that are to be dropped, and that the script does not have, out of the store's
- * members. */
-static void drop_states(struct job *job)
+/* Mark the stored states that --drop-state names. @return whether there is one */
+static bool mark_dropped(struct job *job)
 {
-    const struct overrides *list = job->options.overrides;
+    bool has_any = false;
+    for (uint32_t k = 0; k < job->changes.before.count; k++) {
+        struct identity *o = &job->changes.before.items[k];
+        o->is_dropped = o->category == IDENTITY_STATE &&
+                        overrides_find(job->options.overrides, OVERRIDE_DROP_STATE, o->identity);
+        has_any = has_any || o->is_dropped;
+    }
+    return has_any;
+}
+
+/* Take those of them that no state continues out of the store's members. */
+static void forget_dropped(struct job *job)
+{
     struct job_changes *changes = &job->changes;
-    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        struct override *c = &list->items[i];
-        if (c->kind != OVERRIDE_DROP_STATE ||
-            identity_is_used(&job->identities, IDENTITY_STATE, c->name)) {
+    for (uint32_t k = changes->before.count; k > 0; k--) {
+        const struct identity *o = &changes->before.items[k - 1];
+        if (!o->is_dropped || identity_numbered(&job->identities, o->category, o->number) != NULL) {
             continue;
         }
-        uint16_t number = identity_forget(&changes->before, IDENTITY_STATE, c->name);
-        if (number > 0 && changes->dropped_count < LIMIT_STAGES_MAX) {
+        struct override *c =
+            overrides_find(job->options.overrides, OVERRIDE_DROP_STATE, o->identity);
+        if (!c->is_taken) { /* a reload compares several times */
             log_warn("the state of \"%s\" is dropped when the first batch is committed", c->name);
-            changes->dropped[changes->dropped_count++] = number;
-            changes->is_decided = true;
-            c->is_taken = true;
         }
+        c->is_taken = true;
+        (void)identity_forget(&changes->before, IDENTITY_STATE, c->name);
     }
 }
 
-/* Drop the unused states that need no --drop-state here: caches, and states whose loss the cluster
- * has agreed to, maybe while this instance was down. */
-static void drop_agreed_states(struct job *job)
-{
-    struct job_changes *changes = &job->changes;
-    for (uint32_t i = changes->before.count; i > 0; i--) {
-        const struct identity *stored = &changes->before.items[i - 1];
-        if (stored->category == IDENTITY_STATE && changes->dropped_count < LIMIT_STAGES_MAX &&
-            !identity_is_derived(stored) &&
-            (job->options.is_agreed || kind_can(stored->kind, CAPABILITY_IS_CACHE)) &&
-            !identity_is_used(&job->identities, IDENTITY_STATE, stored->identity)) {
-            changes->dropped[changes->dropped_count++] = stored->number;
-            changes->is_decided = true;
-            identity_set_remove(&changes->before, i - 1);
-        }
-    }
-}
-
-/* Drop the states that the match has left out: derived ones, and those that begin again. */
+/* Drop the states that the match has left out. */
 static void drop_unmatched_states(struct job *job)
 {
     struct job_changes *changes = &job->changes;
@@ -329,13 +326,13 @@ static int match_or_drop(struct job *job, struct error *e)
     rc = rc == 0 ? match(job, e) : rc;
     /* In a cluster, --drop-state also holds if only the name changes: its changelog may be lost. */
     bool is_cluster = job->graph->cluster.count > 0;
-    if (rc == MILL_EREFUSED || (rc == 0 && is_cluster)) {
-        drop_states(job);
-        drop_agreed_states(job);
-        rc = job->changes.dropped_count > 0 ? match(job, e) : rc;
+    bool may_drop = is_cluster || state_changes_have(job, STATE_REBUILT);
+    if ((rc == MILL_EREFUSED || (rc == 0 && may_drop)) && mark_dropped(job)) {
+        rc = match(job, e);
     }
     if (rc == 0) {
         drop_unmatched_states(job);
+        forget_dropped(job);
     }
     /* A cluster that has agreed on a script without a catalog knows its members by their names. */
     if (rc == 0 &&
@@ -351,6 +348,7 @@ static int match_with_catalog(struct job *job, struct error *e)
     struct job_changes *changes = &job->changes;
     struct identity_set stored = changes->before;
     int rc = catalog_store_number(job, &stored, e);
+    (void)stored_lineages_recall(job);
     rc = rc == 0 ? match_or_drop(job, e) : rc;
     identity_set_deinit(&changes->before);
     changes->before = stored;
@@ -372,17 +370,19 @@ static int compare_members(struct job *job, struct error *e)
 {
     struct job_changes *changes = &job->changes;
     int rc = load_identities(job, e);
+    bool is_recalled = false;
     check_migrations(job);
     if (rc == 0 && job->options.basis.catalog != NULL) {
         rc = match_with_catalog(job, e);
     } else if (rc == 0) {
+        is_recalled = stored_lineages_recall(job);
         rc = removed_forget(job->data->store, &changes->before, e);
         rc = rc == 0 ? match_or_drop(job, e) : rc;
     }
     if (rc == 0) {
         removed_logs_find(job->data, &job->identities, &changes->removed_logs);
-        changes->has_graph =
-            changes->dropped_count > 0 || !same_graph(&changes->before, &job->identities);
+        changes->has_graph = is_recalled || changes->dropped_count > 0 ||
+                             !same_graph(&changes->before, &job->identities);
     }
     return rc;
 }
@@ -392,9 +392,16 @@ static int compare_recorded_members(struct job *job, struct error *e)
 {
     int rc = load_identities(job, e);
     check_migrations(job);
+    bool is_recalled = rc == 0 && stored_lineages_recall(job);
+    bool is_decided = job->changes.is_decided;
     rc = rc == 0 ? match(job, e) : rc;
+    if (rc == 0) {
+        drop_unmatched_states(job);
+    }
     rc = rc == 0 ? find_backs(job, e) : rc;
-    job->changes.has_graph = rc == 0 && !same_graph(&job->changes.before, &job->identities);
+    job->changes.is_decided = is_decided;
+    job->changes.has_graph =
+        rc == 0 && (is_recalled || !same_graph(&job->changes.before, &job->identities));
     return rc;
 }
 
@@ -464,6 +471,8 @@ static int compare(struct job *job, struct error *e)
 
 int compare_with_store(struct job *job, struct error *e)
 {
+    identity_set_deinit(&job->changes.before);
+    job->changes = (struct job_changes){.is_start = job->changes.is_start};
     int rc = compare(job, e);
     if (rc == 0) {
         (void)meanings_apply(job);

@@ -9,6 +9,8 @@
  *     --adopt SCRIPT       the data directory goes over to this script
  *     --drop-state NAME    drops the state of an operator that was removed from the script, or
  *                          whose state has another meaning (meanings.h)
+ *     --reset-state NAME   empties the state of an operator of the script (state_changes.h)
+ *     --keep-state NAME    accepts that a state has values of another meaning
  *     --was NAME=OLD       a source, operator or output continues the member that had the name OLD
  *
  * Nothing is opened, written or removed, so a script can be compared while another one runs. The
@@ -22,7 +24,8 @@
 #include "job/start/job.h"
 
 /**
- * Compare a job that is not open (job_init), and mark the overrides that it needs as taken.
+ * Compare a job that is not open (job_init), and mark the overrides that it needs as taken. It may
+ * be compared again, as long as it has no workers.
  * @return 0; MILL_EREFUSED; MILL_EINVAL: an override names something that does not exist;
  * MILL_ESCRIPT, MILL_ECORRUPT, MILL_EIO
  */

@@ -11,6 +11,7 @@
 void job_init(struct job *job, struct data_folder *data, const struct job_options *options)
 {
     *job = (struct job){.options = *options, .graph = options->graph, .data = data};
+    arena_init(&job->own_memory);
 }
 
 struct host_options job_host_options(const struct job *job)

@@ -23,6 +23,7 @@
 #include "job/start/data_folder.h"
 #include "job/start/removed.h"
 #include "job/start/rollback_script.h"
+#include "job/start/state_changes.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/identity.h"
 #include "pipeline/flow/reasons.h"
@@ -77,6 +78,9 @@ struct job_options {
     /** With `recorded`: the members that the job had for those batches. */
     const struct identity_set *known;
     bool is_as_recorded; /**< with `recorded`: this script ran those batches */
+    /** In a rebuild's fork and takeover: the members as its plan has numbered them; else NULL. */
+    const struct identity_set *members;
+    const struct job_review *review; /**< NULL: a state that has changed its meaning is kept */
     struct job_basis basis;
     /** The cluster accepted the script, and the loss of states that it lacks. */
     bool is_agreed;
@@ -132,12 +136,14 @@ struct job_changes {
 struct job {
     struct job_options options;
     const struct graph *graph; /**< that of the options, or own_graph */
-    struct graph *own_graph; /**< with the stages in their former meanings (meanings.h); or NULL */
+    struct graph *own_graph;   /**< fitted to the stored states (meanings.h); or NULL */
+    struct arena own_memory;   /**< of own_graph */
     struct data_folder *data;
     uint64_t script_hash;
     struct identity_set identities;
     struct rollback_script rollback_script;
     struct job_changes changes;
+    struct state_decision states[LIMIT_STAGES_MAX]; /**< by stage, as of the last comparison */
 
     struct side_tables *sides; /**< of mill.table */
     struct source *sources[LIMIT_SOURCES_MAX];

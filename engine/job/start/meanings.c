@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -39,19 +40,13 @@ static int may_have_entries(const struct job *job, uint16_t number, struct error
 
 static bool is_told_to_drop(const struct job *job, const struct identity *stored)
 {
-    const struct overrides *list = job->options.overrides;
-    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        struct override *c = &list->items[i];
-        if (c->kind == OVERRIDE_DROP_STATE && strcmp(c->name, stored->identity) == 0) {
-            if (!c->is_taken) { /* a reload compares three times */
-                log_warn("the state of \"%s\" is dropped when the first batch is committed",
-                         c->name);
-            }
-            c->is_taken = true;
-            return true;
-        }
+    struct override *c =
+        overrides_find(job->options.overrides, OVERRIDE_DROP_STATE, stored->identity);
+    if (c != NULL && !c->is_taken) { /* a reload compares several times */
+        log_warn("the state of \"%s\" is dropped when the first batch is committed", c->name);
+        c->is_taken = true;
     }
-    return false;
+    return c != NULL;
 }
 
 /* A cluster of 0.2.0 has no catalog, and an instance without a store gets the states of that
@@ -87,30 +82,95 @@ static bool is_former(const struct job *job, uint32_t stage)
            !identity_find(&job->identities, IDENTITY_STATE, stage)->reads_changes;
 }
 
-/* The copy has its stages in the same block of memory. */
-static struct graph *copy_graph(const struct graph *g)
+/* --- the graph --- */
+
+static void *copy_array(struct arena *a, const void *items, size_t size)
 {
-    struct graph *copy = memory_zero(1, sizeof *g + g->stage_count * sizeof *g->stages);
-    *copy = *g;
-    copy->stages = memcpy(copy + 1, g->stages, g->stage_count * sizeof *g->stages);
-    return copy;
+    return size == 0 ? NULL : memcpy(arena_alloc(a, size), items, size);
+}
+
+struct graph *meanings_own_graph(struct job *job)
+{
+    const struct graph *g = job->options.graph;
+    struct arena *a = &job->own_memory;
+    if (job->own_graph == NULL) {
+        struct graph *copy = memcpy(arena_alloc(a, sizeof *g), g, sizeof *g);
+        copy->stages = copy_array(a, g->stages, g->stage_count * sizeof *g->stages);
+        copy->segments = copy_array(a, g->segments, g->segment_count * sizeof *g->segments);
+        copy->outputs = copy_array(a, g->outputs, g->output_count * sizeof *g->outputs);
+        job->graph = job->own_graph = copy;
+    }
+    return job->own_graph;
+}
+
+/* Append a schema with the names that its aggregates have in the store. Options follow a zero. */
+static void add_stored_schema(const struct summary_schema *given, const char *names,
+                              struct buffer *into)
+{
+    for (const struct summary_aggregate *a = given->parts; a < given->parts + given->count; a++) {
+        size_t size = strnlen(a->name.data, a->name.size);
+        struct slice stored = lineage_stored_name(names, (struct slice){a->name.data, size});
+        OWNED_BUFFER name = {.max = into->max};
+        (void)!buffer_append(&name, stored.data, stored.size);
+        (void)!buffer_append(&name, a->name.data + size, a->name.size - size);
+        summary_add_aggregate(into, a->kind, buffer_slice(&name));
+    }
+}
+
+static const struct summary_schema *fit_summary(struct job *job, uint32_t stage,
+                                                const struct summary_schema *given)
+{
+    const struct summary_schema *now = job->graph->stages[stage].summary;
+    const char *names = identity_find(&job->identities, IDENTITY_STATE, stage)->stored_names;
+    if (given == NULL || names == NULL) {
+        return given;
+    }
+    OWNED_BUFFER bytes = {.max = SIZE_MAX / 2};
+    add_stored_schema(given, names, &bytes);
+    if (now != NULL && slice_equal(now->bytes, buffer_slice(&bytes))) {
+        return now;
+    }
+    struct arena *a = &job->own_memory;
+    struct summary_schema *fitted = arena_alloc(a, sizeof *fitted);
+    struct summary_aggregate *parts = arena_alloc(a, LIMIT_AGGREGATES_MAX * sizeof *parts);
+    struct slice copy = {copy_array(a, bytes.data, bytes.size), bytes.size};
+    bool is_read = summary_read_schema(copy, parts, fitted);
+    check(is_read);
+    for (uint32_t i = 0; i < given->count; i++) {
+        parts[i].field = given->parts[i].field;
+    }
+    return fitted;
+}
+
+static bool fit_stage(struct job *job, uint32_t stage)
+{
+    const struct graph *given = job->options.graph;
+    const struct graph_stage *now = &job->graph->stages[stage];
+    struct graph_stage s =
+        is_former(job, stage) ? *given->stages[stage].former : given->stages[stage];
+    s.window = given->stages[stage].window; /* with its calendar */
+    s.summary = fit_summary(job, stage, s.summary);
+    s.is_mirrored = identity_find(&job->identities, IDENTITY_STATE, stage)->history.is_mirrored;
+    if (s.reads_changes == now->reads_changes && s.summary == now->summary &&
+        s.is_mirrored == now->is_mirrored) {
+        return false;
+    }
+    struct graph *own = meanings_own_graph(job);
+    own->stages[stage] = s;
+    for (uint32_t i = 0; i < given->segment_count; i++) {
+        const struct graph_segment *segment = &given->segments[i];
+        if (segment->terminal == TERMINAL_STAGE && segment->to == stage) {
+            own->segments[i].to_input = (uint16_t)(segment->to_input ^ s.is_mirrored);
+        }
+    }
+    return true;
 }
 
 bool meanings_apply(struct job *job)
 {
-    const struct graph *given = job->options.graph;
     bool has_changed = false;
-    for (uint32_t i = 0; i < given->stage_count; i++) {
-        const struct graph_stage *s = &given->stages[i];
-        if (s->former == NULL || is_former(job, i) == !job->graph->stages[i].reads_changes) {
-            continue;
-        }
-        if (job->own_graph == NULL) {
-            job->graph = job->own_graph = copy_graph(given);
-        }
-        job->own_graph->stages[i] = is_former(job, i) ? *s->former : *s;
-        job->own_graph->stages[i].window = s->window; /* with its calendar */
-        has_changed = true;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        has_changed = (job->graph->stages[i].has_state && fit_stage(job, i)) || has_changed;
     }
     return has_changed;
 }

@@ -1,5 +1,8 @@
 /*
- * Operators that have two meanings. 0.3.0 gave each version of a changing row to an aggregate as
+ * Fits a script's graph to its stored states. A join whose inputs have changed places keeps its
+ * sides, and a renamed aggregate keeps the name that it has in the store.
+ *
+ * Some operators have two meanings. 0.3.0 gave each version of a changing row to an aggregate as
  * one more record; now the aggregate takes the earlier version back. The two keep different states,
  * so the store decides which stage runs (graph_stage.former):
  *
@@ -20,9 +23,12 @@
 /** Give new numbers to the matched states that begin again. @return 0, MILL_EREFUSED, MILL_EIO */
 int meanings_renew(struct job *job, struct error *e);
 
+/** Make job.graph a copy whose stages, segments and outputs may be changed, and return it. */
+struct graph *meanings_own_graph(struct job *job);
+
 /**
- * Set job.graph to a graph whose stages have the meanings of the job's identities. A graph that has
- * them already stays untouched, since workers may use it.
+ * Set job.graph to a graph that fits the job's identities. A graph that fits already stays
+ * untouched, since workers may use it.
  * @return whether a stage has changed
  */
 bool meanings_apply(struct job *job);

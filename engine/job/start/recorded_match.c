@@ -4,9 +4,6 @@
 
 #include "base/text.h"
 #include "pipeline/flow/identity_match.h"
-#include "pipeline/flow/state_versions.h"
-
-#define SET_BYTES_MAX ((size_t)256 << 20)
 
 #define OWNED_SET __attribute__((cleanup(identity_set_deinit))) struct identity_set
 
@@ -15,17 +12,12 @@ static bool same(const char *a, const char *b)
     return strcmp(a, b) == 0;
 }
 
-static int copy_set(const struct identity_set *from, struct identity_set *to, struct error *e)
+static void copy_set(const struct identity_set *from, struct identity_set *to)
 {
-    OWNED_BUFFER bytes = {.max = SET_BYTES_MAX};
-    int rc = identity_set_encode(from, &bytes);
-    rc = rc == 0 ? identity_set_decode(buffer_slice(&bytes), to, e)
-                 : error_set(e, rc, "the job has too many operators");
-    for (uint32_t k = 0; k < to->count && rc == 0; k++) { /* fields that are not encoded */
-        to->items[k].changed_percent = from->items[k].changed_percent;
-        to->items[k].has_failed = from->items[k].has_failed;
+    for (uint32_t k = 0; k < from->count; k++) {
+        identity_set_add_copy(to, &from->items[k]);
     }
-    return rc;
+    to->next_number = from->next_number;
 }
 
 static struct identity *move_member(struct identity_set *into, struct identity *member)
@@ -77,13 +69,14 @@ static void number_derived(struct job *job, struct identity *derived)
     derived->is_new = o == NULL;
 }
 
-static int match_as_recorded(struct job *job, struct error *e)
+static int match_as_recorded(struct job *job, const struct identity_set *known, struct error *e)
 {
     struct identity_set *set = &job->identities;
     OWNED_SET recorded = {.count = 0};
-    int rc = copy_set(job->options.known, &recorded, e);
+    int rc = 0;
+    copy_set(known, &recorded);
     uint32_t count = set->count;
-    for (uint32_t k = 0; k < recorded.count && rc == 0; k++) {
+    for (uint32_t k = 0; k < recorded.count; k++) {
         struct identity *r = &recorded.items[k];
         const struct identity *i = identity_named(set, r->category, r->identity);
         if (!r->is_present) {
@@ -91,6 +84,9 @@ static int match_as_recorded(struct job *job, struct error *e)
         } else if (i != NULL) {
             struct identity *x = &set->items[i - set->items];
             x->number = r->number;
+            x->history = r->history;
+            x->stored_names = memory_text(r->stored_names);
+            x->mixed = memory_text(r->mixed);
             x->is_new = identity_numbered(&job->changes.before, r->category, r->number) == NULL;
             if (!r->reads_changes && x->former != NULL) {
                 identity_take_former(x);
@@ -113,10 +109,10 @@ static int match_as_recorded(struct job *job, struct error *e)
 
 /* --- a new script: what the job has got or renamed since the checkpoint --- */
 
-static int add_later_members(const struct job *job, struct identity_set *old, struct error *e)
+static void add_later_members(const struct job *job, struct identity_set *old)
 {
     OWNED_SET known = {.count = 0};
-    int rc = copy_set(job->options.known, &known, e);
+    copy_set(job->options.known, &known);
     for (uint32_t k = 0; k < known.count; k++) {
         struct identity *i = &known.items[k];
         bool is_outer = i->category == IDENTITY_SOURCE || i->category == IDENTITY_OUTPUT;
@@ -126,7 +122,6 @@ static int add_later_members(const struct job *job, struct identity_set *old, st
         }
     }
     old->next_number = known.next_number > old->next_number ? known.next_number : old->next_number;
-    return rc;
 }
 
 static void set_was(struct identity *x, const char *was)
@@ -144,7 +139,8 @@ static void follow_names(struct job *job, const struct identity_set *old)
     for (uint32_t k = 0; k < set->count; k++) {
         struct identity *x = &set->items[k];
         const char *name = x->was != NULL ? x->was : x->identity;
-        if (identity_named(old, x->category, name) != NULL) {
+        bool has_no_name = x->category == IDENTITY_STATE && !x->is_named && x->was == NULL;
+        if (has_no_name || identity_named(old, x->category, name) != NULL) {
             continue;
         }
         const struct identity *today = identity_named(job->options.known, x->category, name);
@@ -158,143 +154,6 @@ static void follow_names(struct job *job, const struct identity_set *old)
             set_was(x, NULL);
         }
     }
-}
-
-/* --- a new script: states, where a reload would refuse --- */
-
-static bool is_told_to_drop(const struct job *job, const struct identity *o)
-{
-    const struct overrides *list = job->options.overrides;
-    for (uint32_t i = 0; list != NULL && i < list->count; i++) {
-        if (list->items[i].kind == OVERRIDE_DROP_STATE && same(list->items[i].name, o->identity)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool fits(const struct job *job, const struct identity *o, const struct identity *x)
-{
-    struct identity probe = *x;
-    struct error ignored;
-    return same(o->kind, x->kind) && same(o->detail, x->detail) &&
-           !identity_inverse_differs(o, x) && !is_told_to_drop(job, o) &&
-           state_version_match(o, &probe, &ignored) == 0;
-}
-
-/* From the surest sign that two are the same operator to the weakest. */
-enum likeness { LIKE_IN_NAME, LIKE_IN_ALL, LIKE_IN_PLACE, LIKE_IN_KIND, LIKE_IN_ORDER };
-
-static bool is_like(const struct identity *o, const struct identity *x, enum likeness how)
-{
-    switch (how) {
-    case LIKE_IN_NAME:
-        return x->was != NULL ? same(x->was, o->identity)
-                              : x->is_named && same(x->identity, o->identity);
-    case LIKE_IN_ALL:
-        return !o->is_named && same(o->place, x->place) && same(o->content, x->content);
-    case LIKE_IN_PLACE:
-        return !o->is_named && same(o->place, x->place);
-    case LIKE_IN_KIND:
-        return !o->is_named && !x->is_named;
-    case LIKE_IN_ORDER:
-        break;
-    }
-    return same(x->identity, o->identity);
-}
-
-struct pairing {
-    const struct job *job;
-    struct identity_set *old; /* a state that has its successor is no longer present */
-    struct identity_set *set; /* a state that has its predecessor has its number */
-    enum likeness how;
-};
-
-static bool may_pair(const struct pairing *p, const struct identity *o, const struct identity *x)
-{
-    return o->category == IDENTITY_STATE && x->category == IDENTITY_STATE && o->is_present &&
-           !identity_is_derived(o) && x->number == 0 && is_like(o, x, p->how) && fits(p->job, o, x);
-}
-
-static bool has_rival(const struct pairing *p, const struct identity *o, const struct identity *x)
-{
-    uint32_t count = 0;
-    for (uint32_t k = 0; k < p->old->count; k++) {
-        count += may_pair(p, &p->old->items[k], x) ? 1 : 0;
-    }
-    for (uint32_t k = 0; k < p->set->count; k++) {
-        count += may_pair(p, o, &p->set->items[k]) ? 1 : 0;
-    }
-    return count > 2;
-}
-
-static void pair_states(struct pairing *p)
-{
-    for (uint32_t n = 0; n < p->old->count; n++) {
-        for (uint32_t k = 0; k < p->set->count; k++) {
-            struct identity *o = &p->old->items[n];
-            struct identity *x = &p->set->items[k];
-            if (may_pair(p, o, x) && !has_rival(p, o, x)) {
-                x->number = o->number;
-                o->is_present = false;
-            }
-        }
-    }
-}
-
-/* Give a state a name that no script has. Its derived states follow. */
-static void hide_name(struct identity_set *old, struct identity *state)
-{
-    char *name = text_format("\n%u", state->number);
-    for (struct identity *o = old->items; o < old->items + old->count; o++) {
-        if (identity_is_derived(o) && same(o->target, state->identity)) {
-            memory_free(o->target);
-            o->target = memory_text(name);
-        }
-    }
-    memory_free(state->identity);
-    state->identity = name;
-    state->is_named = state->is_present = true;
-}
-
-/* Leave in `old` only the states that go on, and tell identity_match which is which. */
-static void refit_states(struct job *job, struct identity_set *old)
-{
-    struct pairing p = {job, old, &job->identities, LIKE_IN_NAME};
-    for (; p.how <= LIKE_IN_ORDER; p.how++) {
-        pair_states(&p);
-    }
-    for (uint32_t n = old->count; n > 0; n--) {
-        struct identity *o = &old->items[n - 1];
-        if (o->category != IDENTITY_STATE || identity_is_derived(o)) {
-            continue;
-        }
-        if (o->is_present) {
-            identity_set_remove(old, n - 1);
-        } else {
-            hide_name(old, o);
-        }
-    }
-    for (uint32_t k = 0; k < p.set->count; k++) {
-        struct identity *x = &p.set->items[k];
-        if (x->category == IDENTITY_STATE) {
-            const struct identity *o = identity_numbered(old, IDENTITY_STATE, x->number);
-            set_was(x, o == NULL ? NULL : o->identity);
-            x->number = 0;
-        }
-    }
-}
-
-static bool all_states_fit(const struct job *job, const struct identity_set *old)
-{
-    for (uint32_t k = 0; k < job->identities.count; k++) {
-        const struct identity *x = &job->identities.items[k];
-        const struct identity *o = identity_numbered(old, IDENTITY_STATE, x->number);
-        if (o != NULL && !fits(job, o, x)) {
-            return false;
-        }
-    }
-    return true;
 }
 
 /* --- a new script --- */
@@ -317,40 +176,18 @@ static int check_sources(const struct job *job, struct error *e)
 
 static int match_new(struct job *job, struct error *e)
 {
-    struct identity_set *set = &job->identities;
-    uint32_t count = set->count;
     OWNED_SET old = {.count = 0};
-    int rc = copy_set(&job->changes.before, &old, e);
-    rc = rc == 0 ? add_later_members(job, &old, e) : rc;
-    if (rc != 0) {
-        return rc;
-    }
+    copy_set(&job->changes.before, &old);
+    add_later_members(job, &old);
     follow_names(job, &old);
-    struct error refusal;
-    if (identity_match(&old, set, &refusal) != 0 || !all_states_fit(job, &old)) {
-        while (set->count > count) {
-            identity_set_remove(set, set->count - 1);
-        }
-        for (uint32_t k = 0; k < count; k++) {
-            set->items[k].number = 0;
-        }
-        refit_states(job, &old);
-        rc = identity_match(&old, set, e);
-    }
+    int rc = identity_match(&old, &job->identities, e);
     return rc == 0 ? check_sources(job, e) : rc;
 }
 
 int recorded_match(struct job *job, struct error *e)
 {
-    struct job_changes *changes = &job->changes;
-    int rc = job->options.is_as_recorded ? match_as_recorded(job, e) : match_new(job, e);
-    changes->dropped_count = 0;
-    for (uint32_t k = 0; k < changes->before.count && rc == 0; k++) {
-        const struct identity *o = &changes->before.items[k];
-        if (o->category == IDENTITY_STATE && changes->dropped_count < LIMIT_STAGES_MAX &&
-            identity_numbered(&job->identities, IDENTITY_STATE, o->number) == NULL) {
-            changes->dropped[changes->dropped_count++] = o->number;
-        }
-    }
-    return rc;
+    const struct job_options *o = &job->options;
+    return o->members != NULL  ? match_as_recorded(job, o->members, e)
+           : o->is_as_recorded ? match_as_recorded(job, o->known, e)
+                               : match_new(job, e);
 }

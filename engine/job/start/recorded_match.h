@@ -2,7 +2,8 @@
  * Matches the members of a fork's script with those of its store. Forks use this in place of
  * identity_match.
  *
- * A script that ran gets the numbers that it had then, so nothing is decided again.
+ * A script that ran gets the numbers that it had then, so nothing is decided again. Nor is it for
+ * the script of a rebuild (job_options.members), in its fork and in its takeover.
  *
  * A new script keeps what a reload would keep. Where a reload would refuse, its operators that do
  * not fit their state start empty, and states without an operator are dropped. Its sources and
@@ -15,8 +16,7 @@
 
 #include "job/start/job.h"
 
-/** Give job.identities their numbers, and note in job.changes which states are dropped.
- *  @return 0, MILL_EREFUSED, MILL_ECORRUPT */
+/** Give job.identities their numbers. @return 0, MILL_EREFUSED */
 int recorded_match(struct job *job, struct error *e);
 
 /**

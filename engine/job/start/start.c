@@ -179,7 +179,8 @@ void job_close(struct job *job)
     outputs_close(job);
     side_tables_close(job->sides);
     reasons_deinit(&job->unread);
-    memory_free(job->own_graph);
+    arena_deinit(&job->own_memory);
+    state_changes_clear(job);
     rollback_script_deinit(&job->rollback_script);
     identity_set_deinit(&job->identities);
     identity_set_deinit(&job->changes.before);

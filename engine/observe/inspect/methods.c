@@ -191,9 +191,16 @@ static void answer_reload(void *context, uint64_t epoch, const struct error *e)
     control_answer(context, &answer, e);
 }
 
+static void answer_plan(void *context, struct slice plan)
+{
+    OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    pack_string(&answer, plan.data, plan.size);
+    control_answer(context, &answer, NULL);
+}
+
 static void reload(void *context, struct control_call *call, struct slice request)
 {
-    struct reload_watcher watcher = {call, say, NULL, answer_reload};
+    struct reload_watcher watcher = {call, say, NULL, answer_reload, answer_plan};
     reload_begin(context, request, &watcher);
 }
 

@@ -13,6 +13,7 @@
 #include "observe/inspect/survey.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/pack.h"
+#include "pipeline/flow/state_memory.h"
 #include "pipeline/output/kept_rows.h"
 #include "pipeline/receive/tls_server.h"
 #include "pipeline/source/source_report.h"
@@ -35,6 +36,7 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_VALUES_DOUBTED] = "values_doubted",     [TROUBLE_LOG_LOST] = "log_lost",
     [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out", [TROUBLE_CERTIFICATE] = "certificate",
     [TROUBLE_CLUSTER_WAITING] = "cluster_waiting",   [TROUBLE_SURVEY_REFUSED] = "survey_refused",
+    [TROUBLE_STATE_MIXED] = "state_mixed",
 };
 
 /* --- finding them --- */
@@ -184,6 +186,29 @@ static void find_outputs(struct troubles *t, struct script_run *s)
     }
 }
 
+static void find_mixed(struct troubles *t, const struct driver *d)
+{
+    const struct graph *g = d->job->graph;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        const struct graph_stage *s = &g->stages[i];
+        const struct identity *state =
+            s->has_state ? identity_find(&d->job->identities, IDENTITY_STATE, i) : NULL;
+        if (state == NULL || state->mixed == NULL) {
+            continue;
+        }
+        bool is_by_event = state_memory_of(s) == MEMORY_EVENT_TIME && g->cluster.count == 0;
+        int64_t now_ms = is_by_event ? times_in_force(&d->commit.times, i) : d->last.time_ms;
+        OWNED char *word = text_shell_word(state->identity);
+        if (now_ms < state->history.mixed_until_ms) {
+            (void)add(t, TROUBLE_STATE_MIXED, g->operators[s->operator_id].label,
+                      text_format("it mixes values of an earlier script with new ones, since %s. "
+                                  "Reload with %s--keep-state %s or --reset-state %s",
+                                  state->mixed, g->cluster.count == 0 ? "--rebuild, " : "", word,
+                                  word));
+        }
+    }
+}
+
 static void find_reload(struct troubles *t, const struct trouble_notes *notes)
 {
     if (notes->reload_refused_us != 0) {
@@ -328,6 +353,7 @@ static void find_all(struct troubles *t, struct runner *r, bool has_past)
     find_sources(t, &r->now->job);
     find_lookups(t, &r->now->driver);
     find_outputs(t, r->now);
+    find_mixed(t, &r->now->driver);
     find_reload(t, &r->notes);
     find_other_script(t, r);
     find_kept(t, &r->data, &r->notes);

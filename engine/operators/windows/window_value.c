@@ -13,6 +13,7 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/flow/lineage.h"
 #include "pipeline/flow/shuffle.h"
 #include "pipeline/state/value_version.h"
 
@@ -345,8 +346,10 @@ static bool show_summary(const struct state_subject *s, const struct window_valu
     }
     for (uint32_t i = 0; i < r->schema.count && is_sound; i++) {
         if (is_row) {
-            mill_pack_string(into, r->aggregates[i].name.data,
-                             strnlen(r->aggregates[i].name.data, r->aggregates[i].name.size));
+            struct slice name = r->aggregates[i].name;
+            name.size = strnlen(name.data, name.size);
+            name = lineage_shown_name(s->stored_names, name);
+            mill_pack_string(into, name.data, name.size);
         }
         is_sound = show_aggregate(v, r, i, &results[i], into);
     }

@@ -134,3 +134,13 @@ void combine_finish(enum graph_combine how, struct mill_cell *cell)
         cell->num /= cell->len;
     }
 }
+
+bool graph_reads_source(const struct graph *g, uint32_t source)
+{
+    bool reads = !g->is_partial;
+    for (const struct graph_segment *s = g->segments; s < g->segments + g->segment_count; s++) {
+        reads = reads || (s->input != INPUT_GROUPS && s->input != INPUT_TEE && s->from == source &&
+                          !s->is_left_out);
+    }
+    return reads;
+}

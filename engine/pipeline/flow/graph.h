@@ -72,10 +72,10 @@ struct graph_operator {
     uint32_t *inputs; /**< operators that it reads from */
     uint32_t input_count;
     const char *place; /**< its path in the graph, without names: "text_file_stream>map" */
-    /** Tells two operators apart, though it may change: a function's text, or the hash of a queue's
-     * first batch. May be NULL. */
+    /** Tells two operators apart, though it may change: a function's text, or a hash of a queue's
+     * first batch or of what leads to an event time. May be NULL. */
     const char *content;
-    /** What its built-in aggregates compute (start/aggregate_changes.h); or NULL. */
+    /** What its built-in aggregates compute (compile/computed.lua); or NULL. */
     const char *aggregates;
 };
 
@@ -146,9 +146,12 @@ struct graph_stage {
     const struct summary_schema *summary; /**< of COMBINE_SUMMARY; else NULL */
 
     /* State. */
-    bool has_state;     /**< the store keeps something for each key, under the operator's number */
-    const char *detail; /**< options that the state depends on; NULL: only its windows */
-    uint16_t version;   /**< of the format that its functions give the state; from 1 */
+    bool has_state;      /**< the store keeps something for each key, under the operator's number */
+    const char *detail;  /**< options that the state depends on; NULL: only its windows */
+    const char *lineage; /**< its items (flow/lineage.h); NULL for a derived state */
+    bool is_mirrored;    /**< its state has its two inputs in each other's place */
+    bool is_left_out;    /**< a rebuild does not run it */
+    uint16_t version;    /**< of the format that its functions give the state; from 1 */
     enum graph_migrates migrates;      /**< from an earlier version to this one */
     enum graph_migrates migrates_back; /**< to an earlier version, or from a later one */
 
@@ -236,7 +239,8 @@ struct graph_segment {
     uint32_t *operators; /**< operators in it, in order... */
     uint32_t *depths;    /**< ...and how many lists are around each */
     uint32_t operator_count;
-    bool is_native; /**< runs in C: no Lua function */
+    bool is_native;   /**< runs in C: no Lua function */
+    bool is_left_out; /**< a rebuild gives it no records of its source or tee */
 };
 
 struct graph_output {
@@ -251,11 +255,16 @@ struct graph_output {
     bool any_order;           /**< outputs with the same target may change places */
     int64_t every_ms;         /**< as graph_stage.every_ms */
     struct settings settings; /**< options of this kind of output */
+    bool is_left_out;         /**< a rebuild gives it no rows... */
+    int64_t rows_from_ms;     /**< ...or only rows with this time or a later one; 0: all */
 };
 
 enum on_error { ON_ERROR_DEAD_LETTER, ON_ERROR_FAIL, ON_ERROR_SKIP };
 
 enum on_late { LATE_DEAD_LETTER, LATE_DROP };
+
+/** What happens to a state whose meaning has changed. */
+enum on_change { ON_CHANGE_KEEP, ON_CHANGE_REBUILD, ON_CHANGE_REFUSE };
 
 enum graph_happening { EVENT_BATCH_STARTED, EVENT_BATCH_COMPLETED, EVENT_ERROR, EVENT_STOPPED };
 
@@ -271,6 +280,7 @@ struct graph_options {
     uint64_t batch_bytes;
     enum on_error on_error;
     enum on_late late;
+    enum on_change on_change;
     double max_error_ratio;
     int64_t deadline_ms;
     uint32_t max_strikes;
@@ -311,13 +321,15 @@ struct graph {
     struct slice *splitters; /**< their separators; empty: blanks */
     uint32_t splitter_count;
     uint32_t tee_count;
+    bool is_partial; /**< a rebuild runs only a part of it */
 };
 
 /** Whether a ledger is in use, and has this producer. */
 static inline bool graph_ledger_is_of(const struct graph *g, uint32_t ledger, uint32_t stage)
 {
     const struct graph_ledger *l = &g->ledgers[ledger];
-    return l->producer == stage && g->stages[l->reader].reads_changes;
+    return l->producer == stage && g->stages[l->reader].reads_changes &&
+           !g->stages[l->reader].is_left_out;
 }
 
 /* The position of a stage's shard in the order of all records: after the blocks of the sources. */
@@ -348,6 +360,9 @@ struct graph_location {
 /** Returns where a segment's loop is, according to its control block. */
 struct graph_location graph_location_of(const struct graph *g, const struct graph_segment *segment,
                                         const struct mill_control *c);
+
+/** Whether any segment gets a source's records. In a rebuild, none may. */
+bool graph_reads_source(const struct graph *g, uint32_t source);
 
 /** Returns the stage index of an operator with ROLE_STAGE. */
 uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id);

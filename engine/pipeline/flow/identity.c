@@ -9,14 +9,16 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/flow/lineage.h"
 
 /* 1   without content and target, which is in detail
  * 2   without versions of states
  * 3   without aggregates
  * 4   without times
- * 5   without origins; still written for a set that has none
- * 6   */
-#define SET_VERSION 6
+ * 5   without origins; still written for members that have none
+ * 6   without lineages; still written by identity_members_encode
+ * 7   a set of version 5 or 6, and then its lineages */
+#define SET_VERSION 7
 
 struct identity *identity_set_add(struct identity_set *set)
 {
@@ -31,8 +33,9 @@ struct identity *identity_set_add_copy(struct identity_set *set, const struct id
     struct identity *i = identity_set_add(set);
     *i = *of;
     i->former = NULL; /* the copy may outlive the graph */
-    char **texts[] = {&i->identity, &i->origin, &i->was,     &i->kind, &i->target,
-                      &i->detail,   &i->place,  &i->content, &i->line, &i->aggregates};
+    char **texts[] = {&i->identity, &i->origin,       &i->was,     &i->kind, &i->target,
+                      &i->detail,   &i->place,        &i->content, &i->line, &i->aggregates,
+                      &i->lineage,  &i->stored_names, &i->mixed};
     for (size_t t = 0; t < sizeof texts / sizeof *texts; t++) {
         *texts[t] = memory_text(*texts[t]);
     }
@@ -51,6 +54,9 @@ static void free_texts(struct identity *i)
     memory_free(i->content);
     memory_free(i->line);
     memory_free(i->aggregates);
+    memory_free(i->lineage);
+    memory_free(i->stored_names);
+    memory_free(i->mixed);
 }
 
 void identity_set_remove(struct identity_set *set, uint32_t at)
@@ -188,6 +194,13 @@ void identity_take_former(struct identity *state)
     take_stage(state, state->former);
 }
 
+bool identity_inverse_differs(const struct identity *old, const struct identity *now)
+{
+    return old->aggregates != NULL && now->aggregates != NULL &&
+           text_ends_with(old->aggregates, " an inverse\tthe value\n") &&
+           !same(old->aggregates, now->aggregates);
+}
+
 bool identity_is_derived(const struct identity *i)
 {
     return i->category == IDENTITY_STATE && kind_can(i->kind, CAPABILITY_IS_DERIVED);
@@ -243,7 +256,10 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
         if (g->stages[i].has_state) {
             OWNED char *detail = state_detail(&g->stages[i]);
             add(set, &g->operators[g->stages[i].operator_id], IDENTITY_STATE, i, "", detail);
-            take_stage(&set->items[set->count - 1], &g->stages[i]);
+            struct identity *state = &set->items[set->count - 1];
+            take_stage(state, &g->stages[i]);
+            state->lineage =
+                g->stages[i].lineage == NULL ? NULL : lineage_create(g->stages[i].lineage);
         }
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
@@ -350,19 +366,74 @@ static int encode_member(const struct identity *i, bool has_origins, struct buff
     return rc == 0 && has_origins ? bytes_add_string(into, origin, strlen(origin)) : rc;
 }
 
-int identity_set_encode(const struct identity_set *set, struct buffer *into)
+int identity_members_encode(const struct identity_set *set, struct buffer *into)
 {
     bool has_origins = false;
     for (uint32_t k = 0; k < set->count; k++) {
         has_origins = has_origins || set->items[k].origin != NULL;
     }
-    int rc = bytes_add_u8(into, has_origins ? SET_VERSION : SET_VERSION - 1);
+    int rc = bytes_add_u8(into, has_origins ? 6 : 5);
     rc = rc == 0 ? bytes_add_u16(into, set->next_number) : rc;
     rc = rc == 0 ? bytes_add_u32(into, set->count) : rc;
     for (uint32_t k = 0; k < set->count && rc == 0; k++) {
         rc = encode_member(&set->items[k], has_origins, into);
     }
     return rc;
+}
+
+static int encode_lineage(const struct identity *i, struct buffer *into)
+{
+    const struct identity_history *h = &i->history;
+    const char *const texts[] = {i->lineage, i->stored_names, i->mixed};
+    const uint64_t numbers[] = {h->born, h->since, (uint64_t)h->mixed_until_ms};
+    int rc = bytes_add_u8(into, (uint8_t)(h->is_mirrored | h->was_reset << 1));
+    for (size_t k = 0; k < 3 && rc == 0; k++) {
+        rc = bytes_add_string(into, texts[k] == NULL ? "" : texts[k],
+                              texts[k] == NULL ? 0 : strlen(texts[k]));
+        rc = rc == 0 ? bytes_add_u64(into, numbers[k]) : rc;
+    }
+    return rc;
+}
+
+int identity_lineages_encode(const struct identity_set *set, struct buffer *into)
+{
+    int rc = 0;
+    for (uint32_t k = 0; k < set->count && rc == 0; k++) {
+        rc = set->items[k].category == IDENTITY_STATE ? encode_lineage(&set->items[k], into) : 0;
+    }
+    return rc;
+}
+
+int identity_set_encode(const struct identity_set *set, struct buffer *into)
+{
+    int rc = bytes_add_u8(into, SET_VERSION);
+    rc = rc == 0 ? identity_members_encode(set, into) : rc;
+    return rc == 0 ? identity_lineages_encode(set, into) : rc;
+}
+
+/* @return NULL for an empty text */
+static char *read_optional(struct reader *in)
+{
+    struct slice s = reader_string(in);
+    return s.size > 0 ? memory_copy(s.data, s.size) : NULL;
+}
+
+void identity_lineages_read(struct reader *in, struct identity_set *set)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        struct identity *i = &set->items[k];
+        if (i->category == IDENTITY_STATE) {
+            uint8_t flags = reader_u8(in);
+            i->history.is_mirrored = (flags & 1) != 0;
+            i->history.was_reset = (flags & 2) != 0;
+            i->lineage = read_optional(in);
+            i->history.born = reader_u64(in);
+            i->stored_names = read_optional(in);
+            i->history.since = reader_u64(in);
+            i->mixed = read_optional(in);
+            i->history.mixed_until_ms = (int64_t)reader_u64(in);
+        }
+    }
 }
 
 static char *read_text(struct reader *in)
@@ -413,8 +484,7 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
         i->times.ignores_clock = reader_u8(in) != 0;
         in->failed = in->failed || i->times.behind_ms < 0;
     }
-    struct slice origin = version > 5 ? reader_string(in) : (struct slice){NULL, 0};
-    i->origin = origin.size > 0 ? memory_copy(origin.data, origin.size) : NULL;
+    i->origin = version > 5 ? read_optional(in) : NULL;
     in->failed = in->failed || i->category < IDENTITY_SOURCE || i->category >= IDENTITY_CATEGORIES;
     if (version == 1) {
         split_target(i);
@@ -432,12 +502,17 @@ int identity_set_decode(struct slice bytes, struct identity_set *set, struct err
                          "the job graph in the data directory is from a newer tidemill; use that "
                          "one, or start over with --fresh");
     }
+    bool has_lineages = version == SET_VERSION;
+    version = has_lineages ? reader_u8(&in) : version;
     set->next_number = reader_u16(&in);
     uint32_t count = reader_u32(&in);
     for (uint32_t k = 0; k < count && !in.failed; k++) {
         read_identity(&in, version, identity_set_add(set));
     }
-    if (version > 0 && !in.failed && reader_left(&in) == 0) {
+    if (has_lineages) {
+        identity_lineages_read(&in, set);
+    }
+    if (version > 0 && version < SET_VERSION && !in.failed && reader_left(&in) == 0) {
         return 0;
     }
     identity_set_deinit(set);

@@ -36,6 +36,15 @@ struct identity_times {
     bool ignores_clock;
 };
 
+/** What has happened to a state. Batches go by their numbers; 0: not known. */
+struct identity_history {
+    uint64_t born;          /**< the first batch in which it had its number */
+    uint64_t since;         /**< the first batch whose input it has; earlier after a rebuild */
+    int64_t mixed_until_ms; /**< with `mixed`: by then its old values are gone (state_memory.h) */
+    bool is_mirrored;       /**< as in the graph's stage */
+    bool was_reset;         /**< by a start with --reset-state, and each start since had that */
+};
+
 struct identity {
     enum identity_category category;
     uint16_t number; /**< in the store's keys; 0: not given yet */
@@ -66,6 +75,19 @@ struct identity {
     char *content;    /**< hash of graph_operator.content; "" if there is no content */
     char *line;       /**< of the script, for messages */
     char *aggregates; /**< as in the graph; NULL or "": no aggregates, or unknown */
+
+    /* Of a state. Each text may be NULL. */
+    char *lineage;      /**< flow/lineage.h */
+    char *stored_names; /**< of aggregates that were renamed (lineage_stored_names) */
+    char *mixed;        /**< what has changed under its values, unless the user has accepted it */
+    struct identity_history history;
+
+    /* For flow/state_match.h; not stored. */
+    uint16_t predecessor; /**< the stored state that it continues or replaces; or 0 */
+    bool may_begin;       /**< of the script: if it does not fit that state, it begins empty */
+    bool has_past;        /**< of the script: a rebuild can be advised */
+    bool may_go;          /**< of the store: it is dropped if no state follows it */
+    bool is_dropped;      /**< likewise, and only the same state or its name can follow it */
 };
 
 struct identity_set {
@@ -85,6 +107,9 @@ bool identity_is_derived(const struct identity *i);
 /** Returns the present member for which a derived state was added; or NULL. */
 const struct identity *identity_owner(const struct identity_set *set,
                                       const struct identity *derived);
+
+/** Whether a window over batches has got or lost its inverse function. A store may not know. */
+bool identity_inverse_differs(const struct identity *old, const struct identity *now);
 
 /** Makes a state of a script that of its stage in the former meaning, which it must have. */
 void identity_take_former(struct identity *state);
@@ -133,3 +158,11 @@ int identity_set_encode(const struct identity_set *set, struct buffer *into)
     __attribute__((warn_unused_result));
 int identity_set_decode(struct slice bytes, struct identity_set *set, struct error *e)
     __attribute__((warn_unused_result));
+
+/** The two halves of identity_set_encode, where earlier versions must read the first. */
+int identity_members_encode(const struct identity_set *set, struct buffer *into)
+    __attribute__((warn_unused_result));
+int identity_lineages_encode(const struct identity_set *set, struct buffer *into)
+    __attribute__((warn_unused_result));
+/** Read the second half into a set that was decoded from the first. */
+void identity_lineages_read(struct reader *in, struct identity_set *set);

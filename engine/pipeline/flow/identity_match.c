@@ -3,23 +3,23 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/kinds.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/flow/state_match.h"
 
 static bool same(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
 }
 
-/* The k-th present member of a category that is not derived; NULL beyond the last. */
+/* The k-th present member of a category; NULL beyond the last. */
 static const struct identity *present(const struct identity_set *set,
                                       enum identity_category category, uint32_t k)
 {
     for (uint32_t i = 0; i < set->count; i++) {
         const struct identity *m = &set->items[i];
-        if (m->category == category && m->is_present && !identity_is_derived(m) && k-- == 0) {
+        if (m->category == category && m->is_present && k-- == 0) {
             return m;
         }
     }
@@ -100,7 +100,6 @@ static bool same_without_names(const struct identity_set *old, const struct iden
 static bool all_same_without_names(const struct identity_set *old, const struct identity_set *set)
 {
     return same_without_names(old, set, IDENTITY_SOURCE) &&
-           same_without_names(old, set, IDENTITY_STATE) &&
            same_without_names(old, set, IDENTITY_OUTPUT) &&
            same_without_names(old, set, IDENTITY_EVENT);
 }
@@ -116,7 +115,7 @@ static void match_by_place(const struct identity_set *old, struct identity_set *
     uint32_t seen[IDENTITY_CATEGORIES] = {0};
     for (uint32_t k = 0; k < set->count; k++) {
         struct identity *i = &set->items[k];
-        if (identity_is_derived(i)) {
+        if (i->category == IDENTITY_STATE) {
             continue;
         }
         const struct identity *o = present(old, i->category, seen[i->category]++);
@@ -148,31 +147,34 @@ static uint32_t unnamed_count(const struct identity_set *set, const struct ident
     return count;
 }
 
-/* Appends a :named() line for each member of the store that `of` could continue from. */
-static void suggest(const struct identity_set *old, const struct identity *of, bool is_present,
-                    struct buffer *text)
-{
-    for (uint32_t k = 0; k < old->count; k++) {
-        const struct identity *o = &old->items[k];
-        if (in_group(o, of) && o->is_present == is_present) {
-            const char *blank = *o->detail == '\0' ? "" : ", ";
-            (void)!buffer_printf(text, "\n   :named(\"NAME\", {was = \"%s\"})  -- was: %s%s%s",
-                                 o->identity, o->line, blank, o->detail);
-        }
-    }
-}
-
 static int refuse_order(const struct identity_set *old, const struct identity *i, bool is_present,
                         struct error *e)
 {
-    OWNED_BUFFER text = {.max = ERROR_MESSAGE_BYTES_MAX};
-    suggest(old, i, is_present, &text);
-    const char *of = *i->target == '\0' ? "" : " of ";
-    return error_set(e, MILL_EREFUSED,
-                     "%s: the job has several unnamed %s%s%s, and their number or order changed; "
-                     "name each, and say which it was:%.*s",
-                     i->line, i->kind, of, i->target, (int)text.size,
-                     text.size > 0 ? text.data : "");
+    OWNED const struct identity **group = memory_zero(old->count + 1, sizeof *group);
+    uint32_t count = 0;
+    for (uint32_t k = 0; k < old->count; k++) {
+        if (in_group(&old->items[k], i) && old->items[k].is_present == is_present) {
+            group[count++] = &old->items[k];
+        }
+    }
+    return state_match_refuse_order(i, group, count, e);
+}
+
+/* Lets unnamed event times that have changed places say which they were, if their contents tell. */
+static void follow_events(const struct identity_set *old, struct identity_set *set)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        struct identity *i = &set->items[k];
+        bool is_told = i->category == IDENTITY_EVENT && !i->is_named && *i->content != '\0' &&
+                       count_content(old, i) == 1 && count_content(set, i) == 1;
+        for (uint32_t n = 0; n < old->count && is_told && i->was == NULL; n++) {
+            const struct identity *o = &old->items[n];
+            if (in_group(o, i) && o->is_present && !o->is_named && same(o->content, i->content) &&
+                unnamed_count(old, i, true) == unnamed_count(set, i, true)) {
+                i->was = memory_text(o->identity);
+            }
+        }
+    }
 }
 
 /*
@@ -184,7 +186,7 @@ static int check_order(const struct identity_set *old, const struct identity_set
 {
     for (uint32_t k = 0; k < set->count; k++) {
         const struct identity *i = &set->items[k];
-        if (i->is_named || i->was != NULL || i->any_order) {
+        if (i->category == IDENTITY_STATE || i->is_named || i->was != NULL || i->any_order) {
             continue;
         }
         bool is_present = unnamed_count(old, i, true) > 0;
@@ -222,47 +224,12 @@ static const struct identity *find_old(const struct identity_set *old,
     return is_alone ? unnamed_at(old, i, is_present, 0) : NULL;
 }
 
-/* Refuses a stored state of another kind, or with other options. */
-static int check_form(const struct identity *o, const struct identity *i, struct error *e)
-{
-    if (!same(o->kind, i->kind)) {
-        return error_set(e, MILL_EREFUSED,
-                         "%s: \"%s\" is a %s in the data directory; its state is not that of a "
-                         "%s. Give it another name",
-                         i->line, i->identity, o->kind, i->kind);
-    }
-    /* flow/state_versions.h refuses a change between events and changing rows. */
-    bool is_other_meaning = o->reads_changes != i->reads_changes && i->former == NULL;
-    if (same(o->detail, i->detail) || is_other_meaning) {
-        return 0;
-    }
-    if (kind_can(i->kind, CAPABILITY_HAS_STEPS)) {
-        return error_set(e, MILL_EREFUSED,
-                         "%s: the open matches of \"%s\" do not fit its new steps or options. "
-                         "Give the new match another name with :named(\"NAME\"), and drop the "
-                         "old one's state with --drop-state %s\n   now: %s\n   was: %s",
-                         i->line, o->identity, o->identity, i->detail, o->detail);
-    }
-    if (i->reads_changes && !i->has_windows) {
-        return error_set(e, MILL_EREFUSED,
-                         "%s: \"%s\" is a %s of %s now, and was one of %s in the data directory. "
-                         "Give it another name, and drop the old state with --drop-state %s",
-                         i->line, o->identity, i->kind, i->detail, o->detail, o->identity);
-    }
-    return error_set(e, MILL_EREFUSED,
-                     "%s: the windows of \"%s\" are %s now, and were %s in the data "
-                     "directory; their contents cannot be used. Give the new ones another "
-                     "name, and drop the old ones' state with --drop-state %s\nOr fill them "
-                     "from the job's past, if it keeps one: tidemill reload JOB --since WHEN",
-                     i->line, o->identity, i->detail, o->detail, o->identity);
-}
-
 static int match_by_identity(const struct identity_set *old, struct identity_set *set,
                              struct error *e)
 {
     for (uint32_t k = 0; k < set->count; k++) {
         struct identity *i = &set->items[k];
-        if (identity_is_derived(i)) {
+        if (i->category == IDENTITY_STATE) {
             continue;
         }
         const struct identity *o = i->was != NULL ? identity_named(old, i->category, i->was) : NULL;
@@ -273,10 +240,6 @@ static int match_by_identity(const struct identity_set *old, struct identity_set
             return error_set(e, MILL_EREFUSED,
                              "%s: the data directory has no \"%s\" to continue from", i->line,
                              i->was);
-        }
-        int rc = o != NULL && i->category == IDENTITY_STATE ? check_form(o, i, e) : 0;
-        if (rc != 0) {
-            return rc;
         }
         if (o != NULL) {
             take(i, o);
@@ -426,32 +389,17 @@ static int check_renamed(const struct identity_set *old, const struct identity_s
     return 0;
 }
 
-static int refuse_removed(const struct identity *o, struct error *e)
-{
-    return error_set(e, MILL_EREFUSED,
-                     "the state of \"%s\" (%s) is in the data directory, but the script has no "
-                     "such operator: restore the operator, mark its successor with named(\"NAME\", "
-                     "{was = \"%s\"}), or drop it with --drop-state %s",
-                     o->identity, o->line, o->identity, o->identity);
-}
-
-/* Keeps the numbers of removed members, but refuses the removal of a stateful operator. */
-static int keep_removed(const struct identity_set *old, struct identity_set *set, struct error *e)
+/* Keeps the numbers of removed members. A state that is left over is dropped. */
+static void keep_removed(const struct identity_set *old, struct identity_set *set)
 {
     OWNED bool *taken = taken_numbers(set);
-    int rc = 0;
-    for (uint32_t k = 0; k < old->count && rc == 0; k++) {
+    for (uint32_t k = 0; k < old->count; k++) {
         const struct identity *o = &old->items[k];
-        if (taken[o->number] || identity_is_derived(o)) {
-            continue;
-        }
-        if (o->category == IDENTITY_STATE && o->is_present) {
-            rc = refuse_removed(o, e);
-        } else {
+        bool is_state = o->category == IDENTITY_STATE && (o->is_present || identity_is_derived(o));
+        if (!taken[o->number] && !is_state) {
             identity_set_add_copy(set, o)->is_present = false;
         }
     }
-    return rc;
 }
 
 /*
@@ -502,30 +450,6 @@ int identity_renew(const struct identity_set *old, struct identity_set *set, str
     return give_numbers(old, set, e);
 }
 
-bool identity_inverse_differs(const struct identity *old, const struct identity *now)
-{
-    return old->aggregates != NULL && now->aggregates != NULL &&
-           text_ends_with(old->aggregates, " an inverse\tthe value\n") &&
-           !same(old->aggregates, now->aggregates);
-}
-
-static int check_inverses(const struct identity_set *old, const struct identity_set *set,
-                          struct error *e)
-{
-    for (uint32_t k = 0; k < set->count; k++) {
-        const struct identity *i = &set->items[k];
-        const struct identity *o = identity_numbered(old, IDENTITY_STATE, i->number);
-        if (o != NULL && identity_inverse_differs(o, i)) {
-            return error_set(e, MILL_EREFUSED,
-                             "%s: \"%s\" has got or lost its inverse function, so the windows in "
-                             "the data directory cannot be used. Give the new ones another name, "
-                             "and drop the old ones' state with --drop-state %s",
-                             i->line, o->identity, o->identity);
-        }
-    }
-    return 0;
-}
-
 int identity_match(const struct identity_set *old, struct identity_set *set, struct error *e)
 {
     set->next_number = old->next_number > 0 ? old->next_number : 1;
@@ -536,14 +460,18 @@ int identity_match(const struct identity_set *old, struct identity_set *set, str
     if (old->count > 0 && all_same_without_names(old, set)) {
         match_by_place(old, set);
     } else {
+        follow_events(old, set);
         rc = check_order(old, set, e);
         rc = rc == 0 ? match_by_identity(old, set, e) : rc;
         match_beside(old, set);
         rc = rc == 0 ? check_taken_once(set, e) : rc;
         rc = rc == 0 ? check_renamed(old, set, e) : rc;
     }
+    rc = rc == 0 ? state_match(old, set, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
     match_derived(old, set);
-    rc = rc == 0 ? check_inverses(old, set, e) : rc;
-    rc = rc == 0 ? keep_removed(old, set, e) : rc;
-    return rc == 0 ? give_numbers(old, set, e) : rc;
+    keep_removed(old, set);
+    return give_numbers(old, set, e);
 }

@@ -1,19 +1,16 @@
 /*
  * Matches the members of a script with the members in the store (flow/identity.h).
  *
- * Every start on an existing store compares the two sets. A member with the same identity keeps its
- * state; a new member starts empty. Refused, with lines to paste:
- *   - a stateful operator that was removed;
+ * Every start on an existing store compares the two sets. flow/state_match.h pairs the states. Any
+ * other member goes on if its identity is the same. Refused, with lines to paste:
  *   - unnamed members of a kind (of sources and outputs: of a kind and target) that occurs more
  *     than once, when their number or order changed, as far as their details, places and contents
  *     tell. `print` and `to_stdout` may change places, because their manifests can be published
  *     without knowing which output made them;
- *   - a kind that changed under one identity, or a window that got or lost its inverse;
  *   - a source that got another name together with other changes;
  *   - a new member when all numbers are given.
  * A folder that a script names with mill.beside continues from a path with the same ending, and
- * vice versa. A script that differs by names alone is accepted, and the names are taken over by
- * place.
+ * vice versa. If these members differ by names alone, the names are taken over by place.
  *
  * Derived states take no part in all this. One continues if its owner does, with the same target,
  * and its own options are the same. Else it begins empty, and the old one is left out of the set.
@@ -41,6 +38,3 @@ const struct identity *identity_match_derived(const struct identity_set *old,
 /** Makes a member of a matched set a new one, with a fresh number. @return 0, MILL_EREFUSED */
 int identity_renew(const struct identity_set *old, struct identity_set *set, struct identity *i,
                    struct error *e);
-
-/** Whether a window over batches has got or lost its inverse function. A store may not know. */
-bool identity_inverse_differs(const struct identity *old, const struct identity *now);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/memory.h"
-#include "base/text.h"
+#include "pipeline/flow/state_match.h"
 
 static int refuse_third(const struct identity *o, const struct identity *i, struct error *e)
 {
@@ -44,16 +44,16 @@ static int refuse_version(const struct identity *o, const struct identity *i, ui
     static const char back[] = "migrate_back = function(new, key) return old end\nIf its functions "
                                "already handle that version, declare it: version = ";
     bool is_back = from > i->version;
+    OWNED char *advice = state_match_advice(i);
     char known[8] = "";
     if (is_back) {
         snprintf(known, sizeof known, "%d", from);
     }
     return error_set(e, MILL_EREFUSED,
                      "%s: the state of \"%s\" %s version %d in the data directory, and this is "
-                     "version %d. Say how to change it:\n   %s%s\nOr start without it: give the "
-                     "operator another name, and drop the old state with --drop-state %s",
+                     "version %d. Say how to change it:\n   %s%s\nOr: %s",
                      i->line, o->identity, o->version == from ? "has" : "still has values of", from,
-                     i->version, is_back ? back : forward, known, o->identity);
+                     i->version, is_back ? back : forward, known, advice);
 }
 
 /*
@@ -74,13 +74,12 @@ static uint16_t find_back(const struct identity *o, const struct identity *i)
 static int refuse_meaning(const struct identity *o, const struct identity *i, struct error *e)
 {
     static const char *const inputs[] = {"events", "changing rows"};
-    OWNED char *word = text_shell_word(o->identity);
+    OWNED char *advice = state_match_advice(i);
     return error_set(e, MILL_EREFUSED,
                      "%s: \"%s\" reads %s now, but its state in the data directory was built from "
-                     "%s, and cannot be used. Let it begin again with --drop-state %s\nOr fill it "
-                     "from the job's past, if it keeps one: tidemill reload JOB --since WHEN",
+                     "%s, and cannot be used. %s",
                      i->line, o->identity, inputs[i->reads_changes], inputs[o->reads_changes],
-                     word);
+                     advice);
 }
 
 int state_version_match(const struct identity *old, struct identity *state, struct error *e)

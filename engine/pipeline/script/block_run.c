@@ -46,7 +46,7 @@ static int run_chunk(struct host *h, uint32_t segment, uint32_t count, struct er
 static bool reads(const struct host *h, uint32_t segment, enum graph_input input)
 {
     const struct graph_segment *s = &h->graph->segments[segment];
-    return s->input == input && s->from == h->position.source;
+    return s->input == input && s->from == h->position.source && !s->is_left_out;
 }
 
 /* Run the segments that read the chunk, except the segments that read words. */

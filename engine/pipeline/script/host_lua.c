@@ -111,6 +111,24 @@ static void set_stages(lua_State *L, const struct host *h)
         lua_rawseti(L, -2, (int)i + 1);
     }
     lua_setfield(L, -2, "stage_kinds");
+    lua_createtable(L, (int)g->stage_count, 0);
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        lua_pushboolean(L, g->stages[i].is_mirrored);
+        lua_rawseti(L, -2, (int)i + 1);
+    }
+    lua_setfield(L, -2, "mirrored");
+}
+
+static void set_rows_from(lua_State *L, const struct graph *g)
+{
+    lua_newtable(L);
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        if (g->outputs[i].rows_from_ms != 0) {
+            lua_pushnumber(L, (double)g->outputs[i].rows_from_ms);
+            lua_rawseti(L, -2, (int)i + 1);
+        }
+    }
+    lua_setfield(L, -2, "rows_from");
 }
 
 /* Fill the list on top of the stack: for each stage whose stored states have another format, {f=,
@@ -173,6 +191,7 @@ static void push_host(lua_State *L, struct host *h)
     set_pointer(L, "late", &host_lua_late);
     set_sides(L, h);
     set_stages(L, h);
+    set_rows_from(L, g);
     set_records(L, h);
     set_pointers(L, "events", h->times.events, sizeof *h->times.events, g->event_count);
     set_pointers(L, "splitters", h->splitters, sizeof *h->splitters, g->splitter_count);

@@ -71,6 +71,7 @@ static const char *const unit_words[] = {"day", "week", "month", "part", NULL};
 static const char *const late_words[] = {"dead_letter", "drop", NULL};
 static const char *const event_words[] = {"batch_started", "batch_completed", "error", "stopped",
                                           NULL};
+static const char *const change_words[] = {"keep", "rebuild", "refuse", NULL};
 static const char *const error_words[] = {"dead_letter", "fail", "skip", NULL};
 
 typedef void (*element_fn)(lua_State *L, struct arena *arena, void *element);
@@ -385,6 +386,7 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->ignores_clock = values_flag(L, -1, "ignores_clock");
     s->is_local = values_flag(L, -1, "is_local");
     s->detail = get_text(L, "detail", arena);
+    s->lineage = get_text(L, "lineage", arena);
     s->spread = (enum spread)get_enum(L, "spread", spread_words);
     s->every_ms = (int64_t)get_number(L, "every");
     s->input_every_ms = (int64_t)get_number(L, "input_every");
@@ -400,6 +402,7 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     if (lua_istable(L, -1)) {
         struct graph_stage *former = memset(arena_alloc(arena, sizeof *former), 0, sizeof *former);
         read_stage(L, arena, former);
+        former->lineage = s->lineage;
         s->former = former;
     }
     lua_pop(L, 1);
@@ -472,6 +475,7 @@ static void read_options(lua_State *L, struct graph_options *o)
     o->batch_bytes = (uint64_t)get_number(L, "batch_bytes");
     o->on_error = (enum on_error)get_enum(L, "on_error", error_words);
     o->late = (enum on_late)get_enum(L, "late", late_words);
+    o->on_change = (enum on_change)get_enum(L, "on_change", change_words);
     o->max_error_ratio = get_number(L, "max_error_ratio");
     o->deadline_ms = (int64_t)get_number(L, "deadline");
     o->max_strikes = get_u32(L, "max_strikes");

@@ -38,7 +38,7 @@ static int flush_tee(struct host *h, uint32_t tee, struct error *e)
     int rc = 0;
     for (uint32_t s = 0; s < h->graph->segment_count && rc == 0; s++) {
         const struct graph_segment *segment = &h->graph->segments[s];
-        if (segment->input == INPUT_TEE && segment->from == tee) {
+        if (segment->input == INPUT_TEE && segment->from == tee && !segment->is_left_out) {
             rc = run(h, s, 0, count, e);
         }
     }

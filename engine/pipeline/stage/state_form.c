@@ -160,6 +160,7 @@ int state_subject_init(struct state_subject *s, struct store *store, const struc
         .name = memory_text(member->identity),
         .detail = memory_text(member->detail),
         .aggregates = memory_text(member->aggregates == NULL ? "" : member->aggregates),
+        .stored_names = memory_text(member->stored_names),
     };
     int rc = find_watermark(s, member->times, e);
     return rc == 0 ? find_times(s, e) : rc;
@@ -171,6 +172,7 @@ void state_subject_deinit(struct state_subject *s)
     memory_free(s->name);
     memory_free(s->detail);
     memory_free(s->aggregates);
+    memory_free(s->stored_names);
 }
 
 /* --- showing --- */

@@ -26,6 +26,7 @@ struct state_subject {
     char *name;
     char *detail;
     char *aggregates;
+    char *stored_names;   /**< likewise; or NULL */
     int64_t watermark_ms; /**< a lower bound of its watermark; WATERMARK_NONE */
     int64_t time_ms;      /**< of the newest batch, as windows over batches have it */
     int64_t clock_ms;     /**< of that batch, as timeouts have it */

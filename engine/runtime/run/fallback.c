@@ -19,8 +19,8 @@ static void add_choice(struct buffer *b, enum override_kind kind, const char *na
     pack_name(b, name);
 }
 
-/* Appends the choices for going back: drop the states that the next script adds, and undo its
- * renames. @return the number of choices */
+/* Appends the choices for going back: drop the states that the next script adds, empty those that
+ * it replaces, and undo its renames. @return the number of choices */
 static uint32_t add_choices(struct buffer *b, const struct identity_set *now,
                             const struct identity_set *next)
 {
@@ -31,10 +31,14 @@ static uint32_t add_choices(struct buffer *b, const struct identity_set *now,
             continue;
         }
         const struct identity *old = identity_numbered(now, IDENTITY_STATE, i->number);
-        if (old == NULL || !old->is_present) {
+        const struct identity *replaced = identity_numbered(now, IDENTITY_STATE, i->predecessor);
+        if (old == NULL && replaced != NULL && replaced->is_present) {
+            add_choice(b, OVERRIDE_RESET_STATE, replaced->identity);
+            count++;
+        } else if (old == NULL || !old->is_present) {
             add_choice(b, OVERRIDE_DROP_STATE, i->identity);
             count++;
-        } else if (i->was != NULL && strcmp(old->identity, i->identity) != 0) {
+        } else if (strcmp(old->identity, i->identity) != 0) {
             OWNED char *names = text_format("%s=%s", old->identity, i->identity);
             add_choice(b, OVERRIDE_WAS, names);
             count++;

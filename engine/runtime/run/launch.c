@@ -225,6 +225,8 @@ void launch_set_options(struct launch *l, struct job_options *o)
     o->queues = l->queues;
     o->initials = l->initials;
     o->overrides = &l->overrides;
+    o->review = NULL;
+    o->members = NULL;
 }
 
 /* A list of {option, name}. The table keeps the texts as long as the run lasts. */

@@ -57,6 +57,8 @@ struct runner_options {
      * @return false: there is no other script, and the job ends
      */
     bool (*withdraw)(struct runner *r);
+    /** Looks at the script before the job is opened (change/reload/review.h); or NULL. */
+    int (*review)(struct runner *r, struct job_options *options, struct error *e);
     void (*on_epoch)(void *context, const struct epoch_report *report);
     void (*on_tick)(void *context); /**< four times a second while the job runs; or NULL */
     void *context;
@@ -102,6 +104,7 @@ struct runner {
 
     int64_t begun_us;
     int64_t gave_back_us;  /**< when free memory last went back to the system */
+    int64_t saves_us;      /**< when the recent records are next written to their file */
     int64_t committed_ms;  /**< time of the last commit, taken before it was reported */
     bool waits_to_begin;   /**< no epoch runs: too many are unpublished, or the job is paused */
     bool lacks_assignment; /**< the cluster is not ready for another epoch */

@@ -4,7 +4,10 @@
 #include "base/memory.h"
 #include "runtime/control/backup.h"
 #include "runtime/run/output_figures.h"
+#include "runtime/run/recent_file.h"
 #include "runtime/run/runner_internal.h"
+
+#define SAVE_RECENT_US 60000000
 #include "runtime/run/service/service.h"
 
 /* --- callbacks of the driver --- */
@@ -59,6 +62,10 @@ static void on_committed(void *context, const struct epoch_report *report)
         handover_end(&r->handover);
     }
     publishing_start(&r->publishing);
+    if (report->records > 0 && clock_elapsed_us() >= r->saves_us) {
+        r->saves_us = clock_elapsed_us() + SAVE_RECENT_US;
+        recent_file_save(&r->now->job, &r->recent);
+    }
     stats_add(&r->now->stats, &r->now->driver, report);
     if (r->now->job.options.capture) {
         capture_rows(&r->now->driver.commit, r->options.on_rows, r->options.context);

@@ -2,7 +2,9 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "job/past/past.h"
+#include "job/past/repaired.h"
 #include "job/start/data_open.h"
+#include "runtime/run/recent_file.h"
 #include "runtime/run/runner_callbacks.h"
 #include "runtime/run/runner_internal.h"
 
@@ -37,8 +39,12 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     }
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;
-    job.recent = job.once || job.capture ? NULL : &r->recent;
+    job.recent = job.capture ? NULL : &r->recent;
     job.virtual_clock |= options->retry != NULL && retry_run_is_virtual(&r->data);
+    if (rc == 0 && options->review != NULL && !r->data.in_memory && !job.capture) {
+        rc = repaired_finish(&r->data, NULL, e);
+        rc = rc == 0 ? options->review(r, &job, e) : rc;
+    }
     struct source_wakeup wakeup = {runner_notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
     if (rc == 0 && r->cluster == NULL && !r->data.in_memory && !job.capture) {
@@ -107,6 +113,9 @@ int runner_run(struct runner *r, struct error *e)
         uv_run(&r->loop.uv, UV_RUN_DEFAULT);
     }
     end_background_work(r);
+    if (r->now->driver.total_records > 0 && !handover_is_on_probation(&r->handover)) {
+        recent_file_save(&r->now->job, &r->recent);
+    }
     return ending_finish(&r->ending, e);
 }
 

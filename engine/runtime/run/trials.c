@@ -10,39 +10,32 @@ void trials_init(struct trials *all)
     pthread_mutex_init(&all->lock, NULL);
 }
 
-static void kill_process(const struct trials *all)
+static void stop(const struct trials_entry *t)
 {
-    if (all->process > 0) {
-        kill(all->process, SIGKILL);
+    if (t->process > 0) {
+        kill(t->process, SIGKILL);
+    } else {
+        pool_hurry(t->workers);
     }
-}
-
-bool trials_set_process(struct trials *all, pid_t process)
-{
-    LOCKED(&all->lock);
-    bool may_run = !all->are_over;
-    all->process = process;
-    if (!may_run) {
-        kill_process(all);
-    }
-    return may_run;
 }
 
 void trials_stop(struct trials *all)
 {
     LOCKED(&all->lock);
     all->are_over = true;
-    kill_process(all);
-    for (struct trials_entry *t = all->first; t != NULL; t = t->next) {
-        pool_hurry(t->workers);
+    for (const struct trials_entry *t = all->first; t != NULL; t = t->next) {
+        stop(t);
     }
 }
 
-bool trials_add(struct trials *all, struct trials_entry *entry, struct pool *workers)
+bool trials_add(struct trials *all, struct trials_entry *entry)
 {
     LOCKED(&all->lock);
-    *entry = (struct trials_entry){.next = all->first, .workers = workers};
+    entry->next = all->first;
     all->first = entry;
+    if (all->are_over) {
+        stop(entry);
+    }
     return !all->are_over;
 }
 

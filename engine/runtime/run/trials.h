@@ -15,28 +15,22 @@
 /** A trial's entry in the list. The trial owns it. */
 struct trials_entry {
     struct trials_entry *next;
-    struct pool *workers;
+    struct pool *workers; /**< that are running; or NULL */
+    pid_t process;        /**< or 0 */
 };
 
 struct trials {
     pthread_mutex_t lock;
     struct trials_entry *first;
-    pid_t process; /**< that runs a script's own tests; 0: no such process */
     bool are_over;
 };
 
 void trials_init(struct trials *all);
 /** Stop the running trials, and let no other trial begin. */
 void trials_stop(struct trials *all);
-/**
- * Register the process that runs a script's own tests; 0 unregisters it. The process must not have
- * been reaped yet.
- * @return false: the job ends, and the process was killed
+/** Add a trial, or a child process that has not been reaped. trials_remove must follow, whatever
+ *  the result. @return false: the job ends, so the trial must not run, and the process was killed
  */
-bool trials_set_process(struct trials *all, pid_t process);
-
-/** Add a trial whose workers are running. trials_remove must follow, whatever the result.
- *  @return false: the job ends, so the trial must not run */
-bool trials_add(struct trials *all, struct trials_entry *entry, struct pool *workers);
+bool trials_add(struct trials *all, struct trials_entry *entry);
 /** @return false: the job ends, and may have cut the trial short */
 bool trials_remove(struct trials *all, const struct trials_entry *entry);

@@ -34,6 +34,7 @@ local HELP = {
    { "pause", "pause()", "stops taking input after the current batch" },
    { "resume", "resume()", "takes input again" },
    { "reload", "reload()", 'reloads the script; reload("other.lua") loads another one' },
+   { "reload", "reload { rebuild = true }", 'the same with options, such as since = "1h"' },
    { "undo", "undo()", "goes back to the previous version of the script; undo(3) to version 3" },
    { "history", "history()", "the versions of the script" },
    { "mill", "mill.stream{1, 2}", "streams and the script's variables work as in tidemill repl" },
@@ -108,6 +109,7 @@ local function add_options(words, name, given)
    for _, option in ipairs(public_names(given or {})) do
       local value, word = given[option], "--" .. option:gsub("_", "-")
       if type(value) == "table" then
+         for _, one in ipairs(value) do words[#words + 1] = word .. "=" .. tostring(one) end
          for _, inner in ipairs(public_names(value)) do
             words[#words + 1] = ("%s=%s=%s"):format(word, inner, tostring(value[inner]))
          end
@@ -119,7 +121,8 @@ end
 
 local INTERRUPTED = 130
 
---- diff() and replay() run the commands of these names in a child process.
+--- diff() and replay() run the commands of these names in a child process. So do reload() and
+--- undo() if they have options.
 local function add_commands(f, data, run_unsafe)
    local function run(name, given, code_max, ...)
       local words = { name, "--data=" .. data, run_unsafe and "--run-unsafe" or nil }
@@ -132,6 +135,20 @@ local function add_commands(f, data, run_unsafe)
    function f.diff(script, given)
       if type(script) == "table" then script, given = nil, script end
       run("diff", given, 1, script and "--", script and tostring(script))
+   end
+   local reload_plainly, undo_plainly = f.reload, f.undo
+   function f.reload(script, given)
+      if type(script) == "table" then script, given = nil, script end
+      if script ~= nil and type(script) ~= "string" then
+         error('reload: write reload("other.lua"), or reload { rebuild = true }', 0)
+      end
+      if given == nil then return reload_plainly(script) end
+      run("reload", given, 0, script and "--", script)
+   end
+   function f.undo(number, given)
+      if type(number) == "table" then number, given = nil, number end
+      if given == nil then return undo_plainly(number) end
+      run("undo", given, 0, number and tostring(number))
    end
    function f.replay(key, given)
       if key == nil then error('replay: write replay("ann"), or replay("ann", "10m")', 0) end

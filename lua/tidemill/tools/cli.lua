@@ -174,7 +174,7 @@ commands.history = with_data("history", function(options)
 end)
 --- Make the request of a reload or a diff. @return table? request, string? err
 local function reload_request(options)
-   local request = { check = options.check, test = options.test,
+   local request = { check = options.check, test = options.test, rebuild = options.rebuild,
       choices = parser.choices_of(options),
       script = options.script }
    for _, name in ipairs { "set", "option" } do
@@ -205,6 +205,7 @@ local function with_request(name, module, options)
 end
 
 function commands.reload(options)
+   if options.plan then return ending(require("tidemill.tools.rebuild").from_file(options)) end
    local stray = not options.since and require("tidemill.tools.repair").stray(options, "--since")
    if stray then
       message(stray)
@@ -231,7 +232,7 @@ function commands.undo(options)
       if err then return 2, err end
       if not options.number then repair.warn_if_values_changed(options.data) end
       return require("tidemill.tools.reload").main(options,
-         { stored = options.number or 2, check = options.check,
+         { stored = options.number or 2, check = options.check, rebuild = options.rebuild,
             choices = parser.choices_of(options) })
    end)(options)
 end

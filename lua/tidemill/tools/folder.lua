@@ -9,7 +9,7 @@ local REPEATED = { "set", "option", "allow" }
 local SINGLE = { "jit", "log_level", "log_format" }
 local KNOWN = {
    command = true, run = true, script = true, quiet = true, clock = true, watch = true,
-   shows_status = true, words = true,
+   shows_status = true, words = true, rebuild = true,
 }
 for _, name in ipairs(REPEATED) do KNOWN[name] = true end
 for _, name in ipairs(SINGLE) do KNOWN[name] = true end
@@ -36,6 +36,7 @@ local function arguments_of(options)
       for _, value in ipairs(options[name]) do list[#list + 1] = flag(name) .. "=" .. value end
    end
    if options.quiet then list[#list + 1] = "--quiet" end
+   if options.rebuild then list[#list + 1] = "--rebuild" end
    return list
 end
 

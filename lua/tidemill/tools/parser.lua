@@ -67,6 +67,9 @@ local CHOICES = {
    { "--drop-output", "NAME", "Give up the unpublished rows of an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },
+   { "--reset-state", "NAME", "Empty the state of an operator that the script still has." },
+   { "--keep-state", "NAME", "Keep a state although its meaning has changed, and accept that it "
+      .. "mixes old values with new ones." },
    { "--skip-epoch", "[NAME=]N", "Give up the rows of batch N that cannot be published, for all "
       .. "outputs or for one. They are kept in the data directory's given_up/." },
    { "--reread", "FILE", "Read a file again from its start, if it shrank or was mistaken for a "
@@ -84,9 +87,13 @@ local function add_repair_options(command)
    command:flag("--yes", "Repair without asking.")
    command:option("--resend", "In a repair, send this webhook or function the rows that it has "
       .. "missed."):argname("OUTPUT"):count("*")
-   command:flag("--skip-edits", "In a repair, do not repeat the edits of state.")
-   command:flag("--run-unsafe", "In a repair, run scripts that allow io, os or ffi again.")
+   command:flag("--skip-edits", "In a repair or rebuild, do not repeat the edits of state.")
+   command:flag("--run-unsafe", "In a repair or rebuild, run scripts that allow io, os or ffi "
+      .. "again.")
 end
+
+local REBUILD = "Build the states whose meaning has changed again from the past, as with "
+   .. 'on_change = "rebuild". Also those that an earlier script has left mixed.'
 
 local function add_choices(command)
    for _, choice in ipairs(CHOICES) do
@@ -275,6 +282,8 @@ function M.make(has_failpoints)
    end
    run:option("--supervised", "The process that runs this script beside others."):hidden(true)
       :convert(tonumber)
+   run:flag("--rebuild", REBUILD)
+   run:flag("--run-unsafe", "In a rebuild, run scripts that allow io, os or ffi again.")
    add_choices(run)
    add_log_options(run)
 
@@ -407,6 +416,8 @@ function M.make(has_failpoints)
    reload:flag("--test", "Run the script's tests first, and reload it if they pass.")
    reload:option("--since", "Go on as if the script had run since then: 2h, a time, batch:N or "
       .. "all. It prints the difference, and asks."):argname("WHEN")
+   reload:flag("--rebuild", REBUILD)
+   reload:option("--plan"):hidden(true) -- a job gives it: engine/change/reload/rebuild_child.h
    add_repair_options(reload)
    add_values(reload, " (default: the current values)")
    add_choices(reload)
@@ -419,6 +430,7 @@ function M.make(has_failpoints)
    undo:flag("--check", "Only print what would change.")
    undo:flag("--repair", "Go on as if the versions after it had never run. It prints the "
       .. "difference, and asks.")
+   undo:flag("--rebuild", REBUILD)
    add_repair_options(undo)
    add_choices(undo)
    add_log_options(undo)

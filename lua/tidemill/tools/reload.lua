@@ -1,6 +1,7 @@
 --- `tidemill reload`: asks a running job to go over to another script, and shows what changes.
 local engine = require "tidemill.engine"
 local named_script = require "tidemill.tools.named_script"
+local rebuild = require "tidemill.tools.rebuild"
 
 local M = {}
 
@@ -11,9 +12,13 @@ local function say(line)
    io.stdout:flush()
 end
 
+local function is_stopped(err, data)
+   return err and err:find("^no job runs") and engine.real_path(data .. "/store")
+end
+
 --- Add advice to the error for a job that has run before, and is stopped now.
 local function add_advice(err, data, request)
-   if not (err:find("^no job runs") and engine.real_path(data .. "/store")) then return err end
+   if not is_stopped(err, data) then return err end
    return err .. (request.stored
       and ("; `tidemill run --stored %d` starts it with that version, and `undo --repair` also "
          .. "works on a stopped job"):format(request.stored)
@@ -27,7 +32,16 @@ function M.main(options, request)
    local unread = named_script.put_into(request)
    if unread then return 2, unread end
    named_script.put_link_into(request, options.data)
+   request.takes_plan = true
    local epoch, err, code = engine.ask(options.data, "reload", request, say)
+   if type(epoch) == "string" then
+      named_script.warn_of_service(options.data, request)
+      return rebuild.reload(options, epoch, request.choices)
+   end
+   if not epoch and request.rebuild and not request.stored and is_stopped(err, options.data) then
+      named_script.put_own_into(request, options.data)
+      return rebuild.stopped(options, request)
+   end
    if not epoch then return code, err and add_advice(err, options.data, request) end
    if options.check then return 0 end
    engine.log("info", ("reloaded, from batch %.0f on"):format(epoch))

@@ -9,9 +9,12 @@ local M = {}
 
 --- The choices that a repair accepts. true: the job needs the choice too, not only the fork.
 local CHOICES = { ["--adopt"] = true, ["--was"] = true, ["--drop-state"] = false,
-   ["--reset-time"] = false }
+   ["--keep-state"] = false, ["--reset-state"] = false, ["--reset-time"] = false }
 
 local function run(options, request, arguments)
+   if options.rebuild then
+      return 2, "--rebuild chooses by itself how far back it goes; give either it or a repair"
+   end
    local choices = {}
    for _, choice in ipairs(request.choices) do
       if CHOICES[choice[1]] == nil then
@@ -33,8 +36,7 @@ end
 
 --- Refuse the flags that mean nothing without a repair. @return string? message
 function M.stray(options, flag)
-   local stray = options.yes and "--yes" or options.resend[1] and "--resend"
-      or options.run_unsafe and "--run-unsafe" or options.skip_edits and "--skip-edits"
+   local stray = options.yes and not options.rebuild and "--yes" or options.resend[1] and "--resend"
    return stray and ("%s needs %s"):format(stray, flag)
 end
 

@@ -4,6 +4,7 @@ local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
 local named_script = require "tidemill.tools.named_script"
 local parser = require "tidemill.tools.parser"
+local rebuild = require "tidemill.tools.rebuild"
 
 local make_spec, stored_data = command_script.make_spec, command_script.stored_data
 
@@ -165,6 +166,21 @@ local function say_clock(options)
    end
 end
 
+--- As launch:run, after the rebuild that the start may ask for. If that fails, the states are kept.
+local function start(launch, options, given)
+   local plan, text, stopped, is_withdrawn = launch:run(given)
+   if type(plan) ~= "string" then return plan, text, stopped, is_withdrawn end
+   local code
+   code, text = rebuild.run(options, given.data, plan, given.choices)
+   if code == 0 then
+      given.choices = rebuild.other_choices(given.choices)
+   else
+      message("cannot rebuild, so the job goes on with the states that it has: " .. text, "warn")
+   end
+   given.keeps = true
+   return launch:run(given)
+end
+
 --- Load the script and run the job to its end.
 ---@return integer exit code, string? message, boolean? stopped, table? spec
 ---@return string? the data directory, if the job refuses the script as withdrawn
@@ -183,7 +199,8 @@ local function run_version(options)
    if err then return code, err end
    say_clock(options)
    local text, stopped, is_withdrawn
-   code, text, stopped, is_withdrawn = launch:run {
+   code, text, stopped, is_withdrawn = start(launch, options, {
+      rebuild = options.rebuild,
       shuns_withdrawn = shuns_withdrawn(plan, options),
       data = data, started = started, once = options.once, discard = options.discard,
       fresh = options.fresh, keep_open = options.keep_open, cut_by_time = options.cut == "time",
@@ -194,7 +211,7 @@ local function run_version(options)
       test = options.test,
       http = options.http and require("tidemill.tools.http").settings(options),
       supervised = options.supervised and true,
-   }
+   })
    return code, advise_on_data(text), stopped, spec, is_withdrawn and data
 end
 

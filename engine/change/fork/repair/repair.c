@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/memory.h"
+#include "change/fork/repair/rebuild_span.h"
 #include "change/reload/repair/lock.h"
 #include "change/reload/repair/script.h"
 #include "change/reload/repair/unsent.h"
@@ -17,6 +18,7 @@
 
 /* A round of catch_up that is this short leaves little to do while the job is held. */
 #define CAUGHT_UP_US 20000
+#define NO_BATCH     ((uint64_t)1 << 53)
 
 /* --- comparing --- */
 
@@ -69,6 +71,14 @@ static int make_folder(struct repair *r, struct error *e)
     checkpoints_clear(&list);
     rc = rc == 0 ? disk_make_folder(&disk_real, rows, e) : rc;
     rc = rc == 0 ? disk_make_folder(&disk_real, unsent, e) : rc;
+    if (rc == 0 && r->options.rebuild != NULL) {
+        OWNED char *plan = text_path(r->folder, TAKEOVER_PLAN_FILE);
+        r->before_folder = text_path(r->folder, REBUILT_BEFORE_FOLDER);
+        r->rebuild.max = REBUILD_PLAN_BYTES_MAX;
+        rc = rebuild_plan_encode(r->options.rebuild, &r->rebuild, e);
+        rc = rc == 0 ? past_write_private_file(plan, r->rebuild.data, r->rebuild.size, e) : rc;
+        rc = rc == 0 ? reject_files_open(&r->before_rejects, r->before_folder, store_id, e) : rc;
+    }
     return rc == 0 ? reject_files_open(&r->rejects, r->folder, store_id, e) : rc;
 }
 
@@ -79,17 +89,20 @@ static int compare(struct repair *r, struct error *e)
         .after = {.request = o->request,
                   .text = o->text,
                   .has_consent = o->has_consent,
-                  .keeps_past = true,
+                  .keeps_past = o->rebuild == NULL,
+                  .rebuild = buffer_slice(&r->rebuild),
                   .skips_edits = o->skips_edits},
         .watcher = o->watcher,
         .on_frame = reject_files_take,
         .context = &r->rejects,
+        .before_context = o->rebuild != NULL ? &r->before_rejects : NULL,
     };
     int rc = comparison_start(&r->comparison, &r->span, &options, e);
     rc = rc == 0 ? comparison_run_to(r->comparison, r->span.last.index, e) : rc;
-    rc = rc == 0 ? comparison_compare_states(r->comparison, e) : rc;
+    rc = rc == 0 && o->rebuild == NULL ? comparison_compare_states(r->comparison, e) : rc;
     if (rc == 0) {
-        struct corrections_options of = {o->resend, o->has_consent, o->watcher};
+        struct corrections_options of = {o->resend, o->has_consent, options.after.rebuild,
+                                         o->watcher};
         r->corrections = corrections_create(r->comparison, &r->span, &of);
         rc = corrections_preview(r->corrections, &r->corrected, e);
     }
@@ -101,7 +114,11 @@ int repair_open(struct repair *r, const struct repair_options *options, struct e
     *r = (struct repair){.options = *options, .lock = -1};
     int rc = data_folder_check(options->data, e);
     rc = rc == 0 ? repair_lock_take(options->data, &r->lock, e) : rc;
-    rc = rc == 0 ? span_open(&r->span, options->data, options->since, e) : rc;
+    if (rc == 0) {
+        rc = options->rebuild != NULL
+                 ? rebuild_span_open(&r->span, options->data, options->rebuild, e)
+                 : span_open(&r->span, options->data, options->since, e);
+    }
     rc = rc == 0 ? read_newest_script(r, &r->ran, e) : rc;
     rc = rc == 0 ? find_edits(r, e) : rc;
     rc = rc == 0 ? make_folder(r, e) : rc;
@@ -134,6 +151,9 @@ void repair_close(struct repair *r)
     corrections_destroy(r->corrections);
     comparison_close(r->comparison);
     reject_files_close(&r->rejects);
+    reject_files_close(&r->before_rejects);
+    buffer_deinit(&r->rebuild);
+    memory_free(r->before_folder);
     past_script_deinit(&r->ran);
     texts_clear(&r->edits);
     memory_free(r->folder);
@@ -227,7 +247,8 @@ static int withdraw(void *context, const char *name)
 static int hold(struct repair *r, struct takeover_plan *plan, struct error *e)
 {
     OWNED char *unsent = text_path(r->folder, UNSENT_FOLDER);
-    int rc = held_job_hold(&r->job, unsent, plan->first, &plan->index, e);
+    int rc =
+        held_job_hold(&r->job, unsent, plan->is_rebuild ? NO_BATCH : plan->first, &plan->index, e);
     rc = rc == 0 ? FAILPOINT_RESULT(repair_while_held, e) : rc;
     rc = rc == 0 ? follow(r, e) : rc;
     if (rc == 0 && r->span.last.index != plan->index) {
@@ -257,11 +278,13 @@ static int gather(struct repair *r, struct error *e)
     int rc = fork_finish(comparison_fork(r->comparison, DIFFERENCE_AFTER), true, &fork, e);
     for (size_t i = 0; i < sizeof folders / sizeof *folders && rc == 0; i++) {
         OWNED char *from = text_path(fork, folders[i]);
-        OWNED char *to = text_path(r->folder, folders[i]);
+        bool is_built = i == 0 && r->options.rebuild != NULL;
+        OWNED char *to = text_path(r->folder, is_built ? TAKEOVER_BUILT_FOLDER : folders[i]);
         bool is_unkept = i > 0 && access(from, F_OK) != 0; /* keep = false */
         rc = is_unkept ? 0 : disk_rename(&disk_real, from, to, e);
     }
     rc = rc == 0 ? reject_files_sync(&r->rejects, e) : rc;
+    rc = rc == 0 ? reject_files_sync(&r->before_rejects, e) : rc;
     return rc == 0 ? disk_sync_folder(&disk_real, r->folder, e) : rc;
 }
 
@@ -272,6 +295,7 @@ int repair_take_over(struct repair *r, struct error *e)
         .first = r->span.first.number,
         .first_time_ms = r->span.first.time_ms,
         .is_undo = r->options.is_undo,
+        .is_rebuild = r->options.rebuild != NULL,
     };
     int rc = catch_up(r, e); /* the user may have taken long to agree */
     rc = rc == 0 ? open_job(r, e) : rc;

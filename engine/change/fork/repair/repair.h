@@ -8,6 +8,9 @@
  *                       store with the corrections (change/reload/repair/takeover.h)
  *     repair_close
  *
+ * A rebuild is a repair with a plan (change/reload/rebuild_plan.h). It chooses its own span, runs a
+ * part of each script, and withdraws no rows.
+ *
  * Until the takeover, nothing of the job changes. @thread the main thread
  */
 #pragma once
@@ -15,6 +18,7 @@
 #include "change/fork/corrections.h"
 #include "change/fork/repair/held_job.h"
 #include "change/fork/repair/rejects.h"
+#include "change/reload/rebuild_plan.h"
 #include "job/past/script.h"
 
 /** All fields are borrowed until repair_close. */
@@ -26,6 +30,7 @@ struct repair_options {
     const struct source_text *text; /**< likewise: a stored version */
     struct slice choices;       /**< the request's choices that are about the job: a msgpack list */
     const struct texts *resend; /**< as in struct corrections_options */
+    struct rebuild_plan *rebuild; /**< in place of `since`; or NULL */
     bool is_undo;
     bool skips_edits; /**< skip the edits in repair.edits */
     bool has_consent;
@@ -40,6 +45,9 @@ struct repair {
     struct texts edits;     /**< describes the span's edits of state when the command began */
     char *folder;           /**< that the takeover gets */
     struct reject_files rejects;
+    struct buffer rebuild;              /**< the encoded plan; or empty */
+    char *before_folder;                /**< in `folder`, for a rebuild */
+    struct reject_files before_rejects; /**< of the scripts that ran, in before_folder */
     struct comparison *comparison;
     struct corrections *corrections;
     struct held_job job;

@@ -13,7 +13,6 @@
 #include "change/reload/repair/unsent.h"
 #include "job/past/past.h"
 #include "job/past/repaired.h"
-#include "job/start/compare.h"
 #include "job/start/start.h"
 #include "job/start/store_swap.h"
 #include "pipeline/data/pack.h"
@@ -159,8 +158,7 @@ static int commit(struct running *x, const struct takeover_plan *plan, uint64_t 
     struct error *e = &x->error;
     int rc = store_swap_take(&r->data, plan->folder, e);
     rc = rc == 0 ? check_command(r, e) : rc;
-    rc = rc == 0 ? takeover_begin(&r->data, number, e) : rc;
-    rc = rc == 0 ? compare_with_store(&run->job, e) : rc;
+    rc = rc == 0 ? takeover_begin(&run->job, plan, number, e) : rc;
     rc = rc == 0 ? script_run_prepare(run, &callbacks, e) : rc;
     return rc == 0 ? takeover_commit(&run->job, plan, *number, e) : rc;
 }
@@ -220,9 +218,9 @@ static void take(struct running *x)
         abandon(x, &e);
     }
     x->script = NULL;
-    log_info(
-        "repaired as if %s had run since batch %" PRIu64 "; the job was held for %" PRId64 " ms",
-        r->now->job.options.source->path, plan.first, (clock_elapsed_us() - x->held_us) / 1000);
+    log_info("%s as if %s had run since batch %" PRIu64 "; the job was held for %" PRId64 " ms",
+             plan.is_rebuild ? "rebuilt" : "repaired", r->now->job.options.source->path, plan.first,
+             (clock_elapsed_us() - x->held_us) / 1000);
     end(x, number, NULL);
 }
 

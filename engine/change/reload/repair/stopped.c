@@ -17,8 +17,7 @@ int stopped_take_over(struct data_folder *d, const struct job_options *options,
     struct job job;
     job_init(&job, d, options);
     int rc = store_swap_take(d, plan->folder, e);
-    rc = rc == 0 ? takeover_begin(d, &number, e) : rc;
-    rc = rc == 0 ? compare_with_store(&job, e) : rc;
+    rc = rc == 0 ? takeover_begin(&job, plan, &number, e) : rc;
     rc = rc == 0 ? takeover_commit(&job, plan, number, e) : rc;
     job_close(&job);
     if (rc != 0 && !error_is_fatal(rc)) {

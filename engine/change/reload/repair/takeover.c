@@ -9,11 +9,14 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/tree.h"
+#include "change/reload/repair/store_graft.h"
 #include "change/reload/repair/store_merge.h"
 #include "change/reload/repair/unsent.h"
 #include "job/epoch/retry/misfits.h"
 #include "job/past/journal.h"
 #include "job/past/repaired.h"
+#include "job/start/compare.h"
 #include "job/start/letter_files.h"
 #include "job/start/outputs.h"
 #include "job/start/script_link.h"
@@ -27,7 +30,7 @@
 void takeover_plan_encode(const struct takeover_plan *plan, struct buffer *into)
 {
     const uint64_t numbers[] = {plan->index, plan->first, (uint64_t)plan->first_time_ms,
-                                plan->is_undo};
+                                plan->is_undo + 2u * plan->is_rebuild};
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
         (void)!bytes_add_u64(into, numbers[i]);
     }
@@ -43,7 +46,9 @@ int takeover_plan_decode(struct slice bytes, struct takeover_plan *plan, struct 
     plan->index = reader_u64(&in);
     plan->first = reader_u64(&in);
     plan->first_time_ms = (int64_t)reader_u64(&in);
-    plan->is_undo = reader_u64(&in) != 0;
+    uint64_t flags = reader_u64(&in);
+    plan->is_undo = (flags & 1) != 0;
+    plan->is_rebuild = (flags & 2) != 0;
     for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
         plan->row_counts[i] = reader_u64(&in);
     }
@@ -56,16 +61,12 @@ int takeover_plan_decode(struct slice bytes, struct takeover_plan *plan, struct 
  * The takeover's number is above the fork's too, since keys of the fork's state may contain the
  * numbers of its batches.
  */
-int takeover_begin(struct data_folder *d, uint64_t *number, struct error *e)
+static int begin_repair(struct data_folder *d, uint64_t *number, struct error *e)
 {
     struct spill half;
     struct epoch_record last = d->last;
     uint64_t store_id = d->store_id;
-    int rc = letter_files_settle(d, e); /* the files of the span get the same names again */
-    if (rc != 0) {
-        return rc;
-    }
-    rc = store_merge_save(d->store, d->spill, &half, e);
+    int rc = store_merge_save(d->store, d->spill, &half, e);
     rc = rc == 0 ? store_swap_begin(d, e) : rc;
     rc = rc == 0 ? store_merge_load(d->store, &half, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(repair_after_merge, e) : rc;
@@ -76,6 +77,55 @@ int takeover_begin(struct data_folder *d, uint64_t *number, struct error *e)
         d->store_id = store_id;
     }
     return rc;
+}
+
+static int graft(struct data_folder *d, struct rebuild_plan *plan, uint64_t *number,
+                 struct error *e)
+{
+    OWNED char *copy = text_path(d->path, STORE_SWAP_FOLDER "/store");
+    OWNED char *built = text_path(d->path, STORE_SWAP_FOLDER "/" TAKEOVER_BUILT_FOLDER);
+    struct epoch_record last = d->last;
+    int rc = store_copy(d->store, copy, e);
+    rc = rc == 0 ? tree_sync(copy, e) : rc;
+    rc = rc == 0 ? store_swap_begin(d, e) : rc;
+    rc = rc == 0 ? store_graft(d->store, built, plan, number, e) : rc;
+    d->last = last;
+    *number = (last.number > *number ? last.number : *number) + 1;
+    for (uint32_t k = 0; k < plan->members.count; k++) {
+        struct identity *i = &plan->members.items[k];
+        i->history.born = i->number >= plan->scope.next_number ? *number : i->history.born;
+    }
+    return rc == 0 ? FAILPOINT_RESULT(rebuild_after_graft, e) : rc;
+}
+
+static int begin_rebuild(struct job *job, uint64_t *number, struct error *e)
+{
+    OWNED char *path = text_path(job->data->path, STORE_SWAP_FOLDER "/" TAKEOVER_PLAN_FILE);
+    OWNED_BUFFER bytes = {.max = REBUILD_PLAN_BYTES_MAX};
+    struct rebuild_plan plan = {.way_on = NULL};
+    int rc = disk_read(&disk_real, path, &bytes, e);
+    rc = rc == 0 ? rebuild_plan_decode(buffer_slice(&bytes), &plan, e) : rc;
+    rc = rc == 0 ? graft(job->data, &plan, number, e) : rc;
+    job->options.members = &plan.members;
+    rc = rc == 0 ? compare_with_store(job, e) : rc;
+    job->options.members = NULL;
+    job->changes.is_adopted = plan.scope.is_adopted;
+    if (rc == 0 && job->changes.before.next_number != plan.scope.next_number) {
+        rc = error_set(e, MILL_EREFUSED, "the job has got other operators meanwhile; try again");
+    }
+    rebuild_plan_deinit(&plan);
+    return rc;
+}
+
+int takeover_begin(struct job *job, const struct takeover_plan *plan, uint64_t *number,
+                   struct error *e)
+{
+    int rc = letter_files_settle(job->data, e); /* the files of the span get the same names again */
+    if (rc == 0 && plan->is_rebuild) {
+        return begin_rebuild(job, number, e);
+    }
+    rc = rc == 0 ? begin_repair(job->data, number, e) : rc;
+    return rc == 0 ? compare_with_store(job, e) : rc;
 }
 
 /* --- the batch in the past --- */
@@ -123,6 +173,23 @@ static int add_note(const char *folder, const struct takeover_plan *plan, uint64
     past_batch_deinit(&b);
     journal_writer_deinit(&w);
     return rc < 0 ? rc : 0;
+}
+
+static int prepare_note(const struct job *job, const struct takeover_plan *plan, uint64_t number,
+                        struct error *e)
+{
+    struct past_batch b;
+    past_batch_init(&b);
+    int rc = journal_last(job->data->path, &b, e);
+    if (rc == 1) {
+        make_note(&b, plan, number);
+        past_add(&b, PAST_REBUILD, 0, (struct slice){"", 0});
+        rc = rebuilt_prepare(job, &b, e);
+    } else if (rc == 0) {
+        rc = error_set(e, MILL_EREFUSED, "the job has dropped its past meanwhile");
+    }
+    past_batch_deinit(&b);
+    return rc;
 }
 
 /* Take the times from the journal's last batch: the store lacks those of unstored batches. */
@@ -284,7 +351,7 @@ static int write_batch(struct job *job, const struct takeover_plan *plan,
     OWNED char *unsent = text_path(d->path, STORE_SWAP_FOLDER "/" UNSENT_FOLDER);
     OWNED_BATCH *batch = store_batch_create();
     int rc = add_corrections(job, plan, record, batch, e);
-    rc = rc == 0 ? unsent_withdraw(d, unsent, plan->first, batch, e) : rc;
+    rc = rc == 0 && !plan->is_rebuild ? unsent_withdraw(d, unsent, plan->first, batch, e) : rc;
     rc = rc == 0 ? add_script(job, plan, batch, e) : rc;
     rc = rc == 0 ? add_record(d, record, batch) : rc;
     if (rc == 0 && job->options.show_rows != NULL) { /* the charts get their corrections */
@@ -321,7 +388,10 @@ int takeover_commit(struct job *job, const struct takeover_plan *plan, uint64_t 
         .script_hash = job->script_hash,
     };
     int rc = take_times(d, &record, e);
-    rc = rc == 0 ? add_note(folder, plan, number, e) : rc;
+    if (rc == 0) {
+        rc = plan->is_rebuild ? prepare_note(job, plan, number, e)
+                              : add_note(folder, plan, number, e);
+    }
     rc = rc == 0 ? outputs_find_env(job, e) : rc;
     rc = rc == 0 ? outputs_open(job, e) : rc;
     rc = rc == 0 ? write_batch(job, plan, &record, e) : rc;

@@ -2,8 +2,8 @@
  * The takeover: a fork's store replaces the job's, in a batch of its own. That batch reads nothing
  * and runs no operator. Its rows are the corrections, and it withdraws what was never sent.
  *
- *     takeover_begin ─► compare_with_store ─► takeover_commit ─► repaired_finish
- *            └──────────────────┴─────────────────────┴──► store_swap_cancel, after a failure
+ *     takeover_begin ─► takeover_commit ─► repaired_finish
+ *            └─────────────────┴──► store_swap_cancel, after a failure
  *
  * The command prepares a folder on the data directory's disk:
  *
@@ -11,6 +11,9 @@
  *     dead_letters/, late/   job/past/repaired.h
  *     unsent/                unsent.h
  *     rows/<index>           the corrections of that output of the new script
+ *
+ * For a rebuild it has built/, the fork's store, in place of the first two, and the file plan. The
+ * store that takes over is then a copy of the job's (store_graft.h).
  *
  * The stores are swapped, because finding their difference would take a walk over both while the
  * job is held. The corrections have their own batch: in the new script's first batch they would
@@ -20,9 +23,12 @@
  */
 #pragma once
 
+#include "job/past/rebuilt.h"
 #include "job/start/job.h"
 
-#define TAKEOVER_ROWS_FOLDER "rows"
+#define TAKEOVER_ROWS_FOLDER  REBUILT_ROWS_FOLDER
+#define TAKEOVER_BUILT_FOLDER "built"
+#define TAKEOVER_PLAN_FILE    "plan"
 
 struct takeover_plan {
     const char *folder;    /**< borrowed */
@@ -30,6 +36,7 @@ struct takeover_plan {
     uint64_t first;        /**< the number of the span's first batch */
     int64_t first_time_ms; /**< the time of that batch */
     bool is_undo;          /**< the script that ran is withdrawn */
+    bool is_rebuild;
     uint64_t row_counts[LIMIT_OUTPUTS_MAX]; /**< by output of the new script */
 };
 
@@ -38,9 +45,13 @@ void takeover_plan_encode(const struct takeover_plan *plan, struct buffer *into)
 /** @return 0, MILL_EINVAL */
 int takeover_plan_decode(struct slice bytes, struct takeover_plan *plan, struct error *e);
 
-/** Open the fork's store in place of the job's, with the job's half (store_merge.h). The folder is
- *  swap/ already (store_swap_take). @param number  out: of the takeover's batch */
-int takeover_begin(struct data_folder *d, uint64_t *number, struct error *e);
+/**
+ * Open the store that takes over, and compare the new script's job with it. The folder is swap/
+ * already (store_swap_take).
+ * @param number  out: of the takeover's batch
+ */
+int takeover_begin(struct job *job, const struct takeover_plan *plan, uint64_t *number,
+                   struct error *e);
 
 /**
  * Commit the batch. On success the repair has taken effect, also after a crash.

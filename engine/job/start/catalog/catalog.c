@@ -146,7 +146,7 @@ void catalog_destroy(struct catalog *c)
 int catalog_encode(const struct catalog *c, struct buffer *into)
 {
     OWNED_BUFFER field = {.max = into->max};
-    int rc = identity_set_encode(&c->members, &field);
+    int rc = identity_members_encode(&c->members, &field);
     rc = rc == 0 ? bytes_add_string(into, field.data, field.size) : rc;
     rc = rc == 0 ? bytes_add_u8(into, c->can_halt) : rc;
     for (uint32_t k = 0; k < c->members.count && rc == 0; k++) {
@@ -157,7 +157,7 @@ int catalog_encode(const struct catalog *c, struct buffer *into)
         rc = rc == 0 ? bytes_add_u8(into, c->entries[k].is_revived) : rc;
         rc = rc == 0 ? bytes_add_string(into, field.data, field.size) : rc;
     }
-    return rc;
+    return rc == 0 ? identity_lineages_encode(&c->members, into) : rc;
 }
 
 struct catalog *catalog_decode(struct slice bytes, const struct source_text *script)
@@ -177,6 +177,9 @@ struct catalog *catalog_decode(struct slice bytes, const struct source_text *scr
         c->entries[k].is_revived = reader_u8(&in) != 0;
         struct slice back = reader_string(&in);
         rc = i->back_operator > 0 ? source_text_decode(back, &c->entries[k].back, NULL) : 0;
+    }
+    if (rc == 0 && reader_left(&in) > 0) { /* earlier versions write no lineages */
+        identity_lineages_read(&in, &c->members);
     }
     if (rc != 0 || in.failed || state_count > LIMIT_STAGES_MAX) {
         catalog_destroy(c);

@@ -6,8 +6,9 @@
  * Members that are gone stay in it, so that no origin is given twice. The members' numbers have no
  * meaning in a catalog.
  *
- *     string members (identity_set_encode); u8 can_halt;
- *     for each member: u8 migrates, u8 is_revived, string back (source_text_encode; or empty)
+ *     string members (identity_members_encode); u8 can_halt;
+ *     for each member: u8 migrates, u8 is_revived, string back (source_text_encode; or empty);
+ *     identity_lineages_encode, which 0.3.0 neither writes nor reads
  *
  * Pure. @thread any; it does not change once it is complete
  */

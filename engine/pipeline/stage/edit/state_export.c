@@ -67,6 +67,7 @@ static void add_identity(struct exporting *w, const struct identity *member)
 {
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
     struct identity only = *member;
+    only.history.born = only.history.since = 0; /* another job numbers its batches otherwise */
     struct identity_set set = {&only, 1, 1, (uint16_t)(member->number + 1)};
     int rc = identity_set_encode(&set, &bytes);
     rc = rc == 0 ? bytes_add_string(&w->stored, bytes.data, bytes.size) : rc;

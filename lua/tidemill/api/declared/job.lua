@@ -51,6 +51,10 @@ local JOB_OPTIONS = {
       help = "How much of [the past](past.md) can be run again. `false` keeps no past." },
    keep_max = { type = "size", default = "2GiB", min = MIB,
       help = "How much of the disk the past may take. The oldest batches go first." },
+   on_change = { type = "choice", default = "keep", "keep", "rebuild", "refuse",
+      help = "What a start or a reload does with [a state whose meaning has changed]"
+         .. '(rebuilding.md): `"keep"` goes on with it and warns, `"rebuild"` builds it again from '
+         .. 'the past, and `"refuse"` refuses the script.' },
    cluster = { type = "table", fields = "cluster", otherwise = "the job runs alone",
       fixed = "a reload that adds or removes it, or changes its `id`, is refused; other changes "
          .. "take effect when an instance starts",

@@ -1,0 +1,21 @@
+/*
+ * Runs a command of this program for a job, in a child process, and waits for it. The end of the
+ * job kills the child.
+ *
+ * @thread one of libuv's pool
+ */
+#pragma once
+
+#include "base/text.h"
+#include "runtime/run/trials.h"
+
+#define OWN_COMMAND_OUTPUT_MAX ((size_t)64 << 10) /* further output is dropped */
+
+/**
+ * @param words   the command line after the program's name
+ * @param extra   a descriptor that the child gets as PROCESS_EXTRA_FD; or 0
+ * @param output  gets what the child writes to its standard output and standard error
+ * @return the exit code, or 128 plus the signal; MILL_ESTOPPED: the job ends; MILL_EIO
+ */
+int own_command_run(struct trials *all, const struct texts *words, int extra, struct buffer *output,
+                    struct error *e);

@@ -1,0 +1,414 @@
+#include "job/start/state_changes.h"
+
+#include <string.h>
+
+#include "base/kinds.h"
+#include "base/text.h"
+#include "job/start/job.h"
+#include "job/start/stored_times.h"
+#include "pipeline/flow/graph_order.h"
+#include "pipeline/flow/identity_match.h"
+#include "pipeline/flow/state_memory.h"
+#include "pipeline/flow/state_versions.h"
+#include "pipeline/stage/state_view.h"
+
+/* What the operators up to one have come to. */
+struct upstream {
+    bool has_old_source;
+    bool has_tried;
+    bool has_changed;
+    bool is_built;
+    int64_t mixed_until_ms;
+};
+
+struct deciding {
+    struct job *job;
+    const struct graph_stage *stage; /* in the meaning of its stored state */
+    struct identity *state;
+    const struct identity *old; /* or NULL */
+    struct state_decision *change;
+    struct upstream *up;
+};
+
+static bool is_fork(const struct job *job)
+{
+    return job->options.recorded != NULL;
+}
+
+static bool is_cluster(const struct job *job)
+{
+    return job->graph->cluster.count > 0;
+}
+
+static bool rebuilds(const struct job *job)
+{
+    return job->options.review != NULL && job->options.review->on_change == ON_CHANGE_REBUILD;
+}
+
+static bool is_cache(const struct identity *i)
+{
+    return kind_can(i->kind, CAPABILITY_IS_CACHE);
+}
+
+static struct override *find_override(const struct job *job, enum override_kind kind,
+                                      const struct identity *i)
+{
+    return overrides_find(job->options.overrides, kind, i->identity);
+}
+
+void state_changes_allow(struct job *job)
+{
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        struct identity *i = &job->identities.items[k];
+        i->has_past = job->options.review != NULL && job->options.review->kept_from > 0;
+        i->may_begin = rebuilds(job) || is_fork(job) || is_cache(i) ||
+                       find_override(job, OVERRIDE_RESET_STATE, i) != NULL;
+    }
+    for (uint32_t k = 0; k < job->changes.before.count; k++) {
+        struct identity *o = &job->changes.before.items[k];
+        o->may_go = is_fork(job) || job->options.is_agreed || is_cache(o);
+    }
+}
+
+const struct identity *state_changes_predecessor(const struct job *job, uint32_t stage)
+{
+    const struct identity *i = identity_find(&job->identities, IDENTITY_STATE, stage);
+    return identity_numbered(&job->changes.before, IDENTITY_STATE,
+                             i->predecessor != 0 ? i->predecessor : i->number);
+}
+
+/* --- what is known of one state --- */
+
+static bool had_source(const void *context, struct slice source)
+{
+    const struct identity_set *before = context;
+    bool had = false;
+    for (uint32_t k = 0; k < before->count && !had; k++) {
+        const struct identity *o = &before->items[k];
+        OWNED char *text = text_format("%s:%s", o->kind, o->target);
+        had = o->category == IDENTITY_SOURCE && slice_is(source, text);
+    }
+    return had;
+}
+
+static bool continues(const struct deciding *d)
+{
+    return d->old != NULL && d->old->number == d->state->number;
+}
+
+static bool has_memory(const struct deciding *d)
+{
+    return !identity_is_derived(d->state) && !is_cache(d->state) &&
+           state_memory_of(d->stage) != MEMORY_NONE;
+}
+
+/* An instance of a cluster has only a part of a state. */
+static bool is_empty(const struct deciding *d)
+{
+    if (is_cluster(d->job) || !state_view_has(d->old)) {
+        return false;
+    }
+    struct state_entry entry;
+    struct error ignored;
+    struct state_view *view = state_view_open(d->job->data->store, d->old);
+    int rc = state_view_next(view, &entry, &ignored);
+    state_view_close(view);
+    return rc == 0;
+}
+
+static void compare_lineages(struct deciding *d)
+{
+    const struct identity *o = d->old;
+    struct lineage_comparing how = {
+        .may_mirror = settings_flag(&d->stage->settings, "is_symmetric"),
+        .is_migrated = o->version != d->state->version,
+        .had_source = had_source,
+        .context = &d->job->changes.before,
+    };
+    d->change->lineage = lineage_compare(o->lineage, d->state->lineage, &how);
+}
+
+/* An operator that takes rows back has the names of its aggregates in its ledger too. */
+static void take_names(struct deciding *d)
+{
+    struct lineage_change *c = &d->change->lineage;
+    char *names = lineage_stored_names(d->old->lineage, d->old->stored_names, d->state->lineage);
+    if (d->stage->reads_changes && names != NULL && c->verdict == LINEAGE_SAME) {
+        c->verdict = LINEAGE_CHANGED;
+        c->what = memory_text("an aggregate has another name, and lacks the settled rows");
+    }
+    if (d->stage->reads_changes) {
+        memory_free(names);
+    } else {
+        d->state->stored_names = names;
+    }
+}
+
+static void inherit(struct deciding *d)
+{
+    const struct identity *o = d->old;
+    struct identity *i = d->state;
+    bool is_over = o->mixed != NULL && !is_cluster(d->job) &&
+                   stored_times_of(d->job, d->stage).closed_ms >= o->history.mixed_until_ms;
+    i->history = o->history;
+    i->history.is_mirrored = o->history.is_mirrored != d->change->lineage.is_mirrored;
+    i->mixed = is_over ? NULL : memory_text(o->mixed);
+    if (lineage_is_current(o->lineage) && i->lineage != NULL) {
+        take_names(d);
+    } else {
+        i->stored_names = memory_text(o->stored_names);
+    }
+}
+
+static bool was_found_same(const struct deciding *d)
+{
+    const struct job_review *review = d->job->options.review;
+    enum lineage_verdict verdict = d->change->lineage.verdict;
+    bool is_same = verdict == LINEAGE_INHERITED && d->up->has_tried && !d->up->has_changed;
+    for (uint32_t k = 0; review != NULL && k < review->same_count; k++) {
+        is_same = is_same || review->same[k] == d->old->number;
+    }
+    return is_same && verdict != LINEAGE_CHANGED;
+}
+
+static bool fits_version(const struct deciding *d)
+{
+    struct identity probe = *d->state;
+    struct error ignored;
+    return state_version_match(d->old, &probe, &ignored) == 0;
+}
+
+/* --- its outcome --- */
+
+/*
+ * If --reset-state stays in the job's command line, only the first start empties the state. In a
+ * cluster, the catalog of a later round has the empty state already.
+ */
+static bool is_reset(const struct deciding *d)
+{
+    const struct job *job = d->job;
+    struct override *c = find_override(job, OVERRIDE_RESET_STATE, d->state);
+    if (c == NULL && is_fork(job) && d->old != NULL) {
+        c = find_override(job, OVERRIDE_DROP_STATE, d->old);
+    }
+    bool is_repeated = job->changes.is_start && continues(d) && d->old->history.was_reset;
+    bool is_agreed =
+        job->options.review != NULL && job->options.review->round != job->options.basis.round;
+    if (c == NULL || is_repeated || is_agreed) {
+        return false;
+    }
+    c->is_taken = true;
+    return true;
+}
+
+static bool is_accepted(const struct deciding *d)
+{
+    struct override *c = find_override(d->job, OVERRIDE_KEEP_STATE, d->state);
+    if (c != NULL) {
+        c->is_taken = true;
+    }
+    return c != NULL;
+}
+
+static bool can_fill(const struct deciding *d)
+{
+    return rebuilds(d->job) && d->job->options.review->kept_from > 0 && d->up->has_old_source;
+}
+
+static enum state_outcome decide_new(const struct deciding *d)
+{
+    if (!has_memory(d) || !rebuilds(d->job)) {
+        return STATE_NEW;
+    }
+    bool has_values = d->old != NULL && d->old->is_present && !is_empty(d);
+    return has_values ? STATE_REBUILT : can_fill(d) ? STATE_FILLED : STATE_NEW;
+}
+
+static enum state_outcome decide_kept(const struct deciding *d)
+{
+    bool differs = has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
+    bool is_tried = differs && was_found_same(d);
+    bool has_changed = differs && !is_tried;
+    if ((has_changed || d->state->mixed != NULL) && is_accepted(d)) {
+        return STATE_ACCEPTED;
+    }
+    if (has_changed && is_empty(d)) {
+        return can_fill(d) ? STATE_FILLED : STATE_KEPT;
+    }
+    if (rebuilds(d->job) &&
+        (has_changed || (d->state->mixed != NULL && d->job->options.review->takes_mixed))) {
+        return STATE_REBUILT;
+    }
+    return has_changed ? STATE_MIXED : is_tried ? STATE_TRIED : STATE_KEPT;
+}
+
+static enum state_outcome decide(const struct deciding *d)
+{
+    const struct job *job = d->job;
+    const struct identity *owner =
+        identity_is_derived(d->state) ? identity_owner(&job->identities, d->state) : NULL;
+    if (is_reset(d)) {
+        return STATE_RESET;
+    }
+    if (d->up->is_built && !has_memory(d) && !is_cache(d->state)) {
+        return STATE_FOLLOWS;
+    }
+    bool lacks_owner = owner != NULL && owner->category == IDENTITY_STATE && owner->is_new &&
+                       job->options.basis.catalog == NULL;
+    d->change->fits = continues(d) && !lacks_owner && (!d->state->may_begin || fits_version(d));
+    return d->change->fits ? decide_kept(d) : decide_new(d);
+}
+
+/* --- what follows from the outcome --- */
+
+static int begin_again(struct deciding *d, struct error *e)
+{
+    struct job *job = d->job;
+    struct identity *i = d->state;
+    uint64_t next = is_cluster(job) ? 0 : job->data->last.number + 1;
+    bool was_reset = d->change->outcome == STATE_RESET && job->changes.is_start;
+    memory_free(i->mixed);
+    memory_free(i->stored_names);
+    i->mixed = i->stored_names = NULL;
+    i->history = (struct identity_history){.born = next, .since = next, .was_reset = was_reset};
+    return continues(d) ? identity_renew(&job->changes.before, &job->identities, i, e) : 0;
+}
+
+/* A user who agrees to a repair has seen what it changes, so a fork leaves no trouble. */
+static void note_mixed(struct deciding *d)
+{
+    struct identity *i = d->state;
+    int64_t latest_ms = stored_times_of(d->job, d->stage).latest_ms;
+    latest_ms = d->up->mixed_until_ms > latest_ms ? d->up->mixed_until_ms : latest_ms;
+    bool is_endless = state_memory_of(d->stage) == MEMORY_ALL || latest_ms == INT64_MAX;
+    d->up->mixed_until_ms = is_endless ? INT64_MAX : state_memory_until(d->stage, latest_ms);
+    if (!is_fork(d->job)) {
+        memory_free(i->mixed);
+        i->mixed = memory_text(d->change->lineage.what);
+        i->history.mixed_until_ms = d->up->mixed_until_ms;
+    }
+}
+
+static int apply(struct deciding *d, struct error *e)
+{
+    enum state_outcome outcome = d->change->outcome;
+    struct job_changes *changes = &d->job->changes;
+    if (changes->is_start && find_override(d->job, OVERRIDE_RESET_STATE, d->state) == NULL) {
+        d->state->history.was_reset = false;
+    }
+    if (outcome == STATE_MIXED) {
+        note_mixed(d);
+    } else if (outcome == STATE_ACCEPTED) {
+        memory_free(d->state->mixed);
+        d->state->mixed = NULL;
+        changes->is_decided = true;
+    }
+    bool differs = has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
+    d->up->has_tried = d->up->has_tried || outcome == STATE_TRIED;
+    d->up->has_changed = d->up->has_changed || (differs && outcome != STATE_TRIED);
+    d->up->is_built = state_is_built(d->change) || (d->up->is_built && is_cache(d->state));
+    return outcome >= STATE_NEW ? begin_again(d, e) : 0;
+}
+
+static int decide_stage(struct job *job, uint32_t stage, struct upstream *up, struct error *e)
+{
+    const struct graph_stage *s = &job->options.graph->stages[stage];
+    const struct identity *i = identity_find(&job->identities, IDENTITY_STATE, stage);
+    const struct identity *o = state_changes_predecessor(job, stage);
+    bool is_former = o != NULL && o->number == i->number && !o->reads_changes && s->former != NULL;
+    struct deciding d = {
+        job, is_former ? s->former : s, &job->identities.items[i - job->identities.items],
+        o,   &job->states[stage],       up};
+    if (o != NULL && lineage_is_current(o->lineage) && i->lineage != NULL) {
+        compare_lineages(&d);
+    }
+    if (continues(&d)) {
+        inherit(&d);
+    }
+    d.change->outcome = decide(&d);
+    return apply(&d, e);
+}
+
+/* --- all states --- */
+
+static int check_override(const struct job *job, const struct override *c, struct error *e)
+{
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
+    bool is_known = false;
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        const struct identity *i = &job->identities.items[k];
+        if (i->category == IDENTITY_STATE && i->is_present && !identity_is_derived(i)) {
+            is_known = is_known || strcmp(i->identity, c->name) == 0;
+            override_add_name(&names, i->identity);
+        }
+    }
+    if (is_known && is_cluster(job) && job->changes.is_start) {
+        return error_set(e, MILL_EINVAL,
+                         "%s %s: all instances of a cluster must agree on that; start without it, "
+                         "and give it to `tidemill reload`",
+                         override_option(c->kind), c->name);
+    }
+    return is_known ? 0 : override_refuse(c, "operator with state in the script", &names, e);
+}
+
+static int check_overrides(const struct job *job, struct error *e)
+{
+    const struct overrides *list = job->options.overrides;
+    int rc = 0;
+    for (uint32_t i = 0; list != NULL && i < list->count && rc == 0; i++) {
+        const struct override *c = &list->items[i];
+        bool is_of_state = c->kind == OVERRIDE_KEEP_STATE || c->kind == OVERRIDE_RESET_STATE;
+        rc = is_of_state ? check_override(job, c, e) : 0;
+    }
+    return rc;
+}
+
+static void join_inputs(const struct graph_operator *o, struct upstream *all, struct upstream *up)
+{
+    for (uint32_t i = 0; i < o->input_count; i++) {
+        const struct upstream *in = &all[o->inputs[i]];
+        up->has_old_source = up->has_old_source || in->has_old_source;
+        up->has_tried = up->has_tried || in->has_tried;
+        up->has_changed = up->has_changed || in->has_changed;
+        up->is_built = up->is_built || in->is_built;
+        up->mixed_until_ms =
+            in->mixed_until_ms > up->mixed_until_ms ? in->mixed_until_ms : up->mixed_until_ms;
+    }
+}
+
+int state_changes_decide(struct job *job, struct error *e)
+{
+    const struct graph *g = job->options.graph;
+    OWNED struct upstream *all = memory_zero(g->operator_count + 1, sizeof *all);
+    OWNED uint32_t *order = graph_order(g);
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        all[g->sources[i].operator_id].has_old_source =
+            !identity_find(&job->identities, IDENTITY_SOURCE, i)->is_new;
+    }
+    int rc = check_overrides(job, e);
+    for (uint32_t k = 0; k < g->operator_count && rc == 0; k++) {
+        uint32_t id = order[k];
+        join_inputs(&g->operators[id], all, &all[id]);
+        if (g->operators[id].role == ROLE_STAGE && g->stages[graph_stage_of(g, id)].has_state) {
+            rc = decide_stage(job, graph_stage_of(g, id), &all[id], e);
+        }
+    }
+    return rc;
+}
+
+void state_changes_clear(struct job *job)
+{
+    for (uint32_t i = 0; i < LIMIT_STAGES_MAX; i++) {
+        lineage_change_deinit(&job->states[i].lineage);
+        job->states[i] = (struct state_decision){STATE_KEPT};
+    }
+}
+
+bool state_changes_have(const struct job *job, enum state_outcome outcome)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        has = has || job->states[i].outcome == outcome;
+    }
+    return has;
+}

@@ -1,0 +1,49 @@
+#include "pipeline/script/recall.h"
+
+#include "pipeline/script/loading.h"
+#include "pipeline/script/plan_read.h"
+
+#define LOAD_BYTES_MAX ((size_t)1 << 30)
+
+/* Push the script's description. */
+static int describe(struct script_state *lua, const struct source_text *script, bool is_foreign,
+                    struct error *e)
+{
+    struct watch watch = {0};
+    struct mill_control control = {0};
+    watchdog_add(&watch, lua->L, &control, LIMIT_LOAD_MS);
+    loading_begin(&watch, &lua->heap);
+    int rc = script_push(lua, "tidemill.compile.script", "describe", e);
+    if (rc == 0) {
+        heap_lift(&lua->heap);
+        source_text_push(lua->L, script);
+        lua_pushboolean(lua->L, is_foreign);
+        lua_setfield(lua->L, -2, "is_foreign");
+        heap_lower(&lua->heap);
+        rc = script_call(lua, 1, 1, e);
+    }
+    rc = loading_end(&watch, &lua->heap, rc, e);
+    watchdog_remove(&watch);
+    return rc;
+}
+
+int recall_members(const struct embedded_module *modules, const struct source_text *script,
+                   bool is_foreign, struct identity_set *set, struct error *e)
+{
+    struct script_state lua;
+    int rc = script_state_open(&lua, &(struct lua_options){modules, LOAD_BYTES_MAX, true}, e);
+    if (rc != 0) {
+        return rc;
+    }
+    struct arena arena;
+    struct graph graph = {0};
+    arena_init(&arena);
+    rc = describe(&lua, script, is_foreign, e);
+    heap_lift(&lua.heap);
+    rc = rc == 0 ? plan_read(lua.L, &arena, &graph, e) : rc;
+    heap_lower(&lua.heap);
+    rc = rc == 0 ? identity_set_of_graph(&graph, set, e) : rc;
+    arena_deinit(&arena);
+    script_state_close(&lua);
+    return rc;
+}

@@ -1,0 +1,18 @@
+/*
+ * Loads a script that ran earlier, only to learn its graph. None of its functions gets a record.
+ *
+ * @thread any
+ */
+#pragma once
+
+#include "pipeline/flow/identity.h"
+#include "pipeline/script/lua_state.h"
+#include "pipeline/script/source_text.h"
+
+/**
+ * List the members of a script, without numbers.
+ * @param is_foreign  the script has come through a cluster's control topic
+ * @return 0, MILL_ESCRIPT, MILL_ELIMIT, MILL_ENOMEM
+ */
+int recall_members(const struct embedded_module *modules, const struct source_text *script,
+                   bool is_foreign, struct identity_set *set, struct error *e);
