@@ -270,8 +270,11 @@ void changes_log_states(const struct job *job)
         enum state_outcome outcome = job->states[i->index].outcome;
         OWNED char *remark = state_report_remark(job, i->index);
         OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
-        if (!state_report_outcome(job, i->index, &lines) && remark != NULL) {
+        bool is_said = state_report_outcome(job, i->index, &lines);
+        if (!is_said && remark != NULL) {
             ADD_LINE(&lines, "%s keeps its state; %s", i->identity, remark);
+        } else if (!is_said && i->is_new && job->changes.is_new_text) {
+            describe_member(job, i, &lines);
         }
         log_lines(outcome == STATE_MIXED || outcome == STATE_RESET ? LOG_WARN : LOG_INFO, &lines);
     }
