@@ -330,6 +330,7 @@ static int prepare_rebuilt(struct forked *f, const struct recorded *next, struct
 {
     bool is_first = f->now->is_new && next->batch->index == f->start.first;
     int rc = is_first ? forked_earlier_run(f, next, e) : 0;
+    rc = rc == 0 && f->now->is_new ? forked_earlier_forget(f, next->batch, e) : rc;
     forked_scope_give_times(&f->rebuild->scope, &f->now->driver.commit.times, next->batch,
                             f->now->is_new);
     return rc;

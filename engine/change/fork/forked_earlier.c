@@ -277,3 +277,17 @@ int forked_earlier_run(struct forked *f, const struct recorded *first, struct er
     memory_free(x.missing);
     return rc;
 }
+
+int forked_earlier_forget(struct forked *f, const struct past_batch *b, struct error *e)
+{
+    struct rebuild_scope *s = &f->rebuild->scope;
+    OWNED_BATCH *batch = store_batch_create();
+    for (struct rebuild_state *x = s->states; x < s->states + s->state_count; x++) {
+        bool begins = x->is_built && x->since > 0 && x->since <= b->number;
+        if (begins && b->index > f->start.first) {
+            job_remove_state(batch, x->number);
+        }
+        x->since = begins ? 0 : x->since;
+    }
+    return store_batch_bytes(batch) > 0 ? store_write(f->data.store, batch, false, e) : 0;
+}

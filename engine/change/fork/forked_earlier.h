@@ -18,3 +18,6 @@
  * @return 0; MILL_EREFUSED: input that a state must have is gone; as a batch
  */
 int forked_earlier_run(struct forked *f, const struct recorded *first, struct error *e);
+
+/** Before each batch of the span: empty the built states that were added or reset in it. */
+int forked_earlier_forget(struct forked *f, const struct past_batch *b, struct error *e);

@@ -268,6 +268,8 @@ void changes_log_states(const struct job *job)
             continue;
         }
         enum state_outcome outcome = job->states[i->index].outcome;
+        bool is_warned =
+            outcome == STATE_MIXED || outcome == STATE_ACCEPTED || outcome == STATE_RESET;
         OWNED char *remark = state_report_remark(job, i->index);
         OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
         bool is_said = state_report_outcome(job, i->index, &lines);
@@ -276,7 +278,7 @@ void changes_log_states(const struct job *job)
         } else if (!is_said && i->is_new && job->changes.is_new_text) {
             describe_member(job, i, &lines);
         }
-        log_lines(outcome == STATE_MIXED || outcome == STATE_RESET ? LOG_WARN : LOG_INFO, &lines);
+        log_lines(is_warned ? LOG_WARN : LOG_INFO, &lines);
     }
 }
 

@@ -58,7 +58,7 @@ char *job_output_name(const struct job *job, uint16_t number)
 
 /* --- the first commit --- */
 
-static void remove_state(struct store_batch *batch, uint16_t number)
+static void remove_keys(struct store_batch *batch, uint16_t number)
 {
     char from[sizeof(uint16_t)];
     char to[sizeof(uint16_t)];
@@ -68,6 +68,12 @@ static void remove_state(struct store_batch *batch, uint16_t number)
                              (struct slice){to, sizeof to});
     store_batch_remove_range(batch, STORE_PARTS, (struct slice){from, sizeof from},
                              (struct slice){to, sizeof to});
+}
+
+void job_remove_state(struct store_batch *batch, uint16_t number)
+{
+    remove_keys(batch, number);
+    remove_keys(batch, (uint16_t)(number | STORE_DEADLINE_OPERATOR));
 }
 
 static int put_graph(const struct job *job, struct store_batch *batch)
@@ -118,8 +124,7 @@ static int changes_into(const struct job *job, struct store_batch *batch, struct
 {
     const struct job_changes *c = &job->changes;
     for (uint32_t i = 0; i < c->dropped_count; i++) {
-        remove_state(batch, c->dropped[i]);
-        remove_state(batch, (uint16_t)(c->dropped[i] | STORE_DEADLINE_OPERATOR));
+        job_remove_state(batch, c->dropped[i]);
     }
     removed_logs_commit_into(&c->removed_logs, batch);
     int rc = c->has_script ? put_script(job, batch, e) : 0;

@@ -179,6 +179,9 @@ bool job_has_hidden_rows(const struct job *job);
  */
 char *job_output_name(const struct job *job, uint16_t number);
 
+/** Add to a batch that all entries of a state are removed. */
+void job_remove_state(struct store_batch *batch, uint16_t number);
+
 /** Add to an epoch's batch how far the sources came, what META holds of the outputs, and the
  * changes of the start. @return 0, MILL_ELIMIT, MILL_EIO */
 int job_commit_into(struct job *job, struct store_batch *batch, struct error *e);

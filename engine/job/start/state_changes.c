@@ -191,7 +191,8 @@ static bool is_reset(const struct deciding *d)
     if (c == NULL && is_fork(job) && d->old != NULL) {
         c = find_override(job, OVERRIDE_DROP_STATE, d->old);
     }
-    bool is_repeated = job->changes.is_start && continues(d) && d->old->history.was_reset;
+    bool is_repeated = job->changes.is_start && continues(d) && d->old->history.was_reset &&
+                       d->change->lineage.verdict == LINEAGE_SAME;
     bool is_agreed =
         job->options.review != NULL && job->options.review->round != job->options.basis.round;
     if (c == NULL || is_repeated || is_agreed) {

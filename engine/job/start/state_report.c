@@ -135,7 +135,8 @@ char *state_report_remark(const struct job *job, uint32_t stage)
         return text_format("a rule has changed, for new records only: %s", c->lineage.rules);
     }
     return c->outcome == STATE_TRIED
-               ? memory_text("its code has changed, but gives the same on the latest records")
+               ? memory_text("its code has changed, but gives the same on the latest records. If "
+                             "older ones differ, repair with reload --since")
                : NULL;
 }
 

@@ -287,9 +287,13 @@ static void note(struct comparison *c, enum lineage_verdict verdict, char *phras
 /* @owns the caller */
 static char *subject_of(const struct item *i)
 {
-    static const char *const subjects[][2] = {
-        {"key", "its key"},        {"time", "its times"},    {"fold", "its function"},
-        {"origin", "its records"}, {"source", "its source"}, {"result", "the rows of its fill"}};
+    static const char *const subjects[][2] = {{"branch", "the key and value of one of its streams"},
+                                              {"key", "its key"},
+                                              {"time", "its times"},
+                                              {"fold", "its function"},
+                                              {"origin", "its records"},
+                                              {"source", "its source"},
+                                              {"result", "the rows of its fill"}};
     for (size_t k = 0; k < sizeof subjects / sizeof *subjects; k++) {
         if (is(i, subjects[k][0])) {
             return memory_text(subjects[k][1]);
@@ -367,7 +371,7 @@ static void compare_item(struct comparison *c, const struct item *i)
 
 static bool is_compared(const struct comparison *c, const struct item *i)
 {
-    bool is_of_values = is(i, "value") || is(i, "fold");
+    bool is_of_values = is(i, "value") || is(i, "fold") || is(i, "branch");
     return !is(i, "rule") && !is(i, "step") && !(is_of_values && c->how->is_migrated) &&
            !group_has(c->before, i);
 }
@@ -413,7 +417,12 @@ struct lineage_change lineage_compare(const char *before_text, const char *now_t
         note(&c, LINEAGE_CHANGED, memory_text("its sides have changed places"));
     }
     FOR_EACH_ITEM (i, &now) {
-        if (is_compared(&c, i)) {
+        if (!is(i, "branch") && is_compared(&c, i)) {
+            compare_item(&c, i);
+        }
+    }
+    FOR_EACH_ITEM (i, &now) {
+        if (c.change.verdict == LINEAGE_SAME && is(i, "branch") && is_compared(&c, i)) {
             compare_item(&c, i);
         }
     }

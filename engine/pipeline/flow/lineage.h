@@ -10,6 +10,7 @@
  *     aggregate         `name` and `kind`, as in summarize
  *     count             `kind`: how many values are kept
  *     result            a field of results that are kept
+ *     branch            after a union: the key, and one of the above, of the stream in `name`
  *     rule              a filter or an option, which only decides about new records
  *     source, step      a source, or a function on the way. `name` of a step or rule is its line
  *

@@ -2,7 +2,8 @@
 --- them. The store keeps this text; engine/pipeline/flow/lineage.h has its format, and compares it.
 ---
 --- Each stream has *rows*: a term (terms.lua) for the `key`, `value`, `window` and `time` of a
---- record, and `origin` for what makes one record. A union has the rows of all its streams.
+--- record, and `origin` for what makes one record. A union has the rows of all its streams,
+--- which `branch` tells apart: their sources and filters.
 --- A kind of stage says with `lineage` what it keeps of a row, and which rows it gives
 --- (api/stages.lua).
 local computed = require "tidemill.compile.computed"
@@ -17,7 +18,7 @@ local terms = require "tidemill.compile.terms"
 local M = {}
 
 local ROWS_MAX = 16 -- of a stream; more are taken together
-local PARTS = { "key", "value", "window", "time", "origin" }
+local PARTS = { "key", "value", "window", "time", "origin", "branch" }
 local NIL = terms.NIL
 
 --- What a kind of stage gets, to describe one node.
@@ -32,6 +33,11 @@ function Tracer:keeps(role, term, about)
    about = about or {}
    table.insert(self.items,
       { role = role, term = term, name = about.name, kind = about.kind, input = about.input })
+   local row = self.one_of_several
+   if row then -- another stream may have the same term, before an edit or after it
+      table.insert(self.items, { role = "branch", term = terms.table { row.key, term },
+         name = role .. " " .. (about.name or ""), branch = row.branch })
+   end
 end
 
 --- Note the key of a row, what makes a row, and its time if the state goes by time.
@@ -112,9 +118,11 @@ end
 ---@param gives_pairs boolean?
 ---@return table[] rows
 function Tracer.emitted(row, outcome, gives_pairs)
-   local rows = {}
+   local rows, all = {}, outcome.given
+   local is_plain = all == terms.FAILS or all.op == "steps" and #all == 1
+   local origin = not is_plain and terms.make("each", nil, { all, row.origin }) or nil
    for i, given in ipairs(outcome.emitted) do
-      rows[i] = Tracer.with(row, { key = gives_pairs and given[1] or NIL,
+      rows[i] = Tracer.with(row, { key = gives_pairs and given[1] or NIL, origin = origin,
          value = gives_pairs and given[2] or given[1] })
    end
    return rows
@@ -122,13 +130,18 @@ end
 
 local with = Tracer.with
 
+--- One record for each element of a list.
+---@param row table
 ---@param list table
----@return table term
-local function element_of(list)
-   if list.op == "table" and type(list.keys[1]) == "number" and not list[#list.keys + 1] then
-      return terms.either(list)
-   end
-   return terms.make("index", nil, { list, terms.symbol("i") })
+---@return table parts {value =, origin =}
+local function each_of(row, list)
+   local is_written = list.op == "table" and type(list.keys[1]) == "number"
+      and not list[#list.keys + 1]
+   return {
+      value = is_written and terms.either(list)
+         or terms.make("index", nil, { list, terms.symbol("i") }),
+      origin = terms.make("each", nil, { list, row.origin }),
+   }
 end
 
 -- The operators on single records: function(tracer, node, row) returns the parts that change.
@@ -154,12 +167,13 @@ function single.keys(_, _, row) return { key = NIL, value = row.key } end
 function single.values() return { key = NIL } end
 
 function single.flat_map_values(t, node, row)
-   return { value = element_of(t.read(node.fn, row)) }
+   return each_of(row, t.read(node.fn, row))
 end
 
 function single.filter(t, node, row)
-   t:rule(t:call_on_row(node.fn, row)[1])
-   return {}
+   local condition = t:call_on_row(node.fn, row)[1]
+   t:rule(condition)
+   return { branch = terms.make("steps", nil, { row.branch, condition }) }
 end
 
 function single.event_time(t, node, row)
@@ -174,18 +188,20 @@ end
 function single.flat_map(t, node, row)
    if node.splitter then
       local words = terms.make("split", nil, { row.value, terms.constant(node.splitter.separator) })
-      return { value = element_of(words) }
+      return each_of(row, words)
    end
    if not node.emits then
-      local element = element_of(t:call_on_row(node.fn, row)[1])
-      return node.keyed and { key = terms.field(element, 1), value = terms.field(element, 2) }
-         or { key = NIL, value = element }
+      local parts = each_of(row, t:call_on_row(node.fn, row)[1])
+      parts.key = node.keyed and terms.field(parts.value, 1) or NIL
+      parts.value = node.keyed and terms.field(parts.value, 2) or parts.value
+      return parts
    end
-   local keys, values = {}, {}
-   for i, one in ipairs(t.emitted(row, t:call_on_row(node.fn, row, t.EMIT), node.keyed)) do
-      keys[i], values[i] = one.key, one.value
-   end
-   return { key = terms.either(keys), value = terms.either(values) }
+   local outcome, keys, values = t:call_on_row(node.fn, row, t.EMIT), {}, {}
+   local rows = t.emitted(row, outcome, node.keyed)
+   for i, one in ipairs(rows) do keys[i], values[i] = one.key, one.value end
+   if outcome.gives_any ~= terms.TRUE then t:rule(outcome.gives_any) end
+   return { key = terms.either(keys), value = terms.either(values),
+      origin = rows[1] and rows[1].origin }
 end
 single.flat_map_to_pair = single.flat_map
 
@@ -238,7 +254,10 @@ local function trace_stage(t, node, inputs)
       for i, input in ipairs(inputs) do sides[i] = take_together(input) end
       add(trace(t, node, unpack(sides)))
    else
-      for _, row in ipairs(inputs[1]) do add(trace(t, node, row)) end
+      for _, row in ipairs(inputs[1]) do
+         t.one_of_several = inputs[1][2] and row
+         add(trace(t, node, row))
+      end
    end
    return rows
 end
@@ -251,7 +270,7 @@ local function row_of_source(node)
    return {
       key = node.keyed and terms.symbol("key") or NIL, window = NIL, time = NIL,
       value = terms.symbol("e", terms.symbol(computed.digest(format))),
-      origin = terms.symbol("records"),
+      origin = terms.symbol("records"), branch = terms.symbol(node.kind .. ":" .. node.target),
    }
 end
 
@@ -325,8 +344,9 @@ function Lineage:of(node)
    self:gather(node, nil, sides, items)
    for _, item in ipairs(t.items) do items[#items + 1] = item end
    for _, item in ipairs(items) do
+      local name = (item.branch and w:hash(item.branch, "whole") .. " " or "") .. (item.name or "")
       local line = table.concat({
-         item.role, item.input or 0, escaped(item.name or ""), item.kind or "",
+         item.role, item.input or 0, escaped(name), item.kind or "",
          w:hash(item.term, "whole"), w:hash(item.term, "shape"), w:hash(item.term, "own"),
          w:text(item.term) }, "\t") .. "\n"
       if not seen[line] then lines[#lines + 1], seen[line] = line, true end

@@ -18,7 +18,8 @@ local PRIMITIVES = { [0] = NIL, terms.FALSE, terms.TRUE }
 M.EMIT = terms.symbol("emit") --- an argument whose calls are collected
 
 -- These change their first argument.
-local CHANGING = { insert = true, remove = true, sort = true, rawset = true }
+local CHANGING = { insert = true, remove = true, sort = true, clear = true, rawset = true,
+   [table.insert] = true, [table.remove] = true, [table.sort] = true, [rawset] = true }
 -- The methods of a state that leave it as it is.
 local READING = { get = true, exists = true }
 
@@ -326,6 +327,19 @@ function Way:read_fields(f, arguments)
    return { field_names.only(f) and list[1] or { fields = list } }
 end
 
+---@param callee table
+---@param name string
+---@return boolean?
+local function is_changing(callee, name)
+   return callee.op == "constant" and (CHANGING[name] or CHANGING[callee.value])
+end
+
+---@param pair table[] the terms that `emit` gets
+function Way:emit(pair)
+   table.insert(self.emitted, pair)
+   table.insert(self.given, terms.table(pair))
+end
+
 --- A call that is not followed. It may change the tables that it gets, and call `emit`.
 ---@param callee table
 ---@param arguments table
@@ -335,7 +349,7 @@ function Way:call_unseen(callee, arguments, is_of_script)
    local call = terms.make("call", nil, self:terms { callee, unpack(arguments) })
    local name = (callee.name or ""):match("[%w_]*$")
    local is_of_state = arguments[1] == terms.STATE and callee.op == "field"
-   local may_change = is_of_script or CHANGING[name] and callee.op == "constant"
+   local may_change = is_of_script or is_changing(callee, name)
    local results = { call, rest = call }
    if call.has_state and (may_change or is_of_state and not READING[name]) then
       table.insert(self.effects, call)
@@ -343,7 +357,7 @@ function Way:call_unseen(callee, arguments, is_of_script)
    for _, argument in ipairs(arguments) do
       if argument.fields and is_of_state then argument.has_state = true end
       if argument.fields and may_change then self:replace(argument, call) end
-      if argument == M.EMIT then table.insert(self.emitted, { call, nth(results, 2) }) end
+      if argument == M.EMIT then self:emit { call, nth(results, 2) } end
    end
    return results
 end
@@ -372,7 +386,7 @@ end
 ---@return table results
 function Way:call(callee, arguments)
    if callee == M.EMIT then
-      table.insert(self.emitted, self:terms { nth(arguments, 1), nth(arguments, 2) })
+      self:emit(self:terms { nth(arguments, 1), nth(arguments, 2) })
       return {}
    end
    local f = callee.op == "constant" and callee.value
@@ -391,12 +405,14 @@ end
 local function go(run, choices)
    local way = setmetatable({
       budget = run, emitted = run.emitted, choices = choices, conditions = {}, decided = {},
-      changed = {}, effects = {}, depth = 0,
+      changed = {}, effects = {}, given = {}, depth = 0,
    }, Way)
    local results = way:call(constant(run.f, "f"), run.arguments)
    local effects = terms.make("steps", nil, way.effects)
-   way.outcome = way.has_failed and { terms.FAILS, terms.FAILS, terms.FAILS }
-      or { way:term(nth(results, 1)), way:term(nth(results, 2)), effects }
+   local given = way.given[1] and terms.make("steps", nil, way.given) or terms.FAILS
+   way.outcome = { way:term(nth(results, 1)), way:term(nth(results, 2)), effects, given,
+      constant(way.given[1] ~= nil) }
+   for i = 1, way.has_failed and #way.outcome or 0 do way.outcome[i] = terms.FAILS end
    run.ways = run.ways - 1
    return way
 end
@@ -413,7 +429,9 @@ local function explore(run, choices)
       for i = 1, at do others[i] = i < at and choices[i] ~= false end
       local other = run.ways > 0 and explore(run, others)
       if not other then return nil end
-      for i = 1, 3 do outcome[i] = terms.choice(way.conditions[at], outcome[i], other[i]) end
+      for i, term in ipairs(outcome) do
+         outcome[i] = terms.choice(way.conditions[at], term, other[i])
+      end
    end
    return outcome
 end
@@ -422,7 +440,8 @@ end
 ---@param f function
 ---@param ... table its arguments
 ---@return table outcome its first two results; `effects`: what it does to terms.STATE; `emitted`:
----   the first two arguments of each call of M.EMIT
+---   the first two arguments of each call of M.EMIT; `given`: which of these come together, and
+---   when; `gives_any`: whether any comes
 function M.call(f, ...)
    local run = { f = f, arguments = { ... }, steps = STEPS_MAX, ways = WAYS_MAX, emitted = {} }
    local outcome = explore(run, {})
@@ -430,7 +449,8 @@ function M.call(f, ...)
       run.steps, run.emitted = 0, {}
       outcome = go(run, {}).outcome
    end
-   return { outcome[1], outcome[2], effects = outcome[3], emitted = run.emitted }
+   return { outcome[1], outcome[2], effects = outcome[3], emitted = run.emitted,
+      given = outcome[4], gives_any = outcome[5] }
 end
 
 return M

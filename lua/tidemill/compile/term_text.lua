@@ -62,6 +62,12 @@ function Writer:shape_of(value)
    return hash(keys)
 end
 
+--- The shape of a choice by a record is its conditions. Recent records may never take the branch
+--- that an edit has changed, so such an edit must not pass for other code.
+---@param term table
+---@return boolean
+local function chooses_by_record(term) return term.op == "choice" and not term[1].has_state end
+
 ---@param term table
 ---@param way "whole"|"shape"|"own" shape: without constants; own: without what earlier stages read
 ---@return string
@@ -71,6 +77,10 @@ function Writer:hash(term, way)
    local parts = {}
    if term.op == "constant" then
       parts[1] = way == "shape" and self:shape_of(term.value) or self:digest(term.value)
+   elseif way == "shape" and chooses_by_record(term) then
+      for i, operand in ipairs(term) do
+         parts[i] = (i == 1 or chooses_by_record(operand)) and self:hash(operand, way) or ""
+      end
    elseif way ~= "own" or term.op ~= "result" then
       for i, operand in ipairs(term) do parts[i] = self:hash(operand, way) end
    end
@@ -173,7 +183,7 @@ end
 ---@return string, integer?
 local function write_operator(w, term)
    local sign, rank, a, b = term.op, RANKS[term.op], term[1], term[2]
-   if not b then return term.name .. w:operand(a, UNARY_RANK), UNARY_RANK end
+   if sign == "unary" then return term.name .. w:operand(a, UNARY_RANK), UNARY_RANK end
    if not rank then return ("%s(%s)"):format(sign, w:list(term, 1)) end
    if TURNED[sign] and a.op == "constant" then sign, a, b = TURNED[sign], b, a end
    return ("%s %s %s"):format(w:operand(a, rank), sign, w:operand(b, rank + 1)), rank

@@ -11,6 +11,7 @@
 ---     either    any of its operands: the streams of a union
 ---     steps     its operands, one after the other
 ---     time      operand 1 as an event time; the others are options
+---     each      one record for each element of operand 1, for each record of operand 2
 ---     call, index, and Lua's operators by their signs
 local M = {}
 
@@ -105,7 +106,9 @@ function M.table(fields, base)
    end
    if base and not keys[1] then return base end
    table.sort(keys, key_is_before)
-   for i, key in ipairs(keys) do operands[i], names[i] = fields[key], ("%q"):format(key) end
+   for i, key in ipairs(keys) do
+      operands[i], names[i] = fields[key], (type(key) == "number" and "%.17g" or "%q"):format(key)
+   end
    operands[#operands + 1] = base
    local term = M.make("table", table.concat(names, ","), operands)
    term.keys = keys

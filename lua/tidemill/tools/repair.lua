@@ -36,7 +36,8 @@ end
 
 --- Refuse the flags that mean nothing without a repair. @return string? message
 function M.stray(options, flag)
-   local stray = options.yes and not options.rebuild and "--yes" or options.resend[1] and "--resend"
+   local stray = options.resend[1] and "--resend"
+      or not options.rebuild and (options.yes and "--yes" or options.skip_edits and "--skip-edits")
    return stray and ("%s needs %s"):format(stray, flag)
 end
 

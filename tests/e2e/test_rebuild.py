@@ -1,0 +1,422 @@
+"""States whose meaning has changed: the report, the trouble, the rebuild, and each refusal's advice.
+
+The sums are checked against Python's, over the same records.
+"""
+import collections
+import contextlib
+import json
+import re
+import shlex
+import signal
+import sqlite3
+
+import oracle
+import stepping
+import web_server
+from harness import check, check_equal, test, wait_until
+from watched import Watched
+
+FILES = 'job:file_stream("in", { format = "json" })'
+STDIN = 'job:stdin { format = "json" }'
+TABLE = ':to_sqlite { file = "a.db", table = "a", key = "k", value = "v", create = true }'
+PAIRS = 'src:map_to_pair(function(e) return e.user, e.cents end)'
+TOTAL = PAIRS + ':running():sum():named("total")' + TABLE
+WINDOWS = (PAIRS.replace("src", 'src:event_time("t", { idle = "never" })')
+           + ':tumbling("1m"):sum():named("spent"):to_files("out")')
+VISITS = '\nsrc:key_by("user"):running():count():named("visits"):to_files("visits")'
+REBUILDS = 'on_change = "rebuild"'
+
+
+def doubled(body):
+    return body.replace("e.cents", "2 * e.cents")
+
+
+class Shop:
+    """A record every 10 s of event time. One user buys only at the very beginning."""
+
+    def __init__(self, place, body, options="", source=FILES):
+        self.place, self.source, self.records, self.job = place, source, [], None
+        (place / "in").mkdir()
+        self.write(body, options)
+
+    def write(self, body, options=""):
+        self.place.write("job.lua", f'local mill = require "tidemill"\n'
+                                    f'local job = mill.job("job", {{ {options} }})\n'
+                                    f'local src = {self.source}\n{body}\nreturn job\n')
+
+    def make(self, count):
+        first = len(self.records)
+        self.records += [{"t": 10000 * n, "user": f"u{n % 3}" if n else "early", "cents": n + 1}
+                         for n in range(first, first + count)]
+        return "".join(json.dumps(record) + "\n" for record in self.records[first:])
+
+    def feed(self, count=4):
+        self.place.write(f"in/{len(self.records):04}.json", self.make(count))
+        if self.job:
+            self.job.drain()
+
+    def once(self, *words):
+        return self.place.run("run", "--once", "--keep-open", *words, "job.lua")
+
+    def step(self, *words, count=4):
+        self.feed(count)
+        return self.once(*words).exits(0)
+
+    def start(self, *words):
+        self.job = stepping.start(self.place, "job.lua", *words)
+        self.job.advance()
+
+    def reload(self, *words):
+        return self.place.run("reload", "job", *words)
+
+    def troubles(self):
+        return [one["kind"] for one in json.loads(self.place.run("errors", "job", "--json").out)]
+
+    def table(self):
+        with contextlib.closing(sqlite3.connect(self.place / "a.db", timeout=30)) as db:
+            return dict(db.execute("SELECT k, v FROM a"))
+
+    def totals(self, factor=1, first=0):
+        sums = collections.Counter()
+        for record in self.records[first:]:
+            sums[record["user"]] += factor * record["cents"]
+        return dict(sums)
+
+    def check_table(self, factor):
+        if self.job:
+            self.job.advance()
+        check_equal(self.table(), self.totals(factor), "the totals")
+
+    def check_windows(self, factor, size_ms, from_ms):
+        """Closes all windows."""
+        if self.job:
+            self.job.stop()
+        self.place.run("run", "--once", "job.lua").exits(0)
+        wanted = collections.Counter()
+        for r in self.records:
+            wanted[r["user"], r["t"] // size_ms * size_ms] += factor * r["cents"]
+        came = [((key.decode(), at[b"start_ms"]), value)
+                for key, value, at in oracle.part_rows(self.place / "out")]
+        check_equal(sorted(row for row in came if row[0][1] >= from_ms),
+                    sorted(row for row in wanted.items() if row[0][1] >= from_ms), "the windows")
+        return [row for row in came if row[0][1] < from_ms]
+
+
+def advice_of(end, option):
+    """-> the words of an option that a message advises"""
+    found = re.search(rf"{option}( '[^']+'| [\w#]+)?", end.err + end.out.decode())
+    check(found, "no {} in {}", option, end.describe())
+    return shlex.split(found[0])[:1 if option == "--rebuild" else 2]
+
+
+# --- the report and the trouble -------------------------------------------------------------------
+
+@test
+def a_reload_says_what_has_changed_its_meaning(place):
+    shop = Shop(place, TOTAL + VISITS)
+    shop.start()
+    shop.feed()
+    shop.write(doubled(TOTAL) + VISITS)
+    lines = shop.reload().exits(0).out.decode().splitlines()
+    check_equal(lines[:2], [
+        "! total (job.lua:4): its values changed: e.cents -> 2 * e.cents. 4 keys hold values of the"
+        " old script.",
+        "  --rebuild builds it again from the past, which reaches back to its first record."],
+        "the report")
+    check_equal(lines[3:], ["= visits: keeps its state"], "the rest")
+    check_equal(shop.troubles(), ["state_mixed"], "the troubles")
+
+
+@test(each=["--rebuild", "--keep-state", "--reset-state"])
+def a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
+    shop = Shop(place, TOTAL)
+    shop.step()
+    shop.write(doubled(TOTAL))
+    words = advice_of(shop.step().says("warning: ! total"), option)
+    shop.start()
+    check_equal(shop.troubles(), ["state_mixed"], "the troubles after a restart")
+    shop.reload(*words).exits(0)
+    check_equal(shop.troubles(), [], "the troubles")
+    shop.feed()
+    mixed = collections.Counter(shop.totals()) + collections.Counter(shop.totals(first=4))
+    wanted = {"--rebuild": shop.totals(2), "--keep-state": dict(mixed),
+              "--reset-state": {"early": 1, **shop.totals(2, first=8)}}
+    check_equal(shop.table(), wanted[option], "the totals")
+
+
+@test
+def mixed_windows_are_a_trouble_until_they_have_closed(place):
+    shop = Shop(place, WINDOWS)
+    shop.start()
+    shop.feed()
+    shop.write(doubled(WINDOWS))
+    shop.reload().exits(0)
+    shop.feed(2)
+    check_equal(shop.troubles(), ["state_mixed"], "the troubles before the window's end")
+    shop.feed(1)
+    check_equal(shop.troubles(), [], "the troubles")
+
+
+@test(each=["stopped", "killed", "running"])
+def other_code_that_gives_the_same_is_no_change(place, how):
+    shop = Shop(place, TOTAL, 'on_change = "refuse"')
+    shop.start()
+    shop.feed()
+    if how != "running":
+        shop.job.stop() if how == "stopped" else shop.job.kill()
+    shop.write(TOTAL.replace("e.cents", "math.max(e.cents, 0)"), 'on_change = "refuse"')
+    end = (shop.reload() if how == "running" else shop.once()).exits(0)
+    check("gives the same on the latest records" in end.err + end.out.decode(), "{}", end.describe())
+
+
+@test
+def reset_state_empties_only_at_the_first_start_that_has_it(place):
+    shop = Shop(place, TOTAL)
+    shop.step()
+    shop.step("--reset-state", "total").says("total: its state is emptied")
+    shop.step("--reset-state", "total").says("the start before had it too")
+    check_equal(shop.table(), {"early": 1, **shop.totals(first=4)}, "the totals")
+    shop.write(doubled(TOTAL), 'on_change = "refuse"')
+    shop.once("--reset-state", "total").exits(0).says("total: its state is emptied")
+    shop.once("--reset-state", "totl").exits(2).says("total")
+
+
+BY_USER = 'src:filter(function(e) return e.cents % 2 == {} end):map_to_pair({})'
+CENTS = "function(e) return e.user, e.cents end"
+HIDDEN = {  # the stream before a running sum, and the edit
+    "one stream of a union": (f"{BY_USER.format(0, CENTS)}:union({BY_USER.format(1, CENTS)})",
+                              "e.cents end))", "-e.cents end))"),
+    "the condition of emit": ("src:flat_map_to_pair(function(e, emit) if e.cents > 2 then "
+                              "emit(e.user, 1) else emit(e.user, 0) end end)", "> 2", "> 1"),
+    "the list of flat_map": ("src:flat_map(function(e) return mill.json.decode('[1]') end)"
+                             ":map_to_pair(function() return 'k', 1 end)", "[1]", "[1, 1]"),
+    "insert under another name": (
+        "local push = table.insert\nsrc:key_by('user'):flat_map_values(function(e) local t = {} "
+        "push(t, e.cents) return t end)", "e.cents", "e.t"),
+    "a branch that no recent record takes": (
+        PAIRS.replace("e.cents", "e.user == 'rare' and e.cents or 0"), "e.cents", "e.cents / 100"),
+}
+
+
+@test(each=HIDDEN)
+def a_change_is_found_that_is_easy_to_miss(place, where):
+    body, old, new = HIDDEN[where]
+    shop = Shop(place, body + ":running():sum():print()")
+    shop.step()
+    shop.write(body.replace(old, new) + ":running():sum():print()")
+    shop.step().says("warning: ! running_sum")
+
+
+# --- rebuilding -----------------------------------------------------------------------------------
+
+@test(each=["run", "reload", "reload of a stopped job", "attach", "SIGHUP", "undo"])
+def a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
+    shop = Shop(place, (doubled(TOTAL) if how == "undo" else TOTAL) + VISITS)
+    shop.step()
+    shop.step()
+    shop.write((TOTAL if how == "undo" else doubled(TOTAL)) + VISITS, REBUILDS * (how == "SIGHUP"))
+    if how == "run":
+        shop.once("--rebuild").exits(0).says("to_sqlite a: 4 keys get their right rows")
+    elif how == "reload of a stopped job":
+        shop.reload("--rebuild").exits(0).says("rebuilt in batch 3, from batch 1")
+    elif how == "undo":
+        shop.start()
+        place.run("undo", "job", "--rebuild").exits(0)
+    else:
+        shop.job = stepping.start(place, "--stored", 1, "job.lua")
+        shop.job.advance()
+        if how == "SIGHUP":
+            shop.job.signal(signal.SIGHUP).wait_for_text("reloaded .*job.lua")
+        elif how == "attach":
+            place.run("attach", "job", "-e", "reload { rebuild = true }").exits(0)
+        else:
+            shop.reload("--rebuild").exits(0)
+    shop.check_table(2)
+    shop.feed() if shop.job else shop.step()
+    shop.check_table(2)
+    place.run("history", "job", "--check").exits(0)
+
+
+@test
+def saving_a_watched_script_rebuilds(place):
+    shop = Shop(place, TOTAL)
+    shop.feed()
+    source = f"local src = {FILES}\n"
+    job = Watched(place, source + TOTAL, "--watch", options=REBUILDS)
+    wait_until(lambda: "CREATE TABLE" in job.running.err(), "the records are read")
+    job.write(source + doubled(TOTAL))
+    job.running.wait_for_text(r"(?s)~ total .*keys get their right rows.*reloaded job.lua")
+    wait_until(lambda: shop.table() == shop.totals(2), "the totals are right")
+
+
+@test
+def check_says_what_a_rebuild_would_do_and_changes_nothing(place):
+    shop = Shop(place, TOTAL)
+    shop.start()
+    shop.feed()
+    shop.write(doubled(TOTAL))
+    shop.reload("--rebuild", "--check").exits(0).says("4 keys get their right", "would begin with")
+    shop.feed()
+    shop.check_table(1)
+
+
+@test
+def windows_are_rebuilt_from_the_oldest_open_one(place):
+    shop = Shop(place, WINDOWS)
+    shop.start()
+    for _ in range(4):
+        shop.feed()
+    shop.write(doubled(WINDOWS))
+    shop.reload("--rebuild").exits(0).says("from batch 5 ", "to_files out: gets no correction")
+    shop.feed()
+    closed = shop.check_windows(2, 60000, from_ms=120000)
+    check_equal(sum(value for _, value in closed), sum(range(1, 13)), "the closed windows")
+
+
+@test
+def smaller_windows_give_what_the_larger_one_had_not_given(place):
+    shop = Shop(place, WINDOWS.replace('"1m"', '"2m"'))
+    for _ in range(5):
+        shop.step()
+    shop.write(WINDOWS.replace('"1m"', '"20s"'))
+    shop.once(*advice_of(shop.once().exits(3), "--rebuild")).exits(0)
+    shop.step()
+    shop.check_windows(1, 20000, from_ms=120000)
+
+
+@test
+def a_new_state_is_filled_from_the_past(place):
+    shop = Shop(place, VISITS, REBUILDS)
+    shop.step()
+    shop.write(VISITS + "\n" + TOTAL, REBUILDS)
+    shop.step().says(r"\+ total .*It is built from the past")
+    shop.check_table(1)
+
+
+@test
+def a_state_that_was_reset_does_not_get_its_records_back(place):
+    other = "\n" + TOTAL.replace('"total"', '"all"').replace(TABLE, ':to_files("all")')
+    shop = Shop(place, TOTAL + other)
+    shop.step()
+    shop.step("--reset-state", "total")
+    shop.write(doubled(TOTAL + other))
+    shop.step("--rebuild").says("from batch 1 ")
+    check_equal(shop.table(), {"early": 2, **shop.totals(2, first=4)}, "the totals")
+
+
+@test
+def a_rebuild_sends_nothing_to_a_webhook(place):
+    with web_server.serve() as server:
+        body = TOTAL.replace(TABLE, f':to_http {{ url = "{server.url}" }}')
+        shop = Shop(place, body)
+        shop.step()
+        count = len(server.requests)
+        shop.write(doubled(body))
+        shop.once("--rebuild").exits(0).says("4 missing rows are not sent.*a rebuild sends it noth")
+        check_equal(len(server.requests), count, "the requests")
+
+
+# --- beyond the past ------------------------------------------------------------------------------
+
+def with_short_past(place, body):
+    """The past has only the last 4 of 16 records."""
+    shop = Shop(place, body)
+    for _ in range(3):
+        shop.step("--option", "keep=false")
+    shop.step()
+    return shop
+
+
+@test
+def files_before_the_past_are_read_again(place):
+    shop = with_short_past(place, TOTAL)
+    for factor in (2, 3):
+        shop.write(TOTAL.replace("e.cents", f"{factor} * e.cents"))
+        shop.once("--rebuild").exits(0).says("12 records from before the past were read again")
+        shop.check_table(factor)
+        shop.step()
+        shop.check_table(factor)
+
+
+@test(each=["all are there", "the oldest is gone"])
+def a_window_that_began_before_the_past_is_whole(place, files):
+    body = WINDOWS.replace('"1m"', '"100s"')
+    shop = with_short_past(place, body)
+    if files == "the oldest is gone":
+        (place / "in/0000.json").unlink()
+    shop.write(doubled(body))
+    shop.step("--rebuild").says("were read again")
+    shop.check_windows(2, 100000, from_ms=100000)
+
+
+@test(each=["files", "a window", "received input"])
+def a_rebuild_without_its_input_says_what_is_missing(place, what):
+    body = WINDOWS.replace('"1m"', '"10m"') if what == "a window" else TOTAL
+    if what == "received input":
+        shop = Shop(place, body, source=STDIN)
+        for words in (["--option", "keep=false"], []):
+            with open(place.write("piped", shop.make(4))) as piped:
+                place.run("run", "--once", *words, "job.lua", stdin=piped).exits(0)
+    else:
+        shop = with_short_past(place, body)
+        (place / "in/0000.json").unlink()
+    missing = "is not kept" if what == "received input" else r"1 file of in/? with \d+ \w+ is gone"
+    shop.write(doubled(body))
+    refusal = shop.reload("--rebuild").exits(3).says("cannot rebuild: ", missing)
+    shop.once("--rebuild").exits(0).says("cannot rebuild, so the job goes on", missing, "! ")
+    shop.once("--rebuild", *advice_of(refusal, "--keep-state")).exits(0).says_not("! ", "cannot")
+
+
+# --- refusals -------------------------------------------------------------------------------------
+
+MIGRATING = ('src:key_by("user"):map_with_state(function(k, e, s) s:update((s:get() or 0) + e.cents)'
+             ' return k, s:get() end, { gives = "pairs", version = 1 }):named("total")' + TABLE)
+REFUSED = {  # the script before, the script after, its options
+    "refuse": (TOTAL, doubled(TOTAL), 'on_change = "refuse"'),
+    "another kind": (TOTAL.replace(":sum", ":max"), doubled(TOTAL), ""),
+    "another version": (MIGRATING, doubled(MIGRATING).replace("= 1", "= 2"), ""),
+    "another name": (TOTAL.replace('"total"', '"spent"'), doubled(TOTAL), ""),
+}
+ADVICE = [(what, "--rebuild") for what in REFUSED] + [
+    ("refuse", "--keep-state"), ("refuse", "--reset-state"), ("another kind", "--reset-state"),
+    ("another version", "--reset-state"), ("another name", "--drop-state")]
+
+
+@test(each=[f"{how}, {what}, {option}" for what, option in ADVICE for how in ("run", "reload")])
+def the_advice_of_a_refusal_works(place, case):
+    how, what, option = case.split(", ")
+    before, after, options = REFUSED[what]
+    shop = Shop(place, before)
+    shop.step()
+    if how == "reload":
+        shop.start()
+    shop.write(after, options)
+    give = shop.reload if shop.job else shop.once
+    give(*advice_of(give().exits(3), option)).exits(0)
+    if shop.job:
+        shop.feed()
+    else:
+        shop.step()
+    mixed = collections.Counter(shop.totals()) + collections.Counter(shop.totals(first=4))
+    wanted = {"--rebuild": shop.totals(2), "--keep-state": dict(mixed)}
+    check_equal(shop.table(), wanted.get(option, {"early": 1, **shop.totals(2, 4)}), "the totals")
+
+
+@test
+def a_job_without_a_past_is_not_advised_to_rebuild(place):
+    shop = Shop(place, TOTAL, "keep = false")
+    shop.start()
+    shop.feed()
+    shop.write(doubled(TOTAL), "keep = false")
+    end = shop.reload("--rebuild").exits(3).says("keeps no past").says_not("--rebuild")
+    shop.reload("--rebuild", *advice_of(end, "--reset-state")).exits(0)
+
+
+@test
+def a_script_that_allows_io_is_rebuilt_with_consent(place):
+    shop = Shop(place, TOTAL)
+    shop.step("--allow", "io")
+    shop.write(doubled(TOTAL))
+    shop.once("--rebuild", "--allow", "io").exits(0).says("cannot rebuild.*add --run-unsafe")
+    shop.once("--rebuild", "--allow", "io", "--run-unsafe").exits(0)
+    shop.check_table(2)
