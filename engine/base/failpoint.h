@@ -61,6 +61,9 @@
     X(past_write)                                                                                  \
     X(publish_after)                                                                               \
     X(publish_before)                                                                              \
+    X(rebuild_after_graft)                                                                         \
+    X(rebuild_after_note)                                                                          \
+    X(rebuild_between_letters)                                                                     \
     X(received_after_cut)                                                                          \
     X(received_after_remove)                                                                       \
     X(received_after_roll)                                                                         \
@@ -72,9 +75,6 @@
     X(redo_after_part)                                                                             \
     X(redo_before_apply)                                                                           \
     X(repair_after_hold)                                                                           \
-    X(rebuild_after_graft)                                                                         \
-    X(rebuild_between_letters)                                                                     \
-    X(rebuild_after_note)                                                                          \
     X(repair_after_merge)                                                                          \
     X(repair_after_removal)                                                                        \
     X(repair_while_held)                                                                           \

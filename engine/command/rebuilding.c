@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <lauxlib.h>
@@ -41,10 +43,26 @@ static int say_result(const struct repair *r, struct error *e)
     return 0;
 }
 
+/* Nobody is asked, so a mistake in a function must not leave a state empty. */
+static int judge(const struct repair *r, struct error *e)
+{
+    const struct comparison_result *compared = NULL;
+    int rc = comparison_result(r->comparison, &compared, e);
+    const struct compared_rejects *failed = &compared->rejects[COMPARED_FAILED];
+    if (rc == 0 && failed->after > failed->before && compared->record_count > 0 &&
+        failed->after >= compared->record_count) {
+        return error_set(e, MILL_EREFUSED,
+                         "with this script all %" PRIu64 " records fail; fix the script. "
+                         "`tidemill diff` shows why they fail",
+                         compared->record_count);
+    }
+    return rc == 0 ? repair_judge(r, e) : rc;
+}
+
 static int run(struct repair *r, bool is_check, struct error *e)
 {
     char time[REACH_TIME_BYTES];
-    int rc = repair_judge(r, e);
+    int rc = judge(r, e);
     rc = rc == 0 && !is_check ? repair_take_over(r, e) : rc;
     comparing_clear();
     rc = rc == 0 ? say_result(r, e) : rc;
@@ -68,6 +86,10 @@ int rebuilding_from_lua(lua_State *L)
     pack_map(&request, 1);
     pack_name(&request, "stored");
     pack_boolean(&request, true);
+    if (values_flag(L, 1,
+                    "is_of_job")) { /* else it would keep the job's next start from rebuilding */
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    }
     int rc = rebuild_plan_decode(repairing_get_slice(L, "plan"), &plan, &e);
     struct repair_options options = {
         .data = repairing_get_slice(L, "data").data,

@@ -8,9 +8,9 @@
 #include <lua.h>
 
 /**
- * ({data=, plan=, choices=, check=, consent=, skips_edits=, shows_status=}) -> exit code, message,
- * the options with which the script takes over without a rebuild.
- * Carry out a plan (change/reload/rebuild_plan.h), whether the job runs or not.
+ * ({data=, plan=, choices=, check=, consent=, skips_edits=, shows_status=, is_of_job=}) -> exit
+ * code, message, the options with which the script takes over without a rebuild. Carry out a plan
+ * (change/reload/rebuild_plan.h), whether the job runs or not.
  */
 int rebuilding_from_lua(lua_State *L);
 

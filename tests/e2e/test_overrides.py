@@ -541,7 +541,7 @@ OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*[a-z]")
 
 @test
 def every_option_that_a_message_names_exists(place):
-    known = {"--supervised", "--become", "--fork", "--save-through"}  # the program's own
+    known = {"--supervised", "--become", "--fork", "--save-through", "--plan"}  # the program's own
     known.add("--names")  # for the shells' completion
     known.add("--list")  # of iconv
     commands = COMMAND.findall(place.run("--help").exits(0).out.decode())

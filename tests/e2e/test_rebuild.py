@@ -136,6 +136,7 @@ def a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
     shop.start()
     check_equal(shop.troubles(), ["state_mixed"], "the troubles after a restart")
     shop.reload(*words).exits(0)
+    check(b"finds no state" in shop.reload("--rebuild").exits(0).out, "nothing is left to rebuild")
     check_equal(shop.troubles(), [], "the troubles")
     shop.feed()
     mixed = collections.Counter(shop.totals()) + collections.Counter(shop.totals(first=4))
@@ -170,6 +171,14 @@ def other_code_that_gives_the_same_is_no_change(place, how):
 
 
 @test
+def a_check_that_no_longer_fails_is_reported_as_a_rule(place):
+    shop = Shop(place, TOTAL.replace("return", "if e.cents == 2 then error('odd') end return"))
+    shop.step()
+    shop.write(TOTAL)
+    shop.step().says("a rule has changed").says_not("!")
+
+
+@test
 def reset_state_empties_only_at_the_first_start_that_has_it(place):
     shop = Shop(place, TOTAL)
     shop.step()
@@ -193,6 +202,13 @@ HIDDEN = {  # the stream before a running sum, and the edit
     "insert under another name": (
         "local push = table.insert\nsrc:key_by('user'):flat_map_values(function(e) local t = {} "
         "push(t, e.cents) return t end)", "e.cents", "e.t"),
+    "a function of mill": (PAIRS.replace("e.user", "mill.upper(e.user)"), "upper", "lower"),
+    "the key of mill.hmac": (
+        'local sign = mill.hmac("k1")\n' + PAIRS.replace("e.user", "sign(e.user)"), "k1", "k2"),
+    "a network": ('local net = mill.network("10.0.0.0/8")\n'
+                  + PAIRS.replace("e.user", 'tostring(net:contains("10.1.1.1"))'), '"10.0', '"11.0'),
+    "a new branch for a text that no recent record has": (
+        PAIRS, "e.cents", "e.user == 'rare' and 0 or e.cents"),
     "a branch that no recent record takes": (
         PAIRS.replace("e.cents", "e.user == 'rare' and e.cents or 0"), "e.cents", "e.cents / 100"),
 }
@@ -267,7 +283,8 @@ def windows_are_rebuilt_from_the_oldest_open_one(place):
     for _ in range(4):
         shop.feed()
     shop.write(doubled(WINDOWS))
-    shop.reload("--rebuild").exits(0).says("from batch 5 ", "to_files out: gets no correction")
+    shop.reload("--rebuild").exits(0).says("from batch 5 ", "to_files out: gets no correction",
+                                           "earlier times stay")
     shop.feed()
     closed = shop.check_windows(2, 60000, from_ms=120000)
     check_equal(sum(value for _, value in closed), sum(range(1, 13)), "the closed windows")
@@ -363,8 +380,27 @@ def a_rebuild_without_its_input_says_what_is_missing(place, what):
     missing = "is not kept" if what == "received input" else r"1 file of in/? with \d+ \w+ is gone"
     shop.write(doubled(body))
     refusal = shop.reload("--rebuild").exits(3).says("cannot rebuild: ", missing)
-    shop.once("--rebuild").exits(0).says("cannot rebuild, so the job goes on", missing, "! ")
+    shop.once("--rebuild").exits(0).says("cannot rebuild, so the job goes on", missing, "! ",
+                                         "It was not built again")
     shop.once("--rebuild", *advice_of(refusal, "--keep-state")).exits(0).says_not("! ", "cannot")
+
+
+@test
+def a_script_that_fails_for_all_records_rebuilds_nothing(place):
+    shop = Shop(place, TOTAL)
+    shop.step()
+    shop.write(TOTAL.replace("e.cents", "e.cnets / 100"))
+    shop.reload("--rebuild").exits(3).says("all 4 records fail")
+    shop.check_table(1)
+
+
+@test
+def the_recent_records_go_with_the_past(place):
+    shop = Shop(place, TOTAL)
+    shop.step()
+    check((place / ".tidemill/job/past/recent").exists(), "they are kept")
+    shop.step("--option", "keep=false")
+    check(not (place / ".tidemill/job/past").exists(), "they are gone")
 
 
 # --- refusals -------------------------------------------------------------------------------------

@@ -177,21 +177,19 @@ def a_removed_named_stateful_operator_is_refused_by_its_name(place):
 
 
 @test
-def reordered_unnamed_operators_are_refused_with_lines_to_paste(place):
+def reordered_unnamed_operators_keep_their_states(place):
     job = Reloads(place)
     job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
-    paste = r':named\("\w+", \{ ?was = "update_state_by_key(#2)?" ?\}\)'
-    end = job.refused(counts() + "\n" + sums(), paste, text="a 6\n")
-    check_equal(sum("was = " in line for line in end.err.splitlines()), 2, "lines to paste")
-    job.run(sums() + "\n" + counts()).exits(0)
+    job.run(counts() + "\n" + sums(), "a 6\n").exits(0).says_not("!")
     check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 2]), "totals")
 
 
 @test
-def another_number_of_unnamed_operators_is_refused(place):
+def an_unnamed_operator_above_another_begins_empty(place):
     job = Reloads(place)
     job.run(sums(), "a 5\n").exits(0)
-    job.refused(sums() + "\n" + counts(), "name", "update_state_by_key")
+    job.run(counts() + "\n" + sums(), "a 6\n").exits(0).says("begins without state")
+    check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 1]), "totals")
 
 
 @test
@@ -208,15 +206,6 @@ SWAPS = {
     "functions in one place": (
         "lines:for_each_batch(function() return '%s' end)\nlines:to_files('out%s')",
         "for_each_batch"),
-    "states": (
-        "lines:map_to_pair(function(s) return s, s end):map_with_state(\n"
-        "function(k, v, s) s:update(v) return v .. '%s' end\n"
-        "):to_files('out%s')", "map_with_state"),
-    "sums of windows": (
-        "lines:event_time(function() return 5 end)"
-        ":map_to_pair(function(s) return s, 1 end):tumbling('1s'):sum(\n"
-        "function() return 0x%s end\n"
-        "):to_files('out%s')", "tumbling_sum"),
     "functions": ("lines:filter(function(s) return s > '%s' end):for_each_batch(function() end)\n"
                   "lines:to_files('out%s')", "for_each_batch"),
 }

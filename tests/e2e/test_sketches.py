@@ -135,25 +135,23 @@ def percentiles_and_histograms_are_columns(place):
 
 # --- a script changes an aggregate ----------------------------------------------------------------
 
-ONLY_NEXT = "in open windows it counts only from the next batch on"
 CHANGES = {  # before, after, what is said, the result
     "percent": ("percentile('a', 100)", "percentiles('a', { 50 })", None, {"p50": 2}),
     "field": ("summarize { x = mill.max('b') }", "summarize { x = mill.max('a') }",
-              'tumbling_summarize: "x" reads the field "a" in place of the field "b": open windows '
-              "mix the old values with the new; under another name", {"x": 20}),
+              '! tumbling_summarize .*"x" changed: .*b -> .*a. 1 key holds', {"x": 20}),
     "function": ("sum(function(e) return e.a end)", "sum(function(e) return e.b end)",
-                 "tumbling_sum: has another function: open windows mix", 33),
+                 "! tumbling_sum .*its values changed: .*a -> .*b", 33),
     "moved": ("sum(function(e) return e.a end)", "sum(\n\nfunction(v)\nreturn v.a end)", None, 6),
     "new": ("summarize { n = mill.count() }", "summarize { n = mill.count(), s = mill.sum('a') }",
-            f'"s" is new: {ONLY_NEXT}', {"n": 3, "s": 3}),
+            '"s" is new: it lacks the earlier records', {"n": 3, "s": 3}),
     "kind": ("summarize { x = mill.stddev('a') }", "summarize { x = mill.percentile('a', 0) }",
-             f'"x" is percentile in place of stddev, and begins again: {ONLY_NEXT}', {"x": 3}),
+             '"x" is percentile in place of stddev, and begins again', {"x": 3}),
     "bounds": ("histogram('a', { 1, 5 })", "histogram('a', { 2, 5 })",
                r"is histogram \{2, 5\} in place of histogram \{1, 5\}, and begins again",
                {"le_2": 0, "le_5": 1, "le_inf": 1}),
     "top": ("top(1, 'a'):map_values(function(l) return #l end)",
             "top(3, 'a'):map_values(function(l) return #l end)",
-            "tumbling_top: is top 3 in place of top 1: open windows go on with the values", 2),
+            "! tumbling_top .*it has kept only 1 of the 3 values", 2),
 }
 
 
@@ -174,7 +172,7 @@ def a_start_says_once_what_a_change_does_to_open_windows(place, change):
     write_numbers(place, 3)
     write_script(place, after)
     end = jobs.run_once(place, "job.lua", "--keep-open").exits(0)
-    check_equal(end.err.count("warning"), int(said is not None), f"warnings in {end.err}")
+    check_equal(end.err.count("warning: !"), int(said is not None), f"warnings in {end.err}")
     end.says(said or "")
     jobs.run_once(place).exits(0).says_not(jobs.WARNING)
     check_equal([row[1] for row in rows(place)], [result], "the result")

@@ -384,6 +384,12 @@ static void describe(struct corrections *c, uint32_t index, const struct correct
     } else if (c->options.rebuild.size > 0 && o->after != NULL && !o->after->graph.is_left_out) {
         texts_add(lines, text_format("%s: gets no correction", o->name));
     }
+    if (o->after != NULL && o->after->graph.rows_from_ms != 0) {
+        texts_add(lines,
+                  text_format("%s: its rows of earlier times stay as the old script gave them; "
+                              "`tidemill reload --since WHEN` corrects those too",
+                              o->name));
+    }
 }
 
 /* @param needs_earlier  out: set if a look back may help */

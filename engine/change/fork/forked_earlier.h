@@ -11,7 +11,7 @@
  */
 #pragma once
 
-#include "change/fork/forked_batch.h"
+#include "change/fork/forked_drive.h"
 
 /**
  * Prepare the plan's script for the span's first batch. It is open, and has run nothing.

@@ -6,7 +6,8 @@
  */
 #pragma once
 
-#include "change/reload/reload.h"
+#include "change/reload/reload_watcher.h"
+#include "runtime/run/runner.h"
 
 /** @param plan  is copied. @param watcher  is copied; it hears nothing if the job ends first */
 void rebuild_child_start(struct runner *r, struct slice plan, const struct reload_watcher *watcher);

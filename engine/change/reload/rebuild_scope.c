@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "change/reload/rebuild_plan.h"
+#include "job/start/state_changes.h"
 #include "job/start/stored_times.h"
 #include "pipeline/flow/graph_order.h"
 #include "pipeline/flow/state_memory.h"

@@ -563,6 +563,9 @@ static int judge(struct reload *x)
 {
     int rc = check_cluster(x);
     rc = rc == 0 ? review_judge(&x->review, &x->run->job, &x->error) : rc;
+    if (rc == 0 && x->review.is_asked) {
+        x->watcher.says(x->watcher.context, REVIEW_NOTHING_TO_REBUILD);
+    }
     x->review.plan.max = LIMIT_CONTROL_ANSWER_BYTES - KIB;
     return rc == 1 ? rebuild_plan_make(&x->run->job, &x->review.plan, &x->error) : rc;
 }

@@ -1,11 +1,13 @@
 #include "change/reload/review.h"
 
+#include "base/log.h"
 #include "change/reload/rebuild_plan.h"
 #include "change/reload/sample.h"
 #include "job/past/checkpoint.h"
 #include "job/start/changes.h"
 #include "job/start/compare.h"
 #include "job/start/start.h"
+#include "job/start/state_changes.h"
 #include "job/start/state_report.h"
 #include "job/start/versions.h"
 #include "runtime/run/recent_file.h"
@@ -31,6 +33,7 @@ int review_begin(struct review *x, struct job_options *o, const struct data_fold
     x->decided = (struct job_review){
         .on_change = rebuilds ? ON_CHANGE_REBUILD : ON_CHANGE_KEEP,
         .takes_mixed = x->is_asked,
+        .has_failed = wanted == ON_CHANGE_REBUILD && x->keeps,
         .kept_from = kept_from,
         .round = o->basis.round,
     };
@@ -82,6 +85,9 @@ int review_stored(struct review *x, struct trials *all, struct data_folder *d,
         is_compared = compare_with_store(&job, &refusal) == 0;
     }
     rc = is_compared ? review_judge(x, &job, e) : x->is_start ? 0 : (*e = refusal).code;
+    if (rc == 0 && is_compared && x->is_asked && !x->keeps && x->decided.kept_from > 0) {
+        log_info(REVIEW_NOTHING_TO_REBUILD);
+    }
     if (rc == 1) {
         changes_log_states(&job);
         x->plan.max = REBUILD_PLAN_BYTES_MAX;

@@ -14,6 +14,11 @@
 #include "job/start/job.h"
 #include "runtime/run/trials.h"
 
+#define REVIEW_NOTHING_TO_REBUILD                                                                  \
+    "--rebuild finds no state whose meaning has changed. To correct earlier rows, or a state "     \
+    "that "                                                                                        \
+    "was kept with --keep-state, use `tidemill reload --since all`"
+
 struct review {
     bool is_asked; /**< --rebuild */
     bool is_start; /**< if the job cannot rebuild, it goes on as with "keep" */

@@ -1,8 +1,11 @@
 #include "change/reload/sample.h"
 
+#include <string.h>
+
 #include "base/hash.h"
 #include "change/reload/candidate.h"
 #include "change/reload/trial.h"
+#include "job/start/state_changes.h"
 #include "pipeline/stage/state_view.h"
 #include "runtime/run/recent_file.h"
 
@@ -104,6 +107,19 @@ static int run_old(struct trials *all, struct side *s, const struct source_text 
     return rc;
 }
 
+/* Whether the records have each text that the changed code compares something with. Else they
+ * cannot have taken all of its branches. */
+static bool has_compared_texts(const char *change, struct slice recent)
+{
+    static const char mark[] = "== \"";
+    bool has_all = true;
+    for (const char *at = change; has_all && (at = strstr(at, mark)) != NULL;) {
+        at += strlen(mark);
+        has_all = memmem(recent.data, recent.size, at, strcspn(at, "\"")) != NULL;
+    }
+    return has_all;
+}
+
 void sample_run(struct trials *all, const struct job *job, const struct source_text *ran,
                 struct slice recent, struct job_review *review)
 {
@@ -115,7 +131,8 @@ void sample_run(struct trials *all, const struct job *job, const struct source_t
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
         bool is_untried = job->states[i].lineage.has_fold && new.calls[i] == 0 &&
                           settings_flag(&job->graph->stages[i].settings, "is_by_time");
-        if (new.keys[i] > 0 && new.hashes[i] == old.hashes[i] && !is_untried) {
+        if (new.keys[i] > 0 && new.hashes[i] == old.hashes[i] && !is_untried &&
+            has_compared_texts(job->states[i].lineage.what, recent)) {
             review->same[review->same_count++] = state_changes_predecessor(job, i)->number;
         }
     }

@@ -118,7 +118,8 @@ int past_write_private_file(const char *path, const void *bytes, size_t size, st
  * leaves. */
 int past_remove(const char *data_path, struct error *e)
 {
-    static const char *const subfolders[] = {"batches", "checkpoints", "blobs", "received"};
+    static const char *const subfolders[] = {"batches", "checkpoints", "blobs", "received",
+                                             "recent"};
     OWNED char *folder = text_path(data_path, "past");
     int rc = 0;
     for (size_t i = 0; i < sizeof subfolders / sizeof *subfolders && rc == 0; i++) {

@@ -9,6 +9,7 @@
 #include "job/start/recorded_match.h"
 #include "job/start/removed.h"
 #include "job/start/script_link.h"
+#include "job/start/state_changes.h"
 #include "job/start/stored_lineages.h"
 #include "job/start/versions.h"
 #include "job/start/withdrawn.h"

@@ -23,7 +23,7 @@
 #include "job/start/data_folder.h"
 #include "job/start/removed.h"
 #include "job/start/rollback_script.h"
-#include "job/start/state_changes.h"
+#include "job/start/state_decision.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/identity.h"
 #include "pipeline/flow/reasons.h"

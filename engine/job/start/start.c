@@ -9,6 +9,7 @@
 #include "job/start/changes.h"
 #include "job/start/compare.h"
 #include "job/start/outputs.h"
+#include "job/start/state_changes.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_past.h"

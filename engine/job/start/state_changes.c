@@ -4,7 +4,6 @@
 
 #include "base/kinds.h"
 #include "base/text.h"
-#include "job/start/job.h"
 #include "job/start/stored_times.h"
 #include "pipeline/flow/graph_order.h"
 #include "pipeline/flow/identity_match.h"
@@ -60,7 +59,8 @@ void state_changes_allow(struct job *job)
 {
     for (uint32_t k = 0; k < job->identities.count; k++) {
         struct identity *i = &job->identities.items[k];
-        i->has_past = job->options.review != NULL && job->options.review->kept_from > 0;
+        i->has_past = job->options.review != NULL && job->options.review->kept_from > 0 &&
+                      !job->options.review->has_failed;
         i->may_begin = rebuilds(job) || is_fork(job) || is_cache(i) ||
                        find_override(job, OVERRIDE_RESET_STATE, i) != NULL;
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "job/start/state_changes.h"
 #include "pipeline/flow/state_memory.h"
 #include "pipeline/stage/state_view.h"
 
@@ -72,6 +73,8 @@ static void add_rebuild_advice(const struct job *job, uint32_t stage, struct buf
         ADD(into, "A cluster keeps no past to build it again from.");
     } else if (review == NULL || review->kept_from == 0) {
         ADD(into, "The job keeps no past to build it again from.");
+    } else if (review->has_failed) {
+        ADD(into, "It was not built again.");
     } else if (review->kept_from <= (since > 0 ? since : 1)) {
         ADD(into,
             "--rebuild builds it again from the past, which reaches back to its first record.");
@@ -109,7 +112,11 @@ bool state_report_outcome(const struct job *job, uint32_t stage, struct buffer *
         ADD(into, "! ");
         add_mixed(job, stage, into);
     } else if (outcome == STATE_RESET && is_stored) {
-        ADD(into, "- %s: its state is emptied\n", state_of(job, stage)->identity);
+        const char *name = state_of(job, stage)->identity;
+        const char *old = state_changes_predecessor(job, stage)->identity;
+        bool is_other = strcmp(name, old) != 0;
+        ADD(into, "- %s: its state is emptied%s%s\n", name, is_other ? "; it was that of " : "",
+            is_other ? old : "");
     } else if (outcome == STATE_REBUILT || outcome == STATE_FILLED) {
         ADD(into, is_stored ? "~ " : "+ ");
         add_change(job, stage, into);
@@ -130,14 +137,15 @@ char *state_report_remark(const struct job *job, uint32_t stage)
                            c->lineage.what != NULL ? c->lineage.what
                                                    : state_changes_predecessor(job, stage)->mixed);
     }
+    const char *tried = "its code has changed, but gives the same on the latest records. If older "
+                        "ones differ, `reload --since all` repairs it";
+    bool is_tried = c->outcome == STATE_TRIED;
     bool has_memory = state_memory_of(&job->graph->stages[stage]) != MEMORY_NONE;
     if (c->outcome <= STATE_TRIED && c->lineage.rules != NULL && has_memory) {
-        return text_format("a rule has changed, for new records only: %s", c->lineage.rules);
+        return text_format("a rule has changed, for new records only: %s%s%s", c->lineage.rules,
+                           is_tried ? "; " : "", is_tried ? tried : "");
     }
-    return c->outcome == STATE_TRIED
-               ? memory_text("its code has changed, but gives the same on the latest records. If "
-                             "older ones differ, repair with reload --since")
-               : NULL;
+    return is_tried ? memory_text(tried) : NULL;
 }
 
 int state_report_refuse(const struct job *job, const char *why, struct error *e)

@@ -323,7 +323,8 @@ static void note_replaced(struct comparison *c, const struct item *was, const st
     c->change.has_time = c->change.has_time || is(i, "time");
     note(c, verdict,
          slice_equal(was->text, i->text)
-             ? text_format("%s changed: %.*s depends on something else", subject, SHOWN(i->text))
+             ? text_format("%s changed: %.*s has other code, or other captured values", subject,
+                           SHOWN(i->text))
              : text_format("%s changed: %.*s -> %.*s", subject, SHOWN(was->text), SHOWN(i->text)));
 }
 

@@ -253,10 +253,9 @@ static char *describe_misfit(const struct identity *o, const struct identity *i)
 char *state_match_advice(const struct identity *i)
 {
     OWNED char *word = text_shell_word(i->identity);
-    return text_format(i->has_past ? "--rebuild builds it again from the job's past, as does reload "
-                                     "--since WHEN; --reset-state %s lets it begin empty"
-                                   : "--reset-state %s lets it begin empty",
-                       word);
+    const char *past =
+        "--rebuild builds it again from the job's past, as does reload --since WHEN; ";
+    return text_format("%s--reset-state %s lets it begin empty", i->has_past ? past : "", word);
 }
 
 static int take_predecessor(const struct matching *m, struct identity *i, struct error *e)

@@ -107,4 +107,14 @@ function M.check_row(name, given)
    return { combine = "summary", parts = aggregates }
 end
 
+--- What the name of an aggregate does not tell.
+---@param aggregate table of a node's `parts`
+---@return string
+function M.kind_of(aggregate)
+   if aggregate.kind ~= "histogram" then return aggregate.kind end
+   local bounds = {}
+   for i, bound in ipairs(aggregate.asked.numbers) do bounds[i] = ("%.15g"):format(bound) end
+   return ("histogram {%s}"):format(table.concat(bounds, ", "))
+end
+
 return M

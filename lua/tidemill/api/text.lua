@@ -13,6 +13,8 @@ local function copy(functions)
    return result
 end
 
+M.key_of = digests.key_of
+
 --- A regular expression or a network as text; nil for any other value.
 function M.describe(value)
    local meta = getmetatable(value)

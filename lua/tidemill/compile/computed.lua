@@ -7,13 +7,14 @@
 --- A function is known by a hash of its instructions and of the plain values and functions that it
 --- captured. Comments, names of variables and the place in the script do not count.
 local abi = require "tidemill.abi"
+local aggregates = require "tidemill.api.aggregates"
 local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fingerprint = require "tidemill.compile.fingerprint"
 local jutil = require "jit.util"
 local records = require "tidemill.values.records"
 local tables = require "tidemill.api.tables"
-local traced = require "tidemill.api.stages.traced"
+local text_tools = require "tidemill.api.text"
 
 local M = {}
 
@@ -109,16 +110,34 @@ function M.hash(list)
    return abi.C.mill_hash(text, #text)
 end
 
---- The plain values in a table, as a text.
+--- What tells one object of the engine from another.
 ---@param object table
 ---@return string
-local function plain_values(object)
-   local texts = {}
+local function object_text(object)
+   local texts = { text_tools.describe(object) }
    for key, value in next, object do
+      local is_array = type(value) == "cdata" and tostring(abi.ffi.typeof(value)):find("%[%?%]>$")
+      if is_array then value = abi.ffi.string(value, abi.ffi.sizeof(value)) end
       if PLAIN[type(value)] then texts[#texts + 1] = text_of(key) .. text_of(value) end
    end
    table.sort(texts)
    return table.concat(texts, " ")
+end
+
+--- A function of the engine is known by its code, and by the texts that it was made with. Its line
+--- moves from version to version.
+---@param f function
+---@return string
+local function library_name(f)
+   local code, values = read_code(f)
+   local texts = { debug.getinfo(f, "S").source, code }
+   for i = 1, debug.getinfo(f, "u").nups do
+      values[#values + 1] = select(2, debug.getupvalue(f, i))
+   end
+   for _, value in ipairs(values) do
+      if type(value) == "string" then texts[#texts + 1] = value end
+   end
+   return table.concat(texts, " ") .. (text_tools.key_of(f) or "")
 end
 
 --- Make the function that names the values of the engine, whose insides are none of the script's.
@@ -132,15 +151,14 @@ function M.namer(side_tables)
          return t and ("%s %s"):format(t.settings and t.settings.query or t.path, t.options.key)
       elseif kind == "table" then
          if rawget(value, "with") == records.with then return "mill" end
-         return fingerprint.is_ours(value) and "object " .. plain_values(value) or nil
+         return fingerprint.is_ours(value) and "object " .. object_text(value) or nil
       elseif kind ~= "function" then
          return nil
       end
       local info = debug.getinfo(value, "S")
       if field_names.of(value)[1] then return table.concat(field_names.of(value), " ") end
       if info.what == "C" then return tostring(value):match "builtin.*" or "C" end
-      if not fingerprint.is_library(value) then return nil end
-      return info.source .. (read_code(value)) -- its line moves from version to version
+      return fingerprint.is_library(value) and library_name(value) or nil
    end
 end
 
@@ -185,7 +203,7 @@ function M.of(node)
    local lines = {}
    for i, aggregate in ipairs(node.parts or {}) do
       lines[i] = ("%s\t%s\t%s\n"):format(node.is_single and "" or quoted(aggregate.name),
-         traced.kind_of(aggregate), reads(aggregate.fn))
+         aggregates.kind_of(aggregate), reads(aggregate.fn))
    end
    return node.parts and table.concat(lines) or of_single(node)
 end

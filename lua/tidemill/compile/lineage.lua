@@ -99,9 +99,11 @@ end
 ---@return table outcome as symbolic.call
 function Tracer:call_on_row(f, row, ...)
    local input = self.node.input
-   if not input.keyed then return symbolic.call(f, row.value, ...) end
-   if not input.windowed then return symbolic.call(f, row.key, row.value, ...) end
-   return symbolic.call(f, row.key, row.value, row.window, ...)
+   local outcome = not input.keyed and symbolic.call(f, row.value, ...)
+      or not input.windowed and symbolic.call(f, row.key, row.value, ...)
+      or symbolic.call(f, row.key, row.value, row.window, ...)
+   if outcome.succeeds ~= terms.TRUE then self:rule(outcome.succeeds) end -- as a filter
+   return outcome
 end
 
 --- What a function that gets the value first returns; without a function, the value.
@@ -286,7 +288,8 @@ local function trace_node(t, node, inputs)
    for _, input in ipairs(inputs) do
       for _, row in ipairs(input) do
          rows[#rows + 1] = with(row, single[node.kind] and single[node.kind](t, node, row)
-            or { value = changes_value and t.result(node.kind, row.value) or nil })
+            or changes_value and { value = t.result(node.kind, row.value),
+               origin = t.result(node.kind, row.origin) } or {})
       end
    end
    return rows
@@ -322,7 +325,7 @@ function Lineage:gather(node, input, seen, items)
    if node.source then
       items[#items + 1] = { role = "source", term = terms.symbol(node.kind .. ":" .. node.target),
          input = input }
-   elseif node.fn and not self.traced[node].rules[1] then
+   elseif node.fn and node.kind ~= "filter" then
       items[#items + 1] = { role = "step", term = terms.constant(node.fn), name = node.line }
    end
 end

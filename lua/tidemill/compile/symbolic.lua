@@ -6,6 +6,7 @@
 local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
 local jutil = require "jit.util"
+local lists = require "tidemill.values.lists"
 local records = require "tidemill.values.records"
 local terms = require "tidemill.compile.terms"
 
@@ -19,7 +20,7 @@ M.EMIT = terms.symbol("emit") --- an argument whose calls are collected
 
 -- These change their first argument.
 local CHANGING = { insert = true, remove = true, sort = true, clear = true, rawset = true,
-   [table.insert] = true, [table.remove] = true, [table.sort] = true, [rawset] = true }
+   [lists.insert] = true, [lists.remove] = true, [lists.sort] = true, [rawset] = true }
 -- The methods of a state that leave it as it is.
 local READING = { get = true, exists = true }
 
@@ -413,6 +414,7 @@ local function go(run, choices)
    way.outcome = { way:term(nth(results, 1)), way:term(nth(results, 2)), effects, given,
       constant(way.given[1] ~= nil) }
    for i = 1, way.has_failed and #way.outcome or 0 do way.outcome[i] = terms.FAILS end
+   table.insert(way.outcome, constant(not way.has_failed))
    run.ways = run.ways - 1
    return way
 end
@@ -441,7 +443,7 @@ end
 ---@param ... table its arguments
 ---@return table outcome its first two results; `effects`: what it does to terms.STATE; `emitted`:
 ---   the first two arguments of each call of M.EMIT; `given`: which of these come together, and
----   when; `gives_any`: whether any comes
+---   when; `gives_any`: whether any comes; `succeeds`: whether it ends without calling error
 function M.call(f, ...)
    local run = { f = f, arguments = { ... }, steps = STEPS_MAX, ways = WAYS_MAX, emitted = {} }
    local outcome = explore(run, {})
@@ -450,7 +452,7 @@ function M.call(f, ...)
       outcome = go(run, {}).outcome
    end
    return { outcome[1], outcome[2], effects = outcome[3], emitted = run.emitted,
-      given = outcome[4], gives_any = outcome[5] }
+      given = outcome[4], gives_any = outcome[5], succeeds = outcome[6] }
 end
 
 return M

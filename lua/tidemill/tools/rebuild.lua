@@ -40,7 +40,7 @@ function M.run(options, data, plan, choices)
    return engine.rebuild {
       data = data, plan = plan, choices = msgpack.encode(adopted), check = options.check,
       consent = options.run_unsafe, skips_edits = options.skip_edits,
-      shows_status = options.shows_status,
+      shows_status = options.shows_status, is_of_job = options.plan and true,
    }
 end
 
@@ -58,7 +58,8 @@ function M.reload(options, plan, choices)
    end
    local code, text, way_on = M.run(options, options.data, plan, choices)
    if code == 0 or not way_on then return code, text end
-   return code, ("cannot rebuild: %s\nTo reload without a rebuild, add %s"):format(text, way_on)
+   return code, ("cannot rebuild: %s\nTo go on without a rebuild, %s with %s"):format(text,
+      options.is_stopped and "start the job" or "reload", way_on)
 end
 
 --- `tidemill reload --plan FILE`, which a job runs for --watch, SIGHUP and HTTP.
@@ -78,15 +79,15 @@ end
 ---@return integer exit code, string? message
 function M.stopped(options, request)
    local folder = finding.notes(options.data).folder
-   options.data = finding.absolute(options.data)
+   options.data, options.is_stopped = finding.absolute(options.data), true
    if folder and not finding.enter(folder) then
       return 2, "cannot go to the job's working folder " .. folder
    end
    local plan, err, code = engine.review(options.data, msgpack.encode(request))
    if plan then return M.reload(options, plan, request.choices) end
    if plan == nil then return code, err end
-   engine.log("info", "no state is to be rebuilt, and the job does not run, so nothing has "
-      .. "changed; a start runs the script as it is now")
+   engine.log("info", "the job does not run, so nothing has changed; a start runs the script as "
+      .. "it is now")
    return 0
 end
 

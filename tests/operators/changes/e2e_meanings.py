@@ -48,7 +48,7 @@ def a_state_of_another_meaning_is_refused_until_it_is_dropped(place, change):
     rest = SUM + ":to_files('out')"
     run(place, f"{PAIRS}:latest(){before}{rest}", "a1 b2").exits(0)
     run(place, f"{PAIRS}:latest(){after}{rest}", "a5").exits(3).says(
-        f"was built from {built_from}", "--drop-state running_sum")
+        f"was built from {built_from}", "--reset-state running_sum")
     run(place, f"{PAIRS}:latest(){after}{rest}", None, "--drop-state", "running_sum").exits(0)
     check_equal(oracle.part_rows(place / "out")[-1], [b"all", total], "the sum")
 
@@ -117,7 +117,7 @@ def a_reload_tells_of_a_refresh(place):
     said = reload(place, script(10, "n = mill.count()"), "--check")
     check("!" not in said and "rows of" not in said, "it says {}", said)
     said = reload(place, script(99, "n = mill.count(), s = mill.sum()"), "--check")
-    for text in ("! running_summarize: the first batch computes its input again, about 2 rows",
+    for text in ("~ running_summarize: the first batch computes its input again, about 2 rows",
                  '"s" is new: it is computed from the rows that can still change'):
         check(text in said, "it says {}", said)
 

@@ -146,7 +146,7 @@ def other_steps_are_refused_with_the_way_on(place, case):
     add(place, (1, "a", 0), (1, "c", 1))
     once(place, "--keep-open")
     write_job(place, *case)
-    refused = jobs.run_once(place).says("was: a, b with overlap = false", "--drop-state found")
+    refused = jobs.run_once(place).says("was: a, b with overlap = false", "--reset-state found")
     check(refused.code != 0, "it was not refused")
     place.write("job.lua", (place / "job.lua").read_text().replace("'found'", "'new'"))
     add(place, (1, "b", 2), (1, "a", 3), (1, "b", 4))

@@ -21,6 +21,7 @@
 #define LOOK_MS      100 /* between checks that the command still runs */
 #define LOOK_HELD_MS 5
 #define HOLD_MS_MAX  60000
+#define HELD_FOR     "; the job was held for %" PRId64 " ms"
 #define ANSWER_BYTES ((size_t)16)
 
 enum repair_step { REPAIR_LOADING, REPAIR_READY, REPAIR_HOLDING, REPAIR_HELD, REPAIR_TAKING };
@@ -218,8 +219,9 @@ static void take(struct running *x)
         abandon(x, &e);
     }
     x->script = NULL;
-    log_info("%s as if %s had run since batch %" PRIu64 "; the job was held for %" PRId64 " ms",
-             plan.is_rebuild ? "rebuilt" : "repaired", r->now->job.options.source->path, plan.first,
+    log_info(plan.is_rebuild ? "rebuilt states for %s from batch %" PRIu64 " on" HELD_FOR
+                             : "repaired as if %s had run since batch %" PRIu64 HELD_FOR,
+             r->now->job.options.source->path, plan.first,
              (clock_elapsed_us() - x->held_us) / 1000);
     end(x, number, NULL);
 }

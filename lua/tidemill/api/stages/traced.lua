@@ -1,15 +1,7 @@
---- The lineage of the aggregates of all windows: `lineage` of api/stages.lua.
-local M = {}
+--- The lineage of the aggregates of all windows, and of joins: `lineage` of api/stages.lua.
+local aggregates = require "tidemill.api.aggregates"
 
---- What the name of an aggregate does not tell.
----@param aggregate table of a node's `parts`
----@return string
-function M.kind_of(aggregate)
-   if aggregate.kind ~= "histogram" then return aggregate.kind end
-   local bounds = {}
-   for i, bound in ipairs(aggregate.asked.numbers) do bounds[i] = ("%.15g"):format(bound) end
-   return ("histogram {%s}"):format(table.concat(bounds, ", "))
-end
+local M = {}
 
 ---@param node table
 ---@return string
@@ -26,7 +18,7 @@ local function of_parts(t, node, row, of)
       local counts_all = part.kind == "count" and not part.fn
       local read = counts_all and t.terms.symbol("each record") or t.read(part.fn, row)
       local asked = part.asked and table.concat(part.asked.numbers, " ")
-      t:keeps("aggregate", read, { name = part.name, kind = M.kind_of(part) })
+      t:keeps("aggregate", read, { name = part.name, kind = aggregates.kind_of(part) })
       fields[part.name] = t.result(part.kind, read, of, t.terms.constant(asked))
    end
    return node.is_single and fields.value or t.terms.table(fields)
@@ -105,6 +97,28 @@ end
 ---@return true?
 function M.follows_input(node)
    return (node.window.is_new or node.built_in == "top_keys") and true or nil
+end
+
+--- The lineage of all joins that keep records.
+---@param t table compile/lineage.lua
+---@param node table
+---@param left table
+---@param right table
+---@return table row
+function M.of_join(t, node, left, right)
+   local either = t.terms.either
+   for input, row in ipairs { left, right } do
+      t:keeps_key(row, input)
+      t:keeps_value(row.value, input)
+   end
+   t:rule("within", node.within)
+   if node.fn then t:rule(t.read(node.fn, left)) end
+   local key = either { left.key, right.key }
+   return t.with(left, {
+      key = key, value = t.terms.table { left = left.value, right = right.value },
+      time = either { left.time, right.time },
+      origin = t.result("join", key, either { left.origin, right.origin }),
+   })
 end
 
 return M

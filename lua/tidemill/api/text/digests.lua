@@ -25,18 +25,27 @@ function M.sha256(s)
    return (ffi.string(digits, DIGITS))
 end
 
+local keys = setmetatable({}, { __mode = "k" })
+
 --- @return function? nil if a secret has no value
 local function make_signer(key, has_secrets)
    if not is_loaded then load_library("mill.hmac") end
    local hmac = C.mill_hmac_create(key, #key, has_secrets, calls.buffer)
    if hmac == nil then return nil end
    hmac = ffi.gc(hmac, C.mill_hmac_destroy)
-   return function(s)
+   local function sign(s)
       if type(s) ~= "string" then refuse("mill.hmac", "the text", s) end
       C.mill_hmac_sign(hmac, s, #s, digits)
       return (ffi.string(digits, DIGITS))
    end
+   keys[sign] = key
+   return sign
 end
+
+--- The key that a function of mill.hmac was made with; of a secret, only its name.
+---@param f function
+---@return string?
+function M.key_of(f) return keys[f] end
 
 local signer_of_text = calls.cached(make_signer)
 

@@ -5,7 +5,7 @@ local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.operators.changes.rows"
-local timed_joins = require "tidemill.operators.state.timed_joins"
+local traced = require "tidemill.api.stages.traced"
 local timing = require "tidemill.api.timing"
 
 local M = {}
@@ -101,7 +101,7 @@ function M.gather(w, node, _, input)
 end
 
 M.gives_changes = true
-M.lineage = timed_joins.lineage
+M.lineage = traced.of_join
 
 local HEAD = {
    write = function(w, node)

@@ -11,6 +11,7 @@ local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
 local sides = require "tidemill.operators.joins.sides"
 local timed_joins = require "tidemill.operators.state.timed_joins"
+local traced = require "tidemill.api.stages.traced"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -111,7 +112,7 @@ local HEAD = {
 return {
    join_in_time = join_in_time,
    gives_changes = true,
-   lineage = timed_joins.lineage,
+   lineage = traced.of_join,
 
    describe = function(node)
       return {

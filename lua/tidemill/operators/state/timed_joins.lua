@@ -60,28 +60,6 @@ function M.node(name, stream, other)
    }
 end
 
---- The lineage of all joins that keep records (api/stages.lua).
----@param t table compile/lineage.lua
----@param node table
----@param left table
----@param right table
----@return table row
-function M.lineage(t, node, left, right)
-   local either = t.terms.either
-   for input, row in ipairs { left, right } do
-      t:keeps_key(row, input)
-      t:keeps_value(row.value, input)
-   end
-   t:rule("within", node.within)
-   if node.fn then t:rule(t.read(node.fn, left)) end
-   local key = either { left.key, right.key }
-   return t.with(left, {
-      key = key, value = t.terms.table { left = left.value, right = right.value },
-      time = either { left.time, right.time },
-      origin = t.result("join", key, either { left.origin, right.origin }),
-   })
-end
-
 M.METHODS = {}
 
 function M.METHODS.join_latest(stream, other)

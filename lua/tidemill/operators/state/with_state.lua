@@ -12,6 +12,7 @@ local rooms = require "tidemill.api.rooms"
 local state = require "tidemill.operators.state.state"
 local time_order = require "tidemill.operators.state.time_order"
 local timed_joins = require "tidemill.operators.state.timed_joins"
+local traced = require "tidemill.api.stages.traced"
 local upvalues = require "tidemill.api.upvalues"
 local waiting = require "tidemill.operators.state.waiting"
 
@@ -230,7 +231,7 @@ for name, method in pairs(timed_joins.METHODS) do methods[name] = method end
 
 --- What the function does to its state is the fold. What it returns changes no state of its own.
 local function lineage(t, node, row, other)
-   if other then return timed_joins.lineage(t, node, row, other) end
+   if other then return traced.of_join(t, node, row, other) end
    t:keeps_key(row)
    if node.chooses then
       t:rule("within", node.within)
