@@ -169,7 +169,8 @@ end
 ---@return table stream
 function M.method(stream, given)
    local checked = options.check("debezium", OPTIONS, given)
-   local read = make_reader(check_key(checked.key), checked.table)
+   local names = check_key(checked.key)
+   local read = make_reader(names, checked.table)
    if stream.node.changes then
       options.fail("debezium: needs change events, and %s gives rows that change. Put updates() "
          .. "before it", stream.node.changes.from)
@@ -179,6 +180,7 @@ function M.method(stream, given)
    return stages.add(pairs_of, "latest", "debezium", function()
       local node = latest.node(pairs_of.node)
       node.skips_repeats, node.reads_envelopes = true, true
+      node.key_columns, node.only_table = table.concat(names, ", "), checked.table
       return node
    end)
 end

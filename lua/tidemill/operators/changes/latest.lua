@@ -87,11 +87,16 @@ local HEAD = {
    end,
 }
 
+--- What Debezium's reader has captured leaves no trace in the row, so its options are added here.
 ---@param t table compile/lineage.lua
 ---@param node table
 ---@param row table
 ---@return table row
 function M.lineage(t, node, row)
+   if node.reads_envelopes then
+      row = t.with(row, { key = t.result("columns", t.terms.constant(node.key_columns), row.key) })
+      t:rule("table", node.only_table)
+   end
    t:keeps_key(row)
    t:keeps_value(row.value)
    t:rule("ttl", node.ttl)
