@@ -25,6 +25,14 @@ it("a job has its name, its tests and its input in its folder", function()
    end
 end)
 
+it("a job rebuilds the states that change", function()
+   for _, example in ipairs(new.names()) do
+      local text = new.files_of("a", example)["a/job.lua"]
+      assert.matches('mill%.job%("a", {%s*on_change = "rebuild"[, ]', text)
+      assert(loadstring(text, example))
+   end
+end)
+
 it("the input keeps its folders", function()
    local files = new.files_of("a", "ads")
    local events = half.read("scripts/data/ads/events/part-0.json")

@@ -14,8 +14,8 @@ describe("a reload", function()
       assert.equal(0, code)
       assert.equal("= total: keeps its state\n", out)
       assert.equal("tidemill: reloaded, from batch 7 on\n", err)
-      assert.same({ data = "d", verb = "reload", fields = { script = "/real/job.lua" } },
-         engine.asked)
+      assert.same({ data = "d", verb = "reload",
+         fields = { script = "/real/job.lua", takes_plan = true } }, engine.asked)
    end)
 
    it("adopts the script by its whole path, too", function()
@@ -34,5 +34,32 @@ describe("a reload", function()
    it("gives the job's refusal", function()
       engine.answers.ask = { nil, "refused", 3 }
       assert.same({ 3, "refused" }, { reload.main({ data = "d" }, {}) })
+   end)
+end)
+
+describe("a rebuild", function()
+   local plan
+
+   before_each(function()
+      plan = nil
+      function engine.review() return "of the review" end
+      function engine.rebuild(given)
+         plan = given.plan
+         return 0
+      end
+   end)
+
+   it("is carried out if the job answers with a plan", function()
+      engine.answers.ask = { "of the job" }
+      assert.equal(0, (half.capture(reload.main, { data = "d" }, {})))
+      assert.equal("of the job", plan)
+   end)
+
+   it("works on a stopped job, but only if it is asked for", function()
+      engine.answers = { ask = { nil, "no job runs in d", 1 } }
+      assert.equal(1, (reload.main({ data = "d" }, {})))
+      assert.is_nil(plan)
+      assert.equal(0, (reload.main({ data = "d" }, { rebuild = true })))
+      assert.equal("of the review", plan)
    end)
 end)

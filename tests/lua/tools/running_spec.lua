@@ -39,6 +39,46 @@ local function options_of(...)
    return engine.launches[#engine.launches].options
 end
 
+describe("a start that asks for a rebuild", function()
+   local launch = engine.launch
+
+   after_each(function() engine.launch = launch end)
+
+   --- @return what each start was told, the plan that was carried out, standard error
+   local function rebuilt(...)
+      local answer, starts, plan = { ... }, {}, nil
+      function engine.rebuild(given)
+         plan = given.plan
+         return unpack(answer)
+      end
+      function engine.launch(...)
+         local made = launch(...)
+         function made.run(_, given)
+            table.insert(starts,
+               { rebuild = given.rebuild, keeps = given.keeps, choices = given.choices })
+            return given.keeps and 0 or "a plan"
+         end
+         return made
+      end
+      local code, _, err = run("run", "--rebuild", "--reset-state", "a", "PATH")
+      assert.equal(0, code)
+      return starts, plan, err
+   end
+
+   it("carries it out, and starts without the choices that it has used", function()
+      local starts, plan = rebuilt(0)
+      assert.equal("a plan", plan)
+      assert.same({ { rebuild = true, choices = { { "--reset-state", "a" } } },
+         { rebuild = true, keeps = true, choices = {} } }, starts)
+   end)
+
+   it("goes on with its states and its choices if that fails", function()
+      local starts, _, err = rebuilt(3, "the past is too short")
+      assert.same({ { "--reset-state", "a" } }, starts[2].choices)
+      assert.matches("warning: cannot rebuild, .*: the past is too short", err)
+   end)
+end)
+
 describe("run", function()
    it("goes on in the job's folder, by the machine's clock", function()
       assert.same({ data = ".tidemill/test", cut_by_time = false, virtual_clock = false,

@@ -77,7 +77,7 @@ static void ask(const struct step *s)
     const char *override = s->override == NULL ? "--adopt" : s->override;
     mill_pack_string(&request, override, strlen(override));
     mill_pack_string(&request, path, strlen(path));
-    struct reload_watcher watcher = {NULL, hear, NULL, hear_end};
+    struct reload_watcher watcher = {NULL, hear, NULL, hear_end, NULL};
     reload_begin(&play.run->runner, (struct slice){request.data, request.size}, &watcher);
     buffer_deinit(&request);
 }

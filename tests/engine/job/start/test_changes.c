@@ -9,6 +9,7 @@
 
 #define PAIRS  "values:map_to_pair(function(v) return v, 1 end)"
 #define STATED ":update_state_by_key(function(vs, s) return #vs end)"
+#define OTHER  ":update_state_by_key(function(vs, s) return -#vs end)"
 #define TABLED                                                                                     \
     ":update_state_by_key(function(vs, s) return {#vs} end, {version = 2, migrate = print})"
 
@@ -26,7 +27,7 @@ static void changes_are_lines(void **state)
     struct graph before = x->job->graph;
     run_plan(x, "batch = '2s'",
              PAIRS STATED ":named('total'):to_stdout()\n" PAIRS TABLED
-                          ":named('table'):to_stdout()\n" PAIRS STATED ":named('new'):to_stdout()");
+                          ":named('table'):to_stdout()\n" PAIRS OTHER ":named('new'):to_stdout()");
     run_queue(x, "[1]");
     struct override drop = {OVERRIDE_DROP_STATE, "old", false};
     struct overrides overrides = {&drop, 1};
@@ -47,6 +48,7 @@ static void changes_are_lines(void **state)
     assert_non_null(strstr(lines.data, "/out: gets no more rows\n"));
     assert_non_null(strstr(lines.data, "  batch (ms): 2000, before "));
     buffer_deinit(&lines);
+    state_changes_clear(&job);
     identity_set_deinit(&job.identities);
     identity_set_deinit(&job.changes.before);
     data_folder_close(&data);

@@ -282,7 +282,8 @@ static void a_script_is_compared_while_another_runs(void **state)
 static void a_new_name_can_be_given_on_the_command_line(void **state)
 {
     struct run *x = *state;
-    static const char named[] = "values:map_to_pair(function(v) return v, 1 end)"
+    static const char named[] = "values:filter(function(v) return v > 0 end)"
+                                ":map_to_pair(function(v) return v, 1 end)"
                                 ":update_state_by_key(function(vs, s) return (s or 0) + #vs end)"
                                 ":named('total'):map(function(k, v) return {k, v} end)"
                                 ":to_files('FOLDER/other')";

@@ -3,6 +3,7 @@
  * Method: little graphs, matched against a store and against what the job has today. */
 #include "job/start/recorded_match.h"
 #include "pipeline/flow/identity_world.h"
+#include "pipeline/source/source_past.h"
 
 struct outcome {
     int rc;
@@ -19,19 +20,32 @@ static struct outcome match(struct world *w, const struct identity_set *known,
     struct outcome o = {.rc = 0};
     struct job *job = memory_zero(1, sizeof *job);
     struct source_text text = {.path = (char[]){"job.lua"}};
+    OWNED struct data_folder *data = memory_zero(1, sizeof *data);
+    const struct source_recorded recorded = {0};
     job->graph = &s->graph;
-    job->options =
-        (struct job_options){.source = &text, .known = known, .is_as_recorded = is_as_recorded};
+    job->data = data;
+    job->options = (struct job_options){.graph = &s->graph,
+                                        .source = &text,
+                                        .recorded = &recorded,
+                                        .known = known,
+                                        .is_as_recorded = is_as_recorded};
     record(&w->store, &job->changes.before);
     assert_int_equal(identity_set_of_graph(&s->graph, &job->identities, NULL), 0);
+    state_changes_allow(job);
     o.rc = recorded_match(job, &o.error);
+    o.rc = o.rc == 0 && !is_as_recorded ? state_changes_decide(job, &o.error) : o.rc;
     struct world seen = {.set = job->identities};
     snprintf(o.states, sizeof o.states, "%s", numbers(&seen, IDENTITY_STATE));
     snprintf(o.sources, sizeof o.sources, "%s", numbers(&seen, IDENTITY_SOURCE));
-    for (size_t i = 0, at = 0; i < job->changes.dropped_count; i++) {
-        at += (size_t)snprintf(o.dropped + at, sizeof o.dropped - at, "%s%u", i > 0 ? " " : "",
-                               job->changes.dropped[i]);
+    for (size_t i = 0, at = 0; i < w->store.count; i++) {
+        const struct identity *old = &w->store.items[i];
+        if (old->category == IDENTITY_STATE &&
+            identity_numbered(&job->identities, IDENTITY_STATE, old->number) == NULL) {
+            at += (size_t)snprintf(o.dropped + at, sizeof o.dropped - at, "%s%u", at > 0 ? " " : "",
+                                   old->number);
+        }
     }
+    state_changes_clear(job);
     identity_set_deinit(&job->identities);
     identity_set_deinit(&job->changes.before);
     memory_free(job);
@@ -101,6 +115,7 @@ static void a_version_that_cannot_be_migrated_starts_empty(void **state)
     struct world *w = *state;
     struct script s;
     states(&s, "update=a");
+    s.operators[1].role = ROLE_STAGE;
     s.stages[0].version = 1;
     assert_int_equal(start(w, &s), 0);
     s.stages[0].version = 2;

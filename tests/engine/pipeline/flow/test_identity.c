@@ -70,13 +70,63 @@ static void a_damaged_record_is_told(void **state)
         memory_free(cut);
     }
     struct identity_set read;
-    b.data[7] = 9; /* the first one's category */
+    b.data[8] = 9; /* the first one's category */
     assert_int_equal(identity_set_decode((struct slice){b.data, b.size}, &read, NULL),
                      MILL_ECORRUPT);
     buffer_deinit(&b);
     buffer_init(&b, 20);
     assert_int_equal(identity_set_encode(&w->set, &b), MILL_ELIMIT);
     buffer_deinit(&b);
+}
+
+static void lineages_and_histories_are_read_back(void **state)
+{
+    struct world *w = *state;
+    struct script s;
+    begin(&s);
+    source_of(&s, "text_file_stream", "in");
+    state_of(&s, "update");
+    state_of(&s, "update");
+    s.stages[1].lineage = "items\n";
+    assert_int_equal(start(w, &s), 0);
+    struct identity *i = &w->set.items[2];
+    i->stored_names = memory_text("b\ta\n");
+    i->mixed = memory_text("its key changed");
+    i->history = (struct identity_history){7, 3, INT64_MAX, .is_mirrored = true};
+    w->set.items[1].history.was_reset = true;
+    identity_set_deinit(&w->store);
+    record(&w->set, &w->store);
+    const struct identity *plain = &w->store.items[1];
+    assert_true(plain->lineage == NULL && plain->stored_names == NULL && plain->mixed == NULL);
+    assert_true(plain->history.was_reset && !plain->history.is_mirrored);
+    const struct identity *read = &w->store.items[2];
+    assert_true(text_ends_with(read->lineage, "\nitems\n"));
+    assert_string_equal(read->stored_names, i->stored_names);
+    assert_string_equal(read->mixed, i->mixed);
+    assert_true(read->history.born == 7 && read->history.since == 3);
+    assert_true(read->history.mixed_until_ms == INT64_MAX);
+    assert_true(read->history.is_mirrored && !read->history.was_reset);
+}
+
+static void the_members_alone_are_a_record_of_an_earlier_version(void **state)
+{
+    struct world *w = *state;
+    accepted(w, "update=a", "1new");
+    w->set.items[0].lineage = memory_text("a lineage");
+    OWNED_BUFFER members = {.max = 1000};
+    OWNED_BUFFER lineages = {.max = 1000};
+    assert_int_equal(identity_members_encode(&w->set, &members), 0);
+    assert_int_equal(identity_lineages_encode(&w->set, &lineages), 0);
+    assert_int_equal(members.data[0], 5);
+    identity_set_deinit(&w->store);
+    assert_int_equal(
+        identity_set_decode((struct slice){members.data, members.size}, &w->store, NULL), 0);
+    assert_null(w->store.items[0].lineage);
+    struct reader in;
+    reader_init(&in, lineages.data, lineages.size);
+    identity_lineages_read(&in, &w->store);
+    assert_true(!in.failed && reader_left(&in) == 0);
+    assert_string_equal(w->store.items[0].lineage, "a lineage");
 }
 
 /* A record of version 1: an unnamed source and output, and a named stateful operator. */
@@ -151,6 +201,8 @@ TEST_SUITE()
         TEST(two_with_one_identity_are_a_script_error),
         TEST(a_forgotten_one_is_gone_and_its_number_is_not_given_again),
         TEST(a_damaged_record_is_told),
+        TEST(lineages_and_histories_are_read_back),
+        TEST(the_members_alone_are_a_record_of_an_earlier_version),
         TEST(an_older_record_is_read),
         TEST(a_newer_record_is_refused),
     };

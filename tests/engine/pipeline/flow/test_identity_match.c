@@ -73,30 +73,31 @@ static void a_name_together_with_other_changes_needs_was(void **state)
 
 /* --- refusals --- */
 
-static void a_change_of_number_is_refused_until_they_are_named(void **state)
+static void a_change_of_number_is_refused_if_only_order_could_tell(void **state)
 {
     struct world *w = *state;
     accepted(w, "update@a update@b", "1new 2new");
-    refused(w, "update@a update@b update@c", "several unnamed update, and their number or order");
-    refused(w, "update@a", "several unnamed update, and their number or order changed");
-    refused(w, "update@a", ":named(\"NAME\", {was = \"update#2\"})  -- was: update at job.lua:2");
+    refused(w, "update@x update@y update@z", "several unnamed update, and their number or order");
+    refused(w, "update@a", "drop it with --drop-state update#2");
+    refused(w, "update@x", "several unnamed update, and their number or order changed");
+    refused(w, "update@x", ":named(\"NAME\", {was = \"update#2\"})  -- was: update at job.lua:2");
     accepted(w, "update=x<update@a update=y<update#2@b update=z@c", "1 2 3new");
 }
 
-static void a_change_of_order_is_refused_until_they_are_named(void **state)
+static void unnamed_ones_may_change_their_order(void **state)
 {
     struct world *w = *state;
     accepted(w, "update@a update@b", "1new 2new");
-    refused(w, "update@b update@a", "number or order changed");
-    accepted(w, "update=x<update#2@b update=y<update@a", "2 1");
+    accepted(w, "update@b update@a", "2 1");
+    accepted(w, "update=x<update#2@b update=y<update@a", "1 2");
 }
 
-static void a_second_one_beside_an_unnamed_one_is_refused(void **state)
+static void a_second_one_beside_an_unnamed_one_is_new(void **state)
 {
     struct world *w = *state;
     accepted(w, "update@a", "1new");
-    refused(w, "update@a update@b", "several unnamed update");
-    accepted(w, "update@a update=other@b", "1 2new");
+    refused(w, "update@b update@c", "several unnamed update");
+    accepted(w, "update@b update@a", "2new 1");
 }
 
 static void a_removed_one_is_refused_unless_told(void **state)
@@ -132,7 +133,7 @@ static void only_one_can_go_on_with_a_state(void **state)
     refused(w, "update=x<update@a update=y<update@b",
             "both continue from the stored "
             "\"update\"");
-    refused(w, "update@a update=y<update@b", "update at job.lua:1 and update at job.lua:2 both");
+    accepted(w, "update@a update=y<update@b", "2new 1");
 }
 
 static int windows(struct world *w, const char *text, int64_t size_ms, int64_t slide_ms)
@@ -354,7 +355,7 @@ static void functions_in_one_place_are_told_apart_by_their_text(void **state)
         {"update=x@a", "update=y@a", "g", "f"},       {"update=x@a", "update=y@a", "f", "g2"},
         {"update=x@a", "update=y@a", "other", "new"},
     };
-    const char *const expected[] = {"1new 2new", NULL, NULL, "1 2", "1 2"};
+    const char *const expected[] = {"1new 2new", "2 1", "2 1", "2 1", "2 1"};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         struct script s;
         begin(&s);
@@ -362,10 +363,8 @@ static void functions_in_one_place_are_told_apart_by_their_text(void **state)
         state_of(&s, texts[i][1]);
         s.operators[1].content = texts[i][2];
         s.operators[2].content = texts[i][3];
-        assert_int_equal(start(w, &s), expected[i] == NULL ? MILL_EREFUSED : 0);
-        if (expected[i] != NULL) {
-            assert_string_equal(numbers(w, IDENTITY_STATE), expected[i]);
-        }
+        assert_int_equal(start(w, &s), 0);
+        assert_string_equal(numbers(w, IDENTITY_STATE), expected[i]);
     }
 }
 
@@ -456,9 +455,9 @@ TEST_SUITE()
         TEST(names_are_taken_over_by_place),
         TEST(one_of_several_may_be_named_alone),
         TEST(a_name_together_with_other_changes_needs_was),
-        TEST(a_change_of_number_is_refused_until_they_are_named),
-        TEST(a_change_of_order_is_refused_until_they_are_named),
-        TEST(a_second_one_beside_an_unnamed_one_is_refused),
+        TEST(a_change_of_number_is_refused_if_only_order_could_tell),
+        TEST(unnamed_ones_may_change_their_order),
+        TEST(a_second_one_beside_an_unnamed_one_is_new),
         TEST(a_removed_one_is_refused_unless_told),
         TEST(another_kind_under_one_identity_is_refused),
         TEST(a_was_that_never_was_is_refused),
