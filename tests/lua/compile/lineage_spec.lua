@@ -54,6 +54,21 @@ it("a union has the items of all its streams, in any order", function()
    assert.equal("", edited(text, "a:union(b)", "b:union(a)"))
 end)
 
+it("an edit of one stream of a union shows, though another has the same term", function()
+   local text = "local function of(kind, f) return events:filter(function(e) "
+      .. "return e.kind == kind end):map_to_pair(f) end "
+      .. "local a = of('a', function(e) return e.user, e.x end) "
+      .. "local b = of('b', function(e) return e.user, e.y end) "
+      .. "local c = of('c', function(v) return v.user, v.x end) a:union(b):union(c):running():sum()"
+   assert.not_equal("", edited(text, "v.x", "v.y"))
+end)
+
+it("a count depends on what makes its records", function()
+   local text = 'events:key_by("user"):flat_map_values(function(e) return e.items end)'
+      .. ":running():count()"
+   assert.equal("origin", edited(text, "e.items", "e.tags"))
+end)
+
 it("the items of a join say of which side they are", function()
    local text = 'timed:key_by("user"):join(timed:key_by("shop"), { within = "1m" })'
    local keys = {}
