@@ -12,8 +12,10 @@ local function say(line)
    io.stdout:flush()
 end
 
+--- After a kill in a takeover, the store may be in swap/.
 local function is_stopped(err, data)
-   return err and err:find("^no job runs") and engine.real_path(data .. "/store")
+   return err and err:find("^no job runs")
+      and (engine.real_path(data .. "/store") or engine.real_path(data .. "/swap"))
 end
 
 --- Add advice to the error for a job that has run before, and is stopped now.
