@@ -287,6 +287,11 @@ static int take_letters(struct compared_rows *r, uint32_t number, enum differenc
     return rc;
 }
 
+static enum difference_side other_side(enum difference_side side)
+{
+    return side == DIFFERENCE_BEFORE ? DIFFERENCE_AFTER : DIFFERENCE_BEFORE;
+}
+
 static void count_rejects(struct compared_rejects *c, enum difference_side side, uint64_t count)
 {
     *(side == DIFFERENCE_BEFORE ? &c->before : &c->after) += count;
@@ -301,7 +306,6 @@ static int take_fed(struct compared_rows *r, enum difference_side side,
 {
     struct compared_rejects *c = &r->rejects[COMPARED_FAILED];
     uint64_t *count = side == DIFFERENCE_BEFORE ? &c->before : &c->after;
-    enum difference_side other = side == DIFFERENCE_BEFORE ? DIFFERENCE_AFTER : DIFFERENCE_BEFORE;
     struct slice rest = frame->bytes;
     struct fork_frame one = *frame;
     bool is_of_span = false;
@@ -312,7 +316,7 @@ static int take_fed(struct compared_rows *r, enum difference_side side,
             is_of_span = strtoull(one.bytes.data + 1, NULL, 10) >= r->first_batch;
         } else if (one.bytes.size > 0 && is_of_span && *count > 0 && !letter_has_row(one.bytes)) {
             --*count;
-            rc = take_letters(r, COMPARED_FAILED, other, &one, e);
+            rc = take_letters(r, COMPARED_FAILED, other_side(side), &one, e);
         }
     }
     return rc;
@@ -327,6 +331,9 @@ int compared_rows_take(struct compared_rows *r, enum difference_side side,
         return 0;
     case FORK_ROWS:
         return take_rows(r, side, frame, e);
+    case FORK_LISTED: /* they count as removed, as after a repair */
+        return compared_rows_add(r, r->of_script[side][frame->output], other_side(side),
+                                 frame->bytes, &frame->batch, e);
     case FORK_FAILED:
         return take_letters(r, COMPARED_FAILED, side, frame, e);
     case FORK_LATE:

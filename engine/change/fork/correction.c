@@ -259,8 +259,11 @@ static int take_gone(void *context, const struct difference_entry *entry, struct
     }
     int rc = 0;
     m->counts->extra += entry->count;
+    buffer_clear(&m->rows);
+    row_view_frame(m->in->view, entry->before.bytes, &m->rows);
     for (uint64_t i = 0; i < entry->count && rc == 0; i++) {
         rc = list(m, "extra", &entry->before, false, e);
+        rc = rc == 0 ? give(m, &m->in->extra, &m->rows, e) : rc;
     }
     return rc;
 }

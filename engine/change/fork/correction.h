@@ -40,6 +40,7 @@ struct correction_input {
     int64_t newest_ms;
     struct correction_sink rows; /**< with their framing */
     struct correction_sink list;
+    struct correction_sink extra; /**< the rows that are listed as "extra", with their framing */
 };
 
 struct correction_counts {

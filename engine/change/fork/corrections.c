@@ -22,7 +22,8 @@ struct writer {
 /* What is written so far for a compared output. */
 struct draft {
     struct corrector *corrector;
-    struct draft_file rows; /* all zero in a preview */
+    struct draft_file rows;  /* all zero in a preview */
+    struct draft_file extra; /* likewise, and in a repair */
 };
 
 struct corrections {
@@ -69,6 +70,7 @@ static void clear_result(struct corrections_result *r)
 {
     for (uint32_t i = 0; i < r->output_count; i++) {
         memory_free(r->outputs[i].path);
+        memory_free(r->outputs[i].extra_path);
     }
     memory_free(r->outputs);
     texts_clear(&r->lines);
@@ -81,6 +83,7 @@ static void forget_drafts(struct corrections *c)
     for (uint32_t i = 0; i < c->draft_count; i++) {
         corrector_destroy(c->drafts[i].corrector);
         draft_file_deinit(&c->drafts[i].rows);
+        draft_file_deinit(&c->drafts[i].extra);
     }
     memory_free(c->drafts);
     c->drafts = NULL;
@@ -291,6 +294,10 @@ static void begin_drafts(struct corrections *c, const char *folder, const char *
             OWNED char *path = text_format("%s/%" PRIu32 ".rows", folder, i);
             draft_file_init(&c->drafts[i].rows, path, c->compared->outputs[i].view->framing);
         }
+        if (folder != NULL && c->options.rebuild.size > 0) {
+            OWNED char *path = text_format("%s/%" PRIu32 ".extra", folder, i);
+            draft_file_init(&c->drafts[i].extra, path, c->compared->outputs[i].view->framing);
+        }
     }
     if (folder != NULL) {
         draft_file_init(&c->list, list, ROWS_LINES);
@@ -403,12 +410,18 @@ static int correct_output(struct corrections *c, uint32_t index, bool is_last, b
     struct correction_counts counts;
     in.rows = sink_of(&d->rows);
     in.list = sink_of(&c->list);
+    in.extra = sink_of(&d->extra);
     int rc = corrector_run(d->corrector, &in, is_last, &counts, e);
     rc = rc == 0 && path != NULL ? draft_file_settle(&d->rows, false, e) : rc;
     if (rc == 0 && counts.rows > 0) {
         struct correction *own = &c->result.outputs[o->after - c->compared->script->outputs];
         own->row_count = counts.rows;
         own->path = path == NULL ? NULL : memory_text(path);
+    }
+    rc = rc == 0 && d->extra.path != NULL ? draft_file_settle(&d->extra, false, e) : rc;
+    if (rc == 0 && counts.extra > 0 && o->after != NULL) {
+        c->result.outputs[o->after - c->compared->script->outputs].extra_path =
+            memory_text(d->extra.path);
     }
     c->result.listed += counts.stale + counts.extra + counts.missing;
     *needs_earlier =

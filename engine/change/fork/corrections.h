@@ -32,6 +32,7 @@ struct correction {
     char *path;      /**< of a file with its rows, in the framing of workers; NULL: it gets none */
     uint16_t number; /**< of the output in the fork's store */
     uint64_t row_count;
+    char *extra_path; /**< of a rebuild: likewise, with the rows that are listed as extra */
 };
 
 struct corrections_result {

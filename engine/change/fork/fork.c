@@ -170,7 +170,7 @@ int fork_next(struct fork *f, struct fork_frame *frame, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    check(head.kind <= FORK_REACHED);
+    check(head.kind <= FORK_LISTED);
     bool has_records = head.kind == FORK_END || head.kind == FORK_PROGRESS;
     *frame = (struct fork_frame){
         .kind = (enum fork_frame_kind)head.kind,

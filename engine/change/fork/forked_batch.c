@@ -379,7 +379,9 @@ static int repeat_rebuild(struct forked *f, const struct past_batch *b, struct e
     rc = follow_recorded_script(f, b, e);
     rc = rc == 0 ? change_script(f, &note, e) : rc;
     rc = rc == 0 ? begin_frames(f, e) : rc;
-    rc = rc == 0 ? forked_send_corrections(&f->out, &f->now->driver.commit, &note, e) : rc;
+    rc = rc == 0
+             ? forked_send_corrections(&f->out, &f->now->driver.commit, &note, f->first_number, e)
+             : rc;
     return rc == 0 ? forked_send_mark(f, FORK_END, 0, e) : rc;
 }
 
@@ -389,6 +391,7 @@ int forked_run_batch(struct forked *f, const struct past_batch *b, struct error 
     if (b->index > f->start.linked && past_find(b, PAST_REPAIR, 0).data != NULL) {
         return error_set(e, MILL_EREFUSED, "the job was repaired meanwhile; try again");
     }
+    f->first_number = b->index == f->start.first ? b->number : f->first_number;
     if (is_rebuild(b) && !is_for_new_script(f, b)) {
         return repeat_rebuild(f, b, e);
     }

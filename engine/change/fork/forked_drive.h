@@ -42,6 +42,8 @@ struct forked {
     sem_t wake;
     bool is_over;
     struct error error;
+
+    uint64_t first_number; /* of the span's first batch, once that has begun */
 };
 
 /** Return the value for f->callbacks. */

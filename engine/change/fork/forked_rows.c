@@ -222,16 +222,19 @@ static int send_correction(struct forked_out *out, struct commit *c, const struc
 {
     const struct graph *g = c->job->graph;
     bool has_letters = s->member == REBUILT_LETTERS;
-    struct wire_head head = {.kind = has_letters ? FORK_FAILED : FORK_ROWS,
+    struct wire_head head = {.kind = has_letters              ? FORK_FAILED
+                                     : s->kind == PAST_LISTED ? FORK_LISTED
+                                                              : FORK_ROWS,
                              .output = has_letters ? g->dead_letters : s->member};
     const struct graph_output *o = &g->outputs[head.output];
     if (o->is_left_out || o->rows_from_ms != 0 || (has_letters && !g->is_partial)) {
         return 0;
     }
     if (s->bytes.size < sizeof(uint64_t)) {
-        forked_note(out, text_format("%s: the rebuild in batch %" PRIu64 " gave it more rows than "
-                                     "the past keeps, so its keys may stay as that left them",
-                                     o->label, out->batch.number));
+        forked_note(out,
+                    text_format("%s: the rebuild in batch %" PRIu64 " corrected more rows than "
+                                "the past keeps, so it may stay as that left it",
+                                o->label, out->batch.number));
         return 0;
     }
     OWNED_BUFFER rows = {.max = WIRE_BYTES_MAX};
@@ -239,13 +242,40 @@ static int send_correction(struct forked_out *out, struct commit *c, const struc
     return rc == 0 ? send_whole(out, c, head, &rows, e) : rc;
 }
 
-int forked_send_corrections(struct forked_out *out, struct commit *c, const struct recorded *note,
-                            struct error *e)
+static bool counts_rows(const struct graph *g, const struct past_section *s)
 {
+    if (s->member == REBUILT_LETTERS || g->outputs[s->member].is_left_out ||
+        g->outputs[s->member].rows_from_ms != 0) {
+        return false;
+    }
+    struct row_view *view = row_view_create(&g->outputs[s->member]);
+    bool has_keys = row_view_has_keys(view);
+    row_view_destroy(view);
+    return !has_keys;
+}
+
+/* A listed row from before the span would seem to be missing, and be sent again. */
+int forked_send_corrections(struct forked_out *out, struct commit *c, const struct recorded *note,
+                            uint64_t first, struct error *e)
+{
+    struct slice repair = past_find(note->batch, PAST_REPAIR, 0);
+    uint64_t rebuilt_from = repair.size < sizeof(uint64_t) ? first : bytes_get_u64(repair.data);
+    bool is_covered = first <= rebuilt_from;
+    bool is_unsure = false;
     struct past_section s;
     int rc = 0;
     for (size_t at = 0; rc == 0 && past_next_section(note->batch, &at, &s);) {
-        rc = s.kind == PAST_CORRECTIONS ? send_correction(out, c, &s, note->blobs, e) : 0;
+        bool has_rows = s.kind == PAST_CORRECTIONS || s.kind == PAST_LISTED;
+        is_unsure = is_unsure || (has_rows && !is_covered && counts_rows(c->job->graph, &s));
+        if (has_rows && (is_covered || s.kind == PAST_CORRECTIONS)) {
+            rc = send_correction(out, c, &s, note->blobs, e);
+        }
+    }
+    if (is_unsure) {
+        forked_note(out, text_format("the rebuild in batch %" PRIu64 " has corrected rows from "
+                                     "batch %" PRIu64 " on. This span begins later, so rows "
+                                     "without a key may be taken for wrong ones",
+                                     note->batch->number, rebuilt_from));
     }
     return rc;
 }

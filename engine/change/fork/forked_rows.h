@@ -39,9 +39,12 @@ int forked_send_script(struct forked_out *out, const struct forked_script *s, st
 int forked_send_rows(struct forked_out *out, struct commit *c, struct error *e);
 /** As forked_send_rows, but only those of outputs with keys. */
 int forked_send_keyed_rows(struct forked_out *out, struct commit *c, struct error *e);
-/** Send the rows that the note of a rebuild has. `c` is of the note's script. */
+/**
+ * Send the rows that the note of a rebuild has. `c` is of the note's script.
+ * @param first  the number of the span's first batch
+ */
 int forked_send_corrections(struct forked_out *out, struct commit *c, const struct recorded *note,
-                            struct error *e);
+                            uint64_t first, struct error *e);
 
 /**
  * Compare a batch with its record, after the script that ran it has committed it again.

@@ -24,7 +24,8 @@ enum fork_frame_kind {
     FORK_END,      /**< `batch` is committed; it has read `records` */
     FORK_NOTE,     /**< `bytes`: a sentence for the user */
     FORK_PROGRESS, /**< `batch`, which is before the span's first, was run for its state */
-    FORK_REACHED   /**< the fork has run all that it was told to, and waits */
+    FORK_REACHED,  /**< the fork has run all that it was told to, and waits */
+    FORK_LISTED    /**< as FORK_ROWS, for earlier rows that a rebuild has listed as extra */
 };
 
 struct fork_output {

@@ -36,8 +36,9 @@ enum past_section_kind {
     PAST_SILENCE = 14,  /**< u8: what the batch did with idle times (epoch/silence.h) */
     PAST_TIMES =
         15, /**< of an event time, by its number: struct recorded_times (epoch/recording.h) */
-    PAST_REBUILD = 16,    /**< no bytes: the PAST_REPAIR of this note was a rebuild (rebuilt.h) */
-    PAST_CORRECTIONS = 17 /**< u64: the blob of the rows that this rebuild gave an output */
+    PAST_REBUILD = 16,     /**< no bytes: the PAST_REPAIR of this note was a rebuild (rebuilt.h) */
+    PAST_CORRECTIONS = 17, /**< u64: the blob of the rows that this rebuild gave an output */
+    PAST_LISTED = 18       /**< likewise, of the rows that it listed as extra */
 };
 
 struct past_batch {

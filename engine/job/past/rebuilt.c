@@ -157,18 +157,19 @@ static int put_blob(const struct data_folder *d, struct slice bytes, char name[s
 }
 
 /* @param rc  of reading the rows. A section without bytes says that they were too many */
-static int add_rows(const struct data_folder *d, struct past_batch *note, uint32_t member,
-                    const struct buffer *rows, int rc, struct error *e)
+static int add_rows(const struct data_folder *d, struct past_batch *note,
+                    enum past_section_kind kind, uint32_t member, const struct buffer *rows, int rc,
+                    struct error *e)
 {
     char name[sizeof(uint64_t)];
     if (rc == MILL_ELIMIT) {
-        past_add(note, PAST_CORRECTIONS, member, (struct slice){"", 0});
+        past_add(note, kind, member, (struct slice){"", 0});
         return 0;
     }
     rc = rc == 0 && rows->size > 0 ? put_blob(d, buffer_slice(rows), name, e) : rc;
     if (rc == 0 && rows->size > 0) {
         past_add(note, PAST_BLOB, 0, (struct slice){name, sizeof name});
-        past_add(note, PAST_CORRECTIONS, member, (struct slice){name, sizeof name});
+        past_add(note, kind, member, (struct slice){name, sizeof name});
     }
     return rc;
 }
@@ -184,12 +185,16 @@ static int add_blobs(const struct data_folder *d, struct past_batch *note, struc
         OWNED char *path =
             text_format("%s/" STORE_SWAP_FOLDER "/" REBUILT_ROWS_FOLDER "/%" PRIu32, d->path, i);
         OWNED_BUFFER rows = {.max = ROWS_BYTES_MAX};
-        rc = add_rows(d, note, i, &rows, read_if_any(path, &rows, e), e);
+        OWNED char *extra = text_format("%s" REBUILT_EXTRA_ENDING, path);
+        OWNED_BUFFER listed = {.max = ROWS_BYTES_MAX};
+        rc = add_rows(d, note, PAST_CORRECTIONS, i, &rows, read_if_any(path, &rows, e), e);
+        rc = rc == 0 ? add_rows(d, note, PAST_LISTED, i, &listed, read_if_any(extra, &listed, e), e)
+                     : rc;
     }
     struct letters l = {.data = d, .text = {.max = ROWS_BYTES_MAX}, .e = e};
     if (rc == 0) {
         rc = read_folder(&l, "dead_letters");
-        rc = add_rows(d, note, REBUILT_LETTERS, &l.text, rc, e);
+        rc = add_rows(d, note, PAST_CORRECTIONS, REBUILT_LETTERS, &l.text, rc, e);
     }
     buffer_deinit(&l.text);
     return rc;

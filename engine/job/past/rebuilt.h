@@ -4,11 +4,13 @@
  *
  *     C────────C────────┤note C────►    a fork that runs the past goes on from that checkpoint
  *
- * The note has the rows that the rebuild gave each output (PAST_CORRECTIONS), so that the past
- * still tells what the outputs have got. The folder of the takeover has:
+ * The note has the rows that the rebuild gave each output (PAST_CORRECTIONS), and those that it
+ * listed as extra (PAST_LISTED). So the past still tells what the outputs have. The folder of the
+ * takeover has:
  *
  *     note, script            the note without those rows, and its script's blob (script.h)
  *     rows/<index>            the corrections
+ *     rows/<index>.extra      the listed rows
  *     dead_letters/           of the part that was run, with the new script
  *     ran/dead_letters/       the same with the scripts that ran. The former replace these
  *
@@ -20,6 +22,7 @@
 #include "job/start/job.h"
 
 #define REBUILT_ROWS_FOLDER   "rows"
+#define REBUILT_EXTRA_ENDING  ".extra"
 #define REBUILT_BEFORE_FOLDER "ran"
 /** The member of PAST_CORRECTIONS for dead letters. */
 #define REBUILT_LETTERS UINT32_MAX

@@ -267,6 +267,9 @@ static int write_corrections(struct repair *r, struct takeover_plan *plan, struc
         OWNED char *to = text_format("%s/" TAKEOVER_ROWS_FOLDER "/%" PRIu32, r->folder, i);
         plan->row_counts[i] = c->path == NULL ? 0 : c->row_count;
         rc = c->path == NULL ? 0 : disk_rename(&disk_real, c->path, to, e);
+        OWNED char *extra = text_format("%s" REBUILT_EXTRA_ENDING, to);
+        rc = rc != 0 || c->extra_path == NULL ? rc
+                                              : disk_rename(&disk_real, c->extra_path, extra, e);
     }
     return rc;
 }
