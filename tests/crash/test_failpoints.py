@@ -281,6 +281,7 @@ def every_failpoint_was_reached(place):
     names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
     names = [n for n in names if not n.startswith(("cluster_", "kafka_"))]  # tests/kafka has those
     repairs = {n for n in names if n.startswith(("repair_", "swap_"))}  # test_repairs.py
+    repairs |= {n for n in names if n.startswith("rebuild_")}  # test_rebuilds.py
     repairs |= {n for n in names if n.startswith("retry_")}  # test_retries.py
     repairs |= {n for n in names if n.startswith(("backup_", "restore_"))}  # test_backups.py
     check(len(names) > 20, "the build lists only {} failpoints: {}", len(names), names)

@@ -1,5 +1,5 @@
-"""What `run`, `law`, `repair` and `flink` share: the programs, disorder, a kill, what was published, and
-the loop over seeds."""
+"""What `run`, `law`, `repair`, `rebuild` and `flink` share: the programs, disorder, a kill, what was
+published, and the loop over seeds."""
 import collections
 import concurrent.futures
 import json
