@@ -173,7 +173,9 @@ def a_removed_named_stateful_operator_is_refused_by_its_name(place):
     job = Reloads(place)
     job.run(sums(":named('sums')"), "a 1\n").exits(0)
     job.refused("lines:to_files('out')", "sums", "--drop-state sums")
-    job.refused(sums(":named('other')", out="out2"), "sums", r'was = "sums"')
+    job.refused(counts(":named('other')"), "sums", r'was = "sums"')
+    job.run(sums(":named('other')"), "a 2\n").exits(0)  # it computes the same
+    check_equal(job.rows()[-1], [b"a", 3], "the total")
 
 
 @test

@@ -188,7 +188,7 @@ def a_reload_says_it_too_and_also_beforehand(place):
     write_script(place, after)
     for words in ["--check"], []:
         end = place.run("reload", *words, "job").exits(0)
-        check("! " + said in end.out.decode() + end.err, "it is not said: {}", end.describe())
+        check(re.search(said, end.out.decode()), "it is not said: {}", end.describe())
     running.signal(15).wait().exits(0)
 
 

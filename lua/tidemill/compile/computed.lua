@@ -116,8 +116,6 @@ end
 local function object_text(object)
    local texts = { text_tools.describe(object) }
    for key, value in next, object do
-      local is_array = type(value) == "cdata" and tostring(abi.ffi.typeof(value)):find("%[%?%]>$")
-      if is_array then value = abi.ffi.string(value, abi.ffi.sizeof(value)) end
       if PLAIN[type(value)] then texts[#texts + 1] = text_of(key) .. text_of(value) end
    end
    table.sort(texts)

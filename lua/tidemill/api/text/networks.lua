@@ -30,15 +30,16 @@ end
 
 local function make(list)
    local ranges, count = ffi.gc(C.mill_networks_create(), C.mill_networks_destroy), 0
+   local hash = 0 -- tells it from other networks in a lineage (compile/computed.lua)
    for _, text in pairs(list) do
       if type(text) ~= "string" then refuse("mill.network", "a network", text) end
       if not C.mill_networks_add(ranges, text, #text, calls.buffer) then
          options.fail("mill.network: %q %s", text:sub(1, SHOWN_BYTES), calls.result("mill.network"))
       end
-      count = count + 1
+      count, hash = count + 1, (hash + C.mill_hash(text, #text) % 2 ^ 52) % 2 ^ 52
    end
    C.mill_networks_finish(ranges)
-   return setmetatable({ ranges = ranges, count = count }, Network)
+   return setmetatable({ ranges = ranges, count = count, hash = hash }, Network)
 end
 
 local of_text = calls.cached(function(text) return make { text } end)
