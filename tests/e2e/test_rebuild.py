@@ -13,7 +13,7 @@ import sqlite3
 import oracle
 import stepping
 import web_server
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, hear_sighup, test, wait_until
 from watched import Watched
 
 FILES = 'job:file_stream("in", { format = "json" })'
@@ -223,6 +223,15 @@ def a_change_is_found_that_is_easy_to_miss(place, where):
     shop.step().says("warning: ! running_sum")
 
 
+@test
+def drop_state_holds_for_an_operator_that_only_has_another_name(place):
+    shop = Shop(place, TOTAL)
+    shop.step()
+    shop.write(TOTAL.replace('"total"', '"again"') + VISITS)
+    shop.step("--drop-state", "total").says('"total" is dropped')
+    check_equal(shop.table(), {"early": 1, **shop.totals(first=4)}, "the totals")
+
+
 # --- rebuilding -----------------------------------------------------------------------------------
 
 @test(each=["run", "reload", "reload of a stopped job", "attach", "SIGHUP", "undo"])
@@ -239,7 +248,8 @@ def a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
         shop.start()
         place.run("undo", "job", "--rebuild").exits(0)
     else:
-        shop.job = stepping.start(place, "--stored", 1, "job.lua")
+        shop.job = stepping.start(place, "--stored", 1, "job.lua", preexec_fn=hear_sighup,
+                                  start_new_session=True)
         shop.job.advance()
         if how == "SIGHUP":
             shop.job.signal(signal.SIGHUP).wait_for_text("reloaded .*job.lua")

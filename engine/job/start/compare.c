@@ -321,13 +321,25 @@ static bool same_graph(const struct identity_set *a, const struct identity_set *
     return rc == 0 && left.size == right.size && memcmp(left.data, right.data, left.size) == 0;
 }
 
+/* Whether the match has found more than other names. */
+static bool has_other_members(const struct job *job)
+{
+    bool has = false;
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        const struct identity *i = &job->identities.items[k];
+        const struct identity *o = identity_numbered(&job->changes.before, i->category, i->number);
+        has = has || o == NULL || o->is_present != i->is_present;
+    }
+    return has;
+}
+
 static int match_or_drop(struct job *job, struct error *e)
 {
     int rc = check_overrides(job, OVERRIDE_DROP_STATE, e);
     rc = rc == 0 ? match(job, e) : rc;
     /* In a cluster, --drop-state also holds if only the name changes: its changelog may be lost. */
     bool is_cluster = job->graph->cluster.count > 0;
-    bool may_drop = is_cluster || state_changes_have(job, STATE_REBUILT);
+    bool may_drop = is_cluster || has_other_members(job);
     if ((rc == MILL_EREFUSED || (rc == 0 && may_drop)) && mark_dropped(job)) {
         rc = match(job, e);
     }
