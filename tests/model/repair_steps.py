@@ -116,7 +116,9 @@ class Steps:
         failpoint = ""
         moment = r.uniform(0.3, 1.8) * self.diff_s
         if r.random() < (0.25 if job.live else 0.6):
-            names = [] if job.live else [*self.of_takeover, *self.of_takeover, *running.FAILPOINTS]
+            # These kill a fork, after which a start would go on without its rebuild.
+            of_batches = running.FAILPOINTS * (words[0] != "run")
+            names = [] if job.live else [*self.of_takeover, *self.of_takeover, *of_batches]
             failpoint, victims = f"{r.choice(['repair_while_held', *names])}:kill@1", []
         command = Process(job, words, failpoint)
         if victims and not command.has_ended(moment):
