@@ -54,8 +54,10 @@ def check_tables(folder: Path, events: list[tuple[int, int]]) -> None:
             if value % 1000 == 0:
                 wanted[key] = sums[key]
         with contextlib.closing(sqlite3.connect(folder / "job.db")) as db:
-            if dict(db.execute(f"SELECT key, sum FROM b{branch}")) != wanted:
-                raise Failure(f"the table b{branch} is wrong; see {folder}")
+            exists = db.execute(f"PRAGMA table_info(b{branch})").fetchall()  # with its first row
+            came = dict(db.execute(f"SELECT key, sum FROM b{branch}")) if exists else {}
+        if came != wanted:
+            raise Failure(f"the table b{branch} is wrong; see {folder}")
 
 
 def kept_states(program: Path, folder: Path) -> list[str]:
