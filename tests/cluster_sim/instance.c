@@ -89,7 +89,7 @@ static void on_command(uv_async_t *notice)
     }
     r->before = running_script(r);
     reload_begin(&r->runner, r->command == COMMAND_UNDO ? previous_version : from_file,
-                 &(struct reload_watcher){r, on_said, NULL, on_reloaded});
+                 &(struct reload_watcher){r, on_said, NULL, on_reloaded, NULL});
 }
 
 const struct script *instance_script(const struct instance *i)

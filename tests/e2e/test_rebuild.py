@@ -171,6 +171,15 @@ def other_code_that_gives_the_same_is_no_change(place, how):
 
 
 @test
+def the_records_of_earlier_runs_stay_in_the_sample(place):
+    shop = Shop(place, TOTAL)
+    shop.step()
+    shop.step()
+    shop.write(TOTAL.replace("e.cents", "math.max(e.cents, 2)"))
+    shop.step().says("! total")
+
+
+@test
 def a_check_that_no_longer_fails_is_reported_as_a_rule(place):
     shop = Shop(place, TOTAL.replace("return", "if e.cents == 2 then error('odd') end return"))
     shop.step()
@@ -456,6 +465,16 @@ def a_job_without_a_past_is_not_advised_to_rebuild(place):
     shop.write(doubled(TOTAL), "keep = false")
     end = shop.reload("--rebuild").exits(3).says("keeps no past").says_not("--rebuild")
     shop.reload("--rebuild", *advice_of(end, "--reset-state")).exits(0)
+
+
+@test
+def a_new_state_that_could_not_be_filled_is_filled_later(place):
+    shop = Shop(place, VISITS)
+    shop.step("--allow", "io")
+    shop.write(VISITS + "\n" + TOTAL)
+    shop.step("--rebuild", "--allow", "io").says("cannot rebuild")
+    shop.once("--rebuild", "--allow", "io", "--run-unsafe").exits(0)
+    shop.check_table(1)
 
 
 @test

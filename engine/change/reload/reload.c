@@ -612,6 +612,7 @@ static void on_comparable(void *context)
         return;
     }
     say_changes(x);
+    recent_file_save(&r->now->job, &x->runner->recent); /* another script may begin them again */
     if (x->is_check) {
         end(x, NULL);
     } else {

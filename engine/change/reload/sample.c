@@ -120,6 +120,21 @@ static bool has_compared_texts(const char *change, struct slice recent)
     return has_all;
 }
 
+/* Older records may take another branch of changed code that compares. If the past can tell that
+ * for sure, and a rebuild is wanted anyway, the sample does not decide. */
+static bool is_left_to_rebuild(const struct job *job, uint32_t stage)
+{
+    static const char *const signs[] = {" == ", " < ", " <= ", " > ", " >= "};
+    const struct state_decision *d = &job->states[stage];
+    uint64_t since = state_changes_predecessor(job, stage)->history.since;
+    bool compares = false;
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
+        compares = compares || strstr(d->lineage.what, signs[i]) != NULL;
+    }
+    return compares && state_is_built(d) &&
+           job->options.review->kept_from <= (since > 0 ? since : 1);
+}
+
 void sample_run(struct trials *all, const struct job *job, const struct source_text *ran,
                 struct slice recent, struct job_review *review)
 {
@@ -132,6 +147,7 @@ void sample_run(struct trials *all, const struct job *job, const struct source_t
         bool is_untried = job->states[i].lineage.has_fold && new.calls[i] == 0 &&
                           settings_flag(&job->graph->stages[i].settings, "is_by_time");
         if (new.keys[i] > 0 && new.hashes[i] == old.hashes[i] && !is_untried &&
+            !is_left_to_rebuild(job, i) &&
             has_compared_texts(job->states[i].lineage.what, recent)) {
             review->same[review->same_count++] = state_changes_predecessor(job, i)->number;
         }

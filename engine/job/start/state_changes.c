@@ -276,7 +276,7 @@ static int begin_again(struct deciding *d, struct error *e)
 }
 
 /* A user who agrees to a repair has seen what it changes, so a fork leaves no trouble. */
-static void note_mixed(struct deciding *d)
+static void note_mixed(struct deciding *d, const char *why)
 {
     struct identity *i = d->state;
     int64_t latest_ms = stored_times_of(d->job, d->stage).latest_ms;
@@ -285,7 +285,7 @@ static void note_mixed(struct deciding *d)
     d->up->mixed_until_ms = is_endless ? INT64_MAX : state_memory_until(d->stage, latest_ms);
     if (!is_fork(d->job)) {
         memory_free(i->mixed);
-        i->mixed = memory_text(d->change->lineage.what);
+        i->mixed = memory_text(why);
         i->history.mixed_until_ms = d->up->mixed_until_ms;
     }
 }
@@ -298,7 +298,7 @@ static int apply(struct deciding *d, struct error *e)
         d->state->history.was_reset = false;
     }
     if (outcome == STATE_MIXED) {
-        note_mixed(d);
+        note_mixed(d, d->change->lineage.what);
     } else if (outcome == STATE_ACCEPTED) {
         memory_free(d->state->mixed);
         d->state->mixed = NULL;
@@ -308,7 +308,14 @@ static int apply(struct deciding *d, struct error *e)
     d->up->has_tried = d->up->has_tried || outcome == STATE_TRIED;
     d->up->has_changed = d->up->has_changed || (differs && outcome != STATE_TRIED);
     d->up->is_built = state_is_built(d->change) || (d->up->is_built && is_cache(d->state));
-    return outcome >= STATE_NEW ? begin_again(d, e) : 0;
+    int rc = outcome >= STATE_NEW ? begin_again(d, e) : 0;
+    const struct job_review *review = d->job->options.review;
+    if (outcome == STATE_NEW && review != NULL && review->has_failed && review->kept_from > 0 &&
+        has_memory(d) && d->up->has_old_source) {
+        note_mixed(d, "it was to be built from the past, and lacks the earlier records");
+        d->state->history.since = 1;
+    }
+    return rc;
 }
 
 static int decide_stage(struct job *job, uint32_t stage, struct upstream *up, struct error *e)

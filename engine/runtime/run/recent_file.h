@@ -15,7 +15,7 @@
 
 /** Append the file. */
 void recent_file_read(const struct data_folder *d, struct buffer *into);
-/** Append what the file would be now. A source without new records keeps those of the file. */
+/** Append what the file would be now. The records of the file stay while there is room. */
 void recent_file_collect(const struct job *job, struct recent_records *recent, struct buffer *into);
 /** Write the file, if the job keeps a past. */
 void recent_file_save(const struct job *job, struct recent_records *recent);
