@@ -138,7 +138,7 @@ static void finish(struct reload *x, const struct error *e)
     }
     const struct reload_watcher *w = &x->watcher;
     uint64_t epoch = r->now->driver.last.number;
-    if (has_plan && w->plans != NULL && pack_is_true(buffer_slice(&x->request), "takes_plan")) {
+    if (has_plan && w->plans != NULL) {
         w->plans(w->context, buffer_slice(&x->review.plan));
     } else if (has_plan && !x->is_check) {
         rebuild_child_start(r, buffer_slice(&x->review.plan), w);

@@ -31,7 +31,6 @@
  *                 check    true: only compare
  *                 saved    true: --watch asks, not a user, so a withdrawn text is refused
  *                 rebuild  true: as with on_change = "rebuild", and for mixed states too
- *                 takes_plan   true: see reload_watcher.plans
  *                 test     true: run the script's own tests first
  */
 void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher);

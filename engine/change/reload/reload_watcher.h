@@ -18,7 +18,7 @@ struct reload_watcher {
      * @param e  NULL, or why the job goes on as before
      */
     void (*ended)(void *context, uint64_t epoch, const struct error *e);
-    /** In place of `ended`, if the request has takes_plan: the caller is to carry out this plan
+    /** In place of `ended`, if states are to be rebuilt: the caller carries out this plan
      *  (rebuild_plan.h). NULL: the job does that itself (rebuild_child.h). */
     void (*plans)(void *context, struct slice plan);
 };

@@ -296,6 +296,7 @@ const struct control_method inspect_methods[] = {
     {"pause", pause_job, NULL},
     {"profile", inspect_profile, NULL},
     {"reload", NULL, reload},
+    {"rebuild", NULL, reload}, /* an earlier version would ignore the name in a request */
     {"repair", NULL, running_repair},
     {"resume", resume, NULL},
     {"retry", NULL, retry},

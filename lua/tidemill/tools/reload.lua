@@ -34,8 +34,8 @@ function M.main(options, request)
    local unread = named_script.put_into(request)
    if unread then return 2, unread end
    named_script.put_link_into(request, options.data)
-   request.takes_plan = true
-   local epoch, err, code = engine.ask(options.data, "reload", request, say)
+   local verb = request.rebuild and "rebuild" or "reload"
+   local epoch, err, code = engine.ask(options.data, verb, request, say)
    if type(epoch) == "string" then
       named_script.warn_of_service(options.data, request)
       return rebuild.reload(options, epoch, request.choices)

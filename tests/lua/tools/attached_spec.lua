@@ -43,9 +43,9 @@ describe("the functions of a running job", function()
 
    it("reload and undo", function()
       call("undo", { 7 })
-      assert.same({ stored = 2, takes_plan = true }, engine.asked.fields)
+      assert.same({ stored = 2 }, engine.asked.fields)
       call("reload", { 7 }, "other.lua")
-      assert.same({ script = "/real/other.lua", takes_plan = true }, engine.asked.fields)
+      assert.same({ script = "/real/other.lua" }, engine.asked.fields)
    end)
 end)
 

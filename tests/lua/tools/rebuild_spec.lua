@@ -39,7 +39,7 @@ describe("for a reload", function()
    it("a failure names the way on, if there is one", function()
       answer = { 3, "too short", "--keep-state a" }
       assert.same(
-         { 3, "cannot rebuild: too short\nTo reload without a rebuild, add --keep-state a" },
+         { 3, "cannot rebuild: too short\nTo go on without a rebuild, reload with --keep-state a" },
          { rebuild.reload({ data = "d" }, "plan") })
       answer = { 1, "the disk is full" }
       assert.same(answer, { rebuild.reload({ data = "d" }, "plan") })
@@ -73,7 +73,7 @@ describe("for a stopped job", function()
       assert.same({ 3, "refused" }, { stopped(nil, "refused", 3) })
       local code, _, err = half.capture(stopped, false)
       assert.equal(0, code)
-      assert.matches("no state is to be rebuilt", err)
+      assert.matches("nothing has changed", err)
       assert.is_nil(given)
    end)
 

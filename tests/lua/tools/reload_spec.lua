@@ -15,7 +15,7 @@ describe("a reload", function()
       assert.equal("= total: keeps its state\n", out)
       assert.equal("tidemill: reloaded, from batch 7 on\n", err)
       assert.same({ data = "d", verb = "reload",
-         fields = { script = "/real/job.lua", takes_plan = true } }, engine.asked)
+         fields = { script = "/real/job.lua" } }, engine.asked)
    end)
 
    it("adopts the script by its whole path, too", function()

@@ -1,5 +1,6 @@
 -- Goal: the lineage of a window has what its aggregate keeps, and not what is only done to its
 -- result. Method: the lineages of a job before and after an edit.
+local aggregates = require "tidemill.api.aggregates"
 local lineages = require "lineages"
 local traced = require "tidemill.api.stages.traced"
 
@@ -18,9 +19,9 @@ it("each aggregate of summarize has an item with what it reads", function()
 end)
 
 it("a histogram's bounds are part of its kind", function()
-   assert.equal("sum", traced.kind_of { kind = "sum" })
+   assert.equal("sum", aggregates.kind_of { kind = "sum" })
    assert.equal("histogram {0.1, 5}",
-      traced.kind_of { kind = "histogram", asked = { numbers = { 0.1, 5 } } })
+      aggregates.kind_of { kind = "histogram", asked = { numbers = { 0.1, 5 } } })
 end)
 
 it("a count does not depend on the values", function()
