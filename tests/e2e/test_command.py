@@ -63,7 +63,7 @@ def shells_complete_commands_options_and_jobs(place, shell):
     place.write(".tidemill/words/store/x", "")
     place.write("script", place.run("completion", shell).exits(0).out)
     for words, wanted in {"tidemill rep": ["repl", "replay"], "tidemill stats wo": ["words"],
-                          "tidemill run --keep": ["--keep-open"], "tidemill run --superv": [],
+                          "tidemill run --keep-o": ["--keep-open"], "tidemill run --superv": [],
                           "tidemill run --clock v": ["virtual"]}.items():
         ends = ["--"] if shell == "bash" else []
         end = place.run("-c", COMPLETE[shell], *ends, *words.split(), program=f"/usr/bin/{shell}")

@@ -1,9 +1,11 @@
 """All instances of a cluster run one script. clicks.py checks that no two versions overlap."""
+import json
+import re
 import signal
 
 import broker
 from fleet import Fleet, version
-from harness import DEBUG, test
+from harness import DEBUG, check, test
 
 SEEN = 'words:update_state_by_key(function() return 1 end):named("seen"):print(1)\nreturn job'
 
@@ -65,6 +67,29 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
         fleet.start("b").wait_for_text("runs the cluster's script")
         fleet.stop("a").exits(0)
         fleet.wait_for_shares("bc")
+        fleet.finish()
+
+
+@test
+def a_cluster_tells_a_changed_meaning_and_cannot_rebuild(place):
+    def troubles(name):
+        return [one["kind"] for one in json.loads(place.run("errors", "--data", name, "--json").out)]
+
+    def wait_for_trouble(is_there):
+        fleet.wait_until(lambda: all(("state_mixed" in troubles(name)) == is_there for name in "ab"),
+                         "all instances know whether the state is mixed")
+
+    with Fleet(place, broker.shared()) as fleet:
+        start_two(fleet, script=with_state(1))
+        fleet.wait_for_results()
+        for number, option in (2, "--keep-state"), (3, "--reset-state"):
+            edited = with_state(number).replace("return 1 end", f"return {number} end")
+            fleet.reload("a", edited, "--rebuild").exits(3).says("a cluster keeps no past", option)
+            end = fleet.reload("a", edited).exits(0)
+            check(re.search(rb"(?s)! seen .*A cluster keeps no past", end.out), "it says {}", end.out)
+            wait_for_trouble(True)
+            fleet.reload("a", edited, option, "seen").exits(0)
+            wait_for_trouble(False)
         fleet.finish()
 
 

@@ -138,6 +138,15 @@ local function library_name(f)
    return table.concat(texts, " ") .. (text_tools.key_of(f) or "")
 end
 
+---@param value function
+---@return string? nil: it is the script's own
+local function function_name(value)
+   local info = debug.getinfo(value, "S")
+   if field_names.of(value)[1] then return table.concat(field_names.of(value), " ") end
+   if info.what == "C" then return tostring(value):match "builtin.*" or "C" end
+   return fingerprint.is_library(value) and library_name(value) or nil
+end
+
 --- Make the function that names the values of the engine, whose insides are none of the script's.
 ---@param side_tables table[] of the plan
 ---@return fun(value: any): string?
@@ -150,13 +159,8 @@ function M.namer(side_tables)
       elseif kind == "table" then
          if rawget(value, "with") == records.with then return "mill" end
          return fingerprint.is_ours(value) and "object " .. object_text(value) or nil
-      elseif kind ~= "function" then
-         return nil
       end
-      local info = debug.getinfo(value, "S")
-      if field_names.of(value)[1] then return table.concat(field_names.of(value), " ") end
-      if info.what == "C" then return tostring(value):match "builtin.*" or "C" end
-      return fingerprint.is_library(value) and library_name(value) or nil
+      return kind == "function" and function_name(value) or nil
    end
 end
 

@@ -94,8 +94,12 @@ local function hash_plain(v)
 end
 
 function Walk:value(v, depth)
-   local kind, name = type(v), self.name_of and self.name_of(v)
-   if name then return hash("named", name) end
+   local name = self.name_of and self.name_of(v)
+   return name and hash("named", name) or self:unnamed(v, depth)
+end
+
+function Walk:unnamed(v, depth)
+   local kind = type(v)
    if kind ~= "table" and kind ~= "function" then return hash_plain(v) end
    if depth > self.depth_max or kind == "table" and is_ours(v) then return hash(kind) end
    local known = self.known[v]

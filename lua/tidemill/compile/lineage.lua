@@ -336,6 +336,16 @@ local function escaped(text)
    return (text:gsub("[%c\\]", function(c) return ("\\%03d"):format(c:byte()) end))
 end
 
+---@param w table of term_text.lua
+---@param item table
+---@return string
+local function line_of(w, item)
+   local name = (item.branch and w:hash(item.branch, "whole") .. " " or "") .. (item.name or "")
+   return table.concat({
+      item.role, item.input or 0, escaped(name), item.kind or "", w:hash(item.term, "whole"),
+      w:hash(item.term, "shape"), w:hash(item.term, "own"), w:text(item.term) }, "\t") .. "\n"
+end
+
 --- The lineage of a stage's state.
 ---@param node table
 ---@return string
@@ -347,11 +357,7 @@ function Lineage:of(node)
    self:gather(node, nil, sides, items)
    for _, item in ipairs(t.items) do items[#items + 1] = item end
    for _, item in ipairs(items) do
-      local name = (item.branch and w:hash(item.branch, "whole") .. " " or "") .. (item.name or "")
-      local line = table.concat({
-         item.role, item.input or 0, escaped(name), item.kind or "",
-         w:hash(item.term, "whole"), w:hash(item.term, "shape"), w:hash(item.term, "own"),
-         w:text(item.term) }, "\t") .. "\n"
+      local line = line_of(w, item)
       if not seen[line] then lines[#lines + 1], seen[line] = line, true end
    end
    table.sort(lines)

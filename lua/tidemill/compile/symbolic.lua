@@ -329,10 +329,13 @@ function Way:read_fields(f, arguments)
 end
 
 ---@param callee table
----@param name string
----@return boolean?
-local function is_changing(callee, name)
-   return callee.op == "constant" and (CHANGING[name] or CHANGING[callee.value])
+---@param first table? its first argument
+---@return boolean? changes that argument, boolean is a method of the state, boolean changes it
+local function effects_of(callee, first)
+   local name = (callee.name or ""):match("[%w_]*$")
+   local is_of_state = first == terms.STATE and callee.op == "field"
+   return callee.op == "constant" and (CHANGING[name] or CHANGING[callee.value]), is_of_state,
+      is_of_state and not READING[name]
 end
 
 ---@param pair table[] the terms that `emit` gets
@@ -348,11 +351,10 @@ end
 ---@return table results
 function Way:call_unseen(callee, arguments, is_of_script)
    local call = terms.make("call", nil, self:terms { callee, unpack(arguments) })
-   local name = (callee.name or ""):match("[%w_]*$")
-   local is_of_state = arguments[1] == terms.STATE and callee.op == "field"
-   local may_change = is_of_script or is_changing(callee, name)
+   local is_changing, is_of_state, changes_state = effects_of(callee, arguments[1])
+   local may_change = is_of_script or is_changing
    local results = { call, rest = call }
-   if call.has_state and (may_change or is_of_state and not READING[name]) then
+   if call.has_state and (may_change or changes_state) then
       table.insert(self.effects, call)
    end
    for _, argument in ipairs(arguments) do

@@ -69,21 +69,35 @@ end
 local function chooses_by_record(term) return term.op == "choice" and not term[1].has_state end
 
 ---@param term table
+---@param way string as for Writer:hash
+---@return string[]
+function Writer:hash_operands(term, way)
+   if term.op == "constant" then
+      return { way == "shape" and self:shape_of(term.value) or self:digest(term.value) }
+   end
+   local parts, has_only_conditions = {}, way == "shape" and chooses_by_record(term)
+   if way == "own" and term.op == "result" then return parts end
+   for i, operand in ipairs(term) do
+      parts[i] = self:hash_operand(operand, way, has_only_conditions and i > 1)
+   end
+   return parts
+end
+
+---@param operand table
+---@param way string
+---@param is_branch boolean only its conditions count
+---@return string
+function Writer:hash_operand(operand, way, is_branch)
+   return is_branch and not chooses_by_record(operand) and "" or self:hash(operand, way)
+end
+
+---@param term table
 ---@param way "whole"|"shape"|"own" shape: without constants; own: without what earlier stages read
 ---@return string
 function Writer:hash(term, way)
    local known = self.hashes[way]
    if known[term] then return known[term] end
-   local parts = {}
-   if term.op == "constant" then
-      parts[1] = way == "shape" and self:shape_of(term.value) or self:digest(term.value)
-   elseif way == "shape" and chooses_by_record(term) then
-      for i, operand in ipairs(term) do
-         parts[i] = (i == 1 or chooses_by_record(operand)) and self:hash(operand, way) or ""
-      end
-   elseif way ~= "own" or term.op ~= "result" then
-      for i, operand in ipairs(term) do parts[i] = self:hash(operand, way) end
-   end
+   local parts = self:hash_operands(term, way)
    if UNORDERED[term.op] then table.sort(parts) end
    parts[#parts + 1] = way == "shape" and term.op == "<=" and "<" or term.op
    parts[#parts + 1] = term.op ~= "constant" and term.name or ""
