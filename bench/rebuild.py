@@ -119,7 +119,7 @@ def main() -> None:
     rebuild_s = change_cpu_s(program, events, "--rebuild")
     print(f"reload --since all: {since_s:.2f} s of CPU")
     print(f"reload --rebuild: {rebuild_s:.2f} s of CPU, which is {rebuild_s / since_s:.0%} of that")
-    for each in filter(None, (program, options.older)):
+    for each in [program, *([options.older] if options.older else [])]:
         median_s = plain_reload_s(each.absolute(), events)
         print(f"a reload that changes no meaning: {1000 * median_s:.0f} ms with {each}")
 

@@ -215,7 +215,7 @@ def fresh_on_a_full_disk_removes_what_the_store_has_written(place):
     make_input(place, 1000)
     with small_disk(place / "disk", 8) as disk:
         jobs.copy_lines(place)
-        jobs.run_once(place, "job.lua", "--data", "disk/data").exits(0)
+        jobs.run_once(place, "job.lua", "--data", "disk/data", "--option", "keep=false").exits(0)
         fill(disk)
         running = place.start("run", "--once", "--fresh", "--data", "disk/data", "job.lua")
         free_space_and_wait(running, disk)
