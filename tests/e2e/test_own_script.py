@@ -24,16 +24,17 @@ def a_withdrawn_file_stays_so_when_another_file_runs(place, way):
     options = ["--adopt", "fix.lua"] if way == "reload" else ["--since", "all", "--yes"]
     s.command("reload", "shop", "fix.lua", *options).exits(0)
     total = 2 if way == "reload" else 20
+    mixed = ["state_mixed"] if way == "reload" else []
     for _ in range(2):
         job.kill()
         job = s.start()
         job.wait_for_text("shop.lua was withdrawn")
         total += 10
         s.feed("a", total)
-        check_equal(troubles(s), ["other_script"], "troubles")
+        check_equal(troubles(s), [*mixed, "other_script"], "troubles")
     s.script.write_text(text(10))
     s.command("reload", "shop", s.script).exits(0).says_not("the service starts with")
-    check_equal(troubles(s), [], "troubles")
+    check_equal(troubles(s), mixed, "troubles")
 
 
 @test(sample=0)

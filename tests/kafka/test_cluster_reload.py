@@ -73,7 +73,8 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
 @test
 def a_cluster_tells_a_changed_meaning_and_cannot_rebuild(place):
     def troubles(name):
-        return [one["kind"] for one in json.loads(place.run("errors", "--data", name, "--json").out)]
+        end = place.run("errors", "--data", f"{name}/data", "--json").exits(0)
+        return [one["kind"] for one in json.loads(end.out)]
 
     def wait_for_trouble(is_there):
         fleet.wait_until(lambda: all(("state_mixed" in troubles(name)) == is_there for name in "ab"),

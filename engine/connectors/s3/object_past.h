@@ -27,8 +27,8 @@ extern const struct source_earlier_ops object_earlier_ops;
 /* As in source_past_ops. */
 int object_past_open(struct source_finder *f, const struct source_options *o, struct error *e);
 void object_past_close(struct source_finder *f);
-int object_past_find(struct source_finder *f, const struct recorded_block *b, struct error *e);
-int object_past_take(struct source_finder *f, const struct recorded_block *b,
+int object_past_find(struct source_finder *base, const struct recorded_block *b, struct error *e);
+int object_past_take(struct source_finder *base, const struct recorded_block *b,
                      struct source_block *block, struct error *e);
-uint64_t object_past_find_line(struct source_finder *f, const struct reason_location *at,
+uint64_t object_past_find_line(struct source_finder *base, const struct reason_location *at,
                                uint64_t bytes_max);

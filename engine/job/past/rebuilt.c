@@ -156,22 +156,34 @@ static int put_blob(const struct data_folder *d, struct slice bytes, char name[s
     return blob_write(d->path, hash, bytes, e);
 }
 
-/* @param rc  of reading the rows. A section without bytes says that they were too many */
+/* A section without bytes says that the rows were too many. */
 static int add_rows(const struct data_folder *d, struct past_batch *note,
-                    enum past_section_kind kind, uint32_t member, const struct buffer *rows, int rc,
+                    enum past_section_kind kind, uint32_t member, const struct buffer *rows,
                     struct error *e)
 {
     char name[sizeof(uint64_t)];
-    if (rc == MILL_ELIMIT) {
+    if (rows == NULL) {
         past_add(note, kind, member, (struct slice){"", 0});
         return 0;
     }
-    rc = rc == 0 && rows->size > 0 ? put_blob(d, buffer_slice(rows), name, e) : rc;
+    int rc = rows->size > 0 ? put_blob(d, buffer_slice(rows), name, e) : 0;
     if (rc == 0 && rows->size > 0) {
         past_add(note, PAST_BLOB, 0, (struct slice){name, sizeof name});
         past_add(note, kind, member, (struct slice){name, sizeof name});
     }
     return rc;
+}
+
+static int add_file(const struct data_folder *d, struct past_batch *note,
+                    enum past_section_kind kind, uint32_t output, struct error *e)
+{
+    OWNED char *path =
+        text_format("%s/" STORE_SWAP_FOLDER "/" REBUILT_ROWS_FOLDER "/%" PRIu32 "%s", d->path,
+                    output, kind == PAST_LISTED ? REBUILT_EXTRA_ENDING : "");
+    OWNED_BUFFER rows = {.max = ROWS_BYTES_MAX};
+    int rc = read_if_any(path, &rows, e);
+    return rc == 0 || rc == MILL_ELIMIT ? add_rows(d, note, kind, output, rc == 0 ? &rows : NULL, e)
+                                        : rc;
 }
 
 static int add_blobs(const struct data_folder *d, struct past_batch *note, struct error *e)
@@ -182,19 +194,13 @@ static int add_blobs(const struct data_folder *d, struct past_batch *note, struc
     int rc = disk_read(&disk_real, script_path, &script, e);
     rc = rc == 0 ? put_blob(d, buffer_slice(&script), name, e) : rc;
     for (uint32_t i = 0; i < LIMIT_OUTPUTS_MAX && rc == 0; i++) {
-        OWNED char *path =
-            text_format("%s/" STORE_SWAP_FOLDER "/" REBUILT_ROWS_FOLDER "/%" PRIu32, d->path, i);
-        OWNED_BUFFER rows = {.max = ROWS_BYTES_MAX};
-        OWNED char *extra = text_format("%s" REBUILT_EXTRA_ENDING, path);
-        OWNED_BUFFER listed = {.max = ROWS_BYTES_MAX};
-        rc = add_rows(d, note, PAST_CORRECTIONS, i, &rows, read_if_any(path, &rows, e), e);
-        rc = rc == 0 ? add_rows(d, note, PAST_LISTED, i, &listed, read_if_any(extra, &listed, e), e)
-                     : rc;
+        rc = add_file(d, note, PAST_CORRECTIONS, i, e);
+        rc = rc == 0 ? add_file(d, note, PAST_LISTED, i, e) : rc;
     }
     struct letters l = {.data = d, .text = {.max = ROWS_BYTES_MAX}, .e = e};
-    if (rc == 0) {
-        rc = read_folder(&l, "dead_letters");
-        rc = add_rows(d, note, PAST_CORRECTIONS, REBUILT_LETTERS, &l.text, rc, e);
+    rc = rc == 0 ? read_folder(&l, "dead_letters") : rc;
+    if (rc == 0 || rc == MILL_ELIMIT) {
+        rc = add_rows(d, note, PAST_CORRECTIONS, REBUILT_LETTERS, rc == 0 ? &l.text : NULL, e);
     }
     buffer_deinit(&l.text);
     return rc;

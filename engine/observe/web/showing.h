@@ -25,7 +25,8 @@
 #include "observe/inspect/series_sets.h"
 #include "observe/web/charts.h"
 
-#define SHOWING_OUTPUTS_MAX (2 * LIMIT_OUTPUTS_MAX) /* of two scripts; the quietest gives way */
+#define SHOWING_OUTPUTS_MAX                                                                        \
+    ((size_t)2 * LIMIT_OUTPUTS_MAX) /* of two scripts; the quietest gives way */
 
 struct showing_output {
     uint16_t number;

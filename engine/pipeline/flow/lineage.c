@@ -35,8 +35,9 @@ static void items_deinit(struct items *list)
     memory_free(list->all);
 }
 
-#define OWNED_LINEAGE          __attribute__((cleanup(items_deinit))) struct items
-#define FOR_EACH_ITEM(i, list) for (const struct item *i = (list)->all; i != end_of(list); i++)
+#define OWNED_LINEAGE __attribute__((cleanup(items_deinit))) struct items
+#define FOR_EACH_ITEM(i, list)                                                                     \
+    for (const struct item *(i) = (list)->all; (i) != end_of(list); (i)++)
 
 static const struct item *end_of(const struct items *list)
 {

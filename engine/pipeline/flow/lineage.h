@@ -64,16 +64,16 @@ struct lineage_comparing {
 };
 
 /** @owns the caller, until lineage_change_deinit */
-struct lineage_change lineage_compare(const char *before, const char *now,
+struct lineage_change lineage_compare(const char *before_text, const char *now_text,
                                       const struct lineage_comparing *how);
 void lineage_change_deinit(struct lineage_change *c);
 
 /**
  * An aggregate that is renamed keeps its first name in the store. Return those names.
- * @param names  of `before`: a line "NAME\tSTORED NAME" for each that differs; or NULL
- * @return the same for `now`; or NULL. @owns the caller
+ * @param names  of before_text: a line "NAME\tSTORED NAME" for each that differs; or NULL
+ * @return the same for now_text; or NULL. @owns the caller
  */
-char *lineage_stored_names(const char *before, const char *names, const char *now);
+char *lineage_stored_names(const char *before_text, const char *names, const char *now_text);
 /** Return an aggregate's name in the store. @param names  may be NULL */
 struct slice lineage_stored_name(const char *names, struct slice name);
 /** The reverse of lineage_stored_name. */

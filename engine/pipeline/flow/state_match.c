@@ -253,8 +253,8 @@ static char *describe_misfit(const struct identity *o, const struct identity *i)
 char *state_match_advice(const struct identity *i)
 {
     OWNED char *word = text_shell_word(i->identity);
-    const char *past =
-        "--rebuild builds it again from the job's past, as does reload --since WHEN; ";
+    const char *past = "--rebuild builds it again from the job's past, as does "
+                       "`tidemill reload JOB --since WHEN`; ";
     return text_format("%s--reset-state %s lets it begin empty", i->has_past ? past : "", word);
 }
 

@@ -61,7 +61,7 @@ struct source_recorded {
  * @return 0, MILL_ECORRUPT. If the input is gone, next_block fails with MILL_ENOENT; if its bytes
  *         have changed, next_block or source_prepare fails. The messages are those of source_check
  */
-int source_feed(struct source *s, struct slice section, struct error *e);
+int source_feed(struct source *base, struct slice section, struct error *e);
 
 /** Tells whether recorded batches can still be read. It remembers what it has found, so asking for
  *  each batch of a day is quick. Relative paths are taken from the working folder. */

@@ -57,8 +57,8 @@ void kafka_past_describe(struct source *s, const struct source_block *block,
 
 /* As in source_past_ops. */
 int kafka_past_open(struct source_finder *f, const struct source_options *o, struct error *e);
-void kafka_past_close(struct source_finder *f);
+void kafka_past_close(struct source_finder *base);
 int kafka_past_find(struct source_finder *f, const struct recorded_block *b, struct error *e);
-int kafka_past_take(struct source_finder *f, const struct recorded_block *b,
+int kafka_past_take(struct source_finder *base, const struct recorded_block *b,
                     struct source_block *block, struct error *e);
 void kafka_past_give_back(struct source_finder *f, void *input);

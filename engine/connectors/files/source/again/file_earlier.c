@@ -92,7 +92,7 @@ int file_earlier_open(struct source_earlier *base, struct store *store, uint16_t
                       struct error *e)
 {
     struct file_earlier *x = of(base);
-    buffer_init(&x->details, 2 * FILE_RECORD_BYTES_MAX);
+    buffer_init(&x->details, (size_t)2 * FILE_RECORD_BYTES_MAX);
     x->is_border = true;
     int rc = file_registry_load(&x->registry, store_id, store, e);
     struct file_losses gone = x->registry.source.lost;

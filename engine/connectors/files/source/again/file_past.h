@@ -50,9 +50,9 @@ void file_past_describe_known(const struct known_file *known, const struct graph
 
 /* As in source_past_ops. */
 int file_past_open(struct source_finder *f, const struct source_options *o, struct error *e);
-void file_past_close(struct source_finder *f);
+void file_past_close(struct source_finder *base);
 int file_past_find(struct source_finder *f, const struct recorded_block *b, struct error *e);
-int file_past_take(struct source_finder *f, const struct recorded_block *b,
+int file_past_take(struct source_finder *base, const struct recorded_block *b,
                    struct source_block *block, struct error *e);
 void file_past_give_back(struct source_finder *f, void *input);
 uint64_t file_past_find_line(struct source_finder *f, const struct reason_location *at,
