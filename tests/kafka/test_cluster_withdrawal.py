@@ -25,7 +25,7 @@ words:map_with_state(function(word, order, state)
       local count = (state:get() or 0) / FORM + 1
       state:update(count * FORM)
       return word .. " " .. count
-   end, {{ version = FORM, {state} }}):named("{state_name}")
+   end, {{ version = FORM, {state} }}):named("{state_name}"{was})
    :to_kafka {{ brokers = brokers, topic = "{output}", format = "text" }}
 {more}
 return job
@@ -44,7 +44,7 @@ RUNS_AGAIN = "the previous script runs again"
 
 class Changing(Counting):
     def write(self, **parts):
-        plain = {"form": 1, "options": "", "before": "", "behind": ""}
+        plain = {"form": 1, "options": "", "before": "", "behind": "", "was": ""}
         self.place.write("job.lua", SCRIPT.format(**{**self.parts, **plain, **parts}))
 
     def begin(self, names="ab", **env):
@@ -95,7 +95,7 @@ def a_cluster_goes_back_after_the_withdrawn_script_has_finished_its_records(plac
     """Its records have another form, and its state another name and version."""
     job = Changing(place, broker.shared()).begin()
     job.reload(before="order = { order }", behind=f"order = order[1] {BOOM}", state_name="others",
-               form=2, state=FORTH + BACK).exits(0)
+               was=', { was = "counts" }', form=2, state=FORTH + BACK).exits(0)
     job.send().kafka.send(job.name, [{"key": "one", "value": f"x{n} !"} for n in range(600)])
     job.wait_for_all(RUNS_AGAIN)
     job.send()
