@@ -10,6 +10,7 @@
 #include "job/start/state_changes.h"
 #include "job/start/state_report.h"
 #include "job/start/versions.h"
+#include "pipeline/state/store_folder.h"
 #include "runtime/run/recent_file.h"
 
 static uint64_t find_kept_from(const struct data_folder *d)
@@ -91,7 +92,8 @@ int review_stored(struct review *x, struct trials *all, struct data_folder *d,
     if (rc == 1) {
         changes_log_states(&job);
         x->plan.max = REBUILD_PLAN_BYTES_MAX;
-        rc = rebuild_plan_make(&job, &x->plan, e);
+        rc = store_folder_settle(d->store, e); /* it is opened again for the takeover */
+        rc = rc == 0 ? rebuild_plan_make(&job, &x->plan, e) : rc;
     }
     job_close(&job);
     return rc;

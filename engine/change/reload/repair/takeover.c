@@ -24,6 +24,7 @@
 #include "job/start/withdrawn.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/store_folder.h"
 
 #define RECORD_BYTES_MAX 1024
 
@@ -85,7 +86,8 @@ static int graft(struct data_folder *d, struct rebuild_plan *plan, uint64_t *num
     OWNED char *copy = text_path(d->path, STORE_SWAP_FOLDER "/store");
     OWNED char *built = text_path(d->path, STORE_SWAP_FOLDER "/" TAKEOVER_BUILT_FOLDER);
     struct epoch_record last = d->last;
-    int rc = store_copy(d->store, copy, e);
+    int rc = store_folder_settle(d->store, e); /* else the copy would replay the log */
+    rc = rc == 0 ? store_copy(d->store, copy, e) : rc;
     rc = rc == 0 ? tree_sync(copy, e) : rc;
     rc = rc == 0 ? store_swap_begin(d, e) : rc;
     rc = rc == 0 ? store_graft(d->store, built, plan, number, e) : rc;
