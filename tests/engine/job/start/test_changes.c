@@ -5,6 +5,7 @@
 #include "job/start/changes.h"
 #include "job/start/compare.h"
 #include "job/start/data_open.h"
+#include "job/start/state_changes.h"
 #include "run_world.h"
 
 #define PAIRS  "values:map_to_pair(function(v) return v, 1 end)"

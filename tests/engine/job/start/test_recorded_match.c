@@ -2,6 +2,7 @@
  * that fits, starts the others empty, and finds the job's sources.
  * Method: little graphs, matched against a store and against what the job has today. */
 #include "job/start/recorded_match.h"
+#include "job/start/state_changes.h"
 #include "pipeline/flow/identity_world.h"
 #include "pipeline/source/source_past.h"
 
