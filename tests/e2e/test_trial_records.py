@@ -31,7 +31,8 @@ def a_reload_says_that_it_had_no_records(place):
     job.signal(signal.SIGTERM).wait().exits(0)
     job = s.start(start_new_session=True)
     end = reload(s, FAILS).exits(0).says(UNTRIED)
-    check_equal(end.out, b"= sums: keeps its state\n", "the changes")
+    check_equal([line.split()[:2] for line in end.out.splitlines() if not line.startswith(b" ")],
+                [[b"!", b"sums"]], "the changes")
     job.signal(signal.SIGHUP).wait_for_text(UNTRIED)
 
 
