@@ -115,11 +115,10 @@ def a_reload_tells_of_a_refresh(place):
     place.write("in/1", "a1\nb2\nc30\n")
     serve(place, script(10, "n = mill.count()"))
     said = reload(place, script(10, "n = mill.count()"), "--check")
-    check("!" not in said and "rows of" not in said, "it says {}", said)
+    check("~" not in said and "rows of" not in said, "it says {}", said)
     said = reload(place, script(99, "n = mill.count(), s = mill.sum()"), "--check")
-    for text in ("~ running_summarize: the first batch computes its input again, about 2 rows",
-                 '"s" is new: it is computed from the rows that can still change'):
-        check(text in said, "it says {}", said)
+    text = "~ running_summarize: the first batch computes its input again, about 2 rows"
+    check(text in said and "!" not in said, "it says {}", said)
 
 
 @test
