@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/tree.h"
 #include "change/fork/forked_earlier.h"
 #include "change/fork/forked_scope.h"
@@ -110,6 +111,7 @@ static int load_script(struct forked *f, const struct past_batch *b, struct fork
         *s = f->next;
         f->next = NULL;
     } else {
+        check(!is_new || f->now != NULL);
         struct forked_loading how = {
             .modules = f->modules,
             .text = is_new ? f->now->options.source : &f->ran.text,

@@ -187,11 +187,15 @@ static void add_batch_need(struct scoping *x, uint32_t stage, struct rows *r)
     bool is_own = is_built(x->job, stage);
     bool is_endless = state_memory_of(s) == MEMORY_ALL;
     const struct identity *old = state_changes_predecessor(x->job, stage);
-    const struct identity *history =
-        is_own ? old : identity_find(&x->job->identities, IDENTITY_STATE, stage);
-    uint64_t since = history == NULL ? 1 : history->history.since;
-    struct rebuild_need *need = add_need(x, stage, r, NEED_BATCH, larger((int64_t)since, 1));
-    need->born = is_own ? 0 : (uint64_t)larger((int64_t)history->history.born, 1);
+    struct identity_history history = {0};
+    if (!is_own) {
+        history = identity_find(&x->job->identities, IDENTITY_STATE, stage)->history;
+    } else if (old != NULL) {
+        history = old->history;
+    }
+    struct rebuild_need *need =
+        add_need(x, stage, r, NEED_BATCH, larger((int64_t)history.since, 1));
+    need->born = is_own ? 0 : (uint64_t)larger((int64_t)history.born, 1);
     if (state_memory_may_begin_late(s) && !r->is_all_wanted) {
         need->strength = NEED_KEPT_PAST;
     } else if (!is_endless && !r->is_all_wanted) {
