@@ -17,9 +17,9 @@
 #include "pipeline/script/native_count.h"
 #include "pipeline/script/record_location.h"
 #include "pipeline/script/segment.h"
+#include "pipeline/source/file_header.h"
 
-#define HEADER_BYTES_MIN ((size_t)4 * KIB)
-#define NULL_ADVICE      "if it is a tombstone of Debezium, debezium() after the source skips it"
+#define NULL_ADVICE "if it is a tombstone of Debezium, debezium() after the source skips it"
 
 /* --- chunks --- */
 
@@ -453,12 +453,7 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
     if (d == NULL || !d->is_file || d->ops->head == NULL) {
         return 0;
     }
-    int rc = reader->ops->head(reader, HEADER_BYTES_MIN, &head, e);
-    bool is_enough = d->ops->head(d, head);
-    if (rc == 0 && !is_enough && head.size == HEADER_BYTES_MIN) {
-        rc = reader->ops->head(reader, LIMIT_HEADER_BYTES, &head, e);
-        (void)d->ops->head(d, head);
-    }
+    int rc = file_header_give(reader, d, &head, e);
     if (rc == 0) { /* a dead letter needs the names, too */
         (void)!buffer_append(&h->feeding.header, head.data, least_offset(d->head_size, head.size));
     }

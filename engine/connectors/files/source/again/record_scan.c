@@ -1,8 +1,7 @@
 #include "connectors/files/source/again/record_scan.h"
 
 #include "pipeline/format/records.h"
-
-#define HEADER_BYTES_MIN ((size_t)4 * KIB)
+#include "pipeline/source/file_header.h"
 
 void record_scan_deinit(struct record_scan *s)
 {
@@ -21,12 +20,7 @@ static int give_header(struct decoder *d, struct source_reader *reader, struct e
     if (!d->is_file || d->ops->head == NULL) {
         return 0;
     }
-    int rc = reader->ops->head(reader, HEADER_BYTES_MIN, &head, e);
-    if (rc == 0 && !d->ops->head(d, head) && head.size == HEADER_BYTES_MIN) {
-        rc = reader->ops->head(reader, LIMIT_HEADER_BYTES, &head, e);
-        (void)d->ops->head(d, head);
-    }
-    return rc;
+    return file_header_give(reader, d, &head, e);
 }
 
 static bool is_refused(const struct record_scan *s)
