@@ -313,7 +313,5 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
     meanings_describe(job, "! ", into);
     describe_targets(job, "! ", into);
     describe_refreshes(job, into);
-    if (before != NULL) {
-        describe_options(&before->options, &job->graph->options, into);
-    }
+    describe_options(&before->options, &job->graph->options, into);
 }

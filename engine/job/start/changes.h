@@ -9,7 +9,7 @@
 
 /** Append one line for each change, with its line end.
  *  @param job  compared with the store (compare.h), before its first epoch is committed
- *  @param before  the graph that runs; or NULL */
+ *  @param before  the graph that runs */
 void changes_describe(const struct job *job, const struct graph *before, struct buffer *into);
 
 /**

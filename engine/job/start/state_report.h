@@ -10,7 +10,7 @@
 /**
  * Append the lines about a stage's state, with their line ends, if its meaning has changed or it
  * begins again. Only a state that goes on mixed gets a line with "!".
- * @return false: there is nothing to say
+ * @return whether a line was appended
  */
 bool state_report_outcome(const struct job *job, uint32_t stage, struct buffer *into);
 

@@ -147,7 +147,7 @@ local function function_name(value)
    return fingerprint.is_library(value) and library_name(value) or nil
 end
 
---- Make the function that names the values of the engine, whose insides are none of the script's.
+--- Return a function that names the engine's own values. Their fields are not part of the script.
 ---@param side_tables table[] of the plan
 ---@return fun(value: any): string?
 function M.namer(side_tables)

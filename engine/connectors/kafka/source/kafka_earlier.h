@@ -4,7 +4,7 @@
  * (positions.h) says where that is, and how many messages there were.
  *
  * Offsets do not tell sizes, so a section's messages are fetched while it is made. The finder keeps
- * them for the batch. The next block comes from the partition whose timestamps are furthest behind.
+ * them for the batch. The next block comes from the partition with the oldest timestamps.
  */
 #pragma once
 
