@@ -1,21 +1,17 @@
 --- The methods for windows of event time. tumbling(), sliding(), session() and running() on pairs
 --- return a Windows object, whose aggregates return a stream of (key, value, window).
-local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
+local bounds = require "tidemill.operators.windows.bounds"
 local changing = require "tidemill.operators.changes.aggregates"
 local declared = require "tidemill.operators.windows"
 local field_names = require "tidemill.api.field_names"
 local fill = require "tidemill.operators.windows.fill"
 local inference = require "tidemill.operators.changes.inference"
-local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local sketches = require "tidemill.api.sketches"
-local timing = require "tidemill.api.timing"
-local units = require "tidemill.api.units"
-local values = require "tidemill.values.values"
 
 local M = {}
 
@@ -31,164 +27,13 @@ local function fail(name, format, ...)
    options.fail(name .. ": " .. format, ...)
 end
 
-local SIZE_MAX = 36500 * 24 * 3600 * 1000 -- ends of windows have 48 bits
-
-local function check_duration(name, what, value)
-   local ms = units.duration(value)
-   if type(value) ~= "string" or not ms or ms < 1 then
-      fail(name, "%s must be a duration such as \"10s\", not %s%s", what, options.show(value),
-         type(value) == "string" and not ms and "; " .. units.DURATION_FORM or "")
-   elseif ms > SIZE_MAX then
-      fail(name, "%s must be at most %s, not %s", what, units.format_duration(SIZE_MAX),
-         options.show(value))
-   end
-   return ms
-end
-
---- The windows of a stream, before their aggregate.
----@param checked table the options
-local function windows_of(self, window, checked)
-   local name = window.kind
-   inputs.check_pairs(name, self.node)
-   if not inference.time_of(self.node) then
-      fail(name, "the records have no time: call event_time() first; a shuffle without a window, "
-         .. "or a union with a stream without a time, loses the time%s",
-         inputs.way_to_time(self.node))
-   end
-   if (window.correct_for or 0) > SIZE_MAX then
-      fail(name, "correct_for must be at most %s", units.format_duration(SIZE_MAX))
-   end
-   inputs.keep_times(self.node)
-   return setmetatable({ stream = self, window = window, fill = fill.check(window, checked) },
-      Windows)
-end
-
-local UNITS = { ["1d"] = "day", ["1w"] = "week", ["7d"] = "week", month = "month" }
-
-local DAY_MS = 24 * 3600 * 1000
-
---- @return string? unit of the calendar, number size
-local function unit_of(size)
-   if UNITS[size] then return UNITS[size], 1 end
-   local ms = check_duration("tumbling", "the size", size)
-   if ms == DAY_MS then return "day", 1 end
-   return DAY_MS % ms == 0 and "part" or nil, ms
-end
-
---- Windows of a time zone: days, fractions of days, weeks or months. They are not all equally long.
-local function of_calendar(self, size, checked)
-   local zone = checked.zone or "UTC"
-   local unit, ms = unit_of(size)
-   if not unit then
-      fail("tumbling", 'windows of a time zone must have a size that divides a day, such as '
-         .. '"6h", or be "1w" (from Monday on) or "month"; not %s', options.show(size))
-   elseif not abi.C.mill_zone_exists(zone) then
-      local blame = abi.C.mill_zone_blame_folder(zone)
-      if blame ~= nil then fail("tumbling", "%s", abi.ffi.string(blame)) end
-      fail("tumbling", 'zone: there is no time zone %s; write for example "Europe/Copenhagen"',
-         options.show(zone))
-   end
-   return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms, zone = zone,
-      is_local = checked.zone and true, unit = unit,
-      emit = checked.emit, correct_for = checked.correct_for }, checked)
-end
-
---- The options of sliding windows and sessions. `emit` gets its own message, as many will try it.
-local function check_other_options(name, given)
-   if type(given) == "table" and given.emit == "update" then
-      fail(name, "emit = \"update\" is for tumbling windows")
-   end
-   if type(given) == "table" and given.zone ~= nil then
-      fail(name, "zone is for tumbling windows: %s", name == "session"
-         and "a session begins with its first record, in any zone"
-         or "sliding ones all have the same length and slide, which days on which the clocks "
-         .. 'change have not. A slide that divides "15m" fits the clocks of every zone without it')
-   end
-   if type(given) == "table" and given.fill ~= nil and name == "session" then
-      fail(name, "fill is for tumbling and sliding windows: a session is made of its records")
-   end
-   if type(given) == "table" and given.emit == "final" then
-      given = values.copy(given)
-      given.emit = nil
-   end
-   return options.check(name, rooms.options("Stream", name), given)
-end
-
-local function tumbling(self, size, given)
-   local checked = options.check("tumbling", rooms.options("Stream", "tumbling"), given)
-   if checked.zone or size == "1w" or size == "month" then
-      return of_calendar(self, size, checked)
-   end
-   local ms = check_duration("tumbling", "the size", size)
-   return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms,
-      emit = checked.emit, correct_for = checked.correct_for }, checked)
-end
-
-local function greatest_common_divisor(a, b)
-   while b ~= 0 do a, b = b, a % b end
-   return a
-end
-
-local PANES_MAX = 10000 -- of one window
-
-local function sliding(self, size, slide, given)
-   local ms = check_duration("sliding", "the size", size)
-   local every = check_duration("sliding", "the slide", slide)
-   local checked = check_other_options("sliding", given)
-   if every > ms then
-      fail("sliding", "the slide %s is larger than the size %s: records between windows would be "
-         .. "in none", slide, size)
-   end
-   local pane = greatest_common_divisor(ms, every)
-   if ms / pane > PANES_MAX then
-      fail("sliding", "a window of %s every %s is made of %d parts; at most %d are possible", size,
-         slide, ms / pane, PANES_MAX)
-   end
-   return windows_of(self, { kind = "sliding", size = ms, slide = every, pane = pane,
-      emit = "final", correct_for = checked.correct_for }, checked)
-end
-
-local function session(self, gap, given)
-   local ms = check_duration("session", "the gap", gap)
-   local checked = check_other_options("session", given)
-   return windows_of(self, { kind = "session", size = ms, slide = ms, pane = ms, emit = "final",
-      correct_for = checked.correct_for }, checked)
-end
-
---- Results over all input so far: one window that never ends, and gives the changed keys after each
---- batch. With a `ttl`, it forgets the keys that had no record for that long.
-local function running(self, given)
-   inputs.check_pairs("running", self.node)
-   local ttl = options.check("running", rooms.options("Stream", "running"), given).ttl
-   if ttl then inputs.keep_times(self.node) end
-   return setmetatable({ stream = self, window = {
-      kind = "tumbling", size = SIZE_MAX, slide = SIZE_MAX, pane = SIZE_MAX, emit = "update",
-      is_endless = true, ttl = ttl,
-   } }, Windows)
-end
-
---- Group the results of windows again, each in its own window. The groups are tumbling windows as
---- long as a pane, whose ends are theirs.
-local function by_window(self)
-   local of = self.node.windowed and timing.window_of(self.node)
-   if not of or of.kind == "session" then
-      fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
-         .. "one size, and %s at %s gives others; use a window in its place", self.node.kind,
-         self.node.line)
-   end
-   return windows_of(self, {
-      kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane, zone = of.zone,
-      unit = of.unit, is_local = of.is_local, emit = self.node.changes and "update" or "final",
-      shown_size = of.shown_size or of.kind == "sliding" and of.size or nil, is_new = true,
-   }, {})
-end
-
 --- Give streams the methods.
 ---@param add function adds a node after a stream, and returns the node's stream
 function M.install(Stream, add)
    M.add = add
-   Stream.tumbling, Stream.sliding, Stream.session = tumbling, sliding, session
-   Stream.running, Stream.by_window = running, by_window
+   for _, name in ipairs { "tumbling", "sliding", "session", "running", "by_window" } do
+      Stream[name] = function(...) return setmetatable(bounds[name](...), Windows) end
+   end
 end
 
 --- The stream of an aggregate's results, with the rows of the option fill.
@@ -363,8 +208,8 @@ function Windows:percentiles(f, percents)
    return single(self, sketches.of_windows("percentiles", f, percents))
 end
 
-function Windows:histogram(f, bounds)
-   return single(self, sketches.of_windows("histogram", f, bounds))
+function Windows:histogram(f, limits)
+   return single(self, sketches.of_windows("histogram", f, limits))
 end
 
 --- A row of several aggregates.
