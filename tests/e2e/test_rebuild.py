@@ -158,6 +158,32 @@ def mixed_windows_are_a_trouble_until_they_have_closed(place):
     check_equal(shop.troubles(), [], "the troubles")
 
 
+@test
+def an_empty_state_is_mixed_if_old_values_wait_before_it(place):
+    body = TOTAL.replace("src", 'src:event_time("t", { max_delay = "1m", idle = "never" })')
+    body = body.replace(":running()", ":in_time_order():running()")
+    shop = Shop(place, body)
+    shop.step()
+    shop.write(doubled(body))
+    shop.step(count=12).says("! total")
+    shop.step()
+    place.run("run", "--once", "--rebuild", "job.lua").exits(0)
+    shop.check_table(2)
+
+
+@test
+def a_later_rebuild_knows_that_the_times_had_changed(place):
+    body = "local timed = " + WINDOWS.replace(":map_to_pair", "\ntimed:map_to_pair") + (
+        '\ntimed:key_by("user"):tumbling("1m"):count():named("visits"):to_files("visits")')
+    shop = Shop(place, body.replace('"t"', "function(e) return e.t + 6e6 end"))
+    shop.step()
+    shop.write(body)
+    shop.step("--keep-state", "visits").says("! spent")
+    shop.once("--rebuild").exits(0)
+    shop.step()
+    shop.check_windows(1, 60000, from_ms=0)
+
+
 @test(each=["stopped", "killed", "running"])
 def other_code_that_gives_the_same_is_no_change(place, how):
     shop = Shop(place, TOTAL, 'on_change = "refuse"')

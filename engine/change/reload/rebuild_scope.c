@@ -82,6 +82,14 @@ static int64_t open_from_ms(const struct job *job, uint32_t stage)
 
 /* --- with the records --- */
 
+/* The times may have changed with an earlier script, which went on mixed. */
+static bool has_new_times(const struct job *job, uint32_t stage)
+{
+    const struct identity *old = state_changes_predecessor(job, stage);
+    return job->states[stage].lineage.has_time ||
+           (old != NULL && old->mixed != NULL && old->history.has_mixed_times);
+}
+
 static void follow_stage(struct scoping *x, uint32_t stage, struct rows *r)
 {
     const struct graph_stage *s = &x->job->graph->stages[stage];
@@ -90,8 +98,8 @@ static void follow_stage(struct scoping *x, uint32_t stage, struct rows *r)
     for (uint32_t i = 0; i < s->event_count && memory != MEMORY_NONE; i++) {
         struct rebuild_event *event = &x->scope->events[s->events[i]];
         event->is_shared = event->is_shared || !is_own;
-        event->is_changed = event->is_changed ||
-                            (is_own && !r->has_states && x->job->states[stage].lineage.has_time);
+        event->is_changed =
+            event->is_changed || (is_own && !r->has_states && has_new_times(x->job, stage));
     }
     r->has_states = r->has_states || memory != MEMORY_NONE;
     r->follows = is_own || (r->follows && memory == MEMORY_NONE);

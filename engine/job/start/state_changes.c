@@ -233,7 +233,8 @@ static enum state_outcome decide_kept(const struct deciding *d)
     if ((has_changed || d->state->mixed != NULL) && is_accepted(d)) {
         return STATE_ACCEPTED;
     }
-    if (has_changed && is_empty(d)) {
+    /* An empty state still gets the old values that a mixed state before it holds. */
+    if (has_changed && (can_fill(d) || d->up->mixed_until_ms == 0) && is_empty(d)) {
         return can_fill(d) ? STATE_FILLED : STATE_KEPT;
     }
     if (rebuilds(d->job) &&
@@ -284,6 +285,8 @@ static void note_mixed(struct deciding *d, const char *why)
     bool is_endless = state_memory_of(d->stage) == MEMORY_ALL || latest_ms == INT64_MAX;
     d->up->mixed_until_ms = is_endless ? INT64_MAX : state_memory_until(d->stage, latest_ms);
     if (!is_fork(d->job)) {
+        i->history.has_mixed_times =
+            d->change->lineage.has_time || (i->mixed != NULL && i->history.has_mixed_times);
         memory_free(i->mixed);
         i->mixed = memory_text(why);
         i->history.mixed_until_ms = d->up->mixed_until_ms;

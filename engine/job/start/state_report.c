@@ -57,6 +57,10 @@ static void add_key_count(const struct job *job, const struct identity *old, str
     if (view != NULL) {
         state_view_close(view);
     }
+    if (count == 0 && job->options.share == NULL) {
+        ADD(into, "It is empty, but may get values of the old script from a state before it.");
+        return;
+    }
     bool is_estimated = count == COUNTED_KEYS_MAX;
     ADD(into, "%s", is_estimated ? "About " : "");
     buffer_append_count(into,

@@ -386,7 +386,8 @@ static int encode_lineage(const struct identity *i, struct buffer *into)
     const struct identity_history *h = &i->history;
     const char *const texts[] = {i->lineage, i->stored_names, i->mixed};
     const uint64_t numbers[] = {h->born, h->since, (uint64_t)h->mixed_until_ms};
-    int rc = bytes_add_u8(into, (uint8_t)(h->is_mirrored | h->was_reset << 1));
+    int flags = h->is_mirrored | h->was_reset << 1 | h->has_mixed_times << 2;
+    int rc = bytes_add_u8(into, (uint8_t)flags);
     for (size_t k = 0; k < 3 && rc == 0; k++) {
         rc = bytes_add_string(into, texts[k] == NULL ? "" : texts[k],
                               texts[k] == NULL ? 0 : strlen(texts[k]));
@@ -426,6 +427,7 @@ void identity_lineages_read(struct reader *in, struct identity_set *set)
             uint8_t flags = reader_u8(in);
             i->history.is_mirrored = (flags & 1) != 0;
             i->history.was_reset = (flags & 2) != 0;
+            i->history.has_mixed_times = (flags & 4) != 0;
             i->lineage = read_optional(in);
             i->history.born = reader_u64(in);
             i->stored_names = read_optional(in);

@@ -41,6 +41,7 @@ struct identity_history {
     uint64_t born;          /**< the first batch in which it had its number */
     uint64_t since;         /**< the first batch whose input it has; earlier after a rebuild */
     int64_t mixed_until_ms; /**< with `mixed`: by then its old values are gone (state_memory.h) */
+    bool has_mixed_times;   /**< with `mixed`: so is its watermark, as the times have changed */
     bool is_mirrored;       /**< as in the graph's stage */
     bool was_reset;         /**< by a start with --reset-state, and each start since had that */
 };
