@@ -299,6 +299,18 @@ def a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
 
 
 @test
+def an_output_behind_a_kept_state_is_corrected(place):
+    body = TOTAL.replace(TABLE, ':updates():map_with_state(function(k, v, state)\n'
+                         'state:update(true) return k, v end, { gives = "pairs" }):named("seen")'
+                         + TABLE)
+    shop = Shop(place, body)
+    shop.step()
+    shop.write(doubled(body))
+    shop.step("--rebuild").says("to_sqlite a: .* right row")
+    shop.check_table(2)
+
+
+@test
 def saving_a_watched_script_rebuilds(place):
     shop = Shop(place, TOTAL)
     shop.feed()

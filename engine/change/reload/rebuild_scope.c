@@ -16,8 +16,9 @@
 /* What is known of an operator's rows. */
 struct rows {
     /* From its inputs. */
-    bool follows;    /* they change with a built state */
-    bool has_states; /* they have passed a state */
+    bool follows;      /* they change with a built state */
+    bool has_states;   /* they have passed a state */
+    bool has_all_past; /* they have passed a built state that needs all of the past */
     int64_t right_from_ms;
 
     /* From its readers. */
@@ -102,7 +103,15 @@ static void follow_stage(struct scoping *x, uint32_t stage, struct rows *r)
             event->is_changed || (is_own && !r->has_states && has_new_times(x->job, stage));
     }
     r->has_states = r->has_states || memory != MEMORY_NONE;
-    r->follows = is_own || (r->follows && memory == MEMORY_NONE);
+    /* A kept state may pass on values that it does not keep. If all of the past is read anyway,
+     * it runs too, so that the outputs after it are corrected. */
+    bool passes_on = r->follows && !is_own && memory != MEMORY_NONE && r->has_all_past &&
+                     x->job->states[stage].outcome == STATE_KEPT;
+    r->follows = is_own || passes_on || (r->follows && memory == MEMORY_NONE);
+    r->has_all_past = r->has_all_past || (is_own && memory == MEMORY_ALL);
+    if (passes_on) {
+        r->right_from_ms = REBUILD_NO_ROWS;
+    }
     if (is_own && memory == MEMORY_EVENT_TIME) {
         r->right_from_ms = larger(r->right_from_ms, open_from_ms(x->job, stage));
     } else if (is_own && memory != MEMORY_NONE) {
@@ -121,6 +130,7 @@ static void follow(struct scoping *x, uint32_t id)
         const struct rows *in = &x->rows[o->inputs[i]];
         r->follows = r->follows || in->follows;
         r->has_states = r->has_states || in->has_states;
+        r->has_all_past = r->has_all_past || in->has_all_past;
         r->right_from_ms = larger(r->right_from_ms, in->follows ? in->right_from_ms : 0);
     }
     if (o->role == ROLE_STAGE) {
