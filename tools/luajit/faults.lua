@@ -217,6 +217,12 @@ fault("whole numbers as text", function()
    return 2 ^ 53 .. " " .. tostring(2LL ^ 60), "9007199254740992 1152921504606846976"
 end)
 
+fault("cdata as a number in string.format", function()
+   local ffi = require "ffi"
+   local price = ffi.metatype("struct { int n; }", { __tostring = function() return "2.5" end })
+   return ("%.2f %s %d"):format(price(), price(), price()), "2.50 2.5 2"
+end)
+
 fault("64-bit integers as keys", function()
    local seen, count = {}, 0
    for i = 1, 1000 do
