@@ -103,7 +103,7 @@ add("tidemill.header",
    ("return %q"):format(read(base .. "tidemill_ffi.h") .. read(base .. "summary_ffi.h")
       .. read(base .. "key_ffi.h") .. read(base .. "text_ffi.h")
       .. read(base .. "members_ffi.h") .. read(base .. "message_ffi.h")
-      .. read(base .. "changes_ffi.h")))
+      .. read(base .. "changes_ffi.h") .. read(base .. "number_ffi.h")))
 
 -- The dashboard is one page, with its styles and scripts. engine/observe/web/web.c sets the nonce.
 local function inline(tag)

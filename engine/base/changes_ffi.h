@@ -4,6 +4,7 @@
  */
 
 struct buffer;
+struct mill_cell;
 struct mill_control;
 
 /* Bits of mill_group.row. */
@@ -32,6 +33,9 @@ void mill_change_item(struct buffer *row, const struct buffer *suffix, uint32_t 
 void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_descending);
 /* Append a tag and the eight bytes of a number. */
 void mill_change_number(struct buffer *value, const char *tag, size_t size, double v);
+/* The same for a number that is not a double: data/numbers.h. */
+void mill_change_exact(struct buffer *value, const char *tag, size_t size,
+                       const struct mill_cell *number);
 /* Empty a buffer, and begin a version in it. Msgpack follows. @param key  NULL: it has none */
 void mill_change_version(struct buffer *value, double time_ms, double start_ms, double end_ms,
                          bool is_filled, const struct buffer *key);

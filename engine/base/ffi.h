@@ -12,6 +12,7 @@
 #include "base/changes_ffi.h"
 #include "base/key_ffi.h"
 #include "base/members_ffi.h"
+#include "base/number_ffi.h"
 #include "base/summary_ffi.h"
 #include "base/tidemill_ffi.h"
 /* This header uses the structs of the headers above. */

@@ -15,5 +15,5 @@ void mill_key_element_string(struct buffer *b, const char *s, size_t size);
 void mill_key_array_begin(struct buffer *b);
 void mill_key_array_end(struct buffer *b);
 
-/* The number that an encoded key is. NaN if it is anything else, or a 64-bit integer. */
+/* The number that an encoded key is. NaN if it is anything else, or an integer beyond 2^53. */
 double mill_key_as_number(const char *key, size_t size);

@@ -28,8 +28,9 @@ void mill_pack_unseen_null(struct buffer *b);
 void mill_null_dropped(const char *name, size_t size);
 
 /* --- maps of msgpack that were written of a table: data/packed_map.c --- */
-/* The value of a name, as cell_of_scalar gives it. nil is PACKED; a member that is missing, or that
- * scripts do not see, is EMPTY. @return false: the bytes are not a map */
+/* The value of a name, as cell_of_scalar gives it. nil, decimals and long integers are PACKED; a
+ * member that is missing, or that scripts do not see, is EMPTY.
+ * @return false: the bytes are not a map */
 bool mill_packed_find(struct mill_cell *value, const char *bytes, size_t size, const char *name,
                       size_t name_size);
 /* Replace a buffer by the first map, with the members of the second one set; nil removes one.

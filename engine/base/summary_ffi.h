@@ -11,7 +11,8 @@ struct mill_table;
 struct mill_top;
 
 /* The running value of one aggregate of summarize{}. Of the smallest or largest, `count` only says
- * what `value` is: 0 nothing, above 0 a double, -MILL_INT64 or -MILL_UINT64 such an integer. */
+ * what `value` is: 0 nothing, above 0 a double, -MILL_INT64 or -MILL_UINT64 such an integer;
+ * with -MILL_PACKED, the number is kept apart. */
 struct mill_column {
     double count; /* of the records that it has; of `distinct` only when the value is written */
     double value; /* their sum, the smallest or the largest */
@@ -51,7 +52,8 @@ void mill_sketch_string(struct mill_summaries *shared, uint32_t column, const ch
                         size_t size);
 void mill_sketch_key(struct mill_summaries *shared, uint32_t column, const struct buffer *key);
 /* Read the results of a value: NUMBER, INT64, UINT64, STRING, RECORD, PACKED (msgpack), or EMPTY
- * for no result. The cells borrow their bytes from the value. */
+ * for no result; BAD for a sum that is too large. The cells borrow their bytes from the value, or
+ * until the thread's next call. */
 void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results);
 /* The result of a percentile or a histogram is a sketch, which these two functions read. The first
  * needs a result that is not EMPTY, and ascending percents. The second gives n + 1 counts for n
@@ -80,7 +82,8 @@ void mill_integer_rounded(const char *text, double number);
 /* Add a number to the largest or smallest of a slot, which may be empty, or of a column. */
 void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
                         bool is_max);
-void mill_column_extreme(struct mill_column *c, const struct mill_cell *number, bool is_max);
+void mill_summary_extreme(struct mill_summaries *shared, uint32_t column,
+                          const struct mill_cell *number, bool is_max);
 /* mill_top_put for a score that is not a double. */
 int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
                        const struct buffer *value);

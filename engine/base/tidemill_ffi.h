@@ -22,7 +22,8 @@ enum mill_kind {
     MILL_UINT64 = 7,  /* u64: beyond INT64_MAX */
     MILL_RECORD = 8,  /* ptr, len: a JSON object that is shown as a view */
     MILL_LIST = 9,    /* ptr, len: a JSON array */
-    MILL_BAD = 10     /* ptr, len: why the field of a record cannot be read */
+    MILL_BAD = 10,    /* ptr, len: why the field of a record cannot be read */
+    MILL_DECIMAL = 11 /* i64, len: its units and its scale. Only in the columns of records */
 };
 
 /* One value outside the Lua heap. */
@@ -30,7 +31,7 @@ struct mill_cell {
     uint16_t kind;  /* enum mill_kind */
     uint16_t known; /* of a string in a column: its number among those that come often, or 0; of a
                        part of a window: its version, if it is not the script's; of what was read
-                       from JSON: 1 for null, and for a number that may need its text; else 0 */
+                       from JSON: 1 for null, and enum mill_known for a number; else 0 */
     uint32_t len;   /* bytes at ptr */
     union {
         double num;
@@ -192,7 +193,7 @@ struct mill_counter {
     uint64_t out_of_order; /* records that map_with_state got after a later one of their key */
     uint64_t corrections;  /* of a stage's results: those that replace or withdraw an earlier one */
     uint64_t dropped_matches; /* open matches that were dropped at a limit */
-    uint64_t lacking;         /* records without a field that an aggregate of summarize names */
+    uint64_t lacking;         /* records without a value that an aggregate of summarize needs */
 };
 
 /* One event_time(). */

@@ -62,5 +62,9 @@ M.UINT64 = 7
 M.RECORD = 8
 M.LIST = 9
 M.BAD = 10
+M.DECIMAL = 11
+
+--- The bits of enum mill_known which say that a NUMBER is a long integer or a decimal.
+M.IS_EXACT = 6
 
 return M

@@ -10,6 +10,8 @@ local M = {}
 local KEPT = {
    ["tidemill.api.tables"] = true, ["tidemill.values.marks"] = true,
    ["tidemill.values.spelling"] = true, ["tidemill.values.views"] = true,
+   ["tidemill.values.decimals"] = true, ["tidemill.values.longs"] = true,
+   ["tidemill.values.marshal"] = true, ["tidemill.values.arithmetic"] = true,
 }
 
 local function keep(name, chunk)

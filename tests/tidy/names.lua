@@ -16,7 +16,7 @@ local RETIRED = {
 -- LuaJIT reads them too: they have no macros, base/ffi.h is what C includes.
 local WITHOUT_GUARD = {
    ["engine/base/members_ffi.h"] = true, ["engine/base/summary_ffi.h"] = true,
-   ["engine/base/key_ffi.h"] = true,
+   ["engine/base/key_ffi.h"] = true, ["engine/base/number_ffi.h"] = true,
    ["engine/base/changes_ffi.h"] = true,
    ["engine/base/message_ffi.h"] = true, ["engine/base/tidemill_ffi.h"] = true,
 }

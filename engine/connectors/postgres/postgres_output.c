@@ -212,6 +212,7 @@ static const struct dialect dialect = {
     .types = {[COLUMN_STRING] = "text",
               [COLUMN_INTEGER] = "bigint",
               [COLUMN_NUMBER] = "numeric",
+              [COLUMN_DECIMAL] = "numeric",
               [COLUMN_BOOLEAN] = "boolean",
               [COLUMN_TIME] = "timestamptz",
               [COLUMN_JSON] = "jsonb",

@@ -152,7 +152,8 @@ static const char *add_pair(struct commands *c, const struct row_fields *fields)
 {
     bool removes = fields->value.kind == MILL_EMPTY;
     bool is_score = (fields->value.kind == MILL_NUMBER && !isnan(fields->value.num)) ||
-                    fields->value.kind == MILL_INT64 || fields->value.kind == MILL_UINT64;
+                    fields->value.kind == MILL_INT64 || fields->value.kind == MILL_UINT64 ||
+                    row_fields_is_exact(&fields->value);
     if (c->type->has_scores && !removes && !is_score) {
         return "the value is not a number, so it cannot be a score";
     }
@@ -179,7 +180,7 @@ bool commands_append(const struct commands *c)
 const char *commands_add(struct commands *c, struct slice row)
 {
     if (commands_append(c)) {
-        struct mill_cell whole = cell_of_scalar(row);
+        struct mill_cell whole = row_fields_cell(row);
         struct slice value = text_of(c, &whole);
         if (value.data == NULL) {
             return TOO_LARGE;

@@ -194,7 +194,7 @@ static int queue_refusal(struct sending *s, const struct origin *from, const cha
         database_note_refused(d, reason);
         return queue(s, COMMAND_OURS, words, 3, e);
     }
-    struct mill_cell value = cell_of_scalar(from->row);
+    struct mill_cell value = row_fields_cell(from->row);
     buffer_clear(&text);
     row_fields_add_json(&value, &text);
     s->kept_count++;

@@ -112,6 +112,8 @@ static const struct dialect dialect = {
     .types = {[COLUMN_STRING] = "TEXT",
               [COLUMN_INTEGER] = "INTEGER",
               [COLUMN_NUMBER] = "NUMERIC",
+              [COLUMN_DECIMAL] =
+                  "", /* with any type, a long one would be rounded, or all be texts */
               [COLUMN_BOOLEAN] = "BOOLEAN",
               [COLUMN_TIME] = "DATETIME",
               [COLUMN_JSON] = "TEXT",
@@ -119,6 +121,7 @@ static const struct dialect dialect = {
     .strict_types = {[COLUMN_STRING] = "TEXT",
                      [COLUMN_INTEGER] = "INTEGER",
                      [COLUMN_NUMBER] = "ANY",
+                     [COLUMN_DECIMAL] = "ANY",
                      [COLUMN_BOOLEAN] = "INTEGER",
                      [COLUMN_TIME] = "ANY",
                      [COLUMN_JSON] = "TEXT",

@@ -20,7 +20,7 @@ struct findings {
 
 static bool is_learned(const struct field *f)
 {
-    return f->type == FIELD_NUMBER || f->type == FIELD_TIME;
+    return field_is_numeric(f) || f->type == FIELD_TIME;
 }
 
 static bool is_mark_open(const struct field_format *form)
@@ -60,7 +60,7 @@ static void learn_row(struct field *fields, uint32_t count, const struct csv_fie
                       struct findings *all)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (fields[i].type == FIELD_NUMBER && values[i].text.data != NULL) {
+        if (field_is_numeric(&fields[i]) && values[i].text.data != NULL) {
             learn_number(&fields[i].form, values[i].text, all);
         } else if (fields[i].type == FIELD_TIME && values[i].text.data != NULL) {
             learn_date(&fields[i].form, values[i].text, all);

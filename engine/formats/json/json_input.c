@@ -7,7 +7,9 @@
 
 static struct decoder *create_decoder(const struct format_options *options)
 {
-    return json_decoder_create(options->is_strict);
+    struct decoder *d = json_decoder_create(options->is_strict);
+    d->decimals = (struct decimal_fields){options->csv.types, options->csv.type_count};
+    return d;
 }
 
 static bool is_stream(const struct format_options *options, struct slice head)

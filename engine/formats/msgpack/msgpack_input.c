@@ -6,8 +6,9 @@
 
 static struct decoder *create_decoder(const struct format_options *options)
 {
-    (void)options;
-    return msgpack_decoder_create();
+    struct decoder *d = msgpack_decoder_create();
+    d->decimals = (struct decimal_fields){options->csv.types, options->csv.type_count};
+    return d;
 }
 
 static bool is_stream(const struct format_options *options, struct slice head)

@@ -100,7 +100,7 @@ static bool add_key(struct series_row *r, struct slice key)
         if (name.size == 0) {
             return leave_out(r, "a key has more parts than the option labels has names");
         }
-        add_label(r, name, cell_of_scalar(msgpack_next(key, &at)));
+        add_label(r, name, row_fields_cell(msgpack_next(key, &at)));
     }
     return names == NULL || *names == '\0' ||
            leave_out(r, "a key has fewer parts than the option labels has names");

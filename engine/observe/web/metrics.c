@@ -71,7 +71,7 @@ static const struct metric of_operator[] = {
     {"tidemill_operator_corrections_total", "corrections",
      "Results that late records replaced or withdrew.", AS_IS},
     {"tidemill_operator_lacking_records_total", "lacking",
-     "Records without a field that an aggregate names.", AS_IS},
+     "Records without the field or the number that an aggregate needs.", AS_IS},
     {"tidemill_operator_filled_rows_total", "filled", "Rows for windows without records.", AS_IS},
     {"tidemill_operator_held_records", "held", "Records that wait for the watermark.", AS_IS},
     {"tidemill_operator_out_of_order_records_total", "out_of_order",

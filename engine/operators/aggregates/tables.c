@@ -5,7 +5,7 @@
  * more if a table was too large for memory. The partial values are folded here by C, or by the
  * segment's loop if the script has a function for that.
  */
-#include "pipeline/flow/graph.h"
+#include "pipeline/flow/combine.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
 
@@ -25,9 +25,9 @@ static void fold(struct stage_chunk *c, struct mill_group *g)
     }
     struct mill_cell *first = &c->h->chunk.cells[g->first];
     for (uint32_t i = 1; i < g->count; i++) {
-        combine_cells(how, first, first + i);
+        combine_cells(how, first, first + i, &c->h->arena);
     }
-    combine_finish(how, first);
+    combine_finish(how, first, &c->h->arena);
     g->count = 1;
     c->cell_count = g->first + 1;
 }

@@ -6,8 +6,10 @@
 #include "base/check.h"
 #include "pipeline/data/aggregate/deviation.h"
 #include "pipeline/data/aggregate/percentile.h"
+#include "pipeline/data/aggregate/sum_bins.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
+#include "pipeline/flow/change.h"
 #include "pipeline/script/dead_letter.h"
 
 #define BOUNDS_MAX 100 /* of a histogram */
@@ -130,14 +132,16 @@ static struct slice bins_of(struct slice state)
 }
 
 /* @return false: the number does not suit the part */
-static bool add_number(struct parts *p, struct part *part, double v, int64_t delta)
+static bool add_number(struct parts *p, struct part *part, const struct mill_cell *number,
+                       int64_t delta)
 {
+    double v = number->kind == MILL_NUMBER ? number->num : (double)NAN;
     struct bins *bins = &part->bins[delta < 0];
     enum part_kind kind = kind_of(part->tag);
     part->delta += delta;
     part->has_run = true;
     if (kind == PART_SUM || kind == PART_AVG) {
-        exact_sum_add(bins, v, &p->arena);
+        sum_bins_add(bins, number, &p->arena);
     } else if (kind == PART_STDDEV && isfinite(v)) {
         deviation_add(bins, v, &p->arena);
     } else if (kind == PART_PERCENTILE && !isnan(v)) {
@@ -161,11 +165,9 @@ static int take_row(struct parts *p, const struct row_change *c, struct error *e
     reader_init(&in, value.data, value.size);
     while (!in.failed && reader_left(&in) > 0) {
         struct slice tag = read_tag(&in);
-        uint64_t bits = reader_u64(&in);
-        double v = 0;
-        memcpy(&v, &bits, sizeof v);
+        struct mill_cell number = change_read_number(&in);
         in.failed =
-            in.failed || !subtracts(tag) || !add_number(p, find_or_add(p, tag), v, c->delta);
+            in.failed || !subtracts(tag) || !add_number(p, find_or_add(p, tag), &number, c->delta);
     }
     return in.failed ? row_set_damaged(e) : 0;
 }
@@ -371,8 +373,8 @@ bool parts_find_result(struct parts *p, struct slice tag, struct mill_cell *cell
     } else if (kind == PART_STDDEV) {
         *cell = cell_number(deviation_of(bins_of(state), (double)count_of(state)));
     } else {
-        double sum = exact_sum_of(bins_of(state));
-        *cell = cell_number(kind == PART_AVG ? sum / (double)count_of(state) : sum);
+        double divisor = kind == PART_AVG ? (double)count_of(state) : 0;
+        *cell = sum_bins_result(bins_of(state), divisor, &p->arena);
     }
     return true;
 }

@@ -2,7 +2,7 @@
  * Aggregates of changing rows. Each is a *part* of its group's value, and has a *tag*: a letter
  * for its kind, its name, and a line end. operators/changes/parts.lua makes the items:
  *
- *     without a suffix    one for each row. Its value has a tag and a double for each part that
+ *     without a suffix    one for each row. Its value has a tag and a number for each part that
  *                         subtracts: these keep a count, and bins (data/aggregate/bins.h)
  *     with a tag first    a row of that part's set (row_set.h), whose head has the result
  *

@@ -8,17 +8,27 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 
-void answer_field_init(struct answer_field *f, const char *name)
+void answer_field_init(struct answer_field *f, const char *name, const char *decimals)
 {
+    *f = (struct answer_field){.typed.max = SIZE_MAX};
     f->name = (struct slice){name, strlen(name)};
     buffer_init(&f->quoted, SIZE_MAX);
     buffer_init(&f->result, SIZE_MAX);
     buffer_init(&f->scratch, 2 * (size_t)LIMIT_RECORD_BYTES_MAX);
     mill_json_string(&f->quoted, f->name.data, f->name.size);
+    uint32_t capacity = 0;
+    for (const char *end = NULL; decimals != NULL && (end = strchr(decimals, '\n')) != NULL;
+         decimals = end + 1) {
+        f->decimals = memory_room(f->decimals, f->decimal_count, &capacity, sizeof *f->decimals);
+        f->decimals[f->decimal_count++] =
+            (struct field){.name = {decimals, (size_t)(end - decimals)}, .type = FIELD_DECIMAL};
+    }
 }
 
 void answer_field_deinit(struct answer_field *f)
 {
+    memory_free(f->decimals);
+    buffer_deinit(&f->typed);
     buffer_deinit(&f->quoted);
     buffer_deinit(&f->result);
     buffer_deinit(&f->scratch);
@@ -137,8 +147,32 @@ static struct mill_cell set_in_map(struct answer_field *f, struct slice members,
     return end_map(f, answer);
 }
 
+/* Append an answer with its decimals: in a record, or in the records of a list. */
+static void add_typed(struct answer_field *f, struct slice answer)
+{
+    uint32_t count = 0;
+    size_t at = msgpack_array_header(answer.data, answer.size, &count);
+    struct slice text = msgpack_record(answer);
+    if (text.data != NULL) {
+        buffer_clear(&f->result);
+        decimal_fields_mark((struct decimal_fields){f->decimals, f->decimal_count}, text,
+                            &f->result);
+        mill_pack_record(&f->typed, f->result.data, f->result.size);
+        return;
+    }
+    mill_json_raw(&f->typed, answer.data, at > 0 ? at : answer.size);
+    for (uint32_t i = 0; at > 0 && i < count; i++) {
+        add_typed(f, msgpack_next(answer, &at));
+    }
+}
+
 struct mill_cell answer_field_set(struct answer_field *f, struct slice value, struct slice answer)
 {
+    if (f->decimal_count > 0 && answer.size > 0) {
+        buffer_clear(&f->typed);
+        add_typed(f, answer);
+        answer = buffer_slice(&f->typed);
+    }
     buffer_clear(&f->result);
     struct slice text = msgpack_record(value);
     if (text.data != NULL) {

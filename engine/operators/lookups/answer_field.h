@@ -7,15 +7,20 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/ffi.h"
+#include "pipeline/format/decimal_fields.h"
 
 struct answer_field {
     struct slice name;    /**< borrowed */
     struct buffer quoted; /**< the name as JSON */
     struct buffer result;
     struct buffer scratch;
+    struct field *decimals; /**< the fields of answers that `types` names */
+    uint32_t decimal_count;
+    struct buffer typed; /**< an answer with these fields as decimals */
 };
 
-void answer_field_init(struct answer_field *f, const char *name);
+/** @param decimals  borrowed: names, each with a line end; or NULL */
+void answer_field_init(struct answer_field *f, const char *name, const char *decimals);
 void answer_field_deinit(struct answer_field *f);
 
 /**

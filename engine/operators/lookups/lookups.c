@@ -485,7 +485,8 @@ static int run(struct stage_chunk *c, struct error *e)
 {
     struct lookup *l = (struct lookup *)c->task->server;
     struct giving to = {.l = l, .c = c};
-    answer_field_init(&to.field, settings_text(&c->stage->settings, "into"));
+    answer_field_init(&to.field, settings_text(&c->stage->settings, "into"),
+                      settings_text(&c->stage->settings, "decimals"));
     int rc = c->task->is_second_pass ? run_second_pass(l, &to, e) : run_first_pass(l, &to, e);
     answer_field_deinit(&to.field);
     return rc;

@@ -4,8 +4,7 @@
 #include "pipeline/data/aggregate/summary_adopt.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/data/numbers.h"
-#include "pipeline/flow/graph.h"
+#include "pipeline/flow/combine.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 
@@ -24,11 +23,11 @@ bool window_part_put(const struct stage_chunk *c, const struct mill_cell *cell, 
     if (c->stage->combine == COMBINE_LUA) {
         stage_chunk_add_version(c, into, cell->known);
     }
-    bool is_value = cell_add_msgpack(cell, into);
-    if (is_value && combine_has_numbers(c->stage->combine)) {
-        mill_pack_uint64(into, cell->len);
+    if (combine_has_numbers(c->stage->combine)) {
+        combine_write(cell, into);
+        return !into->failed;
     }
-    return is_value && !into->failed;
+    return cell_add_msgpack(cell, into) && !into->failed;
 }
 
 static int get_value(const struct stage_chunk *c, struct slice bytes, struct mill_cell *cell,
@@ -71,29 +70,11 @@ static int get_summary(const struct stage_chunk *c, struct slice bytes, struct m
     return 0;
 }
 
-static int get_number(enum graph_combine how, struct slice bytes, struct mill_cell *cell,
-                      struct error *e)
-{
-    size_t size = 0;
-    bool good = msgpack_scan(bytes.data, bytes.size, &size) == 0;
-    *cell = cell_of_scalar((struct slice){bytes.data, good ? size : 0});
-    if (good) {
-        struct slice rest = {bytes.data + size, bytes.size - size};
-        bool is_extreme = how == COMBINE_MIN || how == COMBINE_MAX;
-        good = (is_extreme ? kind_is_number(cell->kind) : cell->kind == MILL_NUMBER) &&
-               rest.size > 0 && msgpack_scan(rest.data, rest.size, &size) == 0 && size == rest.size;
-        struct mill_cell count = cell_of_msgpack((struct slice){rest.data, good ? size : 0});
-        good = good && count.kind == MILL_NUMBER && count.num >= 1 && count.num <= UINT32_MAX;
-        cell->len = good ? (uint32_t)count.num : 0;
-    }
-    return good ? 0 : shard_damaged_window(e);
-}
-
 int window_part_get(const struct stage_chunk *c, struct slice bytes, struct mill_cell *cell,
                     struct error *e)
 {
     if (combine_has_numbers(c->stage->combine)) {
-        return get_number(c->stage->combine, bytes, cell, e);
+        return combine_read(c->stage->combine, bytes, cell) ? 0 : shard_damaged_window(e);
     }
     return c->stage->combine == COMBINE_SUMMARY ? get_summary(c, bytes, cell, e)
                                                 : get_value(c, bytes, cell, e);
@@ -105,7 +86,8 @@ static void merge_in_c(struct stage_chunk *c)
         struct mill_group *g = &c->h->chunk.groups[i];
         g->after = c->h->chunk.cells[g->first];
         for (uint32_t p = 1; p < g->count; p++) {
-            combine_cells(c->stage->combine, &g->after, &c->h->chunk.cells[g->first + p]);
+            combine_cells(c->stage->combine, &g->after, &c->h->chunk.cells[g->first + p],
+                          &c->h->arena);
         }
         g->changed = GROUP_CHANGED;
     }
@@ -177,6 +159,6 @@ int window_part_finish(struct stage_chunk *c, struct mill_group *g, struct error
     if (c->stage->combine == COMBINE_SUMMARY) {
         stage_chunk_fold_summaries(c, g);
     }
-    combine_finish(c->stage->combine, &c->h->chunk.cells[g->first]);
+    combine_finish(c->stage->combine, &c->h->chunk.cells[g->first], &c->h->arena);
     return ranked_parts_are(c) ? ranked_parts_finish(c, g, e) : 0;
 }

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "operators/windows/element_old.h"
+#include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/aggregate/ranked.h"
 #include "pipeline/data/aggregate/summary.h"
 #include "pipeline/data/cell.h"
@@ -13,6 +14,7 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/flow/combine.h"
 #include "pipeline/flow/lineage.h"
 #include "pipeline/flow/shuffle.h"
 #include "pipeline/state/value_version.h"
@@ -316,7 +318,7 @@ static bool show_aggregate(const struct window_value *v, const struct read_summa
     if (kind == SUMMARY_DISTINCT) {
         return show_set(v, r->aggregates[i].name, summary_has_outside(column), into);
     }
-    if (result->kind == MILL_EMPTY) {
+    if (result->kind == MILL_EMPTY || result->kind == MILL_BAD) {
         mill_pack_nil(into);
     } else if (kind == SUMMARY_PERCENTILE) {
         state_form_add_percentiles(r->value.entries[i].value, column->count, into);
@@ -361,15 +363,21 @@ static bool show_summary(const struct state_subject *s, const struct window_valu
 /* @return false if `own` is not a number followed by its count */
 static bool show_number(struct slice own, bool is_average, struct state_shown *into)
 {
-    size_t at = 0;
-    struct mill_cell number = cell_of_scalar(msgpack_next(own, &at));
-    struct mill_cell count = cell_of_msgpack(msgpack_next(own, &at));
-    if (!kind_is_number(number.kind) || count.kind != MILL_NUMBER || at != own.size) {
+    char bytes[EXACT_SUM_RESULT_BYTES];
+    struct mill_cell number;
+    if (combine_read(COMBINE_SUM, own, &number)) {
+        double count = exact_sum_count(&number);
+        number = exact_sum_result_of_cell(&number, is_average ? count : 0, bytes);
+        if (is_average) {
+            mill_pack_number(state_shown_more(into, "count"), count);
+        }
+    } else if (!combine_read(COMBINE_MAX, own, &number)) {
         return false;
     }
-    if (is_average) {
-        number = cell_number(number.num / count.num);
-        mill_pack_number(state_shown_more(into, "count"), count.num);
+    if (number.kind == MILL_BAD) {
+        mill_pack_nil(&into->value);
+        mill_pack_boolean(state_shown_more(into, "too_large"), true);
+        return true;
     }
     return cell_add_msgpack(&number, &into->value);
 }
@@ -421,13 +429,21 @@ int window_value_write(const struct state_subject *s, struct slice value, struct
     if (aggregate != AGGREGATE_NUMBER) {
         return state_form_refuse_value(s, e);
     }
-    struct mill_cell number = cell_of_scalar(value);
-    bool is_extreme = text_ends_with(s->kind, "_min") || text_ends_with(s->kind, "_max");
-    if (is_extreme ? !kind_is_number(number.kind) : number.kind != MILL_NUMBER) {
+    struct mill_cell number = number_of_msgpack(value);
+    bool is_count = text_ends_with(s->kind, "_count");
+    if (is_count ? number.kind != MILL_NUMBER : number.kind == MILL_EMPTY) {
         return error_set(e, MILL_EINVAL, "the value of %s must be a number%s", s->kind,
-                         is_extreme ? "" : ", and not an integer beyond 2^53");
+                         is_count ? " up to 2^53" : "");
     }
-    (void)cell_add_msgpack(&number, into);
-    mill_pack_uint64(into, 1);
+    struct arena arena = {0};
+    if (text_ends_with(s->kind, "_sum")) {
+        struct mill_sum sum = {.arena = &arena};
+        mill_sum_add(&sum, &number);
+        number = exact_sum_cell(&sum, 1);
+    } else if (kind_is_number(number.kind)) {
+        number.len = 1;
+    }
+    combine_write(&number, into);
+    arena_deinit(&arena);
     return 0;
 }

@@ -35,6 +35,7 @@
 #include "operators/windows/window_forms.h"
 #include "operators/windows/window_part.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/flow/combine.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/merge.h"
 #include "pipeline/flow/pane_queue.h"
@@ -632,7 +633,7 @@ static void add_part_to_group(struct window_run *w, struct mill_group *g,
 {
     enum graph_combine how = w->c->stage->combine;
     if (combine_has_numbers(how) && w->c->cell_count > g->first) {
-        combine_cells(how, &w->c->h->chunk.cells[g->first], &entry->cell);
+        combine_cells(how, &w->c->h->chunk.cells[g->first], &entry->cell, &w->c->h->arena);
     } else {
         stage_chunk_add_cell(w->c, &entry->cell, true);
     }

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/long_integer.h"
 #include "pipeline/data/msgpack.h"
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
@@ -102,11 +104,18 @@ struct mill_cell cell_of_msgpack(struct slice bytes)
 static struct mill_cell read_spelled(struct mill_cell packed)
 {
     double v = 0;
-    if (msgpack_spelling((struct slice){packed.ptr, packed.len}, &v).data == NULL) {
+    struct slice bytes = {packed.ptr, packed.len};
+    struct slice text = msgpack_spelling(bytes, &v);
+    if (text.data == NULL) {
         return packed;
     }
     struct mill_cell cell = isnan(v) ? (struct mill_cell){.kind = MILL_EMPTY} : cell_number(v);
-    cell.known = 1;
+    cell.known = MILL_MAY_NEED_TEXT;
+    if (cell.kind == MILL_NUMBER && msgpack_is_decimal(bytes)) {
+        cell.known |= MILL_IS_DECIMAL;
+    } else if (cell.kind == MILL_NUMBER && long_integer_is(text)) {
+        cell.known |= MILL_IS_LONG;
+    }
     return cell;
 }
 
@@ -191,6 +200,11 @@ bool cell_add_msgpack(const struct mill_cell *cell, struct buffer *into)
     case MILL_RECORD:
         mill_pack_record(into, cell->ptr, cell->len);
         return true;
+    case MILL_DECIMAL: {
+        struct mill_decimal d = decimal_of_cell(cell);
+        mill_pack_decimal(into, &d);
+        return true;
+    }
     case MILL_EMPTY:
     case MILL_BOXED:
     case MILL_LIST:
@@ -224,6 +238,11 @@ void cell_add_json(const struct mill_cell *cell, struct buffer *into)
     case MILL_LIST:
         mill_json_raw(into, cell->ptr, cell->len);
         break;
+    case MILL_DECIMAL: {
+        struct mill_decimal d = decimal_of_cell(cell);
+        mill_json_decimal(into, &d);
+        break;
+    }
     case MILL_PACKED:
         is_added = cell_msgpack_to_json((struct slice){cell->ptr, cell->len}, &used, into) == 0;
         break;

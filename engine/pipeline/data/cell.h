@@ -35,9 +35,15 @@ static inline struct mill_cell cell_bad(const char *reason)
 struct mill_cell cell_of_msgpack(struct slice bytes);
 
 /** Like cell_of_msgpack, but only arrays and maps stay PACKED, and nil is EMPTY. Binary data is a
- * STRING. A number with its text is a NUMBER whose `known` is 1; msgpack_spelling() has the
+ * STRING. A number with its text is a NUMBER whose `known` is not 0; msgpack_spelling() has the
  * text. */
 struct mill_cell cell_of_scalar(struct slice bytes);
+
+/** Whether a cell is a NUMBER that is only near a decimal or a long integer, whose text has it. */
+static inline bool cell_is_near(const struct mill_cell *cell)
+{
+    return cell->kind == MILL_NUMBER && (cell->known & (MILL_IS_LONG | MILL_IS_DECIMAL)) != 0;
+}
 
 /** The value of a name in a msgpack map, as msgpack. @return borrowed; empty if the map has no such
  *  name, or is damaged */

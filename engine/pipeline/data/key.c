@@ -1,14 +1,22 @@
 #include "pipeline/data/key.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/error.h"
+#include "pipeline/data/decimal.h"
+#include "pipeline/data/long_integer.h"
 
 #define SIGN_BIT ((uint64_t)1 << 63)
 #define ESCAPE   0xFF
 #define FINISH   0x01
+
+/* In place of a number's remainder: its digits follow. */
+#define HAS_LONG_DIGITS    0xFFFE
+#define HAS_DECIMAL_DIGITS 0xFFFF
+#define POINT_BIAS         64
 
 static uint64_t order_of(double v)
 {
@@ -81,6 +89,52 @@ void mill_key_uint64(struct buffer *b, uint64_t v)
     add_ordered(b, floor, v - (uint64_t)floor);
 }
 
+/* @param text  a number without an exponent */
+static void add_digits(struct buffer *b, struct slice text, double near, uint16_t mark)
+{
+    uint8_t bytes[LONG_INTEGER_BYTES_MAX + 2];
+    bool is_negative = text.data[0] == '-';
+    bool is_whole = true;
+    int point = 0;
+    size_t count = 1;
+    size_t end = 1; /* after the last digit that is not 0 */
+    for (size_t i = is_negative; i < text.size; i++) {
+        char c = text.data[i];
+        if (c == '.') {
+            is_whole = false;
+        } else if (c == '0' && count == 1) {
+            point -= !is_whole;
+        } else {
+            point += is_whole;
+            bytes[count++] = (uint8_t)c;
+            end = c == '0' ? end : count;
+        }
+    }
+    bytes[0] = (uint8_t)(POINT_BIAS + (end == 1 ? 0 : point));
+    bytes[end++] = 0;
+    for (size_t i = 0; i < end && is_negative; i++) {
+        bytes[i] = (uint8_t)~bytes[i];
+    }
+    add_ordered(b, near, mark);
+    add(b, bytes, end);
+}
+
+void mill_key_long(struct buffer *b, const char *text, size_t size)
+{
+    struct slice digits = {text, size};
+    if (long_integer_precision(digits) <= DBL_DIG) {
+        add_ordered(b, long_integer_number(digits), 0);
+    } else {
+        add_digits(b, digits, long_integer_number(digits), HAS_LONG_DIGITS);
+    }
+}
+
+void mill_key_decimal(struct buffer *b, const struct mill_decimal *d)
+{
+    char text[DECIMAL_TEXT_BYTES];
+    add_digits(b, decimal_format(d, text), mill_decimal_number(d), HAS_DECIMAL_DIGITS);
+}
+
 void mill_key_string(struct buffer *b, const char *s, size_t size)
 {
     add_tag(b, KEY_STRING);
@@ -131,22 +185,82 @@ static bool is_canonical(double floor, uint16_t above)
 
 /* Whether a key that a double equals is read as a 64-bit integer. One id in a few hundred is such a
  * key, and as a double it would be written with other digits. */
-static bool is_long_integer(double v)
+static bool has_64_bits(double v)
 {
     return fabs(v) > 0x1p53 && v >= -0x1p63 && v < 0x1p64;
+}
+
+struct slice key_number_text(const struct key_element *element, char *into)
+{
+    if (element->string.size == 0) {
+        return long_integer_of_number(element->number, into);
+    }
+    const uint8_t *bytes = (const uint8_t *)element->string.data;
+    uint8_t flip = element->number < 0 ? 0xFF : 0;
+    int point = (bytes[0] ^ flip) - POINT_BIAS;
+    int count = (int)element->string.size - 2;
+    size_t size = 0;
+    if (flip != 0) {
+        into[size++] = '-';
+    }
+    for (int i = point > 0 ? 0 : point - 1; i < count || i < point; i++) {
+        if (size + 2 > KEY_NUMBER_TEXT_BYTES) {
+            return (struct slice){into, 0};
+        }
+        if (i == point) {
+            into[size++] = '.';
+        }
+        into[size++] = (char)(i >= 0 && i < count ? bytes[1 + i] ^ flip : '0');
+    }
+    return (struct slice){into, size};
+}
+
+/* Reads the digits, and checks that a writer makes the same bytes of their number. */
+static bool read_digits(struct reader *r, struct key_element *element)
+{
+    const char *first = (const char *)r->at - KEY_NUMBER_BYTES;
+    const uint8_t *last = memchr(r->at, element->number < 0 ? 0xFF : 0, reader_left(r));
+    if (last == NULL || last == r->at) {
+        return false;
+    }
+    element->string = reader_bytes(r, (size_t)(last - r->at) + 1);
+    char bytes[KEY_NUMBER_TEXT_BYTES];
+    char again[KEY_NUMBER_BYTES + KEY_NUMBER_TEXT_BYTES];
+    struct buffer b = {.data = again, .capacity = sizeof again, .max = sizeof again};
+    struct slice text = key_number_text(element, bytes);
+    struct mill_decimal d;
+    if (element->type == KEY_IS_DECIMAL && decimal_parse(text, &d)) {
+        mill_key_decimal(&b, &d);
+    } else if (element->type == KEY_IS_LONG && long_integer_is(text)) {
+        mill_key_long(&b, text.data, text.size);
+    }
+    return slice_equal(buffer_slice(&b),
+                       (struct slice){first, KEY_NUMBER_BYTES + element->string.size});
+}
+
+static bool is_short_long(double v)
+{
+    char text[LONG_INTEGER_BYTES_MAX];
+    return fabs(v) > 0x1p63 && long_integer_of_number(v, text).size > 0;
 }
 
 static bool read_number(struct reader *r, struct key_element *element)
 {
     double floor = number_of(reader_u64(r));
     uint16_t above = reader_u16(r);
+    if (!r->failed && above >= HAS_LONG_DIGITS) {
+        element->type = above == HAS_LONG_DIGITS ? KEY_IS_LONG : KEY_IS_DECIMAL;
+        element->number = floor;
+        r->failed = !read_digits(r, element);
+        return !r->failed;
+    }
     if (r->failed || !is_canonical(floor, above)) {
         r->failed = true;
         return false;
     }
-    element->type = KEY_IS_NUMBER;
     element->number = floor;
-    if (above == 0 && !is_long_integer(floor)) {
+    if (above == 0 && !has_64_bits(floor)) {
+        element->type = is_short_long(floor) ? KEY_IS_LONG : KEY_IS_NUMBER;
         return true;
     }
     if (floor < 0x1p63) {
@@ -165,7 +279,8 @@ double mill_key_as_number(const char *key, size_t size)
         return NAN;
     }
     double number = number_of(bytes_get_u64(key + 1));
-    return is_canonical(number, 0) && !is_long_integer(number) ? number : (double)NAN;
+    bool is_double = is_canonical(number, 0) && !has_64_bits(number) && !is_short_long(number);
+    return is_double ? number : (double)NAN;
 }
 
 static bool read_element_string(struct reader *r, struct key_element *element)

@@ -4,6 +4,10 @@
  *     false          01
  *     true           02
  *     number         10  8 bytes of the double at or below it, ordered; 2 bytes: the remainder
+ *     long integer   10  8 bytes of the nearest double, ordered; FF FE; its digits
+ *     decimal        10  the same, with FF FF
+ *       the digits: 64 + how many stand before the point; those between the zeros at both ends; 00.
+ *       Of a negative number, each of these bytes is inverted
  *     string         20  its bytes
  *     array          30  its elements one after the other, then 00
  *       a string in an array: 20, its bytes with 00 written as 00 FF, then 00 01
@@ -12,6 +16,10 @@
  * 64-bit integer that no double equals is the next double below it plus an offset, so integers and
  * fractions sort together. -0 is 0; NaN and nil are not keys. A number beyond 2^53 is read as a
  * 64-bit integer if it fits, whatever it was written as.
+ *
+ * A decimal sorts among the numbers, but is another key than a number of its value, so that it is
+ * read as a decimal again. 1.5 and 1.50 are one key. A long integer with at most 15 digits before
+ * its last zeros is written as a double, as in format 6, and such a double is read as one.
  *
  * Stored in every data directory: changing it is a new format version.
  *
@@ -41,6 +49,8 @@ enum key_type {
     KEY_IS_NUMBER,
     KEY_IS_INT64,
     KEY_IS_UINT64,
+    KEY_IS_LONG,
+    KEY_IS_DECIMAL,
     KEY_IS_STRING,
     KEY_IS_ARRAY,
     KEY_IS_END
@@ -50,9 +60,11 @@ struct key_element {
     enum key_type type;
     bool boolean;
     double number;
-    int64_t int64;       /**< a whole number beyond 2^53 or -2^53 */
-    uint64_t uint64;     /**< a whole number above INT64_MAX */
-    struct slice string; /**< borrowed; inside an array still escaped: key_unescape */
+    int64_t int64;   /**< a whole number beyond 2^53 or -2^53 */
+    uint64_t uint64; /**< a whole number above INT64_MAX */
+    /** Borrowed; inside an array still escaped: key_unescape. Or the digits, for key_number_text.
+     */
+    struct slice string;
 };
 
 /**
@@ -61,6 +73,10 @@ struct key_element {
  * @return false when the bytes are not a key (r->failed is set)
  */
 bool key_read(struct reader *r, bool in_array, struct key_element *element);
+
+#define KEY_NUMBER_TEXT_BYTES 96
+/** The JSON text of a long integer or a decimal. @param into  KEY_NUMBER_TEXT_BYTES */
+struct slice key_number_text(const struct key_element *element, char *into);
 
 /** Append the bytes of a string that stood inside an array. */
 int key_unescape(struct slice escaped, struct buffer *into) __attribute__((warn_unused_result));

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 
@@ -22,6 +23,34 @@ static bool pack_array(struct reader *in, int depth, struct buffer *into)
     (void)!buffer_append(into, elements.data, elements.size);
     into->failed = into->failed || elements.failed;
     return !in->failed;
+}
+
+static void pack_exact(const struct key_element *element, struct buffer *into)
+{
+    char bytes[KEY_NUMBER_TEXT_BYTES];
+    struct slice text = key_number_text(element, bytes);
+    struct mill_decimal d;
+    if (element->type == KEY_IS_DECIMAL && decimal_parse(text, &d)) {
+        mill_pack_decimal(into, &d);
+    } else {
+        msgpack_add_spelled(into, element->number, text);
+    }
+}
+
+/* @param value  a decimal or a long integer */
+static bool add_exact(struct slice value, struct buffer *key)
+{
+    double near = 0;
+    struct slice text = msgpack_spelling(value, &near);
+    struct mill_decimal d;
+    if (!msgpack_is_decimal(value)) {
+        mill_key_long(key, text.data, text.size);
+    } else if (decimal_parse(text, &d)) {
+        mill_key_decimal(key, &d);
+    } else {
+        return false;
+    }
+    return true;
 }
 
 static bool pack_escaped(struct slice escaped, struct buffer *into)
@@ -47,6 +76,10 @@ static bool pack_element(struct reader *in, const struct key_element *element, i
         return true;
     case KEY_IS_UINT64:
         mill_pack_uint64(into, element->uint64);
+        return true;
+    case KEY_IS_LONG:
+    case KEY_IS_DECIMAL:
+        pack_exact(element, into);
         return true;
     case KEY_IS_STRING:
         if (depth > 0) {
@@ -77,7 +110,7 @@ static bool add_element(struct slice value, bool in_array, struct buffer *key)
     size_t at = msgpack_array_header(value.data, value.size, &count);
     if (at == 0) {
         struct mill_cell cell = cell_of_scalar(value);
-        return key_add_cell(key, &cell, in_array);
+        return cell_is_near(&cell) ? add_exact(value, key) : key_add_cell(key, &cell, in_array);
     }
     bool is_key = true;
     mill_key_array_begin(key);

@@ -12,8 +12,10 @@
 static bool is_plain(const struct mill_cell *cell, bool is_copying)
 {
     switch ((enum mill_kind)cell->kind) {
-    case MILL_EMPTY:
     case MILL_NUMBER:
+        return !cell_is_near(cell);
+    case MILL_EMPTY:
+    case MILL_DECIMAL:
     case MILL_STRING:
     case MILL_BOOLEAN:
     case MILL_INT64:

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/limits.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/msgpack_short.h"
 
 #define EXACT_INTEGER_MAX 9007199254740992.0 /* 2^53 */
@@ -182,15 +183,26 @@ void msgpack_add_packed_record(struct buffer *b, struct slice json)
     mill_pack_record(b, json.data, n);
 }
 
-void msgpack_add_spelled(struct buffer *b, double number, struct slice text)
+static void add_with_text(struct buffer *b, double number, struct slice text, uint8_t type)
 {
     char bytes[sizeof number];
     uint64_t bits = 0;
     memcpy(&bits, &number, sizeof bits);
     bytes_put_u64(bytes, bits);
-    add_extension_head(b, sizeof bytes + text.size, MSGPACK_SPELLED);
+    add_extension_head(b, sizeof bytes + text.size, type);
     (void)!buffer_append(b, bytes, sizeof bytes);
     (void)!buffer_append(b, text.data, text.size);
+}
+
+void msgpack_add_spelled(struct buffer *b, double number, struct slice text)
+{
+    add_with_text(b, number, text, MSGPACK_SPELLED);
+}
+
+void mill_pack_decimal(struct buffer *b, const struct mill_decimal *d)
+{
+    char text[DECIMAL_TEXT_BYTES];
+    add_with_text(b, mill_decimal_number(d), decimal_format(d, text), MSGPACK_DECIMAL);
 }
 
 void mill_pack_unseen_null(struct buffer *b)
@@ -207,7 +219,8 @@ struct head {
     uint64_t count; /* of elements, or of members */
     unsigned each;  /* values of each: 1 in an array, 2 in a map */
     bool is_extension;
-    bool is_spelled;
+    bool is_spelled; /* also a decimal */
+    bool is_decimal;
     bool is_bad; /* also extensions that we do not write */
 };
 
@@ -235,7 +248,8 @@ static inline struct head read_wide_header(struct reader *r, uint8_t byte)
     h.is_extension = (byte >= 0xc7 && byte <= 0xc9) || (byte >= 0xd4 && byte <= 0xd8);
     if (h.is_extension) {
         uint8_t type = reader_u8(r);
-        h.is_spelled = type == MSGPACK_SPELLED;
+        h.is_decimal = type == MSGPACK_DECIMAL;
+        h.is_spelled = type == MSGPACK_SPELLED || h.is_decimal;
         h.is_bad = type != MSGPACK_RECORD && !h.is_spelled;
     }
     return h;
@@ -331,6 +345,13 @@ struct slice msgpack_spelling(struct slice value, double *number)
     uint64_t bits = bytes_get_u64(content.data);
     memcpy(number, &bits, sizeof bits);
     return (struct slice){content.data + sizeof bits, content.size - sizeof bits};
+}
+
+bool msgpack_is_decimal(struct slice value)
+{
+    struct reader r;
+    reader_init(&r, value.data, value.size);
+    return read_head(&r).is_decimal;
 }
 
 static int scan(const void *bytes, size_t size, bool takes_extensions, size_t *value_size)

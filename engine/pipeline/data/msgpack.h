@@ -15,6 +15,10 @@
  * table keeps hidden (lua/tidemill/values/spelling.lua): a number as the 8 bytes of a float,
  * followed by its text in JSON; or just "null", for a member that is null.
  *
+ * A long integer (data/long_integer.h) is such a number, and may also stand alone. So may a decimal
+ * (data/decimal.h), which has the same bytes in an extension of type MSGPACK_DECIMAL. Code that
+ * knows neither thus finds the nearest double, and all digits.
+ *
  * Values are written with mill_pack_* of base/tidemill_ffi.h, as the Lua half does.
  */
 #pragma once
@@ -30,6 +34,7 @@
 /** The types of the extensions; stored for ever. */
 #define MSGPACK_RECORD  1
 #define MSGPACK_SPELLED 2
+#define MSGPACK_DECIMAL 3
 
 /** Whether a byte can be part of a number in JSON. */
 static inline bool msgpack_is_of_number(char c)
@@ -41,11 +46,15 @@ static inline bool msgpack_is_of_number(char c)
 void msgpack_add_spelled(struct buffer *b, double number, struct slice text);
 
 /**
- * Returns the JSON text of a MSGPACK_SPELLED number or null; data is NULL for any other value.
+ * Returns the JSON text of a MSGPACK_SPELLED number or null, or of a decimal; data is NULL for any
+ * other value.
  * @param value one whole value
  * @param number out: NaN for null
  */
 struct slice msgpack_spelling(struct slice value, double *number);
+
+/** @param value one whole value */
+bool msgpack_is_decimal(struct slice value);
 
 /** The text of a record; data is NULL for any other value. @param value one whole value */
 struct slice msgpack_record(struct slice value);

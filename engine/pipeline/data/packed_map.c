@@ -92,8 +92,10 @@ bool mill_packed_find(struct mill_cell *value, const char *bytes, size_t size, c
     while (next_member(&m)) {
         if (m.name.size == name_size &&
             compare_names(m.name, (struct slice){name, name_size}) == 0) {
-            *value = (uint8_t)m.value.data[0] == MSGPACK_NIL ? cell_bytes(MILL_PACKED, m.value)
-                                                             : cell_of_scalar(m.value);
+            *value = cell_of_scalar(m.value);
+            if ((uint8_t)m.value.data[0] == MSGPACK_NIL || cell_is_near(value)) {
+                *value = cell_bytes(MILL_PACKED, m.value);
+            }
             return true;
         }
     }

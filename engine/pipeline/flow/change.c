@@ -2,7 +2,10 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/msgpack.h"
+#include "pipeline/data/numbers.h"
 #include "pipeline/state/keys.h"
 
 enum { HAS_TIME = 1, HAS_WINDOW = 2, IS_FILLED = 4, HAS_KEY = 8 }; /* flags of a version */
@@ -108,6 +111,30 @@ void mill_change_number(struct buffer *value, const char *tag, size_t size, doub
     memcpy(&bits, &v, sizeof bits);
     (void)!buffer_append(value, tag, size);
     (void)!bytes_add_u64(value, bits);
+}
+
+/* In place of the bits of a double: msgpack follows. No NaN of a script has these bits. */
+#define MSGPACK_FOLLOWS 0x7ff4000000000001u
+
+void mill_change_exact(struct buffer *value, const char *tag, size_t size,
+                       const struct mill_cell *number)
+{
+    (void)!buffer_append(value, tag, size);
+    (void)!bytes_add_u64(value, MSGPACK_FOLLOWS);
+    (void)cell_add_msgpack(number, value);
+}
+
+struct mill_cell change_read_number(struct reader *in)
+{
+    uint64_t bits = reader_u64(in);
+    if (bits != MSGPACK_FOLLOWS) {
+        return (struct mill_cell){.kind = MILL_NUMBER, .len = 1, .u64 = bits};
+    }
+    size_t size = 0;
+    (void)msgpack_next((struct slice){(const char *)in->at, reader_left(in)}, &size);
+    struct mill_cell number = number_of_msgpack(reader_bytes(in, size));
+    in->failed = in->failed || number.kind == MILL_EMPTY;
+    return number;
 }
 
 void mill_change_version(struct buffer *value, double time_ms, double start_ms, double end_ms,

@@ -86,3 +86,6 @@ struct change {
  */
 int change_send(struct mill_shuffle *to, struct slice row, const struct change *change,
                 struct buffer *scratch, struct error *e);
+
+/** Read the number that follows a tag of mill_change_number or mill_change_exact. */
+struct mill_cell change_read_number(struct reader *in);

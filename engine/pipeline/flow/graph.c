@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "pipeline/data/numbers.h"
 
 uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id)
 {
@@ -96,43 +95,6 @@ bool graph_is_stream(const struct graph_source *s, struct slice head)
 {
     return s->format->read_container_line != NULL ||
            (s->format->is_stream != NULL && s->format->is_stream(&s->decoding, head));
-}
-
-void combine_cells(enum graph_combine how, struct mill_cell *into, const struct mill_cell *from)
-{
-    check(combine_has_numbers(how));
-    if (into->kind != MILL_NUMBER || from->kind != MILL_NUMBER) {
-        check(how == COMBINE_MIN || how == COMBINE_MAX);
-        if (number_is_extreme(from, into, how == COMBINE_MAX)) {
-            into->kind = from->kind;
-            into->u64 = from->u64;
-        }
-        into->len += from->len;
-        return;
-    }
-    switch (how) {
-    case COMBINE_MIN:
-        into->num = from->num < into->num ? from->num : into->num;
-        break;
-    case COMBINE_MAX:
-        into->num = from->num > into->num ? from->num : into->num;
-        break;
-    case COMBINE_COUNT:
-    case COMBINE_SUM:
-    case COMBINE_AVG:
-    case COMBINE_LUA:
-    case COMBINE_SUMMARY:
-        into->num += from->num;
-        break;
-    }
-    into->len += from->len;
-}
-
-void combine_finish(enum graph_combine how, struct mill_cell *cell)
-{
-    if (how == COMBINE_AVG) {
-        cell->num /= cell->len;
-    }
 }
 
 bool graph_reads_source(const struct graph *g, uint32_t source)

@@ -373,13 +373,3 @@ bool graph_stage_has_shard(const struct graph_stage *stage, uint32_t shard);
 /** The decoder for the format of a source. @return NULL if its records have no fields
  *  @owns the caller, until ops->destroy */
 struct decoder *graph_decoder_create(const struct graph_source *source);
-
-/**
- * Folds a partial value into another. Both are NUMBER, or for min and max any kind of number. A
- * cell's `len` counts the values that were folded into it.
- * @param how  must satisfy combine_has_numbers
- */
-void combine_cells(enum graph_combine how, struct mill_cell *into, const struct mill_cell *from);
-
-/** Turns a folded value into the result: for an avg, the quotient. */
-void combine_finish(enum graph_combine how, struct mill_cell *cell);

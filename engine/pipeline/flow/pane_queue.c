@@ -2,6 +2,8 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/flow/combine.h"
 
 void pane_queue_init(struct pane_queue *q, const struct window_shape *shape,
                      enum graph_combine combine)
@@ -14,12 +16,14 @@ void pane_queue_deinit(struct pane_queue *q)
     memory_free(q->panes);
     memory_free(q->parts);
     memory_free(q->suffix);
+    arena_deinit(&q->arena);
     *q = (struct pane_queue){0};
 }
 
 void pane_queue_clear(struct pane_queue *q)
 {
     q->count = q->a = q->b = q->c = 0;
+    arena_reset(&q->arena);
 }
 
 void pane_queue_add(struct pane_queue *q, int64_t pane_ms, const struct mill_cell *part)
@@ -32,7 +36,11 @@ void pane_queue_add(struct pane_queue *q, int64_t pane_ms, const struct mill_cel
         q->suffix = memory_grow(q->suffix, q->capacity * sizeof *q->suffix);
     }
     q->panes[q->count] = pane_ms;
-    q->parts[q->count++] = *part;
+    q->parts[q->count] = *part;
+    if (cell_has_bytes(part)) {
+        q->parts[q->count].ptr = arena_copy(&q->arena, part->ptr, part->len);
+    }
+    q->count++;
 }
 
 /* Adds the panes that begin before `end_ms` to the window. */
@@ -42,7 +50,7 @@ static void extend(struct pane_queue *q, int64_t end_ms)
         if (q->c == q->b) {
             q->back = q->parts[q->c];
         } else {
-            combine_cells(q->combine, &q->back, &q->parts[q->c]);
+            combine_cells(q->combine, &q->back, &q->parts[q->c], &q->arena);
         }
     }
 }
@@ -60,7 +68,7 @@ static void shrink(struct pane_queue *q, int64_t start_ms)
     q->suffix[q->c - 1] = q->parts[q->c - 1];
     for (uint32_t i = q->c - 1; i > q->a; i--) {
         q->suffix[i - 1] = q->parts[i - 1];
-        combine_cells(q->combine, &q->suffix[i - 1], &q->suffix[i]);
+        combine_cells(q->combine, &q->suffix[i - 1], &q->suffix[i], &q->arena);
     }
     q->b = q->c;
 }
@@ -87,7 +95,7 @@ bool pane_queue_next(struct pane_queue *q, int64_t *start_ms, int64_t last_ms,
     }
     *value = q->suffix[q->a];
     if (q->b < q->c) {
-        combine_cells(q->combine, value, &q->back);
+        combine_cells(q->combine, value, &q->back, &q->arena);
     }
     return true;
 }

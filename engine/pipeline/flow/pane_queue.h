@@ -20,6 +20,7 @@
 #include <stdint.h>
 
 #include "base/ffi.h"
+#include "base/memory.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/window.h"
 
@@ -35,6 +36,7 @@ struct pane_queue {
     uint32_t b;
     uint32_t c;
     struct mill_cell back; /**< valid if b < c */
+    struct arena arena;    /**< the bytes of all cells, until the queue is cleared */
 };
 
 void pane_queue_init(struct pane_queue *q, const struct window_shape *shape,

@@ -25,10 +25,10 @@
 #include "base/bytes.h"
 #include "base/ffi.h"
 #include "base/memory.h"
+#include "pipeline/format/decimal_fields.h"
 
 struct csv_dialect;
 struct decoder;
-struct field;
 
 enum decoder_result {
     DECODER_RECORD,  /**< its fields are in the columns */
@@ -127,6 +127,8 @@ struct decoder {
      * the last such line is given to head(), too. NULL: there are no such lines.
      */
     const char *header_mark;
+    /** Records convert these fields, for a decoder that knows no types. */
+    struct decimal_fields decimals;
     bool is_binary; /**< its records are not text */
     /**
      * In: the text is a file's, so the decoder may refuse it. Received input is kept, and would be

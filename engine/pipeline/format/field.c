@@ -4,15 +4,16 @@
 #include <string.h>
 
 #include "pipeline/data/cell.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/data/wide_blank.h"
 
-static const char *const type_names[] = {"string", "number", "boolean", "time"};
+static const char *const type_names[] = {"string", "number", "boolean", "time", "decimal"};
 
 bool field_type_of(struct slice name, enum field_type *type)
 {
-    for (int i = 0; i < 4; i++) {
+    for (size_t i = 0; i < sizeof type_names / sizeof *type_names; i++) {
         if (slice_is(name, type_names[i])) {
             *type = (enum field_type)i;
             return true;
@@ -51,7 +52,7 @@ static bool is_currency_of(const struct field_format *form, struct slice currenc
 
 /* Texts that no double can hold ("1e400") and "inf" or "0x10" are refused. */
 static const char *read_other_number(const struct field_format *known, struct slice text,
-                                     struct mill_cell *cell)
+                                     struct mill_cell *cell, struct mill_decimal *d)
 {
     struct number_format form;
     number_format_read(text, known->mark, &form);
@@ -63,23 +64,31 @@ static const char *read_other_number(const struct field_format *known, struct sl
                                         : "an amount in a currency that the first ones do not have";
     }
     *cell = json_number_cell((struct slice){form.text, form.size});
+    if (d != NULL && cell->kind != MILL_BAD &&
+        !decimal_parse((struct slice){form.text, form.size}, d)) {
+        return decimal_too_long;
+    }
     bool is_percentage = form.shape == NUMBER_NONE && text.data[text.size - 1] == '%';
     return cell->kind != MILL_BAD ? NULL
            : is_percentage        ? "not a number: 50% can be 50 or 0.5"
                                   : "not a number";
 }
 
+static bool may_be_json(const struct field_format *known, struct slice text)
+{
+    return known->mark <= NUMBER_MARK_POINT || memchr(text.data, '.', text.size) == NULL;
+}
+
 static const char *read_number(const struct field_format *known, struct slice text,
                                struct mill_cell *cell)
 {
-    bool is_usual = known->mark <= NUMBER_MARK_POINT || memchr(text.data, '.', text.size) == NULL;
-    if (is_usual) {
+    if (may_be_json(known, text)) {
         *cell = json_number_cell(text);
         if (cell->kind != MILL_BAD) {
             return NULL;
         }
     }
-    return read_other_number(known, text, cell);
+    return read_other_number(known, text, cell, NULL);
 }
 
 /* --- fields --- */
@@ -150,6 +159,34 @@ static const char *read_time(const struct mill_time_form *form, struct slice tex
     return reason;
 }
 
+const char *field_read_decimal(const struct field_format *form, struct slice text,
+                               struct mill_decimal *d)
+{
+    struct mill_cell cell;
+    text = trim(text);
+    if (text.size == 0) {
+        return "not a number";
+    }
+    if (may_be_json(form, text) && decimal_parse(text, d)) {
+        return NULL;
+    }
+    bool is_json = may_be_json(form, text) && json_number_size(text) == text.size;
+    return is_json ? decimal_too_long : read_other_number(form, text, &cell, d);
+}
+
+static const char *read_value(const struct field *field, struct slice text, struct mill_cell *cell)
+{
+    if (field->type == FIELD_DECIMAL) {
+        struct mill_decimal d;
+        const char *reason = field_read_decimal(&field->form, text, &d);
+        *cell = reason == NULL ? decimal_cell(&d) : (struct mill_cell){.kind = MILL_EMPTY};
+        return reason;
+    }
+    return field->type == FIELD_NUMBER    ? read_number(&field->form, text, cell)
+           : field->type == FIELD_BOOLEAN ? read_boolean(text, cell)
+                                          : read_time(&field->form.time, text, cell);
+}
+
 const char *field_read(const struct field *field, struct slice text, struct mill_cell *cell)
 {
     if (field->type == FIELD_STRING) {
@@ -157,12 +194,7 @@ const char *field_read(const struct field *field, struct slice text, struct mill
         return NULL;
     }
     struct slice value = trim(text);
-    const char *reason = NULL;
-    if (value.size > 0) {
-        reason = field->type == FIELD_NUMBER    ? read_number(&field->form, value, cell)
-                 : field->type == FIELD_BOOLEAN ? read_boolean(value, cell)
-                                                : read_time(&field->form.time, value, cell);
-    }
+    const char *reason = value.size > 0 ? read_value(field, value, cell) : NULL;
     if (value.size == 0 || (reason != NULL && !field->form.has_null && is_nothing(value))) {
         *cell = (struct mill_cell){.kind = MILL_EMPTY};
         return NULL;
@@ -174,7 +206,10 @@ void field_add_json(const struct field *field, struct slice text, const struct m
                     struct buffer *into)
 {
     struct number_format form;
-    if (cell->kind != MILL_NUMBER || cell->known == 0) {
+    struct mill_decimal d;
+    if (field->type == FIELD_DECIMAL && field_read_decimal(&field->form, text, &d) == NULL) {
+        mill_json_decimal(into, &d);
+    } else if (cell->kind != MILL_NUMBER || cell->known == 0) {
         cell_add_json(cell, into);
     } else if (!mill_json_spelled(into, cell->num, text.data, text.size)) {
         number_format_read(text, field->form.mark, &form);

@@ -5,6 +5,7 @@
  *     string    the bytes
  *     number    12, -1.5, 2e3; a whole number beyond 2^53 as an exact 64-bit integer; and the forms
  *               of format/number_format.h
+ *     decimal   the same forms, with all their digits: data/decimal.h
  *     boolean   true, yes, y, t, on, 1; false, no, n, f, off, 0; in any case
  *     time      as data/time/timestamp.h reads it, in milliseconds
  *
@@ -19,7 +20,7 @@
 #include "base/ffi.h"
 #include "pipeline/format/number_format.h"
 
-enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME };
+enum field_type { FIELD_STRING, FIELD_NUMBER, FIELD_BOOLEAN, FIELD_TIME, FIELD_DECIMAL };
 
 #define FIELD_CURRENCY_BYTES 8
 #define FIELD_ANY_CURRENCY   "*" /**< as field_format.currency, of a value that is in no column */
@@ -40,6 +41,11 @@ struct field {
     bool is_hidden; /**< an earlier field has the same name, so this field is not seen */
 };
 
+static inline bool field_is_numeric(const struct field *f)
+{
+    return f->type == FIELD_NUMBER || f->type == FIELD_DECIMAL;
+}
+
 /** @param currency  in any spelling that number_format.h knows; or NULL */
 void field_format_set_currency(struct field_format *form, const char *currency);
 
@@ -57,8 +63,12 @@ int32_t field_find(const struct field *fields, uint32_t count, struct slice name
  */
 const char *field_read(const struct field *field, struct slice text, struct mill_cell *cell);
 
+/** Read a text as a decimal, for which field_read gives only a cell. @return as field_read */
+const char *field_read_decimal(const struct field_format *form, struct slice text,
+                               struct mill_decimal *d);
+
 /** Append what field_read made of a text as JSON. A number keeps its digits: 1.250,50 becomes
- *  1250.50. */
+ *  1250.50. A decimal gets its mark (data/json/json_decimals.h). */
 void field_add_json(const struct field *field, struct slice text, const struct mill_cell *cell,
                     struct buffer *into);
 

@@ -15,6 +15,7 @@ struct mill_records *records_create(struct decoder *decoder)
     r->faults = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->faults);
     arena_init(&r->arena);
     arena_init(&r->kept);
+    buffer_init(&r->marked, SIZE_MAX / 2);
     return r;
 }
 
@@ -30,6 +31,7 @@ void records_destroy(struct mill_records *r)
     r->decoder->ops->destroy(r->decoder);
     arena_deinit(&r->arena);
     arena_deinit(&r->kept);
+    buffer_deinit(&r->marked);
     memory_free(r->cut);
     memory_free(r->rows);
     memory_free(r->faults);
@@ -136,8 +138,10 @@ static const char *read_rows(struct mill_records *r, uint32_t cut_count)
     return NULL;
 }
 
-static void number_strings(struct mill_records *r, uint32_t field)
+static void finish_column(struct mill_records *r, uint32_t field)
 {
+    decimal_fields_convert(r->decoder->decimals, r->names[field], r->columns[field], r->count,
+                           &r->arena);
     common_strings_number(&r->common[field], r->columns[field], r->count, r->readable,
                           &r->common_last);
 }
@@ -151,7 +155,7 @@ size_t records_next(struct mill_records *r, struct slice text, uint64_t offset)
     uint32_t count = size == 0 ? 0 : cut(r, text.data + done, &size);
     const char *unread = read_rows(r, count);
     for (uint32_t f = 0; f < r->field_count; f++) {
-        number_strings(r, f);
+        finish_column(r, f);
     }
     return unread == NULL ? done + size : (size_t)(unread - text.data);
 }
@@ -197,7 +201,7 @@ uint32_t records_take(struct mill_records *r, struct slice text, const struct mi
         take_row(r, r->cut[i]);
     }
     for (uint32_t f = 0; f < r->field_count; f++) {
-        number_strings(r, f);
+        finish_column(r, f);
     }
     return r->count;
 }
@@ -242,13 +246,13 @@ const struct mill_cell *mill_records_field(struct mill_records *r, const char *n
     fill_column(r, &r->names[i], column);
     r->columns[i] = column;
     common_strings_init(&r->common[i]);
-    number_strings(r, i);
+    finish_column(r, i);
     r->field_count++;
     r->decoder->ops->want(r->decoder, r->names, r->field_count);
     return column;
 }
 
-void mill_records_text(struct mill_records *r, uint32_t row, struct mill_slice *text)
+static void find_text(struct mill_records *r, uint32_t row, struct mill_slice *text)
 {
     check(row < r->count);
     *text = r->rows[row];
@@ -265,4 +269,15 @@ void mill_records_text(struct mill_records *r, uint32_t row, struct mill_slice *
     text->ptr = arena_copy(&r->arena, json.data, json.size);
     text->len = (uint32_t)json.size;
     buffer_deinit(&json);
+}
+
+void mill_records_text(struct mill_records *r, uint32_t row, struct mill_slice *text)
+{
+    find_text(r, row, text);
+    if (r->decoder->decimals.count > 0 && text->len > 0) {
+        buffer_clear(&r->marked);
+        decimal_fields_mark(r->decoder->decimals, (struct slice){text->ptr, text->len}, &r->marked);
+        *text = (struct mill_slice){.ptr = arena_copy(&r->arena, r->marked.data, r->marked.size),
+                                    .len = (uint32_t)r->marked.size};
+    }
 }

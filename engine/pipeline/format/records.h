@@ -44,6 +44,7 @@ struct mill_records {
     uint16_t common_last;  /**< the last number given to a common string of any field */
     struct slice readable; /**< the piece and its padding */
     struct arena kept;     /**< names */
+    struct buffer marked;  /**< a text that gets the marks of its decimals */
     struct arena arena;    /**< of the chunk */
 };
 

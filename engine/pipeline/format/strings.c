@@ -8,6 +8,7 @@
 #include "base/buffer.h"
 #include "base/ffi.h"
 #include "base/text.h"
+#include "pipeline/data/msgpack.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/data/utf8.h"
 #include "pipeline/data/wide_blank.h"
@@ -116,17 +117,31 @@ const char *mill_text_time_reason(const char *s, size_t size, const struct mill_
     return timestamp_read((struct slice){s, size}, form, &ms);
 }
 
+static const struct field any_number = {.type = FIELD_NUMBER, .form.currency = FIELD_ANY_CURRENCY};
+
 static struct mill_cell read_number(const char *s, size_t size)
 {
     struct mill_cell cell = {.kind = MILL_EMPTY};
-    static const struct field number = {.type = FIELD_NUMBER, .form.currency = FIELD_ANY_CURRENCY};
-    const char *wrong = field_read(&number, (struct slice){s, size}, &cell);
+    const char *wrong = field_read(&any_number, (struct slice){s, size}, &cell);
     return wrong == NULL ? cell : (struct mill_cell){.kind = MILL_EMPTY};
 }
 
 void mill_text_integer(const char *s, size_t size, struct mill_cell *number)
 {
     *number = read_number(s, size);
+}
+
+void mill_pack_long_text(struct buffer *b, const char *s, size_t size)
+{
+    struct mill_cell cell = read_number(s, size);
+    OWNED_BUFFER digits = {.max = KIB};
+    field_add_json(&any_number, (struct slice){s, size}, &cell, &digits);
+    msgpack_add_spelled(b, cell.num, buffer_slice(&digits));
+}
+
+const char *mill_text_decimal(const char *s, size_t size, struct mill_decimal *d)
+{
+    return field_read_decimal(&any_number.form, (struct slice){s, size}, d);
 }
 
 double mill_text_number(const char *s, size_t size)

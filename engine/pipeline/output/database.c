@@ -83,7 +83,7 @@ void database_describe_refused(const struct database *d, uint64_t epoch, struct 
 {
     /* The row goes as a string, since a database may refuse its JSON too. */
     OWNED_BUFFER json = {.max = ROW_TEXT_BYTES_MAX};
-    struct mill_cell value = cell_of_scalar(row);
+    struct mill_cell value = row_fields_cell(row);
     row_fields_add_json(&value, &json);
     add_string(entry, "{\"output\":", (struct slice){d->remote.name, strlen(d->remote.name)});
     json_add_text(entry, ",\"epoch\":");

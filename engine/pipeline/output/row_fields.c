@@ -15,17 +15,28 @@ bool row_fields_take_deletion(struct slice *row)
     return true;
 }
 
+struct mill_cell row_fields_cell(struct slice value)
+{
+    struct mill_cell cell = cell_of_scalar(value);
+    if (!cell_is_near(&cell)) {
+        return cell;
+    }
+    struct mill_cell text = cell_bytes(MILL_LIST, msgpack_spelling(value, &cell.num));
+    text.known = cell.known;
+    return text;
+}
+
 struct row_fields row_fields_read(struct slice row, bool is_keyed)
 {
     struct row_fields fields = {0};
     if (!is_keyed) {
-        fields.value = cell_of_scalar(row);
+        fields.value = row_fields_cell(row);
         return fields;
     }
     uint32_t count = 0;
     size_t at = msgpack_array_header(row.data, row.size, &count);
-    fields.key = cell_of_scalar(msgpack_next(row, &at));
-    fields.value = cell_of_scalar(msgpack_next(row, &at));
+    fields.key = row_fields_cell(msgpack_next(row, &at));
+    fields.value = row_fields_cell(msgpack_next(row, &at));
     if (count > 2) {
         struct slice window = msgpack_next(row, &at);
         fields.window[0] = cell_of_scalar(cell_find(window, "start_ms"));

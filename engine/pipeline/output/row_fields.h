@@ -24,6 +24,15 @@ struct row_fields {
     struct mill_cell window[2]; /**< the window's start and end, in ms */
 };
 
+/** Like cell_of_scalar. But a decimal or a long integer keeps its digits: it is JSON text, as a
+ * LIST is, and `known` says which it is. */
+struct mill_cell row_fields_cell(struct slice value);
+
+static inline bool row_fields_is_exact(const struct mill_cell *value)
+{
+    return value->kind == MILL_LIST && value->known != 0;
+}
+
 /** Remove ROW_DELETION from the start of a row. @return whether the row had it */
 bool row_fields_take_deletion(struct slice *row);
 struct row_fields row_fields_read(struct slice row, bool is_keyed);

@@ -146,7 +146,7 @@ void row_view_add_text(struct slice text, struct buffer *into)
 void row_view_packed_json(struct row_view *v, struct slice row, struct buffer *into)
 {
     (void)v;
-    struct mill_cell whole = cell_of_scalar(row);
+    struct mill_cell whole = row_fields_cell(row);
     cell_add_json(&whole, into);
 }
 

@@ -14,6 +14,8 @@
 #include "pipeline/data/time/time_zone.h"
 #include "pipeline/source/files/text_stream.h"
 
+#define UNREAD_SHOWN_BYTES 60
+
 bool mill_print(const char *text)
 {
     return log_print(text);
@@ -34,6 +36,28 @@ void mill_integer_rounded(const char *text, double number)
                 "tonumber rounds \"%s\" to %.0f; mill.number(text) keeps all digits, and "
                 "tonumber(mill.number(text)) rounds without this warning",
                 text, number);
+}
+
+void mill_fraction_dropped(const char *place, const char *division)
+{
+    OWNED char *topic = text_format("division %s", place);
+    doubts_note(topic,
+                "%s: %s, since a division of 64-bit integers drops the fraction; "
+                "tonumber(a) / b keeps it, and (a - a %% b) / b drops it without this warning",
+                place, division);
+}
+
+void mill_number_unread(const char *label, const char *aggregate, const char *text, size_t size)
+{
+    OWNED char *topic = text_format("unread %s %s", label, aggregate);
+    OWNED_BUFFER shown = {.max = KIB};
+    mill_json_string(&shown, text, size < UNREAD_SHOWN_BYTES ? size : UNREAD_SHOWN_BYTES);
+    mill_json_end(&shown);
+    doubts_note(topic,
+                "%s: %s leaves out a record, because %.*s is not a number that can be read; "
+                "`tidemill stats` counts such records. Correct the text in the function, or "
+                "write assert(...) around the number to make them dead letters",
+                label, aggregate, (int)shown.size, shown.data);
 }
 
 static void set_state(struct mill_group *g, const struct mill_cell *cell)

@@ -220,6 +220,7 @@ static int seal_table(struct host *h, uint32_t stage, struct error *e)
         }
         return 0;
     }
+    table_seal_sums(t);
     if (t->best_count > 0) {
         ranks_seal(t);
     }

@@ -4,7 +4,9 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/numbers.h"
 
 #define ELEMENTS_MAX ((uint32_t)1 << 30)
 #define SLOTS_MIN    64   /* this many slots of the widest form fit into the least budget */
@@ -15,6 +17,12 @@ struct kept_entry {
     char *value;
     uint32_t size;
     uint32_t capacity;
+};
+
+/* All zero: the column has all of the number. */
+union number_apart {
+    struct mill_sum *sum;
+    struct kept_entry *extreme;
 };
 
 void summaries_init(struct summaries *s, const struct summary_schema *form, size_t bytes_max)
@@ -39,6 +47,7 @@ void summaries_deinit(struct summaries *s)
     memory_free(s->before);
     memory_free(s->entries);
     memory_free(s->sketches);
+    memory_free(s->apart);
     buffer_deinit(&s->sketch_bytes);
     memory_free(s->list);
     *s = (struct summaries){0};
@@ -49,7 +58,8 @@ static size_t memory_of(const struct summaries *s)
 {
     size_t slot = sizeof *s->newest + s->form->count * sizeof *s->shared.columns +
                   (s->entries == NULL ? 0 : s->form->count * sizeof *s->entries) +
-                  (s->sketches == NULL ? 0 : s->form->count * sizeof *s->sketches);
+                  (s->sketches == NULL ? 0 : s->form->count * sizeof *s->sketches) +
+                  (s->apart == NULL ? 0 : s->form->count * sizeof *s->apart);
     return keyset_memory(&s->elements) + s->arena.bytes + s->entry_bytes + s->slot_capacity * slot +
            s->element_capacity * (sizeof *s->bits + sizeof *s->before);
 }
@@ -87,6 +97,9 @@ static void grow_slots(struct summaries *s, uint32_t slot)
     if (has_any(s->form, summary_has_entry)) {
         s->entries = memory_grow(s->entries, cells * sizeof *s->entries);
     }
+    if (s->apart != NULL) {
+        s->apart = memory_grow(s->apart, cells * sizeof *s->apart);
+    }
     s->slot_capacity = capacity;
     check_memory(s);
 }
@@ -105,6 +118,9 @@ void mill_summary_begin(struct mill_summaries *shared, uint32_t slot)
     }
     if (s->sketches != NULL) {
         memset(s->sketches + first, 0, s->form->count * sizeof *s->sketches);
+    }
+    if (s->apart != NULL) {
+        memset(s->apart + first, 0, s->form->count * sizeof *s->apart);
     }
 }
 
@@ -175,23 +191,75 @@ bool mill_summary_wants(const struct mill_summaries *shared, uint32_t slot, uint
            summary_takes(s->form->parts[i].kind, place, s->entries[at].place);
 }
 
+static void keep_value(struct summaries *s, struct kept_entry *entry, struct slice value)
+{
+    if (value.size > entry->capacity) {
+        size_t spare = value.size / (entry->capacity == 0 ? 8 : 2); /* many keys come once */
+        s->entry_bytes += value.size + spare - entry->capacity;
+        entry->capacity = (uint32_t)(value.size + spare);
+        entry->value = arena_alloc(&s->arena, entry->capacity);
+        check_memory(s);
+    }
+    memcpy(entry->value, value.data, value.size);
+    entry->size = (uint32_t)value.size;
+}
+
 void mill_summary_keep(struct mill_summaries *shared, uint32_t slot, uint32_t i,
                        const double place[4], const struct buffer *value)
 {
     struct summaries *s = (struct summaries *)shared;
     size_t at = (size_t)slot * s->form->count + i;
-    struct kept_entry *entry = &s->entries[at];
     s->shared.columns[at].count = 1;
-    memcpy(entry->place, place, sizeof entry->place);
-    if (value->size > entry->capacity) {
-        size_t spare = value->size / (entry->capacity == 0 ? 8 : 2); /* many keys come once */
-        s->entry_bytes += value->size + spare - entry->capacity;
-        entry->capacity = (uint32_t)(value->size + spare);
-        entry->value = arena_alloc(&s->arena, entry->capacity);
+    memcpy(s->entries[at].place, place, sizeof s->entries[at].place);
+    keep_value(s, &s->entries[at], buffer_slice(value));
+}
+
+/* --- numbers that a column cannot hold --- */
+
+static union number_apart *apart_of(struct summaries *s, uint32_t column)
+{
+    if (s->apart == NULL) {
+        s->apart = memory_zero((size_t)s->slot_capacity * s->form->count, sizeof *s->apart);
+    }
+    return &s->apart[column];
+}
+
+struct mill_sum *mill_summary_sum(struct mill_summaries *shared, uint32_t column)
+{
+    struct summaries *s = (struct summaries *)shared;
+    union number_apart *apart = apart_of(s, column);
+    if (apart->sum == NULL) {
+        apart->sum = arena_alloc(&s->arena, sizeof *apart->sum);
+        *apart->sum = (struct mill_sum){.arena = &s->arena};
         check_memory(s);
     }
-    memcpy(entry->value, value->data, value->size);
-    entry->size = (uint32_t)value->size;
+    return apart->sum;
+}
+
+static struct slice extreme_bytes(const struct summaries *s, size_t column)
+{
+    const struct kept_entry *entry = s->apart == NULL ? NULL : s->apart[column].extreme;
+    return entry == NULL ? (struct slice){NULL, 0} : (struct slice){entry->value, entry->size};
+}
+
+void mill_summary_extreme(struct mill_summaries *shared, uint32_t column,
+                          const struct mill_cell *number, bool is_max)
+{
+    struct summaries *s = (struct summaries *)shared;
+    struct mill_column *c = &shared->columns[column];
+    struct mill_cell so_far = summary_number(SUMMARY_MAX, c, extreme_bytes(s, column));
+    if (c->count != 0 && !number_is_extreme(number, &so_far, is_max)) {
+        return;
+    }
+    summary_set_extreme(c, number);
+    if (number->kind == MILL_PACKED) {
+        union number_apart *apart = apart_of(s, column);
+        if (apart->extreme == NULL) {
+            apart->extreme = arena_alloc(&s->arena, sizeof *apart->extreme);
+            *apart->extreme = (struct kept_entry){0};
+        }
+        keep_value(s, apart->extreme, (struct slice){number->ptr, number->len});
+    }
 }
 
 /* --- sketches --- */
@@ -280,6 +348,22 @@ static void write_sketches(struct summaries *s, size_t first, struct summary *va
     }
 }
 
+static void write_numbers(struct summaries *s, size_t first, struct summary *value)
+{
+    for (uint32_t i = 0; i < s->form->count; i++) {
+        enum summary_kind kind = s->form->parts[i].kind;
+        struct mill_column c = value->columns[i];
+        struct mill_sum *sum = summary_is_sum(kind) ? s->apart[first + i].sum : NULL;
+        if (sum != NULL) {
+            mill_sum_number(sum, c.value);
+            struct mill_cell cell = exact_sum_cell(sum, (uint32_t)c.count);
+            summary_set_sum(value, i, &cell, c.count);
+        } else if (summary_has_bytes(kind, &c)) {
+            value->entries[i].value = extreme_bytes(s, first + i);
+        }
+    }
+}
+
 static void write_set(struct summaries *s, uint32_t slot, struct buffer *into)
 {
     uint32_t count = 0;
@@ -306,6 +390,9 @@ static void write_slot(struct summaries *s, uint32_t slot, struct buffer *set)
     }
     if (s->sketches != NULL) {
         write_sketches(s, first, &value);
+    }
+    if (s->apart != NULL) {
+        write_numbers(s, first, &value);
     }
     buffer_clear(set);
     write_set(s, slot, set);

@@ -5,6 +5,7 @@
  *     elements     (slot, value) -> bits: which `distinct` have it; linked in a list by slot
  *     entries      slot x aggregate -> place and value of `first` and `last`
  *     sketches     slot x aggregate -> percentiles and the like: data/aggregate/sketch.h
+ *     apart        slot x aggregate -> an exact sum, or a minimum or maximum that has bytes
  *
  * A record changes numbers in place, and a value that is new to its slot costs one element. When
  * the table is sealed, each touched slot gets its value as bytes (data/aggregate/summary.h).
@@ -23,6 +24,7 @@
 #include "pipeline/state/table.h"
 
 struct kept_entry; /* of `first` and `last` */
+union number_apart;
 
 struct summaries {
     struct mill_summaries shared;      /**< first: the loop's view */
@@ -35,7 +37,8 @@ struct summaries {
     uint32_t element_capacity;
     struct kept_entry *entries; /**< by slot and aggregate; NULL: the form has no entries */
     union sketch *sketches;     /**< by slot and aggregate; NULL: the form has no sketches */
-    struct arena arena;         /**< holds the data of `entries` and `sketches` */
+    union number_apart *apart;  /**< by slot and aggregate; NULL until a column needs it */
+    struct arena arena;         /**< holds the data of these three */
     size_t entry_bytes;         /**< room of the entries' values, which sealing copies */
     struct element *list;       /**< the elements of the slot being written */
     uint32_t list_capacity;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/numbers.h"
 
@@ -36,6 +37,10 @@ static void grow_slots(struct table *t, uint32_t capacity)
     }
     if (t->packed != NULL) {
         t->packed = memory_grow(t->packed, (size_t)capacity * sizeof *t->packed);
+    }
+    if (t->sums != NULL) {
+        t->sums = memory_grow(t->sums, capacity * sizeof(void *));
+        memset(t->sums + t->slot_capacity, 0, (capacity - t->slot_capacity) * sizeof(void *));
     }
     t->slot_capacity = capacity;
 }
@@ -73,6 +78,7 @@ void table_deinit(struct table *t)
     memory_free(t->shared.spans);
     memory_free(t->touched);
     memory_free(t->packed);
+    memory_free(t->sums);
     *t = (struct table){0};
 }
 
@@ -267,18 +273,59 @@ struct mill_cell table_cell(const struct table *t, uint32_t slot)
 void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
                         bool is_max)
 {
+    struct table *t = (struct table *)shared;
     struct mill_slot *s = &shared->slots[slot];
     if (s->kind == MILL_EMPTY) {
         s->count = 1;
         mill_table_touch(shared, slot);
     } else {
-        struct mill_cell so_far = table_cell((struct table *)shared, slot);
+        struct mill_cell so_far = table_cell(t, slot);
         if (!number_is_extreme(number, &so_far, is_max)) {
             return;
         }
     }
+    if (number->kind == MILL_PACKED) {
+        table_pack(t, slot, MILL_PACKED, number->ptr, number->len);
+        shared->full |= table_memory(t) > t->bytes_max;
+        return;
+    }
     s->kind = number->kind;
     memcpy(&s->num, &number->u64, sizeof s->num);
+}
+
+/* --- exact sums --- */
+
+struct mill_sum *mill_table_sum(struct mill_table *shared, uint32_t slot)
+{
+    struct table *t = (struct table *)shared;
+    if (t->sums == NULL) {
+        t->sums = memory_zero(t->slot_capacity, sizeof(void *));
+    }
+    if (t->sums[slot] == NULL) {
+        t->sums[slot] = arena_alloc(&t->arena, sizeof **t->sums);
+        *t->sums[slot] = (struct mill_sum){.arena = &t->arena};
+        shared->full |= table_memory(t) > t->bytes_max;
+    }
+    return t->sums[slot];
+}
+
+void table_seal_sums(struct table *t)
+{
+    for (uint32_t i = 0; i < t->touched_count && t->sums != NULL; i++) {
+        uint32_t slot = t->touched[i];
+        struct mill_slot *s = &t->shared.slots[slot];
+        if (t->sums[slot] == NULL) {
+            continue;
+        }
+        mill_sum_number(t->sums[slot], s->num);
+        struct mill_cell cell = exact_sum_cell(t->sums[slot], s->count);
+        t->sums[slot] = NULL;
+        if (cell.kind == MILL_NUMBER) {
+            s->num = cell.num;
+        } else {
+            table_pack(t, slot, MILL_STRING, cell.ptr, cell.len);
+        }
+    }
 }
 
 /* --- sets --- */
@@ -380,9 +427,11 @@ void table_forget_keys(struct table *t)
     memory_free(t->shared.slots);
     memory_free(t->shared.spans);
     memory_free(t->packed);
+    memory_free(t->sums);
     t->shared.slots = NULL;
     t->shared.spans = NULL;
     t->packed = NULL;
+    t->sums = NULL;
     t->slot_capacity = 0;
     grow_slots(t, TABLE_SLOTS_MIN);
     t->generation++;
@@ -398,6 +447,9 @@ void table_clear(struct table *t)
     for (uint32_t i = 0; i < t->touched_count && !t->remembers; i++) {
         t->shared.slots[t->touched[i]] = (struct mill_slot){0};
     }
+    for (uint32_t i = 0; i < t->touched_count && t->sums != NULL; i++) {
+        t->sums[t->touched[i]] = NULL;
+    }
     t->touched_count = 0;
     arena_reset(&t->arena);
     t->shared.full = 0;
@@ -411,5 +463,5 @@ size_t table_memory(const struct table *t)
     return keyset_memory(&t->keys) + t->arena.bytes +
            (size_t)t->slot_capacity *
                (sizeof *t->shared.slots + (t->packed ? sizeof *t->packed : 0) +
-                (t->shared.spans ? sizeof *t->shared.spans : 0));
+                (t->sums ? sizeof(void *) : 0) + (t->shared.spans ? sizeof *t->shared.spans : 0));
 }

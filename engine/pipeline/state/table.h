@@ -10,6 +10,8 @@
  *     keyset     key -> slot number
  *     slots      slot -> {num, kind, count}    read and written by the compiled loop
  *     packed     slot -> bytes, for kind RECORD; STRING and PACKED (after sealing)
+ *     sums       slot -> the exact sum of what the loop has not added to `num`: all but small
+ * integers
  *
  * Values that are neither numbers nor records live in the Lua heap while the epoch fills (kind
  * BOXED) and are written into the table's arena when it is sealed. A record that takes the place of
@@ -60,11 +62,12 @@ struct table {
     uint32_t *touched; /**< slots with a value in this epoch, in order of appearance */
     uint32_t touched_count;
     uint32_t touched_capacity;
-    struct slice *packed; /**< by slot; NULL until a value is packed */
-    struct arena arena;   /**< packed values of this epoch */
-    size_t bytes_max;     /**< memory that it may use before it says that it is full */
-    uint32_t generation;  /**< changes when keys were forgotten */
-    uint32_t round;       /**< changes when it is cleared */
+    struct slice *packed;   /**< by slot; NULL until a value is packed */
+    struct mill_sum **sums; /**< by slot, in the arena; NULL until a slot has one */
+    struct arena arena;     /**< packed values of this epoch */
+    size_t bytes_max;       /**< memory that it may use before it says that it is full */
+    uint32_t generation;    /**< changes when keys were forgotten */
+    uint32_t round;         /**< changes when it is cleared */
     bool remembers; /**< slots are elements of sets, and keep their values when it is cleared */
     struct table_waiting *waiting; /**< elements of sets; NULL: it has no sets */
     enum table_panes panes;
@@ -91,6 +94,9 @@ void table_add_waiting(struct table *t);
  * copied. Lua calls mill_table_pack. */
 void table_pack(struct table *t, uint32_t slot, enum mill_kind kind, const void *bytes,
                 size_t size);
+
+/** Make each slot that has an exact sum a cell of data/aggregate/exact_sum.h. */
+void table_seal_sums(struct table *t);
 
 /** Mark the value of a touched slot as too large. Its cell becomes MILL_BAD, so that the rest of
  * the key's value is not taken for the whole. */

@@ -4,7 +4,7 @@
 --- The libraries are copies, so a script that changes them changes only its own. This keeps honest
 --- scripts deterministic and apart from the engine. It does not protect against hostile scripts.
 local abi = require "tidemill.abi"
-local integers = require "tidemill.values.integers"
+local arithmetic = require "tidemill.values.arithmetic"
 local lists = require "tidemill.values.lists"
 local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
@@ -85,6 +85,7 @@ end
 local function make_math(control)
    local lib = copy(math)
    local floor = math.floor
+   for name, f in pairs(arithmetic.MATH) do lib[name] = f end
    function lib.random(low, high)
       local r = C.mill_random(control)
       if not low then return r end
@@ -212,7 +213,7 @@ function M.make(spec, mill)
    env.coroutine = copy(coroutine)
    env.table = copy(table)
    env.table.insert, env.table.remove, env.table.sort = lists.insert, lists.remove, lists.sort
-   env.tonumber = integers.tonumber
+   env.tonumber = arithmetic.tonumber
    env.string = make_string()
    env.utf8 = copy(utf8)
    env.math = make_math(spec.control)

@@ -8,6 +8,7 @@
 ---     is_binary                  it has neither lines nor an encoding
 ---     has_types                  the option `types` applies, and all options of values
 ---     has_types_with             the same, but only together with this option
+---     has_decimals               its fields have types, and `types` can only make them decimals
 ---     has_values                 the options of values apply, but not `types`
 ---     has_dates                  only `zone` and `year` apply
 ---     needs_names                its description has the names of the fields that a script reads

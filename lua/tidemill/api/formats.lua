@@ -12,6 +12,7 @@ local joining = require "tidemill.api.joining"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local times = require "tidemill.api.times"
+local typed_fields = require "tidemill.api.typed_fields"
 local C = abi.C
 
 local M = {}
@@ -78,7 +79,7 @@ local function refuse_value(what, name)
 end
 
 local function refuse_types(what)
-   local owners = { show_formats(format_kinds.names_with("has_types")) }
+   local owners = { show_formats(format_kinds.names_with("has_types", "has_decimals")) }
    for _, name in ipairs(format_kinds.names_with("has_types_with")) do
       owners[#owners + 1] = ('"%s" with %s'):format(name, format_kinds.can(name).has_types_with)
    end
@@ -88,7 +89,11 @@ end
 local function check_values(what, given)
    local can = format_kinds.can(given.format)
    local has_types = can.has_types or given[can.has_types_with] ~= nil
-   if given.types and not has_types then refuse_types(what) end
+   if given.types and can.has_decimals then
+      typed_fields.check_decimals(what, given.types)
+   elseif given.types and not has_types then
+      refuse_types(what)
+   end
    for _, name in ipairs(VALUE_OPTIONS) do
       local is_used = has_types or can.has_values or is_for_times(given, name)
       if given[name] ~= nil and not is_used then refuse_value(what, name) end
@@ -149,6 +154,7 @@ function M.describe(given, source, names)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end
    local describe = CODE[source.format].describe
    source.csv = describe and describe(given, names)
+      or given.types and typed_fields.describe { types = given.types }
    return source
 end
 

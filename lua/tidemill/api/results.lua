@@ -1,9 +1,11 @@
 --- Checks of what the script's functions return. Loops call these when something is wrong; the
 --- message becomes the reason of a dead letter.
+local abi = require "tidemill.abi"
 local integers = require "tidemill.values.integers"
-local values = require "tidemill.values.values"
+local numbers = require "tidemill.values.numbers"
 local views = require "tidemill.values.views"
 
+local C = abi.C
 local type, error = type, error
 
 local M = {}
@@ -44,38 +46,42 @@ local function no_number(v)
       :format((shown:gsub("%c", " "))), 0)
 end
 
---- The number that a 64-bit integer is exactly. Raises an error for other values.
+--- Check a value that is not a Lua number: it must be a number of another kind.
 function M.to_number(v)
-   if type(v) ~= "cdata" or views.is_view(v) then no_number(v) end
-   local n = values.exact_number(v)
-   if not n then
-      error(("needs numbers, and no number is exactly %s; reduce with a function that returns "
-         .. "a + b adds 64-bit integers"):format(tostring(v)), 0)
-   end
-   return n
+   if not numbers.is_exact(v) then no_number(v) end
+   if integers.is_one(v) then return (integers.plain(v)) end
+   return v
 end
 
---- Like M.to_number, but refuses NaN, and with `is_finite` also infinity.
+--- The nearest Lua number, for an estimate. Refuses NaN, and with `is_finite` also infinity.
 function M.to_measure(v, is_finite)
    if v ~= v then error("needs numbers, not NaN", 0) end
    if is_finite and type(v) == "number" then error("needs finite numbers, not infinity", 0) end
-   return M.to_number(v)
+   return (numbers.near(M.to_number(v)))
 end
 
---- Convert a value for min or max that is not a Lua number. It must be a 64-bit integer.
-function M.to_extreme(v)
-   if not integers.is_one(v) then no_number(v) end
-   return (integers.plain(v))
-end
-
---- Like M.to_extreme, for a value to sort by. Returns a number and a rest (integers.split).
+--- Like M.to_number, for a value to sort by. Returns a number and a rest (numbers.split).
 function M.to_score(v)
    if v ~= v then error("needs a number to sort by, not NaN", 0) end
    if type(v) ~= "cdata" then
       error(("needs a number to sort by, not %s"):format(describe(v)), 0)
    end
-   local near, rest = integers.split(M.to_extreme(v))
+   local near, rest = numbers.split(M.to_number(v))
    return near, rest
+end
+
+local said = {}
+
+--- Say once that an aggregate leaves out a record, because a function could not read a text.
+---@param label string the operator's
+---@param name string the aggregate's
+---@param text string
+function M.say_unread(label, name, text)
+   local topic = label .. name
+   if not said[topic] then
+      said[topic] = true
+      C.mill_number_unread(label, name, text, #text)
+   end
 end
 
 return M

@@ -17,6 +17,7 @@ local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local field_names = require "tidemill.api.field_names"
 local marks = require "tidemill.values.marks"
+local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local results = require "tidemill.api.results"
@@ -209,29 +210,42 @@ function Rows:filter(f)
    end)
 end
 
-local function add(a, b) return a + b end
-
-local FOLDS = {
-   sum = add, avg = add,
+local EXTREMES = {
    min = function(a, b) return b < a and b or a end,
    max = function(a, b) return b > a and b or a end,
 }
-local CONVERTS = { min = results.to_extreme, max = results.to_extreme }
+
+local sum_result = abi.ffi.new("struct mill_cell")
+
+local function number_of(v)
+   if type(v) == "number" then return v end
+   return (results.to_number(whole(v)))
+end
+
+local function add_up(next_row, is_average)
+   local sum, count = abi.ffi.gc(C.mill_sum_create(), C.mill_sum_destroy), 0
+   for v in next_row do
+      numbers.add_to(sum, number_of(v))
+      count = count + 1
+   end
+   if count == 0 then return nil end
+   C.mill_sum_result(sum, is_average and count or 0, sum_result)
+   return (numbers.of_cell(sum_result))
+end
 
 --- What mill.sum or a similar aggregate gives for all records; nil without rows.
 ---@param way string "sum", "min", "max", "count" or "avg"
 local function fold(next_row, way)
-   local f, count, result = FOLDS[way], 0, nil
-   local convert = CONVERTS[way] or results.to_number
+   if way == "sum" or way == "avg" then return (add_up(next_row, way == "avg")) end
+   local f, result = EXTREMES[way], nil
    for v in next_row do
-      count = count + 1
       if f then
-         if type(v) ~= "number" then v = convert(whole(v)) end
-         result = result and f(result, v) or v
+         result = result and f(result, number_of(v)) or number_of(v)
+      else
+         result = (result or 0) + 1
       end
    end
-   if count == 0 then return nil end
-   return way == "count" and count or way == "avg" and result / count or result
+   return result
 end
 
 --- What f makes of all records, two at a time; nil without rows.

@@ -5,7 +5,11 @@
 --- None of them ends with a tail call: LuaJIT gives up a trace that begins in a function and leaves
 --- it by a tail call.
 local abi = require "tidemill.abi"
+local arithmetic = require "tidemill.values.arithmetic"
+local decimals = require "tidemill.values.decimals"
 local integers = require "tidemill.values.integers"
+local longs = require "tidemill.values.longs"
+local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local times = require "tidemill.api.times"
@@ -172,21 +176,31 @@ local long = ffi.new("struct mill_cell")
 
 M.format_time = times.format
 
---- Read a number; nil if the text is not a number. A number is returned as it is. A whole number
---- beyond 2^53 is a 64-bit integer, as in a record.
+local unread = arithmetic.unread
+
+--- Read a number; nil if the text is not a number. A whole number beyond 2^53 is a 64-bit integer
+--- or a long integer, as in a record. A decimal is read as its text would be.
 function M.number(s)
-   if type(s) == "number" then return s end
-   if type(s) ~= "string" then
+   if type(s) == "number" or longs.is_one(s) then return s end
+   if decimals.is_one(s) then
+      s = tostring(s)
+   elseif type(s) ~= "string" then
       if not integers.is_one(s) then refuse("number", "the text", s) end
       return (integers.plain(s))
    end
    local n = C.mill_text_number(s, #s)
    if n < 2 ^ 53 and n > -2 ^ 53 then return n end
-   if n ~= n then return nil end
+   if n ~= n then
+      unread.text = s
+      return nil
+   end
    C.mill_text_integer(s, #s, long)
    if long.kind == abi.INT64 then return long.i64 end
    if long.kind == abi.UINT64 then return long.u64 end
+   if bit.band(long.known, abi.IS_EXACT) ~= 0 then return (numbers.long_of(s)) end
    return n
 end
+
+M.decimal = decimals.make
 
 return M

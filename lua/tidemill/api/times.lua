@@ -1,7 +1,7 @@
 --- How times are written: the options `unit`, `time_format`, `zone` and `year` of sources,
 --- event_time() and mill.time(). What they mean is in engine/pipeline/data/time/timestamp.h.
 local abi = require "tidemill.abi"
-local integers = require "tidemill.values.integers"
+local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local ffi, C = abi.ffi, abi.C
@@ -73,7 +73,7 @@ local PROBLEMS = {
 ---@param given table? zone
 function M.format(ms, format, given)
    format = format or "%FT%T.%f%:z"
-   if integers.is_one(ms) then ms = tonumber(ms) end
+   if numbers.is_exact(ms) then ms = numbers.near(ms) end
    if type(ms) ~= "number" or type(format) ~= "string" then
       error(("mill.format_time: needs milliseconds and a format, not %s and %s")
          :format(options.show(ms), options.show(format)), 2)

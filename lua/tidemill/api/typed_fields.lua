@@ -3,7 +3,7 @@ local options = require "tidemill.api.options"
 
 local M = {}
 
-local TYPES = { "string", "number", "boolean", "time" }
+local TYPES = { "string", "number", "decimal", "boolean", "time" }
 
 ---@param what string the source, for messages
 ---@param types table the option
@@ -17,6 +17,20 @@ function M.check(what, types, columns)
             table.concat(TYPES, ", "), options.show(kind))
       elseif columns and not columns[name] then
          options.fail("%s: types: there is no column %s", what, options.show(name))
+      end
+   end
+end
+
+--- Like M.check, for records that have the types of JSON already.
+---@param what string
+---@param types table
+function M.check_decimals(what, types)
+   for name, kind in pairs(types) do
+      if type(name) ~= "string" or name == "" then
+         options.fail('%s: types must name its fields: types = {price = "decimal"}', what)
+      elseif kind ~= "decimal" then
+         options.fail('%s: types: these fields have types of their own, so %s can only be made '
+            .. '"decimal", not %s', what, name, options.show(kind))
       end
    end
 end

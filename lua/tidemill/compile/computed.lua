@@ -8,10 +8,12 @@
 --- captured. Comments, names of variables and the place in the script do not count.
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
+local arithmetic = require "tidemill.values.arithmetic"
 local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fingerprint = require "tidemill.compile.fingerprint"
 local jutil = require "jit.util"
+local numbers = require "tidemill.values.numbers"
 local records = require "tidemill.values.records"
 local tables = require "tidemill.api.tables"
 local text_tools = require "tidemill.api.text"
@@ -141,6 +143,7 @@ end
 ---@param value function
 ---@return string? nil: it is the script's own
 local function function_name(value)
+   value = arithmetic.BUILT_IN[value] or value
    local info = debug.getinfo(value, "S")
    if field_names.of(value)[1] then return table.concat(field_names.of(value), " ") end
    if info.what == "C" then return tostring(value):match "builtin.*" or "C" end
@@ -153,7 +156,7 @@ end
 function M.namer(side_tables)
    return function(value)
       local kind = type(value)
-      if kind == "cdata" then
+      if kind == "cdata" and not numbers.is_exact(value) then
          local t = side_tables[tables.number_of(value)]
          return t and ("%s %s"):format(t.settings and t.settings.query or t.path, t.options.key)
       elseif kind == "table" then

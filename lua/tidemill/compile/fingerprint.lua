@@ -5,9 +5,9 @@
 --- `for name, f in pairs(list) do words:map(function(w) return f(w) end) end` the operators differ
 --- only in captured variables.
 local abi = require "tidemill.abi"
-local integers = require "tidemill.values.integers"
 local traversal = require "tidemill.values.traversal"
 local C = abi.C
+local is_exact = require("tidemill.values.numbers").is_exact
 
 local M = {}
 
@@ -89,7 +89,7 @@ end
 local function hash_plain(v)
    local kind = type(v)
    if kind == "number" then return hash(kind, ("%.17g"):format(v)) end
-   local has_text = kind == "string" or kind == "boolean" or integers.is_one(v)
+   local has_text = kind == "string" or kind == "boolean" or is_exact(v)
    return hash(kind, has_text and tostring(v) or "")
 end
 

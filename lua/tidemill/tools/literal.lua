@@ -1,7 +1,9 @@
 --- Writes plain values as Lua text, as a person would.
+local decimals = require "tidemill.values.decimals"
 local inspect = require "tidemill.tools.inspect"
 local integers = require "tidemill.values.integers"
 local json = require("tidemill.values.records").json
+local longs = require "tidemill.values.longs"
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -52,6 +54,8 @@ function M.write(value, is_exact)
    if type(value) == "string" then return write_string(value) end
    if type(value) == "number" then return write_number(value) end
    if integers.is_one(value) then return integers.literal(value) end
+   if decimals.is_one(value) then return ('mill.decimal("%s")'):format(tostring(value)) end
+   if longs.is_one(value) then return ('mill.number("%s")'):format(tostring(value)) end
    if is_exact and is_empty_object(value) then return "mill.object()" end
    return type(value) == "table" and write_table(value, is_exact) or tostring(value)
 end

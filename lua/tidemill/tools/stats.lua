@@ -50,8 +50,8 @@ local function print_order(operators)
             o.held == 1 and "waits" or "wait"))
       end
       if o.lacking then
-         printing.line(("%s: %s lacked a field that an aggregate names"):format(o.operator,
-            records(o.lacking)))
+         printing.line(("%s: %s lacked a field that an aggregate names, or a number")
+            :format(o.operator, records(o.lacking)))
       end
       if (o.out_of_order or 0) > 0 then
          printing.line(("%s: %s came after a later one of the same key; %s"):format(o.operator,

@@ -2,7 +2,7 @@
 --- (tools/luajit/integers.patch).
 local abi = require "tidemill.abi"
 
-local ffi, C = abi.ffi, abi.C
+local ffi = abi.ffi
 local type, tonumber, istype = type, tonumber, ffi.istype
 local int64, uint64 = ffi.typeof("int64_t"), ffi.typeof("uint64_t")
 local NUMBER, INT64, UINT64 = abi.NUMBER, abi.INT64, abi.UINT64
@@ -35,32 +35,6 @@ local function to_cell(v)
    return cell
 end
 M.to_cell = to_cell
-
---- Returns the number nearest to an integer, and the integer minus that number
---- (engine/pipeline/data/numbers.h).
-function M.split(v)
-   return tonumber(v), (C.mill_number_rest(to_cell(v)))
-end
-
-local is_said = false
-
-local function check_rounding(text, n)
-   C.mill_text_integer(text, #text, cell)
-   if cell.kind == INT64 and cell.i64 ~= n or cell.kind == UINT64 and cell.u64 ~= n then
-      is_said = true
-      C.mill_integer_rounded(text, n)
-   end
-end
-
---- tonumber for scripts. It warns once if it has rounded a text which mill.number would not round.
-function M.tonumber(v, base)
-   if base ~= nil then return tonumber(v, base) end
-   local n = tonumber(v)
-   if n and (n >= 2 ^ 53 or n <= -2 ^ 53) and not is_said and type(v) == "string" then
-      check_rounding(v, n)
-   end
-   return n
-end
 
 --- What a value is, for the message of a function that needs a string.
 function M.kind_for_text(v)

@@ -5,13 +5,14 @@
 --- A function may change an object or an array that is in a field. So the first read of such a
 --- field makes the side's table, which stands for the side from then on.
 local abi = require "tidemill.abi"
+local numbers = require "tidemill.values.numbers"
 local spelling = require "tidemill.values.spelling"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 local istype, str = ffi.istype, ffi.string
 local STRING, NUMBER, EMPTY, BOOLEAN = abi.STRING, abi.NUMBER, abi.EMPTY, abi.BOOLEAN
-local INT64, UINT64 = abi.INT64, abi.UINT64
+local INT64, UINT64, IS_EXACT, band = abi.INT64, abi.UINT64, abi.IS_EXACT, bit.band
 
 local M = {}
 
@@ -54,7 +55,10 @@ local function read(side, name)
    if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
    local c = found.value
    local kind = c.kind
-   if kind == NUMBER then return c.num end
+   if kind == NUMBER then
+      if band(c.known, IS_EXACT) == 0 then return c.num end
+      return (numbers.at(found))
+   end
    if kind == STRING then return str(c.ptr, c.len) end
    if kind == EMPTY then return nil end
    if kind == BOOLEAN then return c.len ~= 0 end

@@ -4,6 +4,8 @@
 ---
 --- C changes the box behind the compiler's back. So it is read only through what a call returned.
 local abi = require "tidemill.abi"
+local decimals = require "tidemill.values.decimals"
+local longs = require "tidemill.values.longs"
 local marks = require "tidemill.values.marks"
 local new_table = require "table.new"
 local spelling = require "tidemill.values.spelling"
@@ -17,7 +19,7 @@ M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS = 1, 2, 4 -- bits of a writer's result
 
 local TAKE, FAIL, TEXTS, RECORDS, SAY = 0, 1, 2, 3, 4 -- enum marshal_request
 local NULLS_DROPPED, NULLS_SHOWN = 0, 3
-local HAS_TEXTS, SLOT_COUNT = 7, 8 + 512 -- enum marshal_slot
+local HAS_TEXTS, SLOT_COUNT = 7, 11 + 512 -- enum marshal_slot
 
 local BOX = { false, false }
 
@@ -26,6 +28,8 @@ local function new_buffer() return ffi.gc(C.mill_buffer_create(2 ^ 40), C.mill_b
 local context = new_table(SLOT_COUNT, 0)
 context[1], context[2], context[3], context[4] = marks.null, marks.OBJECT, spelling.MARK, BOX
 context[5], context[6] = new_buffer(), new_buffer()
+context[9], context[10] = decimals.MODEL, longs.MODEL
+context[11] = setmetatable({}, { __mode = "v" })
 
 local function direct(name, makes_table)
    ffi.cdef(("void %s(void);"):format(name)) -- only for its address

@@ -2,6 +2,8 @@
 --- mill.msgpack. A record is a view or a table. The results have no views in them, and keep
 --- the texts of the numbers that they copy (spelling.lua).
 local abi = require "tidemill.abi"
+local decimals = require "tidemill.values.decimals"
+local longs = require "tidemill.values.longs"
 local marks = require "tidemill.values.marks"
 local marshal = require "tidemill.values.marshal"
 local new_table = require "table.new"
@@ -138,10 +140,22 @@ end
 
 M.msgpack = {}
 
---- A value as msgpack that any program reads: views become maps, and numbers have no texts.
+--- Replace the numbers for which msgpack has no type, in a value that nobody else has.
+local function without_exact(v)
+   if decimals.is_one(v) then return tostring(v) end
+   if longs.is_one(v) then return longs.near(v) end
+   if type(v) ~= "table" then return v end
+   for name, inner in next, v do
+      if type(inner) == "table" or type(inner) == "cdata" then v[name] = without_exact(inner) end
+   end
+   return v
+end
+
+--- A value as msgpack that any program reads: views become maps, numbers have no texts, and
+--- decimals are strings.
 function M.msgpack.encode(v)
    C.mill_buffer_clear(buffer)
-   values.pack(buffer, spelling.plain(copy(v), marks.null))
+   values.pack(buffer, without_exact(spelling.plain(copy(v), marks.null)))
    return take_text()
 end
 

@@ -4,8 +4,8 @@
 --- streams in a pairs loop would be a different job in each worker. A function that joins a table's
 --- members would give a different row when its epoch runs again.
 ---
---- pairs gives numbers and 64-bit integers, then strings, then booleans, each ascending. Keys
---- without an order (tables, functions, other cdata) come last, in Lua's order. next is ordered
+--- pairs gives numbers, long integers, strings and then booleans, each ascending. Keys
+--- without an order (tables, functions, decimals) come last, in Lua's order. next is ordered
 --- only while a script is loaded, because its first call must sort all keys. So a loop over next is
 --- faster, where the order does not matter.
 ---

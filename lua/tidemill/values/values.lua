@@ -2,17 +2,21 @@
 --- compare them; and reads them again. C does the tables (marshal.lua), and leaves to this file
 --- what only Lua can do: views, sides of joins, and errors.
 local abi = require "tidemill.abi"
+local decimals = require "tidemill.values.decimals"
 local encoded = require "tidemill.values.encoded"
 local integers = require "tidemill.values.integers"
 local joined = require "tidemill.values.joined"
+local longs = require "tidemill.values.longs"
 local marks = require "tidemill.values.marks"
 local marshal = require "tidemill.values.marshal"
+local numbers = require "tidemill.values.numbers"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 
 local type, next, error, tostring, rawequal = type, next, error, tostring, rawequal
 local istype, is_integer = ffi.istype, integers.is_one
+local is_decimal, is_long, is_exact = decimals.is_one, longs.is_one, numbers.is_exact
 local is_view, text_of = views.is_view, views.text_of
 local pack_table, write_json, key_table = marshal.pack, marshal.json, marshal.key
 local encoded_whole, encoded_text, encoded_part = encoded.whole, encoded.text, encoded.part
@@ -24,14 +28,6 @@ local M = {}
 local DEPTH_MAX = 32
 
 local int64, uint64 = ffi.typeof("int64_t"), ffi.typeof("uint64_t")
-
---- The number that equals a 64-bit integer exactly; nil if no number does.
-function M.exact_number(v)
-   if is_view(v) then return nil end
-   local n = tonumber(v)
-   if istype(int64, v) and n < 2 ^ 63 and int64(n) == v then return n end
-   if istype(uint64, v) and n < 2 ^ 64 and uint64(n) == v then return n end
-end
 
 local null = marks.null
 M.null, M.OBJECT = null, marks.OBJECT
@@ -119,13 +115,20 @@ local function pack_hole(b, v, depth, refuse, whole)
       error(("a %s cannot be the key of a table that is kept")
          :format(is_view(v) and "view" or "table"), 0)
    end
+   if depth == 0 and is_decimal(v) then
+      error("a decimal cannot be the key of a table; use its text, tostring(d)", 0)
+   end
    if type(v) == "table" then cannot("kept", v) end
    return (pack(b, v, depth, refuse, whole))
 end
 
---- Pack a 64-bit integer.
+--- Pack a number that is not a Lua number.
 ---@return boolean whether it is read back as a number, or as an int64_t though it was unsigned
-local function pack_integer(b, v)
+local function pack_exact(b, v)
+   if not is_integer(v) then
+      numbers.pack(b, v)
+      return false
+   end
    local n, highest = tonumber(v), 2 ^ 53
    if istype(uint64, v) then
       C.mill_pack_uint64(b, v)
@@ -157,8 +160,8 @@ function pack(b, v, depth, refuse, whole)
       C.mill_pack_boolean(b, v)
    elseif t == "nil" then
       C.mill_pack_nil(b)
-   elseif istype(int64, v) or istype(uint64, v) then
-      return (pack_integer(b, v))
+   elseif is_exact(v) then
+      return (pack_exact(b, v))
    elseif is_view(v) then
       local text, size = text_of(v)
       C.mill_pack_record(b, text, size)
@@ -201,7 +204,8 @@ local json
 
 local function json_hole(b, v, depth)
    if depth == 0 then
-      error(("a %s cannot be a member name in JSON"):format(is_view(v) and "view" or type(v)), 0)
+      error(("a %s cannot be a member name in JSON")
+         :format(is_view(v) and "view" or is_decimal(v) and "decimal" or type(v)), 0)
    end
    if type(v) == "table" then cannot("written as JSON", v) end
    json(b, v, depth)
@@ -209,6 +213,18 @@ end
 
 local function json_table(b, t, depth)
    if write_json(b, t, depth) ~= 0 then fill_holes(b, json_hole) end
+end
+
+local function json_exact(b, v)
+   if istype(int64, v) then
+      C.mill_json_int64(b, v)
+   elseif istype(uint64, v) then
+      C.mill_json_uint64(b, v)
+   elseif is_decimal(v) then
+      C.mill_json_decimal(b, decimals.for_c(v))
+   else
+      C.mill_json_raw(b, longs.text_of(v))
+   end
 end
 
 --- Append a value as JSON. Raises an error for functions, NaN and infinities.
@@ -226,10 +242,8 @@ function json(b, v, depth)
       C.mill_json_boolean(b, v)
    elseif t == "nil" then
       C.mill_json_raw(b, "null", 4)
-   elseif istype(int64, v) then
-      C.mill_json_int64(b, v)
-   elseif istype(uint64, v) then
-      C.mill_json_uint64(b, v)
+   elseif is_exact(v) then
+      json_exact(b, v)
    elseif is_view(v) then
       local text, size = text_of(v)
       C.mill_json_raw(b, text, size)
@@ -256,6 +270,10 @@ local function key_scalar(b, v, t)
       C.mill_key_int64(b, v)
    elseif istype(uint64, v) then
       C.mill_key_uint64(b, v)
+   elseif is_decimal(v) then
+      C.mill_key_decimal(b, decimals.for_c(v))
+   elseif is_long(v) then
+      C.mill_key_long(b, longs.text_of(v))
    else
       if is_view(v) then t = "a view" end
       error(("%s cannot be a key; a key is a string, a number, a boolean or a list of these")

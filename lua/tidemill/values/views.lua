@@ -9,8 +9,10 @@
 --- an older generation is an error. A view has 8 or 32 bytes, and LuaJIT allocates it only if the
 --- script keeps it.
 local abi = require "tidemill.abi"
+local decimals = require "tidemill.values.decimals"
 local marks = require "tidemill.values.marks"
 local marshal = require "tidemill.values.marshal"
+local numbers = require "tidemill.values.numbers"
 local spelling = require "tidemill.values.spelling"
 
 local ffi, C = abi.ffi, abi.C
@@ -18,6 +20,7 @@ local type, error, tostring, rawequal = type, error, tostring, rawequal
 local istype, str = ffi.istype, ffi.string
 local STRING, NUMBER, EMPTY, BOOLEAN = abi.STRING, abi.NUMBER, abi.EMPTY, abi.BOOLEAN
 local INT64, UINT64, RECORD, LIST = abi.INT64, abi.UINT64, abi.RECORD, abi.LIST
+local DECIMAL, IS_EXACT, band = abi.DECIMAL, abi.IS_EXACT, bit.band
 local null = marks.null
 local of_null = spelling.of_null
 
@@ -126,12 +129,18 @@ local function other_value(c, name, generation, life, owner)
    if kind == LIST then return read_list(c.ptr, c.len, generation, life, owner) end
    if kind == INT64 then return c.i64 end
    if kind == UINT64 then return c.u64 end
+   if kind == DECIMAL then return (decimals.of_cell(c)) end
    error(("%s: %s"):format(name, str(c.ptr, c.len)), 0)
 end
 
-local function cell_value(c, name, generation, life, owner)
+--- The value that a cursor has just read.
+local function value_at(cursor, name, generation, life, owner)
+   local c = cursor.value
    if c.kind == STRING then return str(c.ptr, c.len) end
-   if c.kind == NUMBER then return c.num end
+   if c.kind == NUMBER then
+      if band(c.known, IS_EXACT) == 0 then return c.num end
+      return (numbers.at(cursor))
+   end
    return other_value(c, name, generation, life, owner)
 end
 
@@ -153,7 +162,7 @@ M.column_of = column_of
 
 local function find(text, size, name, generation, life, owner)
    if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
-   local value = cell_value(found.value, name, generation, life, owner)
+   local value = value_at(found, name, generation, life, owner)
    return value
 end
 
@@ -194,7 +203,7 @@ local function find_in_wide(name, life, owner)
       found.at = text + at
       C.mill_json_next(found, scratch)
    end
-   local value = cell_value(found.value, name, wide.generation, life, owner)
+   local value = value_at(found, name, wide.generation, life, owner)
    return value
 end
 
@@ -206,6 +215,12 @@ local function find_in_row(row, generation, name)
    end
    local value = find_in_wide(name, OF_CHUNK)
    return value
+end
+
+--- A field in a column that is neither a string nor a Lua number.
+local function rare_field(c, row, generation, name)
+   if c.kind == NUMBER then return (find_in_row(row, generation, name)) end -- the text has it all
+   return (other_value(c, name, generation, OF_CHUNK))
 end
 
 local view = {}
@@ -241,9 +256,8 @@ function view.__index(self, name)
       end
       return text
    end
-   if kind == NUMBER then return c.num end
-   if kind == EMPTY then return nil end
-   local value = other_value(c, name, generation, OF_CHUNK)
+   if kind == NUMBER and band(c.known, IS_EXACT) == 0 then return c.num end
+   local value = rare_field(c, row, generation, name)
    return value
 end
 
@@ -294,7 +308,7 @@ local function gather(side, name)
    for row = 1, side.count do
       local text, value = side.rows[row], NOT_GATHERED
       if C.mill_json_find(found, text.ptr, text.len, name, #name, scratch) then
-         if IS_GATHERED[c.kind] then value = cell_value(c, name) end
+         if IS_GATHERED[c.kind] then value = value_at(found, name) end
          if c.known ~= 0 then side.is_marked[name] = true end
       end
       values[row] = value
@@ -325,7 +339,7 @@ function document.__index(self, name)
       end
       if values then
          local value = values[row]
-         if value ~= NOT_GATHERED then return value end
+         if not rawequal(value, NOT_GATHERED) then return value end
       end
       if not side.checked[name] then check_column(side, name) end
    end
@@ -561,7 +575,10 @@ function M.decode(text)
    if wrong ~= nil then return nil, str(wrong) end
    if c.value.kind == EMPTY then return null end
    local v = c.value
-   if v.kind ~= RECORD and v.kind ~= LIST then return (cell_value(v, "the value")) end
+   if v.kind == NUMBER and band(v.known, IS_EXACT) ~= 0 then
+      return (numbers.long_of(text:match("%S+")))
+   end
+   if v.kind ~= RECORD and v.kind ~= LIST then return (value_at(c, "the value")) end
    return (marshal.read_json(v.ptr, v.len, null, v.kind == LIST))
 end
 

@@ -3,19 +3,17 @@
 local half = require "half"
 local results = require "tidemill.api.results"
 
-it("a number is taken from a 64-bit integer that is exactly one", function()
+it("a 64-bit integer is a number, and keeps its digits", function()
    assert.equal(2 ^ 40, results.to_number(2LL ^ 40))
    assert.same({ 5, 0 }, { results.to_score(5ULL) })
    assert.same({ 2 ^ 64, -1 }, { results.to_score(18446744073709551615ULL) })
-   assert.equal("needs numbers, and no number is exactly 9007199254740993; reduce with a function "
-      .. "that returns a + b adds 64-bit integers",
-      half.failure(results.to_number, 9007199254740993LL))
+   assert.equal("9007199254740993", tostring(results.to_number(9007199254740993LL)))
 end)
 
 it("other values are named", function()
    assert.equal('needs numbers, not a string: "x"; use mill.number, or the option types of CSV',
       half.failure(results.to_number, "x"))
-   assert.truthy(half.failure(results.to_extreme, ("元"):rep(99)):find(("元"):rep(13) .. '..."', 1,
+   assert.truthy(half.failure(results.to_number, ("元"):rep(99)):find(("元"):rep(13) .. '..."', 1,
       true))
    assert.equal("needs numbers, not nothing", half.failure(results.to_number, nil))
    assert.equal("needs a number to sort by, not a table", half.failure(results.to_score, {}))

@@ -10,8 +10,9 @@ end
 it("types are of columns, by name", function()
    for types, message in pairs {
       ['{ "number" }'] = 'types must name its columns: types = {price = "number"}',
-      ['{ a = "int" }'] = 'types: a must be one of string, number, boolean, time, not "int"',
-      ["{ a = 5 }"] = "types: a must be one of string, number, boolean, time, not 5",
+      ['{ a = "int" }'] =
+         'types: a must be one of string, number, decimal, boolean, time, not "int"',
+      ["{ a = 5 }"] = "types: a must be one of string, number, decimal, boolean, time, not 5",
       ['{ b = "number" }'] = 'types: there is no column "b"',
    } do
       local text = 'job:file_stream("in", { format = "csv", columns = { "a" }, types = %s })'

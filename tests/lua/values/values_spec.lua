@@ -5,7 +5,7 @@ local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 local ffi = require "ffi"
 
-local int64, uint64 = ffi.typeof("int64_t"), ffi.typeof("uint64_t")
+local int64 = ffi.typeof("int64_t")
 
 local function packed(v)
    local b = half.buffer()
@@ -71,21 +71,6 @@ describe("null", function()
       assert.equal("\146\1\192", packed({ 1, values.null }))
       assert.equal("job.lua:1: mill.null cannot be changed",
          half.failure(half.as_script, "(...).x = 1", values.null))
-   end)
-end)
-
-describe("a number that is exactly a 64-bit integer", function()
-   it("is found where there is one", function()
-      assert.equal(2 ^ 53, values.exact_number(int64(2 ^ 53)))
-      assert.equal(-2 ^ 63, values.exact_number(int64(-2 ^ 63)))
-      assert.equal(2 ^ 63, values.exact_number(uint64(2 ^ 63)))
-   end)
-
-   it("is nil where there is none", function()
-      assert.is_nil(values.exact_number(int64(2 ^ 53) + 1))
-      assert.is_nil(values.exact_number(9223372036854775807LL))
-      assert.is_nil(values.exact_number(18446744073709551615ULL))
-      assert.is_nil(values.exact_number(ffi.new("int[1]")))
    end)
 end)
 

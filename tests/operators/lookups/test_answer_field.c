@@ -11,7 +11,7 @@ static void expect(const char *record, const char *answer, const char *wanted)
 {
     struct answer_field f;
     OWNED_BUFFER value = {.max = KIB};
-    answer_field_init(&f, "a");
+    answer_field_init(&f, "a", NULL);
     mill_pack_record(&value, record, strlen(record));
     struct mill_cell cell =
         answer_field_set(&f, buffer_slice(&value), (struct slice){answer, strlen(answer)});

@@ -41,6 +41,11 @@ static const char *add_element(const struct key_element *element, struct arena *
     case KEY_IS_UINT64:
         *cell = (struct mill_cell){.kind = MILL_UINT64, .u64 = element->uint64};
         return NULL;
+    case KEY_IS_LONG:
+    case KEY_IS_DECIMAL: /* servers read a text as the number that they need */
+        *cell = cell_bytes(MILL_STRING,
+                           key_number_text(element, arena_alloc(arena, KEY_NUMBER_TEXT_BYTES)));
+        return NULL;
     case KEY_IS_STRING:
         *cell = cell_bytes(MILL_STRING,
                            cells->is_list ? unescape(element->string, arena) : element->string);

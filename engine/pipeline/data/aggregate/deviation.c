@@ -2,12 +2,10 @@
 
 #include <math.h>
 
-#define DIGITS 72 /* of a sum: 2098 bits of a double, and room for any count */
+#define DIGITS DEVIATION_SUM_DIGITS
 
 /* The indexes at which the sums begin. */
 enum { POSITIVE = 0, NEGATIVE = DIGITS, SQUARES = 2 * DIGITS, END = 4 * DIGITS };
-/* A sum without squares has two counts in their place, of two digits each. */
-enum { INFINITIES = SQUARES, NEGATIVE_INFINITIES = SQUARES + 2, SUM_END = SQUARES + 4 };
 
 __extension__ typedef unsigned __int128 wide;
 
@@ -35,28 +33,19 @@ static uint64_t fraction_of(double v, uint32_t *shift)
     return (bits & (((uint64_t)1 << 52) - 1)) | (uint64_t)(exponent > 0) << 52;
 }
 
-void deviation_add(struct bins *sums, double v, struct arena *arena)
+void deviation_add_to_sum(struct bins *sums, double v, struct arena *arena)
 {
     uint32_t shift = 0;
     uint64_t fraction = fraction_of(v, &shift);
     add_shifted(sums, v < 0 ? NEGATIVE : POSITIVE, fraction, shift, arena);
-    add_shifted(sums, SQUARES, (wide)fraction * fraction, 2 * shift, arena);
 }
 
-void exact_sum_add(struct bins *sums, double v, struct arena *arena)
+void deviation_add(struct bins *sums, double v, struct arena *arena)
 {
     uint32_t shift = 0;
     uint64_t fraction = fraction_of(v, &shift);
-    if (isfinite(v)) {
-        add_shifted(sums, v < 0 ? NEGATIVE : POSITIVE, fraction, shift, arena);
-        return;
-    }
-    if (!(v < 0)) { /* NaN counts as both infinities, whose sum it is */
-        bins_add(sums, INFINITIES, 1, arena);
-    }
-    if (!(v > 0)) {
-        bins_add(sums, NEGATIVE_INFINITIES, 1, arena);
-    }
+    deviation_add_to_sum(sums, v, arena);
+    add_shifted(sums, SQUARES, (wide)fraction * fraction, 2 * shift, arena);
 }
 
 bool deviation_is_sound(struct slice bytes)
@@ -91,32 +80,6 @@ static const uint32_t *total_of(uint32_t *positive, uint32_t *negative)
     uint32_t *larger = positive[top] >= negative[top] ? positive : negative;
     subtract(larger, larger == positive ? negative : positive, DIGITS);
     return larger;
-}
-
-double exact_sum_of(struct slice bytes)
-{
-    uint32_t digits[SUM_END] = {0};
-    struct bin_reader r = bins_read(bytes);
-    struct bin bin;
-    while (bins_next(&r, &bin) && bin.index < SUM_END) {
-        digits[bin.index] = (uint32_t)bin.value;
-    }
-    bool has_above = (digits[INFINITIES] | digits[INFINITIES + 1]) != 0;
-    bool has_below = (digits[NEGATIVE_INFINITIES] | digits[NEGATIVE_INFINITIES + 1]) != 0;
-    if (has_above || has_below) {
-        return has_above && has_below ? (double)NAN : has_above ? HUGE_VAL : -HUGE_VAL;
-    }
-    const uint32_t *total = total_of(digits + POSITIVE, digits + NEGATIVE);
-    int low = DIGITS - 3; /* the first of the three highest digits */
-    while (low > 0 && total[low + 2] == 0) {
-        low--;
-    }
-    wide top = (wide)total[low + 2] << 64 | (wide)total[low + 1] << 32 | total[low];
-    for (int i = 0; i < low; i++) {
-        top |= total[i] != 0; /* it decides between two doubles that are equally near */
-    }
-    double size = ldexp((double)top, 32 * low - 1074);
-    return total == digits + NEGATIVE ? -size : size;
 }
 
 /* @param into  2 * DIGITS, all zero */

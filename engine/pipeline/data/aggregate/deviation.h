@@ -11,13 +11,14 @@
 
 #include "pipeline/data/aggregate/bins.h"
 
+#define DEVIATION_SUM_DIGITS 72 /* 2098 bits of a double, and room for any count */
+
 /** Fewer than 2^32 values may be added before the bins are written. @param v  finite */
 void deviation_add(struct bins *sums, double v, struct arena *arena);
 
-/** Like deviation_add, without the squares. Infinities and NaN are counted apart. */
-void exact_sum_add(struct bins *sums, double v, struct arena *arena);
-/** Returns the sum of what exact_sum_add has got, rounded once. */
-double exact_sum_of(struct slice bytes);
+/** Like deviation_add, without the squares. The digits of the positive values' sum have the first
+ * indexes, and those of the negative values' sum the next. */
+void deviation_add_to_sum(struct bins *sums, double v, struct arena *arena);
 
 bool deviation_is_sound(struct slice bytes);
 

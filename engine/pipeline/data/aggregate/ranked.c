@@ -93,11 +93,10 @@ static bool read_number(struct slice field, double *number)
 
 static bool read_score(struct slice field, struct ranked *rank)
 {
-    struct mill_cell cell = cell_of_scalar(field);
-    if (!kind_is_number(cell.kind)) {
+    struct split_number score;
+    if (!number_read_split(field, &score)) {
         return false;
     }
-    struct split_number score = number_split(&cell);
     rank->score = score.near;
     rank->rest = score.rest;
     return true;

@@ -20,7 +20,7 @@
 
 struct ranked {
     double score;
-    double rest;     /**< of a score that is a 64-bit integer: data/numbers.h */
+    double rest;     /**< of a score that is not a double: data/numbers.h */
     double place[4]; /**< time, epoch, block, place in it */
     double number;
     struct slice bytes; /**< the entry, borrowed */

@@ -1,10 +1,12 @@
 #include "pipeline/data/aggregate/summary.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/numbers.h"
 
@@ -107,7 +109,8 @@ static char *write_entry(char *at, enum summary_kind kind, const struct summary_
 static bool has_value(const struct summary_schema *schema, const struct summary *s, uint32_t i)
 {
     enum summary_kind kind = schema->parts[i].kind;
-    return (summary_has_entry(kind) || summary_has_sketch(kind)) && s->columns[i].count > 0;
+    return ((summary_has_entry(kind) || summary_has_sketch(kind)) && s->columns[i].count > 0) ||
+           summary_has_bytes(kind, &s->columns[i]);
 }
 
 static size_t entry_size(enum summary_kind kind, const struct summary_entry *entry)
@@ -198,41 +201,72 @@ void summary_space_deinit(struct summary_space *space)
     buffer_deinit(&space->bytes);
 }
 
-/* Returns the minimum or maximum of a column that is not empty. */
-static struct mill_cell extreme_of(const struct mill_column *c)
+struct mill_cell summary_number(enum summary_kind kind, const struct mill_column *c,
+                                struct slice bytes)
 {
     if (c->count >= 0) {
-        return cell_number(c->value);
+        uint32_t count = c->count < UINT32_MAX ? (uint32_t)c->count : UINT32_MAX;
+        return (struct mill_cell){.kind = MILL_NUMBER, .len = count, .num = c->value};
     }
-    uint16_t kind = c->count == -MILL_INT64 ? MILL_INT64 : MILL_UINT64;
-    return (struct mill_cell){.kind = kind, .u64 = bits_of(c->value)};
+    if (summary_has_bytes(kind, c)) {
+        return cell_bytes(summary_is_sum(kind) ? MILL_STRING : MILL_PACKED, bytes);
+    }
+    uint16_t integer = c->count == -MILL_INT64 ? MILL_INT64 : MILL_UINT64;
+    return (struct mill_cell){.kind = integer, .u64 = bits_of(c->value)};
 }
 
-void mill_column_extreme(struct mill_column *c, const struct mill_cell *number, bool is_max)
+static struct mill_cell number_at(enum summary_kind kind, const struct summary *s, uint32_t i)
 {
-    struct mill_cell so_far = extreme_of(c);
-    if (c->count == 0 || number_is_extreme(number, &so_far, is_max)) {
-        c->count = number->kind == MILL_NUMBER ? 1 : -number->kind;
-        c->value = number_of(number->u64);
-    }
+    bool has_bytes = summary_has_bytes(kind, &s->columns[i]);
+    return summary_number(kind, &s->columns[i],
+                          has_bytes ? s->entries[i].value : (struct slice){NULL, 0});
 }
 
-static void merge_column(enum summary_kind kind, struct mill_column *a, const struct mill_column *b)
+void summary_set_extreme(struct mill_column *c, const struct mill_cell *number)
 {
-    if (b->count == 0) {
+    c->count = number->kind == MILL_NUMBER ? 1 : -number->kind;
+    c->value = number->kind == MILL_PACKED ? 0 : number_of(number->u64);
+}
+
+void summary_set_sum(struct summary *s, uint32_t i, const struct mill_cell *sum, double count)
+{
+    if (sum->kind == MILL_NUMBER) {
+        s->columns[i] = (struct mill_column){count, sum->num};
         return;
     }
-    if (kind == SUMMARY_MIN || kind == SUMMARY_MAX) {
-        struct mill_cell number = extreme_of(b);
-        mill_column_extreme(a, &number, kind == SUMMARY_MAX);
-    } else {
-        a->value += b->value;
-        a->count += b->count;
+    s->columns[i] = (struct mill_column){-count, 0};
+    s->entries[i].value = (struct slice){sum->ptr, sum->len};
+}
+
+static void merge_column(enum summary_kind kind, struct summary *a, const struct summary *b,
+                         uint32_t i, struct arena *arena)
+{
+    struct mill_column *into = &a->columns[i];
+    const struct mill_column *from = &b->columns[i];
+    if (from->count == 0) {
+        return;
+    }
+    if (!summary_is_sum(kind) && kind != SUMMARY_MIN && kind != SUMMARY_MAX) {
+        into->value += from->value;
+        into->count += from->count;
+        return;
+    }
+    struct mill_cell so_far = number_at(kind, a, i);
+    struct mill_cell next = number_at(kind, b, i);
+    if (summary_is_sum(kind)) {
+        double count = fabs(into->count) + fabs(from->count);
+        exact_sum_merge(&so_far, &next, arena);
+        summary_set_sum(a, i, &so_far, count);
+    } else if (into->count == 0 || number_is_extreme(&next, &so_far, kind == SUMMARY_MAX)) {
+        summary_set_extreme(into, &next);
+        if (next.kind == MILL_PACKED) {
+            a->entries[i].value = b->entries[i].value;
+        }
     }
 }
 
 static void merge_numbers(const struct summary_schema *schema, struct summary *a,
-                          const struct summary *b)
+                          const struct summary *b, struct arena *arena)
 {
     for (uint32_t i = 0; i < schema->count; i++) {
         enum summary_kind kind = schema->parts[i].kind;
@@ -242,7 +276,7 @@ static void merge_numbers(const struct summary_schema *schema, struct summary *a
         if (takes) {
             a->entries[i] = b->entries[i];
         }
-        merge_column(kind, &a->columns[i], &b->columns[i]);
+        merge_column(kind, a, b, i, arena);
     }
 }
 
@@ -271,7 +305,6 @@ static void merge_sketches(const struct summary_schema *schema, uint32_t count,
                            const uint32_t *noted, struct summary_space *space)
 {
     size_t first = 0;
-    arena_reset(&space->merged);
     for (uint32_t i = 0; i < schema->count; i++) {
         enum summary_kind kind = schema->parts[i].kind;
         if (noted[i] > 0) {
@@ -297,12 +330,13 @@ struct slice summary_merge(const struct summary_schema *schema, const struct mil
                                   sizeof *space->sets);
     }
     uint32_t noted[LIMIT_AGGREGATES_MAX] = {0};
+    arena_reset(&space->merged);
     for (uint32_t i = 0; i < count; i++) {
         struct summary *s = i == 0 ? &space->sum : &space->next;
         bool is_read = summary_read(schema, (struct slice){cells[i].ptr, cells[i].len}, s);
         check(is_read); /* summary_adopt has checked the value */
         if (i > 0) {
-            merge_numbers(schema, &space->sum, s);
+            merge_numbers(schema, &space->sum, s, &space->merged);
         }
         space->sets[i] = s->set;
         note_sketches(schema, s, count, noted, space);
@@ -352,6 +386,7 @@ void mill_summary_histogram(const struct mill_cell *result, uint32_t n, double *
 
 void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
 {
+    static _Thread_local char sums[LIMIT_AGGREGATES_MAX][EXACT_SUM_RESULT_BYTES];
     struct summary_aggregate aggregates[LIMIT_AGGREGATES_MAX];
     struct summary_schema schema;
     struct summary s; /* large: only what the schema has is set */
@@ -373,10 +408,12 @@ void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
             results[i] = entry_cell(&s.entries[i]);
         } else if (summary_has_sketch(kind)) {
             results[i] = sketch_cell(kind, s.entries[i].value, c->count);
-        } else if (c->count < 0) {
-            results[i] = extreme_of(c);
+        } else if (summary_is_sum(kind)) {
+            struct mill_cell sum = number_at(kind, &s, i);
+            double divisor = kind == SUMMARY_AVG ? fabs(c->count) : 0;
+            results[i] = exact_sum_result_of_cell(&sum, divisor, sums[i]);
         } else {
-            results[i] = cell_number(kind == SUMMARY_AVG ? c->value / c->count : c->value);
+            results[i] = number_at(kind, &s, i);
         }
     }
 }

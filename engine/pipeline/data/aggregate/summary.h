@@ -7,6 +7,7 @@
  *     entries                    of the aggregates that have a value:
  *         `first` and `last`         f64 place x 4, u32 size, msgpack
  *         sketches                   u32 size, bytes of data/aggregate/sketch.h
+ *         a count below 0            u32 size, the bytes of the column's cell: summary_number
  *     set                        data/aggregate/element_set.h
  *
  * A value contains its schema, as a script may change the aggregates:
@@ -108,6 +109,30 @@ static inline void summary_set_outside(struct mill_column *c, double count)
     c->value = -count - 1;
 }
 
+static inline bool summary_is_sum(enum summary_kind kind)
+{
+    return kind == SUMMARY_SUM || kind == SUMMARY_AVG;
+}
+
+/*
+ * The running value of a sum or an average is a cell of data/aggregate/exact_sum.h, and that of a
+ * minimum or maximum a number of any kind. If the cell has bytes, they are an entry: then a sum's
+ * count is negative, and the others have the count -MILL_PACKED.
+ */
+static inline bool summary_has_bytes(enum summary_kind kind, const struct mill_column *c)
+{
+    bool is_extreme = kind == SUMMARY_MIN || kind == SUMMARY_MAX;
+    return summary_is_sum(kind) ? c->count < 0 : is_extreme && c->count == -MILL_PACKED;
+}
+
+/** That cell, of a column that is not empty. @param bytes  of its entry, if it has one */
+struct mill_cell summary_number(enum summary_kind kind, const struct mill_column *c,
+                                struct slice bytes);
+/** Make a number the value of a minimum or maximum. The caller keeps its bytes. */
+void summary_set_extreme(struct mill_column *c, const struct mill_cell *number);
+/** Make a cell the value of a sum, whose entry then borrows its bytes. */
+void summary_set_sum(struct summary *s, uint32_t i, const struct mill_cell *sum, double count);
+
 /** Whether an entry at `place` replaces the existing entry at `there`. */
 bool summary_takes(enum summary_kind kind, const double place[4], const double there[4]);
 
@@ -129,7 +154,7 @@ struct summary_space {
     struct slice *sketches; /**< by aggregate and value */
     size_t sketch_capacity;
     struct sketch_space sketch;
-    struct arena merged; /**< sketches */
+    struct arena merged; /**< sketches and sums */
     struct buffer bytes;
 };
 void summary_space_deinit(struct summary_space *space);

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/number_text.h"
 #include "pipeline/data/scan.h"
@@ -210,6 +211,13 @@ static int add_key_element(struct buffer *b, const struct key_element *element, 
     case KEY_IS_UINT64:
         mill_json_uint64(b, element->uint64);
         return 0;
+    case KEY_IS_LONG:
+    case KEY_IS_DECIMAL: {
+        char bytes[KEY_NUMBER_TEXT_BYTES];
+        struct slice text = key_number_text(element, bytes);
+        mill_json_raw(b, text.data, text.size);
+        return 0;
+    }
     case KEY_IS_STRING:
         return add_key_string(b, element, in_array);
     case KEY_IS_ARRAY:
@@ -291,18 +299,23 @@ void json_add_base64(struct buffer *b, const void *bytes, size_t size)
     add_byte(b, '"');
 }
 
-/* Most rows are ASCII, and short: no call for them. */
-static bool is_ascii(const char *s, size_t size)
+static inline bytes16 find_unusual(bytes16 bytes)
+{
+    return bytes | (bytes16)(bytes == JSON_DECIMAL_MARK[0]);
+}
+
+/* Most rows are short, in ASCII, and without marks of decimals: no call for them. */
+static bool is_usual(const char *s, size_t size)
 {
     bytes16 seen = {0};
     if (size < sizeof seen) {
         memcpy(&seen, s, size);
-        return scan_bits(seen) == 0;
+        return scan_bits(find_unusual(seen)) == 0;
     }
     for (size_t at = 0; at + sizeof seen < size; at += sizeof seen) {
-        seen |= scan_load(s + at);
+        seen |= find_unusual(scan_load(s + at));
     }
-    return scan_bits(seen | scan_load(s + size - sizeof seen)) == 0;
+    return scan_bits(seen | find_unusual(scan_load(s + size - sizeof seen))) == 0;
 }
 
 static size_t count_wrong(const char *s, size_t size)
@@ -356,7 +369,11 @@ static void show_wrong(struct buffer *b, size_t from)
 bool json_make_utf8(struct buffer *b, size_t from)
 {
     size_t size = b->size - from;
-    if (size == 0 || is_ascii(b->data + from, size) || utf8_is_valid(b->data + from, size)) {
+    if (size == 0 || is_usual(b->data + from, size)) {
+        return false;
+    }
+    json_drop_marks(b, from);
+    if (utf8_is_valid(b->data + from, b->size - from)) {
         return false;
     }
     show_wrong(b, from);

@@ -5,8 +5,10 @@
 
 #include "base/memory.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_check.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
@@ -21,7 +23,8 @@ static struct slice bytes_of(const struct mill_cell *cell)
 
 static bool is_tag(struct slice name)
 {
-    return slice_is(name, "$bytes") || slice_is(name, "$number") || slice_is(name, "$map");
+    return slice_is(name, "$bytes") || slice_is(name, "$number") || slice_is(name, "$map") ||
+           slice_is(name, "$decimal");
 }
 
 /* --- writing --- */
@@ -55,7 +58,10 @@ static void write_scalar(struct slice scalar, struct buffer *into)
     struct mill_cell cell = cell_of_scalar(scalar);
     if (cell.known != 0) {
         struct slice text = msgpack_spelling(scalar, &cell.num);
+        bool is_decimal = (cell.known & MILL_IS_DECIMAL) != 0;
+        json_add_text(into, is_decimal ? "{\"$decimal\":\"" : "");
         mill_json_raw(into, text.data, text.size);
+        json_add_text(into, is_decimal ? "\"}" : "");
     } else if (cell.kind == MILL_STRING) {
         write_string(bytes_of(&cell), into);
     } else if (cell.kind == MILL_RECORD) {
@@ -173,6 +179,16 @@ static const char *read_pairs(struct reading *r, struct slice text)
     return wrong;
 }
 
+static bool read_decimal(struct reading *r, struct slice text)
+{
+    struct mill_decimal d;
+    bool is_decimal = decimal_parse(text, &d);
+    if (is_decimal) {
+        mill_pack_decimal(r->into, &d);
+    }
+    return is_decimal;
+}
+
 static const char *read_tagged(struct reading *r, const struct json_item *only)
 {
     if (slice_is(only->name, "$map")) {
@@ -180,6 +196,9 @@ static const char *read_tagged(struct reading *r, const struct json_item *only)
     }
     struct mill_cell cell = json_cell(only->value, &r->arena);
     struct slice text = cell.kind == MILL_STRING ? bytes_of(&cell) : (struct slice){"?", 1};
+    if (slice_is(only->name, "$decimal")) {
+        return read_decimal(r, text) ? NULL : "$decimal must be a string of up to 38 digits";
+    }
     if (slice_is(only->name, "$number")) {
         double infinite = slice_is(text, "inf") ? INFINITY : -INFINITY;
         mill_pack_number(r->into, slice_is(text, "nan") ? (double)NAN : infinite);
@@ -258,8 +277,11 @@ static const char *read_value(struct reading *r, struct slice text, bool is_insi
     if (cell.kind == MILL_BAD) {
         return text.data[0] == '"' ? "a string has a wrong escape" : "a number is too large";
     }
-    if (cell.kind == MILL_NUMBER && r->keeps_texts && is_inside &&
-        has_own_spelling(cell.num, text)) {
+    if (is_inside && json_is_marked(text.data) && read_decimal(r, text)) {
+        return NULL;
+    }
+    if (cell_is_near(&cell) || (cell.kind == MILL_NUMBER && r->keeps_texts && is_inside &&
+                                has_own_spelling(cell.num, text))) {
         msgpack_add_spelled(r->into, cell.num, text);
     } else if (!cell_add_msgpack(&cell, r->into)) {
         mill_pack_nil(r->into);

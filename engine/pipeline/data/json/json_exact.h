@@ -4,10 +4,11 @@
  *
  *     {"$bytes": "base64"}            a string that is not UTF-8
  *     {"$number": "nan"}              also "inf" and "-inf"
+ *     {"$decimal": "19.90"}           a decimal
  *     {"$map": [[name, value], ...]}  a table with names that are not strings, or that would be
  *                                     taken for such an object
  *
- * Integers keep all of their 64 bits. A record becomes the table that a script makes of it.
+ * Integers keep all of their digits. A record becomes the table that a script makes of it.
  *
  * Pure. A full buffer gets `failed` set. @thread any
  */

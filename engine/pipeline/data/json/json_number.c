@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/long_integer.h"
 #include "pipeline/data/number_text.h"
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
@@ -228,8 +229,13 @@ struct mill_cell json_number_cell(struct slice token)
     }
     bool is_read = exact_number(&d, &v) || number_text_read(token.data, token.size, &v);
     struct mill_cell cell = is_read ? cell_number(v) : slow_number(token);
-    cell.known = cell.kind == MILL_NUMBER &&
-                 (d.has_exponent || token.data[token.size - 1] == '0' ||
-                  token.size > EXACT_DIGITS_MAX + 1 || fabs(cell.num) < PLAIN_MIN);
+    if (cell.kind != MILL_NUMBER) {
+        return cell;
+    }
+    if (d.has_exponent || token.size > EXACT_DIGITS_MAX + 1) {
+        cell.known = MILL_MAY_NEED_TEXT | (long_integer_is(token) ? MILL_IS_LONG : 0);
+    } else if (token.data[token.size - 1] == '0' || fabs(cell.num) < PLAIN_MIN) {
+        cell.known = (uint16_t)(MILL_MAY_NEED_TEXT + MILL_PLACE * -d.exponent);
+    }
     return cell;
 }

@@ -1,6 +1,6 @@
 /*
  * Numbers of JSON text. Integers that fit in 64 bits keep every digit; all other numbers become the
- * nearest double.
+ * nearest double, and `known` tells a long integer.
  */
 #pragma once
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json_check.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/scan.h"
@@ -114,6 +115,13 @@ static struct mill_cell cell_in(struct slice token, struct buffer *scratch)
     return cell;
 }
 
+/* Like cell_in, for a value that a container has before it. */
+static inline struct mill_cell value_in(struct slice token, struct buffer *scratch)
+{
+    struct mill_cell cell = cell_in(token, scratch);
+    return json_is_marked(token.data) ? json_marked_cell(cell, token) : cell;
+}
+
 /* --- iterating --- */
 
 /* @param at  after the quote that opens it @return after the quote that ends it, or the end */
@@ -214,7 +222,7 @@ bool mill_json_next(struct mill_cursor *c, struct buffer *scratch)
     struct mill_cell key = cell_in(name, scratch);
     c->key.ptr = key.kind == MILL_STRING ? key.ptr : NULL;
     c->key.len = key.kind == MILL_STRING ? key.len : 0;
-    c->value = cell_in(token, scratch);
+    c->value = value_in(token, scratch);
     return true;
 }
 
@@ -333,7 +341,10 @@ static inline bool learn_member(struct known_text *k)
         return false;
     }
     const char *value = quote + 2 + (quote[2] == ' ');
-    if (value >= end || is_blank(*value)) {
+    if (value < end && is_blank(*value)) {
+        value = skip_blanks(value, end); /* such as the mark of a decimal */
+    }
+    if (value >= end) {
         return false;
     }
     k->end = (uint32_t)(to_value_end(value, end) - k->bytes);
@@ -387,7 +398,7 @@ static struct slice find_token(struct mill_cursor *c, struct slice name)
 static struct mill_cell read_token(struct slice token, struct buffer *scratch)
 {
     buffer_clear(scratch);
-    return buffer_reserve(scratch, token.size) == 0 ? cell_in(token, scratch)
+    return buffer_reserve(scratch, token.size) == 0 ? value_in(token, scratch)
                                                     : cell_bad("larger than 16 MiB");
 }
 

@@ -11,7 +11,9 @@
 
 #include "base/ffi.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/json/json_read.h"
@@ -360,6 +362,14 @@ static bool pack_string(struct buffer *b, struct slice value)
 static bool pack_value(struct buffer *b, struct slice value, uint32_t depth, uint32_t nulls)
 {
     char first = value.size == 0 ? '\0' : value.data[0];
+    if (json_is_marked(value.data)) {
+        struct mill_decimal d;
+        bool is_decimal = decimal_parse(value, &d);
+        if (is_decimal) {
+            mill_pack_decimal(b, &d);
+        }
+        return is_decimal;
+    }
     if (first == '{' || first == '[') {
         return (first == '{' ? pack_object : pack_list)(b, value, depth, nulls);
     }

@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "pipeline/data/cell.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/number_text.h"
@@ -15,6 +16,9 @@ static bool is_spelled(const struct mill_cell *cell, struct slice text)
 {
     if (cell->kind != MILL_NUMBER || cell->known == 0) {
         return false;
+    }
+    if (cell_is_near(cell)) {
+        return true;
     }
     if (fabs(cell->num) <= EXACT_INTEGER_MAX && cell->num == floor(cell->num)) {
         return true; /* it has a point or an exponent, or it would not be marked */
@@ -41,6 +45,17 @@ struct slice json_spelling(const struct mill_cursor *c)
 uint32_t mill_spelling_size(const struct mill_cursor *c)
 {
     return (uint32_t)json_spelling(c).size;
+}
+
+void mill_pack_exact_at(struct buffer *b, const struct mill_cursor *c)
+{
+    struct slice text = json_spelling(c);
+    struct mill_decimal d;
+    if ((c->value.known & MILL_IS_DECIMAL) != 0 && decimal_parse(text, &d)) {
+        mill_pack_decimal(b, &d);
+    } else {
+        msgpack_add_spelled(b, c->value.num, text);
+    }
 }
 
 bool json_spelling_is_long(struct slice text)

@@ -8,7 +8,7 @@
 const char *const columns_of_window[2] = {"window_start", "window_end"};
 
 #define ANY     (~0U)
-#define NUMBERS (1U << COLUMN_INTEGER | 1U << COLUMN_NUMBER)
+#define NUMBERS (1U << COLUMN_INTEGER | 1U << COLUMN_NUMBER | 1U << COLUMN_DECIMAL)
 
 static const struct {
     const char *word;
@@ -21,6 +21,7 @@ static const struct {
     [COLUMN_TIME] = {"time", 0},
     [COLUMN_JSON] = {"json", ~(1U << COLUMN_BYTES)},
     [COLUMN_BYTES] = {"bytes", 1U << COLUMN_STRING},
+    [COLUMN_DECIMAL] = {"decimal", NUMBERS},
     [COLUMN_LIST] = {"list", 1U << COLUMN_JSON},
     [COLUMN_UNKNOWN] = {"", ANY},
 };

@@ -30,6 +30,7 @@ enum column_type {
     COLUMN_TIME,
     COLUMN_JSON,
     COLUMN_BYTES,
+    COLUMN_DECIMAL, /**< only until it is created: then it is a number, or unknown */
     COLUMN_LIST,
     COLUMN_UNKNOWN /**< the database judges the values; or a new column has had no value yet */
 };

@@ -5,6 +5,7 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/json/json_spelling.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/output/sql/exact_numbers.h"
 #include "pipeline/output/sql/number_times.h"
 
 void row_batch_init(struct row_batch *s, struct columns *columns, bool is_keyed)
@@ -72,10 +73,26 @@ static void refuse(struct row_batch *s, char *reason)
 /* A whole number does not give an integer column: the next number may have a fraction. */
 static enum column_type type_of(const struct mill_cell *value)
 {
+    if (row_fields_is_exact(value)) {
+        return COLUMN_DECIMAL;
+    }
     if (cell_has_bytes(value)) {
         return value->kind == MILL_STRING ? COLUMN_STRING : COLUMN_JSON;
     }
     return value->kind == MILL_BOOLEAN ? COLUMN_BOOLEAN : COLUMN_NUMBER;
+}
+
+static bool is_for_numbers(enum column_type type)
+{
+    return type == COLUMN_NUMBER || type == COLUMN_DECIMAL;
+}
+
+static enum column_type type_for_both(enum column_type so_far, enum column_type next)
+{
+    if (so_far == COLUMN_UNKNOWN || so_far == next) {
+        return next;
+    }
+    return is_for_numbers(so_far) && is_for_numbers(next) ? COLUMN_DECIMAL : COLUMN_STRING;
 }
 
 static uint64_t hash_as_text(struct row_batch *s, const struct mill_cell *value)
@@ -91,6 +108,11 @@ static void note_second_value(struct row_batch *s, const struct column *column,
     bool has_its_text = first->kind == MILL_STRING && value->kind == MILL_NUMBER &&
                         value->known != 0 && column->is_key; /* see restore_text */
     bool is_converted = column->unit_ns != 0 && value->kind == MILL_STRING;
+    struct mill_cell as_column;
+    if (row_fields_is_exact(value)) {
+        as_column = exact_number_for(column, value, s->keeps_digits, &s->arena, &s->rounded);
+        value = &as_column;
+    }
     if (s->contested == NULL && value->kind != MILL_EMPTY && value->kind != MILL_BAD &&
         !has_its_text && !is_converted && hash_as_text(s, value) != hash_as_text(s, first)) {
         s->contested = column;
@@ -131,16 +153,17 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
         refuse(s, text_format("%s: %.*s", column->name.data, (int)value->len, value->ptr));
         return;
     }
-    *cell = *value;
-    cell->known = value->kind == MILL_EMPTY || value->known != 0;
+    if (column->sql_type == NULL && !column->is_declared && column->type != COLUMN_TIME &&
+        value->kind != MILL_EMPTY) {
+        column->type = type_for_both(column->type, type_of(value));
+    }
+    *cell = row_fields_is_exact(value)
+                ? exact_number_for(column, value, s->keeps_digits, &s->arena, &s->rounded)
+                : *value;
+    cell->known = cell->kind == MILL_EMPTY || cell->known != 0;
     column->is_written = true;
     if (column->type == COLUMN_TIME || column->unit_ns != 0) {
         check_time(s, column, cell);
-    }
-    if (column->sql_type == NULL && !column->is_declared && column->type != COLUMN_TIME &&
-        value->kind != MILL_EMPTY) {
-        bool is_mixed = column->type != COLUMN_UNKNOWN && column->type != type_of(value);
-        column->type = is_mixed ? COLUMN_STRING : type_of(value);
     }
 }
 
@@ -203,14 +226,14 @@ static void restore_text(struct row_batch *s, struct slice name, double number, 
     if (cell == NULL || cell->kind != MILL_NUMBER || cell->num != number) {
         return;
     }
-    if (column->type == COLUMN_NUMBER && !s->keeps_digits) {
+    if (is_for_numbers(column->type) && !s->keeps_digits) {
         s->rounded = json_spelling_is_long(text) ? column : s->rounded;
         return;
     }
     if (column->is_key && ((s->is_keyed && !s->is_in_key) || !json_spelling_is_long(text))) {
         return;
     }
-    if (column->type == COLUMN_NUMBER || column->type == COLUMN_STRING) {
+    if (is_for_numbers(column->type) || column->type == COLUMN_STRING) {
         *cell = cell_bytes(MILL_STRING, text);
     } else if (column->type == COLUMN_JSON) {
         *cell = cell_bytes(MILL_LIST, text); /* MILL_LIST is written unchanged */
@@ -224,6 +247,11 @@ static void put_record(struct row_batch *s, struct slice json)
     while (mill_json_next(&c, &s->scratch)) {
         if (c.value.kind == MILL_STRING && s->scratch.size > 0) {
             c.value.ptr = arena_copy(&s->arena, c.value.ptr, c.value.len);
+        }
+        if (cell_is_near(&c.value)) {
+            uint16_t known = c.value.known;
+            c.value = cell_bytes(MILL_LIST, json_spelling(&c));
+            c.value.known = known;
         }
         put_named(s, (struct slice){c.key.ptr, c.key.len}, &c.value, true);
         if (c.value.kind == MILL_NUMBER && c.value.known != 0) {
@@ -240,7 +268,7 @@ static bool put_table(struct row_batch *s, struct slice table)
     for (uint32_t i = 0; head.is_map && i < head.count; i++) {
         struct mill_cell name = cell_of_scalar(msgpack_next(table, &at));
         struct slice packed = msgpack_next(table, &at);
-        struct mill_cell value = cell_of_scalar(packed);
+        struct mill_cell value = row_fields_cell(packed);
         struct slice name_text = row_fields_text(&name, &s->scratch);
         put_named(s, name_text, &value, true);
         if (value.kind == MILL_NUMBER && value.known != 0) {
@@ -280,7 +308,7 @@ static void put_key_list(struct row_batch *s, struct slice list)
         return;
     }
     for (uint32_t i = 0; i < count; i++) {
-        struct mill_cell element = cell_of_scalar(msgpack_next(list, &at));
+        struct mill_cell element = row_fields_cell(msgpack_next(list, &at));
         put(s, s->key_columns[i], &element);
     }
 }

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/profile/activity.h"
 #include "pipeline/script/marshal/maker.h"
+#include "pipeline/script/marshal/numbers.h"
 
 /* One call copies at most this many tables, and leaves the rest to Lua. Copying a table that
  * contains the same tables many times can take almost for ever, and only Lua code can be
@@ -66,6 +67,11 @@ static void leave_to_lua(struct copier *c, GCtab *t, const TValue *name, uint32_
     setnumV(marshal_append(L, c->rest, &c->rest_values), depth);
 }
 
+static inline bool may_be_view(const GCtab *context, const TValue *v)
+{
+    return tviscdata(v) && !tviscint(v) && marshal_decimal(context, v) == NULL;
+}
+
 static bool copy_table(struct copier *c, TValue *v, const GCtab *from, uint32_t depth)
 {
     lua_State *L = c->m.L;
@@ -88,7 +94,7 @@ static bool copy_table(struct copier *c, TValue *v, const GCtab *from, uint32_t 
             if (!copy_table(c, &value, tabV(&value), depth + 1)) {
                 return false;
             }
-        } else if (tvistab(&value) || (c->finds_views && tviscdata(&value) && !tviscint(&value))) {
+        } else if (tvistab(&value) || (c->finds_views && may_be_view(c->m.context, &value))) {
             leave_to_lua(c, t, &name, depth);
         } else if (is_same_layout || tvisnil(&value)) {
             continue;

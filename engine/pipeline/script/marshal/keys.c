@@ -3,17 +3,20 @@
  */
 #include <stdlib.h>
 
-#include "pipeline/script/marshal/marshal.h"
+#include "pipeline/script/marshal/numbers.h"
 
-enum rank { RANK_NUMBER, RANK_STRING, RANK_BOOLEAN, RANK_OTHER };
+enum rank { RANK_NUMBER, RANK_LONG, RANK_STRING, RANK_BOOLEAN, RANK_OTHER };
 
-static inline enum rank rank_of(const TValue *key)
+static inline enum rank rank_of(const GCtab *context, const TValue *key)
 {
     if (tvisstr(key)) {
         return RANK_STRING;
     }
     if (tvisnumber(key) || tviscint(key)) {
         return RANK_NUMBER;
+    }
+    if (marshal_long(context, key) != NULL) {
+        return RANK_LONG;
     }
     return tvisbool(key) ? RANK_BOOLEAN : RANK_OTHER;
 }
@@ -30,24 +33,27 @@ static inline int compare_numbers(const TValue *a, const TValue *b)
     return order == CINT_LT ? -1 : 1;
 }
 
-static inline int compare_keys(const void *left, const void *right)
+static inline int compare_keys(const void *left, const void *right, void *context)
 {
     const TValue *a = left;
     const TValue *b = right;
-    enum rank rank = rank_of(a);
-    if (rank != rank_of(b)) {
-        return rank < rank_of(b) ? -1 : 1;
+    enum rank rank = rank_of(context, a);
+    if (rank != rank_of(context, b)) {
+        return rank < rank_of(context, b) ? -1 : 1;
     }
     if (rank == RANK_STRING) {
         return lj_str_cmp(strV(a), strV(b));
     }
+    if (rank == RANK_LONG) {
+        return marshal_compare_longs(a, b);
+    }
     return rank == RANK_NUMBER ? compare_numbers(a, b) : (int)tvistrue(a) - (int)tvistrue(b);
 }
 
-static bool is_sorted(const TValue *keys, uint32_t count)
+static bool is_sorted(GCtab *context, const TValue *keys, uint32_t count)
 {
     for (uint32_t i = 1; i < count; i++) {
-        if (compare_keys(&keys[i - 1], &keys[i]) > 0) {
+        if (compare_keys(&keys[i - 1], &keys[i], context) > 0) {
             return false;
         }
     }
@@ -56,7 +62,6 @@ static bool is_sorted(const TValue *keys, uint32_t count)
 
 GCtab *mill_marshal_sorted_keys(lua_State *L, GCtab *context, const GCtab *t)
 {
-    (void)context;
     uint32_t count = 0;
     TValue key;
     for (uint32_t place = 0; place < marshal_places(t); place++) {
@@ -70,8 +75,8 @@ GCtab *mill_marshal_sorted_keys(lua_State *L, GCtab *context, const GCtab *t)
             keys[i++] = key;
         }
     }
-    if (!is_sorted(keys, count)) {
-        qsort(keys, count, sizeof *keys, compare_keys);
+    if (!is_sorted(context, keys, count)) {
+        qsort_r(keys, count, sizeof *keys, compare_keys, context);
     }
     return list;
 }

@@ -38,6 +38,9 @@ enum marshal_slot {
     MARSHAL_SECOND,    /**< a second such buffer */
     MARSHAL_HAS_TEXTS, /**< Lua sets it, once it knows that tables may have texts */
     MARSHAL_HOLES,     /**< of the last writer, until they are filled */
+    MARSHAL_DECIMAL,   /**< a decimal */
+    MARSHAL_LONG,      /**< a long integer */
+    MARSHAL_LONGS,     /**< all long integers by their texts, as weak values */
     MARSHAL_NAMES      /**< the first of MARSHAL_NAME_COUNT member names that were read lately */
 };
 
@@ -61,7 +64,7 @@ enum marshal_request {
 
 #pragma GCC visibility push(default)
 /* Writers append a table. A hole is {value, offset, depth}, with depth 0 for a member's name: cdata
- * other than integers, or the first thing that cannot be written, at which the writer stops. */
+ * other than numbers, or the first thing that cannot be written, at which the writer stops. */
 
 /** @param captured  NULL, or the tables that a function captured: then many names stay unsorted,
  *                   and the result may have MARSHAL_CHANGES and MARSHAL_DROPS_TEXTS */

@@ -3,8 +3,11 @@
  */
 #include "base/limits.h"
 #include "base/profile/activity.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_spelling.h"
 #include "pipeline/script/marshal/maker.h"
+#include "pipeline/script/marshal/numbers.h"
 
 /* A view of a text, as document_type of values/views.lua has it. */
 struct document {
@@ -108,6 +111,10 @@ static inline bool read_member(struct json_reader *r, TValue *v, const struct mi
                                const TValue *key, GCtab **texts, uint32_t depth)
 {
     const struct mill_cell *cell = &c->value;
+    if (cell_is_near(cell) && marshal_set_exact(r->m.L, r->m.context, v, json_spelling(c),
+                                                (cell->known & MILL_IS_DECIMAL) != 0)) {
+        return true;
+    }
     if (set_scalar(r->m.L, v, cell)) {
         uint32_t size = cell->known != 0 ? mill_spelling_size(c) : 0;
         if (size > 0) {

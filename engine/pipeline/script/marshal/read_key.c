@@ -5,6 +5,7 @@
 #include "base/profile/activity.h"
 #include "pipeline/data/key.h"
 #include "pipeline/script/marshal/maker.h"
+#include "pipeline/script/marshal/numbers.h"
 
 static bool set_key_element(struct maker *m, TValue *v, struct reader *r,
                             const struct key_element *element, uint32_t depth);
@@ -60,6 +61,12 @@ static bool set_key_element(struct maker *m, TValue *v, struct reader *r,
     case KEY_IS_UINT64:
         set_integer(m->L, v, element->uint64, true);
         return true;
+    case KEY_IS_LONG:
+    case KEY_IS_DECIMAL: {
+        char text[KEY_NUMBER_TEXT_BYTES];
+        return marshal_set_exact(m->L, m->context, v, key_number_text(element, text),
+                                 element->type == KEY_IS_DECIMAL);
+    }
     case KEY_IS_STRING:
         return set_key_string(m, v, element->string, depth > 0);
     case KEY_IS_ARRAY:

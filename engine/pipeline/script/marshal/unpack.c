@@ -6,6 +6,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/marshal/maker.h"
+#include "pipeline/script/marshal/numbers.h"
 
 struct unpacker {
     struct maker m;
@@ -63,6 +64,11 @@ static bool unpack_rare(struct unpacker *u, TValue *v, uint32_t depth)
     struct mill_cell cell = cell_of_scalar(left);
     if (cell.kind == MILL_RECORD) {
         return take_record(u, v);
+    }
+    if (cell_is_near(&cell)) {
+        return marshal_set_exact(u->m.L, u->m.context, v, msgpack_spelling(left, &cell.num),
+                                 (cell.known & MILL_IS_DECIMAL) != 0) ||
+               is_damaged(u);
     }
     set_scalar(u->m.L, v, &cell);
     if (cell.known != 0) {

@@ -1,5 +1,5 @@
 /*
- * Tables as msgpack, as JSON and as keys.
+ * Tables as msgpack and as JSON.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -8,26 +8,11 @@
 #include "base/limits.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/script/marshal/marshal.h"
+#include "pipeline/script/marshal/writer.h"
 
 #define FEW_NAMES  16   /* this many are sorted by insertion, even in a state */
 #define FEW_TABLES 16   /* this many are compared pairwise, without a hash table */
 #define TRIED_MAX  1024 /* most bytes and places that mill_marshal_is_plain looks at */
-
-struct writer {
-    lua_State *L;
-    GCtab *context;
-    struct buffer *b;
-    const GCtab *null;
-    GCtab *captured;
-    struct buffer *members; /* of the tables that are being written, outer ones first */
-    struct buffer *met;     /* with `captured`: the addresses of all tables so far */
-    GCtab *holes;
-    int32_t hole_values;
-    bool changes;
-    bool drops_texts;
-    bool has_stopped;
-};
 
 /* Names of different types are in the order of the types' names, but integers are numbers. */
 enum name_rank {
@@ -36,6 +21,7 @@ enum name_rank {
     CDATA_NAME,
     FUNCTION_NAME,
     NUMBER_NAME,
+    LONG_NAME,
     STRING_NAME,
     TABLE_NAME,
     THREAD_NAME,
@@ -48,57 +34,10 @@ struct member {
     TValue value;
 };
 
-/* The hidden texts of a table's numbers and nulls (values/spelling.lua). */
-struct texts {
-    GCtab *of; /* NULL: the table has no texts */
-    bool is_object;
-};
-
-static inline struct texts texts_of(const GCtab *context, const GCtab *t)
-{
-    const GCtab *meta = tabref(t->metatable);
-    if (meta == NULL || meta->asize < 4 || !tvistab(arrayslot(meta, 1)) ||
-        tabV(arrayslot(meta, 1)) != marshal_table(context, MARSHAL_MARK) ||
-        !tvistab(arrayslot(meta, 2))) {
-        return (struct texts){.is_object = meta == marshal_table(context, MARSHAL_OBJECT)};
-    }
-    return (struct texts){tabV(arrayslot(meta, 2)), tvistruecond(arrayslot(meta, 3))};
-}
-
 static inline const GCstr *text_of(const struct writer *w, GCtab *texts, const TValue *name)
 {
     const TValue *text = texts != NULL ? lj_tab_get(w->L, texts, name) : NULL;
     return text != NULL && tvisstr(text) ? strV(text) : NULL;
-}
-
-/* A table is a list if its names are 1 to n. An empty table is a list, unless it is marked as an
- * object.
- * @return n, or -1 */
-static inline int32_t length_of(const GCtab *t, bool is_object)
-{
-    uint32_t count = 0;
-    double highest = 0;
-    const Node *nodes = noderef(t->node);
-    for (uint32_t i = 0; i <= t->hmask; i++) {
-        if (!tvisnil(&nodes[i].val)) {
-            double name = tvisnumber(&nodes[i].key) ? numberVnum(&nodes[i].key) : 0;
-            if (name < 1 || name > INT32_MAX || name != (double)(int32_t)name) {
-                return -1;
-            }
-            highest = name > highest ? name : highest;
-            count++;
-        }
-    }
-    uint32_t last = 0;
-    for (uint32_t i = 1; i < t->asize; i++) {
-        if (!tvisnil(arrayslot(t, i))) {
-            last = i;
-            count++;
-        }
-    }
-    bool has_zero = t->asize > 0 && !tvisnil(arrayslot(t, 0));
-    bool has_gap = last > count || highest > count;
-    return has_zero || has_gap || (count == 0 && is_object) ? -1 : (int32_t)count;
 }
 
 int32_t mill_marshal_length(lua_State *L, GCtab *context, GCtab *t)
@@ -108,36 +47,6 @@ int32_t mill_marshal_length(lua_State *L, GCtab *context, GCtab *t)
 }
 
 /* --- holes --- */
-
-static void leave_hole(struct writer *w, const TValue *v, size_t depth)
-{
-    if (w->holes == NULL) {
-        w->holes = lj_tab_new(w->L, 7, 0);
-    }
-    *marshal_append(w->L, w->holes, &w->hole_values) = *v;
-    setnumV(marshal_append(w->L, w->holes, &w->hole_values), (double)w->b->size);
-    setnumV(marshal_append(w->L, w->holes, &w->hole_values), (double)depth);
-    w->has_stopped = !tviscdata(v);
-}
-
-static void leave_table(struct writer *w, GCtab *t, size_t depth)
-{
-    TValue v;
-    settabV(w->L, &v, t);
-    leave_hole(w, &v, depth);
-}
-
-static inline int32_t finish(const struct writer *w)
-{
-    int32_t result =
-        (w->changes ? MARSHAL_CHANGES : 0) | (w->drops_texts ? MARSHAL_DROPS_TEXTS : 0);
-    if (w->holes == NULL) {
-        return result;
-    }
-    settabV(w->L, arrayslot(w->context, MARSHAL_HOLES), w->holes);
-    lj_gc_anybarriert(w->L, w->context);
-    return result | MARSHAL_HAS_HOLES;
-}
 
 GCtab *mill_marshal_holes(lua_State *L, GCtab *context)
 {
@@ -175,8 +84,11 @@ int32_t mill_marshal_fill(lua_State *L, GCtab *context, struct buffer *b, GCtab 
 
 /* --- the members of an object, sorted, so that equal tables are written as equal bytes --- */
 
-static enum name_rank rank_of(const TValue *name)
+static enum name_rank rank_of(const GCtab *context, const TValue *name)
 {
+    if (marshal_long(context, name) != NULL) {
+        return LONG_NAME;
+    }
     if (tvisnumber(name) || tviscint(name)) {
         return NUMBER_NAME;
     }
@@ -190,10 +102,10 @@ static enum name_rank rank_of(const TValue *name)
                               : USERDATA_NAME;
 }
 
-static inline uint64_t order_of(const TValue *name)
+static inline uint64_t order_of(const GCtab *context, const TValue *name)
 {
     if (!tvisstr(name)) {
-        return (uint64_t)rank_of(name) << 32;
+        return (uint64_t)rank_of(context, name) << 32;
     }
     /* A string has a NUL at its end, and takes whole words of four bytes. */
     const GCstr *s = strV(name);
@@ -223,12 +135,16 @@ static inline int compare_members(const void *left, const void *right)
     if (tvisstr(&a->name)) {
         return lj_str_cmp(strV(&a->name), strV(&b->name));
     }
+    if (a->order >> 32 == LONG_NAME) {
+        return marshal_compare_longs(&a->name, &b->name);
+    }
     return a->order >> 32 == NUMBER_NAME ? compare_numbers(&a->name, &b->name) : 0;
 }
 
-static inline void add_member(struct member *all, uint32_t at, TValue name, TValue value)
+static inline void add_member(const struct writer *w, struct member *all, uint32_t at, TValue name,
+                              TValue value)
 {
-    struct member added = {order_of(&name), name, value};
+    struct member added = {order_of(w->context, &name), name, value};
     if (at < FEW_NAMES) {
         for (; at > 0 && compare_members(&added, &all[at - 1]) < 0; at--) {
             all[at] = all[at - 1];
@@ -253,7 +169,7 @@ static uint32_t add_nulls(const struct writer *w, GCtab *t, const GCtab *texts, 
         if (is_null_text(text)) {
             const TValue *value = lj_tab_get(w->L, t, &name);
             if (tvisnil(value)) {
-                add_member(all, count++, name, *value);
+                add_member(w, all, count++, name, *value);
             }
         }
     }
@@ -272,7 +188,7 @@ static inline uint32_t push_members(const struct writer *w, GCtab *t, const GCta
         TValue name;
         const TValue *value = marshal_member(t, place, &name);
         if (!tvisnil(value)) {
-            add_member(all, count++, name, *value);
+            add_member(w, all, count++, name, *value);
         }
     }
     uint32_t total = texts != NULL ? add_nulls(w, t, texts, all, count) : count;
@@ -380,6 +296,11 @@ static void pack_other(struct writer *w, const TValue *v, size_t depth)
         mill_pack_boolean(w->b, tvistrue(v));
     } else if (tviscint(v)) {
         pack_integer(w, cdataV(v));
+    } else if (depth > 0 && marshal_decimal(w->context, v) != NULL) {
+        mill_pack_decimal(w->b, marshal_decimal(w->context, v));
+    } else if (marshal_long(w->context, v) != NULL) {
+        const struct marshal_long *integer = marshal_long(w->context, v);
+        msgpack_add_spelled(w->b, integer->near, (struct slice){integer->text, integer->size});
     } else {
         leave_hole(w, v, depth);
     }
@@ -551,17 +472,6 @@ static bool has_table_twice(const struct writer *w)
     return false;
 }
 
-static inline struct writer writer_of(lua_State *L, GCtab *context, struct buffer *b)
-{
-    return (struct writer){
-        .L = L,
-        .context = context,
-        .b = b,
-        .null = marshal_table(context, MARSHAL_NULL),
-        .members = marshal_buffer(context, MARSHAL_SCRATCH),
-    };
-}
-
 static bool has_its_texts(struct writer *w, GCtab *t, GCtab *texts)
 {
     for (uint32_t place = 0; place < marshal_places(texts); place++) {
@@ -655,6 +565,11 @@ static void json_value(struct writer *w, const TValue *v, size_t depth)
         mill_json_int64(w->b, (int64_t)cint_bits(cdataV(v)));
     } else if (tviscint(v)) {
         mill_json_uint64(w->b, cint_bits(cdataV(v)));
+    } else if (marshal_decimal(w->context, v) != NULL) {
+        mill_json_decimal(w->b, marshal_decimal(w->context, v));
+    } else if (marshal_long(w->context, v) != NULL) {
+        const struct marshal_long *integer = marshal_long(w->context, v);
+        mill_json_raw(w->b, integer->text, integer->size);
     } else if (!tvisnumber(v) || !mill_json_number(w->b, numberVnum(v))) {
         leave_hole(w, v, depth);
     }
@@ -664,7 +579,8 @@ static void json_name(struct writer *w, const TValue *name)
 {
     if (tvisstr(name)) {
         mill_json_string(w->b, strVdata(name), strV(name)->len);
-    } else if (tviscint(name) || (tvisnumber(name) && isfinite(numberVnum(name)))) {
+    } else if (tviscint(name) || marshal_long(w->context, name) != NULL ||
+               (tvisnumber(name) && isfinite(numberVnum(name)))) {
         add_byte(w->b, '"');
         json_value(w, name, 0);
         add_byte(w->b, '"');
@@ -740,58 +656,5 @@ int32_t mill_marshal_json(lua_State *L, GCtab *context, struct buffer *b, GCtab 
     struct writer w = writer_of(L, context, b);
     json_table(&w, t, depth);
     marshal_trim(w.members);
-    return finish(&w);
-}
-
-/* --- keys --- */
-
-static void key_list(struct writer *w, GCtab *t, size_t depth);
-
-static void key_element(struct writer *w, const TValue *v, size_t depth)
-{
-    if (tvisstr(v)) {
-        mill_key_element_string(w->b, strVdata(v), strV(v)->len);
-    } else if (tvistab(v)) {
-        key_list(w, tabV(v), depth);
-    } else if (tvisbool(v)) {
-        mill_key_boolean(w->b, tvistrue(v));
-    } else if (tviscint(v) && cdataV(v)->ctypeid == CTID_INT64) {
-        mill_key_int64(w->b, (int64_t)cint_bits(cdataV(v)));
-    } else if (tviscint(v)) {
-        mill_key_uint64(w->b, cint_bits(cdataV(v)));
-    } else if (!tvisnumber(v) || !mill_key_number(w->b, numberVnum(v))) {
-        leave_hole(w, v, depth);
-        w->has_stopped = true;
-    }
-}
-
-static void key_list(struct writer *w, GCtab *t, size_t depth)
-{
-    int32_t length = length_of(t, texts_of(w->context, t).is_object);
-    if (length < 0 || t == w->null || depth > LIMIT_VALUE_DEPTH_MAX) {
-        leave_table(w, t, depth);
-        return;
-    }
-    if (w->b->failed) {
-        return;
-    }
-    mill_key_array_begin(w->b);
-    for (int32_t i = 1; i <= length && !w->has_stopped; i++) {
-        key_element(w, lj_tab_getint(t, i), depth + 1);
-    }
-    mill_key_array_end(w->b);
-}
-
-int32_t mill_marshal_key(lua_State *L, GCtab *context, struct buffer *b, GCtab *t)
-{
-    WORKING_ON(WORK_PACKING);
-    struct writer w = writer_of(L, context, b);
-    buffer_clear(b);
-    key_list(&w, t, 1);
-    if (b->failed && w.holes == NULL) {
-        TValue too_long;
-        setboolV(&too_long, 1);
-        leave_hole(&w, &too_long, 1);
-    }
     return finish(&w);
 }

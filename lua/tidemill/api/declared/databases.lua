@@ -51,7 +51,8 @@ return {
             },
             columns = {
                type = "table", otherwise = "from the rows",
-               shape = 'table<string, "string"|"integer"|"number"|"boolean"|"time"|"json"|"bytes">',
+               shape = 'table<string, "string"|"integer"|"number"|"decimal"|"boolean"|"time"|'
+                  .. '"json"|"bytes">',
                help = "Names with [types](databases.md#types), such as "
                   .. '`{ item = "string", count = "integer" }`. Other fields are left out.',
             },

@@ -139,11 +139,12 @@ return {
                help = "The mark before the fraction of a number.",
             },
             types = {
-               type = "table", shape = 'table<string, "string"|"number"|"boolean"|"time">',
-               otherwise = "all fields are strings",
-               help = 'The types of fields, by name: `{ price = "number" }`. A type is `"string"`, '
-                  .. '`"number"`, `"boolean"` or `"time"`. For `csv`, `logfmt`, and the `extra` '
-                  .. "fields of `access_log`.",
+               type = "table", otherwise = "the fields of texts are strings",
+               shape = 'table<string, "string"|"number"|"decimal"|"boolean"|"time">',
+               help = 'The types of fields, by name: `{ price = "decimal" }`. For `csv`, `logfmt`, '
+                  .. 'and the `extra` fields of `access_log`, a type is `"string"`, `"number"`, '
+                  .. '`"decimal"`, `"boolean"` or `"time"`. JSON, msgpack and Avro take only '
+                  .. '[`"decimal"`](numbers.md#decimals).',
             },
          },
       },

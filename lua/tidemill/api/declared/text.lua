@@ -96,7 +96,7 @@ return {
          },
          number = {
             summary = "A text as a number, or `nil` if it is not a number. A whole number beyond "
-               .. "2^53 is a [64-bit integer](numbers.md).",
+               .. "2^53 [keeps its digits](numbers.md#whole-numbers).",
             parameters = { { "s", "string|number", "the text; a number is returned as it is" } },
             result = "number?",
             example = "lines:map(function(line) return mill.number(line) or 0 end)",

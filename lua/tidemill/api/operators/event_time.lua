@@ -1,5 +1,6 @@
 --- event_time: gives records their time, from a field or by a function. Windows use that time.
 local abi = require "tidemill.abi"
+local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local times = require "tidemill.api.times"
@@ -8,9 +9,8 @@ local null = require("tidemill.values.marks").null
 local text_field = require("tidemill.values.views").text_field
 
 local ffi, C = abi.ffi, abi.C
-local type, error, istype = type, error, ffi.istype
+local type, error = type, error
 local time_of_number, doubt_early = times.of_number, times.doubt_early
-local int64, uint64 = ffi.typeof("int64_t"), ffi.typeof("uint64_t")
 
 local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
 local NEVER = 2 ^ 53 -- WATERMARK_NEVER
@@ -89,8 +89,8 @@ local function to_time(v, form)
       doubt_early(ms, form, true)
       if ms == ms then return ms end
       no_known_time(v, form)
-   elseif type(v) == "cdata" and (istype(int64, v) or istype(uint64, v)) then
-      return of_number(tonumber(v), form)
+   elseif numbers.is_exact(v) then
+      return of_number(numbers.near(v), form)
    end
    error(v == nil and "the record has no time"
       or ("the time is a %s, not a number or a string"):format(type(v)), 0)

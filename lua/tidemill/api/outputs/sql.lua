@@ -8,7 +8,9 @@ local sql_keys = require "tidemill.api.outputs.sql_keys"
 local M = {}
 
 local NAME_BYTES_MAX, KEY_COLUMNS_MAX = 63, 32 -- LIMIT_COLUMN_NAME_BYTES, LIMIT_KEY_COLUMNS_MAX
-local TYPE = { type = "choice", "string", "integer", "number", "boolean", "time", "json", "bytes" }
+local TYPE = {
+   type = "choice", "string", "integer", "number", "decimal", "boolean", "time", "json", "bytes",
+}
 local UNIT = { type = "choice", "days", "s", "ms", "us", "ns" }
 
 local function check_name(what, option, name)

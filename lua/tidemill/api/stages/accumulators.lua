@@ -6,6 +6,7 @@ local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
 local integers = require "tidemill.values.integers"
+local numbers = require "tidemill.values.numbers"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -20,6 +21,7 @@ local SORTED_BY_INSERTION = 16 -- the most entries; LuaJIT does not compile tabl
 local function to_score(v)
    if type(v) == "number" and v == v then return v end
    if integers.is_one(v) then return (integers.plain(v)) end
+   if numbers.is_exact(v) then return v end
    error(("needs a number to sort by, not %s"):format(v ~= v and "NaN" or type(v)), 0)
 end
 M.to_score = to_score
@@ -65,6 +67,7 @@ function M.migrate_values(linker, migrate)
          if new == nil then error("returned nothing", 0) end
          local is_packed = type(new) == "table" or views.is_view(new)
          entry[1] = is_packed and entries.pack(buffer, new) or new
+         if type(entry[6]) == "table" then entry[6] = entry[6][1] end -- data/numbers.h
          if is_packed or entry[8] then
             entry[6], entry[7], entry[8] = entry[6] or 0, entry[7] or 0, is_packed
          end

@@ -1,7 +1,10 @@
 --- How a loop folds a record's value into the running value of its key: slot s of the stage's
 --- table, whose number is q.
-local integers = require "tidemill.values.integers"
+local abi = require "tidemill.abi"
+local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
+
+local C = abi.C
 
 local M = {}
 
@@ -37,28 +40,53 @@ function ways.count(w, t)
    first_value(w, t, "1")
 end
 
----@param convert string the function of results.lua for a value that is no number
-local function needs_number(w, convert)
-   w:constant(convert, results[convert])
+local function needs_number(w)
+   w:constant("to_number", results.to_number)
    local n = w:fresh("n")
-   w:add("local %s = %s if type(%s) ~= 'number' then %s = %s(%s) end", n, w.value, n, n, convert, n)
+   w:add("local %s = %s if type(%s) ~= 'number' then %s = to_number(%s) end", n, w.value, n, n, n)
    w.value = n
 end
 
-local FOLDS = { sum = "s.num = s.num + N", avg = "s.num = s.num + N s.count = s.count + 1" }
-for name, fold in pairs(FOLDS) do
-   ways[name] = function(w, t)
-      needs_number(w, "to_number")
-      w:add("if s.kind == 1 then %s", (fold:gsub("N", w.value)))
-      first_value(w, t, w.value)
-   end
+--- Code for whether X is a whole number that SUM, which is whole too, can take without rounding.
+--- A loop adds those itself. All other numbers go to an exact sum in C.
+M.ADDS_EXACTLY = "type(X) == 'number' and X % 1 == 0 and SUM + X < 2^53 and SUM + X > -2^53"
+
+--- Make the function that adds any number to slot q, which may be empty.
+local function make_sum(linker, node)
+   local t, add_to = linker:table(linker.plan.stage_of[node]).pointer, numbers.add_to
+   return {
+      add = function(q, v)
+         local s = t.slots[q]
+         if s.kind == 0 then
+            C.mill_table_touch(t, q)
+            s.num, s.kind, s.count = 0, 1, 0
+            if type(v) == "number" and v % 1 == 0 and v < 2 ^ 53 and v > -2 ^ 53 then
+               s.num, s.count = v, 1
+               return
+            end
+         end
+         s.count = s.count + 1
+         add_to(C.mill_table_sum(t, q), v)
+      end,
+   }
 end
 
--- Where the value or the slot is a 64-bit integer, C compares them.
+function ways.sum(w, t, node)
+   needs_number(w)
+   local is_exact = M.ADDS_EXACTLY:gsub("%u+", { X = w.value, SUM = "s.num" })
+   w:add("if s.kind == 1 and %s then s.num = s.num + %s%s", is_exact, w.value,
+      node.combine == "avg" and " s.count = s.count + 1" or "")
+   w:add("else %s(q, %s)", w:made(("t%d_sum"):format(t), node, make_sum, "add"), w.value)
+   end_when_full(w, t)
+   w:add("end")
+end
+ways.avg = ways.sum
+
+-- Where the value or the slot is not a Lua number, C compares them.
 for name, sign in pairs { min = "<", max = ">" } do
    ways[name] = function(w, t)
-      needs_number(w, "to_extreme")
-      w:constant("to_cell", integers.to_cell)
+      needs_number(w)
+      w:constant("to_cell", numbers.to_cell)
       local n = w.value
       w:add("if s.kind == 1 and type(%s) == 'number' then if %s %s s.num then s.num = %s end", n, n,
          sign, n)

@@ -1,5 +1,6 @@
 --- Writes the code that reads the group g of a key, for the heads of stages (api/stages.lua).
 local migration = require "tidemill.api.migration"
+local numbers = require "tidemill.values.numbers"
 
 local M = {}
 
@@ -7,12 +8,16 @@ local function bad_result()
    error("returned nothing", 0)
 end
 
+local GIVES_ANY_NUMBER = { sum = true, avg = true, min = true, max = true }
+
 --- Read the group's only value, or the first one, into v.
 function M.read_value(w, node)
    w:add("local c = cells[g.first]")
-   if node and (node.combine == "min" or node.combine == "max") then
+   if node and GIVES_ANY_NUMBER[node.combine] then
       -- Read as a number, the bits of a 64-bit integer may look like a pointer to LuaJIT.
-      w:add("local v if c.kind == 1 then v = c.num else v = value_of(c) end")
+      w:add("local v if c.kind == 1 then v = c.num else")
+      w:constant("number_of", numbers.of_cell)
+      w:add("v = number_of(c) end")
    else
       w:add("local v = c.num if c.kind ~= 1 then v = value_of(c) end")
    end

@@ -7,10 +7,11 @@
 --- All functions of the script run before the running value changes: a record whose function fails
 --- counts in no aggregate.
 local abi = require "tidemill.abi"
+local arithmetic = require "tidemill.values.arithmetic"
 local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
-local integers = require "tidemill.values.integers"
+local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -34,18 +35,20 @@ local FOUND = "R.kind ~= 0 and R.num or nil"
 
 KINDS.count = { add = "if X then A.count = A.count + 1 end", result = "R.num" }
 KINDS.sum = {
-   read = NUMBER, add = "if X then A.count = A.count + 1 A.value = A.value + X end",
-   result = FOUND,
+   read = NUMBER, result = "number_of(R)",
+   add = ("if X then A.count = A.count + 1 if %s then A.value = A.value + X "
+      .. "else add_to(C.mill_summary_sum(S, COLUMN), X) end end")
+      :format((folds.ADDS_EXACTLY:gsub("SUM", "A.value"))),
 }
 KINDS.avg = KINDS.sum
 for name, sign in pairs { min = "<", max = ">" } do
    KINDS[name] = {
-      read = "if X and type(X) ~= 'number' then X = to_extreme(X) end",
+      read = NUMBER,
       add = ("if type(X) == 'number' and A.count > 0 then if X %s A.value then A.value = X end "
          .. "elseif type(X) == 'number' and A.count == 0 then A.count, A.value = 1, X "
-         .. "elseif X then C.mill_column_extreme(A, to_cell(X), %s) end")
+         .. "elseif X then C.mill_summary_extreme(S, COLUMN, to_cell(X), %s) end")
          :format(sign, name == "max"),
-      result = "value_of(R)",
+      result = "number_of(R)",
    }
 end
 KINDS.distinct = {
@@ -97,6 +100,34 @@ local function names_of(aggregate, i, bit, count)
    }
 end
 
+local NEED_NUMBERS = {
+   sum = true, avg = true, min = true, max = true, percentile = true, histogram = true,
+   stddev = true,
+}
+
+--- The code that gives x1, x2 and so on what an aggregate takes of the record. An aggregate passes
+--- over nil; but if a text that is no number was the reason, the record counts as lacking.
+---@param node table
+---@param aggregate table
+---@param i integer
+---@param f string code for the aggregate's function
+---@return string
+function M.take(node, aggregate, i, f)
+   local code = ("local x%d = %s"):format(i, aggregate.fn and f .. "(v, k)" or "v")
+   if not (aggregate.fn and aggregate.name and NEED_NUMBERS[aggregate.kind]) or aggregate.field
+      or node.is_single then
+      return code
+   end
+   local label = ("%s at %s"):format(node.kind, node.line)
+   return ("unread.text = false %s if x%d == nil and unread.text then lacks = true "
+      .. "say_unread(%s, %s, unread.text) end")
+      :format(code, i, M.quoted(label), M.quoted(aggregate.name))
+end
+
+---@param text string
+---@return string code on one line
+function M.quoted(text) return (("%q"):format(text):gsub("\\\n", "\\n")) end
+
 --- The code that checks what an aggregate has taken of the record.
 local function read_of(node, aggregate)
    local kind = KINDS[aggregate.kind]
@@ -109,7 +140,7 @@ local function read_of(node, aggregate)
 end
 
 --- The text that makes the function which adds a record to slot q. f has the script's functions, by
---- number. It returns whether the record lacks a field that an aggregate names.
+--- number. It returns whether the record lacks a value that an aggregate needs.
 local function generate(node)
    local aggregates = node.parts
    local read, add, bit, has_places = {}, {}, 1, false
@@ -117,8 +148,7 @@ local function generate(node)
       local kind = KINDS[aggregate.kind]
       local replaced = names_of(aggregate, i, bit, #aggregates)
       local function fill(code) return (code:gsub("%f[%w]%u+%f[%W]", replaced)) end
-      read[i] = ("local x%d = %s %s"):format(i, aggregate.fn and ("f%d(v, k)"):format(i) or "v",
-         fill(read_of(node, aggregate)))
+      read[i] = M.take(node, aggregate, i, "f" .. i) .. " " .. fill(read_of(node, aggregate))
       -- count() counts all records, also those that are nil or false.
       add[i] = aggregate.kind == "count" and not aggregate.fn and fill("A.count = A.count + 1")
          or fill(kind.add)
@@ -151,8 +181,8 @@ end
 local function make_bounds(aggregates)
    local bounds = {}
    for i, aggregate in ipairs(aggregates) do
-      local numbers = aggregate.kind == "histogram" and aggregate.asked.numbers
-      bounds[i - 1] = numbers and ffi.new("double[?]", #numbers, numbers)
+      local list = aggregate.kind == "histogram" and aggregate.asked.numbers
+      bounds[i - 1] = list and ffi.new("double[?]", #list, list)
    end
    return bounds
 end
@@ -168,7 +198,8 @@ local function make_tools(linker, node)
    local write_key, pack_value = values.key, values.pack
    return {
       C = C, S = summaries, T = linker:table(stage).pointer, BOXED = abi.BOXED, type = type,
-      to_number = results.to_number, to_extreme = results.to_extreme, to_cell = integers.to_cell,
+      to_number = results.to_number, to_cell = numbers.to_cell, add_to = numbers.add_to,
+      unread = arithmetic.unread, say_unread = results.say_unread,
       to_measure = results.to_measure, place = place, bounds = make_bounds(node.parts),
       encode = function(v, aggregate)
          write_key(keys[aggregate], v)
@@ -220,7 +251,12 @@ function M.add(w, t, node)
    folds.end_when_full(w, t)
 end
 
---- The value of `min`, `max`, `first` or `last`.
+local function number_of(cell)
+   if cell.kind == abi.EMPTY then return nil end
+   return (numbers.of_cell(cell))
+end
+
+--- The value of `first` or `last`.
 local function value_of(cell)
    if cell.kind == abi.EMPTY then return nil end
    if cell.kind == abi.NUMBER then return cell.num end
@@ -246,14 +282,14 @@ local READS_ASKED = {
 
 --- Make the function that reads what the script asks of a percentile or a histogram.
 local function make_asked(aggregate)
-   local numbers, fields = aggregate.asked.numbers, {}
+   local list, fields = aggregate.asked.numbers, {}
    for i, name in ipairs(aggregate.asked.names or {}) do
       fields[i] = ("%s = out[%d]"):format(name, i - 1)
    end
-   local text = ASKED:format(READS_ASKED[aggregate.kind]:format(#numbers),
+   local text = ASKED:format(READS_ASKED[aggregate.kind]:format(#list),
       aggregate.asked.names and "{" .. table.concat(fields, ", ") .. "}" or "out[0]")
-   return assert(loadstring(text, "=summarize"))(C, ffi.new("double[?]", #numbers, numbers),
-      ffi.new("double[?]", #numbers + 1))
+   return assert(loadstring(text, "=summarize"))(C, ffi.new("double[?]", #list, list),
+      ffi.new("double[?]", #list + 1))
 end
 
 --- Make the function that gives the row of a cell. Changing rows have a cell for each aggregate.
@@ -268,13 +304,13 @@ local function make_result(_, node)
    local read = node.reads_changes and "local r = cell"
       or "C.mill_summary_read(cell.ptr, cell.len, r)"
    local text = ([[
-      local C, r, value_of, asked = ...
+      local C, r, value_of, number_of, asked = ...
       return function(cell)
          %s
          return %s
       end]]):format(read, node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
    local cells = ffi.new("struct mill_cell[?]", #node.parts)
-   return { row = assert(loadstring(text, "=summarize"))(C, cells, value_of, asked) }
+   return { row = assert(loadstring(text, "=summarize"))(C, cells, value_of, number_of, asked) }
 end
 
 --- Write the code that makes the row v of group g.

@@ -4,7 +4,7 @@ return {
    summary = "Reads JSON.",
    kinds = { format = { "json" } },
    formats = {
-      json = { order = 1, group = "json_input", lines_are_json = true,
+      json = { order = 1, group = "json_input", lines_are_json = true, has_decimals = true,
          table_endings = ENDINGS, file_endings = ENDINGS },
    },
    groups = {

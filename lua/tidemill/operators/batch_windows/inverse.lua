@@ -1,16 +1,27 @@
 --- reduce_by_window and reduce_by_key_and_window with an inverse function: the value of a key in a
 --- window is made from its value in the window before. Workers fold the records of a batch as for
 --- reduce_by_key.
+local abi = require "tidemill.abi"
 local groups = require "tidemill.api.stages.groups"
+local numbers = require "tidemill.values.numbers"
 local tables = require "tidemill.operators.aggregates.tables"
 local traced = require "tidemill.api.stages.traced"
 
 local function add(a, b) return a + b end
 
+local sum = abi.ffi.new("struct mill_cell")
+
+--- A worker's sum that is more than a Lua number.
+local function sum_of(cell)
+   abi.C.mill_sum_result_of_cell(cell, sum)
+   return (numbers.of_cell(sum))
+end
+
 --- Make the function that gives a key's new value, or nil if the key has none any more.
 local function make(linker, node)
    local rt, f, inverse, filter = linker.runtime, node.fn or add, node.inverse, node.filter
-   local value_of, state_of, set_state = rt.value_of, rt.state_of, rt.set_state
+   local state_of, set_state = rt.state_of, rt.set_state
+   local value_of = node.combine == "sum" and sum_of or rt.value_of
 
    local function fold(cells, first, count)
       local c = cells[first]

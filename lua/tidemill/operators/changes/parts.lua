@@ -2,13 +2,15 @@
 --- (engine/operators/changes/parts.h). All functions of the script run before the row is given.
 local abi = require "tidemill.abi"
 local accumulators = require "tidemill.api.stages.accumulators"
+local arithmetic = require "tidemill.values.arithmetic"
+local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local rows = require "tidemill.operators.changes.rows"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local C = abi.C
+local C, quoted = abi.C, summary.quoted
 
 local M = {}
 
@@ -49,9 +51,9 @@ local KINDS = {
 }
 for name, how in pairs { min = { "m", false }, max = { "M", true } } do
    KINDS[name] = {
-      letter = how[1], needs = "to_extreme(X)",
+      letter = how[1], needs = "to_number(X)",
       read = "if X ~= X then to_measure(X) elseif X and type(X) ~= 'number' then "
-         .. "X = to_extreme(X) end",
+         .. "X = to_number(X) end",
       items = ("if X then begin(TAG) by(X, %s) put(1, X) end"):format(how[2]),
    }
 end
@@ -93,10 +95,6 @@ function M.tags(node)
    return table.concat(tags)
 end
 
----@param text string
----@return string code
-local function quoted(text) return (("%q"):format(text):gsub("\\\n", "\\n")) end
-
 --- The number of the first bound that X does not exceed.
 ---@param part table
 ---@param x string
@@ -125,9 +123,9 @@ local function read_of(node, part)
 end
 
 ---@param node table
----@return string reads, string numbers, string items
+---@return string reads, string counted, string items
 local function write_parts(node)
-   local reads, numbers, items = {}, {}, {}
+   local reads, counted, items = {}, {}, {}
    for i, part in ipairs(M.of(node)) do
       local kind, x = KINDS[part.kind], "x" .. i
       local names = {
@@ -136,16 +134,16 @@ local function write_parts(node)
       }
       local function fill(code) return (code:gsub("%f[%w]%u+%f[%W]", names)) end
       local counts_all = part.kind == "count" and not part.fn
-      reads[i] = ("local %s = %s %s"):format(x, part.fn and ("f[%d](v, k)"):format(i) or "v",
-         fill(read_of(node, part)))
-      numbers[i] = kind.number and fill(("if %s then number(TAG, %s) end")
+      reads[i] = summary.take(node, part, i, ("f[%d]"):format(i)) .. " "
+         .. fill(read_of(node, part))
+      counted[i] = kind.number and fill(("if %s then number(TAG, %s) end")
          :format(counts_all and "true" or "X", kind.number)) or ""
       items[i] = fill(kind.items or "")
    end
    if node.keeps_time and node.window.is_endless then
       items[#items + 1] = 'begin("T\\n") by(time, true) put(1, time)'
    end
-   return table.concat(reads, " "), table.concat(numbers, " "), table.concat(items, " ")
+   return table.concat(reads, " "), table.concat(counted, " "), table.concat(items, " ")
 end
 
 local ADD = [[
@@ -168,7 +166,13 @@ local function make_item_tools(linker, items)
    local value, suffix, order = linker.value, rows.new_buffer(), linker.key
    local write_key, pack = values.key, values.pack
    local tools = { write_key = write_key, order = order }
-   function tools.number(tag, n) C.mill_change_number(value, tag, #tag, n) end
+   function tools.number(tag, n)
+      if type(n) == "number" then
+         C.mill_change_number(value, tag, #tag, n)
+      else
+         C.mill_change_exact(value, tag, #tag, numbers.to_cell(n))
+      end
+   end
    function tools.put_numbers()
       C.mill_buffer_clear(suffix)
       C.mill_change_item(items, suffix, rows.NO_ID, value)
@@ -226,8 +230,8 @@ local function make_tools(linker, node)
       return accumulators.to_score(score)
    end
    tools.type, tools.to_score, tools.f = type, accumulators.to_score, {}
-   tools.to_number, tools.to_extreme = results.to_number, results.to_extreme
-   tools.to_measure = results.to_measure
+   tools.to_number, tools.to_measure = results.to_number, results.to_measure
+   tools.unread, tools.say_unread = arithmetic.unread, results.say_unread
    for i, part in ipairs(M.of(node)) do tools.f[i] = part.fn end
    return tools
 end
@@ -241,9 +245,9 @@ function M.make(linker, node)
    for name, tool in pairs(make_tools(linker, node)) do
       names[#names + 1], tools[#tools + 1] = name, tool
    end
-   local reads, numbers, items = write_parts(node)
+   local reads, counted, items = write_parts(node)
    local text = ("local %s = ... %s"):format(table.concat(names, ", "),
-      ADD:format(reads, node.shared_key or "k", numbers, items):gsub("\n", " "))
+      ADD:format(reads, node.shared_key or "k", counted, items):gsub("\n", " "))
    return { add = assert(loadstring(text, "=summarize"))(unpack(tools)) }
 end
 

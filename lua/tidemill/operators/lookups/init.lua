@@ -67,6 +67,11 @@ return {
                   type = "size", default = "1MiB",
                   help = 'A key with a larger answer fails. At most `"16MiB"`.',
                },
+               types = {
+                  type = "table", shape = 'table<string, "decimal">',
+                  help = "The fields of an answer that are [decimals](numbers.md#decimals): "
+                     .. '`{ price = "decimal" }`.',
+               },
                sample = {
                   type = "table", shape = "table<tidemill.Value, tidemill.Value>",
                   help = "The answers [in tests](operators/lookups.md#tests-and-trials), by key.",

@@ -8,6 +8,7 @@ local groups = require "tidemill.api.stages.groups"
 local options = require "tidemill.api.options"
 local passing = require "tidemill.operators.changes.passing"
 local servers = require "tidemill.operators.lookups.servers"
+local typed_fields = require "tidemill.api.typed_fields"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -60,6 +61,11 @@ function M.methods.lookup(stream, field_or_f, given)
          .. "kept for a value that has no fields")
    end
    settings.ttl_ms, settings.into, settings.on_error = checked.ttl, checked.into, checked.on_error
+   if checked.types then
+      typed_fields.check_decimals("lookup", checked.types)
+      local names = typed_fields.describe({ types = checked.types }).typed
+      settings.decimals = table.concat(names, "\n") .. "\n"
+   end
    return {
       fn = fn, server = settings, sample = checked.sample, keeps_order = true,
       asks_server = true, takes_answers = given_answers,
@@ -198,7 +204,8 @@ function M.head() return HEAD end
 --- The cache knows its own request, so it has no lineage.
 function M.lineage(t, node, row)
    local server = node.server
-   local asked = t.terms.constant(server.meaning)
+   local asked = t.terms.constant(server.decimals and server.meaning .. server.decimals
+      or server.meaning)
    local answer = t.result("lookup", t:call_on_row(node.fn, row)[1], asked)
    return t.with(row, { value = t.terms.table({ [server.into] = answer }, row.value) })
 end

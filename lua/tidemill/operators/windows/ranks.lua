@@ -4,7 +4,7 @@
 local abi = require "tidemill.abi"
 local accumulators = require "tidemill.api.stages.accumulators"
 local folds = require "tidemill.api.stages.folds"
-local integers = require "tidemill.values.integers"
+local numbers = require "tidemill.values.numbers"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -22,7 +22,7 @@ local function too_large()
 end
 
 local function to_rank(v)
-   local near, rest = integers.split(accumulators.to_score(v))
+   local near, rest = numbers.split(accumulators.to_score(v))
    return near, rest
 end
 

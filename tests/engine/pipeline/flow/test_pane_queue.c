@@ -1,6 +1,7 @@
 /* Goal: each window that has panes comes once, in order, with all of them. Method: random panes and
  * shapes, all aggregates, against going through the panes of each window. */
 #include "base/limits.h"
+#include "pipeline/flow/combine.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/pane_queue.h"
 #include "testing.h"
@@ -36,7 +37,7 @@ static bool go_through(const struct panes *p, int64_t start, int64_t size, enum 
             continue;
         }
         if (some) {
-            combine_cells(how, value, &p->parts[i]);
+            combine_cells(how, value, &p->parts[i], NULL);
         } else {
             *value = p->parts[i];
         }

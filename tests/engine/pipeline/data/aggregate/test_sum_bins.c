@@ -4,7 +4,8 @@
 #include <math.h>
 
 #include "base/limits.h"
-#include "pipeline/data/aggregate/deviation.h"
+#include "pipeline/data/aggregate/sum_bins.h"
+#include "pipeline/data/cell.h"
 #include "testing.h"
 
 static void write_sum(const double *values, size_t count, struct buffer *into)
@@ -12,7 +13,8 @@ static void write_sum(const double *values, size_t count, struct buffer *into)
     struct arena arena = {0};
     struct bins bins = {0};
     for (size_t i = 0; i < count; i++) {
-        exact_sum_add(&bins, values[i], &arena);
+        struct mill_cell number = cell_number(values[i]);
+        sum_bins_add(&bins, &number, &arena);
     }
     bins_write(&bins, BINS_DIGITS, into);
     arena_deinit(&arena);
@@ -22,7 +24,10 @@ static double sum_of_three(double a, double b, double c)
 {
     OWNED_BUFFER bytes = {.max = MIB};
     write_sum((const double[]){a, b, c}, 3, &bytes);
-    return exact_sum_of(buffer_slice(&bytes));
+    struct arena arena = {0};
+    struct mill_cell sum = sum_bins_result(buffer_slice(&bytes), 1, &arena);
+    arena_deinit(&arena);
+    return sum.num;
 }
 
 static void an_exact_sum_is_rounded_once(void **unused)

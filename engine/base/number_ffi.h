@@ -1,0 +1,101 @@
+/*
+ * What C and Lua share for decimals, long integers and exact sums. It belongs to tidemill_ffi.h,
+ * and follows its rules.
+ */
+
+struct buffer;
+struct mill_cell;
+struct mill_cursor;
+struct mill_sum;
+struct mill_summaries;
+struct mill_table;
+
+/* Bits of mill_cell.known, for a NUMBER. With the second or third, `num` is only near the value. */
+enum mill_known {
+    MILL_MAY_NEED_TEXT = 1,
+    MILL_IS_LONG = 2,    /* a long integer: data/long_integer.h */
+    MILL_IS_DECIMAL = 4, /* data/decimal.h */
+    MILL_PLACE = 256     /* times the digits after the point, if it has at most 15 in all */
+};
+
+/* --- decimals: data/decimal.h --- */
+
+/* An integer of 128 bits, divided by 10^scale. */
+struct mill_decimal {
+    uint64_t low;
+    int64_t high;
+    uint32_t scale;
+    uint32_t reserved;
+};
+
+enum mill_rounding {
+    MILL_HALF_UP = 0, /* a half goes away from zero */
+    MILL_HALF_EVEN = 1,
+    MILL_HALF_DOWN = 2,
+    MILL_UP = 3, /* away from zero */
+    MILL_DOWN = 4,
+    MILL_CEILING = 5,
+    MILL_FLOOR = 6
+};
+
+/* Read a text in any form that mill.number takes. @return NULL, or why it is not a decimal */
+const char *mill_text_decimal(const char *s, size_t size, struct mill_decimal *d);
+/* The decimal of a NUMBER's shortest text, or of an INT64 or UINT64.
+ * @param digits_max  of the text, without zeros at its ends; at least 15
+ * @return false: it has more digits, or is too large or too small */
+bool mill_decimal_of(const struct mill_cell *number, uint32_t digits_max, struct mill_decimal *d);
+/* These leave their result in `a`. A divisor is not zero.
+ * @return false: the result needs too many digits */
+bool mill_decimal_add(struct mill_decimal *a, const struct mill_decimal *b, bool subtracts);
+bool mill_decimal_multiply(struct mill_decimal *a, const struct mill_decimal *b);
+bool mill_decimal_divide(struct mill_decimal *a, const struct mill_decimal *b);
+bool mill_decimal_remainder(struct mill_decimal *a, const struct mill_decimal *b);
+/* @param places  from -38 to 38  @param rounding  enum mill_rounding */
+bool mill_decimal_divide_to(struct mill_decimal *a, const struct mill_decimal *b, int32_t places,
+                            uint32_t rounding);
+/* @return -1, 0 or 1 */
+int mill_decimal_compare(const struct mill_decimal *a, const struct mill_decimal *b);
+/* The nearest double. */
+double mill_decimal_number(const struct mill_decimal *d);
+/* What tells apart decimals that have the same nearest double: data/numbers.h. */
+double mill_decimal_rest(const struct mill_decimal *d);
+/* Append a decimal as JSON, as msgpack, or as a key. */
+void mill_json_decimal(struct buffer *b, const struct mill_decimal *d);
+void mill_pack_decimal(struct buffer *b, const struct mill_decimal *d);
+void mill_key_decimal(struct buffer *b, const struct mill_decimal *d);
+
+/* --- long integers, which are their texts: data/long_integer.h --- */
+
+/* Compare with another one, or exactly with a double that is not NaN. @return -1, 0 or 1 */
+int mill_long_compare(const char *a, size_t a_size, const char *b, size_t b_size);
+int mill_long_compare_number(const char *text, size_t size, double v);
+void mill_key_long(struct buffer *b, const char *text, size_t size);
+
+/* Append, as msgpack, the decimal or long integer that a cursor has just read in a container. */
+void mill_pack_exact_at(struct buffer *b, const struct mill_cursor *c);
+/* The same for a text that mill_text_integer has found to be a long integer. */
+void mill_pack_long_text(struct buffer *b, const char *s, size_t size);
+
+/* --- exact sums: data/aggregate/exact_sum.h --- */
+
+/* The sum of those values of a touched slot, or of a column, that the loop does not add itself.
+ * It is valid until the table is sealed. */
+struct mill_sum *mill_table_sum(struct mill_table *shared, uint32_t slot);
+struct mill_sum *mill_summary_sum(struct mill_summaries *shared, uint32_t column);
+void mill_sum_number(struct mill_sum *s, double v);
+void mill_sum_decimal(struct mill_sum *s, const struct mill_decimal *d);
+/* @param number  of any kind: data/numbers.h */
+void mill_sum_add(struct mill_sum *s, const struct mill_cell *number);
+/* A sum that belongs to no table. @owns the caller, until mill_sum_destroy */
+struct mill_sum *mill_sum_create(void);
+void mill_sum_destroy(struct mill_sum *s);
+/* exact_sum_result, and the same for a cell. A result is valid until the thread's next call. */
+void mill_sum_result(const struct mill_sum *s, double divisor, struct mill_cell *result);
+void mill_sum_result_of_cell(const struct mill_cell *cell, struct mill_cell *result);
+
+/* --- warnings, each given once for a place --- */
+
+/* A division of 64-bit integers has dropped a fraction. */
+void mill_fraction_dropped(const char *place, const char *division);
+/* An aggregate has left out a record, because a text of it is not a number. */
+void mill_number_unread(const char *label, const char *aggregate, const char *text, size_t size);

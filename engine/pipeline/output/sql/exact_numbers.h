@@ -1,0 +1,18 @@
+/*
+ * Decimals and long integers as the values of a table's columns.
+ *
+ * A database that keeps all digits gets their text. SQLite has only doubles and 64-bit integers: it
+ * gets one of these if that reads back as the same value, and else the text.
+ */
+#pragma once
+
+#include "base/memory.h"
+#include "pipeline/output/sql/columns.h"
+
+/** The cell that a column gets. New bytes are in the arena.
+ * @param value         row_fields_is_exact
+ * @param keeps_digits  the database can keep any number of digits in a column of numbers
+ * @param rounded       set to the column if the cell lost digits */
+struct mill_cell exact_number_for(const struct column *column, const struct mill_cell *value,
+                                  bool keeps_digits, struct arena *arena,
+                                  const struct column **rounded);

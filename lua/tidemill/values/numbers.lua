@@ -1,0 +1,113 @@
+--- Numbers of any kind: Lua numbers, 64-bit integers, long integers and decimals. This file passes
+--- them between Lua and C (engine/pipeline/data/numbers.h).
+local abi = require "tidemill.abi"
+local decimals = require "tidemill.values.decimals"
+local integers = require "tidemill.values.integers"
+local longs = require "tidemill.values.longs"
+local marshal = require "tidemill.values.marshal"
+
+local ffi, C = abi.ffi, abi.C
+local type, error, tonumber = type, error, tonumber
+local NUMBER, INT64, UINT64, PACKED = abi.NUMBER, abi.INT64, abi.UINT64, abi.PACKED
+local is_decimal, is_long, is_integer = decimals.is_one, longs.is_one, integers.is_one
+
+local M = {}
+
+local buffer = ffi.gc(C.mill_buffer_create(128), C.mill_buffer_destroy)
+local cell = ffi.new("struct mill_cell")
+
+--- Whether a value is a number, but not a Lua number.
+---@param v any
+---@return boolean
+function M.is_exact(v)
+   return type(v) == "cdata" and (is_decimal(v) or is_integer(v) or is_long(v))
+end
+
+--- The nearest Lua number.
+---@param v number|ffi.cdata*
+---@return number
+function M.near(v)
+   if is_decimal(v) then return (decimals.near(v)) end
+   if is_long(v) then return (longs.near(v)) end
+   return (tonumber(v))
+end
+
+--- Append a decimal or a long integer as msgpack.
+---@param b ffi.cdata* struct buffer *
+---@param v ffi.cdata*
+function M.pack(b, v)
+   if is_decimal(v) then
+      C.mill_pack_decimal(b, decimals.for_c(v))
+   else
+      local text, size = longs.text_of(v)
+      C.mill_pack_long_text(b, text, size)
+   end
+end
+
+--- A number as a cell, which is valid until the next call.
+---@param v number|ffi.cdata*
+---@return ffi.cdata*
+function M.to_cell(v)
+   if type(v) == "number" or is_integer(v) then return (integers.to_cell(v)) end
+   C.mill_buffer_clear(buffer)
+   M.pack(buffer, v)
+   cell.kind, cell.ptr, cell.len = PACKED, C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)
+   return cell
+end
+
+--- The number in a cell. One of the kind BAD raises its error.
+---@param c ffi.cdata*
+---@return number|ffi.cdata*
+function M.of_cell(c)
+   local kind = c.kind
+   if kind == NUMBER then return c.num end
+   if kind == INT64 then return c.i64 end
+   if kind == UINT64 then return c.u64 end
+   if kind ~= PACKED then error(ffi.string(c.ptr, c.len), 0) end
+   return (marshal.unpack_cell(c))
+end
+
+local function take_buffer()
+   return (marshal.unpack(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)))
+end
+
+--- The decimal or long integer that a cursor has just read.
+---@param cursor ffi.cdata*
+---@return ffi.cdata*
+function M.at(cursor)
+   C.mill_buffer_clear(buffer)
+   C.mill_pack_exact_at(buffer, cursor)
+   return (take_buffer())
+end
+
+--- The long integer of a text that mill_text_integer has found to be one.
+---@param text string
+---@return ffi.cdata*
+function M.long_of(text)
+   C.mill_buffer_clear(buffer)
+   C.mill_pack_long_text(buffer, text, #text)
+   return (take_buffer())
+end
+
+--- The nearest Lua number, and a rest. Such pairs sort as the numbers do.
+---@param v number|ffi.cdata*
+---@return number near, number rest
+function M.split(v)
+   if is_decimal(v) then return decimals.near(v), (C.mill_decimal_rest(decimals.for_c(v))) end
+   return M.near(v), (C.mill_number_rest(M.to_cell(v)))
+end
+
+--- Add a number to an exact sum (engine/pipeline/data/aggregate/exact_sum.h).
+---@param sum ffi.cdata* struct mill_sum *
+---@param v number|ffi.cdata*
+function M.add_to(sum, v)
+   if type(v) == "number" then
+      C.mill_sum_number(sum, v)
+   elseif is_decimal(v) then
+      C.mill_sum_decimal(sum, decimals.for_c(v))
+   else
+      C.mill_sum_add(sum, M.to_cell(v))
+   end
+end
+
+return M

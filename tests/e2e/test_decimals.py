@@ -1,0 +1,320 @@
+"""Decimals against Python's `decimal`: their arithmetic, and their way from each source through
+shuffles, states and restarts."""
+import collections
+import csv
+import decimal
+import json
+import random
+import sqlite3
+from decimal import Decimal
+
+import oracle
+from harness import SLOW, check, check_equal, test
+
+decimal.DefaultContext.prec = 400  # for each thread of the tests
+ROUNDINGS = {
+    "half_up": decimal.ROUND_HALF_UP, "half_even": decimal.ROUND_HALF_EVEN,
+    "half_down": decimal.ROUND_HALF_DOWN, "up": decimal.ROUND_UP, "down": decimal.ROUND_DOWN,
+    "ceiling": decimal.ROUND_CEILING, "floor": decimal.ROUND_FLOOR,
+}
+
+
+def script(place, body):
+    place.write("job.lua", 'local mill = require "tidemill"\nlocal job = mill.job("job")\n'
+                           f"{body}\nreturn job\n")
+
+
+def rows(place, folder="out"):
+    """Numbers stay the texts that were written."""
+    return [json.loads(line, parse_float=str, parse_int=str)
+            for line in oracle.part_bytes(place / folder).splitlines()]
+
+
+def text(d):
+    return format(d if d else abs(d), "f")
+
+
+def places(d):
+    return max(0, -d.as_tuple().exponent)
+
+
+def rounded(d, n, rounding):
+    d = d.quantize(Decimal(1).scaleb(-n), rounding)
+    return d if n >= 0 else d.quantize(Decimal(1))
+
+
+def fits(d):
+    return places(d) <= 38 and abs(d).scaleb(places(d)) < 10 ** 38
+
+
+def fitted(d):
+    """Zeros at the end go if the number is too long with them."""
+    while not fits(d):
+        if places(d) == 0 or rounded(d, places(d) - 1, decimal.ROUND_DOWN) != d:
+            return "error"
+        d = rounded(d, places(d) - 1, decimal.ROUND_DOWN)
+    return text(d)
+
+
+def quotient(a, b):
+    for n in range(max(16, places(a), places(b)), -1, -1):
+        q = rounded(a / b, n, decimal.ROUND_HALF_EVEN)
+        if fits(q):
+            while places(q) > max(0, places(a) - places(b)) and q == round(q, places(q) - 1):
+                q = rounded(q, places(q) - 1, decimal.ROUND_DOWN)
+            return text(q)
+    return "error"
+
+
+def random_decimal(r):
+    digits = r.choice([1, 2, 4, 9, 18, 19, 20, 37, 38, r.randint(1, 38)])
+    units = r.choice([r.randrange(10 ** digits), 10 ** digits - 1, 5 * 10 ** (digits - 1)])
+    return Decimal(r.choice([1, -1]) * units).scaleb(-r.choice([0, 2, 2, r.randint(0, 38)]))
+
+
+def expected(op, a, b, n, how):
+    if op in ("/", "%", "divide") and b == 0:
+        return "error"
+    return {
+        "+": lambda: fitted(a + b), "-": lambda: fitted(a - b), "*": lambda: fitted(a * b),
+        "/": lambda: quotient(a, b),
+        "%": lambda: fitted(a - b * rounded(a / b, 0, decimal.ROUND_FLOOR)),
+        "round": lambda: fitted(rounded(a, n, ROUNDINGS[how])),
+        "divide": lambda: fitted(rounded(a / b, n, ROUNDINGS[how])),
+        "order": lambda: f"{a < b} {a <= b} {a == b}".lower(),
+        "number": lambda: f"{float(a):.17g}",
+    }[op]()
+
+
+OPERATIONS = """
+local ops = {
+   ["+"] = function(a, b) return a + b end, ["-"] = function(a, b) return a - b end,
+   ["*"] = function(a, b) return a * b end, ["/"] = function(a, b) return a / b end,
+   ["%"] = function(a, b) return a % b end,
+   round = function(a, _, e) return a:round(e.n, e.how) end,
+   divide = function(a, b, e) return a:divide(b, e.n, e.how) end,
+   order = function(a, b) return ("%s %s %s"):format(a < b, a <= b, a == b) end,
+   number = function(a) return ("%.17g"):format(tonumber(a)) end,
+}
+job:file_stream("in", { format = "json", types = { a = "decimal" } }):map(function(e)
+   local ok, result = pcall(ops[e.op], e.a, mill.decimal(e.b), e)
+   return { e.i, ok and tostring(result) or "error" }
+end):to_files("out")
+"""
+
+
+@test(each=["on", "off"])
+def random_operations_equal_pythons(place, jit):
+    r = random.Random(jit)
+    names = ["+", "-", "*", "/", "%", "round", "divide", "order", "number"]
+    cases = []
+    for _ in range(500_000 if SLOW else 10_000):
+        a = random_decimal(r)
+        b = a.normalize() if r.random() < 0.03 else random_decimal(r)
+        cases.append((r.choice(names), a, Decimal(text(b)), r.choice([0, 2, r.randint(-38, 38)]),
+                      r.choice(list(ROUNDINGS))))
+    place.write("in/a.json", "".join(
+        f'{{"i":{i},"op":"{op}","a":{text(a)},"b":"{text(b)}","n":{n},"how":"{how}"}}\n'
+        for i, (op, a, b, n, how) in enumerate(cases)))
+    script(place, OPERATIONS)
+    place.run("run", "--once", "--jit", jit, "job.lua").exits(0)
+    came = dict(rows(place))
+    check_equal(len(came), len(cases), "the results")
+    for i, case in enumerate(cases):
+        check_equal(came[str(i)], expected(*case), f"the result of {case}")
+
+
+def sales(count=600):
+    r = random.Random(2)
+    return [{"shop": r.choice("abc"), "t": 1_700_000_000_000 + 1000 * n,
+             "price": Decimal(r.randrange(-500, 10 ** r.choice([3, 6, 17, 30])))
+             .scaleb(-r.choice([0, 2, 2, 4]))} for n in range(count)]
+
+
+def write_json(place, name, events):
+    """Some prices are strings."""
+    place.write(f"in/{name}", "".join(
+        '{{"shop":"{}","t":{},"price":{q}{}{q}}}\n'.format(
+            e["shop"], e["t"], text(e["price"]), q='"' * (e["t"] % 7000 == 0)) for e in events))
+
+
+def write_csv(place, name, events):
+    place.write(f"in/{name}", "shop;t;price\n" + "".join(
+        f"{e['shop']};{e['t']};{text(e['price']).replace('.', ',')}\n" for e in events))
+
+
+SOURCES = {
+    "json": (write_json, '{ format = "json", types = { price = "decimal" }'),
+    "csv": (write_csv, '{ format = "csv", decimal = ",", types = { price = "decimal" }'),
+}
+ROW = ('{ sum = mill.sum("price"), avg = mill.avg("price"), min = mill.min("price"), '
+       'max = mill.max("price"), last = mill.last("price") }')
+WAYS = {
+    "at once": "keyed",
+    "after a shuffle": "keyed:in_time_order()",
+    "as a copy": "keyed:map_values(function(e) return mill.with(e, { n = 1 }) end):in_time_order()",
+    "as a new table": "keyed:map_values(function(e) return { price = e.price } end):in_time_order()",
+    "from a state": "keyed:map_with_state(function(k, e, state) state:update(mill.copy(e)) "
+                    'return k, state:get() end, { order = "time", gives = "pairs" })',
+    "as changing rows": 'timed:key_by("t"):latest():values():key_by("shop")',
+}
+
+
+def run_in_steps(place, source, events, body):
+    write, options = SOURCES[source]
+    script(place, f'local timed = job:file_stream("in", {options}, max_records_per_batch = 70 }})\n'
+                  '   :event_time("t", { max_delay = "10s" })\n'
+                  f'local keyed = timed:key_by("shop")\n{body}')
+    write(place, "1", events[:333])
+    place.run("run", "--once", "--keep-open", "--option", "workers=3", "job.lua").exits(0)
+    write(place, "2", events[333:])
+    return place.run("run", "--once", "job.lua").exits(0)
+
+
+def by_minute(events):
+    groups = collections.defaultdict(list)
+    for e in events:
+        groups[e["shop"], str(e["t"] // 60000 * 60000)].append(e["price"])
+    return groups
+
+
+@test(each=[f"{source} {way}" for source in SOURCES for way in WAYS])
+def a_field_stays_a_decimal(place, how):
+    source, way = how.split(" ", 1)
+    events = sales()
+    run_in_steps(place, source, events, f'{WAYS[way]}:tumbling("1m"):summarize {ROW}'
+                 ':to_files("out")')
+    came = {(key, at["start_ms"]): row for key, row, at in rows(place)}
+    for group, prices in by_minute(events).items():
+        check_equal(came.pop(group), {
+            "sum": text(sum(prices)), "avg": quotient(sum(prices), Decimal(len(prices))),
+            "min": text(min(prices)), "max": text(max(prices)), "last": text(prices[-1]),
+        }, f"the row of {group}")
+    check_equal(came, {}, "the other rows")
+
+
+@test(each=["tumbling('1m')", "sliding('1m', '20s')", "session('1h')", "running()"])
+def each_window_takes_decimals(place, window):
+    events = sales()
+    kinds = {"sum": lambda p: text(sum(p)), "avg": lambda p: quotient(sum(p), Decimal(len(p))),
+             "min": lambda p: text(min(p)), "max": lambda p: text(max(p)),
+             "top": lambda p: [text(price) for price in sorted(p, reverse=True)[:3]]}
+    run_in_steps(place, "json", events, "\n".join(
+        f'keyed:map_values("price"):{window}:{kind}({"3" * (kind == "top")}):to_files("{kind}")'
+        for kind in kinds))
+    for kind, of in kinds.items():
+        came = {(row[0], json.dumps(row[2:])): row for row in rows(place, kind)}
+        check(len(came) >= 3, "{}: no rows", kind)
+        for key, value, *at in came.values():
+            prices = [e["price"] for e in events if e["shop"] == key
+                      and (not at or int(at[0]["start_ms"]) <= e["t"] < int(at[0]["end_ms"]))]
+            check_equal(value, of(prices), f"{kind} of {key} in {at}")
+
+
+@test
+def equal_decimals_are_one_key(place):
+    r = random.Random(3)
+    values = [random_decimal(r) for _ in range(300)]
+    values += [d + Decimal(1).scaleb(-places(d)) for d in values if abs(d) < 10 ** 10]
+    values = [d for d in values if fits(d)] + [Decimal("1.5"), Decimal("1.50"), Decimal("0.00")]
+    place.write("in/a", "".join(text(d) + "\n" for d in values))
+    script(place, 'local all = job:text_file_stream("in"):map(mill.decimal)\n'
+                  'all:count_by_value():map(function(k, n) return { k * 1, n } end):to_files("out")'
+                  '\nall:map_to_pair(function(d) return { "a", d }, 1 end):count_by_key()'
+                  ':to_files("lists")')
+    place.run("run", "--once", "job.lua").exits(0)
+    wanted = [[text(d.normalize()), str(n)] for d, n in collections.Counter(values).items()]
+    check_equal(sorted(rows(place)), sorted(wanted), "the keys")
+    check_equal(sorted([key[1], n] for key, n in rows(place, "lists")), sorted(wanted),
+                "the keys in lists")
+
+
+@test
+def a_record_comes_out_as_it_went_in(place):
+    lines = ['{"id":1,"price":19.90,"lines":[{"price":1.10},{"price":2.2}],"note":"a"}',
+             '{"id":2, "price": 12345678901234567890.123456789, "lines": []}', '{"id":3}']
+    place.write("in/a", "\n".join(lines) + "\n")
+    script(place, 'local all = job:file_stream("in", { format = "json",\n'
+                  '   types = { price = "decimal", ["lines.price"] = "decimal" } })\n'
+                  'all:to_files("out")\nall:key_by("id"):group_by_key():map(function(_, list)\n'
+                  "   local sum = 0\n"
+                  "   for _, line in ipairs(list[1].lines or {}) do sum = sum + line.price end\n"
+                  '   return { sum, mill.json.encode(list[1]) }\nend):to_files("sums")')
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(oracle.part_bytes(place / "out").decode().splitlines(), lines, "the records")
+    check_equal(sorted(rows(place, "sums"), key=lambda row: row[1]),
+                [list(row) for row in zip(["3.30", "0", "0"], lines)], "the sums")
+
+
+@test
+def a_sum_that_overflows_is_a_dead_letter_but_not_on_its_way(place):
+    nines = "9" * 38
+    place.write("in/a", "".join(f"{k} {v}\n" for k, v in [
+        ("a", nines), ("a", nines), ("a", "-" + nines), ("b", nines), ("b", "1")]))
+    script(place, 'local all = job:text_file_stream("in"):map_to_pair(function(line)\n'
+                  "   return mill.field(line, 1), mill.decimal(mill.field(line, 2))\nend)\n"
+                  'all:running():sum():to_files("out")\n'
+                  'all:running():summarize { sum = mill.sum() }:map_values("sum"):to_files("rows")')
+    place.run("run", "--once", "job.lua").says("the sum is too long for a decimal")
+    check_equal((rows(place), rows(place, "rows")), ([["a", nines]],) * 2, "the sums")
+
+
+@test
+def the_answers_of_a_lookup_have_decimals(place):
+    with sqlite3.connect(place / "prices.db") as db:
+        db.execute("CREATE TABLE prices (item TEXT PRIMARY KEY, price)")
+        db.executemany("INSERT INTO prices VALUES (?, ?)", [("a", 0.1), ("b", "1" * 25 + ".50")])
+    db.close()
+    place.write("in/a", '{"item":"a"}\n{"item":"b"}\n')
+    script(place, 'local all = job:file_stream("in", { format = "json" })\n'
+                  "for name, stream in pairs { out = all, copies = all:map(mill.copy) } do\n"
+                  '   stream:lookup("item", { file = "prices.db", types = { price = "decimal" },\n'
+                  '      query = "SELECT price FROM prices WHERE item = ?" }):named(name)\n'
+                  "      :map(function(e) return 3 * e.answer.price end):to_files(name)\nend")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal((rows(place), rows(place, "copies")), (["0.3", "3" * 24 + "4.50"],) * 2, "prices")
+
+
+WHOLE = ["19.90", "-0.001", "12345678901234567890123456789012.345678", "7"]
+
+
+def write_whole(place, output):
+    place.write("in/a", "".join(f"{i} {price}\n" for i, price in enumerate(WHOLE)))
+    script(place, 'local all = job:text_file_stream("in"):map(function(line)\n'
+                  "   return { id = tonumber(mill.field(line, 1)), "
+                  f"price = mill.decimal(mill.field(line, 2)) }}\nend)\n{output}")
+    return place.run("run", "--once", "job.lua").exits(0)
+
+
+@test
+def decimals_arrive_whole_in_csv(place):
+    write_whole(place, 'all:to_files("out", { format = "csv" })')
+    lines = next((place / "out").glob("*.csv")).read_text().splitlines()
+    check_equal([row["price"] for row in csv.DictReader(lines)], WHOLE, "the prices")
+
+
+@test(each=["field", "value", "key"])
+def decimals_arrive_whole_in_sqlite(place, where):
+    pairs = {"field": "e.id, e", "value": "e.id, e.price", "key": "e.price, e.id"}[where]
+    names = 'key = "price", value = "id"' if where == "key" else 'key = "id", value = "price"'
+    names = 'key = "id"' if where == "field" else names
+    write_whole(place, f"all:map_to_pair(function(e) return {pairs} end)"
+                       f':to_sqlite {{ file = "a.db", table = "a", {names}, create = true }}')
+    with sqlite3.connect(place / "a.db") as db:
+        came = [Decimal(str(price)) for price, in db.execute("SELECT price FROM a ORDER BY id")]
+    db.close()
+    check_equal(came, [Decimal(price) for price in WHOLE], "the prices")
+
+
+@test
+def a_state_with_decimals_is_exported_and_imported(place):
+    place.write("in/1", "0.10\n0.2\n")
+    script(place, 'job:text_file_stream("in"):map_to_pair(function(line)\n'
+                  '   return mill.decimal("1.50"), mill.decimal(line)\n'
+                  'end):running():sum():named("total"):to_files("out")')
+    place.run("run", "--once", "--keep-open", "job.lua").exits(0)
+    place.write("state.jsonl", place.run("state", "job", "--export", "-").exits(0).out.decode())
+    place.run("state", "job", "--import", "state.jsonl").exits(0)
+    place.write("in/2", "0.001\n")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(rows(place), [["1.5", "0.30"], ["1.5", "0.301"]], "the totals")

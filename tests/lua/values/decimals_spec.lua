@@ -1,0 +1,62 @@
+-- Goal: decimals mix with other numbers, refuse what may be rounded, and cost a loop no memory.
+-- Method: single calls. tests/e2e/test_decimals.py compares their arithmetic with Python's.
+local half = require "half"
+local decimal = require("tidemill.values.decimals").make
+
+it("a decimal keeps its places", function()
+   for text, wanted in pairs { ["1.50"] = "1.50", [" -0.0 "] = "0.0", ["1e3"] = "1000",
+      ["1.5e-3"] = "0.0015", ["$1,250.50"] = "1250.50",
+      ["1." .. ("0"):rep(50)] = "1." .. ("0"):rep(37),
+   } do
+      assert.equal(wanted, tostring(decimal(text)))
+   end
+end)
+
+it("a number counts as its shortest text", function()
+   assert.equal("0.1 1000000000000000000000 18446744073709551615",
+      decimal(0.1) .. " " .. decimal(1e21) .. " " .. decimal(18446744073709551615ULL))
+   assert.equal("0.3 3.7981 9007199254740992.5", decimal "0.1" + 0.2 .. " "
+      .. 0.19 * decimal "19.99" .. " " .. 2 ^ 53 + decimal "0.5")
+   assert.equal("9007199254740994", tostring(9007199254740993LL + decimal(1)))
+end)
+
+it("what may be rounded, or is no number, is refused", function()
+   for _, long in ipairs { 0.1 + 0.2, 1234567890123456 } do
+      assert.matches("more than 15 digits.*types", half.failure(decimal, long))
+   end
+   assert.matches("more than 15 digits", half.failure(function() return decimal(1) * (1 / 3) end))
+   assert.matches("not a number: \"abc\"", half.failure(decimal, "abc"))
+   assert.matches("thousands or a fraction", half.failure(decimal, "1,250"))
+   assert.matches("too long for a decimal", half.failure(decimal, ("9"):rep(39)))
+   assert.matches("does not fit", half.failure(decimal, 0 / 0))
+   assert.matches("not nil", half.failure(decimal, nil))
+   assert.matches("must be \"half_up\"", half.failure(decimal(1).round, decimal(1), 2, "bankers"))
+end)
+
+it("comparisons take any number, and nothing else", function()
+   local d = decimal "0.30"
+   assert.is_true(d == 0.3 and d < 0.1 + 0.2 and 1LL > d and d < math.huge and d > 1e-300)
+   assert.is_false(d == "0.30" or d == nil or d == 0 / 0 or d < 0 / 0 or d >= 0 / 0)
+   assert.matches("compare a decimal with string", half.failure(function() return d < "1" end))
+end)
+
+it("a compiled loop allocates no decimal that it does not keep", function()
+   local price, rate = decimal "19.99", decimal "0.19"
+   local function run()
+      local count = 0
+      for i = 1, 100000 do
+         if (price * i * rate):round(2) > 1000 then count = count + 1 end
+      end
+      return count
+   end
+   half.compile_afresh(function()
+      run()
+      collectgarbage("stop")
+      local before = collectgarbage("count")
+      local count = run()
+      local grown = collectgarbage("count") - before
+      collectgarbage("restart")
+      assert.equal(100000 - 263, count)
+      assert.is_true(grown < 200, grown)
+   end)
+end)
