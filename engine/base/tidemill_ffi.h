@@ -578,6 +578,9 @@ bool mill_side_key(const struct mill_side *t, uint32_t number, struct mill_slice
 /* --- time and chance --- */
 /* The period that a time is in. */
 void mill_calendar_find(const struct calendar *shared, double time_ms, struct mill_period *p);
+/* The same in the zone of one key. @return false: its bounds are not whole minutes */
+bool mill_calendar_find_in(const struct calendar *shared, const struct mill_time_form *zone,
+                           double time_ms, struct mill_period *p);
 /* Whether the system's zone data has a zone of that name. */
 bool mill_zone_exists(const char *name);
 /* For a missing zone, return a message that blames TZDIR, if that chose the zone data; else

@@ -94,6 +94,17 @@ def a_window_fills_two_columns_of_times(place):
 
 
 @test
+def a_local_day_is_that_day_for_readers_in_any_zone(place):
+    convert(place, ['{"k":"a","t":1715594400700}'],
+            ':event_time("t"):key_by("k"):tumbling("1d", {zone = "Asia/Shanghai"}):count()',
+            parquet={"local_times": True})
+    paths = files(place, "parquet")
+    check_equal(str(pyarrow.parquet.read_table(paths)["window_start"][0]), "2024-05-13 00:00:00", "pyarrow")
+    check_equal(select(connect(), "SELECT typeof(window_end), window_end::text FROM read_parquet(?)", paths),
+                [["TIMESTAMP"], ["2024-05-14 00:00:00"]], "DuckDB")
+
+
+@test
 def a_field_that_the_key_of_its_folder_hides_is_told(place):
     options = {"through": ':key_by("k")', "parquet": {"partition_by": "key"}}
     convert(place, ['{"k":"a","key":"a"}'], **options).says_not("two values")

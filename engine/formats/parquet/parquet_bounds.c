@@ -115,6 +115,7 @@ struct parquet_bounds parquet_bounds_find(enum parquet_type type, struct slice v
         return of_booleans(values);
     case PARQUET_INT64:
     case PARQUET_TIME:
+    case PARQUET_LOCAL:
         return of_integers(values, UINT64_C(1) << 63);
     case PARQUET_UINT64:
         return of_integers(values, 0);

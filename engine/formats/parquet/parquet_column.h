@@ -17,6 +17,7 @@ enum parquet_type {
     PARQUET_UINT64,
     PARQUET_DOUBLE,
     PARQUET_TIME,   /**< microseconds since 1970, in UTC */
+    PARQUET_LOCAL,  /**< the same on the clocks of some place */
     PARQUET_STRING, /**< UTF-8 */
     PARQUET_JSON
 };

@@ -31,6 +31,7 @@ static const struct {
     [PARQUET_UINT64] = {TYPE_INT64, CONVERTED_UINT_64, LOGICAL_INTEGER},
     [PARQUET_DOUBLE] = {TYPE_DOUBLE, NONE, NONE},
     [PARQUET_TIME] = {TYPE_INT64, CONVERTED_MICROS, LOGICAL_TIMESTAMP},
+    [PARQUET_LOCAL] = {TYPE_INT64, NONE, LOGICAL_TIMESTAMP},
     [PARQUET_STRING] = {TYPE_BYTE_ARRAY, CONVERTED_UTF8, LOGICAL_STRING},
     [PARQUET_JSON] = {TYPE_BYTE_ARRAY, CONVERTED_JSON, LOGICAL_JSON},
 };
@@ -120,14 +121,15 @@ void parquet_metadata_add_group(struct parquet_footer *f, const struct parquet_c
     f->rows += rows;
 }
 
-static void write_logical_type(struct thrift *t, uint8_t logical)
+static void write_logical_type(struct thrift *t, enum parquet_type type)
 {
+    uint8_t logical = types[type].logical;
     thrift_begin(t, 10); /* LogicalType */
     thrift_begin(t, logical);
     if (logical == LOGICAL_TIMESTAMP) {
-        thrift_bool(t, 1, true); /* isAdjustedToUTC */
-        thrift_begin(t, 2);      /* TimeUnit */
-        thrift_empty(t, 2);      /* MICROS */
+        thrift_bool(t, 1, type == PARQUET_TIME); /* isAdjustedToUTC */
+        thrift_begin(t, 2);                      /* TimeUnit */
+        thrift_empty(t, 2);                      /* MICROS */
         thrift_end(t);
     } else if (logical == LOGICAL_INTEGER) {
         thrift_i8(t, 1, 64);      /* bitWidth */
@@ -154,7 +156,7 @@ static void write_schema(struct thrift *t, const struct parquet_footer *f)
             thrift_i32(t, 6, types[type].converted);
         }
         if (types[type].logical != NONE) {
-            write_logical_type(t, types[type].logical);
+            write_logical_type(t, type);
         }
         thrift_end(t);
     }

@@ -23,7 +23,9 @@ static void *create(const struct table_layout *layout)
     for (uint32_t i = 0; i < layout->count; i++) {
         const struct table_column *c = &layout->columns[i];
         if (!c->is_left_out) {
-            w->columns[i] = parquet_file_add_column(w->file, table_column_name(c), types[c->type]);
+            bool is_local = c->is_local && c->type == TABLE_TIME;
+            w->columns[i] = parquet_file_add_column(w->file, table_column_name(c),
+                                                    is_local ? PARQUET_LOCAL : types[c->type]);
         }
     }
     return w;

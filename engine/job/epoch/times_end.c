@@ -33,7 +33,7 @@ static int64_t end_of_windows(const struct window_shape *w, int64_t time_ms)
     if (w->kind == WINDOW_SESSION) {
         return time_ms + w->size_ms;
     }
-    return window_time(w, window_last(w, window_scaled(w, time_ms)) + w->size_ms);
+    return window_latest_end(w, time_ms);
 }
 
 /* Follow the largest time that is believed through the operators. Inputs have smaller ids.

@@ -46,7 +46,7 @@ static int read_scale(const struct state_subject *s, struct scale *scale, struct
             }
         }
         zone += strlen(" of ");
-        if (!time_zone_load(zone, &scale->calendar.zone)) {
+        if (!calendar_read(&scale->calendar, zone)) {
             const char *blame = time_zone_blame_folder(zone);
             return blame != NULL
                        ? error_set(e, MILL_EIO, "%s: %s", s->name, blame)
@@ -70,6 +70,11 @@ static int read_scale(const struct state_subject *s, struct scale *scale, struct
 static double time_of(const struct scale *scale, int64_t scaled_ms)
 {
     return (double)(window_time(&scale->shape, scaled_ms) - scale->shift_ms);
+}
+
+static double start_of(const struct scale *scale, int64_t pane_ms)
+{
+    return (double)(window_start_time(&scale->shape, pane_ms) - scale->shift_ms);
 }
 
 /* --- one window in a list --- */
@@ -181,7 +186,7 @@ static int show_windows(const struct state_subject *s, const struct key_state *k
         struct window_value v = take_pane(&panes, &elements, time_ms);
         rc = time_ms >= TIME_MAX
                  ? state_form_damaged(s, e)
-                 : add_window(s, &v, time_of(&scale, (int64_t)time_ms),
+                 : add_window(s, &v, start_of(&scale, (int64_t)time_ms),
                               time_of(&scale, (int64_t)time_ms + scale.shape.pane_ms), &list, e);
     }
     if (list.count > 0) {
@@ -201,6 +206,29 @@ static bool has_pane(const struct key_item *items, uint32_t count, uint64_t time
     return false;
 }
 
+/* Find the pane of a window in a list. With zones by key, its start alone does not tell it. */
+static int find_pane(const struct scale *scale, struct slice window, double start_ms,
+                     int64_t *pane_ms, struct error *e)
+{
+    if (scale->calendar.is_by_key) {
+        struct mill_cell end = cell_of_scalar(cell_find(window, "end"));
+        bool is_near = end.kind == MILL_NUMBER && end.num > start_ms &&
+                       end.num - start_ms < (double)window_longest_ms(&scale->shape);
+        *pane_ms = is_near ? calendar_place_between((int64_t)start_ms, (int64_t)end.num) : -1;
+        return *pane_ms >= 0 ? 0
+                             : error_set(e, MILL_EINVAL,
+                                         "each key has its own zone, so a window needs its "
+                                         "\"start\" and its \"end\" in ms, both on whole minutes");
+    }
+    *pane_ms = window_scaled(&scale->shape, (int64_t)start_ms);
+    *pane_ms -= *pane_ms % scale->shape.pane_ms;
+    if (time_of(scale, *pane_ms) != start_ms) {
+        return error_set(e, MILL_EINVAL, "no window starts at %.0f; the one before starts at %.0f",
+                         start_ms, time_of(scale, *pane_ms));
+    }
+    return 0;
+}
+
 static int set_window(const struct state_subject *s, const struct key_state *k,
                       const struct scale *scale, struct slice window, struct key_items *into,
                       struct error *e)
@@ -214,11 +242,10 @@ static int set_window(const struct state_subject *s, const struct key_state *k,
                          "the value of %s must be a list of {\"start\": ms, \"value\": ...}",
                          s->kind);
     }
-    int64_t pane_ms = window_scaled(shape, (int64_t)start.num);
-    pane_ms -= pane_ms % shape->pane_ms;
-    if (time_of(scale, pane_ms) != start.num) {
-        return error_set(e, MILL_EINVAL, "no window starts at %.0f; the one before starts at %.0f",
-                         start.num, time_of(scale, pane_ms));
+    int64_t pane_ms = 0;
+    int rc = find_pane(scale, window, start.num, &pane_ms, e);
+    if (rc != 0) {
+        return rc;
     }
     if (has_pane(into->items, into->count, (uint64_t)pane_ms)) {
         return error_set(e, MILL_EINVAL, "the list has the start %.0f twice", start.num);
@@ -257,7 +284,7 @@ static int find_latest(const struct state_subject *s, const struct key_state *k,
     struct scale scale;
     int rc = read_scale(s, &scale, e);
     for (uint32_t i = 0; i < k->count && rc == 0; i++) {
-        int64_t start_ms = (int64_t)time_of(&scale, (int64_t)k->items[i].time_ms);
+        int64_t start_ms = (int64_t)start_of(&scale, (int64_t)k->items[i].time_ms);
         *latest_ms = start_ms > *latest_ms ? start_ms : *latest_ms;
     }
     return rc;

@@ -39,8 +39,7 @@ int64_t state_memory_from(const struct graph_stage *s, int64_t time_ms)
     if (s->is_by_batch || w->kind == WINDOW_SESSION) {
         return from_ms - w->size_ms - w->slide_ms;
     }
-    int64_t start_ms = window_needed_from(w, window_scaled(w, from_ms));
-    return start_ms <= 0 ? 0 : window_time(w, start_ms);
+    return window_earliest_start(w, from_ms);
 }
 
 int64_t state_memory_until(const struct graph_stage *s, int64_t time_ms)
@@ -50,7 +49,7 @@ int64_t state_memory_until(const struct graph_stage *s, int64_t time_ms)
     if (has_ends(s) && (s->is_by_batch || w->kind == WINDOW_SESSION)) {
         until_ms += w->size_ms;
     } else if (has_ends(s)) {
-        until_ms = window_time(w, window_last(w, window_scaled(w, time_ms)) + w->size_ms);
+        until_ms = window_latest_end(w, time_ms);
     }
     return until_ms + span_of(s) + s->correct_ms;
 }

@@ -48,8 +48,34 @@ int64_t window_time(const struct window_shape *s, int64_t start_ms)
     return s->calendar != NULL ? calendar_begin(s->calendar, start_ms) : start_ms;
 }
 
+int64_t window_start_time(const struct window_shape *s, int64_t start_ms)
+{
+    return s->calendar != NULL ? calendar_start_of(s->calendar, start_ms) : start_ms;
+}
+
+static bool is_by_key(const struct window_shape *s)
+{
+    return s->calendar != NULL && s->calendar->is_by_key;
+}
+
+int64_t window_earliest_start(const struct window_shape *s, int64_t time_ms)
+{
+    int64_t start_ms = is_by_key(s) ? time_ms - calendar_longest_ms(s->calendar)
+                                    : window_needed_from(s, window_scaled(s, time_ms));
+    return start_ms <= 0 ? 0 : window_time(s, start_ms);
+}
+
+int64_t window_latest_end(const struct window_shape *s, int64_t time_ms)
+{
+    int64_t length_ms = is_by_key(s) ? calendar_longest_ms(s->calendar) : s->size_ms;
+    return window_time(s, window_last(s, window_scaled(s, time_ms)) + length_ms);
+}
+
 int64_t window_longest_ms(const struct window_shape *s)
 {
+    if (is_by_key(s)) {
+        return calendar_longest_ms(s->calendar) + CALENDAR_SLACK_MS;
+    }
     return s->calendar != NULL ? s->size_ms + CALENDAR_SLACK_MS : s->size_ms;
 }
 

@@ -14,7 +14,9 @@
  *
  * Tumbling windows can be days, fractions of days, weeks or months in a time zone. Then panes,
  * starts and watermarks are on the even scale of their calendar (data/time/calendar.h):
- * window_scaled converts a time to that scale, and window_time converts back.
+ * window_scaled converts a time to that scale, and window_time converts back. If each key has its
+ * own zone, a time alone does not tell its window: window_scaled then suits only watermarks, and
+ * window_time only ends.
  */
 #pragma once
 
@@ -52,6 +54,11 @@ struct window_shape window_of_calendar(const struct calendar *calendar);
 int64_t window_scaled(const struct window_shape *s, int64_t time_ms);
 /** The inverse of window_scaled: returns the real time at which a window begins. */
 int64_t window_time(const struct window_shape *s, int64_t start_ms);
+/** Returns the real time at which the window or pane at `start_ms` begins, in any calendar. */
+int64_t window_start_time(const struct window_shape *s, int64_t start_ms);
+/** Return real times between which all windows lie that a time is in. Not for sessions. */
+int64_t window_earliest_start(const struct window_shape *s, int64_t time_ms);
+int64_t window_latest_end(const struct window_shape *s, int64_t time_ms);
 /** Returns a duration that is longer than any window. */
 int64_t window_longest_ms(const struct window_shape *s);
 

@@ -503,7 +503,7 @@ static int read_calendars(struct graph *graph, struct arena *arena, struct error
         struct calendar *calendar = arena_alloc(arena, sizeof *calendar);
         calendar->unit = s->unit;
         calendar->fraction_ms = s->window.size_ms;
-        if (!time_zone_load(s->zone, &calendar->zone)) {
+        if (!calendar_read(calendar, s->zone)) {
             return error_set(e, MILL_ENOENT, "there is no time zone \"%s\"", s->zone);
         }
         s->window = window_of_calendar(calendar);

@@ -154,7 +154,7 @@ void stage_chunk_set_window(struct stage_chunk *c, struct mill_group *g, int64_t
     const struct window_shape *shape = &c->stage->window;
     int64_t *last = &c->h->stages[c->task->stage].window_end;
     g->end_ms = (double)window_time(shape, end_ms);
-    g->start_ms = (double)window_time(shape, end_ms - shape->size_ms);
+    g->start_ms = (double)window_start_time(shape, end_ms - shape->size_ms);
     g->ordinal = (uint32_t)(end_ms / shape->pane_ms) << 1 | 1;
     *last = (int64_t)g->end_ms > *last ? (int64_t)g->end_ms : *last;
 }

@@ -23,6 +23,7 @@
 ---                the length of the pairs' keys, if that is known. Without it, the target appends
 ---     make_deleter  makes the function that writes a deletion of a key's last row. Without it,
 ---                make_writer does that, and gets `tools.deletes`
+---     way_to_time  if it has columns: see compile/time_columns.lua
 ---     way_to_key  what to do so that the target can delete a record, for the warning
 ---     shows_versions  the target is a history: it gets each new version, and no withdrawal
 local options = require "tidemill.api.options"

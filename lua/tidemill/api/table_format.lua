@@ -178,15 +178,23 @@ local function check_marks(what, checked)
    end
 end
 
+---@param checked table
+---@param name string of an option
+---@return boolean
+local function takes(checked, name)
+   local owner = OPTIONS[name].of_format
+   if owner then return owner == checked.format end
+   return format_kinds.TABLES[checked.format] ~= nil
+      or name == "local_times" and checked.partition_by ~= nil
+end
+
 --- Check the options of columns, and refuse those that the format does not take.
 ---@param what string the output, for messages
 ---@param checked table its options
 function M.check(what, checked)
    for _, name in ipairs(sorted_keys(OPTIONS)) do
       local owner = OPTIONS[name].of_format
-      local is_known = owner and owner == checked.format
-         or not owner and format_kinds.TABLES[checked.format]
-      if checked[name] ~= nil and not is_known then
+      if checked[name] ~= nil and not takes(checked, name) then
          options.fail('%s: %s needs format = "%s"', what, name,
             owner or table.concat(sorted_keys(format_kinds.TABLES), '" or "'))
       end
@@ -197,6 +205,17 @@ function M.check(what, checked)
    if checked.units then check_units(what, checked.units, declared) end
    check_types(what, checked)
    check_marks(what, checked)
+end
+
+--- The type that the options give a column, or the type "time" if they give it a unit.
+---@param checked table options that M.check has taken
+---@param name string
+---@return string|false|nil type false: the column is not written; nil: it has no type
+function M.type_of(checked, name)
+   local listed = checked.columns and check_columns("", checked.columns)[name]
+   if checked.columns and not listed then return false end
+   return listed and listed.type or (checked.types or {})[name]
+      or (checked.units or {})[name] and "time" or nil
 end
 
 --- The columns that are known before the first row, in their order.
@@ -263,20 +282,29 @@ local function column_text(column, format)
    -- A string takes any value, so a format without types has nothing to learn.
    local given = column.type or column.unit and "time"
       or not format_kinds.TABLES[format].has_types and "string"
+   if column.is_local and not format_kinds.TABLES[format].has_types then given = "string" end
    return ('{"name":%s,"type":"%s"'):format(quote(column.name), given or "open")
       .. (column.unit and (',"unit_ns":%.0f'):format(UNIT_NS[column.unit]) or "")
       .. (column.key and ',"key":' .. column.key or "")
-      .. flag("typed", given) .. flag("left_out", column.is_left_out) .. "}"
+      .. flag("typed", given) .. flag("left_out", column.is_left_out)
+      .. flag("local", column.is_local) .. "}"
+end
+
+---@param column table
+---@return boolean?
+local function is_time_of_bound(column)
+   return column.is_bound and (column.type or "time") == "time"
 end
 
 --- The text of the schema before its first row.
 ---@param checked table options that M.check has taken
----@param rows {keyed: boolean?, windowed: boolean?, leave_out: string[]?} leave_out: the columns
----       that are in a file's path, and not in the file
+---@param rows {keyed: boolean?, windowed: boolean?, has_local_times: any, leave_out: string[]?}
+---       leave_out: the columns that are in a file's path, and not in the file
 ---@return string
 function M.text(checked, rows)
    local format, columns, texts, written = checked.format, first_columns(checked, rows), {}, 0
    for i, column in ipairs(columns) do
+      column.is_local = rows.has_local_times and is_time_of_bound(column)
       texts[i] = column_text(column, format)
       written = written + (column.is_left_out and 0 or 1)
    end

@@ -62,6 +62,15 @@ local function add_zone(given)
    return form
 end
 
+--- The form of times in a zone.
+---@param name any
+---@return ffi.cdata*? form a struct mill_time_form; nil if there is no such zone
+function M.zone_form(name)
+   if type(name) ~= "string" or name == "" then return nil end
+   return zones[name] or not name:find("%z") and C.mill_zone_exists(name)
+      and add_zone { zone = name } or nil
+end
+
 local PROBLEMS = {
    "the format has an unknown %; write for example \"%Y-%m-%d %H:%M:%S.%f %z\"",
    "the text is longer than 1023 bytes",
@@ -82,7 +91,7 @@ function M.format(ms, format, given)
       error(('mill.format_time: the format %s has no %%; write it as for strftime: '
          .. '"%%Y-%%m-%%d %%H:%%M:%%S"'):format(options.show(format)), 2)
    end
-   local form = given == nil and utc or type(given) == "table" and zones[given.zone]
+   local form = given == nil and utc or type(given) == "table" and zones[given.zone or ""]
       or add_zone(given)
    local size = C.mill_time_write(ms, format, form, text, TEXT_BYTES)
    if size < 0 then error("mill.format_time: " .. PROBLEMS[-size], 2) end

@@ -20,6 +20,7 @@ local ledgers = require "tidemill.compile.ledgers"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local stages = require "tidemill.api.stages"
+local time_columns = require "tidemill.compile.time_columns"
 
 local M = {}
 
@@ -282,6 +283,7 @@ function M.make(job)
    mark_native(plan)
    ledgers.plan(plan)
    check_targets(plan)
+   time_columns.check(plan)
    if plan.cluster then cluster_check.check(plan) end
    return plan
 end

@@ -7,6 +7,7 @@
 local records = require "tidemill.values.records"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
+local window_zones = require "tidemill.api.window_zones"
 
 local M = {}
 
@@ -198,7 +199,7 @@ local function watch_fold(f, inverse)
    end
 end
 
-local WINDOW = { start_ms = 0, end_ms = 1000 } -- for `result`
+local WINDOW = window_zones.maker { id = 0 }(nil, 0, 1000) -- for `result`
 
 --- Wrap an aggregate, so that each call of add(a, value, key) checks the rules. A job calls
 --- merge only if it has several workers, or windows over several batches.

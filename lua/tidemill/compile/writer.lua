@@ -7,6 +7,7 @@
 ---     key, value   names of variables; a record that is not a pair has no key
 ---     key_of_two   the variable of the key, if a constructor `{a, b}` has just made it
 ---     window       {first=, last=}: the variables with its window's bounds, or nil
+---     followed     the node whose record it is; nil in the head of a stage
 ---     may_fill     whether the option fill may have made the row
 ---     is_deleted   an expression: whether the row is the last one of a key that is deleted; or nil
 ---     target_key   the variable with the key that the row has in an output's target; or nil
@@ -23,6 +24,7 @@
 ---                  stage or an output, or nil
 local marks = require "tidemill.values.marks"
 local results = require "tidemill.api.results"
+local window_zones = require "tidemill.api.window_zones"
 
 local M = {}
 
@@ -70,11 +72,18 @@ function Writer:is_filled()
    return ("inp.groups[%s].changed == 65536"):format(self.origin)
 end
 
+--- An expression: the window in hand, as the script's functions get it.
+function Writer:window_table()
+   local zone = window_zones.of(self.followed or self.segment.input.node)
+   local name = ("window%d%s"):format(zone.id, zone.has_key and "" or "_moved")
+   return ("%s(%s, %s, %s, %s)"):format(self:constant(name, window_zones.maker(zone)),
+      self.key or "nil", self.window.first, self.window.last,
+      self.may_fill and self:is_filled() or "nil")
+end
+
 --- The window as one more argument, for functions that take it.
 local function window_of(w, f)
-   if not w.window or not takes(f, 3) then return "" end
-   return (", {start_ms = %s, end_ms = %s%s}"):format(w.window.first, w.window.last,
-      w.may_fill and (", filled = %s or nil"):format(w:is_filled()) or "")
+   return w.window and takes(f, 3) and ", " .. w:window_table() or ""
 end
 
 --- The arguments of a function: (record), (key, value) or (key, value, window).
@@ -191,7 +200,7 @@ end
 function Writer:follow(node)
    if not (node.event or node.carries_time) then self.time = nil end
    if not node.windowed then self.window = nil end
-   self.may_fill = node.may_be_filled
+   self.may_fill, self.followed = node.may_be_filled, node
 end
 
 --- Begin the code that runs only for a new record or element, and not when C goes on in the middle

@@ -212,8 +212,8 @@ end)
 it("a function gets the window if it takes one", function()
    local W = KEYED .. "keyed:tumbling('1s'):count():"
    has(text_of(W .. "map(function(k, v, w) end):print()", 2),
-      "(k, v, {start_ms = ws, end_ms = we})")
+      "(k, v, window5(k, ws, we, nil))")
    has(text_of(W .. "map_values(function(v, k, w) end):print()", 2),
-      "(v, k, {start_ms = ws, end_ms = we})", "out1(k, v1, ws, we)")
-   assert.falsy(text_of(W .. "map(function(k, v) end):print()", 2):find("start_ms = ws", 1, true))
+      "(v, k, window5(k, ws, we, nil))", "out1(k, v1, ws, we)")
+   assert.falsy(text_of(W .. "map(function(k, v) end):print()", 2):find("window5(", 1, true))
 end)

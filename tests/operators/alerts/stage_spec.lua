@@ -20,5 +20,5 @@ it("each function gets the window if it takes it", function()
    local text = half.loop(TIMED .. ":tumbling('1m'):count():alert{when = function(v) end, "
       .. "clear = function(v, k, w) end}:print()", 3)
    assert.is_true(has(text, "(v, k) then g.left = 3"), text)
-   assert.is_true(has(text, "(v, k, {start_ms = g.start_ms, end_ms = g.end_ms}) then"), text)
+   assert.is_true(has(text, "(v, k, window5(k, g.start_ms, g.end_ms, nil)) then"), text)
 end)

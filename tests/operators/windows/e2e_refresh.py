@@ -143,6 +143,7 @@ def a_new_reader_gets_the_sessions_that_are_kept_and_many_may_be_withdrawn_at_on
 # The clocks of Copenhagen change on the second day, which has 23 hours.
 EXPIRING = {
     "days": "tumbling('1d', {zone = 'Europe/Copenhagen', correct_for = '1d'})",
+    "days by key": "tumbling('1d', {zone = function() return 'Europe/Oslo' end, correct_for = '1d'})",
     "updated days": "tumbling('1d', {zone = 'Europe/Copenhagen', emit = 'update'})",
     "filled days": "tumbling('1d', {zone = 'Europe/Copenhagen', correct_for = '1d', fill = 0})",
     "sessions": "session('1h', {correct_for = '1d'})",

@@ -18,5 +18,5 @@ end)
 it("accumulators are merged, and give a result", function()
    has(half.loop(KEYED .. "keyed:session('1s'):distinct():print()", 3),
       "b = acc5_merge(v, b) if b ~= nil then v = b end",
-      "v = acc5_result(v, k, {start_ms = ws, end_ms = we})")
+      "v = acc5_result(v, k, window5(k, ws, we, nil))")
 end)

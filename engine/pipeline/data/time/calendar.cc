@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cctz/civil_time.h>
+#include <cstdlib>
+#include <string>
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wpedantic" /* structs without a name, which C has */
@@ -13,6 +15,7 @@ extern "C" {
 namespace
 {
 
+constexpr int64_t minute_ms = 60000;
 constexpr int64_t day_s = 86400;
 constexpr int64_t day_ms = 1000 * day_s;
 constexpr int64_t spare_ms = day_ms / 12;
@@ -42,7 +45,7 @@ int64_t first_day(enum calendar_unit unit, int64_t number)
 
 int64_t day_begin_ms(const struct calendar *c, int64_t day)
 {
-    return 1000 * time_zone_from_local(c->zone, day * day_s);
+    return 1000 * time_zone_from_local(c->zone, day * day_s + c->starts_at_s);
 }
 
 int64_t places_of_day(const struct calendar *c)
@@ -59,7 +62,7 @@ int64_t fraction_begin_ms(const struct calendar *c, int64_t day, int64_t index)
     if (length_ms % c->fraction_ms == 0 && length_ms <= day_ms + spare_ms) {
         return from_ms + std::min(after_ms, length_ms);
     }
-    int64_t local_s = day * day_s + std::min(after_ms, day_ms) / 1000;
+    int64_t local_s = day * day_s + c->starts_at_s + std::min(after_ms, day_ms) / 1000;
     int64_t time_s = time_zone_from_local(c->zone, local_s);
     bool is_shown = after_ms < day_ms && time_zone_to_local(c->zone, time_s) == local_s;
     return 1000 * time_s + (is_shown ? after_ms % 1000 : 0);
@@ -94,7 +97,7 @@ int64_t find(const struct calendar *c, int64_t time_ms, int64_t *end_ms)
 {
     enum calendar_unit unit = c->unit == CALENDAR_FRACTION ? CALENDAR_DAY : c->unit;
     int64_t local_s = time_zone_to_local(c->zone, divide_down(time_ms, 1000));
-    int64_t number = number_of_day(unit, divide_down(local_s, day_s));
+    int64_t number = number_of_day(unit, divide_down(local_s - c->starts_at_s, day_s));
     while (day_begin_ms(c, first_day(unit, number + 1)) <= time_ms) {
         number++; /* clocks that go back over midnight show the day before again */
     }
@@ -106,7 +109,15 @@ int64_t find(const struct calendar *c, int64_t time_ms, int64_t *end_ms)
 /* 1970 began in 1969 west of Greenwich, so the scale begins earlier. */
 int64_t places_before(const struct calendar *c)
 {
-    return c->unit == CALENDAR_FRACTION ? places_of_day(c) : 1;
+    return (c->starts_at_s > 0 ? 2 : 1) * (c->unit == CALENDAR_FRACTION ? places_of_day(c) : 1);
+}
+
+int64_t usual_length_ms(const struct calendar *c)
+{
+    return c->unit == CALENDAR_FRACTION ? c->fraction_ms
+           : c->unit == CALENDAR_DAY    ? day_ms
+           : c->unit == CALENDAR_WEEK   ? 7 * day_ms
+                                        : 30 * day_ms;
 }
 
 int64_t place_of(const struct calendar *c, int64_t number)
@@ -116,23 +127,62 @@ int64_t place_of(const struct calendar *c, int64_t number)
 
 } /* namespace */
 
+bool calendar_read(struct calendar *c, const char *text)
+{
+    static const std::string from = " from minute ";
+    std::string name = text;
+    size_t at = name.find(from);
+    c->starts_at_s = 0;
+    if (at != std::string::npos) {
+        c->starts_at_s =
+            60 * std::clamp(std::strtol(text + at + from.size(), nullptr, 10), 0L, 28L * 24 * 60);
+        name.resize(at);
+    }
+    c->is_by_key = name == "each key's zone";
+    c->zone = {nullptr};
+    return c->is_by_key || time_zone_load(name.c_str(), &c->zone);
+}
+
 int64_t calendar_length_ms(const struct calendar *c)
 {
-    return c->unit == CALENDAR_FRACTION ? c->fraction_ms
-           : c->unit == CALENDAR_DAY    ? day_ms
-           : c->unit == CALENDAR_WEEK   ? 7 * day_ms
-                                        : 30 * day_ms;
+    return c->is_by_key ? 1 : usual_length_ms(c);
+}
+
+int64_t calendar_longest_ms(const struct calendar *c)
+{
+    /* Clocks change by a multiple of half an hour. */
+    bool is_even = 30 * minute_ms % usual_length_ms(c) == 0;
+    return usual_length_ms(c) + (c->unit == CALENDAR_MONTH ? day_ms : 0) + (is_even ? 0 : spare_ms);
 }
 
 int64_t calendar_place(const struct calendar *c, int64_t time_ms)
 {
+    if (c->is_by_key) {
+        return divide_down(time_ms, minute_ms) * minute_ms;
+    }
     int64_t end_ms = 0;
     return place_of(c, find(c, time_ms, &end_ms));
 }
 
 int64_t calendar_begin(const struct calendar *c, int64_t place_ms)
 {
+    if (c->is_by_key) {
+        return divide_down(place_ms + minute_ms - 1, minute_ms) * minute_ms;
+    }
     return begin_ms(c, divide_down(place_ms, calendar_length_ms(c)) - places_before(c));
+}
+
+int64_t calendar_start_of(const struct calendar *c, int64_t place_ms)
+{
+    int64_t time_ms = calendar_begin(c, place_ms);
+    return c->is_by_key ? time_ms - (time_ms - place_ms) * minute_ms : time_ms;
+}
+
+int64_t calendar_place_between(int64_t from_ms, int64_t to_ms)
+{
+    int64_t minutes = (to_ms - from_ms) / minute_ms;
+    bool is_whole = from_ms % minute_ms == 0 && to_ms % minute_ms == 0;
+    return is_whole && to_ms > 0 && minutes > 0 && minutes < minute_ms ? to_ms - minutes : -1;
 }
 
 void mill_calendar_find(const struct calendar *shared, double time_ms, struct mill_period *p)
@@ -142,4 +192,20 @@ void mill_calendar_find(const struct calendar *shared, double time_ms, struct mi
     p->place_ms = static_cast<double>(place_of(shared, number));
     p->from_ms = static_cast<double>(begin_ms(shared, number));
     p->to_ms = static_cast<double>(end_ms);
+}
+
+bool mill_calendar_find_in(const struct calendar *shared, const struct mill_time_form *zone,
+                           double time_ms, struct mill_period *p)
+{
+    struct calendar own = *shared;
+    own.is_by_key = false;
+    own.zone = {zone->zone};
+    struct mill_period found = {};
+    mill_calendar_find(&own, time_ms, &found);
+    found.place_ms = static_cast<double>(calendar_place_between(static_cast<int64_t>(found.from_ms),
+                                                                static_cast<int64_t>(found.to_ms)));
+    if (found.place_ms >= 0) {
+        *p = found;
+    }
+    return found.place_ms >= 0;
 }

@@ -143,6 +143,7 @@ static bool read_column(struct table_layout *l, struct slice object, struct buff
     c->is_typed = read_flag(object, "typed");
     c->is_learned = read_flag(object, "learned");
     c->is_left_out = read_flag(object, "left_out");
+    c->is_local = read_flag(object, "local");
     c->unit_ns = read_number(object, "unit_ns", DAY_NS);
     c->key_element = (uint32_t)read_number(object, "key", LIMIT_KEY_COLUMNS_MAX);
     l->left_out_count += c->is_left_out;
@@ -249,6 +250,7 @@ void table_layout_write(const struct table_layout *l, struct buffer *into)
         write_flag(into, "typed", c->is_typed);
         write_flag(into, "learned", c->is_learned);
         write_flag(into, "left_out", c->is_left_out);
+        write_flag(into, "local", c->is_local);
         json_add_text(into, "}");
     }
     json_add_text(into, "]}");

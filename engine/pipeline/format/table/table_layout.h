@@ -38,6 +38,7 @@ struct table_column {
     uint32_t key_element; /**< which element of a pair's key it gets, from 1; or 0 */
     bool is_typed;        /**< the type is not learned from the values */
     bool is_learned;      /**< the column comes from a row, not from the script */
+    bool is_local;        /**< a bound of the window, which it gets on the clocks of its zone */
     bool is_left_out;     /**< it is not in the file */
 };
 

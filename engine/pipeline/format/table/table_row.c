@@ -283,10 +283,26 @@ static int split_key(struct table_row *r, struct table_token key, struct error *
     return 0;
 }
 
-static void put_bound(struct table_row *r, const char *name, struct slice json)
+static int split_window(struct table_row *r, struct slice window, struct error *why)
 {
-    uint32_t column = table_layout_find(r->layout, (struct slice){name, strlen(name)}, NULL);
-    put(r, column, token_of(json), RANK_KEY_OR_WINDOW);
+    static const struct {
+        const char *column, *in_ms, *as_local;
+    } bounds[] = {{"window_start", "start_ms", "local_start"},
+                  {"window_end", "end_ms", "local_end"}};
+    for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++) {
+        struct slice name = {bounds[i].column, strlen(bounds[i].column)};
+        uint32_t column = table_layout_find(r->layout, name, NULL);
+        bool is_local = column != TABLE_NO_COLUMN && r->layout->columns[column].is_local;
+        struct slice json =
+            json_member_text(window, is_local ? bounds[i].as_local : bounds[i].in_ms);
+        if (is_local && json.size == 0) { /* a dead letter that is retried */
+            return error_set(why, MILL_EREJECTED,
+                             "the row was made without local times; retry it with "
+                             "local_times = false");
+        }
+        put(r, column, token_of(json), RANK_KEY_OR_WINDOW);
+    }
+    return 0;
 }
 
 static int split_pair(struct table_row *r, struct cursor *c, struct error *why)
@@ -299,10 +315,8 @@ static int split_pair(struct table_row *r, struct cursor *c, struct error *why)
     if (split_key(r, key, why) != 0 || split_value(r, c, why) != 0) {
         return MILL_EREJECTED;
     }
-    if (take(c, ',')) {
-        struct slice window = take_token(c).text;
-        put_bound(r, "window_start", json_member_text(window, "start_ms"));
-        put_bound(r, "window_end", json_member_text(window, "end_ms"));
+    if (take(c, ',') && split_window(r, take_token(c).text, why) != 0) {
+        return MILL_EREJECTED;
     }
     return take(c, ']') ? 0 : reject_syntax(why);
 }

@@ -1,6 +1,7 @@
 /*
  * Splits a JSON row into the values of columns. A row is a value, [key, value], or
- * [key, value, window]. It needs no padding, and it may be any bytes.
+ * [key, value, window]. It needs no padding, and it may be any bytes. For local columns, the window
+ * also has its bounds as the texts "local_start" and "local_end".
  *
  * Rows mostly have their fields in one order. So each name is first compared with the name that
  * last followed the previous field, which avoids scanning and hashing the name. The time that a row

@@ -81,6 +81,13 @@ return {
                   .. "a list fills in order, and a key that is an object by name. A stream without "
                   .. "pairs refuses it.",
             },
+            local_times = {
+               type = "boolean",
+               otherwise = "true for windows with `starts_at` or a zone for each key; else false, "
+                  .. "with a warning",
+               help = "Writes the bounds of windows as [local times](csv-parquet.md#local-times) "
+                  .. "of their `zone`, in columns and in the folders of any format.",
+            },
             types = {
                type = "table", shape = "table<string, " .. COLUMN_TYPE .. ">",
                otherwise = "from the rows",

@@ -131,5 +131,15 @@ return {
          },
       },
    },
-   methods = { Rows = rows },
+   methods = {
+      Rows = rows,
+      Window = {
+         format = {
+            summary = "The start of the window as text, on the clocks of its zone.",
+            parameters = { { "format?", "string", "As for `mill.format_time`." } },
+            result = "string", page = "operators/windows.md#days-of-a-place",
+            example = 'windows:sum():map_values(function(_, _, w) return w:format("%Y-%m") end)',
+         },
+      },
+   },
 }

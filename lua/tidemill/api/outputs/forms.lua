@@ -2,6 +2,7 @@
 --- engine converts them when it publishes them: engine/pipeline/output/forms.
 local abi = require "tidemill.abi"
 local format_kinds = require "tidemill.api.format_kinds"
+local local_times = require "tidemill.api.outputs.forms.local_times"
 local options = require "tidemill.api.options"
 local partitions = require "tidemill.api.outputs.forms.partitions"
 local table_format = require "tidemill.api.table_format"
@@ -66,7 +67,8 @@ end
 ---@param tools table see compile/row_writers.lua
 ---@return RowWriter
 local function make_writer(node, by, tools)
-   local write = tools[tools.keyed and node.format .. "_pair" or node.format]
+   local write = node.local_zone and local_times.pair_writer(node.local_zone, node.detail)
+      or tools[tools.keyed and node.format .. "_pair" or node.format]
    local check = node.settings.schema and table_format.make_check(node.settings.schema)
    if check then write = with_check(write, check) end
    if tools.deletes then write = without_value(write) end
@@ -94,6 +96,29 @@ local function has_columns(what, format)
    return not EXTENSIONS[format]
 end
 
+---@param by Partitions?
+---@param name string
+---@return boolean
+local function names_folder(by, name)
+   for _, field in ipairs(by and by.fields or {}) do
+      if field == name then return true end
+   end
+   return false
+end
+
+--- Whether a folder or a column gets a bound of the window as a time.
+---@param checked table
+---@param by Partitions?
+---@param is_table boolean
+---@return boolean
+local function shows_bounds(checked, by, is_table)
+   for _, name in ipairs { "window_start", "window_end" } do
+      local kind = is_table and table_format.type_of(checked, name)
+      if names_folder(by, name) or kind == nil or kind == "time" then return true end
+   end
+   return false
+end
+
 --- Add to an output's description what its options need. Plain rows need nothing.
 ---@param what string the method
 ---@param node table see outputs.lua
@@ -111,14 +136,27 @@ function M.apply(what, node, checked, always)
    if is_table then
       node.format, settings.keeps_columns = "json", what == "to_files"
       node.needs_pairs = checked.key and "the option key"
-      node.follow = function(input)
-         settings.schema = table_format.text(checked, {
-            keyed = input.keyed, windowed = input.windowed, leave_out = by and by.fields or {},
-         })
+      function node.way_to_time(name)
+         local is_chosen = checked.value or names_folder(by, name)
+            or table_format.type_of(checked, name) ~= nil
+         return not is_chosen and ('for a number, make it an "integer" in %s')
+            :format(checked.columns and "columns" or "types") or nil
       end
    end
+   local function make(tools) return make_writer(node, by, tools) end
+   function node.follow(input)
+      local zone = local_times.choose(what, input, checked.local_times,
+         shows_bounds(checked, by, is_table))
+      if by then by.zone = zone end
+      if not is_table then return end
+      if zone then node.local_zone, node.make_writer = zone, make end
+      settings.schema = table_format.text(checked, {
+         keyed = input.keyed, windowed = input.windowed, has_local_times = zone,
+         leave_out = by and by.fields or {},
+      })
+   end
    if by or checked.columns then
-      node.make_writer = function(tools) return make_writer(node, by, tools) end
+      node.make_writer = make
       node.target_of = function() return target_keys.appending(by) end
    end
    return node

@@ -4,6 +4,7 @@ local backlog = require "tidemill.api.outputs.backlog"
 local databases = require "tidemill.api.databases"
 local options = require "tidemill.api.options"
 local sql_keys = require "tidemill.api.outputs.sql_keys"
+local window_zones = require "tidemill.api.window_zones"
 
 local M = {}
 
@@ -83,22 +84,23 @@ local function check_missing(what, checked)
    return checked.missing
 end
 
---- The time zone that the script has given the windows of a stream's records, if any.
-local function zone_of(what, node)
-   if not node.windowed then return nil end
-   if node.window then return node.window.is_local and node.window.zone or nil end
-   local zone
-   for i, input in ipairs(node.inputs or { node.input }) do
-      local own = zone_of(what, input)
-      if i > 1 and own ~= zone then
-         table.insert(node.job.notes, ("%s: the windows of %s at %s have different zones, so their "
-            .. "times are written in UTC; give each stream an output of its own")
-            :format(what, node.kind, node.line))
-         return nil
-      end
-      zone = own
+--- The time zone that the script has given all windows of a stream's records, if any.
+---@param what string
+---@param node table
+---@param creates boolean? the output makes its table, whose columns then take instants
+---@return string?
+local function zone_of(what, node, creates)
+   local zone = node.windowed and window_zones.of(node) or {}
+   local by_key = type(zone.place) == "function"
+   if by_key and not creates then
+      table.insert(node.job.notes, ("%s%s: each key has its own zone, so window_start and "
+         .. "window_end are written in UTC. For a local date, put window:format() into the value")
+         :format(options.where(), what))
+   elseif zone.problem and not by_key then
+      table.insert(node.job.notes, ("%s%s: %s, so their times are written in UTC; give each stream "
+         .. "an output of its own"):format(options.where(), what, zone.problem))
    end
-   return zone
+   return not by_key and zone.place or nil
 end
 
 --- Check the key of a table that gets corrected results straight from their windows.
@@ -134,13 +136,18 @@ local function describe(what, checked, settings)
    local node = databases.output(what, checked.table, checked.id, settings)
    local names = type(checked.key) == "string" and { checked.key } or checked.key
    function node.follow(input)
-      settings.zone = zone_of(what, input)
+      settings.zone = zone_of(what, input, checked.create)
       check_corrections(what, input, names)
    end
    function node.target_of(input, key_parts)
       return names and sql_keys.target(names, checked.value, input, key_parts)
    end
    function node.make_deleter(tools) return sql_keys.make_deleter(names, checked.value, tools) end
+   function node.way_to_time(name)
+      local is_chosen = checked.columns or checked.value or (checked.units or {})[name]
+      return checked.create and not is_chosen
+         and 'for a number, make it an "integer" in columns' or nil
+   end
    node.way_to_key = "give the table a key"
    return node
 end

@@ -254,7 +254,7 @@ end
 --- Make the result of the accumulator v.
 function M.finish(w, node)
    if node.acc and not node.acc.result then return end
-   local window = w.window and ", {start_ms = ws, end_ms = we}" or ""
+   local window = w.window and ", " .. w:window_table() or ""
    w:constant("bad_reduce", groups.bad_result)
    w:add("v = %s(v, k%s) if v == nil then bad_reduce() end", of(w, node, "result"), window)
    w:unmark("v")

@@ -4,6 +4,7 @@ local abi = require "tidemill.abi"
 local field_names = require "tidemill.api.field_names"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
+local key_periods = require "tidemill.api.stages.key_periods"
 local text_field = require("tidemill.values.views").text_field
 local values = require "tidemill.values.values"
 
@@ -129,14 +130,15 @@ local function make_period(linker, node)
 end
 
 --- Write the beginning of the day, week or month of the record into p.
----@return string period the variable with its struct mill_period
+---@return string first, string last its real bounds, as expressions
 function M.find_period(w, node, t)
+   if type(node.window.place) == "function" then return key_periods.find(w, node) end
    local last = w:made("period" .. t, node, make_period, "last")
    local find = w:made(last .. "_find", node, make_period, "find")
    w:add("local p = %s.place_ms", last)
    w:add("if %s < %s.from_ms or %s >= %s.to_ms then p = %s(%s) end", w.time, last, w.time, last,
       find, w.time)
-   return last
+   return last .. ".from_ms", last .. ".to_ms"
 end
 
 --- Give the record in hand the time of its batch, and a key if it has none. That time is on
@@ -264,6 +266,7 @@ function M.begin_window(w, node)
    if node.window.is_endless or node.window.is_by_batch then return end
    w:add("local ws, we = g.start_ms, g.end_ms local tm = we - 1")
    if node.window.shown_size then w:add("ws = we - %d", node.window.shown_size) end
+   if type(node.window.place) == "function" then key_periods.check(w, node) end
    w.window, w.time = { first = "ws", last = "we" }, "tm"
 end
 

@@ -1,5 +1,6 @@
 --- The lineage of the aggregates of all windows, and of joins: `lineage` of api/stages.lua.
 local aggregates = require "tidemill.api.aggregates"
+local window_zones = require "tidemill.api.window_zones"
 
 local M = {}
 
@@ -71,6 +72,11 @@ local function way_of(node)
    return node.combine == "lua" and not node.built_in and of_function or of_values
 end
 
+local function keep_zone(t, node, row)
+   local zone_of = window_zones.function_of(node)
+   if zone_of then t:keeps("time", t.call(zone_of, row.key)[1], { name = "zone" }) end
+end
+
 ---@param t table compile/lineage.lua
 ---@param node table
 ---@param row table
@@ -82,6 +88,7 @@ function M.lineage(t, node, row)
    local key = node.by_value and row.value or row.key
    local origin = t.result("windows", key, windows, time, row.origin)
    t:keeps_key(row)
+   keep_zone(t, node, row)
    t:rule("ttl", node.ttl)
    t:rule("correct_for", node.window and node.window.correct_for)
    local value, chosen = way_of(node)(t, node, row, origin)

@@ -16,6 +16,7 @@ local summary = require "tidemill.api.stages.summary"
 local traced = require "tidemill.api.stages.traced"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
+local window_zones = require "tidemill.api.window_zones"
 
 local M = {}
 
@@ -33,6 +34,7 @@ local function computes_of(node)
    end
    local acc = node.acc or {}
    list[#list + 1] = { acc.init or false, acc.add or false, acc.merge or false, acc.result }
+   list[#list + 1] = window_zones.function_of(node)
    return list
 end
 
@@ -119,8 +121,7 @@ local function find_windows(w, node, stage)
    if window.is_endless or node.merges_windows then
       w:add("local p, e, n = 0, 0, 1")
    elseif window.zone then
-      local period = panes.find_period(w, node, stage)
-      w:add("local p, e, n = %s.from_ms, %s.to_ms, 1", period, period)
+      w:add("local p, e, n = %s, %s, 1", panes.find_period(w, node, stage))
    else
       w:add("local n = math_floor((%s - %d) / %d) + 1", w.time, window.size, window.slide)
       w:add("local p = n * %d local e = p + %d", window.slide, window.size)

@@ -12,6 +12,7 @@ local rooms = require "tidemill.api.rooms"
 local rows_module = require "tidemill.api.rows"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
+local window_zones = require "tidemill.api.window_zones"
 
 local ffi, C = abi.ffi, abi.C
 local rawequal, null, pack = rawequal, values.null, values.pack
@@ -139,14 +140,14 @@ local function read_values(batch, input, value_of)
 end
 
 --- The same as key, value and window.
-local function read_pairs(batch, input, value_of)
+local function read_pairs(batch, input, value_of, window_of)
    local next_value = read_values(batch, input, value_of)
    return function()
       local pair = next_value()
       if not pair then return nil end
       local k, v, first = pair[1], pair[2], pair[3]
       if rawequal(v, null) then v = nil end
-      if pair[4] then return k, v, { start_ms = first, end_ms = pair[4] } end
+      if pair[4] then return k, v, window_of(k, first, pair[4]) end
       return k, v, first
    end
 end
@@ -172,6 +173,7 @@ end
 function M.make_source(linker, batch, input, from, clock)
    local value_of = make_value_of(linker)
    local read = (from.keyed or clock) and read_pairs or read_values
+   local window_of = from.windowed and window_zones.maker(window_zones.of(from))
    local call = 0
    return function()
       call = call + 1
@@ -181,7 +183,7 @@ function M.make_source(linker, batch, input, from, clock)
          spill_folder = linker.host.spill_folder, has_times = clock ~= nil,
          open = function()
             if own ~= call then stale() end
-            local next_row = read(batch, input, value_of)
+            local next_row = read(batch, input, value_of, window_of)
             return clock and read_timed(next_row, clock, from.keyed) or next_row
          end,
       }

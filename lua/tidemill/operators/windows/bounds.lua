@@ -1,6 +1,6 @@
 --- Where windows begin and end: checks the arguments of tumbling(), sliding(), session(), running()
 --- and by_window(). Each returns {stream =, window =, fill =}, which methods.lua aggregates.
-local abi = require "tidemill.abi"
+local calendar = require "tidemill.operators.windows.calendar"
 local fill = require "tidemill.operators.windows.fill"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
@@ -21,8 +21,9 @@ local SIZE_MAX = 36500 * 24 * 3600 * 1000 -- ends of windows have 48 bits
 local function check_duration(name, what, value)
    local ms = units.duration(value)
    if type(value) ~= "string" or not ms or ms < 1 then
-      fail(name, "%s must be a duration such as \"10s\", not %s%s", what, options.show(value),
-         type(value) == "string" and not ms and "; " .. units.DURATION_FORM or "")
+      fail(name, "%s must be a duration such as \"10s\", not %s%s%s", what, options.show(value),
+         type(value) == "string" and not ms and "; " .. units.DURATION_FORM or "",
+         name == "tumbling" and '. The weeks and months of the calendar are "1w" and "month"' or "")
    elseif ms > SIZE_MAX then
       fail(name, "%s must be at most %s, not %s", what, units.format_duration(SIZE_MAX),
          options.show(value))
@@ -47,50 +48,28 @@ local function windows_of(self, window, checked)
    return { stream = self, window = window, fill = fill.check(window, checked) }
 end
 
-local UNITS = { ["1d"] = "day", ["1w"] = "week", ["7d"] = "week", month = "month" }
-
-local DAY_MS = 24 * 3600 * 1000
-
---- @return string? unit of the calendar, number size
-local function unit_of(size)
-   if UNITS[size] then return UNITS[size], 1 end
-   local ms = check_duration("tumbling", "the size", size)
-   if ms == DAY_MS then return "day", 1 end
-   return DAY_MS % ms == 0 and "part" or nil, ms
-end
-
---- Windows of a time zone: days, fractions of days, weeks or months. They are not all equally long.
-local function of_calendar(self, size, checked)
-   local zone = checked.zone or "UTC"
-   local unit, ms = unit_of(size)
-   if not unit then
-      fail("tumbling", 'windows of a time zone must have a size that divides a day, such as '
-         .. '"6h", or be "1w" (from Monday on) or "month"; not %s', options.show(size))
-   elseif not abi.C.mill_zone_exists(zone) then
-      local blame = abi.C.mill_zone_blame_folder(zone)
-      if blame ~= nil then fail("tumbling", "%s", abi.ffi.string(blame)) end
-      fail("tumbling", 'zone: there is no time zone %s; write for example "Europe/Copenhagen"',
-         options.show(zone))
-   end
-   return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms, zone = zone,
-      is_local = checked.zone and true, unit = unit,
-      emit = checked.emit, correct_for = checked.correct_for }, checked)
-end
-
---- The options of sliding windows and sessions. `emit` gets its own message, as many will try it.
-local function check_other_options(name, given)
-   if type(given) == "table" and given.emit == "update" then
+--- Refuse the options that only tumbling windows have, each with its reason, as many will try them.
+local function refuse_tumbling_options(name, given)
+   if given.emit == "update" then
       fail(name, "emit = \"update\" is for tumbling windows")
    end
-   if type(given) == "table" and given.zone ~= nil then
+   if given.zone ~= nil then
       fail(name, "zone is for tumbling windows: %s", name == "session"
          and "a session begins with its first record, in any zone"
          or "sliding ones all have the same length and slide, which days on which the clocks "
          .. 'change have not. A slide that divides "15m" fits the clocks of every zone without it')
    end
-   if type(given) == "table" and given.fill ~= nil and name == "session" then
+   if given.starts_at ~= nil then
+      fail(name, "starts_at is for tumbling windows")
+   end
+   if given.fill ~= nil and name == "session" then
       fail(name, "fill is for tumbling and sliding windows: a session is made of its records")
    end
+end
+
+--- The options of sliding windows and sessions.
+local function check_other_options(name, given)
+   if type(given) == "table" then refuse_tumbling_options(name, given) end
    if type(given) == "table" and given.emit == "final" then
       given = values.copy(given)
       given.emit = nil
@@ -100,10 +79,10 @@ end
 
 function M.tumbling(self, size, given)
    local checked = options.check("tumbling", rooms.options("Stream", "tumbling"), given)
-   if checked.zone or size == "1w" or size == "month" then
-      return of_calendar(self, size, checked)
+   local ms = not calendar.SIZES[size] and check_duration("tumbling", "the size", size) or nil
+   if checked.zone ~= nil or checked.starts_at or not ms then
+      return windows_of(self, calendar.window(size, ms, checked), checked)
    end
-   local ms = check_duration("tumbling", "the size", size)
    return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms,
       emit = checked.emit, correct_for = checked.correct_for }, checked)
 end
@@ -162,7 +141,8 @@ function M.by_window(self)
    end
    return windows_of(self, {
       kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane, zone = of.zone,
-      unit = of.unit, is_local = of.is_local, emit = self.node.changes and "update" or "final",
+      unit = of.unit, place = of.place, is_regrouped = true,
+      emit = self.node.changes and "update" or "final",
       shown_size = of.shown_size or of.kind == "sliding" and of.size or nil, is_new = true,
    }, {})
 end

@@ -17,7 +17,7 @@ local stream = {
       summary = "Groups pairs into windows of event time that follow each other without overlap. "
          .. "An aggregate, such as `:count()`, must follow.",
       parameters = {
-         { "size", "string", 'A duration such as `"10s"`; or `"1w"` or `"month"`.' },
+         { "size", "string", 'A duration such as `"10s"`; or `"1w"`, `"month"` or `"1month"`.' },
          { "options?" },
       },
       result = WINDOWS,
@@ -29,10 +29,18 @@ local stream = {
                .. "value so far after each batch that changed the window.",
          },
          zone = {
-            type = "string", otherwise = "UTC",
+            type = "any", shape = "string|fun(key: tidemill.Value): string", otherwise = "UTC",
             help = 'The time zone in which days begin, such as `"Europe/Copenhagen"` or '
-               .. '`"+08:00"`. The size must then divide a day, or be `"1w"` or `"month"`.',
+               .. '`"+08:00"`; or a function that returns the zone of a key. The size must then '
+               .. 'divide a day, or be `"1w"` or `"month"`.',
             fixed = "The job refuses another zone while the windows have state.",
+         },
+         starts_at = {
+            type = "string", otherwise = "midnight, on Monday or the 1st",
+            help = 'When windows begin, on the clocks of the zone: `"06:00"`. Weeks also take '
+               .. '`"Sunday"` or `"Sunday 06:00"`, and months `"15th"` or `"15th 06:00"`, up to '
+               .. "the 28th. The sizes are those of `zone`.",
+            fixed = "The job refuses another start while the windows have state.",
          },
       },
       example = 'amounts:tumbling("1d", { zone = "+08:00" }):sum()',

@@ -131,6 +131,10 @@ local function window_before(input, n)
    elseif of.kind == "session" then
       fail("each key has sessions of its own, so there is no window to compare keys in. Put the "
          .. 'sessions into one first: :tumbling("1h"):sum():top_keys(%d)', n)
+   elseif type(of.place) == "function" then
+      fail("each key has a zone of its own, so there is no window to compare keys in. Give all "
+         .. 'keys one zone; or put the results into one window first: :tumbling("1d"):sum()'
+         .. ":top_keys(%d)", n)
    end
    return of
 end
@@ -142,7 +146,7 @@ local function window_for(input, n)
    return {
       kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane,
       emit = input.changes and "update" or "final", zone = of.zone, unit = of.unit,
-      is_local = of.is_local,
+      is_regrouped = true,
       shown_size = of.shown_size or of.kind == "sliding" and of.size or nil,
    }
 end

@@ -3,6 +3,7 @@
 local abi = require "tidemill.abi"
 local caller = require "tidemill.api.row_function"
 local field_names = require "tidemill.api.field_names"
+local local_times = require "tidemill.api.outputs.forms.local_times"
 local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
 local s3 = require "tidemill.api.s3"
@@ -27,6 +28,7 @@ local RESULTS = 'partition_by must return a table such as { day = "2024-05-13" }
 ---@field fields string[] the names that stand for fields
 ---@field key_columns string[]
 ---@field bytes_max integer of a path
+---@field zone WindowZone? in which the bounds of windows are written; nil: UTC
 ---@field text string tells it from other values of the option
 
 ---@param byte string
@@ -80,6 +82,10 @@ local function namer(name, tools)
    end
 end
 
+---@param bound_ms number
+---@return string
+local function write_utc(_, bound_ms) return times.format(bound_ms) end
+
 --- A name means what it does as a column: the key, a bound of the window, or a field.
 ---@param name string
 ---@param by Partitions
@@ -96,10 +102,10 @@ local function reader(name, by, tools)
          end
       end
    end
-   if tools.windowed and name == "window_start" then
-      return function(_, _, first) return times.format(first) end
-   elseif tools.windowed and name == "window_end" then
-      return function(_, _, _, last) return times.format(last) end
+   if tools.windowed and (name == "window_start" or name == "window_end") then
+      local write = by.zone and local_times.writer(by.zone) or write_utc
+      if name == "window_end" then return function(_, k, _, last) return write(k, last) end end
+      return function(_, k, first) return write(k, first) end
    end
    return field_names.check("partition_by", name, { may_lack = true })
 end

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/ffi.h"
 #include "pipeline/data/time/calendar.h"
 #include "testing.h"
 
@@ -80,11 +81,47 @@ static void a_place_does_not_depend_on_the_clocks(void **state)
     assert_int_equal(calendar_begin(&calendar, place), noon - 14 * 3600000);
 }
 
+static void check_place_by_key(const struct calendar *shared, struct time_zone zone,
+                               int64_t time_ms)
+{
+    struct mill_period p;
+    assert_true(mill_calendar_find_in(shared, &(struct mill_time_form){.zone = zone.rules},
+                                      (double)time_ms, &p));
+    int64_t place = (int64_t)p.place_ms;
+    int64_t from = calendar_start_of(shared, place);
+    int64_t to = calendar_begin(shared, place + 1);
+    assert_true(from == (int64_t)p.from_ms && to == (int64_t)p.to_ms);
+    assert_true(from <= time_ms && time_ms < to && to - from <= calendar_longest_ms(shared));
+    assert_true(calendar_place(shared, to - 1) <= place && place < calendar_place(shared, to));
+}
+
+static void a_place_by_key_has_its_bounds_and_ends_with_them(void **state)
+{
+    (void)state;
+    const char *zones[] = {"Europe/Copenhagen", "America/Havana", "Australia/Lord_Howe"};
+    const int64_t sizes_min[] = {1, 8, 15, 60, 480};
+    struct chance c = {12};
+    for (uint32_t i = 0; i < 60; i++) {
+        struct time_zone zone;
+        struct calendar shared = {.unit = (enum calendar_unit)(i % 4),
+                                  .fraction_ms = sizes_min[i % 5] * 60000};
+        assert_true(time_zone_load(zones[i % 3], &zone));
+        assert_true(calendar_read(&shared, chance_next(&c) % 2 == 0
+                                               ? "each key's zone"
+                                               : "each key's zone from minute 7"));
+        for (int64_t hour = 0; hour < 8784; hour += i % 4 == CALENDAR_FRACTION ? 1 : 23) {
+            int64_t within_ms = (int64_t)(chance_next(&c) % 3600000);
+            check_place_by_key(&shared, zone, 1704067200000 + hour * 3600000 + within_ms);
+        }
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(periods_follow_each_other),
         cmocka_unit_test(a_place_does_not_depend_on_the_clocks),
+        cmocka_unit_test(a_place_by_key_has_its_bounds_and_ends_with_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

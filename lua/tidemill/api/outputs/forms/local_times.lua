@@ -1,0 +1,96 @@
+--- The option local_times: the bounds of windows that have a zone, in columns and folders.
+local abi = require "tidemill.abi"
+local format_kinds = require "tidemill.api.format_kinds"
+local options = require "tidemill.api.options"
+local values = require "tidemill.values.values"
+local window_zones = require "tidemill.api.window_zones"
+
+local C = abi.C
+
+local M = {}
+
+local DAY_MS = 24 * 3600 * 1000
+
+--- Whether 0.3.0 had windows of this zone. It wrote their bounds in UTC.
+---@param zone WindowZone
+---@return boolean
+local function is_released(zone) return type(zone.place) == "string" and zone.starts_at == 0 end
+
+--- Decide whether an output writes local times, and warn if their days may be a surprise.
+---@param what string the output
+---@param input table the node that it reads
+---@param wanted boolean? the option
+---@param shows_bounds boolean whether a column or a folder gets a bound as a time
+---@return WindowZone? nil: it writes UTC
+function M.choose(what, input, wanted, shows_bounds)
+   local zone = input.windowed and shows_bounds and wanted ~= false and window_zones.of(input)
+   if not zone or not zone.place and not zone.problem then return nil end
+   local function note(format, ...)
+      table.insert(input.job.notes, ("%s%s: " .. format):format(options.where(), what, ...))
+   end
+   if zone.problem then
+      local text = "%s, so their bounds are written in UTC. Put window:format() into the value "
+         .. "before that; local_times = false ends this warning"
+      if wanted then options.fail("%s: local_times: %s; remove the option", what, zone.problem) end
+      return note(text, zone.problem)
+   elseif wanted or not is_released(zone) then
+      return zone
+   elseif zone.place ~= "UTC" then
+      note("the bounds of the windows are written in UTC, where a day of %s may have another date. "
+         .. "Write local_times = true for those of that zone, or false to keep UTC", zone.place)
+   end
+end
+
+--- The format of a bound as text: a date if that says all, else a time with its offset.
+---@param zone WindowZone
+---@param bound_ms number
+---@return string
+local function text_format(zone, bound_ms)
+   if zone.unit ~= "part" and zone.starts_at % DAY_MS == 0 then return "%F" end
+   return bound_ms % 1000 == 0 and "%FT%T%:z" or "%FT%T.%f%:z"
+end
+
+--- Make a function that gives a bound of a key's window as a local time.
+---@param zone WindowZone
+---@param format string? of a file whose columns have types; it gets the time without an offset
+---@return fun(k: any, bound_ms: number): string
+function M.writer(zone, format)
+   local writer_of = window_zones.writers(zone)
+   local fixed = format and format_kinds.TABLES[format].has_types and "%FT%T.%f"
+   return function(k, bound_ms)
+      local text = writer_of(k)(bound_ms, fixed or text_format(zone, bound_ms))
+      return text
+   end
+end
+
+---@param b ffi.cdata*
+---@param text string
+local function put(b, text) C.mill_json_raw(b, text, #text) end
+
+--- Make the writer of a result with local times, for engine/pipeline/format/table/table_row.h.
+---@param zone WindowZone
+---@param format string
+---@return RowWriter
+function M.pair_writer(zone, format)
+   local start_of, end_of = M.writer(zone, format), M.writer(zone, format)
+   return function(b, v, k, first, last, filled)
+      put(b, "[")
+      values.json(b, k, 1)
+      put(b, ",")
+      values.json(b, v, 1)
+      if first then
+         put(b, ',{"start_ms":')
+         C.mill_json_number(b, first)
+         put(b, ',"end_ms":')
+         C.mill_json_number(b, last)
+         put(b, ',"local_start":"')
+         put(b, start_of(k, first))
+         put(b, '","local_end":"')
+         put(b, end_of(k, last))
+         put(b, filled and '","filled":true}' or '"}')
+      end
+      put(b, "]")
+   end
+end
+
+return M
