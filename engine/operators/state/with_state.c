@@ -29,7 +29,6 @@
 #include "operators/state/snapshots.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
-#include "pipeline/stage/held.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/state_lookup.h"
@@ -112,7 +111,7 @@ static uint64_t due_of(const struct graph_stage *stage, const struct stage_task 
 }
 
 /* Timers that only free a state wait for records to move the watermark, not for the clock. */
-static uint64_t timers_due_of(const struct graph_stage *stage, const struct stage_task *t)
+uint64_t with_state_timers_due(const struct graph_stage *stage, const struct stage_task *t)
 {
     uint64_t due_ms = due_of(stage, t);
     uint64_t earned_ms = not_negative(t->earned_ms);
@@ -131,7 +130,7 @@ static struct call_rules rules_of(const struct stage_chunk *c)
         .has_event_time = c->stage->event_count > 0,
         .timeout_ms = settings_count_or_zero(&c->stage->settings, "timeout_ms"),
         .only_frees = settings_flag(&c->stage->settings, "only_frees"),
-        .due_ms = timers_due_of(c->stage, t),
+        .due_ms = with_state_timers_due(c->stage, t),
         .earliest_ms = not_negative(t->before_ms),
         .offset_ms = c->stage->event_count > 0 ? 0 : t->clock_offset_ms,
     };
@@ -497,20 +496,24 @@ static bool has_new_input(const struct stage_task *t)
 }
 
 /* After a reload to the order of arrival, all records that are still held are due. */
+struct held_release with_state_release(const struct graph_stage *stage, const struct stage_task *t)
+{
+    bool is_last = !is_by_time(stage) || t->watermark_ms == WATERMARK_END;
+    return (struct held_release){
+        .until_ms = is_last ? UINT64_MAX : due_of(stage, t),
+        .untimed_ms = stage->event_count > 0 ? not_negative(t->before_ms) : (uint64_t)t->clock_ms,
+        .has_times = stage->event_count > 0,
+        .is_last = is_last,
+        .ignores_new = t->tries_held,
+    };
+}
+
 static int release(struct with_state *w, struct error *e)
 {
-    const struct call_rules *rules = &w->calls.rules;
-    bool is_last = !rules->is_by_time || w->c->task->watermark_ms == WATERMARK_END;
-    struct held_release r = {
-        .until_ms = is_last ? UINT64_MAX : due_of(w->c->stage, w->c->task),
-        .untimed_ms = rules->has_event_time ? rules->earliest_ms : rules->now_ms,
-        .has_times = rules->has_event_time,
-        .is_last = is_last,
-        .ignores_new = w->c->task->tries_held,
-        .own = &w->own,
-        .take = add_entry,
-        .context = w,
-    };
+    struct held_release r = with_state_release(w->c->stage, w->c->task);
+    r.own = &w->own;
+    r.take = add_entry;
+    r.context = w;
     int rc = held_release(w->c, &r, e);
     return rc == 0 ? flush(w, false, e) : rc;
 }
@@ -614,7 +617,7 @@ bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task
     uint64_t due_ms = due_of(stage, t);
     bool has_held =
         is_by_time(stage) ? held_has_due(t, due_ms) : held_has_note(t, ~t->ignored_shards);
-    return !has_held && !(uses_time(stage) && shard_has_due(t, timers_due_of(stage, t)));
+    return !has_held && !(uses_time(stage) && shard_has_due(t, with_state_timers_due(stage, t)));
 }
 
 bool with_state_waits_for_end(const struct stage_task *t)
