@@ -116,6 +116,12 @@ local JOBS = {
    drop_duplicates_within = function() return duplicates { within = "1m" } end,
    in_time_order = function() return keyed(1, "1m"):in_time_order():map(one) end,
    held = function() return keyed(1, "100d"):in_time_order():map(one) end,
+   over = function()
+      return keyed(1):over("100d"):summarize { n = mill.distinct(), sum = mill.sum(),
+         low = mill.min() }:map(one)
+   end,
+   over_leaving = function() return keyed(1):over("10m"):count_distinct():map(one) end,
+   ewma = function() return keyed(1):ewma("1m"):map(one) end,
    match = function()
       return keyed(2):match({ { "a", is_even }, { "b", is_odd } }, { within = "1m" }):map(one)
    end,

@@ -84,6 +84,7 @@ JOBS = {
     "drop_duplicates_within": Job(lambda n: math.ceil(n / 6001), each),
     "in_time_order": Job(each, each),
     "held": Job(each, each),
+    **{name: Job(each, each) for name in ("over", "over_leaving", "ewma")},
     "match": Job(half, half),
     "match_open": Job(each, each),
     "match_long": Job(each, each, 200_000),

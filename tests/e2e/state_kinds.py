@@ -79,6 +79,12 @@ GROUPS = {
         "alert": 'numbers:alert { when = function(n) return n > 30 end, hold = "5s", '
                  'silent_after = "25s" }',
     },
+    "trailing": {
+        "count": 'keyed:over("20s"):count()',
+        "all": 'keyed:over("1m"):summarize { sum = mill.sum("n"), most = mill.max("big"), '
+               'least = mill.min("i"), us = mill.distinct("u"), first = mill.first("i") }',
+        "ewma": 'numbers:ewma("10s")',
+    },
     "joins": {
         "inner": 'left:join(right, { within = "2s" })',
         "outer": 'left:left_outer_join(right, { within = "3s" })',

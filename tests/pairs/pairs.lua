@@ -111,7 +111,8 @@ end
 local function find_steps()
    local steps = {}
    for _, method in ipairs(declared.methods()) do
-      if method.result == "tidemill.Stream" or method.result == "tidemill.Windows" then
+      if method.result == "tidemill.Stream" or method.result == "tidemill.Windows"
+         or method.result == "tidemill.Trailing" then
          steps[#steps + 1] = step_of(method, declared.full_name(method), method.example)
       end
    end

@@ -16,6 +16,7 @@ local STAGES = {
    fill = "fill = ",
    patterns = ":match%([%u{]",
    sessions = ":session%(", snapshots = ":state_snapshots%(", update = ":update_state_by_key%(",
+   trailing = ":over%(",
    time_order = ":in_time_order%(", windows = ":tumbling%(", with_state = ":map_with_state%(",
 }
 

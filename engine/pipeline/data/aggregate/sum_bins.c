@@ -95,6 +95,12 @@ static void read_bin(struct bin bin, struct mill_sum *sum, struct others *o)
     }
 }
 
+bool sum_bins_are_sound(struct slice bytes)
+{
+    struct bins_totals t = bins_totals_of(bytes);
+    return t.is_sound && t.last_index < END && t.largest <= UINT32_MAX;
+}
+
 struct mill_cell sum_bins_result(struct slice bytes, double divisor, struct arena *arena)
 {
     struct mill_sum sum = {.arena = arena};

@@ -15,5 +15,8 @@
 /** @param number  of any kind: data/numbers.h */
 void sum_bins_add(struct bins *sums, const struct mill_cell *number, struct arena *arena);
 
+/** Whether bytes from the store are those of such bins. */
+bool sum_bins_are_sound(struct slice bytes);
+
 /** The result of the bytes of such bins, like exact_sum_result. It is in the arena. */
 struct mill_cell sum_bins_result(struct slice bytes, double divisor, struct arena *arena);

@@ -1,0 +1,33 @@
+/*
+ * All that trailing windows compute with numbers, which they keep as msgpack. A total is exact, so
+ * it does not drift when numbers leave.
+ *
+ * Pure.
+ */
+#pragma once
+
+#include "base/ffi.h"
+#include "base/memory.h"
+#include "pipeline/data/cell.h"
+
+/** All zero: ready for total_read. */
+struct total {
+    struct buffer bins; /**< pipeline/data/aggregate/sum_bins.h */
+    struct buffer change;
+    struct buffer next;
+    struct arena arena;
+};
+
+void total_deinit(struct total *t);
+/** @param stored  empty: zero. @return false: it is damaged */
+bool total_read(struct total *t, struct slice stored);
+void total_write(const struct total *t, struct buffer *into);
+
+/** @return false: it is not a number */
+bool total_change(struct total *t, struct slice number, bool is_added);
+/** The sum, or with a divisor that is not 0 the average. It is borrowed until the next call.
+ * @return a STRING with the reason if a decimal would need too many digits */
+struct mill_cell total_result(struct total *t, uint64_t divisor);
+
+/** Whether a later number makes an earlier one needless for the maximum, or the minimum. */
+bool arithmetic_outdoes(struct slice later, struct slice earlier, bool is_max);

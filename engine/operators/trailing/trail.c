@@ -1,0 +1,246 @@
+#include "operators/trailing/trail.h"
+
+#include <math.h>
+
+#include "base/check.h"
+#include "pipeline/data/msgpack.h"
+#include "pipeline/data/msgpack_short.h"
+#include "pipeline/stage/shard.h"
+
+#define ENTRIES_FLAG_AT (2 * sizeof(uint64_t)) /* in a key's value */
+
+bool trail_value_read(struct slice stored, struct trail_value *v)
+{
+    reader_init(&v->parts, stored.data, stored.size);
+    v->indexed_ms = reader_u64(&v->parts);
+    v->time_ms = reader_u64(&v->parts);
+    v->has_entries = reader_u8(&v->parts) != 0;
+    return !v->parts.failed && v->indexed_ms > 0;
+}
+
+bool trail_value_next(struct trail_value *v, struct slice *tag, struct slice *bytes)
+{
+    if (reader_left(&v->parts) == 0) {
+        return false;
+    }
+    *tag = reader_string(&v->parts);
+    *bytes = reader_string(&v->parts);
+    v->parts.failed = v->parts.failed || tag->size == 0;
+    return !v->parts.failed;
+}
+
+/* --- the parts --- */
+
+static enum trail_kind kind_of_aggregate(enum summary_kind kind)
+{
+    static const enum trail_kind kinds[] = {
+        [SUMMARY_COUNT] = TRAIL_COUNT, [SUMMARY_SUM] = TRAIL_SUM,
+        [SUMMARY_AVG] = TRAIL_AVG,     [SUMMARY_MIN] = TRAIL_MIN,
+        [SUMMARY_MAX] = TRAIL_MAX,     [SUMMARY_DISTINCT] = TRAIL_DISTINCT,
+        [SUMMARY_FIRST] = TRAIL_FIRST, [SUMMARY_LAST] = TRAIL_LAST,
+    };
+    check(kind < sizeof kinds / sizeof *kinds && kinds[kind] != 0);
+    return kinds[kind];
+}
+
+void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms)
+{
+    const struct summary_schema *schema = c->stage->summary;
+    *t = (struct trail){
+        .c = c,
+        .size_ms = settings_count(&c->stage->settings, "size_ms"),
+        .half_life_ms = settings_count_or_zero(&c->stage->settings, "half_life_ms"),
+        .freed_ms = freed_ms,
+        .part_count = schema->count,
+        .parts = memory_zero(schema->count, sizeof *t->parts),
+        .tags = memory_zero(schema->count, sizeof *t->tags),
+        .store.task = c->task,
+        .value.max = SIZE_MAX / 2,
+        .key.max = SIZE_MAX / 2,
+    };
+    for (uint32_t i = 0; i < schema->count; i++) {
+        struct slice name = schema->parts[i].name;
+        char *tag = arena_alloc(&t->arena, 1 + name.size);
+        t->parts[i].kind =
+            t->half_life_ms > 0 ? TRAIL_EWMA : kind_of_aggregate(schema->parts[i].kind);
+        tag[0] = (char)t->parts[i].kind;
+        memcpy(tag + 1, name.data, name.size);
+        t->tags[i] = (struct slice){tag, 1 + name.size};
+    }
+}
+
+void trail_begin_changes(struct trail *t)
+{
+    t->store.checked = store_batch_bytes(shard_changes(t->c->task));
+}
+
+int trail_end_changes(struct trail *t, struct error *e)
+{
+    return shard_check_after(t->c->task, &t->store.checked, 0, e);
+}
+
+void trail_deinit(struct trail *t)
+{
+    for (uint32_t i = 0; i < t->part_count; i++) {
+        trail_part_deinit(&t->parts[i]);
+    }
+    memory_free(t->parts);
+    memory_free(t->tags);
+    arena_deinit(&t->arena);
+    buffer_deinit(&t->store.entry);
+    buffer_deinit(&t->value);
+    buffer_deinit(&t->key);
+}
+
+static struct part_store *store_of(struct trail *t, struct slice tag)
+{
+    t->store.tag = tag;
+    return &t->store;
+}
+
+static void clear_parts(struct trail *t)
+{
+    for (uint32_t i = 0; i < t->part_count; i++) {
+        trail_part_clear(&t->parts[i]);
+    }
+}
+
+static int remove_entries(struct trail *t, struct error *e)
+{
+    int rc = t->has_entries ? part_store_remove_all(store_of(t, (struct slice){"", 0}), e) : 0;
+    t->has_entries = false;
+    return rc;
+}
+
+/* --- a key --- */
+
+static int read_part(struct trail *t, struct slice tag, struct slice bytes, struct error *e)
+{
+    for (uint32_t i = 0; i < t->part_count; i++) {
+        if (slice_equal(t->tags[i], tag)) {
+            return trail_part_read(&t->parts[i], bytes, e);
+        }
+    }
+    t->is_changed = true;
+    return t->has_entries ? part_store_remove_all(store_of(t, tag), e) : 0;
+}
+
+int trail_open(struct trail *t, struct slice key, struct slice stored, struct error *e)
+{
+    struct trail_value v = {0};
+    if (stored.data != NULL && !trail_value_read(stored, &v)) {
+        return part_store_damaged(e);
+    }
+    buffer_clear(&t->key);
+    int rc = buffer_append(&t->key, key.data, key.size);
+    t->store.key = buffer_slice(&t->key);
+    t->step.time_ms = v.time_ms;
+    t->indexed_ms = v.indexed_ms;
+    t->is_empty = stored.data == NULL;
+    t->has_entries = v.has_entries;
+    t->is_changed = false;
+    clear_parts(t);
+    struct slice tag;
+    struct slice bytes;
+    while (rc == 0 && !t->is_empty && trail_value_next(&v, &tag, &bytes)) {
+        rc = read_part(t, tag, bytes, e);
+    }
+    return rc == 0 && v.parts.failed ? part_store_damaged(e) : rc;
+}
+
+int trail_move(struct trail *t, uint64_t time_ms, struct error *e)
+{
+    uint64_t before_ms = t->step.time_ms;
+    bool goes_on = !t->is_empty && before_ms <= time_ms && time_ms - before_ms <= t->size_ms;
+    t->step = (struct trail_step){time_ms > t->size_ms ? time_ms - t->size_ms : 0, time_ms, 1};
+    t->is_empty = false;
+    t->is_changed = true;
+    if (!goes_on) {
+        clear_parts(t);
+        return remove_entries(t, e);
+    }
+    if (t->half_life_ms > 0) {
+        t->step.decay = exp2(-(double)(time_ms - before_ms) / (double)t->half_life_ms);
+    }
+    int rc = 0;
+    for (uint32_t i = 0; i < t->part_count && rc == 0; i++) {
+        rc = trail_part_move(&t->parts[i], store_of(t, t->tags[i]), &t->step, e);
+    }
+    return rc;
+}
+
+int trail_add(struct trail *t, struct slice values, struct error *e)
+{
+    size_t at = 0;
+    int rc = 0;
+    for (uint32_t i = 0; i < t->part_count && rc == 0; i++) {
+        struct slice value = msgpack_next(values, &at);
+        check(value.size > 0);
+        if (!slice_equal(value, MSGPACK_NIL_VALUE)) {
+            rc = trail_part_add(&t->parts[i], store_of(t, t->tags[i]), &t->step, value, e);
+        }
+    }
+    return rc;
+}
+
+static int write_parts(struct trail *t, struct error *e)
+{
+    struct buffer *into = &t->value;
+    bool has_entries = false;
+    int rc = 0;
+    buffer_clear(into);
+    (void)!bytes_add_u64(into, t->indexed_ms);
+    (void)!bytes_add_u64(into, t->step.time_ms);
+    (void)!buffer_append_byte(into, 0);
+    for (uint32_t i = 0; i < t->part_count && rc == 0; i++) {
+        (void)!bytes_add_string(into, t->tags[i].data, t->tags[i].size);
+        (void)!bytes_add_u32(into, 0);
+        size_t begin = into->size;
+        rc = trail_part_write(&t->parts[i], store_of(t, t->tags[i]), into, e);
+        bytes_put_u32(into->data + begin - sizeof(uint32_t), (uint32_t)(into->size - begin));
+        has_entries = has_entries || trail_part_has_entries(&t->parts[i]);
+    }
+    check(into->size <= LIMIT_STATE_VALUE_BYTES_MAX); /* a part has two values and two pages */
+    into->data[ENTRIES_FLAG_AT] = (char)has_entries;
+    return rc;
+}
+
+/* Give the key an entry at or before a time. @param end_ms  0: it needs none */
+static void index_key(struct trail *t, uint64_t end_ms)
+{
+    struct store_batch *changes = shard_changes(t->c->task);
+    struct slice key = buffer_slice(&t->key);
+    bool has_entry = t->indexed_ms > 0 && t->indexed_ms >= t->freed_ms;
+    if (has_entry && t->indexed_ms <= end_ms) {
+        return;
+    }
+    if (has_entry) {
+        store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(t->c, key, t->indexed_ms));
+    }
+    if (end_ms > 0) {
+        store_batch_put(changes, STORE_STATE, stage_chunk_due_key(t->c, key, end_ms),
+                        (struct slice){"", 0});
+    }
+    t->indexed_ms = end_ms;
+    t->is_changed = true;
+}
+
+int trail_close(struct trail *t, struct error *e)
+{
+    uint64_t end_ms = t->step.time_ms + t->size_ms; /* of the last window with its latest record */
+    bool stays = !t->is_empty && end_ms >= t->freed_ms;
+    bool was_stored = t->indexed_ms > 0;
+    int rc = 0;
+    index_key(t, stays ? end_ms : 0);
+    if (stays && t->is_changed) {
+        rc = write_parts(t, e);
+        store_batch_put(shard_changes(t->c->task), STORE_STATE,
+                        stage_chunk_state_key(t->c, buffer_slice(&t->key)),
+                        buffer_slice(&t->value));
+    } else if (!stays && was_stored) {
+        rc = remove_entries(t, e);
+        store_batch_remove(shard_changes(t->c->task), STORE_STATE,
+                           stage_chunk_state_key(t->c, buffer_slice(&t->key)));
+    }
+    return rc == 0 ? part_store_check(&t->store, e) : rc;
+}

@@ -1,0 +1,66 @@
+/*
+ * The trailing window of one key, while an epoch gives it records in the order of time.
+ *
+ *     the key's value   the time of its entry by time u64, that of its latest record u64, whether
+ *                       its parts have entries u8; then for each part, tag and bytes as strings
+ *
+ * A part that the script no longer has is removed when its key is next read, and a new one begins
+ * empty. The entry by time (pipeline/state/keys.h) moves only when its time has come.
+ *
+ * Functions return as those of last_seen.h. @thread the host's worker; trail_value_*: any
+ */
+#pragma once
+
+#include "operators/trailing/part.h"
+#include "pipeline/stage/stage_chunk.h"
+
+/** A stored value. */
+struct trail_value {
+    uint64_t indexed_ms;
+    uint64_t time_ms;
+    bool has_entries;
+    struct reader parts;
+};
+
+/** @return false: the value is damaged */
+bool trail_value_read(struct slice stored, struct trail_value *v);
+/** @return false at the end, and where the parts are damaged (v->parts.failed) */
+bool trail_value_next(struct trail_value *v, struct slice *tag, struct slice *bytes);
+
+struct trail {
+    struct stage_chunk *c;
+    uint64_t size_ms;
+    uint64_t half_life_ms; /**< 0: it is not an ewma */
+    uint64_t freed_ms;     /**< no record before this time can come any more */
+    uint32_t part_count;
+    struct trail_part *parts; /**< in the order of the script's aggregates, like the tags */
+    struct slice *tags;
+    struct arena arena; /**< of the tags */
+    struct part_store store;
+    struct buffer value;
+
+    /* Of the key. */
+    struct buffer key;
+    struct trail_step step; /**< to its latest record */
+    uint64_t indexed_ms;    /**< 0: the store does not have the key */
+    bool is_empty;
+    bool has_entries;
+    bool is_changed;
+};
+
+/** @param freed_ms  the entries by time before it were removed */
+void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms);
+void trail_deinit(struct trail *t);
+
+/* The functions below come between these two, where nothing else changes the shard's state. */
+void trail_begin_changes(struct trail *t);
+int trail_end_changes(struct trail *t, struct error *e);
+
+/** Key and value are copied. @param stored  data NULL: the key is new */
+int trail_open(struct trail *t, struct slice key, struct slice stored, struct error *e);
+/** Let the window end at a time. At an earlier one than before, it begins empty. */
+int trail_move(struct trail *t, uint64_t time_ms, struct error *e);
+/** Add a record of that time. @param values  msgpack, one for each part; nil does not count */
+int trail_add(struct trail *t, struct slice values, struct error *e);
+/** Write the key, or remove it if no later window can have one of its records. */
+int trail_close(struct trail *t, struct error *e);

@@ -1,0 +1,71 @@
+local PAGE = "operators/trailing.md"
+local AGGREGATES = PAGE .. "#aggregates"
+local STREAM = "tidemill.Stream"
+local READER = "string|fun(value: tidemill.Value, key: tidemill.Value): tidemill.Value"
+
+local VALUE = { "f?", READER,
+   "The name of a field, or a function of the value and the key. Without it, the value itself." }
+local NUMBER = { "f?", READER,
+   "The name of a field, or a function that returns a number. Without it, the value itself." }
+
+---@param what string that each record gets
+---@param parameter table
+---@param example string
+---@return table method
+local function aggregate(what, parameter, example)
+   return {
+      summary = ("Gives each record with %s in its trailing window."):format(what),
+      parameters = { parameter }, result = STREAM, example = example, page = AGGREGATES,
+   }
+end
+
+return {
+   summary = "Gives each record with an aggregate of its key's latest records.",
+   needs = { "operators/state" },
+   stages = { trailing = "stage" },
+   code = { streams = "methods" },
+   classes = {
+      Trailing = {
+         summary = "The trailing windows of a stream of pairs. An aggregate turns them into a "
+            .. "stream of (key, `{record =, result =}`).",
+      },
+   },
+   methods = {
+      Stream = {
+         over = {
+            summary = "Gives each pair a window of its own: its key's records from `size` before "
+               .. "its time up to its time. An aggregate, such as `:count()`, must follow.",
+            parameters = { { "size", "string", 'A duration such as `"1h"`.' } },
+            result = "tidemill.Trailing",
+            example = 'events:key_by("device"):over("1h"):count_distinct("user")',
+            page = PAGE,
+         },
+         ewma = {
+            summary = "Gives each pair with the average of its key's numbers so far, whose weights "
+               .. "halve with each `half_life` of event time, as `{record =, result =}`.",
+            parameters = { { "half_life", "string", 'A duration such as `"10m"`.' }, NUMBER },
+            result = STREAM,
+            example = 'amounts:ewma("10m")',
+            page = PAGE .. "#moving-averages",
+         },
+      },
+      Trailing = {
+         count = aggregate("the number of records",
+            { "f?", READER, "Only records count for which this field or function is true." },
+            'amounts:over("1m"):count()'),
+         sum = aggregate("the sum of the numbers", NUMBER,
+            'events:key_by("user"):over("1h"):sum("amount")'),
+         avg = aggregate("the average of the numbers", NUMBER, 'amounts:over("5m"):avg()'),
+         min = aggregate("the smallest number", NUMBER, 'amounts:over("5m"):min()'),
+         max = aggregate("the largest number", NUMBER, 'amounts:over("5m"):max()'),
+         count_distinct = aggregate("the exact number of different values", VALUE,
+            'events:key_by("device"):over("1h"):count_distinct("user")'),
+         first = aggregate("the earliest value", VALUE, 'amounts:over("5m"):first()'),
+         last = aggregate("the latest value", VALUE, 'amounts:over("5m"):last()'),
+         summarize = aggregate("a row of several aggregates",
+            { "aggregates", "table<string, tidemill.Native>",
+               "Up to 50, by their field in the row." },
+            'amounts:over("1h"):summarize { n = mill.count(), high = mill.max() }'),
+      },
+   },
+}

@@ -1,0 +1,151 @@
+--- over() on pairs returns a Trailing object, whose aggregates return a stream of
+--- (key, {record =, result =}). ewma() is such an aggregate with a window of its own.
+local aggregates = require "tidemill.api.aggregates"
+local field_names = require "tidemill.api.field_names"
+local inputs = require "tidemill.api.inputs"
+local options = require "tidemill.api.options"
+local reading = require "tidemill.operators.trailing.reading"
+local time_order = require "tidemill.operators.state.time_order"
+local units = require "tidemill.api.units"
+
+local M = {}
+
+local SIZE_MAX = 36500 * 24 * 3600 * 1000
+
+--- After so many half-lives, the weight of all earlier numbers is lost in rounding.
+local HALF_LIVES_KEPT = 64
+
+local KINDS = "count, sum, avg, min, max, count_distinct, first, last"
+
+local Trailing = {}
+Trailing.__index = Trailing
+--- For the prompt, which cannot show rows yet (tools/playground.lua).
+Trailing.__unfinished =
+   "(trailing windows: add what to compute, such as :count() or :sum(); Tab lists it)"
+
+---@param name string of the method
+---@param what string of its parameter
+---@param given any
+---@return number ms
+local function check_duration(name, what, given)
+   local ms = type(given) == "string" and units.duration(given)
+   if not ms or ms < 1 then
+      options.fail('%s: %s must be a duration such as "10m", not %s%s', name, what,
+         options.show(given), type(given) == "string" and not ms and "; " .. units.DURATION_FORM
+         or "")
+   elseif ms > SIZE_MAX then
+      options.fail("%s: %s must be at most %s, not %s", name, what, units.format_duration(SIZE_MAX),
+         options.show(given))
+   end
+   return ms
+end
+
+--- The fields of a node that reads a stream in the order of time.
+---@param name string
+---@param before table the stream's node
+---@return table
+local function check_input(name, before)
+   inputs.check_pairs(name, before)
+   if before.changes then
+      options.fail("%s: %s gives rows that change, and %s cannot take back the rows that it has "
+         .. "given. Put updates() before it if each version is to count as a record", name,
+         before.changes.from, name)
+   end
+   return time_order.add_order(name, {}, before, "time")
+end
+
+--- Add the stage.
+---@param self table {stream =, size =, half_life =, ordered = from check_input}
+---@param kind string of the operator
+---@param node table from aggregates.check_row
+---@return table stream
+local function add_stage(self, kind, node)
+   for name, value in pairs(self.ordered) do node[name] = value end
+   node.kind, node.stage, node.keyed, node.version = kind, "trailing", true, 1
+   node.size, node.half_life, node.other_fns = self.size, rawget(self, "half_life"), {}
+   for _, part in ipairs(node.parts) do
+      if not reading.KINDS[part.kind] then
+         options.fail("summarize: %s is mill.%s, which trailing windows do not have; they have %s. "
+            .. "Sliding windows have it", part.name, part.kind, (KINDS:gsub("count_d", "d")))
+      end
+      table.insert(node.other_fns, part.fn)
+   end
+   return M.add(self.stream, node)
+end
+
+--- The node of one aggregate. As in other windows, a record without its value is a dead letter.
+---@param name string of the method
+---@param kind string of the aggregate
+---@param f any what the script has given
+---@return table
+local function needing_value(name, kind, f)
+   local by = field_names.check_optional(name, f, { may_be_empty = true })
+   local node = aggregates.check_row(name, { value = aggregates.make(kind, by) })
+   node.is_single, node.needs_value = true, true
+   return node
+end
+
+for name, kind in pairs {
+   sum = "sum", avg = "avg", min = "min", max = "max", count_distinct = "distinct",
+} do
+   Trailing[name] = function(self, f)
+      return add_stage(self, "over_" .. kind, needing_value(name, kind, f))
+   end
+end
+
+for _, name in ipairs { "count", "first", "last" } do
+   Trailing[name] = function(self, f)
+      if name == "count" and f ~= nil then field_names.check_condition(name, f) end
+      local node = aggregates.check_row(name, { value = aggregates.make(name, f) })
+      node.is_single = true
+      return add_stage(self, "over_" .. name, node)
+   end
+end
+
+---@param given table aggregates by name
+---@return table stream
+function Trailing:summarize(given)
+   return add_stage(self, "over_summarize", aggregates.check_row("summarize", given))
+end
+
+setmetatable(Trailing, {
+   __index = function(_, name)
+      if type(name) == "string" then
+         options.fail("trailing windows have no aggregate %q; there are %s and summarize", name,
+            KINDS)
+      end
+   end,
+})
+
+---@param stream table
+---@param size any
+---@param more any
+---@return table trailing
+local function over(stream, size, more)
+   local ordered = check_input("over", stream.node)
+   options.check("over", {}, more)
+   return setmetatable(
+      { stream = stream, size = check_duration("over", "the size", size), ordered = ordered },
+      Trailing)
+end
+
+---@param stream table
+---@param half_life any
+---@param f any
+---@return table stream
+local function ewma(stream, half_life, f)
+   local ordered = check_input("ewma", stream.node)
+   local ms = check_duration("ewma", "the half-life, its first argument,", half_life)
+   return add_stage(
+      { stream = stream, size = ms * HALF_LIVES_KEPT, half_life = ms, ordered = ordered }, "ewma",
+      needing_value("ewma", "avg", f))
+end
+
+--- Give streams the methods.
+---@param Stream table
+---@param add function adds a node after a stream, and returns the node's stream
+function M.install(Stream, add)
+   M.add, Stream.over, Stream.ewma = add, over, ewma
+end
+
+return M

@@ -1,0 +1,136 @@
+"""Trailing windows in jobs that run: what a large window costs, and what changes of the script or of
+time do to its state. tests/model/trailing checks the rows of random jobs."""
+import json
+import pathlib
+import re
+from typing import Any
+
+import oracle
+import stepping
+from harness import Place, Result, check, check_equal, test
+
+SCRIPT = """local mill = require "tidemill"
+local job = mill.job("job")
+job:file_stream("in", { format = "json" })
+   :event_time("t", { unit = "ms", max_delay = "%s", idle = "never" }):key_by("k")
+   :%s:named("trail")%s:to_files("out")
+return job
+"""
+RESULTS = ":map(function(_, row) return row.result end)"
+ALL = ('summarize { n = mill.count(), sum = mill.sum("n"), low = mill.min("n"), us = mill.distinct("n"), '
+       'first = mill.first("n") }')
+
+
+def write_script(place: Place, operator: str, after: str = RESULTS, delay: str = "0s") -> None:
+    place.write("job.lua", SCRIPT % (delay, operator, after))
+
+
+def write_times(place: Place, times: Any, key: str = "a") -> None:
+    """Each record's number is its time."""
+    text = "".join(f'{{"k":"{key}","t":{t},"n":{t}}}\n' for t in times)
+    (place / "in").mkdir(exist_ok=True)
+    place.write(".new", text).rename(place / "in" / f"{len(list((place / 'in').iterdir())):04}.json")
+
+
+def once(place: Place, *more: str) -> Result:
+    return place.run("run", "--once", *more, "job.lua").exits(0)
+
+
+def rows_in(place: Place) -> list[Any]:
+    return [json.loads(line) for line in oracle.part_bytes(place / "out").splitlines()]
+
+
+def exported(place: Place) -> list[dict[str, Any]]:
+    lines = map(json.loads, place.run("state", "job", "--export", "-").exits(0).out.splitlines())
+    return [line for line in lines if "key" in line]
+
+
+def bytes_written(pid: int) -> int:
+    return int(re.findall(r"wchar: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text())[0])
+
+
+@test(sample=0)
+def a_batch_writes_no_more_for_a_large_window(place: Place) -> None:
+    size, batch = 50_000, 100
+    write_script(place, f'over("{size}ms"):{ALL}', RESULTS + ":filter(function(r) return r.low == 399 end)")
+    write_times(place, range(size))
+    job = stepping.start(place, "job.lua")
+    job.drain()
+    costs = []
+    for first in range(size, size + 5 * batch, batch):
+        write_times(place, range(first, first + batch))
+        before = bytes_written(job.running.process.pid)
+        job.drain()
+        costs.append(bytes_written(job.running.process.pid) - before)
+    job.stop()
+    check(min(costs) < 500 * batch, "batches of {} records wrote {} bytes", batch, costs)
+    check_equal(rows_in(place), [{"n": size + 1, "us": size + 1, "low": 399, "first": 399,
+                                  "sum": sum(range(399, size + 400))}], "rows")
+
+
+@test
+def a_state_is_shown_until_its_window_is_empty(place: Place) -> None:
+    write_script(place, f'over("1s"):{ALL}')
+    write_times(place, range(1, 501))
+    once(place, "--keep-open")
+    write_times(place, [1500], "b")
+    once(place, "--keep-open")
+    check_equal([(line["value"], line["time"]) for line in exported(place) if line["key"] == "a"],
+                [({"n": 500, "sum": 125250, "low": 1, "us": 500, "first": 1}, 500)], "the state")
+    write_times(place, [1501], "b")
+    once(place, "--keep-open")
+    check_equal([line["key"] for line in exported(place)], ["b"], "keys")
+
+
+@test
+def aggregates_may_be_added_renamed_and_removed(place: Place) -> None:
+    write_script(place, 'over("1h"):summarize { n = mill.count(), us = mill.distinct("n") }', delay="2ms")
+    write_times(place, range(1, 501))
+    once(place, "--keep-open")
+    large = len(exported(place)[0]["stored"])
+    write_script(place, 'over("1h"):summarize { all = mill.count(), low = mill.min("n") }', delay="2ms")
+    once(place).says('"low" is new: it lacks the earlier records')
+    check_equal(rows_in(place)[-3:], [{"all": n, "low": 498} for n in (498, 499, 500)], "the held records")
+    check_equal(exported(place)[0]["value"], {"all": 500, "low": 498}, "the state")
+    check(len(exported(place)[0]["stored"]) < large / 2, "the removed aggregate is still stored")
+
+
+@test
+def a_longer_window_is_reported_and_a_shorter_one_is_right(place: Place) -> None:
+    for size, times in ("10ms", range(1, 31)), ("5ms", [31]), ("20ms", [32]):
+        write_script(place, f'over("{size}"):count()')
+        write_times(place, times)
+        end = once(place)
+        check_equal("it has kept only 5ms of the 20ms" in end.err, size == "20ms", end.err)
+    check_equal(rows_in(place)[-3:], [11, 6, 7], "rows")
+
+
+@test
+def another_half_life_is_reported(place: Place) -> None:
+    write_times(place, [1])
+    write_script(place, 'ewma("1m", "n")')
+    once(place)
+    write_script(place, 'ewma("2m", "n")')
+    once(place).says('half_life = "1m" -> half_life = "2m"')
+
+
+@test
+def a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
+    write_script(place, 'over("1s"):count_distinct(function(e) return e.n % 400 end)')
+    write_times(place, range(9000, 9500))
+    once(place)
+    write_times(place, range(1, 301))
+    once(place, "--reset-time", "trail").says("the key forgets its earlier records")
+    write_times(place, range(301, 1501))
+    once(place).says_not("forgets")
+    check_equal(rows_in(place)[500:], [min(n, 400) for n in range(1, 1501)], "rows")
+    write_times(place, [2600], "b")
+    once(place)
+    check_equal([line["key"] for line in exported(place)], ["b"], "keys")
+
+
+@test
+def a_misspelt_field_is_said(place: Place) -> None:
+    write_script(place, 'over("1s"):summarize { sum = mill.sum("nn") }')
+    write_times(place, [1, 2])
+    once(place).says('no record so far has the field "nn", so none counts in its aggregate')
