@@ -116,6 +116,9 @@ bool mill_networks_add(struct mill_networks *n, const char *s, size_t size, stru
 void mill_networks_finish(struct mill_networks *n);
 /* @return 1 or 0; -1 if the text is not an address */
 int32_t mill_networks_contain(const struct mill_networks *n, const char *s, size_t size);
+/* Write the network of an address, such as "192.0.2.0/24". @return false: it is not an address */
+bool mill_network_of(const char *s, size_t size, uint32_t v4_bits, uint32_t v6_bits,
+                     struct buffer *into);
 
 /* --- whether a row fits the columns of a CSV or Parquet file: format/table/table_check.c --- */
 

@@ -558,21 +558,45 @@ const struct mill_cell *mill_match_record(struct mill_match *m, uint32_t step, u
 struct mill_lookup {
     const uint32_t tidemill_index_; /* from 0 */
 };
-/* The beginning of a struct mill_side: tells a table from an earlier table at the same address. */
-struct mill_side_head {
-    uint32_t serial;
+/* What a lookup in a table takes. */
+enum mill_side_search {
+    MILL_BY_KEY = 0,    /* a key of one column */
+    MILL_BY_PARTS = 1,  /* a key of several columns */
+    MILL_BY_RANGE = 2,  /* a key of any number of columns, and a number */
+    MILL_BY_NETWORK = 3 /* such a key, and an address */
 };
-/* The number of the row of a key, from 1 on. @return 0: no such row */
+/* The beginning of a struct mill_side. */
+struct mill_side_head {
+    uint32_t serial;        /* tells a table from an earlier table at the same address */
+    uint32_t search;        /* enum mill_side_search */
+    uint32_t key_count;     /* columns of the key */
+    uint32_t row_count;     /* of mill_side_rows */
+    const uint32_t *firsts; /* with `many`: entry i has the rows from firsts[i] to before
+                               firsts[i + 1]. NULL: it has row i */
+    bool has_networks;      /* mill_side_find_address may be called */
+};
+/* A lookup finds an entry: a key, or one range or network of a key. Entries count from 1.
+ * @return 0: no such entry */
 uint32_t mill_side_find(const struct mill_side *t, const char *key, size_t size);
 uint32_t mill_side_find_number(const struct mill_side *t, double key);
-/* The rows by their numbers, each the text of a JSON object. */
+/* @param key  an encoded array  @param strings  a bit for each element that is a string
+ * @return the entry; with ranges or networks, the number of the key */
+uint32_t mill_side_find_parts(const struct mill_side *t, const struct buffer *key,
+                              uint32_t strings);
+/* @param key  from mill_side_find_parts; 1 if the table's ranges or networks have no key */
+uint32_t mill_side_find_range(const struct mill_side *t, uint32_t key,
+                              const struct mill_cell *number);
+/* @return also -1: the text is not an address */
+int32_t mill_side_find_address(const struct mill_side *t, uint32_t key, const char *s, size_t size);
+/* The rows by their numbers, from 1 on, each the text of a JSON object. */
 const struct mill_slice *mill_side_rows(const struct mill_side *t);
+/* The number of entries. */
 uint32_t mill_side_count(const struct mill_side *t);
 /* A script reads a field of a row. @return false, with a warning: the table has no such column */
 bool mill_side_check_column(const struct mill_side *t, const char *name, size_t size);
 /* Warn that a script looks up a kind of key that the table does not have. */
 void mill_side_doubt_key(const struct mill_side *t, bool is_string);
-/* The key of a row. @return false: the key is a number */
+/* The key of an entry, in a table of MILL_BY_KEY. @return false: the key is a number */
 bool mill_side_key(const struct mill_side *t, uint32_t number, struct mill_slice *key);
 
 /* --- time and chance --- */

@@ -27,6 +27,21 @@ def a_query_gives_rows_by_their_first_column(place, kind):
         job.script(looking_up(target, query, options)).once().exits(1).says("job.lua:10", words)
 
 
+@test
+def the_times_amounts_and_networks_of_postgresql_are_searched(place):
+    target = Postgres(place)
+    target.sql("CREATE TABLE t (id int, day date, at timestamptz, amount numeric, net cidr)")
+    target.sql("INSERT INTO t VALUES (1, '-infinity', '-infinity', NULL, '10.0.0.0/8'), "
+               "(2, '2024-03-01', '2024-03-01 01:00+01', 10.50, '10.1.0.0/16')")
+    march, job = 1709251200000, Job(place, "")
+    for options, keys in (('from = "day"', [march - 1, march]), ('from = "at"', [march - 1, march]),
+                          ('from = "amount"', [10.49, 10.5]),
+                          ('network = "net"', ["10.0.0.1", "10.1.0.1"])):
+        job.script(looking_up(target, "SELECT * FROM t", options))
+        out = job.write(*({"k": key} for key in keys)).once().exits(0).out
+        check_equal([json.loads(line)["id"] for line in out.splitlines()], [1, 2], options)
+
+
 @test(each=SQL)
 def a_refresh_brings_new_rows_and_one_that_fails_keeps_the_old(place, kind):
     target = kind(place)

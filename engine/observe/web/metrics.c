@@ -137,6 +137,8 @@ static const struct metric of_table[] = {
     {"tidemill_table_up", "up", "1 unless a side table keeps old rows after a failure.", AS_IS},
     {"tidemill_table_misencoded_lines", "misencoded",
      "Lines of a side table that are not UTF-8, or do not fit the option encoding.", AS_IS},
+    {"tidemill_table_left_out_rows", "left_out",
+     "Rows of a side table that are left out, because a later row has their key.", AS_IS},
     {0},
 };
 

@@ -119,11 +119,11 @@ bool graph_is_stream(const struct graph_source *s, struct slice head);
 /** A lookup table: mill.table. */
 struct graph_side {
     const char *path;
-    const char *label;          /**< "mill.table at job.lua:3" */
-    struct slice key;           /**< field that has the key */
-    const char *encoding;       /**< of a text that is not UTF-8; or NULL */
-    struct graph_source format; /**< only the fields that say how bytes are decoded are set */
-    struct settings settings;   /**< of a query; empty for a file */
+    const char *label;              /**< "mill.table at job.lua:3" */
+    const struct side_shape *shape; /**< how rows are looked up: format/side.h */
+    const char *encoding;           /**< of a text that is not UTF-8; or NULL */
+    struct graph_source format;     /**< only the fields that say how bytes are decoded are set */
+    struct settings settings;       /**< of a query; empty for a file */
 };
 
 /**

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "pipeline/data/time/time_zone.h"
 #include "pipeline/flow/reject_outputs.h"
+#include "pipeline/format/side_shape.h"
 #include "pipeline/script/values.h"
 
 #define SETTINGS_MAX 128 /* of one source, output or stage */
@@ -270,14 +271,35 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     lua_pop(L, 1);
 }
 
+static struct slice get_column(lua_State *L, const char *field, struct arena *arena)
+{
+    const char *name = get_text(L, field, arena);
+    return (struct slice){name, name == NULL ? 0 : strlen(name)};
+}
+
+static const struct side_shape *read_shape(lua_State *L, struct arena *arena)
+{
+    struct side_shape *s = arena_alloc(arena, sizeof *s);
+    lua_getfield(L, -1, "shape");
+    *s = (struct side_shape){.key = read_names(L, "key", arena),
+                             .from = get_column(L, "from", arena),
+                             .to = get_column(L, "to", arena),
+                             .network = get_column(L, "network", arena),
+                             .includes_to = values_flag(L, -1, "includes_to"),
+                             .is_many = values_flag(L, -1, "is_many"),
+                             .means_last = values_flag(L, -1, "means_last"),
+                             .is_key_network = values_flag(L, -1, "is_key_network")};
+    lua_pop(L, 1);
+    return s;
+}
+
 static void read_side(lua_State *L, struct arena *arena, void *element)
 {
     struct graph_side *s = element;
     s->path = get_text(L, "path", arena);
     s->label = get_text(L, "label", arena);
     s->encoding = get_text(L, "encoding", arena);
-    const char *key = get_text(L, "key", arena);
-    s->key = (struct slice){key, strlen(key)};
+    s->shape = read_shape(L, arena);
     s->settings = plan_read_settings(L, arena);
     s->format.target = get_text(L, "beside", arena); /* its name, if it is beside the script */
     read_format(L, arena, &s->format);

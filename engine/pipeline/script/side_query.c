@@ -54,11 +54,15 @@ int side_query_build(const struct graph_side *graph, struct slice lines, struct 
                      struct error *e)
 {
     OWNED_BUFFER scratch = {.max = LIMIT_SIDE_BYTES};
-    struct side_options options = {.key = graph->key, .bytes_max = LIMIT_SIDE_BYTES};
+    struct side_shape shape = *graph->shape;
+    struct side_options options = {
+        .shape = &shape, .form = graph->format.decoding.form, .bytes_max = LIMIT_SIDE_BYTES};
     struct mill_cursor first;
-    if (options.key.size == 0 && mill_json_begin(&first, lines.data, lines.size) &&
-        mill_json_next(&first, &scratch)) {
-        options.key = (struct slice){first.key.ptr, first.key.len};
+    struct slice first_column;
+    if (shape.key.count == 1 && shape.key.items[0].size == 0 &&
+        mill_json_begin(&first, lines.data, lines.size) && mill_json_next(&first, &scratch)) {
+        first_column = (struct slice){first.key.ptr, first.key.len};
+        shape.key.items = &first_column;
     }
     struct decoder *decoder = graph_decoder_create(&graph->format);
     int rc = side_build(lines, LIMIT_TEXT_PADDING, decoder, &options, rows, e);

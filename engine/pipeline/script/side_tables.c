@@ -75,7 +75,8 @@ int side_table_build(struct side_table *table, const struct buffer *text, struct
 {
     const struct graph_side *g = table->graph;
     struct slice bytes = buffer_slice(text);
-    struct side_options options = {.key = g->key,
+    struct side_options options = {.shape = g->shape,
+                                   .form = g->format.decoding.form,
                                    .bytes_max = LIMIT_SIDE_BYTES,
                                    .is_stream = graph_is_stream(&g->format, bytes)};
     struct decoder *decoder = graph_decoder_create(&g->format);
@@ -141,7 +142,8 @@ int side_table_open(struct side_tables *t, struct side_table *table, struct erro
 static void open_empty(struct side_tables *t, struct side_table *table)
 {
     struct buffer text = {.data = NULL};
-    side_table_set_newest(t, table, side_create_empty(LIMIT_SIDE_BYTES), &text);
+    side_table_set_newest(t, table, side_create_empty(table->graph->shape, LIMIT_SIDE_BYTES),
+                          &text);
     table->version = 0;
 }
 
@@ -217,14 +219,16 @@ void side_tables_close(struct side_tables *t)
     memory_free(t);
 }
 
+/* Scripts see the order of the rows: in the lists of `many`, and with pairs. */
 static uint64_t hash_rows(const struct mill_side *side)
 {
-    uint64_t sum = 1;
-    for (uint32_t i = 1; i <= mill_side_count(side); i++) {
-        const struct mill_slice *row = &mill_side_rows(side)[i];
-        sum += hash_bytes(row->ptr, row->len);
+    uint32_t count = 0;
+    const struct mill_slice *rows = side_all_rows(side, &count);
+    uint64_t hash = 1;
+    for (uint32_t i = 0; i < count; i++) {
+        hash = hash_bytes_seeded(rows[i].ptr, rows[i].len, hash);
     }
-    return sum;
+    return hash;
 }
 
 uint64_t side_tables_hash(struct side_tables *t)
@@ -241,6 +245,11 @@ uint64_t side_tables_hash(struct side_tables *t)
 uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index)
 {
     return t == NULL ? 0 : t->list[index].misencoded;
+}
+
+uint64_t side_tables_left_out(const struct side_tables *t, uint32_t index)
+{
+    return t == NULL ? 0 : side_count_left_out(t->list[index].newest->rows);
 }
 
 bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct outage *found)

@@ -41,13 +41,17 @@ void side_tables_close(struct side_tables *t);
  *  @thread coordinator, between epochs */
 bool side_tables_poll(struct side_tables *t);
 
-/** A hash of the newest rows of all tables, whatever their order.
+/** A hash of the newest rows of all tables.
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_hash(struct side_tables *t);
 
 /** How many lines of a table's file, as it was last read, are in a wrong encoding.
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index);
+
+/** How many of a table's newest rows are left out, because their key repeats.
+ *  @param t  may be NULL  @thread coordinator */
+uint64_t side_tables_left_out(const struct side_tables *t, uint32_t index);
 
 /** Whether a table keeps old rows because its file or query fails; see outage_read.
  *  @param t  may be NULL  @thread coordinator */

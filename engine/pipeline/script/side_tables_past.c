@@ -39,10 +39,10 @@ uint64_t side_tables_version(const struct side_tables *t, uint32_t index)
 /* Make the text of a query's result again from its rows: both are lines of JSON. */
 static bool write_rows(struct side_table *table)
 {
-    const struct mill_side *side = table->newest->rows;
-    for (uint32_t i = 1; i <= mill_side_count(side); i++) {
-        const struct mill_slice *row = &mill_side_rows(side)[i];
-        (void)!buffer_append(&table->text, row->ptr, row->len);
+    uint32_t count = 0;
+    const struct mill_slice *rows = side_all_rows(table->newest->rows, &count);
+    for (uint32_t i = 0; i < count; i++) {
+        (void)!buffer_append(&table->text, rows[i].ptr, rows[i].len);
         (void)!buffer_append_byte(&table->text, '\n');
     }
     table->version = hash_bytes(table->text.data, table->text.size);

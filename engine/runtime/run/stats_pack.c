@@ -359,11 +359,12 @@ static void pack_table(const struct job *job, uint32_t index, struct buffer *b)
     }
     OWNED char *numbered = text_format("%s#%u", sides[index].path, number);
     struct outage down;
-    pack_map(b, 4);
+    pack_map(b, 5);
     pack_text(b, "table", sides[index].label);
     pack_text(b, "id", number == 1 ? sides[index].path : numbered);
     pack_number(b, "up", !side_tables_find_outage(job->sides, index, &down));
     pack_number(b, "misencoded", (double)side_tables_misencoded(job->sides, index));
+    pack_number(b, "left_out", (double)side_tables_left_out(job->sides, index));
 }
 
 static void pack_lookups(struct stats *s, const struct driver *d, struct buffer *b)

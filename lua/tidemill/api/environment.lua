@@ -8,6 +8,7 @@ local arithmetic = require "tidemill.values.arithmetic"
 local lists = require "tidemill.values.lists"
 local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
+local tables = require "tidemill.api.tables"
 local traversal = require "tidemill.values.traversal"
 local utf8 = require("tidemill.api.text").utf8
 local is_view = require("tidemill.values.views").is_view
@@ -49,6 +50,11 @@ local function walk_list(t)
    if type(t) ~= "table" then return ipairs(t) end -- its error names the script's line
    local step, list, first = ipairs(t)
    return step, list, first
+end
+
+local function walk_members(t)
+   if type(t) == "cdata" and tables.number_of(t) > 0 then return tables.pairs(t) end
+   return traversal.pairs(t)
 end
 
 --- pairs or ipairs; for a view, the error says what to use instead.
@@ -207,7 +213,7 @@ function M.make(spec, mill)
    local env = {}
    for _, name in ipairs(SAFE) do env[name] = _G[name] end
    env._G = env
-   env.next, env.pairs = traversal.next, make_walk(traversal.pairs)
+   env.next, env.pairs = traversal.next, make_walk(walk_members)
    env.ipairs = make_walk(walk_list)
    env.bit = copy(bit)
    env.coroutine = copy(coroutine)

@@ -1,6 +1,6 @@
---- Side tables, mill.table: t[key] is a row or nil. A row is a view that is valid until the call
---- ends. C has the rows, once for all workers (script/side_tables.h). The script's object is only
---- the table's number.
+--- Side tables, mill.table: t[key] is a row, a list of rows, or nil. A row is a view that is valid
+--- until the call ends. C has the rows, once for all workers (script/side_tables.h). The script's
+--- object is only the table's number.
 local abi = require "tidemill.abi"
 local encodings = require "tidemill.api.encodings"
 local format_kinds = require "tidemill.api.format_kinds"
@@ -9,15 +9,19 @@ local integers = require "tidemill.values.integers"
 local options = require "tidemill.api.options"
 local query = require "tidemill.api.tables.query"
 local rooms = require "tidemill.api.rooms"
+local search = require "tidemill.api.tables.search"
+local shapes = require "tidemill.api.tables.shape"
 local views = require "tidemill.values.views"
 local ffi, C = abi.ffi, abi.C
 
 local type, error, band, cast = type, error, bit.band, ffi.cast
 local new_table = require "table.new"
+local find_entry = search.find
 
 local M = {}
 
 local TABLES_MAX = 64 -- LIMIT_SIDE_TABLES_MAX
+local BY_KEY = 0      -- enum mill_side_search
 
 local FORMAT_OF = {} -- by the ending of a file's name
 for name, can in pairs(format_kinds.INPUTS) do
@@ -60,8 +64,15 @@ local KINDS_SAMPLE = 1000
 
 local view_of_row = views.of_side
 
+-- By the script's object: the table as the plan has it.
+local planned = setmetatable({}, { __mode = "k" })
+
 local function no_rows()
-   error("a mill.table has rows while the job runs, not while the script is loaded", 3)
+   options.fail("a mill.table has rows while the job runs, not while the script is loaded")
+end
+
+local function bad_lookup(t, wrong)
+   error(("this mill.table is read as %s: %s"):format(shapes.usage(planned[t].shape), wrong), 3)
 end
 
 local function bad_key(key)
@@ -86,41 +97,84 @@ local function note_miss(index, newest, is_string)
    end
 end
 
---- Take the rows of a table, at the start or after its file was replaced.
-local function renew(index, newest)
-   local rows, count = C.mill_side_rows(newest), C.mill_side_count(newest)
-   numbers_of[index], kept_of[index] = false, false
+--- Take the keys of a table whose key is one column.
+local function renew_keys(index, newest)
+   local count = C.mill_side_count(newest)
    has_strings[index] = kind_of_keys(newest, count)
-   local gathered = 0
    if count <= KNOWN_MAX then
-      local numbers, key, bytes = {}, slice_type(), 0
+      local numbers, key = {}, slice_type()
       for number = 1, count do
-         bytes = bytes + rows[number].len
          if C.mill_side_key(newest, number, key) then
             numbers[ffi.string(key.ptr, key.len)] = number
          end
       end
       numbers_of[index] = numbers
-      gathered = bytes <= KNOWN_BYTES_MAX and count or 0
    else
       local kept = new_table(KEPT_MAX, 0)
       for i = 1, KEPT_MAX do kept[i] = false end
       kept_of[index] = kept
    end
-   views.set_side(index, rows, gathered, newest)
-   sides[index].serial = cast(head_pointer, newest).serial -- last, so that a failure is tried again
+end
+
+local function may_gather(rows, count)
+   if count > KNOWN_MAX then return false end
+   local bytes = 0
+   for number = 1, count do bytes = bytes + rows[number].len end
+   return bytes <= KNOWN_BYTES_MAX
+end
+
+--- Take the rows of a table, at the start or after its file was replaced.
+local function renew(index, newest)
+   local head, rows = cast(head_pointer, newest), C.mill_side_rows(newest)
+   numbers_of[index], kept_of[index] = false, false
+   if head.search == BY_KEY then renew_keys(index, newest) end
+   views.set_side(index, rows, may_gather(rows, head.row_count) and head.row_count or 0, newest)
+   sides[index].serial = head.serial -- last, so that a failure is tried again
+end
+
+---@param index integer
+---@return ffi.cdata* rows struct mill_side *
+---@return ffi.cdata* head the same as a struct mill_side_head *
+local function newest_of(index)
+   local side = sides[index]
+   if side.newest == nil then no_rows() end
+   local newest = side.newest[0]
+   local head = cast(head_pointer, newest)
+   if head.serial ~= side.serial then renew(index, newest) end
+   return newest, head
+end
+
+--- What a script gets for an entry: its row, or a new list of its rows.
+---@param index integer
+---@param head ffi.cdata*
+---@param entry integer
+---@return any
+local function value_of(index, head, entry)
+   local firsts = head.firsts
+   if firsts == nil then
+      local view = view_of_row(entry, index)
+      return view -- a tail call would end a trace that begins here
+   end
+   local before = firsts[entry] - 1
+   local count = firsts[entry + 1] - 1 - before
+   local list = new_table(count, 0)
+   for i = 1, count do list[i] = view_of_row(before + i, index) end
+   return list
 end
 
 local handle = {}
 
 function handle.__index(self, key)
    local index = self.tidemill_index_
-   local side = sides[index]
-   if side.newest == nil then no_rows() end
-   local newest = side.newest[0]
-   if cast(head_pointer, newest).serial ~= side.serial then renew(index, newest) end
-   local number
-   if type(key) == "string" then
+   local newest, head = newest_of(index)
+   local number, wrong
+   if key == nil then
+      return nil
+   elseif head.search ~= BY_KEY then
+      number, wrong = find_entry(newest, head, key)
+      if not number then bad_lookup(self, wrong) end
+      if number == 0 then return nil end
+   elseif type(key) == "string" then
       local numbers = numbers_of[index]
       if numbers then
          number = numbers[key] or 0
@@ -130,8 +184,6 @@ function handle.__index(self, key)
       end
    elseif type(key) == "number" then
       number = C.mill_side_find_number(newest, key)
-   elseif key == nil then
-      return nil
    elseif integers.is_one(key) then
       number = C.mill_side_find_integer(newest, integers.to_cell(key))
    else
@@ -141,8 +193,8 @@ function handle.__index(self, key)
       note_miss(index, newest, type(key) == "string")
       return nil
    end
-   local view = view_of_row(number, index)
-   return view -- a tail call would end a trace that begins here
+   local value = value_of(index, head, number)
+   return value
 end
 
 function handle.__newindex()
@@ -175,10 +227,66 @@ function M.bind(pointer, count) bind(pointer, count, views.of_side) end
 --- Attach the Lua state of for_each_batch to the tables.
 function M.bind_rows(pointer, count) bind(pointer, count, views.of_side_rows) end
 
+--- The key that pairs gives with a row.
+---@param names string[] the key's columns
+---@param row any
+---@return any
+local function key_of_row(names, row)
+   if #names == 1 then return row[names[1] == "" and views.fields(row)[1] or names[1]] end
+   local key = {}
+   for i, name in ipairs(names) do key[i] = row[name] end
+   return key
+end
+
+---@param place table a loop's place: {the table's number, its key's columns, the last entry}
+---@return any key, any value
+local function step(place)
+   local index, names, entry = place[1], place[2], place[3] + 1
+   local newest, head = newest_of(index)
+   if entry > C.mill_side_count(newest) then return end
+   place[3] = entry
+   local value = value_of(index, head, entry)
+   if #names == 0 then return entry, value end
+   return key_of_row(names, head.firsts == nil and value or value[1]), value
+end
+
+--- pairs for a table: its entries, in the order of their first rows.
+---@param t ffi.cdata*
+---@return function, table, nil
+function M.pairs(t) return step, { t.tidemill_index_, planned[t].shape.key, 0 }, nil end
+
+--- Have the table searched as a set of networks, for mill.network.
+---@param t ffi.cdata*
+---@return string what tells the table from others
+function M.use_as_networks(t)
+   local shape = planned[t].shape
+   if #shape.key ~= (shape.network and 0 or 1) or shape.from or shape.to then
+      options.fail('mill.network: needs a table with network = "NAME", or one whose key is a '
+         .. "network; this one is read as %s", shapes.usage(shape))
+   end
+   shape.is_key_network = not shape.network
+   return M.name(planned[t])
+end
+
+--- Search a table that use_as_networks has got.
+---@param t ffi.cdata*
+---@param address string
+---@return integer above 0 if a network has the address; -1 if it is not an address
+function M.find_address(t, address)
+   local newest, head = newest_of(t.tidemill_index_)
+   if not head.has_networks then
+      options.fail("mill.network: give it the table above the operator, and keep the result in a "
+         .. "local")
+   end
+   local found = C.mill_side_find_address(newest, 1, address, #address)
+   return found
+end
+
 -- The options of other formats are known too, so that formats.check can name their format.
 local SCHEMA = rooms.group("format")
 SCHEMA.encoding = rooms.group("encoding").encoding
 for name, spec in pairs(rooms.METHODS.mill.table.options) do SCHEMA[name] = spec end
+for name, spec in pairs(shapes.OPTIONS) do SCHEMA[name] = spec end
 SCHEMA.pattern = nil
 
 local function of_file(path, given)
@@ -186,9 +294,8 @@ local function of_file(path, given)
       options.fail("mill.table: the path must be a string, not %s", options.show_path(path))
    end
    local checked = options.check("mill.table", SCHEMA, given)
-   if not checked.key or checked.key == "" or checked.key:find("%z") then
-      options.fail('mill.table: needs key = "NAME", the field that has the key')
-   end
+   local shape = shapes.check(checked)
+   checked.key = shape.key -- with a key, a format refuses a file that lacks one of the columns
    checked.format = checked.format or FORMAT_OF[path:match("%.(%w+)$") or ""]
    if not checked.format then
       options.fail('mill.table: needs format = "csv" or "json" to read %s',
@@ -196,7 +303,7 @@ local function of_file(path, given)
    end
    formats.check("mill.table", checked, true)
    encodings.check("mill.table", checked.encoding)
-   return { path = path, options = checked }
+   return { path = path, options = checked, shape = shape }
 end
 
 local function of_query(place, given, is_test)
@@ -204,11 +311,13 @@ local function of_query(place, given, is_test)
    if is_test and not checked.sample then
       options.fail('mill.table: tests use no database; name a file with rows: sample = "rows.json"')
    elseif is_test then
-      return of_file(checked.sample, { key = checked.key })
+      local of_sample = {}
+      for name in pairs(shapes.OPTIONS) do of_sample[name] = checked[name] end
+      return of_file(checked.sample, of_sample)
    end
    return {
-      path = "the query", settings = settings,
-      options = { format = "json", key = checked.key or "" },
+      path = "the query", settings = settings, options = { format = "json" },
+      shape = shapes.check(checked, true),
    }
 end
 
@@ -222,7 +331,16 @@ function M.make(tables, place, given, is_test)
    local t = (query.is_meant(place, given) and of_query or of_file)(place, given, is_test)
    t.label = ("mill.table at %s"):format((options.where():gsub(": $", "")))
    tables[#tables + 1] = t
-   return handle_type(#tables - 1)
+   local made = handle_type(#tables - 1)
+   planned[made] = t
+   return made
+end
+
+--- What tells a table of the plan from others in a lineage.
+---@param t table
+---@return string
+function M.name(t)
+   return ("%s %s"):format(t.settings and t.settings.query or t.path, shapes.text(t.shape))
 end
 
 --- @return integer the number of the table that a value is, from 1; 0 for any other value
@@ -236,9 +354,9 @@ function M.describe(tables, spelled)
    local list = {}
    for i, t in ipairs(tables) do
       list[i] = formats.describe(t.options, {
-         path = t.path, key = t.options.key, label = t.label, encoding = t.options.encoding,
+         path = t.path, shape = t.shape, label = t.label, encoding = t.options.encoding,
          settings = t.settings, beside = t.beside,
-      }, { reads = { t.options.key }, spelled = spelled })
+      }, { reads = shapes.columns(t.shape), spelled = spelled })
    end
    return list
 end

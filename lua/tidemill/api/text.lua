@@ -26,6 +26,7 @@ end
 ---@param spec table see compile/script.lua
 function M.add(mill, spec)
    mill.regex, mill.network, mill.sha256 = regex.new, networks.new, digests.sha256
+   mill.network_of = networks.network_of
    for name, functions in pairs(codings) do mill[name] = copy(functions) end
    function mill.hmac(key, ...) return (digests.hmac(spec, key, ...)) end
 end

@@ -158,7 +158,7 @@ function M.namer(side_tables)
       local kind = type(value)
       if kind == "cdata" and not numbers.is_exact(value) then
          local t = side_tables[tables.number_of(value)]
-         return t and ("%s %s"):format(t.settings and t.settings.query or t.path, t.options.key)
+         return t and tables.name(t)
       elseif kind == "table" then
          if rawget(value, "with") == records.with then return "mill" end
          return fingerprint.is_ours(value) and "object " .. object_text(value) or nil

@@ -251,6 +251,19 @@ local function print_clock(answer)
    end
 end
 
+---@param tables table[]?
+local function print_tables(tables)
+   for _, t in ipairs(tables or {}) do
+      if t.misencoded > 0 then
+         printing.line(("%s: lines in a wrong encoding: %s"):format(t.table, count(t.misencoded)))
+      end
+      if (t.left_out or 0) > 0 then
+         printing.line(("%s: rows left out, because their key repeats: %s"):format(t.table,
+            count(t.left_out)))
+      end
+   end
+end
+
 local function print_stats(answer)
    printing.line(describe_batch(answer))
    print_clock(answer)
@@ -259,11 +272,7 @@ local function print_stats(answer)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)
    print_tls(answer.tls)
-   for _, t in ipairs(answer.tables or {}) do
-      if t.misencoded > 0 then
-         printing.line(("%s: lines in a wrong encoding: %s"):format(t.table, count(t.misencoded)))
-      end
-   end
+   print_tables(answer.tables)
    for _, e in ipairs(answer.event_times) do print_event_time(e) end
    io.stdout:write("\n")
    printing.columns(operator_rows(answer.operators))

@@ -21,7 +21,7 @@ it("a table has a path, a key, a format and its line", function()
    assert.equal(1, #sides)
    local side = sides[1]
    assert.same({ "a.csv", "id", "csv", "mill.table at job.lua:1" },
-      { side.path, side.key, side.format, side.label })
+      { side.path, side.shape.key[1], side.format, side.label })
    assert.same({ "n" }, side.csv.typed)
    assert.same({}, described "nil")
 end)

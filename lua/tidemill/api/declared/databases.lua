@@ -87,12 +87,9 @@ return {
       query = {
          summary = "A `mill.table` whose rows come from a query.",
          page = "databases.md#a-query-as-a-table",
-         groups = { "database" },
+         groups = { "table_lookup", "database" },
          options = {
             query = { type = "string", help = "A SELECT that gives the rows. It runs read-only." },
-            key = {
-               type = "string", otherwise = "the first column", help = "The column to look up by.",
-            },
             refresh = {
                type = "duration", otherwise = "never",
                help = "The pause before the query runs again. The job keeps running meanwhile, and "
@@ -101,7 +98,7 @@ return {
             sample = {
                type = "string",
                help = "A CSV or JSON file that `tidemill test` reads instead of the database. It "
-                  .. "needs `key`.",
+                  .. "needs `key`, a range or a network.",
             },
          },
       },

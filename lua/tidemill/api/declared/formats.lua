@@ -167,16 +167,14 @@ return {
                { "options" },
             },
             result = "table<tidemill.Value, tidemill.Value>",
-            groups = { "encoding", "typed_fields", "json_input", "csv_input", "query" },
+            groups = {
+               "table_lookup", "encoding", "typed_fields", "json_input", "csv_input", "query",
+            },
             options = {
                format = {
                   type = "choice", "csv", "json",
                   otherwise = "by the file's name: `.csv`, `.json`, `.jsonl`, `.ndjson`",
                   help = "How the file is read.",
-               },
-               key = {
-                  type = "string", otherwise = "a file needs it; of a query, the first column",
-                  help = "The field that holds the key. A row without it is an error.",
                },
             },
             example = 'local ads = mill.table("ads.csv", { key = "ad_id" })',

@@ -153,11 +153,24 @@ return {
          network = {
             summary = "A set of IP addresses.",
             parameters = {
-               { "networks", "string|string[]",
-                  '`"10.0.0.0/8"`, `"2001:db8::/32"`, a single address, or a list of these' },
+               { "networks", "string|string[]|table",
+                  '`"10.0.0.0/8"`, `"2001:db8::/32"`, a single address, a list of these, or a '
+                     .. "`mill.table` of them" },
             },
             result = "tidemill.Network",
             example = 'local office = mill.network { "10.0.0.0/8", "2001:db8::/32" }',
+            page = "text.md#networks",
+         },
+         network_of = {
+            summary = 'The network of an IP address, such as `"192.0.2.0/24"`. It is `nil` if `s` '
+               .. "is not an address.",
+            parameters = {
+               { "s", "string", "an address of IPv4 or IPv6" },
+               { "v4_bits?", "integer", "the length of the prefix for IPv4; 24 without it" },
+               { "v6_bits?", "integer", "the same for IPv6; 64 without it" },
+            },
+            result = "string?",
+            example = 'lines:key_by(function(ip) return mill.network_of(ip, 24, 64) or "none" end)',
             page = "text.md#networks",
          },
          sha256 = {

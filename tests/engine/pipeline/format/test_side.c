@@ -14,6 +14,9 @@
 #include "pipeline/format/side.h"
 #include "testing.h"
 
+static const struct slice id_column = {"id", 2};
+static const struct side_shape by_id = {.key = {&id_column, 1}};
+
 static struct decoder *csv(void)
 {
     return csv_decoder_create(&(struct csv_options){.dialect.separator = ','});
@@ -29,7 +32,8 @@ static struct decoder *typed(void)
 
 static struct mill_side *build(const char *text, struct decoder *decoder, const char *key)
 {
-    struct side_options options = {.key = {key, strlen(key)}, .bytes_max = 64 * MIB};
+    const struct side_shape shape = {.key = {&(struct slice){key, strlen(key)}, 1}};
+    struct side_options options = {.shape = &shape, .bytes_max = 64 * MIB};
     struct mill_side *t = NULL;
     struct error e = {0};
     char *exact = exact_copy(text, strlen(text));
@@ -43,7 +47,7 @@ static struct mill_side *build(const char *text, struct decoder *decoder, const 
 
 static void is_refused(const char *text, struct decoder *decoder, const char *because)
 {
-    struct side_options options = {.key = {"id", 2}, .bytes_max = 64 * MIB};
+    struct side_options options = {.shape = &by_id, .bytes_max = 64 * MIB};
     struct mill_side *t = NULL;
     struct error e = {0};
     char *exact = exact_copy(text, strlen(text));
@@ -57,7 +61,7 @@ static void is_refused(const char *text, struct decoder *decoder, const char *be
 static void a_decoder_refuses_the_whole_text(void **state)
 {
     (void)state;
-    struct side_options options = {.key = {"id", 2}, .bytes_max = 64 * MIB};
+    struct side_options options = {.shape = &by_id, .bytes_max = 64 * MIB};
     struct mill_side *t = NULL;
     struct error e = {0};
     struct decoder *decoder = csv();
@@ -185,7 +189,7 @@ static void many_keys_find_their_rows(void **state)
 static void a_table_has_a_budget(void **state)
 {
     (void)state;
-    struct side_options options = {.key = {"id", 2}, .bytes_max = MIB};
+    struct side_options options = {.shape = &by_id, .bytes_max = MIB};
     struct mill_side *t = NULL;
     struct error e = {0};
     struct buffer b;

@@ -321,7 +321,8 @@ static void side_tables_have_their_paths_and_keys(void **state)
     assert_int_equal(j->graph.side_count, 2);
     assert_string_equal(s[0].path, "a.csv");
     assert_string_equal(s[0].label, "mill.table at job.lua:1");
-    assert_true(slice_is(s[0].key, "id") && s[0].format.format == format_named("csv"));
+    assert_true(slice_is(s[0].shape->key.items[0], "id") &&
+                s[0].format.format == format_named("csv"));
     assert_int_equal(s[0].format.decoding.csv.dialect.separator, ';');
     assert_true(s[1].format.format == format_named("json") && s[1].format.decoding.is_strict);
 }

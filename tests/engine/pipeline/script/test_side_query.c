@@ -3,10 +3,14 @@
 #include "pipeline/script/side_query.h"
 #include "pipeline/script/side_tables.h"
 
+static const struct slice first_column = {"", 0};
+static const struct side_shape by_first = {.key = {&first_column, 1}};
+
 static void new_rows_come_after_a_change(void **state)
 {
     struct database_world *d = *state;
-    struct graph_side graph = {.label = "t", .format.format = format_named("json")};
+    struct graph_side graph = {
+        .label = "t", .shape = &by_first, .format.format = format_named("json")};
     graph.settings =
         *SETTINGS(TEXT("server", "sqlite"), TEXT("file", d->file), TEXT("query", "SELECT * FROM t"),
                   TIMEOUT(60000), {"refresh", SETTING_NUMBER, 1, NULL});
@@ -33,20 +37,22 @@ static void new_rows_come_after_a_change(void **state)
 static void a_text_that_was_forgotten_is_made_of_the_rows(void **state)
 {
     struct database_world *d = *state;
-    struct graph_side side = {
-        .path = "the query", .label = "t", .format.format = format_named("json")};
+    struct graph_side side = {.path = "the query",
+                              .label = "t",
+                              .shape = &by_first,
+                              .format.format = format_named("json")};
     side.settings =
         *SETTINGS(TEXT("server", "sqlite"), TEXT("file", d->file), TEXT("query", "SELECT * FROM t"),
                   TIMEOUT(60000), {"refresh", SETTING_NUMBER, 0, NULL});
     struct graph graph = {.sides = &side, .side_count = 1};
     struct side_tables *tables = NULL;
     struct slice text;
-    assert_sql(d, "CREATE TABLE t AS SELECT 1 AS id UNION SELECT 2", "");
+    assert_sql(d, "CREATE TABLE t AS SELECT 1 AS id UNION ALL VALUES (2), (1)", "");
     assert_int_equal(side_tables_open(&graph, NULL, &tables, &d->error), 0);
     assert_sql(d, "DROP TABLE t", "");
     side_tables_forget_texts(tables);
     assert_true(side_tables_text(tables, 0, &text));
-    assert_true(slice_is(text, "{\"id\":1}\n{\"id\":2}\n"));
+    assert_true(slice_is(text, "{\"id\":1}\n{\"id\":2}\n{\"id\":1}\n"));
     side_tables_close(tables);
 }
 

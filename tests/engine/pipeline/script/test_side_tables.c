@@ -32,6 +32,9 @@ static void put(struct fixture *f, const char *text)
     memory_free(next);
 }
 
+static const struct slice id_column = {"id", 2};
+static const struct side_shape by_id = {.key = {&id_column, 1}};
+
 static int begin(void **state)
 {
     struct fixture *f = memory_zero(1, sizeof *f);
@@ -40,7 +43,7 @@ static int begin(void **state)
     f->side = (struct graph_side){
         .path = f->path,
         .label = "mill.table at job.lua:3",
-        .key = {"id", 2},
+        .shape = &by_id,
         .format = {.format = format_named("csv"), .decoding.csv = {.dialect.separator = ','}}};
     f->graph = (struct graph){.sides = &f->side, .side_count = 1};
     put(f, "id,v\na,1\n");

@@ -23,3 +23,22 @@ it("a wrong network is named", function()
    end
    assert.matches("must be in a list", half.failure(network, "::1", "::2"))
 end)
+
+it("the network of an address has a prefix for each family", function()
+   local network_of = require("tidemill.api.text.networks").network_of
+   assert.equal("192.0.2.0/24", network_of("192.0.2.7"))
+   assert.equal("192.0.0.0/16", network_of("::ffff:192.0.2.7", 16, 128))
+   assert.equal("fe80::/64", network_of("FE80::1%eth0", 16))
+   assert.equal("::/0", network_of("::1", 0, 0))
+   assert.is_nil(network_of("-"))
+   assert.is_nil(network_of(""))
+   assert.equal("mill.network_of: the prefix for IPv4 must be a whole number from 0 to 32, not 64",
+      half.failure(network_of, "::1", 64))
+   assert.matches("for IPv6 must be", half.failure(network_of, "::1", 8, 0.5))
+   assert.matches("must be a string, not nil", half.failure(network_of))
+end)
+
+it("a table with other keys is no set of networks", function()
+   local t = require("tidemill.api.tables").make({}, "a.csv", { key = "site", network = "net" })
+   assert.matches("this one is read as t[{ site, address }]", half.failure(network, t), 1, true)
+end)
