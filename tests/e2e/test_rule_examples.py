@@ -1,7 +1,8 @@
-"""The scripts fraud, slo, devices and funnel on their own data, against plain Python."""
+"""The scripts fraud, slo, devices, funnel and ssh_logins on their own data, against plain Python."""
 import collections
 import csv
 import datetime
+import ipaddress
 import json
 import math
 import re
@@ -11,7 +12,7 @@ import oracle
 from harness import REPOSITORY, check, check_equal, test
 
 SCRIPTS = REPOSITORY / "scripts"
-NAMES = ["fraud", "slo", "devices", "funnel"]
+NAMES = ["fraud", "slo", "devices", "funnel", "ssh_logins"]
 MINUTE = 60000
 
 
@@ -161,3 +162,39 @@ def the_example_funnel_tells_what_became_of_each_view(place):
     check_equal({row[4] for row in wanted}, {"viewed", "abandoned", "bought"}, "outcomes")
     check_rows(place, "funnel", "user product start price outcome", wanted)
     check_equal(sum(n for _, n, _ in rows(place, "sessions")), len(clicks), "clicks in sessions")
+
+
+def ssh_attempts() -> list[tuple[int, bool, str, str]]:
+    """Of the addresses that are not allowed, by time: (time, whether it worked, user, address)."""
+    with open(SCRIPTS / "data/ssh/allow.csv", encoding="utf-8") as file:
+        allowed = [ipaddress.ip_network(row["network"]) for row in csv.DictReader(file)]
+    found = []
+    for words in map(str.split, (SCRIPTS / "data/ssh/auth/auth.log").read_text().splitlines()):
+        if "from" not in words:
+            continue
+        user, _, ip = words[words.index("from") - 1:][:3]
+        if not any(ipaddress.ip_address(ip) in network for network in allowed):
+            ms = int(datetime.datetime.fromisoformat(words[0]).timestamp()) * 1000
+            found += [(ms, "Accepted" in words, user, ip)] * int(words[5] if "repeated" in words
+                                                                 else 1)
+    return sorted(found)
+
+
+@test(sample=0)
+def the_example_ssh_logins_finds_guesses_sprays_and_new_networks(place):
+    run(place, "ssh_logins")
+    attempts, guessed, sprayed, new = ssh_attempts(), [], [], {}
+    for ip, own in grouped(attempts, lambda a: a[3]).items():
+        guessed += [(ip, at) for at, ok, _, _ in own
+                    if ok and sum(at - 10 * MINUTE < a[0] < at and not a[1] for a in own) >= 5]
+        ends = range(own[0][0] // MINUTE * MINUTE, own[-1][0] + 2 * MINUTE, MINUTE)
+        sprayed += [(ip, end) for end in ends
+                    if len({a[2] for a in own if end - 60 * MINUTE <= a[0] < end}) > 20][:1]
+    for at, ok, user, ip in attempts:
+        network = ipaddress.ip_network(ip + ("/64" if ":" in ip else "/24"), strict=False)
+        if ok:
+            new.setdefault((user, network), (user, at))
+    check_equal([len(guessed), len(sprayed), len(new)], [1, 1, 6], "rows")
+    check_rows(place, "guessed", "ip time", guessed)
+    check_rows(place, "sprayed", "ip time", sprayed)
+    check_rows(place, "new", "user time", new.values())

@@ -11,7 +11,7 @@ local INPUTS = {
    devices = "data/devices/", fraud = "data/fraud/", funnel = "data/funnel/", slo = "data/slo/",
    kmeans = "data/points/", logistic_regression = "data/examples/", machines = "data/machines/",
    patients = "data/vitals/", recommend = "data/views/", trades = "data/trades/",
-   stock = "data/stock/", webhook_alerts = "data/requests/",
+   ssh_logins = "data/ssh/", stock = "data/stock/", webhook_alerts = "data/requests/",
    web_traffic = "data/access/", wordcount = "text/", wordcount_stateful = "text/",
 }
 
