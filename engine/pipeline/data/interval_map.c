@@ -57,11 +57,15 @@ static void add_step(struct interval_maps *m, interval_point first, uint32_t val
     m->steps[m->step_count - 1] = (struct interval_step){first, value};
 }
 
-static void add_step_after(struct interval_maps *m, interval_point last, uint32_t value)
+/* End the innermost of the open intervals. @return how many are left */
+static uint32_t close_interval(struct interval_maps *m, const struct interval *sorted,
+                               const uint32_t *open, uint32_t depth)
 {
+    interval_point last = sorted[open[--depth]].last;
     if (last != INTERVAL_POINT_MAX) {
-        add_step(m, last + 1, value);
+        add_step(m, last + 1, depth == 0 ? 0 : sorted[open[depth - 1]].value);
     }
+    return depth;
 }
 
 /* Add the steps of one map. @param open  has room for `count`: the intervals around the point */
@@ -70,16 +74,16 @@ static void flatten(struct interval_maps *m, const struct interval *sorted, uint
 {
     uint32_t depth = 0;
     m->steps[m->step_count++] = (struct interval_step){0, 0};
-    for (uint32_t i = 0; i <= count; i++) {
-        while (depth > 0 && (i == count || sorted[open[depth - 1]].last < sorted[i].first)) {
-            interval_point last = sorted[open[--depth]].last;
-            add_step_after(m, last, depth == 0 ? 0 : sorted[open[depth - 1]].value);
+    for (uint32_t i = 0; i < count; i++) {
+        while (depth > 0 && sorted[open[depth - 1]].last < sorted[i].first) {
+            depth = close_interval(m, sorted, open, depth);
         }
-        if (i < count) {
-            check(depth == 0 || sorted[i].last <= sorted[open[depth - 1]].last);
-            add_step(m, sorted[i].first, sorted[i].value);
-            open[depth++] = i;
-        }
+        check(depth == 0 || sorted[i].last <= sorted[open[depth - 1]].last);
+        add_step(m, sorted[i].first, sorted[i].value);
+        open[depth++] = i;
+    }
+    while (depth > 0) {
+        depth = close_interval(m, sorted, open, depth);
     }
 }
 
