@@ -10,7 +10,7 @@ class Key:
     def __init__(self, key, alert):
         self.key, self.alert, self.rows = key, alert, []
         self.status = "unknown"
-        self.value = self.since = self.last = None
+        self.value = self.since = self.last = self.result = None
 
     def give(self, time, status, **fields):
         self.rows.append(Row(time=time, value={"key": self.key, "status": status, "time": time,
@@ -27,7 +27,7 @@ class Key:
 
     def record(self, row, is_bad, is_clear):
         alert = self.alert
-        self.value, self.last = row.value, row.time
+        self.value, self.last, self.result = row.value, row.time, row
         if self.status in ("unknown", "silent"):
             self.resolve(row.time, "back")
         if self.status == "well" and is_bad:
@@ -42,6 +42,11 @@ class Key:
         alert = self.alert
         if self.status == "unknown":
             return
+        if self.result and time - self.last == alert.slide and self.status in ("pending", "firing"):
+            window = {name: ms + alert.slide for name, ms in self.result.window.items()}
+            for its in alert.judged([Row(self.key, 0, window, time)]):
+                self.record(*its[0])
+            self.result = None
         if time - self.last == alert.forget_after:
             self.resolve(time, "forgotten")
             self.status = "unknown"
@@ -57,6 +62,7 @@ class Key:
 
 class Alert(law_model.Operator):
     """`when` and `clear` are functions of a row. Durations are in ms. What is not given is None."""
+    slide = None  # of the windows before it, if an empty one counts as 0
 
     def judged(self, rows):
         """@return for each key, (row, whether it is bad, whether it is clear) of those that do not fail"""

@@ -5,6 +5,7 @@ A stream's `order` is that of its rows of equal time: known for "all", for those
 records often meet each other and the ends of windows."""
 import math
 import pathlib
+import re
 import random
 
 import alert_model
@@ -341,8 +342,11 @@ def alert(s, r):
                  "forget_after": (silent_after or 0) + r.choice([1, 2, 5, 10]) if r.random() < 0.3 else None}
     options = [*(f"{name} = {s.function(f.lua, True)}" for name, f in functions.items() if f),
                *(f'{name} = "{ms}ms"' for name, ms in durations.items() if ms is not None)]
+    counts = re.fullmatch(r'(?:tumbling\(|sliding\("\d+ms", )"(\d+)ms", \{  \}\):'
+                          r"(?:count\(\)|(?:count|approx)_distinct\([^:]*)", s.call)
+    slide = int(counts[1]) if counts and not (silent_after or durations["forget_after"]) else None
     s = s.then(f"alert {{ {', '.join(options)} }}",
-               lambda *i: alert_model.Alert(*i, **functions, **durations),
+               lambda *i: alert_model.Alert(*i, **functions, **durations, slide=slide),
                kind="records", number=False, order="none", **SHUFFLED)
     if r.random() < 0.6:
         return by_own_key(s) if r.random() < 0.5 else s

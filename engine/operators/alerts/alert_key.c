@@ -1,6 +1,7 @@
 #include "operators/alerts/alert_key.h"
 
 #include "base/check.h"
+#include "pipeline/data/msgpack_short.h"
 
 static uint64_t smaller(uint64_t a, uint64_t b)
 {
@@ -19,7 +20,7 @@ static void tell(struct alert_key *k, struct alert_row row, struct alert_rows *r
 static void become(struct alert_key *k, enum alert_status status)
 {
     k->status = status;
-    k->is_between = false;
+    k->is_between = k->is_clearing = false;
     k->bad = (struct alert_sample){.verdict = VERDICT_FAILED};
 }
 
@@ -59,7 +60,7 @@ static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uin
 
 static uint64_t forget_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->forget_ms > 0 ? k->last_ms + r->forget_ms : ALERT_NEVER;
+    return r->forget_ms > 0 && !k->is_listed ? k->last_ms + r->forget_ms : ALERT_NEVER;
 }
 
 static uint64_t silence_due(const struct alert_key *k, const struct alert_rules *r)
@@ -67,17 +68,55 @@ static uint64_t silence_due(const struct alert_key *k, const struct alert_rules 
     return r->silent_ms > 0 && k->status != ALERT_SILENT ? k->last_ms + r->silent_ms : ALERT_NEVER;
 }
 
+static uint64_t clear_due(const struct alert_key *k, const struct alert_rules *r)
+{
+    return k->is_clearing ? k->good_ms + r->clear_ms : ALERT_NEVER;
+}
+
+/* One empty window is enough: those after it have the same value. */
+static uint64_t window_due(const struct alert_key *k, const struct alert_rules *r)
+{
+    bool is_bad = k->status == ALERT_PENDING || k->status == ALERT_FIRING;
+    bool has_result = k->latest.end_ms != 0 && !k->latest.is_filled;
+    return r->slide_ms > 0 && is_bad && has_result ? k->last_ms + r->slide_ms : ALERT_NEVER;
+}
+
+/* The next deadline that neither hold nor repeat_every sets. */
+static uint64_t end_due(const struct alert_key *k, const struct alert_rules *r)
+{
+    return smaller(smaller(forget_due(k, r), silence_due(k, r)),
+                   smaller(clear_due(k, r), window_due(k, r)));
+}
+
 uint64_t alert_due(const struct alert_key *k, const struct alert_rules *r)
 {
     if (k->status == ALERT_UNKNOWN) {
         return ALERT_NEVER;
     }
-    uint64_t due_ms = smaller(forget_due(k, r), silence_due(k, r));
+    uint64_t due_ms = end_due(k, r);
     if (k->status == ALERT_PENDING) {
         return smaller(due_ms, k->since_ms + r->hold_ms);
     }
     bool repeats = r->repeat_ms > 0 && alert_is_active(k->status);
     return repeats ? smaller(due_ms, k->told_ms + r->repeat_ms) : due_ms;
+}
+
+bool alert_misses_window(const struct alert_key *k, const struct alert_rules *r)
+{
+    return window_due(k, r) != ALERT_NEVER && window_due(k, r) == alert_due(k, r);
+}
+
+void alert_await(struct alert_key *k, uint64_t time_ms)
+{
+    check(k->status == ALERT_UNKNOWN);
+    *k = (struct alert_key){
+        .status = ALERT_WELL,
+        .last_ms = time_ms,
+        .since_ms = time_ms,
+        .latest.value = MSGPACK_NIL_VALUE,
+        .is_listed = true,
+        .is_awaited = true,
+    };
 }
 
 void alert_forget(struct alert_key *k, enum alert_cause cause, uint64_t time_ms,
@@ -93,7 +132,7 @@ void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t tim
                   struct alert_rows *rows)
 {
     uint64_t due_ms = alert_due(k, r);
-    check(due_ms <= time_ms && due_ms != ALERT_NEVER);
+    check(due_ms <= time_ms && due_ms != ALERT_NEVER && !alert_misses_window(k, r));
     struct alert_row row = {.status = k->status, .time_ms = time_ms};
     if (due_ms == forget_due(k, r)) {
         alert_forget(k, CAUSE_FORGOTTEN, time_ms, rows);
@@ -103,6 +142,9 @@ void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t tim
         become(k, ALERT_SILENT);
         k->since_ms = k->last_ms;
         tell(k, row, rows);
+    } else if (due_ms == clear_due(k, r)) {
+        resolve(k, CAUSE_CLEARED, time_ms, rows);
+        k->status = r->silent_ms == 0 ? ALERT_UNKNOWN : ALERT_WELL;
     } else if (k->status == ALERT_PENDING) {
         fire(k, time_ms, rows);
     } else {
@@ -113,7 +155,7 @@ void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t tim
 
 void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64_t until_ms)
 {
-    until_ms = smaller(until_ms, smaller(forget_due(k, r), silence_due(k, r)));
+    until_ms = smaller(until_ms, end_due(k, r));
     if (r->repeat_ms > 0 && until_ms > k->told_ms) {
         k->told_ms += (until_ms - 1 - k->told_ms) / r->repeat_ms * r->repeat_ms;
     }
@@ -124,7 +166,7 @@ void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64
 void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                 const struct alert_sample *s, struct alert_rows *rows)
 {
-    if (k->status == ALERT_FIRING && s->verdict == VERDICT_BETWEEN && !k->is_between) {
+    if (k->status == ALERT_FIRING && s->verdict != VERDICT_BAD && !k->is_between) {
         k->is_between = true;
         k->bad = k->latest;
     } else if (k->status == ALERT_FIRING && s->verdict == VERDICT_BAD) {
@@ -132,12 +174,15 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
     }
     k->latest = *s;
     k->last_ms = time_ms;
+    k->is_awaited = false;
     /* Time goes back after --reset-time, and after a record that was ahead at the end of a run. */
     k->since_ms = smaller(k->since_ms, time_ms);
     k->told_ms = smaller(k->told_ms, time_ms);
+    k->good_ms = k->is_clearing ? smaller(k->good_ms, time_ms) : time_ms;
+    k->is_clearing = k->status == ALERT_FIRING && s->verdict == VERDICT_GOOD;
     if (k->status == ALERT_SILENT) {
         resolve(k, CAUSE_BACK, time_ms, rows);
-    } else if (k->status == ALERT_FIRING && s->verdict == VERDICT_GOOD) {
+    } else if (k->is_clearing && r->clear_ms == 0) {
         resolve(k, CAUSE_CLEARED, time_ms, rows);
     }
     if (k->status != ALERT_FIRING) {
@@ -152,9 +197,10 @@ bool alert_stays_silent(const struct alert_key *k, const struct alert_rules *r, 
     return k->status == ALERT_SILENT && r->silent_ms > 0 && k->last_ms + r->silent_ms <= time_ms;
 }
 
-static bool has_condition(const struct alert_key *k)
+static bool has_condition(const struct alert_key *k, const struct alert_rules *r)
 {
-    if (k->latest.verdict != VERDICT_BETWEEN) {
+    bool waits = k->is_clearing && r->clear_ms > 0 && k->latest.verdict == VERDICT_GOOD;
+    if (k->latest.verdict != VERDICT_BETWEEN && !waits) {
         return k->latest.verdict != VERDICT_GOOD;
     }
     return k->is_between && (k->bad.verdict == VERDICT_BAD || k->bad.verdict == VERDICT_FAILED);
@@ -166,11 +212,13 @@ void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_
     if (k->status == ALERT_UNKNOWN || alert_stays_silent(k, r, time_ms)) {
         return;
     }
-    bool goes_on = k->status == ALERT_FIRING && has_condition(k);
+    k->latest.verdict = k->is_awaited ? VERDICT_GOOD : k->latest.verdict;
+    bool goes_on = k->status == ALERT_FIRING && has_condition(k, r);
     if (goes_on && k->since_ms + r->hold_ms <= time_ms) {
         if (k->latest.verdict == VERDICT_BAD) {
             become(k, ALERT_FIRING);
         }
+        k->is_clearing = k->is_clearing && k->latest.verdict != VERDICT_BETWEEN;
         return;
     }
     if (alert_is_active(k->status)) {

@@ -2,8 +2,10 @@
  * The state machine of one key of an alert. docs/reference/operators/alerts.md has the rules as
  * tables.
  *
- *     well ──bad──► pending ──hold──► firing ──good──► well
+ *     well ──bad──► pending ──hold──► firing ──good, for clear_hold──► well
  *     well, pending, firing ──silent_after──► silent ──any record──► well
+ *
+ * A key of the option `keys` is *listed*. Until it has a record, it is well and *awaited*.
  *
  * Times are in ms, of event time or of the steady clock.
  *
@@ -43,15 +45,18 @@ enum alert_cause {
     CAUSE_FORGOTTEN = 3,
     CAUSE_CHANGED = 4,
     CAUSE_REPEATED = 5,
-    CAUSE_WITHDRAWN = 6
+    CAUSE_WITHDRAWN = 6,
+    CAUSE_UNLISTED = 7
 };
 
 /** 0: the script does not have the option. */
 struct alert_rules {
     uint64_t hold_ms;
+    uint64_t clear_ms;
     uint64_t silent_ms;
     uint64_t repeat_ms;
     uint64_t forget_ms;
+    uint64_t slide_ms; /**< of the windows before, if one without a result stands for 0 */
 };
 
 /** A value of a key. */
@@ -65,11 +70,15 @@ struct alert_sample {
 
 struct alert_key {
     enum alert_status status;
-    uint64_t last_ms;  /**< of its latest record */
+    uint64_t last_ms;  /**< of its latest record; or since when it is awaited */
     uint64_t since_ms; /**< as in rows; of a pending key, too */
     uint64_t told_ms;  /**< of its latest row */
+    uint64_t good_ms;  /**< with is_clearing: of the first record in the run of good ones */
     struct alert_sample latest;
-    bool is_between; /**< the key fires only because `clear` is false */
+    bool is_listed;
+    bool is_awaited;  /**< `latest` is nil, and no function may get it */
+    bool is_clearing; /**< the key fires, and waits for the end of clear_hold */
+    bool is_between;  /**< the key fires though `when` is false */
     /** With is_between: the latest bad value, unless that is too large to keep. */
     struct alert_sample bad;
 };
@@ -96,6 +105,13 @@ static inline bool alert_is_active(enum alert_status status)
 /** Returns the time of the key's next deadline, or ALERT_NEVER. */
 uint64_t alert_due(const struct alert_key *k, const struct alert_rules *r);
 
+/** Whether the key's next deadline is that of a window without a result. Then the caller must not
+ *  call alert_do_due, but give that window's sample to alert_take. */
+bool alert_misses_window(const struct alert_key *k, const struct alert_rules *r);
+
+/** Make an unknown key a listed one, whose silence counts from `time_ms`. */
+void alert_await(struct alert_key *k, uint64_t time_ms);
+
 /* Each of the next four functions is one step of the state machine, and appends its rows. */
 
 /** Apply the key's next deadline. @param time_ms  when it happens: alert_due or later */
@@ -106,7 +122,7 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
                 const struct alert_sample *s, struct alert_rows *rows);
 /**
  * Apply changed rules or functions. The key's samples must have the new functions' verdicts.
- * @param time_ms  not before any of the key's times
+ * @param time_ms  not before any of the key's records and rows
  */
 void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                        struct alert_rows *rows);

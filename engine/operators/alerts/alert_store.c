@@ -8,9 +8,19 @@
 #include "pipeline/stage/shard.h"
 #include "pipeline/state/keys.h"
 
-enum { IS_BY_CLOCK = 1, IS_BETWEEN = 2, HAS_BAD = 4, HAS_WINDOWS = 8, FLAGS_END = 16 };
+enum {
+    IS_BY_CLOCK = 1,
+    IS_BETWEEN = 2,
+    HAS_BAD = 4,
+    HAS_WINDOWS = 8,
+    IS_LISTED = 16,
+    IS_AWAITED = 32,
+    IS_CLEARING = 64,
+    FLAGS_END = 128
+};
 
 #define NOTE_NUMBERS      8
+#define NOTE_BYTES        (NOTE_NUMBERS * sizeof(uint64_t))
 #define LIST_HEADER_BYTES (STATE_KEY_HEADER_BYTES + sizeof(uint64_t))
 
 static int damaged(struct error *e)
@@ -42,11 +52,15 @@ int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e)
         return damaged(e);
     }
     s->key.is_between = (flags & IS_BETWEEN) != 0;
+    s->key.is_listed = (flags & IS_LISTED) != 0;
+    s->key.is_awaited = (flags & IS_AWAITED) != 0;
+    s->key.is_clearing = (flags & IS_CLEARING) != 0;
     s->key.last_ms = reader_u64(&in);
     s->key.since_ms = reader_u64(&in);
     s->key.told_ms = reader_u64(&in);
     s->indexed_ms = reader_u64(&in);
     s->offset_ms = s->is_by_clock ? (int64_t)reader_u64(&in) : 0;
+    s->key.good_ms = s->key.is_clearing ? reader_u64(&in) : 0;
     bool is_whole = read_sample(&in, flags, &s->key.latest) &&
                     ((flags & HAS_BAD) == 0 || read_sample(&in, flags, &s->key.bad));
     return is_whole && !in.failed && reader_left(&in) == 0 ? 0 : damaged(e);
@@ -69,7 +83,8 @@ void alert_state_write(const struct alert_state *s, struct buffer *into)
     bool has_bad = k->bad.value.size > 0 &&
                    k->bad.value.size + k->latest.value.size <= LIMIT_STATE_VALUE_BYTES_MAX;
     int flags = (s->is_by_clock ? IS_BY_CLOCK : 0) | (k->is_between ? IS_BETWEEN : 0) |
-                (has_bad ? HAS_BAD : 0) |
+                (has_bad ? HAS_BAD : 0) | (k->is_listed ? IS_LISTED : 0) |
+                (k->is_awaited ? IS_AWAITED : 0) | (k->is_clearing ? IS_CLEARING : 0) |
                 (k->latest.end_ms != 0 || k->bad.end_ms != 0 ? HAS_WINDOWS : 0);
     char head[2 + 5 * sizeof(uint64_t)] = {(char)k->status, (char)flags};
     const uint64_t numbers[] = {k->last_ms, k->since_ms, k->told_ms, s->indexed_ms,
@@ -79,6 +94,7 @@ void alert_state_write(const struct alert_state *s, struct buffer *into)
     }
     buffer_clear(into);
     int rc = buffer_append(into, head, sizeof head - (s->is_by_clock ? 0 : sizeof(uint64_t)));
+    rc = rc == 0 && k->is_clearing ? bytes_add_u64(into, k->good_ms) : rc;
     rc = rc == 0 ? add_sample(into, flags, &k->latest) : rc;
     rc = rc == 0 && has_bad ? add_sample(into, flags, &k->bad) : rc;
     check(rc == 0);
@@ -105,13 +121,16 @@ void alert_state_show(const struct stage_shown *shown, struct buffer *into)
         mill_pack_nil(into);
         return;
     }
-    bool has_since = s.key.status != ALERT_WELL;
-    mill_pack_map(into, 3u + has_since);
+    bool has_since = s.key.status != ALERT_WELL || s.key.is_awaited;
+    mill_pack_map(into, (s.key.is_awaited ? 1u : 3u) + has_since);
     pack_word(into, "status");
     pack_word(into, name_of(s.key.status));
     if (has_since) {
         pack_word(into, "since");
         mill_pack_number(into, (double)((int64_t)s.key.since_ms + s.offset_ms));
+    }
+    if (s.key.is_awaited) {
+        return;
     }
     pack_word(into, "last");
     mill_pack_number(into, (double)((int64_t)s.key.last_ms + s.offset_ms));
@@ -147,9 +166,10 @@ int alert_note_read(struct store *store, uint16_t operator_number, uint32_t shar
     *n = (struct alert_note){0};
     shard_header(key, operator_number, shard);
     int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
-    if (rc != 0 || value.size != NOTE_NUMBERS * sizeof(uint64_t)) {
+    if (rc != 0 || (value.size != NOTE_BYTES && value.size != NOTE_BYTES + 1)) {
         return rc == MILL_ENOENT ? 0 : rc != 0 ? rc : damaged(e);
     }
+    n->waits = value.size > NOTE_BYTES;
     numbers_of(n, numbers);
     for (size_t i = 0; i < NOTE_NUMBERS; i++) {
         *numbers[i] = bytes_get_u64(value.data + i * sizeof(uint64_t));
@@ -161,7 +181,7 @@ void alert_note_write(struct store_batch *batch, uint16_t operator_number, uint3
                       const struct alert_note *n)
 {
     char key[STATE_KEY_HEADER_BYTES];
-    char value[NOTE_NUMBERS * sizeof(uint64_t)];
+    char value[NOTE_BYTES + 1] = {[NOTE_BYTES] = 1};
     uint64_t *numbers[NOTE_NUMBERS];
     struct alert_note copy = *n;
     numbers_of(&copy, numbers);
@@ -170,7 +190,7 @@ void alert_note_write(struct store_batch *batch, uint16_t operator_number, uint3
     }
     shard_header(key, operator_number, shard);
     store_batch_put(batch, STORE_STATE, (struct slice){key, sizeof key},
-                    (struct slice){value, sizeof value});
+                    (struct slice){value, NOTE_BYTES + n->waits});
 }
 
 struct alert_counts alert_count(struct store *store, uint16_t operator_number, uint32_t shards)

@@ -2,14 +2,15 @@
  * The stored form of an alert (pipeline/state/keys.h).
  *
  *     a key      status u8, flags u8, last u64, since u64, told u64, indexed u64, [offset u64],
- *                the latest sample, [the latest bad sample]
+ *                [good u64], the latest sample, [the latest bad sample]
  *     flags      1: its times are the steady clock's, and the offset follows; 2: is_between;
- *                4: the bad sample follows; 8: the samples have windows
+ *                4: the bad sample follows; 8: the samples have windows; 16: is_listed;
+ *                32: is_awaited; 64: is_clearing, and `good` follows
  *     a sample   [start u64, end u64, is_filled u8], msgpack as a string
  *     the list   of a shard: an empty entry for each key that fires or is silent, by its `since`
  *     a note     of a shard, u64 each: a hash of the script that judged its keys; the number of its
  *                keys, and of those that are pending, firing, silent; the number of its rows so far
- *                that were firing, silent, resolved
+ *                that were firing, silent, resolved. Then a byte 1 if it waits for the first record
  *
  * With the list and the note, counting or listing the keys that fire does not read all keys.
  *
@@ -60,13 +61,14 @@ struct alert_state {
 int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e);
 /** @param into  is cleared; it must have room for ALERT_STATE_BYTES_MAX */
 void alert_state_write(const struct alert_state *s, struct buffer *into);
-/** Append what people see: {status, since, last, value}. */
+/** Append what people see: {status, since, last, value}; of an awaited key, {status, since}. */
 void alert_state_show(const struct stage_shown *shown, struct buffer *into);
 
 struct alert_note {
     uint64_t judged_by; /**< a hash of the script, and of what it reads */
     uint64_t keys;
     struct alert_counts counts;
+    bool waits; /**< listed keys have no state yet, since the first record's time is not known */
 };
 
 /** Read a shard's note; all zeros if there is no note. @return 0, MILL_ECORRUPT, MILL_EIO */

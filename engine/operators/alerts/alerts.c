@@ -9,6 +9,9 @@
  * A verdict depends on no state, so one loop judges many values at once, and a value for which a
  * function fails is just left out.
  *
+ * The keys of the option `keys` (alert_roster.h) are read only after a change. Each gets a state
+ * then, and keeps it while it is listed.
+ *
  * A key's entry by time is at or before the key's next deadline. The entry moves later only when it
  * is due, so a key that is never silent writes one entry per silent_after.
  */
@@ -20,6 +23,7 @@
 #include "base/text.h"
 #include "operators/alerts/alert_form.h"
 #include "operators/alerts/alert_question.h"
+#include "operators/alerts/alert_roster.h"
 #include "operators/alerts/alert_store.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
@@ -76,6 +80,9 @@ struct alerts {
     bool has_states; /* in the store */
     bool is_changed; /* all keys are judged again */
     struct alert_note note;
+    bool has_roster;
+    struct alert_roster roster; /* with is_changed */
+    uint64_t listed_ms;         /* from when keys without a time of their own are awaited */
     struct mill_shuffle own;
     uint64_t reached_ms; /* the least watermark that agrees with what has happened */
 
@@ -132,7 +139,10 @@ static struct moment moment_of(const struct graph_stage *stage, const struct sta
 
 static uint64_t judged_by(const struct graph_stage *stage, const struct stage_task *t)
 {
-    return t->script_hash + (settings_flag(&stage->settings, "has_when") ? t->tables_hash : 0);
+    const struct settings *s = &stage->settings;
+    bool reads_tables = settings_flag(s, "has_when") || settings_count_or_zero(s, "keys_table") > 0;
+    return t->script_hash + (reads_tables ? t->tables_hash : 0) +
+           settings_count_or_zero(s, "keys_hash") + settings_count_or_zero(s, "slide_ms");
 }
 
 /* The last changing row of a key has gone. */
@@ -177,7 +187,15 @@ static int ask(struct alerts *a, struct watched *w, struct alert_sample *s, stru
 
 static uint64_t time_of_change(const struct alerts *a, const struct alert_key *k)
 {
-    return larger(a->at.now_ms, larger(k->last_ms, k->told_ms));
+    return larger(a->at.now_ms, larger(k->is_awaited ? 0 : k->last_ms, k->told_ms));
+}
+
+/* Without the option `keys`, a key that has sent is watched like any other. */
+static bool is_unlisted(const struct alerts *a, const struct watched *w)
+{
+    const struct alert_key *k = &w->state.key;
+    return a->has_roster ? k->is_listed && alert_roster_find(&a->roster, w->key) == 0
+                         : k->is_awaited;
 }
 
 static bool has_other_times(const struct alerts *a, const struct watched *w)
@@ -188,7 +206,7 @@ static bool has_other_times(const struct alerts *a, const struct watched *w)
 static int ask_again(struct alerts *a, struct watched *w, struct error *e)
 {
     struct alert_key *k = &w->state.key;
-    if (k->status == ALERT_UNKNOWN || has_other_times(a, w) ||
+    if (k->status == ALERT_UNKNOWN || k->is_awaited || has_other_times(a, w) || is_unlisted(a, w) ||
         alert_stays_silent(k, &a->rules, time_of_change(a, k))) {
         return 0;
     }
@@ -254,6 +272,29 @@ static void warn_of_repeats(const struct alerts *a)
                   label, LIMIT_ALERT_REPEATS);
 }
 
+/* The window after the key's latest one has no result, so its count is 0. Few keys come here, so
+ * the verdict is not asked for in advance. */
+static int take_empty_window(struct alerts *a, struct watched *w, uint64_t time_ms,
+                             struct alert_rows *rows, struct error *e)
+{
+    struct alert_key *k = &w->state.key;
+    struct alert_sample zero = {
+        .value = {"\0", 1},
+        .start_ms = k->latest.start_ms + (int64_t)a->rules.slide_ms,
+        .end_ms = k->latest.end_ms + (int64_t)a->rules.slide_ms,
+        .is_filled = true,
+    };
+    int rc = stage_chunk_flush(a->c, e);
+    rc = rc == 0 ? ask(a, w, &zero, e) : rc;
+    rc = rc == 0 ? run_verdicts(a, e) : rc;
+    if (zero.verdict == VERDICT_FAILED) {
+        k->latest.is_filled = true; /* so that it is not asked for again */
+    } else {
+        alert_take(k, &a->rules, time_ms, &zero, rows);
+    }
+    return rc;
+}
+
 /* Apply the key's deadlines before `until_ms`. @param earliest_ms  overdue deadlines happen then */
 static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uint64_t earliest_ms,
                      struct error *e)
@@ -264,16 +305,48 @@ static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uin
     for (uint64_t due_ms; rc == 0 && (due_ms = alert_due(k, &a->rules)) < until_ms;) {
         struct alert_rows rows;
         rows.count = 0;
-        alert_do_due(k, &a->rules, larger(due_ms, earliest_ms), &rows);
+        if (alert_misses_window(k, &a->rules)) {
+            rc = take_empty_window(a, w, larger(due_ms, earliest_ms), &rows, e);
+        } else {
+            alert_do_due(k, &a->rules, larger(due_ms, earliest_ms), &rows);
+        }
         a->reached_ms = larger(a->reached_ms, due_ms + 1);
         repeats += rows.count > 0 && rows.items[0].cause == CAUSE_REPEATED;
         if (repeats >= LIMIT_ALERT_REPEATS && alert_due(k, &a->rules) < until_ms) {
             alert_skip_repeats(k, &a->rules, until_ms);
             warn_of_repeats(a);
         }
-        rc = give(a, w, &rows, e);
+        rc = rc == 0 ? give(a, w, &rows, e) : rc;
     }
     return rc;
+}
+
+static int follow_roster(struct alerts *a, struct watched *w, struct error *e)
+{
+    struct alert_key *k = &w->state.key;
+    uint32_t number = alert_roster_find(&a->roster, w->key);
+    k->is_listed = number > 0;
+    if (number == 0) {
+        alert_roster_check_kind(&a->roster, a->c, w->key);
+        return 0;
+    }
+    uint64_t own_ms = a->roster.since_ms[number];
+    bool has_own = own_ms < ROSTER_WRONG_TIME;
+    uint64_t from_ms = has_own ? not_negative((int64_t)own_ms - a->at.offset_ms) : a->listed_ms;
+    if (k->is_awaited && has_own && from_ms > k->last_ms) {
+        k->last_ms = from_ms;
+    }
+    if (k->status != ALERT_UNKNOWN || from_ms == ALERT_NEVER) {
+        return 0;
+    }
+    alert_await(k, from_ms);
+    return own_ms != ROSTER_WRONG_TIME
+               ? 0
+               : dead_letter_of_key(a->c->h, a->c->task->stage, w->key,
+                                    "the column of keys_since has no time for this key, so it "
+                                    "counts as empty; write a time such as 2024-05-01T12:00:00Z, "
+                                    "or give the column the type \"time\"",
+                                    e);
 }
 
 static int follow_change(struct alerts *a, struct watched *w, struct error *e)
@@ -284,11 +357,13 @@ static int follow_change(struct alerts *a, struct watched *w, struct error *e)
         /* Keep the `since` that its rows showed. */
         k->since_ms += (uint64_t)(w->state.offset_ms - a->at.offset_ms);
         alert_forget(k, CAUSE_CHANGED, a->at.now_ms > 0 ? a->at.now_ms : k->since_ms, &rows);
-        return give(a, w, &rows, e);
+    } else if (is_unlisted(a, w)) {
+        alert_forget(k, CAUSE_UNLISTED, time_of_change(a, k), &rows);
     }
+    int rc = follow_roster(a, w, e);
     uint64_t time_ms = time_of_change(a, k);
     alert_judge_again(k, &a->rules, time_ms, &rows);
-    int rc = give(a, w, &rows, e);
+    rc = rc == 0 ? give(a, w, &rows, e) : rc;
     return rc == 0 && !a->at.is_by_clock ? pass_time(a, w, time_ms, time_ms, e) : rc;
 }
 
@@ -303,7 +378,11 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
         }
         rc = a->at.is_by_clock ? 0 : pass_time(a, w, r->time_ms, 0, e);
         if (is_withdrawal(r)) {
+            bool is_listed = w->state.key.is_listed;
             alert_forget(&w->state.key, CAUSE_WITHDRAWN, r->time_ms, &rows);
+            if (is_listed) {
+                alert_await(&w->state.key, r->time_ms);
+            }
         } else {
             alert_take(&w->state.key, &a->rules, r->time_ms, &r->sample, &rows);
         }
@@ -511,6 +590,48 @@ static int mark_all(struct alerts *a, struct error *e)
         rc = shard_mark(&a->own, scan.key, 0, STORED_KEY, e);
     }
     state_scan_close(&scan);
+    for (uint32_t i = 1; i <= a->roster.keys.count && rc == 0; i++) {
+        const struct keyset_key *key = &a->roster.keys.keys[i];
+        rc = shard_mark(&a->own, (struct slice){key->bytes, key->size}, 0, STORED_KEY, e);
+    }
+    return rc;
+}
+
+/*
+ * Before event time has begun, listed keys are awaited from the alert's earliest record, since the
+ * first watermark depends on the batches. All shards find that record in the same epoch: the first
+ * in which it is due. A shard of a cluster sees only its own records, and may never get one.
+ */
+static int find_beginning(struct alerts *a, struct error *e)
+{
+    const struct stage_task *t = a->c->task;
+    bool is_alone = !settings_flag(&a->c->stage->settings, "is_in_cluster");
+    uint64_t first_ms = a->at.held_ms;
+    int rc = first_ms == 0 ? 0
+                           : alert_find_first_time(t, is_alone ? SHARDS_ALL : 1u << t->shard,
+                                                   a->at.held_ms, &first_ms, e);
+    a->note.waits = first_ms == a->at.held_ms && (is_alone || a->at.due_ms == 0);
+    a->listed_ms = a->note.waits ? ALERT_NEVER
+                   : is_alone    ? first_ms
+                                 : smaller(first_ms, a->at.due_ms);
+    return rc;
+}
+
+/* @param waited  in the epoch before */
+static int read_roster(struct alerts *a, bool waited, struct error *e)
+{
+    bool was_changed = a->is_changed;
+    if (was_changed) {
+        alert_roster_read(&a->roster, a->c);
+    }
+    a->listed_ms = a->at.now_ms;
+    bool is_early =
+        was_changed ? a->roster.lacks_times && (waited || a->at.earliest_ms == 0) : waited;
+    int rc = is_early && !a->at.is_by_clock ? find_beginning(a, e) : 0;
+    if (!was_changed && waited && !a->note.waits) {
+        a->is_changed = true;
+        alert_roster_read(&a->roster, a->c);
+    }
     return rc;
 }
 
@@ -540,14 +661,16 @@ static int run_shard(struct alerts *a, struct error *e)
     int rc = alert_note_read(t->store, t->operator_number, t->shard, &a->note, e);
     struct alert_note stored = a->note;
     a->note.judged_by = judged_by(a->c->stage, t);
-    a->is_changed = stored.keys > 0 && stored.judged_by != a->note.judged_by;
+    a->note.waits = false;
+    a->is_changed = (stored.keys > 0 || a->has_roster) && stored.judged_by != a->note.judged_by;
     a->has_states = stored.keys > 0;
+    rc = rc == 0 && a->has_roster ? read_roster(a, stored.waits, e) : rc;
     rc = rc == 0 && a->is_changed ? mark_all(a, e) : rc;
     if (rc == 0 && a->has_states && a->at.due_ms > 0) {
         rc = shard_mark_due(t, a->at.due_ms, &a->own, STORED_KEY, e);
     }
     rc = rc == 0 ? run_records(a, e) : rc;
-    bool is_same = !a->is_changed && stored.keys == a->note.keys &&
+    bool is_same = !a->is_changed && stored.keys == a->note.keys && stored.waits == a->note.waits &&
                    memcmp(&stored.counts, &a->note.counts, sizeof stored.counts) == 0;
     if (rc != 0 || is_same) {
         return rc;
@@ -566,11 +689,14 @@ static int run(struct stage_chunk *c, struct error *e)
     struct alerts a = {
         .c = c,
         .rules = {.hold_ms = settings_count_or_zero(s, "hold_ms"),
+                  .clear_ms = settings_count_or_zero(s, "clear_ms"),
                   .silent_ms = settings_count_or_zero(s, "silent_ms"),
                   .repeat_ms = settings_count_or_zero(s, "repeat_ms"),
-                  .forget_ms = settings_count_or_zero(s, "forget_ms")},
+                  .forget_ms = settings_count_or_zero(s, "forget_ms"),
+                  .slide_ms = settings_count_or_zero(s, "slide_ms")},
         .at = moment_of(c->stage, c->task),
         .has_when = settings_flag(s, "has_when"),
+        .has_roster = alert_has_roster(c->stage),
         .keys = memory_alloc(KEYS_MAX * sizeof *a.keys),
         .records = memory_alloc(RECORDS_MAX * sizeof *a.records),
         .value.max = ALERT_STATE_BYTES_MAX,
@@ -585,6 +711,7 @@ static int run(struct stage_chunk *c, struct error *e)
     if (!a.at.is_by_clock && a.reached_ms > 0 && (int64_t)a.reached_ms > *end_ms) {
         *end_ms = (int64_t)a.reached_ms;
     }
+    alert_roster_deinit(&a.roster);
     shuffle_deinit(&a.own);
     state_lookup_deinit(&a.lookup);
     arena_deinit(&a.arena);
@@ -600,10 +727,14 @@ static int run(struct stage_chunk *c, struct error *e)
 
 static bool has_change(const struct graph_stage *stage, const struct stage_task *t)
 {
+    bool has_roster = alert_has_roster(stage);
+    bool has_begun =
+        settings_flag(&stage->settings, "is_in_cluster") && moment_of(stage, t).due_ms > 0;
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         struct alert_note n;
         if (alert_note_read(t->store, t->operator_number, shard, &n, NULL) != 0 ||
-            (n.keys > 0 && n.judged_by != judged_by(stage, t))) {
+            ((n.keys > 0 || has_roster) && n.judged_by != judged_by(stage, t)) ||
+            (n.waits && has_begun)) {
             return true; /* the stage's run hits the same error and reports it */
         }
     }

@@ -125,3 +125,13 @@ bool key_of_msgpack(struct slice value, struct buffer *into)
 {
     return add_element(value, false, into);
 }
+
+bool key_add_at(struct buffer *key, const struct mill_cursor *c, bool in_array)
+{
+    if (!cell_is_near(&c->value)) {
+        return key_add_cell(key, &c->value, in_array);
+    }
+    OWNED_BUFFER packed = {.max = LIMIT_KEY_BYTES_MAX};
+    mill_pack_exact_at(&packed, c);
+    return add_exact(buffer_slice(&packed), key);
+}

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "base/limits.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/key_value.h"
 
 static bool add_hex_byte(const char *digits, struct buffer *into)
 {
@@ -59,13 +61,17 @@ static bool add_json_key(struct slice json, struct buffer *key)
         return false;
     }
     struct mill_cell value = cursor.value;
+    if (cell_is_near(&value)) {
+        mill_key_long(key, json.data, json.size);
+        return true;
+    }
     if (value.kind != MILL_LIST) {
         return key_add_cell(key, &value, false);
     }
     bool is_key = mill_json_begin(&cursor, value.ptr, value.len);
     mill_key_array_begin(key);
     while (is_key && mill_json_next(&cursor, &scratch)) {
-        is_key = key_add_cell(key, &cursor.value, true);
+        is_key = key_add_at(key, &cursor, true);
     }
     mill_key_array_end(key);
     return is_key;

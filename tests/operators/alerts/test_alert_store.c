@@ -15,7 +15,10 @@ static struct alert_state state_of(bool is_by_clock, bool has_window, bool has_b
     };
     s.key.latest =
         (struct alert_sample){{"\x05", 1}, has_window * 21, has_window * 31, 0, has_window};
-    s.key.is_between = has_bad;
+    s.key.is_between = s.key.is_clearing = has_bad;
+    s.key.good_ms = has_bad ? 25 : 0;
+    s.key.is_listed = has_window;
+    s.key.is_awaited = is_by_clock;
     if (has_bad) {
         s.key.bad = (struct alert_sample){{"\xa1x", 2}, has_window * 11, has_window * 21, 0, false};
     }
@@ -44,6 +47,9 @@ static void a_state_is_read_as_it_was_written(void **unused)
         assert_true(read.key.last_ms == 30 && read.key.since_ms == 10 && read.key.told_ms == 20);
         assert_true(read.is_by_clock == s.is_by_clock && read.offset_ms == s.offset_ms);
         assert_true(read.indexed_ms == 40 && read.key.is_between == s.key.is_between);
+        assert_true(read.key.is_clearing == s.key.is_clearing && read.key.good_ms == s.key.good_ms);
+        assert_true(read.key.is_listed == s.key.is_listed);
+        assert_true(read.key.is_awaited == s.key.is_awaited);
         assert_same_sample(&read.key.latest, &s.key.latest);
         assert_same_sample(&read.key.bad, &s.key.bad);
     }

@@ -33,6 +33,20 @@ return {
                      .. "`clear(value, key, window)` is true, too. Or the name of a field. It "
                      .. "needs `when`.",
                },
+               clear_hold = {
+                  type = "duration", min = 0, otherwise = '`"0s"`',
+                  help = "A key that fires is resolved once its values have been good for this "
+                     .. "long. It needs `when`.",
+               },
+               keys = {
+                  type = "any", shape = "table<tidemill.Value, tidemill.Value>",
+                  help = "The keys that should send: a `mill.table` or a list. These fall silent "
+                     .. "even if they have never had a record. It needs `silent_after`.",
+               },
+               keys_since = {
+                  type = "string", otherwise = "the alert's first record",
+                  help = "The column of `keys` that says from when each key should send.",
+               },
                silent_after = {
                   type = "duration",
                   help = "A key is silent if it has no record for longer than this.",

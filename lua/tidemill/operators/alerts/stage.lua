@@ -6,6 +6,7 @@ local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
+local listed = require "tidemill.operators.alerts.listed"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
@@ -26,7 +27,7 @@ local IDLE_NEVER = 2 ^ 53 -- WATERMARK_NEVER
 --- The enums of alert_key.h.
 local GOOD, BETWEEN, BAD = 1, 2, 3
 local STATUSES = { "resolved", nil, "firing", "silent" }
-local REASONS = { "cleared", "back", "forgotten", "changed", nil, "withdrawn" }
+local REASONS = { "cleared", "back", "forgotten", "changed", nil, "withdrawn", "unlisted" }
 local REPEATED = 5
 
 local function check_options(given)
@@ -39,11 +40,12 @@ local function check_options(given)
          checked[name] = field_names.check_condition("alert: " .. name, checked[name])
       end
    end
-   for _, name in ipairs { "hold", "clear" } do
+   for _, name in ipairs { "hold", "clear", "clear_hold" } do
       if checked[name] and not checked.when then
          options.fail("alert: %s needs when, the function that says whether a value is bad", name)
       end
    end
+   listed.check(checked)
    if not checked.when and not checked.silent_after then
       options.fail('alert: needs when, silent_after or both, as in alert{when = function(value) '
          .. 'return value > 90 end, silent_after = "10m"}')
@@ -82,6 +84,44 @@ local function note_silence(before, silent_after)
    end
 end
 
+local COUNTS = { count = true, distinct = true, approx_distinct = true }
+
+--- The time between the windows of a node, if they are counts: then one without a result is 0.
+---@param node table
+---@return number?
+local function slide_of_counts(node)
+   local window = node.stage and node.window
+   if not window or node.changes or node.reads_changes or window.kind == "session" or window.unit
+      or window.shown_size then
+      return nil
+   end
+   return COUNTS[node.kind:match("^%a+_(.*)")] and window.slide or nil
+end
+
+---@param before table gives results of windows
+local function note_unresolved(before)
+   local stage = before.stage and before or before.last_stage
+   local can_fill = stage == before and stage.window and stage.window.kind ~= "session"
+      and not stage.changes
+   note(before.job, "a key that fires is not resolved when %s at %s gives no more results for "
+      .. "it, so its next bad result gives no row; give %sthe alert forget_after or silent_after",
+      stage.kind, stage.line, can_fill and "the window fill, or " or "")
+end
+
+--- Decide what becomes of a key that fires and gets no more results of windows. Warn if nothing.
+---@param before table
+---@param checked table the options
+---@return number? slide
+local function follow_windows(before, checked)
+   if not (before.event and before.windowed) or before.may_be_filled or checked.silent_after
+      or checked.forget_after then
+      return nil
+   end
+   local slide = slide_of_counts(before)
+   if not slide then note_unresolved(before) end
+   return slide
+end
+
 --- Changing rows come with the time of their change, and tell when a key has none left. That is
 --- not needed straight after running(), whose rows never go.
 local function follow_changes(stream)
@@ -105,6 +145,12 @@ local function alert(stream, given)
    local checked = check_options(given)
    if checked.silent_after then note_silence(before, checked.silent_after) end
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1 }
+   node.slide = follow_windows(before, checked)
+   local lacks_times = checked.keys and not checked.keys_since and before.event
+   if lacks_times and rawget(before.job, "cluster") then
+      note(before.job, "in a new cluster, the silence of a key that has never sent counts from "
+         .. "the first watermark, which depends on the batches; keys_since gives each key a time")
+   end
    local rows = follow_changes(stream)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
 end
@@ -195,7 +241,7 @@ local function takes_key(f)
    return info and (info.isvararg or info.nparams > 1)
 end
 
-local RULES = { "hold", "silent_after", "repeat_every", "forget_after" }
+local RULES = { "hold", "clear_hold", "silent_after", "repeat_every", "forget_after", "keys_since" }
 
 --- A status stays true under other conditions: the next value of its key is judged by them.
 local function lineage(t, node, row)
@@ -212,16 +258,17 @@ return {
    methods = { alert = alert },
    lineage = lineage,
 
-   describe = function(node)
+   describe = function(node, plan)
       local given = node.alert
       return {
          has_state = true,
-         settings = {
+         settings = listed.add_settings(given, plan, {
             takes_values = true,
             has_when = given.when ~= nil, is_by_time = node.is_by_time, hold_ms = given.hold,
             silent_ms = given.silent_after, repeat_ms = given.repeat_every,
-            forget_ms = given.forget_after, may_begin_late = true,
-         },
+            forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
+            may_begin_late = true,
+         }),
       }
    end,
 
