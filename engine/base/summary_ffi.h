@@ -87,7 +87,5 @@ void mill_summary_extreme(struct mill_summaries *shared, uint32_t column,
 /* mill_top_put for a score that is not a double. */
 int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
                        const struct buffer *value);
-/* mill_side_find and mill_text_number for 64-bit integers. A text that is not a number gives
- * EMPTY. */
-uint32_t mill_side_find_integer(const struct mill_side *t, const struct mill_cell *key);
+/* mill_text_number for 64-bit integers. A text that is not a number gives EMPTY. */
 void mill_text_integer(const char *s, size_t size, struct mill_cell *number);

@@ -579,6 +579,10 @@ struct mill_side_head {
  * @return 0: no such entry */
 uint32_t mill_side_find(const struct mill_side *t, const char *key, size_t size);
 uint32_t mill_side_find_number(const struct mill_side *t, double key);
+/* @param number  of any kind: data/numbers.h */
+uint32_t mill_side_find_exact(const struct mill_side *t, const struct mill_cell *number);
+/* Append such a number to the key for mill_side_find_parts. */
+void mill_side_add_number(struct buffer *key, const struct mill_cell *number);
 /* @param key  an encoded array  @param strings  a bit for each element that is a string
  * @return the entry; with ranges or networks, the number of the key */
 uint32_t mill_side_find_parts(const struct mill_side *t, const struct buffer *key,

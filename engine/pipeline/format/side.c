@@ -7,7 +7,9 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/address.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/msgpack.h"
 #include "pipeline/format/side_ranges.h"
 #include "pipeline/format/side_rows.h"
 
@@ -146,12 +148,46 @@ static void doubt_parts(const struct mill_side *t, uint32_t strings)
 
 /* --- lookups --- */
 
-/* An integer and an equal double are one key, and so are 0 and -0. */
-size_t side_number_key(const struct mill_cell *number, struct split_number *key)
+#define SPLIT_DIGITS 30 /* number_split tells so many apart */
+
+/* The text of a decimal or a long integer, without zeros at the end of its fraction. */
+static struct slice reduced_text(const struct mill_cell *packed, char *into)
 {
-    *key = number_split(number);
-    key->near = key->near == 0 ? 0 : key->near;
-    return key->rest == 0 ? sizeof key->near : sizeof *key;
+    double near = 0;
+    struct mill_decimal d;
+    struct slice text = msgpack_spelling((struct slice){packed->ptr, packed->len}, &near);
+    if (!decimal_parse(text, &d)) {
+        return text;
+    }
+    d = decimal_reduced(d);
+    return decimal_format(&d, into);
+}
+
+struct slice side_number_key(const struct mill_cell *number, char *into)
+{
+    struct slice text = number->kind == MILL_PACKED ? reduced_text(number, into) : (struct slice){0};
+    if (text.size > SPLIT_DIGITS) {
+        return text;
+    }
+    struct split_number split = number_split(number);
+    split.near = split.near == 0 ? 0 : split.near; /* not -0 */
+    memcpy(into, &split, sizeof split);
+    return (struct slice){into, split.rest == 0 ? sizeof split.near : sizeof split};
+}
+
+void mill_side_add_number(struct buffer *key, const struct mill_cell *number)
+{
+    char room[LONG_INTEGER_BYTES_MAX];
+    double near = 0;
+    struct slice bytes = side_number_key(number, room);
+    if (bytes.size == sizeof near) {
+        memcpy(&near, bytes.data, sizeof near);
+        (void)mill_key_number(key, near);
+        return;
+    }
+    mill_key_array_begin(key); /* no other part is an array */
+    mill_key_element_string(key, bytes.data, bytes.size);
+    mill_key_array_end(key);
 }
 
 uint32_t mill_side_find(const struct mill_side *t, const char *key, size_t size)
@@ -165,11 +201,12 @@ uint32_t mill_side_find_number(const struct mill_side *t, double key)
     return keyset_find(&t->keys, hash_tagged(KEY_NUMBER, &v, sizeof v), KEY_NUMBER, &v, sizeof v);
 }
 
-uint32_t mill_side_find_integer(const struct mill_side *t, const struct mill_cell *key)
+uint32_t mill_side_find_exact(const struct mill_side *t, const struct mill_cell *number)
 {
-    struct split_number split;
-    size_t size = side_number_key(key, &split);
-    return keyset_find(&t->keys, hash_tagged(KEY_NUMBER, &split, size), KEY_NUMBER, &split, size);
+    char room[LONG_INTEGER_BYTES_MAX];
+    struct slice key = side_number_key(number, room);
+    uint64_t hash = hash_tagged(KEY_NUMBER, key.data, key.size);
+    return keyset_find(&t->keys, hash, KEY_NUMBER, key.data, key.size);
 }
 
 uint32_t mill_side_find_parts(const struct mill_side *t, const struct buffer *key, uint32_t strings)

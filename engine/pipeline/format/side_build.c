@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/format/records.h"
 #include "pipeline/format/side.h"
@@ -62,6 +63,26 @@ static int check_bytes(const struct builder *b)
 
 /* --- a row --- */
 
+/* A decimal or a long integer has its digits in the row's text. It is valid as long as the chunk. */
+static struct mill_cell cell_in(struct builder *b, uint32_t row, struct slice name,
+                                const struct mill_cell *column)
+{
+    if (column == NULL || !cell_is_near(&column[row])) {
+        return column == NULL ? (struct mill_cell){.kind = MILL_EMPTY} : column[row];
+    }
+    OWNED_BUFFER scratch = {.max = LIMIT_RECORD_BYTES_MAX};
+    OWNED_BUFFER packed = {.max = LIMIT_KEY_BYTES_MAX};
+    struct mill_slice json;
+    struct mill_cursor at;
+    mill_records_text(b->records, row, &json);
+    if (!mill_json_find(&at, json.ptr, json.len, name.data, name.size, &scratch)) {
+        return column[row];
+    }
+    mill_pack_exact_at(&packed, &at);
+    const char *bytes = arena_copy(&b->records->arena, packed.data, packed.size);
+    return cell_bytes(MILL_PACKED, (struct slice){bytes, packed.size});
+}
+
 static bool check_part(struct builder *b, uint32_t column, const struct mill_cell *cell)
 {
     if (cell->kind == MILL_STRING && cell->len <= LIMIT_KEY_BYTES_MAX) {
@@ -96,16 +117,22 @@ static uint32_t add_key(struct builder *b, uint32_t i)
         }
     }
     if (b->t->head.search == MILL_BY_KEY) {
-        const struct mill_cell *cell = &b->key[0][i];
-        struct split_number number;
-        return cell->kind == MILL_STRING
-                   ? add_tagged(b, KEY_STRING, cell->ptr, cell->len)
-                   : add_tagged(b, KEY_NUMBER, &number, side_number_key(cell, &number));
+        char room[LONG_INTEGER_BYTES_MAX];
+        struct mill_cell cell = cell_in(b, i, b->shape->key.items[0], b->key[0]);
+        bool is_string = cell.kind == MILL_STRING;
+        struct slice key =
+            is_string ? (struct slice){cell.ptr, cell.len} : side_number_key(&cell, room);
+        return add_tagged(b, is_string ? KEY_STRING : KEY_NUMBER, key.data, key.size);
     }
     buffer_clear(&b->encoded);
     mill_key_array_begin(&b->encoded);
     for (uint32_t column = 0; column < count; column++) {
-        key_add_cell(&b->encoded, &b->key[column][i], true);
+        struct mill_cell cell = cell_in(b, i, b->shape->key.items[column], b->key[column]);
+        if (cell.kind == MILL_STRING) {
+            mill_key_element_string(&b->encoded, cell.ptr, cell.len);
+        } else {
+            mill_side_add_number(&b->encoded, &cell);
+        }
     }
     mill_key_array_end(&b->encoded);
     check(!b->encoded.failed);
@@ -124,8 +151,9 @@ static uint32_t add_entry(struct builder *b, uint32_t i)
         return side_ranges_add_network(&b->ranges, key, s->network, &b->network[i], &b->wrong);
     }
     if (b->t->head.search == MILL_BY_RANGE) {
-        return side_ranges_add(&b->ranges, key, b->from == NULL ? NULL : &b->from[i],
-                               b->to == NULL ? NULL : &b->to[i], &b->wrong);
+        struct mill_cell from = cell_in(b, i, s->from, b->from);
+        struct mill_cell to = cell_in(b, i, s->to, b->to);
+        return side_ranges_add(&b->ranges, key, &from, &to, &b->wrong);
     }
     bool is_valid = !s->is_key_network || side_ranges_add_network(&b->ranges, 1, s->key.items[0],
                                                                   &b->key[0][i], &b->wrong) != 0;

@@ -71,11 +71,11 @@ static bool read_bound_text(const struct side_ranges *r, struct slice text, stru
     return field_read(&number, text, value) == NULL || field_read(&time, text, value) == NULL;
 }
 
-/* @param cell  NULL: no such column  @param point  out, unless the bound is open */
+/* @param point  out, unless the bound is open */
 static bool read_bound(const struct side_ranges *r, struct slice column,
                        const struct mill_cell *cell, interval_point *point, struct buffer *wrong)
 {
-    struct mill_cell value = cell == NULL ? (struct mill_cell){.kind = MILL_EMPTY} : *cell;
+    struct mill_cell value = *cell;
     if (value.kind == MILL_STRING &&
         !read_bound_text(r, (struct slice){cell->ptr, cell->len}, &value)) {
         refuse_cell(column, cell,
@@ -84,7 +84,7 @@ static bool read_bound(const struct side_ranges *r, struct slice column,
                     wrong);
         return false;
     }
-    if (kind_is_number(value.kind)) {
+    if (kind_is_number(value.kind) || value.kind == MILL_PACKED) {
         *point = point_of_number(&value);
     } else if (value.kind != MILL_EMPTY) {
         refuse_cell(column, &value, "is neither a number nor a time", wrong);

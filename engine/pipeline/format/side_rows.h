@@ -7,6 +7,7 @@
 
 #include "pipeline/data/interval_map.h"
 #include "pipeline/data/keyset.h"
+#include "pipeline/data/long_integer.h"
 #include "pipeline/data/numbers.h"
 #include "pipeline/format/side_columns.h"
 #include "pipeline/format/side_shape.h"
@@ -32,5 +33,6 @@ struct mill_side {
     char *repeat;                /* where an entry first repeats, if that is to be said; or NULL */
 };
 
-/** The bytes under which a number is in the keys of MILL_BY_KEY. @return how many of `key` count */
-size_t side_number_key(const struct mill_cell *number, struct split_number *key);
+/** The bytes under which a number of any kind is a key. Numbers of equal value are one key.
+ * @param into  LONG_INTEGER_BYTES_MAX */
+struct slice side_number_key(const struct mill_cell *number, char *into);

@@ -5,7 +5,7 @@ local abi = require "tidemill.abi"
 local encodings = require "tidemill.api.encodings"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
-local integers = require "tidemill.values.integers"
+local number_kinds = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local query = require "tidemill.api.tables.query"
 local rooms = require "tidemill.api.rooms"
@@ -16,7 +16,7 @@ local ffi, C = abi.ffi, abi.C
 
 local type, error, band, cast = type, error, bit.band, ffi.cast
 local new_table = require "table.new"
-local find_entry = search.find
+local find_entry, is_exact, to_cell = search.find, number_kinds.is_exact, number_kinds.to_cell
 
 local M = {}
 
@@ -184,8 +184,8 @@ function handle.__index(self, key)
       end
    elseif type(key) == "number" then
       number = C.mill_side_find_number(newest, key)
-   elseif integers.is_one(key) then
-      number = C.mill_side_find_integer(newest, integers.to_cell(key))
+   elseif is_exact(key) then
+      number = C.mill_side_find_exact(newest, to_cell(key))
    else
       bad_key(key)
    end

@@ -1,11 +1,10 @@
 --- Lookups in a mill.table by several columns, by a range and by a network. Each gives the number
 --- of an entry (engine/pipeline/format/side.h), or 0; or nil and what is wrong with the key.
 local abi = require "tidemill.abi"
-local integers = require "tidemill.values.integers"
+local numbers = require "tidemill.values.numbers"
 local ffi, C = abi.ffi, abi.C
 
-local type, istype, is_integer, to_cell = type, ffi.istype, integers.is_one, integers.to_cell
-local int64 = ffi.typeof("int64_t")
+local type, is_exact, to_cell = type, numbers.is_exact, numbers.to_cell
 
 local M = {}
 
@@ -27,13 +26,10 @@ local function add_part(part, place)
       return place
    elseif type(part) == "number" then
       return C.mill_key_number(encoded, part) and 0 or ABSENT
-   elseif not is_integer(part) then
+   elseif not is_exact(part) then
       return part == nil and ABSENT or WRONG
-   elseif istype(int64, part) then
-      C.mill_key_int64(encoded, part)
-   else
-      C.mill_key_uint64(encoded, part)
    end
+   C.mill_side_add_number(encoded, to_cell(part))
    return 0
 end
 
@@ -63,7 +59,7 @@ end
 ---@param value any
 ---@return integer? entry, string? wrong
 local function find_range(rows, key, value)
-   if type(value) ~= "number" and not is_integer(value) then
+   if type(value) ~= "number" and not is_exact(value) then
       if value == nil then return 0 end
       return nil, type(value) == "string"
          and "a range has no strings; convert this one with mill.number or mill.time"
