@@ -42,8 +42,10 @@ bool mill_summary_wants(const struct mill_summaries *shared, uint32_t slot, uint
 void mill_summary_keep(struct mill_summaries *shared, uint32_t slot, uint32_t i,
                        const double place[4], const struct buffer *value);
 /* Add a value to a sketch (data/aggregate/sketch.h), which has the number of its column. A number
- * is not NaN, and for stddev it is finite. The last three are for approx_distinct. */
+ * is not NaN, and finite for stddev and exact percentiles. The last three are for approx_distinct.
+ */
 void mill_sketch_percentile(struct mill_summaries *shared, uint32_t column, double v);
+void mill_sketch_exact_percentile(struct mill_summaries *shared, uint32_t column, double v);
 void mill_sketch_stddev(struct mill_summaries *shared, uint32_t column, double v);
 void mill_sketch_histogram(struct mill_summaries *shared, uint32_t column, double v,
                            const double *bounds, uint32_t n);
@@ -61,6 +63,9 @@ void mill_summary_read(const char *ptr, uint32_t len, struct mill_cell *results)
 void mill_summary_percentiles(const struct mill_cell *result, const double *percents, uint32_t n,
                               double *values);
 void mill_summary_histogram(const struct mill_cell *result, uint32_t n, double *counts);
+/* Like mill_summary_percentiles. @return false: there are too many numbers for an exact result */
+bool mill_summary_exact_percentiles(const struct mill_cell *result, const double *percents,
+                                    uint32_t n, double *values);
 
 /* What ranks record i among those of its key: flow/ranks.h. */
 struct mill_rank {

@@ -60,10 +60,20 @@ static const char *const migrates_words[] = {"none", "next", "any", NULL};
 static const char *const spread_words[] = {"keys", "inputs", "partitions", "evenly", NULL};
 static const char *const combine_words[] = {"lua", "count", "sum",     "min",
                                             "max", "avg",   "summary", NULL};
-static const char *const summary_words[] = {
-    "count",    "sum",       "avg",  "min",        "max",
-    "distinct", "first",     "last", "percentile", "approx_distinct",
-    "stddev",   "histogram", NULL};
+static const char *const summary_words[] = {"count",
+                                            "sum",
+                                            "avg",
+                                            "min",
+                                            "max",
+                                            "distinct",
+                                            "first",
+                                            "last",
+                                            "percentile",
+                                            "approx_distinct",
+                                            "stddev",
+                                            "histogram",
+                                            "exact_percentile",
+                                            NULL};
 static const char *const input_words[] = {"lines",  "records", "words", "cells",
                                           "groups", "tee",     NULL};
 static const char *const terminal_words[] = {"stage", "output", "tee", "state", NULL};

@@ -281,6 +281,14 @@ void mill_sketch_percentile(struct mill_summaries *shared, uint32_t column, doub
     check_growth(s, before);
 }
 
+void mill_sketch_exact_percentile(struct mill_summaries *shared, uint32_t column, double v)
+{
+    struct summaries *s = (struct summaries *)shared;
+    size_t before = s->arena.bytes;
+    exact_percentile_add(&s->sketches[column].exact, v, &s->arena);
+    check_growth(s, before);
+}
+
 void mill_sketch_stddev(struct mill_summaries *shared, uint32_t column, double v)
 {
     struct summaries *s = (struct summaries *)shared;

@@ -9,6 +9,7 @@ local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local field_names = require "tidemill.api.field_names"
 local options = require "tidemill.api.options"
+local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
@@ -69,18 +70,27 @@ local function note_fractions(what, percents)
       :format(options.where(), what, most, most * 100)
 end
 
-local checks = {}
-
-function checks.percentile(what, percent)
-   local percents = { check_percent(what, percent) }
-   return "percentile", { numbers = percents, note = note_fractions(what, percents) }
+---@param what string
+---@param given table? the options
+---@return string kind of aggregate
+local function kind_of_percentile(what, given)
+   local checked = options.check(what, rooms.group "percentile", given)
+   return checked.exact and "exact_percentile" or "percentile"
 end
 
-function checks.percentiles(what, list)
+local checks = {}
+
+function checks.percentile(what, percent, given)
+   local percents = { check_percent(what, percent) }
+   return kind_of_percentile(what, given),
+      { numbers = percents, note = note_fractions(what, percents) }
+end
+
+function checks.percentiles(what, list, given)
    local percents = check_list(what, list, "{50, 95, 99}")
    for _, percent in ipairs(percents) do check_percent(what, percent) end
-   return "percentile", { numbers = percents, names = name_all(what, "p", percents),
-      note = note_fractions(what, percents) }
+   return kind_of_percentile(what, given), { numbers = percents,
+      names = name_all(what, "p", percents), note = note_fractions(what, percents) }
 end
 
 function checks.histogram(what, list)
@@ -93,25 +103,29 @@ function checks.histogram(what, list)
       { numbers = bounds, names = names, tag = ("%.0f"):format(abi.C.mill_hash(all, #all)) }
 end
 
---- The arguments (f, given), or (given) alone.
-local function order(f, given)
-   if given == nil and type(f) ~= "string" and type(f) ~= "function" then return nil, f end
-   return f, given
+--- The arguments (f, numbers, options), of which f may be left out.
+local function order(f, numbers, given)
+   local is_last = numbers == nil or field_names.is_options(numbers)
+      or type(numbers) == "table" and next(numbers) == nil
+   if is_last and given == nil and type(f) ~= "string" and type(f) ~= "function" then
+      return nil, f, numbers
+   end
+   return f, numbers, given
 end
 
 for name, check in pairs(checks) do
    --- For example mill.percentile("took", 99).
-   M[name] = function(f, numbers)
-      f, numbers = order(f, numbers)
-      local kind, asked = check("mill." .. name, numbers)
+   M[name] = function(...)
+      local f, numbers, given = order(...)
+      local kind, asked = check("mill." .. name, numbers, given)
       return aggregates.make(kind, f, asked)
    end
 end
 
 --- Make such an aggregate for a method of windows. There, a record without the field fails.
-function M.of_windows(name, f, given)
-   f, given = order(f, given)
-   local kind, asked = checks[name](name, given)
+function M.of_windows(name, ...)
+   local f, numbers, given = order(...)
+   local kind, asked = checks[name](name, numbers, given)
    return aggregates.make(kind, field_names.check_optional(name, f), asked)
 end
 

@@ -43,6 +43,8 @@ void sketch_write(enum sketch_kind kind, union sketch *s, struct buffer *into)
         percentile_write(&s->percentile, into);
     } else if (kind == SKETCH_APPROX_DISTINCT) {
         hyperloglog_write(&s->hyperloglog, into);
+    } else if (kind == SKETCH_EXACT_PERCENTILE) {
+        exact_percentile_write(&s->exact, into);
     } else {
         bins_write(&s->bins, rule_of(kind), into);
     }
@@ -56,6 +58,9 @@ bool sketch_is_sound(enum sketch_kind kind, struct slice bytes, double count)
     if (kind == SKETCH_HISTOGRAM) {
         struct bins_totals t = bins_totals_of(bytes);
         return t.is_sound && t.sum == count;
+    }
+    if (kind == SKETCH_EXACT_PERCENTILE) {
+        return exact_percentile_is_sound(bytes, count);
     }
     return kind == SKETCH_PERCENTILE        ? percentile_is_sound(bytes, count)
            : kind == SKETCH_APPROX_DISTINCT ? hyperloglog_is_sound(bytes)
@@ -76,6 +81,8 @@ static void merge_two(enum sketch_kind kind, struct slice a, struct slice b, str
         percentile_merge(a, b, into);
     } else if (kind == SKETCH_APPROX_DISTINCT) {
         hyperloglog_merge(a, b, into);
+    } else if (kind == SKETCH_EXACT_PERCENTILE) {
+        exact_percentile_merge(a, b, into);
     } else {
         bins_merge(a, b, rule_of(kind), into);
     }

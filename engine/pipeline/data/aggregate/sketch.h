@@ -9,16 +9,24 @@
 
 #include "pipeline/data/aggregate/bins.h"
 #include "pipeline/data/aggregate/deviation.h"
+#include "pipeline/data/aggregate/exact_percentile.h"
 #include "pipeline/data/aggregate/hyperloglog.h"
 #include "pipeline/data/aggregate/percentile.h"
 
-enum sketch_kind { SKETCH_PERCENTILE, SKETCH_APPROX_DISTINCT, SKETCH_STDDEV, SKETCH_HISTOGRAM };
+enum sketch_kind {
+    SKETCH_PERCENTILE,
+    SKETCH_APPROX_DISTINCT,
+    SKETCH_STDDEV,
+    SKETCH_HISTOGRAM,
+    SKETCH_EXACT_PERCENTILE
+};
 
 /**
  * A sketch while values are added. All zero: empty. It allocates from the adding caller's arena.
  */
 union sketch {
     struct percentile percentile;
+    struct exact_percentile exact;
     struct hyperloglog hyperloglog;
     struct bins bins; /**< for SKETCH_STDDEV and SKETCH_HISTOGRAM */
 };

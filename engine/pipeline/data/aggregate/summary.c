@@ -53,7 +53,7 @@ bool summary_read_schema(struct slice bytes, struct summary_aggregate *aggregate
         aggregate->field = NULL;
         aggregate->kind = (enum summary_kind)kind;
         aggregate->bit = kind == SUMMARY_DISTINCT ? sets++ : 0;
-        in.failed = in.failed || kind > SUMMARY_HISTOGRAM;
+        in.failed = in.failed || kind > SUMMARY_EXACT_PERCENTILE;
     }
     schema->width = element_set_width(sets);
     return !in.failed && reader_left(&in) == 0;
@@ -376,6 +376,12 @@ void mill_summary_percentiles(const struct mill_cell *result, const double *perc
                               double *values)
 {
     percentile_find((struct slice){result->ptr, result->len}, percents, n, values);
+}
+
+bool mill_summary_exact_percentiles(const struct mill_cell *result, const double *percents,
+                                    uint32_t n, double *values)
+{
+    return exact_percentile_find((struct slice){result->ptr, result->len}, percents, n, values);
 }
 
 void mill_summary_histogram(const struct mill_cell *result, uint32_t n, double *counts)

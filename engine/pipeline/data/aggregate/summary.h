@@ -36,7 +36,8 @@ enum summary_kind {
     SUMMARY_PERCENTILE, /**< from here on in the order of enum sketch_kind */
     SUMMARY_APPROX_DISTINCT,
     SUMMARY_STDDEV,
-    SUMMARY_HISTOGRAM /**< Its name ends with its bounds, so other bounds make another aggregate. */
+    SUMMARY_HISTOGRAM, /**< Its name ends with its bounds, so other bounds make another one. */
+    SUMMARY_EXACT_PERCENTILE
 };
 
 /** An aggregate of a schema. */

@@ -262,11 +262,13 @@ end)]],
          },
          percentile = {
             summary = "In `summarize`: the number that so many percent of the numbers do not "
-               .. "exceed, within 0.8 %.",
+               .. "exceed, within 0.8 % or exactly.",
             parameters = {
                { "f", "number|nil|" .. READER, READS },
                { "percent?", "number", "from 0 to 100: 99, not 0.99" },
+               { "options?" },
             },
+            groups = { "percentile" },
             result = NATIVE,
             example = 'events:key_by("url"):summarize_by_key { p99 = mill.percentile("amount", '
                .. "99) }",
@@ -277,7 +279,9 @@ end)]],
             parameters = {
                { "f", "number[]|nil|" .. READER, READS },
                { "percents?", "number[]", "up to 100 percents, each from 0 to 100" },
+               { "options?" },
             },
+            groups = { "percentile" },
             result = NATIVE,
             example = "windows:summarize { amount = mill.percentiles { 50, 99 } }",
             page = "percentiles.md#percentiles",

@@ -82,6 +82,10 @@ KINDS.stddev = {
    add = "if X then A.count = A.count + 1 C.mill_sketch_stddev(S, COLUMN, X) end",
    needs = NEEDS_NUMBER, result = FOUND,
 }
+KINDS.exact_percentile = {
+   read = KINDS.stddev.read, needs = NEEDS_NUMBER, result = "ASKED(R)",
+   add = "if X then A.count = A.count + 1 C.mill_sketch_exact_percentile(S, COLUMN, X) end",
+}
 KINDS.approx_distinct = {
    read = KINDS.distinct.read, needs = "X = encode(X, I)", result = "R.num",
    add = "if X then A.count = A.count + 1 "
@@ -277,6 +281,11 @@ local ASKED = [[
 local READS_ASKED = {
    percentile = "if result.kind == 0 then return nil end "
       .. "C.mill_summary_percentiles(result, numbers, %d, out)",
+   exact_percentile = "if result.kind == 0 then return nil end "
+      .. "if not C.mill_summary_exact_percentiles(result, numbers, %d, out) then "
+      .. "error('an exact percentile takes at most 100000 numbers of a key and window; "
+      .. "leave exact out, or take smaller windows', 0) end "
+      .. "if out[0] ~= out[0] then return nil end",
    histogram = "C.mill_summary_histogram(result, %d, out)",
 }
 

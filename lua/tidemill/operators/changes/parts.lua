@@ -32,6 +32,10 @@ local KINDS = {
       items = "if X then begin(SMALLEST) by(X, false) put(1, X) "
          .. "begin(LARGEST) by(X, true) put(1, X) end",
    },
+   exact_percentile = {
+      letter = "L", read = summary.KINDS.exact_percentile.read, needs = "to_number(X)",
+      items = "if X then begin(TAG) by(X, false) put(1, X + 0) end",
+   },
    first = { letter = "f", items = "if X ~= nil then begin(TAG) by(time, false) put(1, X) end" },
    last = { letter = "l", items = "if X ~= nil then begin(TAG) by(time, true) put(2, X) end" },
    list = { letter = "L", items = "begin(TAG) by(time, false) put(1, X)" },

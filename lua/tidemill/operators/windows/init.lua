@@ -169,9 +169,13 @@ local windows = {
       page = "percentiles.md#standard-deviation",
    },
    percentile = {
-      summary = "Gives a percentile of the numbers of each key and window, within 0.8 %.",
-      parameters = { number_or "number", { "percent?", "number", "From 0 to 100: 99, not 0.99." } },
-      result = STREAM,
+      summary = "Gives a percentile of the numbers of each key and window, within 0.8 % or "
+         .. "exactly.",
+      parameters = {
+         number_or "number", { "percent?", "number", "From 0 to 100: 99, not 0.99." },
+         { "options?" },
+      },
+      result = STREAM, groups = { "percentile" },
       example = 'events:key_by("user"):tumbling("1m"):percentile("amount", 99)',
       page = "percentiles.md#percentiles",
    },
@@ -179,7 +183,9 @@ local windows = {
       summary = "Gives a row of percentiles for each key and window: `{p50 =, p99 =}`.",
       parameters = {
          number_or "number[]", { "percents?", "number[]", "Up to 100 numbers from 0 to 100." },
+         { "options?" },
       },
+      groups = { "percentile" },
       result = STREAM, example = "windows:percentiles { 50, 95, 99 }",
       page = "percentiles.md#percentiles",
    },

@@ -139,7 +139,10 @@ end
 --- As for streams, mill.sum and the like can replace f: reduce(mill.sum) is sum().
 function Windows:reduce(f, given)
    if aggregates.is_aggregate(f) then
-      if f.asked then fail("reduce", "write :%s(...) in place of :reduce(%s(...))", f.name, f) end
+      if f.asked then
+         local name = f.name:gsub("^exact_", "")
+         fail("reduce", "write :%s(...) in place of :reduce(mill.%s(...))", name, name)
+      end
       return self[f.name](self)
    end
    return aggregate_of_form(self, "reduce",
@@ -200,12 +203,12 @@ for _, name in ipairs { "approx_distinct", "stddev" } do
 end
 
 --- percentile and percentiles are one kind of operator, so each can take over the other's state.
-function Windows:percentile(f, percent)
-   return single(self, sketches.of_windows("percentile", f, percent))
+function Windows:percentile(f, percent, given)
+   return single(self, sketches.of_windows("percentile", f, percent, given))
 end
 
-function Windows:percentiles(f, percents)
-   return single(self, sketches.of_windows("percentiles", f, percents))
+function Windows:percentiles(f, percents, given)
+   return single(self, sketches.of_windows("percentiles", f, percents, given))
 end
 
 function Windows:histogram(f, limits)
