@@ -165,7 +165,8 @@ static struct slice reduced_text(const struct mill_cell *packed, char *into)
 
 struct slice side_number_key(const struct mill_cell *number, char *into)
 {
-    struct slice text = number->kind == MILL_PACKED ? reduced_text(number, into) : (struct slice){0};
+    struct slice text =
+        number->kind == MILL_PACKED ? reduced_text(number, into) : (struct slice){0};
     if (text.size > SPLIT_DIGITS) {
         return text;
     }

@@ -63,11 +63,12 @@ static int check_bytes(const struct builder *b)
 
 /* --- a row --- */
 
-/* A decimal or a long integer has its digits in the row's text. It is valid as long as the chunk. */
+/* A decimal or a long integer has its digits in the row's text. It is valid as long as the chunk.
+ */
 static struct mill_cell cell_in(struct builder *b, uint32_t row, struct slice name,
                                 const struct mill_cell *column)
 {
-    if (column == NULL || !cell_is_near(&column[row])) {
+    if (column == NULL || !(cell_is_near(&column[row]) || column[row].kind == MILL_DECIMAL)) {
         return column == NULL ? (struct mill_cell){.kind = MILL_EMPTY} : column[row];
     }
     OWNED_BUFFER scratch = {.max = LIMIT_RECORD_BYTES_MAX};
@@ -89,7 +90,7 @@ static bool check_part(struct builder *b, uint32_t column, const struct mill_cel
         b->t->strings |= 1U << column;
         return true;
     }
-    if (kind_is_number(cell->kind)) {
+    if (kind_is_number(cell->kind) || cell->kind == MILL_DECIMAL) {
         b->t->numbers |= 1U << column;
         return true;
     }
