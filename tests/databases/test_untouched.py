@@ -60,3 +60,14 @@ def untouched_fields_reach_Redis(place):
     rows = target.client.hgetall("t")
     untouched.check_rows(rows.values(), wanted, "rows")
     check_equal(sorted(map(json.loads, rows)), list(range(len(wanted))), "the keys")
+
+
+@test
+def decimals_make_a_numeric_column(place):
+    target, prices = Postgres(place), ["19.90", "-0.001", "1" * 30 + ".50"]
+    job = Job(place, "records:map(function(e) return { id = e.id, price = mill.decimal(e.price) } end):"
+                     + target.to("create = true"))
+    place.write("in/1", "".join(f'{{"id":{i},"price":"{p}"}}\n' for i, p in enumerate(prices)))
+    job.once().exits(0)
+    check_equal(target.sql("SELECT price::text, pg_typeof(price)::text FROM t ORDER BY id"),
+                [(price, "numeric") for price in prices], "the table")

@@ -275,6 +275,77 @@ def the_answers_of_a_lookup_have_decimals(place):
     check_equal((rows(place), rows(place, "copies")), (["0.3", "3" * 24 + "4.50"],) * 2, "prices")
 
 
+TABLE_KEYS = ["0.1", "0.100000000000000000001", "7", "9007199254740993", "1" * 20, "1" * 19 + "2",
+              "1" * 37 + "1", "1" * 37 + "2"]
+
+
+@test(each=["csv", "json"])
+def a_table_tells_decimals_apart(place, form):
+    place.write("t.csv", "k,n\n" + "".join(f"{k},{n}\n" for n, k in enumerate(TABLE_KEYS)))
+    place.write("t.json", "".join(f'{{"k":{k},"n":"{n}"}}\n' for n, k in enumerate(TABLE_KEYS)))
+    place.write("in/a", "".join(f"{k}{'0' * ('.' in k)}\n" for k in TABLE_KEYS))
+    script(place, f"""local function read(how) return mill.table("t.{form}", how) end
+        local types = {{ k = "decimal" }}
+        local one, two = read {{ key = "k", types = types }}, read {{ key = {{ "k", "n" }}, types = types }}
+        local ranges = read {{ from = "k", types = types }}
+        job:text_file_stream("in"):map(function(line)
+           local d = mill.decimal(line)
+           local row = one[d]
+           return {{ row.k * 1, two[{{ d, row.n }}].n, d < 1e30 and ranges[d].n or row.n,
+              d < 1 and row.n or one[mill.number(line)].n }}
+        end):to_files("out")""")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(rows(place), [[k] + [str(n)] * 3 for n, k in enumerate(TABLE_KEYS)], "the rows")
+
+
+@test
+def long_ids_are_keys_of_tables_and_alerts(place):
+    ids = ["8949020000123456789" + last for last in "12"] + ["9" * 50 + last for last in "12"]
+    place.write("sims.csv", "id,net\n" + "".join(f"{i},a\n{i},b\n" for i in ids))
+    place.write("in/a", "".join(f'{{"id":{ids[n]},"t":{t}}}\n' for t in (1e12, 1.1e12) for n in (0, 2)))
+    script(place, """local types = { id = "number" }
+        local sims = mill.table("sims.csv", { key = "id", many = true, types = types })
+        local lines = mill.table("sims.csv", { key = { "id", "net" }, types = types })
+        local all = job:file_stream("in", { format = "json" }):event_time("t")
+        all:map(function(e) return { sims[e.id][2].id, #sims[e.id] } end):to_files("out")
+        local function report(by, keys, folder)
+           all:key_by(by):alert { silent_after = "1000d", keys = keys }:named(folder)
+              :filter(function(a) return a.value == nil and a.status == "silent" end)
+              :map(function(a) return a.key end):to_files(folder)
+        end
+        report("id", sims, "silent")
+        report(function(e) return { e.id, "a" } end, lines, "lines")""")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(rows(place), [[ids[0], "2"], [ids[2], "2"]] * 2, "the rows")
+    check(all(i in rows(place, "silent") for i in ids[1::2]), "silent: {}", rows(place, "silent"))
+    check_equal(len({i for i in rows(place, "silent") if i not in ids}), 0, "rounded keys")
+    check(all([i, "b"] in rows(place, "lines") for i in ids), "silent: {}", rows(place, "lines"))
+
+
+@test
+def a_trailing_window_takes_decimals(place):
+    events = sales()
+    run_in_steps(place, "json", events, f'keyed:over("20s"):summarize {ROW}\n'
+                 '   :map(function(_, row) return { row.record.t, row.result } end):to_files("out")')
+    came = {int(t): {name: Decimal(v) for name, v in row.items()} for t, row in rows(place)}
+    for e in events:
+        prices = [o["price"] for o in events if o["shop"] == e["shop"] and 0 <= e["t"] - o["t"] <= 20000]
+        average = Decimal(quotient(sum(prices), Decimal(len(prices))))
+        check_equal(came[e["t"]], {"sum": sum(prices), "avg": average,
+                                   "min": min(prices), "max": max(prices), "last": prices[-1]}, "a row")
+
+
+@test
+def a_trailing_sum_that_overflows_is_a_dead_letter(place):
+    place.write("in/a", "".join(f'{{"t":{10**12 + 1000 * t},"n":"{"9" * 38}"}}\n' for t in (0, 1, 9)))
+    script(place, 'job:file_stream("in", { format = "json", types = { n = "decimal" } }):event_time("t")\n'
+                  '   :key_by(function() return 1 end):over("2s"):sum("n")\n'
+                  '   :map(function(_, row) return row.result end):to_files("out")')
+    done = place.run("run", "--once", "job.lua").exits(0)
+    check_equal(rows(place), ["9" * 38] * 2, "the sums")
+    check("38 digits" in done.err, "no reason in {}", done.err)
+
+
 WHOLE = ["19.90", "-0.001", "12345678901234567890123456789012.345678", "7"]
 
 

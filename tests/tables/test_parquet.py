@@ -1,5 +1,6 @@
 """Goal: Parquet files that are large, wide or of changing columns are read as the manual says."""
 import json
+from decimal import Decimal
 
 import pyarrow.dataset
 import pyarrow.parquet
@@ -123,3 +124,47 @@ def the_option_types_leaves_the_other_fields(place):
     convert(place, ['{"id":1,"price":3}'], parquet={"types": {"price": "number"}})
     check_equal(select(connect(), "SELECT id, typeof(price) FROM read_parquet(?)",
                        str(place / "parquet/*.parquet")), [[1], ["DOUBLE"]], "id and type")
+
+
+DECIMALS = (":map(function(e) return { price = e.price and mill.decimal(e.price) or e.n, "
+            "list = { mill.decimal('1.50') } } end)")
+
+
+def write_prices(place, prices, **options):
+    lines = [json.dumps({"price" if isinstance(p, str) else "n": p}) for p in prices]
+    return convert(place, lines, DECIMALS, parquet=options)
+
+
+def price_types(place):
+    return [str(pyarrow.parquet.read_schema(path).field("price").type)
+            for path in files(place, "parquet")]
+
+
+@test(each=[("38, 18", "19.90"), ("38, 3", "1" * 35 + ".125"), ("38, 30", "0." + "3" * 30)])
+def decimals_choose_their_places(place, case):
+    prices = [case[1], "-0.001", None, 7] + [str(n % 9 - 5) for n in range(2000)]
+    write_prices(place, prices)
+    wanted = [p and Decimal(p) for p in prices]
+    [path] = files(place, "parquet")
+    check_equal(price_types(place), [f"decimal128({case[0]})"], "the type")
+    check_equal(pyarrow.parquet.read_table(path).to_pydict(),
+                {"list": ["[1.50]"] * len(prices), "price": wanted}, "pyarrow")
+    check_equal(select(connect(), "SELECT price FROM read_parquet(?)", [path]), [wanted], "DuckDB")
+    bounds = pyarrow.parquet.read_metadata(path).row_group(0).column(1).statistics
+    check_equal((bounds.min, bounds.max), (-5, max(p for p in wanted if p)), "the bounds")
+
+
+@test
+def a_declared_decimal_rounds_nothing(place):
+    done = write_prices(place, ["1.500", "-99.99", 0.25, "0.001", "100", 0.1 + 0.2],
+                        columns={"price": "decimal(4,2)"})
+    check_both(place, [[Decimal("1.50"), Decimal("-99.99"), Decimal("0.25")]])
+    check("has more places than the column" in done.err, "no reason in {}", done.err)
+
+
+@test
+def a_decimal_widens_a_column_of_integers(place):
+    for prices in [0], ["0.10"], ["2", "0." + "1" * 19]:
+        write_prices(place, prices)
+    check_equal(price_types(place), ["int64"] + ["decimal128(38, 18)"] * 2, "the types")
+    check_equal(pyarrow.parquet.read_table(files(place, "parquet")[2])["price"].to_pylist(), [2], "rows")

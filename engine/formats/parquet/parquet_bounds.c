@@ -52,6 +52,23 @@ static struct parquet_bounds of_doubles(struct slice values)
     return (struct parquet_bounds){true, exactly(&min, sizeof min), exactly(&max, sizeof max)};
 }
 
+static bool is_decimal_less(const char *a, const char *b)
+{
+    return *a != *b ? (int8_t)*a < (int8_t)*b : memcmp(a, b, PARQUET_DECIMAL_BYTES) < 0;
+}
+
+static struct parquet_bounds of_decimals(struct slice values)
+{
+    const char *min = values.data;
+    const char *max = values.data;
+    for (const char *v = min; v < values.data + values.size; v += PARQUET_DECIMAL_BYTES) {
+        min = is_decimal_less(v, min) ? v : min;
+        max = is_decimal_less(max, v) ? v : max;
+    }
+    return (struct parquet_bounds){true, exactly(min, PARQUET_DECIMAL_BYTES),
+                                   exactly(max, PARQUET_DECIMAL_BYTES)};
+}
+
 static inline bool is_less(struct slice a, struct slice b)
 {
     int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
@@ -121,6 +138,8 @@ struct parquet_bounds parquet_bounds_find(enum parquet_type type, struct slice v
         return of_integers(values, 0);
     case PARQUET_DOUBLE:
         return of_doubles(values);
+    case PARQUET_DECIMAL:
+        return of_decimals(values);
     case PARQUET_STRING:
         return of_strings(values);
     case PARQUET_NULL:

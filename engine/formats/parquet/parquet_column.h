@@ -2,7 +2,8 @@
  * A column of a Parquet file, with the values that it has in the open row group.
  *
  * The values are in Parquet's PLAIN encoding, so that a page is a part of them: 8 bytes for a
- * number; 4 bytes of size and then the bytes for a text. Only booleans differ: each has a byte.
+ * number; 16 for a decimal, the highest first; 4 bytes of size and then the bytes for a text. Only
+ * booleans differ: each has a byte.
  */
 #pragma once
 
@@ -19,13 +20,17 @@ enum parquet_type {
     PARQUET_TIME,   /**< microseconds since 1970, in UTC */
     PARQUET_LOCAL,  /**< the same on the clocks of some place */
     PARQUET_STRING, /**< UTF-8 */
-    PARQUET_JSON
+    PARQUET_JSON,
+    PARQUET_DECIMAL
 };
+
+#define PARQUET_DECIMAL_BYTES 16
 
 struct parquet_column {
     struct slice name;
     enum parquet_type type;
-    uint32_t count; /**< of values; nulls do not count */
+    uint8_t precision, scale; /**< of decimals */
+    uint32_t count;           /**< of values; nulls do not count */
     struct buffer values;
     /** A bit for each row that is null, up to the last value. Later bits are not stored. */
     struct buffer nulls;
@@ -41,7 +46,9 @@ static inline bool parquet_is_text(enum parquet_type type)
 static inline size_t parquet_value_size(enum parquet_type type, const char *at)
 {
     if (!parquet_is_text(type)) {
-        return type == PARQUET_BOOLEAN ? 1 : sizeof(uint64_t);
+        return type == PARQUET_BOOLEAN   ? 1
+               : type == PARQUET_DECIMAL ? PARQUET_DECIMAL_BYTES
+                                         : sizeof(uint64_t);
     }
     uint32_t size = 0;
     memcpy(&size, at, sizeof size);

@@ -72,7 +72,7 @@ bool parquet_dictionary_build(struct parquet_dictionary *d, const struct parquet
     const char *at = c->values.data;
     for (uint32_t i = 0; i < c->count; i++) {
         size_t size = parquet_value_size(c->type, at);
-        const struct parquet_bucket *b = parquet_is_text(c->type)
+        const struct parquet_bucket *b = size != sizeof(uint64_t)
                                              ? find(d, mask, at, size)
                                              : find(d, mask, at, sizeof(uint64_t));
         if (b == NULL || d->count > count_max) {

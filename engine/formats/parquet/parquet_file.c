@@ -126,6 +126,14 @@ void parquet_file_put_bits(struct parquet_file *f, struct parquet_column *c, uin
     }
 }
 
+void parquet_file_put_decimal(struct parquet_file *f, struct parquet_column *c, uint64_t high,
+                              uint64_t low)
+{
+    dcheck(c->type == PARQUET_DECIMAL);
+    const uint64_t halves[] = {__builtin_bswap64(high), __builtin_bswap64(low)};
+    memcpy(add_value(f, c, sizeof halves), halves, sizeof halves);
+}
+
 static void write_group(struct parquet_file *f, struct buffer *out)
 {
     check(f->footer.column_count > 0);

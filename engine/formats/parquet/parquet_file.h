@@ -32,6 +32,9 @@ void parquet_file_begin(struct parquet_file *f, struct buffer *out);
 void parquet_file_put_text(struct parquet_file *f, struct parquet_column *c, struct slice text);
 /** @param bits  of an integer or a double; 0 or 1 for a boolean */
 void parquet_file_put_bits(struct parquet_file *f, struct parquet_column *c, uint64_t bits);
+/** @param high, low  the halves of the number of units of the last place */
+void parquet_file_put_decimal(struct parquet_file *f, struct parquet_column *c, uint64_t high,
+                              uint64_t low);
 
 void parquet_file_end_row(struct parquet_file *f, struct buffer *out);
 void parquet_file_end(struct parquet_file *f, struct buffer *out);

@@ -7,10 +7,24 @@
  * that of this code: raise it with a fix that readers may want to know of. */
 #define CREATED_BY "tidemill version 1.0.0 (build 1)"
 
-enum { TYPE_BOOLEAN = 0, TYPE_INT32 = 1, TYPE_INT64 = 2, TYPE_DOUBLE = 5, TYPE_BYTE_ARRAY = 6 };
-enum { CONVERTED_UTF8 = 0, CONVERTED_MICROS = 10, CONVERTED_UINT_64 = 14, CONVERTED_JSON = 19 };
+enum {
+    TYPE_BOOLEAN = 0,
+    TYPE_INT32 = 1,
+    TYPE_INT64 = 2,
+    TYPE_DOUBLE = 5,
+    TYPE_BYTE_ARRAY = 6,
+    TYPE_FIXED_LEN_BYTE_ARRAY = 7
+};
+enum {
+    CONVERTED_UTF8 = 0,
+    CONVERTED_DECIMAL = 5,
+    CONVERTED_MICROS = 10,
+    CONVERTED_UINT_64 = 14,
+    CONVERTED_JSON = 19
+};
 enum {
     LOGICAL_STRING = 1,
+    LOGICAL_DECIMAL = 5,
     LOGICAL_TIMESTAMP = 8,
     LOGICAL_INTEGER = 10,
     LOGICAL_UNKNOWN = 11,
@@ -34,6 +48,7 @@ static const struct {
     [PARQUET_LOCAL] = {TYPE_INT64, NONE, LOGICAL_TIMESTAMP},
     [PARQUET_STRING] = {TYPE_BYTE_ARRAY, CONVERTED_UTF8, LOGICAL_STRING},
     [PARQUET_JSON] = {TYPE_BYTE_ARRAY, CONVERTED_JSON, LOGICAL_JSON},
+    [PARQUET_DECIMAL] = {TYPE_FIXED_LEN_BYTE_ARRAY, CONVERTED_DECIMAL, LOGICAL_DECIMAL},
 };
 
 void parquet_metadata_write_page(const struct parquet_page *page, struct buffer *out)
@@ -121,19 +136,22 @@ void parquet_metadata_add_group(struct parquet_footer *f, const struct parquet_c
     f->rows += rows;
 }
 
-static void write_logical_type(struct thrift *t, enum parquet_type type)
+static void write_logical_type(struct thrift *t, const struct parquet_column *c)
 {
-    uint8_t logical = types[type].logical;
+    uint8_t logical = types[c->type].logical;
     thrift_begin(t, 10); /* LogicalType */
     thrift_begin(t, logical);
     if (logical == LOGICAL_TIMESTAMP) {
-        thrift_bool(t, 1, type == PARQUET_TIME); /* isAdjustedToUTC */
-        thrift_begin(t, 2);                      /* TimeUnit */
-        thrift_empty(t, 2);                      /* MICROS */
+        thrift_bool(t, 1, c->type == PARQUET_TIME); /* isAdjustedToUTC */
+        thrift_begin(t, 2);                         /* TimeUnit */
+        thrift_empty(t, 2);                         /* MICROS */
         thrift_end(t);
     } else if (logical == LOGICAL_INTEGER) {
         thrift_i8(t, 1, 64);      /* bitWidth */
         thrift_bool(t, 2, false); /* isSigned */
+    } else if (logical == LOGICAL_DECIMAL) {
+        thrift_i32(t, 1, c->scale);
+        thrift_i32(t, 2, c->precision);
     }
     thrift_end(t);
     thrift_end(t);
@@ -150,13 +168,20 @@ static void write_schema(struct thrift *t, const struct parquet_footer *f)
         enum parquet_type type = f->columns[i].type;
         thrift_begin(t, THRIFT_ELEMENT);
         thrift_i32(t, 1, types[type].physical);
+        if (type == PARQUET_DECIMAL) {
+            thrift_i32(t, 2, PARQUET_DECIMAL_BYTES); /* type_length */
+        }
         thrift_i32(t, 3, REPETITION_OPTIONAL);
         thrift_binary(t, 4, f->columns[i].name);
         if (types[type].converted != NONE) {
             thrift_i32(t, 6, types[type].converted);
         }
+        if (type == PARQUET_DECIMAL) {
+            thrift_i32(t, 7, f->columns[i].scale);
+            thrift_i32(t, 8, f->columns[i].precision);
+        }
         if (types[type].logical != NONE) {
-            write_logical_type(t, type);
+            write_logical_type(t, &f->columns[i]);
         }
         thrift_end(t);
     }

@@ -13,10 +13,11 @@ struct parquet_writer {
 static void *create(const struct table_layout *layout)
 {
     static const enum parquet_type types[TABLE_TYPE_COUNT] = {
-        [TABLE_OPEN] = PARQUET_NULL,     [TABLE_STRING] = PARQUET_STRING,
-        [TABLE_INTEGER] = PARQUET_INT64, [TABLE_UNSIGNED] = PARQUET_UINT64,
-        [TABLE_NUMBER] = PARQUET_DOUBLE, [TABLE_BOOLEAN] = PARQUET_BOOLEAN,
-        [TABLE_TIME] = PARQUET_TIME,     [TABLE_JSON] = PARQUET_JSON,
+        [TABLE_OPEN] = PARQUET_NULL,       [TABLE_STRING] = PARQUET_STRING,
+        [TABLE_INTEGER] = PARQUET_INT64,   [TABLE_UNSIGNED] = PARQUET_UINT64,
+        [TABLE_NUMBER] = PARQUET_DOUBLE,   [TABLE_BOOLEAN] = PARQUET_BOOLEAN,
+        [TABLE_TIME] = PARQUET_TIME,       [TABLE_JSON] = PARQUET_JSON,
+        [TABLE_DECIMAL] = PARQUET_DECIMAL,
     };
     struct parquet_writer *w = memory_zero(1, sizeof *w);
     w->file = parquet_file_create(layout->count);
@@ -26,6 +27,8 @@ static void *create(const struct table_layout *layout)
             bool is_local = c->is_local && c->type == TABLE_TIME;
             w->columns[i] = parquet_file_add_column(w->file, table_column_name(c),
                                                     is_local ? PARQUET_LOCAL : types[c->type]);
+            w->columns[i]->precision = c->digits;
+            w->columns[i]->scale = c->places;
         }
     }
     return w;
@@ -52,6 +55,8 @@ static void add_row(void *writer, struct table_row *r, struct buffer *out)
         struct parquet_column *c = w->columns[r->filled[i]];
         if (v != NULL && parquet_is_text(c->type)) {
             parquet_file_put_text(w->file, c, v->text);
+        } else if (v != NULL && c->type == PARQUET_DECIMAL) {
+            parquet_file_put_decimal(w->file, c, v->units.high, v->units.low);
         } else if (v != NULL) {
             parquet_file_put_bits(w->file, c, v->bits);
         }

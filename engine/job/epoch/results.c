@@ -85,6 +85,7 @@ static struct mill_rows *create_spare(const struct host *h)
         rows_init(&spare[i], like->framing, like->spill_folder, like->bytes_max);
         rows_allow(&spare[i], like->row_max);
         spare[i].is_json = like->is_json;
+        spare[i].has_marks = like->has_marks;
         spare[i].is_hashed = like->is_hashed;
     }
     return spare;

@@ -128,7 +128,8 @@ static void extend_extent(struct mill_rows *r, size_t size)
 static int frame_row(struct mill_rows *r, const struct buffer *key)
 {
     if (r->is_json) {
-        r->repaired += json_make_utf8(&r->data, r->row_start + header_bytes(r));
+        size_t from = r->row_start + header_bytes(r);
+        r->repaired += (r->has_marks ? json_make_utf8_with_marks : json_make_utf8)(&r->data, from);
     }
     size_t row_size = r->data.size - r->row_start - header_bytes(r);
     if (r->data.failed || row_size > r->row_max) {

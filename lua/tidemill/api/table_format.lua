@@ -12,8 +12,9 @@ local M = {}
 -- LIMIT_COLUMNS_MAX, LIMIT_FILE_COLUMN_BYTES, LIMIT_KEY_COLUMNS_MAX
 local COLUMNS_MAX, NAME_BYTES_MAX, KEY_COLUMNS_MAX = 1024, 1024, 32
 local TYPE = {
-   type = "choice", "string", "integer", "unsigned", "number", "boolean", "time", "json",
+   type = "choice", "string", "integer", "unsigned", "number", "decimal", "boolean", "time", "json",
 }
+local DIGITS_MAX, USUAL_PLACES = 38, 18 -- DECIMAL_DIGITS_MAX, TABLE_USUAL_PLACES
 local UNIT = { type = "choice", "days", "s", "ms", "us", "ns" }
 local UNIT_NS = { days = 864e11, s = 1e9, ms = 1e6, us = 1e3, ns = 1 }
 local IS_BOUND = { window_start = true, window_end = true }
@@ -40,6 +41,29 @@ local function quote(text)
    local json = ffi.string(C.mill_buffer_data(b), C.mill_buffer_size(b))
    C.mill_buffer_destroy(b)
    return json
+end
+
+--- The two numbers of "decimal(10,2)".
+---@param name any of a type
+---@return integer? digits, integer? places
+local function size_of_decimal(name)
+   if name == "decimal" then return DIGITS_MAX, USUAL_PLACES end
+   local digits, places = tostring(name):match("^decimal%((%d+), ?(%d+)%)$")
+   digits, places = tonumber(digits), tonumber(places)
+   if digits and digits >= math.max(places, 1) and digits <= DIGITS_MAX then
+      return digits, places
+   end
+end
+
+---@param name any of a type
+---@return string? allowed what it must be, if it is wrong
+local function check_type(name)
+   if size_of_decimal(name) then return nil end
+   if type(name) == "string" and name:find("^decimal%(") then
+      return ('like "decimal(10,2)": 1 to %d digits, and how many of them follow the point')
+         :format(DIGITS_MAX)
+   end
+   return (select(2, options.check_value(TYPE, name)))
 end
 
 --- The option `columns`, in any of its forms.
@@ -100,7 +124,7 @@ local function check_columns(what, columns)
    for _, column in ipairs(list) do
       local name = column.name
       check_name(what, "columns", name)
-      local _, allowed = options.check_value(TYPE, column.type)
+      local allowed = check_type(column.type)
       if declared[name] then
          options.fail("%s: columns has %q twice", what, name)
       elseif column.type == "bytes" then
@@ -153,7 +177,7 @@ end
 local function check_types(what, checked)
    for _, name in ipairs(sorted_keys(checked.types or {})) do
       check_name(what, "types", name)
-      local _, allowed = options.check_value(TYPE, checked.types[name])
+      local allowed = check_type(checked.types[name])
       if checked.columns then
          options.fail("%s: with columns, give the types there, and remove the option types", what)
       elseif allowed then
@@ -279,11 +303,15 @@ end
 ---@param format string
 ---@return string
 local function column_text(column, format)
+   local has_types = format_kinds.TABLES[format].has_types
    -- A string takes any value, so a format without types has nothing to learn.
-   local given = column.type or column.unit and "time"
-      or not format_kinds.TABLES[format].has_types and "string"
-   if column.is_local and not format_kinds.TABLES[format].has_types then given = "string" end
-   return ('{"name":%s,"type":"%s"'):format(quote(column.name), given or "open")
+   local given = column.type or column.unit and "time" or not has_types and "string"
+   if column.is_local and not has_types then given = "string" end
+   if given == "decimal" and not has_types then given = "number" end -- its text stays as it is
+   local digits, places = size_of_decimal(given)
+   return ('{"name":%s,"type":"%s"'):format(quote(column.name),
+         digits and "decimal" or given or "open")
+      .. (digits and (',"digits":%d,"places":%d'):format(digits, places) or "")
       .. (column.unit and (',"unit_ns":%.0f'):format(UNIT_NS[column.unit]) or "")
       .. (column.key and ',"key":' .. column.key or "")
       .. flag("typed", given) .. flag("left_out", column.is_left_out)

@@ -4,6 +4,7 @@ import json
 import random
 import signal
 import ssl
+from decimal import Decimal
 
 import broker
 import guarded
@@ -347,3 +348,16 @@ def to_kafka_keeps_waiting_rows_that_do_not_fit_a_new_schema(place):
     check_equal([value[5:] for value in job.values()], [b"\2", b"\6"], "the topic")
     kept, = kept_rows(place)
     check("needs the type long, not 2.5" in kept["reason"], "the reason: {}", kept)
+
+
+@test
+def types_makes_Avros_decimals_exact(place):
+    money = {"type": "bytes", "logicalType": "decimal", "precision": 38, "scale": 2}
+    schema = record("Sale", price=money)
+    prices = [Decimal("0.10"), Decimal("-" + "1" * 25 + ".01")]
+    with web.Registry() as registry:
+        job = Job(place, registry)
+        job.send([registry.add(schema) + encode(schema, {"price": price}) for price in prices])
+        job.run('write(read { types = { price = "decimal" } }'
+                ":map(function(e) return { price = e.price * 3 } end), {})", schema=schema).exits(0)
+        check_equal(job.written(), [{"price": 3 * price} for price in prices], "the prices")

@@ -366,18 +366,30 @@ static void show_wrong(struct buffer *b, size_t from)
     b->size += more;
 }
 
-bool json_make_utf8(struct buffer *b, size_t from)
+static bool repair(struct buffer *b, size_t from, bool keeps_marks)
 {
     size_t size = b->size - from;
     if (size == 0 || is_usual(b->data + from, size)) {
         return false;
     }
-    json_drop_marks(b, from);
+    if (!keeps_marks) {
+        json_drop_marks(b, from);
+    }
     if (utf8_is_valid(b->data + from, b->size - from)) {
         return false;
     }
     show_wrong(b, from);
     return true;
+}
+
+bool json_make_utf8(struct buffer *b, size_t from)
+{
+    return repair(b, from, false);
+}
+
+bool json_make_utf8_with_marks(struct buffer *b, size_t from)
+{
+    return repair(b, from, true);
 }
 
 void mill_json_end(struct buffer *b)

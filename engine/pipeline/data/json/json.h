@@ -39,3 +39,5 @@ size_t json_read_base64(const char *text, size_t size, uint8_t *into);
  * @return whether there was such a byte
  */
 bool json_make_utf8(struct buffer *b, size_t from);
+/** The same, but the marks of decimals stay (json_decimals.h). */
+bool json_make_utf8_with_marks(struct buffer *b, size_t from);

@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "base/memory.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_read.h"
@@ -12,8 +13,8 @@
 
 const char *table_type_name(enum table_type type)
 {
-    static const char *const names[TABLE_TYPE_COUNT] = {"open",   "string",  "integer", "unsigned",
-                                                        "number", "boolean", "time",    "json"};
+    static const char *const names[TABLE_TYPE_COUNT] = {
+        "open", "string", "integer", "unsigned", "number", "boolean", "time", "json", "decimal"};
     return names[type];
 }
 
@@ -145,6 +146,8 @@ static bool read_column(struct table_layout *l, struct slice object, struct buff
     c->is_left_out = read_flag(object, "left_out");
     c->is_local = read_flag(object, "local");
     c->unit_ns = read_number(object, "unit_ns", DAY_NS);
+    c->digits = (uint8_t)read_number(object, "digits", DECIMAL_DIGITS_MAX);
+    c->places = (uint8_t)read_number(object, "places", c->digits);
     c->key_element = (uint32_t)read_number(object, "key", LIMIT_KEY_COLUMNS_MAX);
     l->left_out_count += c->is_left_out;
     if (c->key_element > 0) {
@@ -246,6 +249,8 @@ void table_layout_write(const struct table_layout *l, struct buffer *into)
         mill_json_string(into, c->name, c->name_size);
         write_string(into, "type", table_type_name(c->type));
         write_number(into, "unit_ns", c->unit_ns);
+        write_number(into, "digits", c->digits);
+        write_number(into, "places", c->places);
         write_number(into, "key", c->key_element);
         write_flag(into, "typed", c->is_typed);
         write_flag(into, "learned", c->is_learned);

@@ -17,6 +17,8 @@
 #include "pipeline/format/table/table_format.h"
 
 #define TABLE_NO_COLUMN UINT32_MAX
+/** Of a column of decimals, unless the script or its first values need others. */
+#define TABLE_USUAL_PLACES 18
 
 enum table_type {
     TABLE_OPEN, /**< it has had only nulls */
@@ -27,6 +29,7 @@ enum table_type {
     TABLE_BOOLEAN,
     TABLE_TIME,
     TABLE_JSON,
+    TABLE_DECIMAL,
     TABLE_TYPE_COUNT
 };
 
@@ -36,6 +39,8 @@ struct table_column {
     enum table_type type;
     int64_t unit_ns;      /**< of numbers as times; 0: by their size */
     uint32_t key_element; /**< which element of a pair's key it gets, from 1; or 0 */
+    uint8_t digits;       /**< of a decimal, in all */
+    uint8_t places;       /**< of those, after the point */
     bool is_typed;        /**< the type is not learned from the values */
     bool is_learned;      /**< the column comes from a row, not from the script */
     bool is_local;        /**< a bound of the window, which it gets on the clocks of its zone */

@@ -11,6 +11,7 @@
  */
 #pragma once
 
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/format/json_key.h"
 #include "pipeline/format/table/table_value.h"
 
@@ -41,6 +42,13 @@ void table_row_destroy(struct table_row *r);
  * The values last until the next row. @return 0, or MILL_EREJECTED
  */
 int table_row_split(struct table_row *r, struct slice text, struct error *why);
+
+/** Whether a value of the row is a decimal, and not just a number. */
+static inline bool table_row_is_decimal(const struct table_row *r, const struct table_value *v)
+{
+    const char *text = v->token.text.data;
+    return text - r->padded.data >= JSON_DECIMAL_MARK_BYTES && json_is_marked(text);
+}
 
 /** @return NULL if the value is null or missing, or if the column is left out */
 static inline struct table_value *table_row_value(struct table_row *r, uint32_t column)

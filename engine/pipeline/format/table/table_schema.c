@@ -1,5 +1,6 @@
 #include "pipeline/format/table/table_schema.h"
 
+#include "pipeline/data/decimal.h"
 #include "pipeline/format/table/table_row.h"
 #include "pipeline/format/table/table_warnings.h"
 
@@ -8,6 +9,9 @@ struct history {
     enum table_type settled; /* its type at the end of the last batch */
     uint32_t sampled;        /* values that it had while its type was open */
     uint8_t kinds;           /* of the sampled values */
+    bool has_decimals;       /* among them */
+    uint8_t whole_digits;    /* the most that one of them has before its point */
+    uint8_t places;          /* and after it */
     uint8_t notes;           /* of all values */
     uint8_t told;            /* notes that were reported */
 };
@@ -105,6 +109,8 @@ void table_schema_continue(struct table_schema *s, const struct table_schema *st
         }
         if (c != NULL && !c->is_typed && !c->is_left_out && !from->is_typed) {
             c->type = from->type;
+            c->digits = from->digits;
+            c->places = from->places;
         }
     }
     mark_settled(s);
@@ -132,10 +138,62 @@ static enum table_type type_for(uint32_t kinds)
     return kinds == KIND_BOOLEAN ? TABLE_BOOLEAN : kinds == KIND_NESTED ? TABLE_JSON : TABLE_STRING;
 }
 
-static bool may_widen(const struct table_column *c, const struct table_value *v)
+static void make_decimal(struct table_column *c, int places)
 {
-    return v->kind == KIND_FRACTION && !c->is_typed &&
-           (c->type == TABLE_INTEGER || c->type == TABLE_UNSIGNED);
+    c->type = TABLE_DECIMAL;
+    c->digits = DECIMAL_DIGITS_MAX;
+    c->places = (uint8_t)places;
+}
+
+/* Give a column the type that takes all of its sampled values. */
+static void choose_type(struct table_column *c, const struct history *h)
+{
+    int places_max = DECIMAL_DIGITS_MAX - h->whole_digits;
+    c->type = type_for(h->kinds);
+    if (h->has_decimals && are_all(h->kinds, KIND_NUMBERS)) {
+        int places = h->places > TABLE_USUAL_PLACES ? h->places : TABLE_USUAL_PLACES;
+        c->type = TABLE_STRING;
+        if (h->places <= places_max) {
+            make_decimal(c, places < places_max ? places : places_max);
+        }
+    }
+}
+
+static void sample(struct history *h, const struct table_row *r, const struct table_value *v)
+{
+    struct mill_decimal d;
+    h->sampled++;
+    h->kinds |= v->kind;
+    if ((v->kind & KIND_NUMBERS) == 0) {
+        return;
+    }
+    h->has_decimals |= table_row_is_decimal(r, v);
+    if (!decimal_parse(v->token.text, &d)) {
+        h->whole_digits = UINT8_MAX;
+        return;
+    }
+    d = decimal_reduced(d);
+    int128 whole = decimal_units(&d) / decimal_power(d.scale);
+    while (h->whole_digits < DECIMAL_DIGITS_MAX && whole / decimal_power(h->whole_digits) != 0) {
+        h->whole_digits++;
+    }
+    h->places = d.scale > h->places ? (uint8_t)d.scale : h->places;
+}
+
+/* The column that takes a value: a fraction widens one that has learned to be of integers. */
+static struct table_column widened(struct table_row *r, const struct table_column *c,
+                                   struct table_value *v)
+{
+    struct table_column wide = *c;
+    if (v->kind == KIND_FRACTION && !c->is_typed &&
+        (c->type == TABLE_INTEGER || c->type == TABLE_UNSIGNED) &&
+        table_value_convert(v, c, &r->arena) != NULL) {
+        wide.type = TABLE_NUMBER;
+        if (table_row_is_decimal(r, v)) {
+            make_decimal(&wide, TABLE_USUAL_PLACES);
+        }
+    }
+    return wide;
 }
 
 /* Removes the values that fit their column and teach nothing, as most do, from the row's list. */
@@ -172,8 +230,9 @@ static int check_row(struct table_schema *s, struct error *why)
         if (wrong != NULL) {
             return table_warnings_reject(c, v->token.text, wrong, false, why);
         }
-        if ((v->kind & fitting[c->type]) == 0 && !may_widen(c, v)) {
-            wrong = table_value_convert(v, c, &r->arena);
+        if ((v->kind & fitting[c->type]) == 0) {
+            struct table_column wide = widened(r, c, v);
+            wrong = table_value_convert(v, &wide, &r->arena);
         }
         if (wrong != NULL) {
             return table_warnings_reject(c, v->token.text, wrong, !c->is_typed, why);
@@ -193,10 +252,12 @@ static void learn_value(struct table_schema *s, uint32_t column)
     }
     struct table_value *v = table_row_value(s->row, column);
     if (v != NULL && c->type == TABLE_OPEN) {
-        h->kinds |= v->kind;
-        c->type = ++h->sampled < TABLE_SAMPLE_VALUES ? TABLE_OPEN : type_for(h->kinds);
-    } else if (v != NULL && may_widen(c, v) && table_value_convert(v, c, &s->row->arena) != NULL) {
-        c->type = TABLE_NUMBER;
+        sample(h, s->row, v);
+        if (h->sampled == TABLE_SAMPLE_VALUES) {
+            choose_type(c, h);
+        }
+    } else if (v != NULL) {
+        *c = widened(s->row, c, v);
     }
 }
 
@@ -234,7 +295,7 @@ static void settle_column(struct table_schema *s, uint32_t column, struct buffer
     struct table_column *c = &s->layout.columns[column];
     struct history *h = &s->history[column];
     if (c->type == TABLE_OPEN && h->sampled > 0) {
-        c->type = type_for(h->kinds);
+        choose_type(c, h);
     }
     if (c->type == TABLE_STRING && h->settled == TABLE_OPEN && !are_all(h->kinds, KIND_STRING)) {
         table_warnings_mixed(c, h->kinds, warnings);

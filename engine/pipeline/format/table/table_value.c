@@ -1,6 +1,8 @@
 #include "pipeline/format/table/table_value.h"
 
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json_check.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/numbers.h"
@@ -15,13 +17,24 @@
 static const char not_json[] = "is not valid JSON";
 static const char out_of_years[] = "is not a time in the years 1 to 9999";
 
+/* The text of an object or a list, without the marks of its decimals. */
+static struct slice without_marks(const struct table_token *t, struct arena *arena)
+{
+    if (t->kind != KIND_UNUSUAL ||
+        memchr(t->text.data, JSON_DECIMAL_MARK[0], t->text.size) == NULL) {
+        return t->text;
+    }
+    struct buffer copy = {.data = arena_copy(arena, t->text.data, t->text.size),
+                          .size = t->text.size};
+    json_drop_marks(&copy, 0);
+    return buffer_slice(&copy);
+}
+
 static inline const char *read_text(struct table_value *v, struct arena *arena)
 {
-    v->text = v->token.text;
     v->is_text = v->token.text.data[0] == '"';
-    if (v->is_text) {
-        v->text = (struct slice){v->token.text.data + 1, v->token.text.size - 2};
-    }
+    v->text = v->is_text ? (struct slice){v->token.text.data + 1, v->token.text.size - 2}
+                         : without_marks(&v->token, arena);
     if (v->is_text && v->token.kind == KIND_UNUSUAL) {
         char *into = arena_alloc(arena, v->text.size);
         v->text = (struct slice){into, json_unescape(v->text.data, v->text.size, into)};
@@ -95,6 +108,28 @@ static const char *convert_number(struct table_value *v)
         return "is not a number";
     }
     return v->token.text.data[0] == '"' ? check_number(v, v->text) : NULL;
+}
+
+static const char *convert_decimal(struct table_value *v, const struct table_column *c)
+{
+    struct mill_decimal d;
+    if (!decimal_parse(v->text, &d)) {
+        return "is not a decimal";
+    }
+    d = d.scale > c->places ? decimal_reduced(d) : d;
+    if (d.scale > c->places) {
+        return "has more places than the column; round it, or give the column a type such as "
+               "\"decimal(38,30)\"";
+    }
+    int128 units = decimal_units(&d);
+    int128 limit = decimal_power((uint32_t)(c->digits - c->places) + d.scale);
+    if (units >= limit || units <= -limit) {
+        return "is too large for the column; give that a type such as \"decimal(38,2)\"";
+    }
+    uint128 bits = (uint128)(units * decimal_power(c->places - d.scale));
+    v->units.low = (uint64_t)bits;
+    v->units.high = (uint64_t)(bits >> 64);
+    return NULL;
 }
 
 /* --- times --- */
@@ -204,7 +239,7 @@ const char *table_value_convert_text(struct table_value *v, const struct table_c
                                      struct arena *arena)
 {
     if (c->type == TABLE_JSON) {
-        v->text = v->token.text;
+        v->text = without_marks(&v->token, arena);
         v->is_text = false;
         return NULL;
     }
@@ -222,6 +257,8 @@ const char *table_value_convert_text(struct table_value *v, const struct table_c
         return convert_integer(v, c->type == TABLE_INTEGER);
     case TABLE_NUMBER:
         return convert_number(v);
+    case TABLE_DECIMAL:
+        return convert_decimal(v, c);
     case TABLE_BOOLEAN:
         v->bits = slice_is(v->text, "true");
         return is_boolean(v->text) ? NULL : "is not true or false";

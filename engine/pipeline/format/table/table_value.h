@@ -32,6 +32,9 @@ struct table_value {
         uint64_t bits;
         int64_t us;
         double number;
+        struct {
+            uint64_t low, high;
+        } units; /**< of a decimal's last place */
     };
 };
 

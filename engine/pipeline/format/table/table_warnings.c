@@ -68,11 +68,13 @@ void table_warnings_notes(const struct table_column *c, uint32_t notes, struct b
 void table_warnings_mixed(const struct table_column *c, uint32_t kinds, struct buffer *into)
 {
     bool are_numbers = (kinds | KIND_NUMBERS) == KIND_NUMBERS;
-    (void)!buffer_printf(into,
-                         "column %s has %s, so all are written as strings; columns can give it "
-                         "another type\n",
-                         name_of(c).text,
-                         are_numbers ? "integers beyond 64 bits" : "values of several types");
+    (void)!buffer_printf(
+        into,
+        "column %s has %s, so all are written as strings; columns can give it "
+        "another type\n",
+        name_of(c).text,
+        are_numbers ? "integers beyond 64 bits, or decimals that need more than 38 digits together"
+                    : "values of several types");
 }
 
 void table_warnings_changed(const struct table_column *c, enum table_type before,

@@ -1,4 +1,5 @@
-local COLUMN_TYPE = '"string"|"integer"|"unsigned"|"number"|"boolean"|"time"|"json"'
+local COLUMN_TYPE = '"string"|"integer"|"unsigned"|"number"|"decimal"|"boolean"|"time"|"json"'
+   .. "|string" -- as "decimal(10,2)"
 
 return {
    summary = "Options for the formats of input and of files, and tables beside a stream.",
