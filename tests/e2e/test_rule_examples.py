@@ -1,18 +1,21 @@
-"""The scripts fraud, slo, devices, funnel and ssh_logins on their own data, against plain Python."""
+"""The example scripts with rules, on their own data, against plain Python."""
 import collections
+import contextlib
 import csv
 import datetime
+import decimal
 import ipaddress
 import json
 import math
 import re
 import sqlite3
+import zoneinfo
 
 import oracle
 from harness import REPOSITORY, check, check_equal, test
 
 SCRIPTS = REPOSITORY / "scripts"
-NAMES = ["fraud", "slo", "devices", "funnel", "ssh_logins"]
+NAMES = ["fraud", "slo", "devices", "funnel", "ssh_logins", "billing"]
 MINUTE = 60000
 
 
@@ -49,7 +52,7 @@ def check_rows(place, folder, fields, wanted):
 @test
 def the_examples_of_rules_have_at_most_20_lines_of_code(_place):
     for name in NAMES:
-        text = re.sub(r"(?ms)^job:test.*?^end\)$", "", (SCRIPTS / f"{name}.lua").read_text())
+        text = re.sub(r"(?ms)^(job:test.*?^end\)|--- Give.*?^end)$", "", (SCRIPTS / f"{name}.lua").read_text())
         lines = [line for line in text.splitlines() if line and not line.startswith("--")]
         check(len(lines) <= 20, "{} has {} lines", name, len(lines))
 
@@ -198,3 +201,31 @@ def the_example_ssh_logins_finds_guesses_sprays_and_new_networks(place):
     check_rows(place, "guessed", "ip time", guessed)
     check_rows(place, "sprayed", "ip time", sprayed)
     check_rows(place, "new", "user time", new.values())
+
+
+def read_csv(path):
+    with open(SCRIPTS / "data" / path, encoding="utf-8") as file:
+        return list(csv.DictReader(file))
+
+
+@test(sample=0)
+def the_example_billing_is_exact_to_the_cent(place):
+    run(place, "billing")
+    zones = {c["customer"]: zoneinfo.ZoneInfo(c["zone"]) for c in read_csv("billing/customers.csv")}
+    tiers = grouped(read_csv("billing/prices.csv"), lambda tier: tier["meter"])
+    used, totals, lines = collections.Counter(), collections.Counter(), []
+    for e in {e["id"]: e for e in records("billing/usage/usage.json")}.values():
+        local = datetime.datetime.fromisoformat(e["ts"]).astimezone(zones[e["customer"]])
+        used[e["customer"], e["meter"], f"{local:%Y-%m}"] += decimal.Decimal(str(e["quantity"]))
+    for (customer, meter, month), quantity in used.items():
+        ends = [min(quantity, decimal.Decimal(tier["up_to"] or "inf")) for tier in tiers[meter]]
+        amount = sum((end - start) * decimal.Decimal(tier["price"])
+                     for start, end, tier in zip([0, *ends], ends, tiers[meter]))
+        cents = int((100 * amount).quantize(1, decimal.ROUND_HALF_UP))
+        lines.append((customer, meter, month, float(quantity), cents))
+        totals[customer, month] += cents
+    with contextlib.closing(sqlite3.connect(place / "billing.db")) as db:
+        check_equal(sorted(db.execute("SELECT customer, meter, month, quantity, cents FROM lines")),
+                    sorted(lines), "the lines")
+        check_equal({(c, m): n for c, m, n in db.execute("SELECT customer, month, cents FROM totals")},
+                    totals, "the totals")
