@@ -50,6 +50,12 @@ GROUPS = {
                   'correct_for = "1m" }):count()',
         "best": 'keyed:tumbling("1m"):count():top_keys(2)',
     },
+    "meters": {
+        "increase": 'numbers:tumbling("1m"):increase { max_gap = "40s" }',
+        "mixed": 'keyed:sliding("2m", "1m"):summarize { n = mill.count(), '
+                 'on = mill.time_in("left", { max_gap = "40s" }) }',
+        "total": 'numbers:running():increase()',
+    },
     "sessions": {
         "count": 'keyed:session("15s"):count()',
         "list": 'keyed:session("15s"):list()',

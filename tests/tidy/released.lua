@@ -15,6 +15,7 @@ local STAGES = {
    elements = ":list%(", inverse = "_window%([%w.]+, subtract", joins = ":join%(",
    fill = "fill = ",
    patterns = ":match%([%u{]",
+   readings = ":increase%(",
    sessions = ":session%(", snapshots = ":state_snapshots%(", update = ":update_state_by_key%(",
    trailing = ":over%(",
    time_order = ":in_time_order%(", windows = ":tumbling%(", with_state = ":map_with_state%(",
@@ -39,6 +40,7 @@ end
 
 --- Methods of streams whose state has a form of its own.
 local WINDOWS = { "tumbling", "sliding", "session" }
+local WITH_BORDERS = { "tumbling", "sliding" }
 local WITH_STATE = {
    "count_by_value_and_window", "count_by_window", "drop_duplicates", "group_by_key_and_window",
    "join_latest", "reduce_by_key_and_window", "reduce_by_window", "window",
@@ -62,7 +64,8 @@ local function check_methods(room, need)
    for class, methods in pairs(room.methods or {}) do
       for name, method in pairs(methods) do
          if method.is == "source" or method.is == "output" then need(name, call_of(name)) end
-         for _, window in ipairs(class == "Windows" and WINDOWS or {}) do
+         local windows = (method.can or {}).needs_borders and WITH_BORDERS or WINDOWS
+         for _, window in ipairs(class == "Windows" and windows or {}) do
             need(("%s():%s()"):format(window, name), ":" .. window .. "%b()" .. call_of(name))
          end
       end

@@ -81,6 +81,25 @@ static int64_t open_from_ms(const struct job *job, uint32_t stage)
     return larger(has_other_windows ? oldest_open_ms(old->detail, closed_ms) : closed_ms, 0);
 }
 
+/* Whether a state had other windows, whatever its `more_detail`. */
+static bool had_other_bounds(const struct job *job, const struct identity *state)
+{
+    const struct identity *old = state_changes_predecessor(job, state->index);
+    return old != NULL && strncmp(old->detail, state->detail, strcspn(state->detail, "(") + 1) != 0;
+}
+
+/* A stage that precedes its owner lets that give rows ahead of the owner's watermark. These were
+ * given, unless the windows were others. */
+static int64_t right_from_ms(const struct job *job, uint32_t stage)
+{
+    if (!settings_flag(&job->graph->stages[stage].settings, "precedes_owner")) {
+        return open_from_ms(job, stage);
+    }
+    const struct identity *owner =
+        identity_owner(&job->identities, identity_find(&job->identities, IDENTITY_STATE, stage));
+    return had_other_bounds(job, owner) ? 0 : open_from_ms(job, stage);
+}
+
 /* --- with the records --- */
 
 /* The times may have changed with an earlier script, which went on mixed. */
@@ -113,7 +132,7 @@ static void follow_stage(struct scoping *x, uint32_t stage, struct rows *r)
         r->right_from_ms = REBUILD_NO_ROWS;
     }
     if (is_own && memory == MEMORY_EVENT_TIME) {
-        r->right_from_ms = larger(r->right_from_ms, open_from_ms(x->job, stage));
+        r->right_from_ms = larger(r->right_from_ms, right_from_ms(x->job, stage));
     } else if (is_own && memory != MEMORY_NONE) {
         bool is_all_right = memory == MEMORY_ALL && !state_memory_may_begin_late(s);
         r->right_from_ms = is_all_right ? 0 : REBUILD_NO_ROWS;

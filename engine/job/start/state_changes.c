@@ -9,6 +9,7 @@
 #include "pipeline/flow/identity_match.h"
 #include "pipeline/flow/state_memory.h"
 #include "pipeline/flow/state_versions.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
 /* What the operators up to one have come to. */
@@ -102,18 +103,35 @@ static bool has_memory(const struct deciding *d)
            state_memory_of(d->stage) != MEMORY_NONE;
 }
 
-/* An instance of a cluster has only a part of a state. */
-static bool is_empty(const struct deciding *d)
+static bool has_no_keys(const struct job *job, const struct identity *old)
 {
-    if (is_cluster(d->job) || !state_view_has(d->old)) {
+    if (!state_view_has(old)) {
         return false;
     }
     struct state_entry entry;
     struct error ignored;
-    struct state_view *view = state_view_open(d->job->data->store, d->old);
+    struct state_view *view = state_view_open(job->data->store, old);
     int rc = state_view_next(view, &entry, &ignored);
     state_view_close(view);
     return rc == 0;
+}
+
+const struct identity *state_changes_holder(const struct job *job, const struct identity *old)
+{
+    const struct identity_set *before = &job->changes.before;
+    for (const struct identity *i = before->items; i < before->items + before->count; i++) {
+        if (state_form_is_listed(i) && identity_is_derived(i) && identity_owner(before, i) == old &&
+            has_no_keys(job, old)) {
+            return i;
+        }
+    }
+    return old;
+}
+
+/* An instance of a cluster has only a part of a state. */
+static bool is_empty(const struct deciding *d)
+{
+    return !is_cluster(d->job) && has_no_keys(d->job, state_changes_holder(d->job, d->old));
 }
 
 static void compare_lineages(struct deciding *d)
@@ -244,11 +262,28 @@ static enum state_outcome decide_kept(const struct deciding *d)
     return has_changed ? STATE_MIXED : is_tried ? STATE_TRIED : STATE_KEPT;
 }
 
+static bool precedes_owner(const struct graph_stage *s)
+{
+    return settings_flag(&s->settings, "precedes_owner");
+}
+
+/* The two states must have had the same input. In a cluster, the catalog says what is new. */
+static enum state_outcome decide_with(const struct deciding *d, const struct identity *owner)
+{
+    enum state_outcome outcome = d->job->states[owner->index].outcome;
+    bool is_agreed = outcome == STATE_NEW && d->job->options.basis.catalog != NULL;
+    d->change->fits = continues(d);
+    return outcome >= STATE_NEW && !is_agreed ? outcome : continues(d) ? STATE_KEPT : STATE_NEW;
+}
+
 static enum state_outcome decide(const struct deciding *d)
 {
     const struct job *job = d->job;
     const struct identity *owner =
         identity_is_derived(d->state) ? identity_owner(&job->identities, d->state) : NULL;
+    if (owner != NULL && precedes_owner(d->stage)) {
+        return decide_with(d, owner);
+    }
     if (is_reset(d)) {
         return STATE_RESET;
     }
@@ -400,8 +435,15 @@ int state_changes_decide(struct job *job, struct error *e)
     for (uint32_t k = 0; k < g->operator_count && rc == 0; k++) {
         uint32_t id = order[k];
         join_inputs(&g->operators[id], all, &all[id]);
-        if (g->operators[id].role == ROLE_STAGE && g->stages[graph_stage_of(g, id)].has_state) {
+        const struct graph_stage *s =
+            g->operators[id].role == ROLE_STAGE ? &g->stages[graph_stage_of(g, id)] : NULL;
+        if (s != NULL && s->has_state && !precedes_owner(s)) {
             rc = decide_stage(job, graph_stage_of(g, id), &all[id], e);
+        }
+    }
+    for (uint32_t i = 0; i < g->stage_count && rc == 0; i++) { /* their owners are decided now */
+        if (precedes_owner(&g->stages[i])) {
+            rc = decide_stage(job, i, &all[g->stages[i].operator_id], e);
         }
     }
     return rc;

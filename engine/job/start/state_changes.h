@@ -30,3 +30,5 @@ void state_changes_clear(struct job *job);
 bool state_changes_have(const struct job *job, enum state_outcome outcome);
 /** Return the stored state that a stage's state continues or replaces; or NULL. */
 const struct identity *state_changes_predecessor(const struct job *job, uint32_t stage);
+/** Returns a stored state; or, while that has no keys, a derived one that holds values for it. */
+const struct identity *state_changes_holder(const struct job *job, const struct identity *old);

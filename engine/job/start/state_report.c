@@ -96,7 +96,7 @@ static void add_mixed(const struct job *job, uint32_t stage, struct buffer *into
     bool is_endless = state_memory_of(&job->graph->stages[stage]) == MEMORY_ALL;
     add_change(job, stage, into);
     ADD(into, ". ");
-    add_key_count(job, state_changes_predecessor(job, stage), into);
+    add_key_count(job, state_changes_holder(job, state_changes_predecessor(job, stage)), into);
     if (job->options.recorded == NULL) {
         ADD(into, "\n  ");
         add_rebuild_advice(job, stage, into);

@@ -216,7 +216,7 @@ const struct identity *identity_owner(const struct identity_set *set,
     return owner != NULL && owner->is_present ? owner : NULL;
 }
 
-/* A derived stage that takes rows back stands before its owner, and any other after it. */
+/* A derived stage stands before its owner if it takes rows back or says so, else after it. */
 static bool is_owner(const struct graph *g, const struct identity *i,
                      const struct identity *derived)
 {
@@ -224,10 +224,10 @@ static bool is_owner(const struct graph *g, const struct identity *i,
         return false;
     }
     uint32_t id = i->category == IDENTITY_STATE ? i->operator_id : g->outputs[i->index].operator_id;
-    const struct graph_operator *later =
-        &g->operators[derived->reads_changes ? id : derived->operator_id];
-    return later->input_count == 1 &&
-           later->inputs[0] == (derived->reads_changes ? derived->operator_id : id);
+    bool is_before = derived->reads_changes ||
+                     settings_flag(&g->stages[derived->index].settings, "precedes_owner");
+    const struct graph_operator *later = &g->operators[is_before ? id : derived->operator_id];
+    return later->input_count == 1 && later->inputs[0] == (is_before ? derived->operator_id : id);
 }
 
 static void find_owner(const struct graph *g, const struct identity_set *set,
@@ -254,7 +254,9 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (g->stages[i].has_state) {
-            OWNED char *detail = state_detail(&g->stages[i]);
+            const char *more = settings_text(&g->stages[i].settings, "more_detail");
+            OWNED char *own = state_detail(&g->stages[i]);
+            OWNED char *detail = text_format("%s%s", own, more == NULL ? "" : more);
             add(set, &g->operators[g->stages[i].operator_id], IDENTITY_STATE, i, "", detail);
             struct identity *state = &set->items[set->count - 1];
             take_stage(state, &g->stages[i]);

@@ -53,7 +53,7 @@ const struct identity *state_form_find(const struct identity_set *set, struct sl
         if (form != NULL && name.size > 0 && slice_is(name, i->identity)) {
             return i;
         }
-        if (form != NULL && !form->is_hidden) {
+        if (form != NULL && !form->is_hidden && !identity_is_derived(i)) {
             int rank = form->has_values ? 2 : form->is_result;
             last[rank] = i;
             counts[rank]++;

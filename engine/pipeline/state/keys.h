@@ -58,6 +58,7 @@
  *             (windows/element_counts.h)
  *         operator u16, shard u16 + 0x7800, time u64, encoded key: a key of an alert that fires or
  *             is silent; and without time and key, how many do (alerts/alert_store.h)
+ *         operator u16, shard u16 + 0x7900: what readings have counted (meters/meter_store.h)
  *         operator u16, shard u16 + 0x7a00, slot u8: the note of a ledger; and with an id after it,
  *             what that row has given the operator (stage/changes/ledger.h)
  *         operator u16, shard u16 + 0x7b00: the note of a producer (stage/changes/ledger_note.h)

@@ -59,6 +59,7 @@ M.CAPABILITIES = {
    in_cluster = '"direct", "forwarded" through a topic, or "own" for each instance; else refused',
    in_cluster_instead = "what to write in a cluster instead; ALL stands for a key for all records",
    cannot_join_lines = "why a source does not take record_begins",
+   needs_borders = "an aggregate of windows that sessions refuse",
    packs_values = "it packs the script's values into bytes, so smaller values make it faster",
    if_slow = "what a profile advises if the operator has a large share",
 }

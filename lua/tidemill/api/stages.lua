@@ -38,6 +38,8 @@
 ---     may_begin_late  a part of the input is enough, if there is no more
 ---     follows_input   it keeps nothing between batches but what its input has
 ---     outlives_rows   it reads changing rows, and keeps what they gave when they are settled
+---     precedes_owner  it is derived for the stage that reads it, and begins again with that one
+---     more_detail     is added to the options that its state depends on (flow/identity.h)
 ---     is_symmetric    its two inputs may change places. Its head then gets `is_mirrored`
 ---
 --- A head is a table. Its loop goes through groups: each group g is a key with its values.
@@ -67,9 +69,10 @@ setmetatable(M, {
    end,
 })
 
---- The kind of a node's stage.
+--- The kind of a node's stage. A node may bring a `variant` of it, for the same kind in C. That may
+--- hand the kind's own code an `inner` node with other fields, which has the same stage.
 function M.of(node)
-   return M.KINDS[node.stage]
+   return node.variant or M.KINDS[node.stage]
 end
 
 --- Add a stage after a stream, with the fields that a method gives. If its function emits, add the

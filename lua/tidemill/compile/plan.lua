@@ -260,7 +260,7 @@ local function number_nodes(job, needed)
    for i, node in ipairs(graph.order_stages(job, needed)) do
       local takes = stages.of(node).takes_bytes
       plan.stages[i] = { node = node, operator = node.id, takes_bytes = takes and takes(node) }
-      plan.stage_of[node] = i
+      plan.stage_of[node], plan.stage_of[node.inner or node] = i, i
    end
    return plan
 end

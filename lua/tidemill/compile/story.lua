@@ -141,7 +141,8 @@ function M.write_end(w, plan, segment)
    if ending.kind == "stage" then
       local node = plan.stages[ending.to].node
       if node.by_value then add(w, "story.mark(%s, %d)", w.value, w.depth) end
-      if not node.stands_for then write_stage(w, node, ending.input, cause, from) end
+      local is_told = node.stands_for or node.inner -- the stage before has shown the records
+      if not is_told then write_stage(w, node, ending.input, cause, from) end
    elseif ending.kind == "output" and cause and not w.has_slices then
       write_output(w, plan.outputs[ending.to].node, cause, from)
    end

@@ -281,6 +281,7 @@ local function print_stats(answer)
    for _, room in ipairs(rooms.code "inspecting") do
       room.print_stats(printing, answer.operators)
    end
+   for _, room in ipairs(rooms.code "stats") do room.print_stats(printing, answer.operators) end
    print_dropped_matches(answer.operators)
    print_corrections(answer.operators)
    print_lookups(answer.lookups or {})

@@ -215,8 +215,39 @@ function Windows:histogram(f, limits)
    return single(self, sketches.of_windows("histogram", f, limits))
 end
 
+--- Rooms with aggregates that need a stage before the window. Each has:
+---
+---     NAMES    of its methods
+---     make     function(name, ...): the aggregate of a method, as summarize takes it
+---     is_own   function(value): whether a value is such an aggregate
+---     prepare  function(windows, name, aggregates): returns the stream that the window reads, and
+---              the fields of its node
+local EXTENSIONS = rooms.code "window_aggregates"
+
+local function extended(self, room, name, given)
+   local stream, node = room.prepare(self, name, given)
+   node.is_single = name ~= "summarize" or nil
+   return aggregate({ stream = stream, window = self.window, fill = rawget(self, "fill") }, name,
+      node)
+end
+
+local more_names = ""
+for _, room in ipairs(EXTENSIONS) do
+   for _, name in ipairs(room.NAMES) do
+      more_names = more_names .. name .. ", "
+      Windows[name] = function(self, ...)
+         return extended(self, room, name, { value = room.make(name, ...) })
+      end
+   end
+end
+
 --- A row of several aggregates.
 function Windows:summarize(given)
+   for _, room in ipairs(EXTENSIONS) do
+      for _, one in pairs(type(given) == "table" and given or {}) do
+         if room.is_own(one) then return extended(self, room, "summarize", given) end
+      end
+   end
    return aggregate(self, "summarize", aggregates.check_row("summarize", given))
 end
 
@@ -240,7 +271,7 @@ setmetatable(Windows, {
       if type(name) == "string" then
          options.fail("windows have no aggregate %q; there are count, sum, min, max, avg, "
             .. "distinct, approx_distinct, stddev, percentile, percentiles, histogram, first, "
-            .. "last, top, list, summarize, reduce and aggregate", name)
+            .. "last, %stop, list, summarize, reduce and aggregate", name, more_names)
       end
    end,
 })

@@ -1,0 +1,13 @@
+/* The series of readings in /metrics. meter_pack_figures gives their values. */
+#include "observe/web/metrics.h"
+
+static const struct metric of_readings[] = {
+    {"tidemill_readings_gaps_total", "readings.gaps", "Pauses that were longer than max_gap.",
+     AS_IS},
+    {"tidemill_readings_resets_total", "readings.resets", "Falls of counters taken for resets.",
+     AS_IS},
+    {"tidemill_readings_roll_overs_total", "readings.roll_overs", "Roll-overs of counters.", AS_IS},
+    {0},
+};
+
+const struct metrics_ops metrics_readings = {.list = "stats.operators", .metrics = of_readings};

@@ -1,0 +1,201 @@
+#include "operators/meters/meter_store.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "pipeline/data/msgpack_member.h"
+#include "pipeline/stage/shard.h"
+#include "pipeline/state/keys.h"
+
+#define HEAD_BYTES   24
+#define SERIES_BYTES 36
+#define NOTE_BYTES   24
+
+#define STORE_COUNTS_GROUP 0x7900u /* plus the shard: pipeline/state/keys.h */
+
+static int damaged(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "the readings of a key in the data directory are damaged");
+}
+
+/* --- a key --- */
+
+static double read_double(struct reader *in)
+{
+    uint64_t bits = reader_u64(in);
+    double value = 0;
+    memcpy(&value, &bits, sizeof value);
+    return value;
+}
+
+static int add_double(struct buffer *into, double value)
+{
+    uint64_t bits = 0;
+    memcpy(&bits, &value, sizeof bits);
+    return bytes_add_u64(into, bits);
+}
+
+static bool has_state_size(struct slice bytes)
+{
+    return bytes.size >= HEAD_BYTES && (bytes.size - HEAD_BYTES) % SERIES_BYTES == 0;
+}
+
+/* @return its id */
+static uint32_t read_series(struct reader *in, struct meter_series *s)
+{
+    uint32_t id = reader_u32(in);
+    *s = (struct meter_series){.is_live = true, .time_ms = reader_u64(in)};
+    s->value = read_double(in);
+    s->amount = read_double(in);
+    s->known_ms = reader_u64(in);
+    return id;
+}
+
+int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key *k,
+                     uint64_t *indexed_ms, struct error *e)
+{
+    struct reader in;
+    reader_init(&in, bytes.data, bytes.size);
+    *indexed_ms = reader_u64(&in);
+    k->last_ms = reader_u64(&in);
+    k->open_ms = reader_u64(&in);
+    k->is_open = k->open_ms != METER_NEVER;
+    bool is_sound = has_state_size(bytes) && k->last_ms < (uint64_t)1 << 48 &&
+                    (!k->is_open || (k->open_ms <= k->last_ms && m->window != NULL));
+    while (is_sound && reader_left(&in) > 0) {
+        struct meter_series s;
+        uint32_t id = read_series(&in, &s);
+        is_sound = s.time_ms <= k->last_ms;
+        for (uint32_t i = 0; i < m->count; i++) {
+            k->series[i] = m->rules[i].id == id ? s : k->series[i];
+        }
+    }
+    return is_sound ? 0 : damaged(e);
+}
+
+void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_t indexed_ms,
+                       struct buffer *into)
+{
+    buffer_clear(into);
+    int rc = bytes_add_u64(into, indexed_ms);
+    rc = rc == 0 ? bytes_add_u64(into, k->last_ms) : rc;
+    rc = rc == 0 ? bytes_add_u64(into, k->is_open ? k->open_ms : METER_NEVER) : rc;
+    for (uint32_t i = 0; i < m->count; i++) {
+        const struct meter_series *s = &k->series[i];
+        if (s->is_live) {
+            rc = rc == 0 ? bytes_add_u32(into, m->rules[i].id) : rc;
+            rc = rc == 0 ? bytes_add_u64(into, s->time_ms) : rc;
+            rc = rc == 0 ? add_double(into, s->value) : rc;
+            rc = rc == 0 ? add_double(into, s->amount) : rc;
+            rc = rc == 0 ? bytes_add_u64(into, s->known_ms) : rc;
+        }
+    }
+    check(rc == 0);
+}
+
+/* --- the note of a shard --- */
+
+static void note_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_number, uint32_t shard)
+{
+    store_state_header(key, operator_number, (uint16_t)(STORE_COUNTS_GROUP + shard));
+}
+
+static int add_note(struct store *store, uint16_t operator_number, uint32_t shard,
+                    struct meter_counts *sum, struct error *e)
+{
+    char key[STATE_KEY_HEADER_BYTES];
+    OWNED_BUFFER note = {.max = KIB};
+    note_key(key, operator_number, shard);
+    int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &note, e);
+    if (rc != 0 || note.size != NOTE_BYTES) {
+        return rc == MILL_ENOENT ? 0 : rc != 0 ? rc : damaged(e);
+    }
+    struct reader in;
+    reader_init(&in, note.data, note.size);
+    sum->gaps += reader_u64(&in);
+    sum->resets += reader_u64(&in);
+    sum->roll_overs += reader_u64(&in);
+    return 0;
+}
+
+int meter_counts_add(const struct stage_task *t, struct meter_counts more, struct error *e)
+{
+    if (more.gaps + more.resets + more.roll_overs == 0) {
+        return 0;
+    }
+    int rc = add_note(t->store, t->operator_number, t->shard, &more, e);
+    if (rc != 0) {
+        return rc;
+    }
+    char key[STATE_KEY_HEADER_BYTES];
+    char note[NOTE_BYTES];
+    size_t before = store_batch_bytes(shard_changes(t));
+    note_key(key, t->operator_number, t->shard);
+    bytes_put_u64(note, more.gaps);
+    bytes_put_u64(note + sizeof(uint64_t), more.resets);
+    bytes_put_u64(note + 2 * sizeof(uint64_t), more.roll_overs);
+    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
+                    (struct slice){note, sizeof note});
+    return shard_check_changes(t, before, e);
+}
+
+void meter_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
+                        struct buffer *into)
+{
+    struct meter_counts sum = {0};
+    FOR_EACH_SHARD (shard, shards) {
+        (void)add_note(store, operator_number, shard, &sum, NULL);
+    }
+    msgpack_add_name(into, "readings");
+    mill_pack_map(into, 3);
+    msgpack_add_number(into, "gaps", (double)sum.gaps);
+    msgpack_add_number(into, "resets", (double)sum.resets);
+    msgpack_add_number(into, "roll_overs", (double)sum.roll_overs);
+}
+
+/* --- from outside --- */
+
+/* The latest reading of each series, and what its pane has so far. */
+static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
+                struct error *e)
+{
+    struct slice bytes = k->items[0].value;
+    if (!has_state_size(bytes)) {
+        return state_form_damaged(s, e);
+    }
+    struct reader in;
+    reader_init(&in, bytes.data + HEAD_BYTES, bytes.size - HEAD_BYTES);
+    mill_pack_array(&into->value, (uint32_t)(reader_left(&in) / SERIES_BYTES));
+    while (reader_left(&in) > 0) {
+        struct meter_series series;
+        (void)read_series(&in, &series);
+        mill_pack_map(&into->value, 4);
+        msgpack_add_number(&into->value, "amount", series.amount);
+        msgpack_add_number(&into->value, "known_ms", (double)series.known_ms);
+        msgpack_add_number(&into->value, "time", (double)series.time_ms);
+        msgpack_add_number(&into->value, "value", series.value);
+    }
+    return 0;
+}
+
+static int follow(struct state_change *c, const struct key_state *k, bool is_put, struct error *e)
+{
+    if (k->items[0].area != AREA_VALUE) {
+        return 0;
+    }
+    if (!has_state_size(k->items[0].value)) {
+        return state_form_damaged(c->subject, e);
+    }
+    state_change_index(c, k, AREA_PANE, bytes_get_u64(k->items[0].value.data), is_put);
+    return 0;
+}
+
+const struct state_form *meter_form_of(const char *kind)
+{
+    static const struct state_form form = {
+        .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_HELD),
+        .show = show,
+        .follow = follow,
+    };
+    return strcmp(kind, "readings") == 0 ? &form : NULL;
+}

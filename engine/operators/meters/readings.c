@@ -1,0 +1,358 @@
+/*
+ * The stage before a window that has aggregates of counters or gauges. It takes the readings of
+ * each key in the order of time, and gives pieces (meter_key.h), which the window adds up.
+ *
+ *     shuffles ─► held.h ───────┐                       ┌─► pieces, records, "complete" ─► window
+ *     keys whose time has come ─┴─by key─► meter_key.h ─┴─► state delta
+ *
+ * A record comes as the array [id, reading, id, reading, ...]. If the window has other aggregates
+ * too, the record itself is the last element, and is passed on.
+ *
+ * A piece comes at the latest when the watermark is max_gap beyond its pane. So the window's
+ * watermark is that much lower.
+ *
+ * Each key has one entry by time, before meter_due. It moves later only when it is due, so a key
+ * that is never silent writes one entry per max_gap.
+ */
+#include <string.h>
+
+#include "base/check.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "operators/meters/meter_store.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/json/json.h"
+#include "pipeline/data/msgpack.h"
+#include "pipeline/data/msgpack_short.h"
+#include "pipeline/script/dead_letter.h"
+#include "pipeline/stage/held.h"
+#include "pipeline/stage/shard.h"
+
+#define MARKS_BYTES_MAX (8 * MIB) /* in memory; more goes to disk */
+#define STATE_BYTES_MAX (4 * KIB)
+#define KEY_BYTES_SHOWN 100
+
+/* mill_group.left, for operators/meters/readings.lua. A piece adds the index of its series. */
+enum { GIVEN_RECORD, GIVEN_COMPLETE, GIVEN_PIECE };
+
+/* The times of an epoch. */
+struct horizon {
+    uint64_t held_ms; /* records before this time are taken */
+    uint64_t due_ms;  /* keys advance to this time; METER_NEVER: they finish */
+};
+
+struct readings {
+    struct stage_chunk *c;
+    struct error *error;
+    int rc; /* the first failure in a call of `tell` */
+    struct meter meter;
+    struct horizon at;
+    bool tells_complete;
+    bool passes_records;
+    struct meter_counts counts;
+
+    /* The key in hand. */
+    struct buffer key; /* empty: none */
+    struct meter_key state;
+    struct buffer stored; /* empty: the store has no state */
+    uint64_t indexed_ms;
+    uint32_t given;
+    struct buffer value;
+};
+
+static uint64_t from_1970(int64_t time_ms)
+{
+    return time_ms < 0 ? 0 : (uint64_t)time_ms;
+}
+
+/* running() waits for nothing, so neither the clock nor the end of the input ends its series. */
+static struct horizon horizon_of(const struct graph_stage *stage, const struct stage_task *t)
+{
+    uint64_t held_ms = t->watermark_ms == WATERMARK_END ? METER_NEVER : from_1970(t->watermark_ms);
+    bool is_endless = settings_flag(&stage->settings, "is_endless");
+    return (struct horizon){held_ms, is_endless ? from_1970(t->earned_ms) : held_ms};
+}
+
+/* --- settings --- */
+
+/* @owns the caller */
+static char *name_of_setting(const char *name, uint32_t series)
+{
+    return text_format("%s%u", name, series + 1);
+}
+
+static uint64_t count_of_series(const struct settings *s, const char *name, uint32_t series)
+{
+    OWNED char *full = name_of_setting(name, series);
+    return settings_count_or_zero(s, full);
+}
+
+static void read_rules(const struct stage_chunk *c, struct meter *m)
+{
+    const struct settings *s = &c->stage->settings;
+    const struct graph_stage *next = &c->h->graph->stages[settings_count(s, "window_stage") - 1];
+    m->window = next->is_endless ? NULL : &next->window;
+    m->is_eager = settings_flag(s, "is_eager");
+    m->count = (uint32_t)settings_count(s, "series");
+    check(m->count <= METER_SERIES_MAX);
+    for (uint32_t i = 0; i < m->count; i++) {
+        m->rules[i] = (struct meter_rule){
+            .id = (uint32_t)count_of_series(s, "id", i),
+            .shape = (enum meter_shape)count_of_series(s, "shape", i),
+            .gap_ms = count_of_series(s, "gap_ms", i),
+            .rolls_over_at = (double)count_of_series(s, "rolls_over_at", i),
+        };
+    }
+}
+
+/* --- what a key gives --- */
+
+static void give_group(struct readings *r, uint32_t what, const struct mill_cell *cell,
+                       uint64_t time_ms, uint64_t known_ms)
+{
+    if (r->rc != 0) {
+        return;
+    }
+    struct mill_group *g = stage_chunk_add_group(r->c, r->key.data, (uint32_t)r->key.size);
+    stage_chunk_add_cell(r->c, cell, true);
+    g->count = 1;
+    g->ordinal = r->given++;
+    g->left = what;
+    g->start_ms = (double)time_ms;
+    g->end_ms = (double)known_ms;
+    r->rc = stage_chunk_is_full(r->c) ? stage_chunk_flush(r->c, r->error) : 0;
+}
+
+/* @param name  of the setting that has the text after the key */
+static void warn_of_key(const struct readings *r, const char *name, uint32_t series)
+{
+    const char *label = dead_letter_label(r->c->h, r->c->stage->operator_id);
+    OWNED char *setting = name_of_setting(name, series);
+    OWNED char *topic = text_format("%s of %s", name, label);
+    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
+    (void)json_add_key(&key, r->key.data, r->key.size);
+    log_warn_once(topic, "%s: the key %.*s %s", label,
+                  key.size < KEY_BYTES_SHOWN ? (int)key.size : KEY_BYTES_SHOWN, key.data,
+                  settings_text(&r->c->stage->settings, setting));
+}
+
+static void take_event(void *context, const struct meter_event *event)
+{
+    struct readings *r = context;
+    struct mill_cell amount = cell_number(event->amount);
+    switch (event->kind) {
+    case METER_PIECE:
+        give_group(r, GIVEN_PIECE + event->series, &amount, event->time_ms, event->known_ms);
+        break;
+    case METER_COMPLETE:
+        if (r->tells_complete) {
+            give_group(r, GIVEN_COMPLETE, &amount, event->time_ms, 0);
+        }
+        break;
+    case METER_GAP:
+        if (r->counts.gaps++ == 0) {
+            warn_of_key(r, "on_gap", event->series);
+        }
+        break;
+    case METER_RESET:
+        if (r->counts.resets++ == 0) {
+            warn_of_key(r, "on_reset", event->series);
+        }
+        break;
+    case METER_ROLL_OVER:
+        r->counts.roll_overs++;
+        break;
+    }
+}
+
+/* --- a key --- */
+
+static int begin_key(struct readings *r, struct slice key, struct error *e)
+{
+    int rc = buffer_append(&r->key, key.data, key.size);
+    check(rc == 0);
+    memset(&r->state, 0,
+           offsetof(struct meter_key, series) + r->meter.count * sizeof *r->state.series);
+    r->given = 0;
+    buffer_clear(&r->stored);
+    rc = store_get(r->c->task->store, STORE_STATE, stage_chunk_state_key(r->c, key), &r->stored, e);
+    if (rc == 0) {
+        rc = meter_state_read(buffer_slice(&r->stored), &r->meter, &r->state, &r->indexed_ms, e);
+    }
+    if (rc == 0) {
+        meter_find_panes(&r->meter, &r->state);
+    }
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
+/* Entries before the horizon were removed when their keys were marked. */
+static void move_entry(struct readings *r, uint64_t due_ms)
+{
+    struct store_batch *changes = shard_changes(r->c->task);
+    struct slice key = buffer_slice(&r->key);
+    bool has_entry = r->stored.size > 0 && r->indexed_ms >= r->at.due_ms;
+    if (has_entry && due_ms != METER_NEVER && r->indexed_ms < due_ms) {
+        return;
+    }
+    if (has_entry) {
+        store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(r->c, key, r->indexed_ms));
+    }
+    if (due_ms != METER_NEVER) {
+        r->indexed_ms = due_ms - 1;
+        store_batch_put(changes, STORE_STATE, stage_chunk_due_key(r->c, key, r->indexed_ms),
+                        (struct slice){"", 0});
+    }
+}
+
+static int write_state(struct readings *r, struct error *e)
+{
+    struct store_batch *changes = shard_changes(r->c->task);
+    size_t before = store_batch_bytes(changes);
+    uint64_t due_ms = meter_due(&r->meter, &r->state);
+    struct slice key = stage_chunk_state_key(r->c, buffer_slice(&r->key));
+    move_entry(r, due_ms);
+    if (due_ms != METER_NEVER) {
+        meter_state_write(&r->meter, &r->state, r->indexed_ms, &r->value);
+        store_batch_put(changes, STORE_STATE, key, buffer_slice(&r->value));
+    } else if (r->stored.size > 0) {
+        store_batch_remove(changes, STORE_STATE, key);
+    }
+    return shard_check_changes(r->c->task, before, e);
+}
+
+/* The end of the input is no gap. Only what records have brought the watermark past is one. */
+static int end_key(struct readings *r, struct error *e)
+{
+    if (r->key.size == 0) {
+        return 0;
+    }
+    bool is_end = r->at.due_ms == METER_NEVER;
+    meter_advance(&r->meter, &r->state, is_end ? from_1970(r->c->task->earned_ms) : r->at.due_ms);
+    if (is_end) {
+        meter_finish(&r->meter, &r->state);
+    }
+    int rc = r->rc == 0 ? write_state(r, e) : r->rc;
+    buffer_clear(&r->key);
+    return rc == 0 && stage_chunk_is_full(r->c) ? stage_chunk_flush(r->c, e) : rc;
+}
+
+/* @return false: the value at *at is no number */
+static bool next_number(struct slice all, size_t *at, double *number)
+{
+    size_t size = msgpack_short_size(all, *at);
+    struct mill_cell cell = cell_of_msgpack((struct slice){all.data + *at, size});
+    *at += size;
+    *number = cell.num;
+    return cell.kind == MILL_NUMBER;
+}
+
+static int take_record(struct readings *r, const struct shuffle_entry *entry, struct error *e)
+{
+    struct slice all = {entry->cell.ptr, entry->cell.kind == MILL_PACKED ? entry->cell.len : 0};
+    uint32_t count = 0;
+    size_t at = all.size == 0 ? 0 : msgpack_array_header(all.data, all.size, &count);
+    bool is_sound = at > 0;
+    meter_begin_record(&r->meter, &r->state, entry->order);
+    for (; is_sound && count >= 2; count -= 2) {
+        double id = 0;
+        double value = 0;
+        is_sound = next_number(all, &at, &id) && next_number(all, &at, &value);
+        for (uint32_t i = 0; i < r->meter.count && is_sound; i++) {
+            if (r->meter.rules[i].id == id) {
+                meter_read(&r->meter, &r->state, i, value);
+            }
+        }
+    }
+    if (!is_sound || (count == 1) != (at < all.size)) {
+        return error_set(e, MILL_ECORRUPT, "a reading that waited for the watermark is damaged");
+    }
+    if (count == 1 && r->passes_records) {
+        struct mill_cell record = cell_of_msgpack((struct slice){all.data + at, all.size - at});
+        give_group(r, GIVEN_RECORD, &record, entry->order, 0);
+    }
+    return r->rc;
+}
+
+static int take_entry(void *context, const struct shuffle_entry *entry, struct error *e)
+{
+    struct readings *r = context;
+    struct slice key = {entry->key, entry->key_size};
+    int rc = 0;
+    if (!slice_equal(buffer_slice(&r->key), key)) {
+        rc = end_key(r, e);
+        rc = rc == 0 ? begin_key(r, key, e) : rc;
+    }
+    return rc == 0 && !shard_is_mark(entry) ? take_record(r, entry, e) : rc;
+}
+
+/* --- a shard --- */
+
+static int run_shard(struct readings *r, struct mill_shuffle *marks, struct error *e)
+{
+    const struct stage_task *t = r->c->task;
+    struct held_release release = {
+        .until_ms = r->at.held_ms,
+        .has_times = true,
+        .is_last = r->at.held_ms == METER_NEVER,
+        .own = marks,
+        .take = take_entry,
+        .context = r,
+    };
+    int rc = r->at.due_ms > 0 ? shard_mark_due(t, r->at.due_ms, marks, "a key of readings", e) : 0;
+    rc = rc == 0 ? held_release(r->c, &release, e) : rc;
+    rc = rc == 0 ? end_key(r, e) : rc;
+    rc = rc == 0 ? stage_chunk_flush(r->c, e) : rc;
+    return rc == 0 ? meter_counts_add(t, r->counts, e) : rc;
+}
+
+static int run(struct stage_chunk *c, struct error *e)
+{
+    struct readings r = {
+        .c = c,
+        .error = e,
+        .meter = {.tell = take_event, .context = &r},
+        .at = horizon_of(c->stage, c->task),
+        .tells_complete = settings_flag(&c->stage->settings, "tells_complete"),
+        .passes_records = settings_flag(&c->stage->settings, "passes_records"),
+        .key.max = LIMIT_KEY_BYTES_MAX + KIB,
+        .stored.max = STATE_BYTES_MAX,
+        .value.max = STATE_BYTES_MAX,
+    };
+    struct mill_shuffle marks;
+    read_rules(c, &r.meter);
+    shuffle_init(&marks, c->h->options.spill_folder, MARKS_BYTES_MAX);
+    int rc = run_shard(&r, &marks, e);
+    int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
+    if (r.meter.reached_ms > 0 && (int64_t)r.meter.reached_ms > *end_ms) {
+        *end_ms = (int64_t)r.meter.reached_ms;
+    }
+    shuffle_deinit(&marks);
+    buffer_deinit(&r.key);
+    buffer_deinit(&r.stored);
+    buffer_deinit(&r.value);
+    return rc;
+}
+
+/* --- without records --- */
+
+static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
+{
+    struct horizon at = horizon_of(stage, t);
+    return !held_has_due(t, at.held_ms) && !shard_has_due(t, at.due_ms);
+}
+
+static bool waits_for_end(const struct stage_task *t)
+{
+    return held_has_note(t, ~t->ignored_shards);
+}
+
+const struct stage_ops stage_readings = {
+    .name = "readings",
+    .form_of = meter_form_of,
+    .run = run,
+    .is_idle = is_idle,
+    .waits_for_end = waits_for_end,
+    .count_held = held_count,
+    .holds_before = held_has_due,
+    .pack_figures = meter_pack_figures,
+};

@@ -1,0 +1,156 @@
+--- The stage that makes pieces of each key's readings (engine/operators/meters/readings.c). Only
+--- the window of window.lua reads it. Its node has:
+---
+---     series   the window's aggregates of readings: each a tidemill.Meter with `id` and `gap_ms`
+---     others   the window's other aggregates; if there are any, records are passed on
+---     reader   the window's node
+---     piece    {what, amount, known}: a piece. The loop gives this table in place of a record
+local abi = require "tidemill.abi"
+local groups = require "tidemill.api.stages.groups"
+local panes = require "tidemill.api.stages.panes"
+local results = require "tidemill.api.results"
+local units = require "tidemill.api.units"
+local unseen_fields = require "tidemill.api.unseen_fields"
+local values = require "tidemill.values.values"
+
+local M = {}
+
+--- What a group is. A piece adds the number of its series, from 1.
+M.RECORD, M.COMPLETE = 0, 1
+
+--- Convert a reading that is no plain number within its range, or refuse it.
+---@param x any
+---@param low number
+---@param high number
+---@return number
+local function to_reading(x, low, high)
+   if type(x) ~= "number" or x - x ~= 0 then x = results.to_measure(x, true) end
+   if x < low then
+      error(("a counter cannot be below 0: %.17g; for a gauge, use time_avg or integral")
+         :format(x), 0)
+   elseif x >= high then
+      error(("a counter must be below rolls_over_at: %.17g"):format(x), 0)
+   end
+   return x
+end
+
+local NUMBER = [[
+   if X then
+      if type(X) ~= "number" or not (X >= LOW and X < HIGH) then X = to_reading(X, LOW, HIGH) end
+      n = n + 2
+   end]]
+local CONDITION = "X = X and not rawequal(X, null) and 1 or 0 n = n + 2"
+
+--- All functions run first, so a record for which one fails is in no series.
+local PUT = [[
+   local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f = ...
+   return function(k, v, time, origin)
+      local n, lacks = %d, false
+      %s
+      if n == 0 then return lacks end
+      write_key(key, k)
+      C.mill_timed_begin(value, time, 0)
+      C.mill_pack_array(value, n)
+      %s
+      if C.mill_shuffle_packed(s, key, value, origin) ~= 0 then
+         error("the record is larger than 16 MiB", 0)
+      end
+      return lacks
+   end]]
+
+---@param series table
+---@param i integer
+---@return string code that reads x<i>
+local function read_code(series, i)
+   local names = {
+      X = "x" .. i, LOW = series.reads == "counter" and "0" or "-1.7976931348623157e308",
+      HIGH = series.rolls_over_at and ("%.0f"):format(series.rolls_over_at) or "(1 / 0)",
+   }
+   local lacks = series.field and "if X == nil then lacks = true end " or ""
+   local code = series.reads == "condition" and CONDITION or lacks .. NUMBER
+   return ("local x%d = %s %s"):format(i, series.fn and ("f[%d](v, k)"):format(i) or "v",
+      (code:gsub("%f[%w]%u+%f[%W]", names)))
+end
+
+--- Make the function that gives a record's readings to the stage. It returns whether the record
+--- lacks a field that an aggregate names.
+local function make_put(linker, node)
+   local read, write, functions = {}, {}, {}
+   for i, series in ipairs(node.series) do
+      read[i], functions[i] = read_code(series, i), series.fn or false
+      write[i] = ("if x%d then C.mill_pack_number(value, %d) C.mill_pack_number(value, x%d) end")
+         :format(i, series.id, i)
+   end
+   for _, other in ipairs(node.others) do
+      if other.field then
+         functions[#functions + 1] = other.fn
+         read[#read + 1] = ("if f[%d](v) == nil then lacks = true end"):format(#functions)
+      end
+   end
+   if node.others[1] then write[#write + 1] = "pack(value, v)" end
+   local text = PUT:format(node.others[1] and 1 or 0, table.concat(read, " "),
+      table.concat(write, " "))
+   return { put = assert(loadstring(text, "=tidemill.readings"))(abi.C, linker:shuffle_of(node),
+      linker.key, linker.value, values.key, values.pack, to_reading, values.null, type, rawequal,
+      error, functions) }
+end
+
+---@param w table
+---@param node table
+---@param stage integer
+function M.gather(w, node, stage)
+   panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(w.time, w:table(stage, "pointer")))
+   local seen = {}
+   for i, part in ipairs(node.reader.parts) do
+      if part.field and not seen[part.field] then
+         seen[part.field] = true
+         unseen_fields.write(w, node, part.fn, w.value, "part" .. i, "so its aggregate gets none")
+      end
+   end
+   w:add("if %s(%s, %s, %s, %s) then cnt[%d].lacking = cnt[%d].lacking + 1 end",
+      w:made("readings" .. node.id, node, make_put, "put"), w.key, w.value, w.time, w.origin,
+      node.id, node.id)
+end
+
+local ON_GAP = "has had no reading for longer than max_gap (%s), so %s leaves out the time until "
+   .. "its next one; if such pauses are usual, raise max_gap. `tidemill stats` counts the gaps"
+local ON_RESET = "has a counter that fell, so %s takes it to have begun again at 0%s. `tidemill "
+   .. "stats` counts the resets"
+
+---@param node table
+---@param plan table
+---@return table
+function M.describe(node, plan)
+   local window = node.reader.window
+   local settings = {
+      is_by_time = true, precedes_owner = true, window_stage = plan.stage_of[node.reader],
+      series = #node.series, memory_ms = node.gap_ms + 1, is_endless = window.is_endless,
+      is_eager = window.emit == "update", tells_complete = node.tells_complete,
+      passes_records = node.others[1] ~= nil,
+   }
+   for i, series in ipairs(node.series) do
+      for _, name in ipairs { "id", "shape", "gap_ms", "rolls_over_at" } do
+         settings[name .. i] = series[name]
+      end
+      settings["on_gap" .. i] = ON_GAP:format(units.format_duration(series.gap_ms), series.kind)
+      settings["on_reset" .. i] = ON_RESET:format(series.kind,
+         series.rolls_over_at and "" or "; if it rolls over, give rolls_over_at")
+   end
+   return { has_state = true, settings = settings }
+end
+
+local HEAD = {
+   write = function(w, node)
+      local piece = w:constant("piece" .. node.id, node.piece)
+      groups.read_value(w)
+      w:unmark("v")
+      w:add("if g.left ~= %d then %s.what, %s.amount, %s.known = g.left, v, g.end_ms v = %s end",
+         M.RECORD, piece, piece, piece, piece)
+      w:add("local tm = g.start_ms")
+      w.time = "tm"
+   end,
+}
+
+function M.head() return HEAD end
+
+return M

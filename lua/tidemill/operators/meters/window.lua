@@ -1,0 +1,131 @@
+--- Puts aggregates of readings into a window: `window_aggregates` of operators/windows/methods.lua.
+---
+---     pairs ─► readings (readings.lua) ─► pieces, and maybe the records ─► window (columns.lua)
+local abi = require "tidemill.abi"
+local aggregates = require "tidemill.operators.meters.aggregates"
+local columns = require "tidemill.operators.meters.columns"
+local options = require "tidemill.api.options"
+local shown = require "tidemill.operators.changes.shown"
+local stages = require "tidemill.api.stages"
+local time_order = require "tidemill.operators.state.time_order"
+local units = require "tidemill.api.units"
+local usual = require "tidemill.api.aggregates"
+
+local M = {}
+
+local GAP_DEFAULT, GAP_MAX = 3600 * 1000, 36500 * 24 * 3600 * 1000
+local PANES_MAX = 100000 -- that one interval can cross
+local COLUMNS_MAX = 48 -- LIMIT_AGGREGATES_MAX, without the two that columns.lua adds
+local PANES_OF_UNITS = { day = 23 * 3600 * 1000, week = 6 * 86400000, month = 27 * 86400000 }
+
+M.NAMES, M.is_own = aggregates.NAMES, aggregates.is_meter
+
+---@param name string one of NAMES
+---@return tidemill.Meter
+function M.make(name, f, given) return aggregates.make(name, f, given, name) end
+
+---@param kind string of an aggregate
+---@param window table
+---@param input table
+local function check_window(kind, window, input)
+   if window.kind == "session" then
+      options.fail("%s: shares the time between two readings out over windows, and sessions have "
+         .. "no fixed borders; use tumbling(), sliding() or running(), and max_gap for pauses",
+         kind)
+   elseif window.is_new then
+      options.fail("%s: by_window() has one result of each key, and no readings over time; to add "
+         .. "up increases, write :by_window():sum()", kind)
+   elseif type(window.place) == "function" then
+      options.fail('%s: cannot have a zone for each key. Write :tumbling("15m") with increase, '
+         .. "integral or time_in first, and add their results up in these windows", kind)
+   elseif window.correct_for then
+      options.fail("%s: cannot have correct_for, since a late reading would change the shares of "
+         .. "its neighbours; raise max_delay of event_time to wait for it", kind)
+   elseif input.changes then
+      options.fail("%s: %s gives rows that change, and a reading cannot be taken back. Put "
+         .. "updates() before the window, so that each new version is a reading", kind,
+         input.changes.from)
+   end
+end
+
+---@param meter tidemill.Meter
+---@param window table
+---@return number ms
+local function gap_of(meter, window)
+   local most = math.min(PANES_MAX * (PANES_OF_UNITS[window.unit] or window.pane), GAP_MAX)
+   if (meter.max_gap or 0) > most then
+      options.fail("%s: max_gap must be at most %s with these windows, not %s", meter.kind,
+         units.format_duration(most), units.format_duration(meter.max_gap))
+   end
+   return meter.max_gap or math.min(GAP_DEFAULT, most)
+end
+
+--- A series goes on in a changed script if it reads the same field, or else has the same name.
+---@param series table[]
+local function add_ids(series)
+   local is_taken = {}
+   for _, one in ipairs(series) do
+      local text = one.reads .. " " .. (one.field or one.name)
+      repeat
+         one.id, text = abi.C.mill_hash(text, #text) % 2 ^ 31, text .. " " .. one.name
+      until not is_taken[one.id]
+      is_taken[one.id] = true
+   end
+end
+
+--- Check the aggregates of a row.
+---@param name string of the method
+---@param given table
+---@param window table
+---@return table node the fields of the window's node, table[] series, table[] others
+local function check_row(name, given, window)
+   local plain, series, others = {}, {}, {}
+   for field, aggregate in pairs(given) do
+      plain[field] = aggregates.is_meter(aggregate) and usual.sum or aggregate
+   end
+   local node = usual.check_row(name, plain)
+   for _, part in ipairs(node.parts) do
+      local meter = given[part.name]
+      if aggregates.is_meter(meter) then
+         part.kind, part.fn, part.field = meter.kind, meter.fn, meter.field
+         series[#series + 1] = setmetatable({ name = part.name, gap_ms = gap_of(meter, window) },
+            { __index = meter })
+      else
+         others[#others + 1] = part
+      end
+   end
+   if 2 * #series + #others > COLUMNS_MAX then
+      options.fail("%s: has too many aggregates: at most %d are possible beside %s, and each of "
+         .. "its sort counts twice; use a second window", name, COLUMNS_MAX, series[1].kind)
+   end
+   add_ids(series)
+   return node, series, others
+end
+
+---@param windows table {stream =, window =, fill =}
+---@param name string of the method
+---@param given table aggregates by their names
+---@return table stream that the window reads, table node the fields of its node
+function M.prepare(windows, name, given)
+   local window, stream = windows.window, windows.stream
+   local node, series, others = check_row(name, given, window)
+   check_window(series[1].kind, window, stream.node)
+   local before = time_order.add_order(series[1].kind, {
+      kind = "readings", stage = "readings", part_of = name, keeps_place = true, keyed = true,
+      derived_from = "readings", derived_name = shown.derived_name(stream.job, "readings"),
+      series = series, others = others, reader = node, other_fns = {}, gap_ms = 0,
+      piece = { what = 0, amount = 0, known = 0 },
+      tells_complete = window.kind == "tumbling" and window.emit ~= "update"
+         and not rawget(windows, "fill"),
+   }, stream.node, "time")
+   for _, one in ipairs(series) do
+      before.gap_ms = math.max(before.gap_ms, one.gap_ms)
+      before.other_fns[#before.other_fns + 1] = one.fn
+   end
+   before.holds = not window.is_endless and before.gap_ms or nil
+   node.variant = columns.KIND
+   columns.add_inner(node, before, window)
+   return stages.add_node(stream, before), node
+end
+
+return M

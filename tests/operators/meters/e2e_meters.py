@@ -1,0 +1,169 @@
+"""Counters and gauges: in whatever batches, in silence, between runs, and after the script has changed."""
+import json
+import random
+import re
+import urllib.request
+
+import jobs
+import stepping
+from harness import check, check_equal, test, wait_until
+from meters_oracle import Meter, aligned
+
+T0 = 1700000040000
+MINUTES = "keyed:tumbling('1m'):increase('v', {max_gap = '2m'}):named('used')"
+
+
+def write_job(place, body: str, timing: str = "idle = 'never'", source: str = "") -> None:
+    jobs.script(place, f"""local keyed = job:file_stream('in', {{format = 'json', {source}}})
+   :event_time('t', {{{timing}}}):key_by('k')
+{body}:to_files('out')""")
+
+
+def add(place, *records: tuple) -> None:
+    """@param records: (key, seconds after T0, value)"""
+    (place / "in").mkdir(exist_ok=True)
+    place.append("in/a.json", "".join(json.dumps({"k": k, "t": T0 + round(t * 1000), "v": v}) + "\n"
+                                      for k, t, v in records))
+
+
+def rows(place) -> list[tuple]:
+    """@return (key, value) or (key, minute, value), sorted by all but the value"""
+    lines = jobs.lines_out(place) if (place / "out").exists() else []
+    return sorted(((k, *[(w["start_ms"] - T0) // 60000 for w in window], v)
+                   for k, v, *window in map(json.loads, lines)), key=lambda row: row[:-1])
+
+
+def step(place, records: list[tuple], *options: str):
+    add(place, *records)
+    return jobs.run_once(place, "job.lua", "--keep-open", *options)
+
+
+@test
+def results_have_the_same_bits_in_any_batches(place) -> None:
+    chance, total, records = random.Random(1), 0.0, []
+    for n in range(3000):
+        total = total + chance.random() if chance.random() < 0.99 else chance.random()
+        records.append((chance.choice("aaab"), n * 0.7 + chance.randrange(20000) / 1000, total))
+    add(place, *records)
+    results = []
+    for size, workers in ((100000, 1), (97, 3)):
+        write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('v'), "
+                  "avg = mill.time_avg('v', {between = 'line'}) }", "max_delay = '20s'",
+                  f"max_records_per_batch = {size}")
+        jobs.run_once(place, "job.lua", "--fresh", "--option", f"workers={workers}").exits(0)
+        results.append(rows(place))
+        (place / "out").rename(place / f"out{size}")
+    check_equal(results[1], results[0], "the rows of small batches")
+    for name, meter in ("up", Meter("increase")), ("avg", Meter("time_avg", is_line=True)):
+        wanted = {(key, start // 60000): value for key in "ab" for (start, _), value in meter.results(
+            [(round(t * 1000), v) for k, t, v in records if k == key], aligned(60000, 60000)).items()}
+        check_equal([row[:2] for row in results[0]], sorted(wanted), "the windows")
+        for *window, row in results[0]:
+            check(abs(row[name] - wanted[tuple(window)]) < 1e-9, "{} of {} is {}", name, window, row)
+
+
+@test
+def in_silence_the_clock_ends_the_wait_for_a_reading(place) -> None:
+    write_job(place, MINUTES, "idle = '5s'")
+    add(place, ("a", 0, 0), ("a", 30, 3))
+    job = stepping.start(place, "job.lua")
+    job.advance(ms=100000)
+    check_equal(rows(place), [], "rows within max_gap")
+    add(place, ("a", 90, 9))
+    check_equal(job.advance(ms=100000)["late"], 0, "late records")
+    check_equal(rows(place), [("a", 0, 6)], "rows after the next reading")
+    job.advance(ms=40000)
+    check_equal(rows(place), [("a", 0, 6), ("a", 1, 3)], "rows after max_gap")
+    job.advance(ms=100000)
+    job.stop().says('the key "a" has had no reading for longer than max_gap')
+    check_equal(len(rows(place)), 2, "rows in the end")
+    check(b'"key"' not in place.run("state", "job", "--export", "-").exits(0).out, "a key is left")
+
+
+@test
+def running_results_go_on_between_runs_that_end(place) -> None:
+    write_job(place, "keyed:running():increase('v')")
+    for records in [("a", 0, 1), ("a", 10, 3)], [("a", 20, 10)]:
+        add(place, *records)
+        jobs.run_once(place).exits(0)
+    check_equal(rows(place), [("a", 2), ("a", 9)], "the totals")
+
+
+@test(sample=0)
+def gaps_and_resets_are_said_and_counted(place) -> None:
+    write_job(place, MINUTES.replace("{max", "{rolls_over_at = 100, max"))
+    add(place, ("a", 0, 90), ("a", 1, 5), ("a", 2, 1), ("a", 3, 0), ("b", 0, 1), ("c", 0, 1), ("z", 200, 1))
+    running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
+    wanted = {"gaps": 3, "resets": 2, "roll_overs": 1}
+    wait_until(lambda: rows(place) == [("a", 0, 16)], "the row comes")
+    wait_until(lambda: b"3 gaps longer than max_gap, 2 resets, 1 roll-over\n"
+               in place.run("stats", "job").exits(0).out, "stats has the counts")
+    port = re.findall(r"127\.0\.0\.1:(\d+)", running.err())[0]
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://127.0.0.1:{port}/metrics") as answer:
+        text = answer.read().decode()
+    for name, count in wanted.items():
+        check(re.search(rf"^tidemill_readings_{name}_total{{.*}} {count}$", text, re.M), "no {}", name)
+    check_equal([running.err().count(said) for said in ("has a counter that fell", "longer than max_gap")],
+                [1, 1], "warnings")
+
+
+@test
+def a_misspelt_field_is_said(place) -> None:
+    write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('vv'), n = mill.sum('v') }")
+    step(place, [("a", 0, 1)]).exits(0).says('no record so far has the field "vv"').says_not('field "v",')
+
+
+# --- another script ---
+
+@test(sample=0)
+def a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:
+    write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('v') }:named('used')")
+    step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
+    write_job(place, "keyed:tumbling('1m'):summarize { avg = mill.time_avg('v'), kwh = mill.increase('v') }"
+              ":named('used')")
+    step(place, [("a", 30, 7), ("a", 60, 10), ("z", 61, 0)]).exits(0)
+    check_equal(rows(place), [("a", 0, {"avg": 7, "kwh": 10})], "the rows")
+
+
+@test(sample=0)
+def another_meaning_is_reported(place) -> None:
+    write_job(place, MINUTES)
+    step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
+    write_job(place, MINUTES.replace("{max", "{rolls_over_at = 100, max"))
+    step(place, []).exits(0).says("rolls over at 100")
+
+
+@test(sample=0)
+def another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None:
+    write_job(place, MINUTES.replace("1m", "10m"))
+    step(place, [("a", 360, 0), ("a", 370, 1), ("a", 600, 5), ("a", 610, 7)]).exits(0)
+    write_job(place, MINUTES.replace("1m", "10m").replace("2m", "5m"))
+    step(place, []).exits(3).says(r"max_gap 5m.* now, and were .*max_gap 2m")
+    step(place, [("a", 900, 8), ("a", 960, 10), ("z", 961, 0)], "--rebuild").exits(0)
+    check_equal(rows(place), [("a", 6, 10)], "the rows")
+
+
+@test(sample=0)
+def an_emptied_window_forgets_its_readings_too(place) -> None:
+    write_job(place, MINUTES)
+    step(place, [("a", 0, 0), ("a", 10, 100), ("z", 11, 0)]).exits(0)
+    step(place, [("a", 20, 200), ("a", 60, 201), ("z", 61, 0)], "--reset-state", "used").exits(0)
+    check_equal([row for row in rows(place) if row[0] == "a"], [("a", 0, 1)], "the rows")
+
+
+@test(sample=0)
+def readings_are_dropped_with_their_window(place) -> None:
+    write_job(place, MINUTES)
+    step(place, [("a", 0, 0), ("a", 10, 100), ("z", 11, 0)]).exits(0)
+    write_job(place, "keyed:values()")
+    step(place, [], "--drop-state", "used").exits(0)
+
+
+@test(sample=0)
+def a_watermark_that_is_taken_back_begins_a_new_series(place) -> None:
+    write_job(place, MINUTES)
+    step(place, [("a", 6000, 0), ("a", 6010, 5), ("a", 6011, 5)]).exits(0)
+    add(place, ("a", 0, 1), ("a", 10, 3))
+    jobs.run_once(place, "job.lua", "--reset-time", "used").exits(0)
+    check_equal(rows(place), [("a", 0, 2), ("a", 100, 5)], "the rows")
