@@ -1,5 +1,5 @@
-"""`match` and `alert` in a cluster, against the models of tests/model. Shards move while matches are open
-and keys fire: to an instance that joins, and from one that is killed."""
+"""`match`, `alert` and `increase` in a cluster, against the models of tests/model. Shards move while matches
+are open and keys fire: to an instance that joins, and from one that is killed."""
 import collections
 import json
 import math
@@ -14,6 +14,7 @@ from test_cluster_exchange import BEGINNING, Timed
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "model"))
 
 import law_model  # noqa: E402
+import meter_model  # noqa: E402
 import model  # noqa: E402
 from alert_model import Alert  # noqa: E402
 from match_model import Match, Pattern, Step  # noqa: E402
@@ -77,3 +78,15 @@ def cluster_alert_gives_the_rows_of_the_model_while_shards_move(place):
    hold = "60ms", silent_after = "200ms", repeat_every = "300ms", forget_after = "1s",
 }""", lambda pairs: Alert(pairs, when=lambda row: row.value > 40, clear=lambda row: row.value < 20,
                           hold=60, silent_after=200, repeat_every=300, forget_after=1000))
+
+
+@test
+def cluster_increase_gives_the_rows_of_the_model_while_shards_move(place):
+    def windows(pairs):
+        each = law_model.compute(meter_model.Windows(
+            pairs, size=50, slide=50, counts=False,
+            meters={"value": (meter_model.Meter("increase", 150), lambda n: n)}))
+        return model.Map(each, f=lambda row: [row.key, row.window["start_ms"], row.value])
+
+    check_against(place, f"""tumbling("50ms"):increase {{ max_gap = "150ms" }}
+   :map(function(key, n, w) return {{ key, w.start_ms, {meter_model.ROUNDED % "n"} }} end)""", windows)

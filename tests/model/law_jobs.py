@@ -13,6 +13,7 @@ import jobs
 import law_model
 import law_results
 import match_model
+import meter_model
 import model
 import patterns
 from jobs import few_keys, num
@@ -357,11 +358,50 @@ def alert(s, r):
                       "a": row.value["key"], "row": row.value}))
 
 
+def a_meter(r):
+    """@return (text of its arguments, Meter, function of a value). A counter often falls."""
+    kind = r.choice(["increase"] * 3 + ["time_avg"] * 3 + ["rate", "integral", "time_in"])
+    m, lacks = r.choice([7, 20, 50]), r.choice([1, 1, 4])
+    meter = meter_model.Meter(kind, r.choice([1, 4, 10, 25]), unit=r.choice([1, 5]))
+    if meter.is_counter():
+        meter = meter._replace(rolls_over_at=r.choice([0, m]))
+    elif kind != "time_in":
+        meter = meter._replace(is_line=r.random() < 0.5)
+    if kind == "time_in":
+        text, f = "floor(num(v)) % 3 > 0", lambda v: math.floor(num(v)) % 3 > 0
+    else:
+        text = f"floor(num(v)) % {lacks} ~= 1 and num(v) % {m} or nil"
+        f = lambda v: num(v) % m if math.floor(num(v)) % lacks != 1 else None  # noqa: E731
+    return f"{kind}(function(v) return {text} end, {meter.options()})", meter, f
+
+
+def meters(s, r):
+    s, kind = in_known_order(s, r), r.choice(["tumbling", "tumbling", "sliding"])
+    size = r.choice([1, 2, 4, 10, 30])
+    slide = r.choice([n for n in (1, 2, 4, 5, 10) if n <= size <= 6 * n]) if kind == "sliding" else size
+    chosen = {name: a_meter(r) for name in r.choice([["value"], ["a"], ["a", "b", "x"]])}
+    counts = "value" not in chosen and r.random() < 0.6
+
+    def operator(*i):
+        return meter_model.Windows(*i, size=size, slide=slide, counts=counts,
+                                   meters={name: one[1:] for name, one in chosen.items()})
+    if "value" in chosen:
+        text = f"{chosen['value'][0]}:map_values(function(v) return {meter_model.ROUNDED % 'v'} end)"
+    else:
+        fields = [f"{name} = mill.{one[0]}" for name, one in chosen.items()] + ["n = mill.count()"] * counts
+        text = (f"summarize {{ {', '.join(fields)} }}:map_values(function(v) local row = {{}} "
+                f"for name, x in pairs(v) do row[name] = name == 'n' and x or {meter_model.ROUNDED % 'x'} "
+                "end return row end)")
+    sizes = ", ".join(f'"{n}ms"' for n in ([size, slide] if kind == "sliding" else [size]))
+    return s.then(f"{kind}({sizes}):{text}", operator, kind="windows", number="value" in chosen, order="key",
+                  **SHUFFLED)
+
+
 WINDOWS = ("tumbling", "sliding", "session")
 # These use time, and keep it.
 USERS = [*map(window, WINDOWS), join("join"), join("left_outer_join", "left"),
          join("right_outer_join", "right"), join("full_outer_join", "left", "right"), join_until,
-         join_latest, map_with_state, in_time_order, drop_duplicates, match]
+         join_latest, map_with_state, in_time_order, drop_duplicates, match, meters]
 if (pathlib.Path(__file__).parents[2] / "lua/tidemill/operators/alerts").exists():
     USERS.append(alert)
 # These use it, and only an output follows them.

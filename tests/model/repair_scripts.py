@@ -66,7 +66,8 @@ def a_job(r):
 def takes_other_input(job):
     """Some jobs are made for their input: they name its last window, or rely on it to have no ties."""
     return not any("w.end_ms <=" in s.call
-                   or s.call.startswith(("match", "alert")) and s.inputs[0].order == "none"
+                   or (s.call.startswith(("match", "alert")) or "max_gap" in s.call)
+                   and s.inputs[0].order == "none"
                    for s in job.streams)
 
 
