@@ -5,8 +5,10 @@
 #include "base/check.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/stage/shard.h"
+#include "pipeline/stage/state_scan.h"
 #include "pipeline/state/keys.h"
 
+#define OPEN_AT      16
 #define HEAD_BYTES   24
 #define SERIES_BYTES 36
 #define NOTE_BYTES   24
@@ -91,6 +93,25 @@ void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_
         }
     }
     check(rc == 0);
+}
+
+/* All keys of windows are open, and none of running(). So a shard's first key tells. */
+bool meter_has_open_keys(const struct stage_task *t)
+{
+    struct stage_task one = *t;
+    FOR_EACH_SHARD (shard, ~t->ignored_shards) {
+        struct state_scan scan;
+        one.shard = shard;
+        state_scan_open(&scan, &one);
+        int rc = state_scan_next(&scan, NULL);
+        bool is_open = rc == 1 && (!has_state_size(scan.value) ||
+                                   bytes_get_u64(scan.value.data + OPEN_AT) != METER_NEVER);
+        state_scan_close(&scan);
+        if (is_open || rc < 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* --- the note of a shard --- */

@@ -31,6 +31,9 @@ int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key
 void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_t indexed_ms,
                        struct buffer *into);
 
+/** Whether a shard that is not ignored has a key that is open, or cannot be read. */
+bool meter_has_open_keys(const struct stage_task *t);
+
 /** Adds to the counts of the task's shard. @return 0, MILL_ECORRUPT, as shard_check_changes */
 int meter_counts_add(const struct stage_task *t, struct meter_counts more, struct error *e);
 /** As stage_ops.pack_figures. */

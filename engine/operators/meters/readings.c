@@ -2,11 +2,12 @@
  * The stage before a window that has aggregates of counters or gauges. It takes the readings of
  * each key in the order of time, and gives pieces (meter_key.h), which the window adds up.
  *
- *     shuffles ─► held.h ───────┐                       ┌─► pieces, records, "complete" ─► window
+ *     shuffles ─► bundles.h ────┐
+ *                  └► held.h ───┤                       ┌─► pieces, records, "complete" ─► window
  *     keys whose time has come ─┴─by key─► meter_key.h ─┴─► state delta
  *
- * A record comes as the array [id, reading, id, reading, ...]. If the window has other aggregates
- * too, the record itself is the last element, and is passed on.
+ * A record that is in no bundle is the array [id, reading, id, reading, ...]. If the window has
+ * other aggregates too, the record itself is the last element, and is passed on.
  *
  * A piece comes at the latest when the watermark is max_gap beyond its pane. So the window's
  * watermark is that much lower.
@@ -14,21 +15,24 @@
  * Each key has one entry by time, before meter_due. It moves later only when it is due, so a key
  * that is never silent writes one entry per max_gap.
  */
+#include <math.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "operators/meters/bundles.h"
 #include "operators/meters/meter_store.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/shard.h"
 
-#define MARKS_BYTES_MAX (8 * MIB) /* in memory; more goes to disk */
+#define OWN_BYTES_MAX   (8 * MIB) /* of a shuffle in memory; more goes to disk */
 #define STATE_BYTES_MAX (4 * KIB)
 #define KEY_BYTES_SHOWN 100
 
@@ -50,6 +54,7 @@ struct readings {
     bool tells_complete;
     bool passes_records;
     struct meter_counts counts;
+    struct bundles bundles;
 
     /* The key in hand. */
     struct buffer key; /* empty: none */
@@ -57,6 +62,7 @@ struct readings {
     struct buffer stored; /* empty: the store has no state */
     uint64_t indexed_ms;
     uint32_t given;
+    uint32_t taken; /* of the rows of its bundles */
     struct buffer value;
 };
 
@@ -182,7 +188,22 @@ static int begin_key(struct readings *r, struct slice key, struct error *e)
     if (rc == 0) {
         meter_find_panes(&r->meter, &r->state);
     }
-    return rc == MILL_ENOENT ? 0 : rc;
+    r->taken = 0;
+    return rc == 0 || rc == MILL_ENOENT ? bundles_load(&r->bundles, buffer_slice(&r->key), e) : rc;
+}
+
+static void take_rows(struct readings *r, uint64_t until_ms)
+{
+    const struct bundles *b = &r->bundles;
+    for (; r->taken < b->row_count && b->rows[r->taken].time_ms < until_ms; r->taken++) {
+        const double *values = b->values + (size_t)b->rows[r->taken].index * r->meter.count;
+        meter_begin_record(&r->meter, &r->state, b->rows[r->taken].time_ms);
+        for (uint32_t i = 0; i < r->meter.count; i++) {
+            if (!isnan(values[i])) {
+                meter_read(&r->meter, &r->state, i, values[i]);
+            }
+        }
+    }
 }
 
 /* Entries before the horizon were removed when their keys were marked. */
@@ -226,6 +247,7 @@ static int end_key(struct readings *r, struct error *e)
     if (r->key.size == 0) {
         return 0;
     }
+    take_rows(r, METER_NEVER);
     bool is_end = r->at.due_ms == METER_NEVER;
     meter_advance(&r->meter, &r->state, is_end ? from_1970(r->c->task->earned_ms) : r->at.due_ms);
     if (is_end) {
@@ -252,6 +274,7 @@ static int take_record(struct readings *r, const struct shuffle_entry *entry, st
     uint32_t count = 0;
     size_t at = all.size == 0 ? 0 : msgpack_array_header(all.data, all.size, &count);
     bool is_sound = at > 0;
+    take_rows(r, entry->order); /* a record that was held came before those of its time */
     meter_begin_record(&r->meter, &r->state, entry->order);
     for (; is_sound && count >= 2; count -= 2) {
         double id = 0;
@@ -273,19 +296,52 @@ static int take_record(struct readings *r, const struct shuffle_entry *entry, st
     return r->rc;
 }
 
+static bool has_earlier_key(const struct shuffle_entry *a, const struct shuffle_entry *b)
+{
+    return a->key_group != b->key_group ? a->key_group < b->key_group
+                                        : key_compare(a->key, a->key_size, b->key, b->key_size) < 0;
+}
+
+/* End the key in hand, and run the keys that have only bundles. @param until  NULL: all */
+static int run_keys_before(struct readings *r, const struct shuffle_entry *until, struct error *e)
+{
+    int rc = end_key(r, e);
+    while (rc == 0 && r->bundles.next != NULL &&
+           (until == NULL || has_earlier_key(r->bundles.next, until))) {
+        rc = begin_key(r, (struct slice){r->bundles.next->key, r->bundles.next->key_size}, e);
+        rc = rc == 0 ? end_key(r, e) : rc;
+    }
+    return rc;
+}
+
 static int take_entry(void *context, const struct shuffle_entry *entry, struct error *e)
 {
     struct readings *r = context;
     struct slice key = {entry->key, entry->key_size};
     int rc = 0;
     if (!slice_equal(buffer_slice(&r->key), key)) {
-        rc = end_key(r, e);
+        rc = run_keys_before(r, entry, e);
         rc = rc == 0 ? begin_key(r, key, e) : rc;
     }
     return rc == 0 && !shard_is_mark(entry) ? take_record(r, entry, e) : rc;
 }
 
 /* --- a shard --- */
+
+/* held.h reads the shuffles of a task, so it gets one without bundles. */
+static int release_singles(struct readings *r, const struct held_release *release, struct error *e)
+{
+    struct mill_shuffle singles;
+    shuffle_init(&singles, r->c->h->options.spill_folder, OWN_BYTES_MAX);
+    struct stage_task task = *r->c->task;
+    task.shuffles = (struct mill_shuffle *[]){&singles};
+    task.worker_count = 1;
+    struct stage_chunk view = {.h = r->c->h, .task = &task, .stage = r->c->stage};
+    int rc = bundles_divide(&r->bundles, &singles, e);
+    rc = rc == 0 ? held_release(&view, release, e) : rc;
+    shuffle_deinit(&singles);
+    return rc;
+}
 
 static int run_shard(struct readings *r, struct mill_shuffle *marks, struct error *e)
 {
@@ -299,8 +355,13 @@ static int run_shard(struct readings *r, struct mill_shuffle *marks, struct erro
         .context = r,
     };
     int rc = r->at.due_ms > 0 ? shard_mark_due(t, r->at.due_ms, marks, "a key of readings", e) : 0;
-    rc = rc == 0 ? held_release(r->c, &release, e) : rc;
-    rc = rc == 0 ? end_key(r, e) : rc;
+    /* A cluster's topic may have bundles of an earlier script. */
+    bool has_bundles =
+        settings_flag(&r->c->stage->settings, "has_bundles") || r->c->h->graph->cluster.count > 0;
+    if (rc == 0) {
+        rc = has_bundles ? release_singles(r, &release, e) : held_release(r->c, &release, e);
+    }
+    rc = rc == 0 ? run_keys_before(r, NULL, e) : rc;
     rc = rc == 0 ? stage_chunk_flush(r->c, e) : rc;
     return rc == 0 ? meter_counts_add(t, r->counts, e) : rc;
 }
@@ -319,13 +380,15 @@ static int run(struct stage_chunk *c, struct error *e)
         .value.max = STATE_BYTES_MAX,
     };
     struct mill_shuffle marks;
+    r.bundles = (struct bundles){.task = c->task, .meter = &r.meter, .until_ms = r.at.held_ms};
     read_rules(c, &r.meter);
-    shuffle_init(&marks, c->h->options.spill_folder, MARKS_BYTES_MAX);
+    shuffle_init(&marks, c->h->options.spill_folder, OWN_BYTES_MAX);
     int rc = run_shard(&r, &marks, e);
     int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
     if (r.meter.reached_ms > 0 && (int64_t)r.meter.reached_ms > *end_ms) {
         *end_ms = (int64_t)r.meter.reached_ms;
     }
+    bundles_deinit(&r.bundles);
     shuffle_deinit(&marks);
     buffer_deinit(&r.key);
     buffer_deinit(&r.stored);
@@ -343,7 +406,7 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 
 static bool waits_for_end(const struct stage_task *t)
 {
-    return held_has_note(t, ~t->ignored_shards);
+    return held_has_note(t, ~t->ignored_shards) || meter_has_open_keys(t);
 }
 
 const struct stage_ops stage_readings = {

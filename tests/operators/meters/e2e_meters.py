@@ -40,20 +40,23 @@ def step(place, records: list[tuple], *options: str):
 
 @test
 def results_have_the_same_bits_in_any_batches(place) -> None:
+    """Many readings have one time. Only a debug build takes the limit for bundles."""
     chance, total, records = random.Random(1), 0.0, []
     for n in range(3000):
         total = total + chance.random() if chance.random() < 0.99 else chance.random()
-        records.append((chance.choice("aaab"), n * 0.7 + chance.randrange(20000) / 1000, total))
+        records.append((chance.choice("aaab"), n // 2 + chance.randrange(20), total))
     add(place, *records)
     results = []
-    for size, workers in ((100000, 1), (97, 3)):
+    for size, workers, most in ((100000, 1, 1 << 20), (97, 3, 1 << 20), (1000, 2, 3000)):
         write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('v'), "
                   "avg = mill.time_avg('v', {between = 'line'}) }", "max_delay = '20s'",
                   f"max_records_per_batch = {size}")
-        jobs.run_once(place, "job.lua", "--fresh", "--option", f"workers={workers}").exits(0)
+        jobs.run_once(place, "job.lua", "--fresh", "--option", f"workers={workers}",
+                      env={"TIDEMILL_TEST_BUNDLE_BYTES": str(most)}).exits(0)
         results.append(rows(place))
         (place / "out").rename(place / f"out{size}")
     check_equal(results[1], results[0], "the rows of small batches")
+    check_equal(results[2], results[0], "the rows of keys that are sorted on disk")
     for name, meter in ("up", Meter("increase")), ("avg", Meter("time_avg", is_line=True)):
         wanted = {(key, start // 60000): value for key in "ab" for (start, _), value in meter.results(
             [(round(t * 1000), v) for k, t, v in records if k == key], aligned(60000, 60000)).items()}
@@ -78,6 +81,14 @@ def in_silence_the_clock_ends_the_wait_for_a_reading(place) -> None:
     job.stop().says('the key "a" has had no reading for longer than max_gap')
     check_equal(len(rows(place)), 2, "rows in the end")
     check(b'"key"' not in place.run("state", "job", "--export", "-").exits(0).out, "a key is left")
+
+
+@test
+def the_end_of_the_input_finishes_a_key_that_was_never_held(place) -> None:
+    write_job(place, MINUTES)
+    step(place, [("a", 0, 1), ("a", 10, 3), ("no reading", 20, None)]).exits(0)
+    jobs.run_once(place).exits(0)
+    check_equal(rows(place), [("a", 0, 2)], "the rows")
 
 
 @test

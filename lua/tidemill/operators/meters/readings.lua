@@ -13,6 +13,11 @@ local units = require "tidemill.api.units"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 
+local ffi = abi.ffi
+
+ffi.cdef [[int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffer *key,
+   const double *ids, const double *row, uint32_t width, uint32_t origin);]] -- of bundles.h
+
 local M = {}
 
 --- What a group is. A piece adds the number of its series, from 1.
@@ -43,20 +48,46 @@ local CONDITION = "X = X and not rawequal(X, null) and 1 or 0 n = n + 2"
 
 --- All functions run first, so a record for which one fails is in no series.
 local PUT = [[
-   local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f = ...
+   local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f,
+      recent, ids, row = ...
    return function(k, v, time, origin)
       local n, lacks = %d, false
       %s
       if n == 0 then return lacks end
       write_key(key, k)
-      C.mill_timed_begin(value, time, 0)
-      C.mill_pack_array(value, n)
+      local failure
       %s
-      if C.mill_shuffle_packed(s, key, value, origin) ~= 0 then
-         error("the record is larger than 16 MiB", 0)
-      end
+      if failure ~= 0 then error("the record is larger than 16 MiB", 0) end
       return lacks
    end]]
+
+--- Whether readings travel in bundles (bundles.h). After a union, the order of those with one time
+--- would then depend on the workers.
+---@param node table
+---@return boolean
+local function has_bundles(node)
+   local before = node.input
+   while before.input and not before.stage do before = before.input end
+   return not node.others[1] and (before.stage ~= nil or not before.inputs)
+end
+
+---@param node table
+---@return string code that shuffles x1, x2 and so on, and sets `failure`
+local function write_code(node)
+   local lines = {}
+   if has_bundles(node) then
+      for i in ipairs(node.series) do lines[i] = ("row[%d] = x%d or 0 / 0"):format(i, i) end
+      return ("row[0] = time %s failure = C.mill_bundle_add(s, recent, key, ids, row, %d, origin)")
+         :format(table.concat(lines, " "), #node.series)
+   end
+   for i, series in ipairs(node.series) do
+      lines[i] = ("if x%d then C.mill_pack_number(value, %d) C.mill_pack_number(value, x%d) end")
+         :format(i, series.id, i)
+   end
+   return ("C.mill_timed_begin(value, time, 0) C.mill_pack_array(value, n) %s %s "
+      .. "failure = C.mill_shuffle_packed(s, key, value, origin)")
+      :format(table.concat(lines, " "), node.others[1] and "pack(value, v)" or "")
+end
 
 ---@param series table
 ---@param i integer
@@ -75,11 +106,9 @@ end
 --- Make the function that gives a record's readings to the stage. It returns whether the record
 --- lacks a field that an aggregate names.
 local function make_put(linker, node)
-   local read, write, functions = {}, {}, {}
+   local read, functions, ids = {}, {}, {}
    for i, series in ipairs(node.series) do
-      read[i], functions[i] = read_code(series, i), series.fn or false
-      write[i] = ("if x%d then C.mill_pack_number(value, %d) C.mill_pack_number(value, x%d) end")
-         :format(i, series.id, i)
+      read[i], functions[i], ids[i] = read_code(series, i), series.fn or false, series.id
    end
    for _, other in ipairs(node.others) do
       if other.field then
@@ -87,12 +116,11 @@ local function make_put(linker, node)
          read[#read + 1] = ("if f[%d](v) == nil then lacks = true end"):format(#functions)
       end
    end
-   if node.others[1] then write[#write + 1] = "pack(value, v)" end
-   local text = PUT:format(node.others[1] and 1 or 0, table.concat(read, " "),
-      table.concat(write, " "))
+   local text = PUT:format(node.others[1] and 1 or 0, table.concat(read, " "), write_code(node))
    return { put = assert(loadstring(text, "=tidemill.readings"))(abi.C, linker:shuffle_of(node),
       linker.key, linker.value, values.key, values.pack, to_reading, values.null, type, rawequal,
-      error, functions) }
+      error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", #ids, ids),
+      ffi.new("double[?]", #ids + 1)) }
 end
 
 ---@param w table
@@ -126,7 +154,7 @@ function M.describe(node, plan)
       is_by_time = true, precedes_owner = true, window_stage = plan.stage_of[node.reader],
       series = #node.series, memory_ms = node.gap_ms + 1, is_endless = window.is_endless,
       is_eager = window.emit == "update", tells_complete = node.tells_complete,
-      passes_records = node.others[1] ~= nil,
+      passes_records = node.others[1] ~= nil, has_bundles = has_bundles(node),
    }
    for i, series in ipairs(node.series) do
       for _, name in ipairs { "id", "shape", "gap_ms", "rolls_over_at" } do
