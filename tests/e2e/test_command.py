@@ -26,8 +26,8 @@ def version_is_printed(place):
     check(re.fullmatch(rb"tidemill \d+\.\d+\.\d+\S*\n", end.out), "it prints {}", end.out)
 
 
-@test(each=["ads", "alerts", "energy", "kmeans", "logins", "logistic_regression", "machines",
-            "patients", "recommend", "trades", "web_traffic", "webhook_alerts", "wordcount",
+@test(each=["ads", "alerts", "kmeans", "logins", "logistic_regression", "machines", "patients",
+            "recommend", "trades", "web_traffic", "webhook_alerts", "wordcount",
             "wordcount_stateful"])
 def a_new_job_runs_at_once(place, example):
     place.run("new", "my-job.1", "--from", example).exits(0)

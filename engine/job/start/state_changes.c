@@ -435,10 +435,12 @@ int state_changes_decide(struct job *job, struct error *e)
     for (uint32_t k = 0; k < g->operator_count && rc == 0; k++) {
         uint32_t id = order[k];
         join_inputs(&g->operators[id], all, &all[id]);
-        const struct graph_stage *s =
-            g->operators[id].role == ROLE_STAGE ? &g->stages[graph_stage_of(g, id)] : NULL;
-        if (s != NULL && s->has_state && !precedes_owner(s)) {
-            rc = decide_stage(job, graph_stage_of(g, id), &all[id], e);
+        if (g->operators[id].role != ROLE_STAGE) {
+            continue;
+        }
+        uint32_t stage = graph_stage_of(g, id);
+        if (g->stages[stage].has_state && !precedes_owner(&g->stages[stage])) {
+            rc = decide_stage(job, stage, &all[id], e);
         }
     }
     for (uint32_t i = 0; i < g->stage_count && rc == 0; i++) { /* their owners are decided now */

@@ -13,7 +13,7 @@
 #define ROWS_MAX      64         /* of a bundle */
 #define KEY_BYTES_MAX (32 * MIB) /* of a key's bundles that are sorted in memory */
 #define BUNDLE_BYTES_MAX                                                                           \
-    (sizeof(struct bundle_head) + (ROWS_MAX + 1) * (METER_SERIES_MAX + 1) * sizeof(double))
+    (sizeof(struct bundle_head) + sizeof(double) * (ROWS_MAX + 1) * (METER_SERIES_MAX + 1))
 
 struct bundle_head {
     uint32_t count;
@@ -37,15 +37,14 @@ static struct slice key_of_entry(const struct shuffle_entry *entry)
 
 /* --- gathering --- */
 
-static int add_bundle(struct mill_shuffle *s, struct slice key, const double *ids,
-                      const double *row, uint32_t width, uint32_t capacity, uint32_t origin)
+static int add_bundle(struct mill_shuffle *s, struct slice key, const double *numbers,
+                      uint32_t width, uint32_t capacity, uint32_t origin)
 {
     char bytes[BUNDLE_BYTES_MAX];
     size_t size = row_offset(width, capacity);
     memset(bytes, 0, size);
     memcpy(bytes, &(struct bundle_head){1, width}, sizeof(struct bundle_head));
-    memcpy(bytes + sizeof(struct bundle_head), ids, width * sizeof *ids);
-    memcpy(bytes + row_offset(width, 0), row, (width + 1) * sizeof *row);
+    memcpy(bytes + sizeof(struct bundle_head), numbers, (2 * width + 1) * sizeof *numbers);
     struct mill_cell cell = cell_bytes(MILL_STRING, (struct slice){bytes, size});
     return shuffle_add(s, key, &cell, origin);
 }
@@ -54,7 +53,7 @@ static int add_bundle(struct mill_shuffle *s, struct slice key, const double *id
  * there is its latest, also after the shuffle was emptied. The rows of a bundle are of one block,
  * which keeps their order whichever worker had the blocks between. */
 int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffer *key,
-                    const double *ids, const double *row, uint32_t width, uint32_t origin)
+                    const double *numbers, uint32_t width, uint32_t origin)
 {
     uint32_t *at = &recent[hash_key(key->data, key->size) % RECENT_COUNT];
     const struct shuffle_entry *latest = *at < s->count ? &s->entries[*at] : NULL;
@@ -66,14 +65,15 @@ int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffe
         memcpy(&head, bytes, sizeof head);
         bool is_of_block = latest->order == s->order;
         if (is_of_block && row_offset(width, head.count) < latest->cell.len) {
-            memcpy(bytes + row_offset(width, head.count++), row, (width + 1) * sizeof *row);
+            memcpy(bytes + row_offset(width, head.count++), numbers + width,
+                   (width + 1) * sizeof *numbers);
             memcpy(bytes, &head, sizeof head);
             return 0;
         }
         capacity = is_of_block ? 2 * head.count : head.count;
         capacity = capacity < ROWS_MAX ? capacity : ROWS_MAX;
     }
-    int rc = add_bundle(s, buffer_slice(key), ids, row, width, capacity, origin);
+    int rc = add_bundle(s, buffer_slice(key), numbers, width, capacity, origin);
     *at = s->count - 1;
     return rc;
 }

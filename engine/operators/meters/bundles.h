@@ -21,11 +21,11 @@
 /**
  * Adds a row to its key's bundle. operators/meters/readings.lua declares this function too.
  * @param recent  65,536 numbers of the caller, at first 0: where the latest bundles are
- * @param ids, row  `width` ids; a time and `width` readings
+ * @param numbers  `width` ids, and then the row
  * @return as shuffle_add
  */
 int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffer *key,
-                    const double *ids, const double *row, uint32_t width, uint32_t origin);
+                    const double *numbers, uint32_t width, uint32_t origin);
 #pragma GCC visibility pop
 
 struct bundle_row {

@@ -1,5 +1,7 @@
 #include "operators/meters/meter_key.h"
 
+#include <stddef.h>
+
 #include "base/check.h"
 
 static uint64_t end_of_pane(struct meter *m, uint64_t time_ms)

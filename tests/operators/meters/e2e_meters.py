@@ -125,6 +125,20 @@ def a_misspelt_field_is_said(place) -> None:
     step(place, [("a", 0, 1)]).exits(0).says('no record so far has the field "vv"').says_not('field "v",')
 
 
+@test(sample=0)
+def a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
+    row = "keyed:tumbling('1m'):summarize { up = mill.increase('v'), n = mill.count(function(e) %s end) }"
+    write_job(place, row % "return assert(e.v > 0)")
+    step(place, [("a", 0, 0), ("a", 30, 1), ("a", 60, 2), ("a", 61, 2)]).exits(0).says("1 record failed")
+    write_job(place, row % "return true")
+    job = stepping.start(place, "job.lua")
+    job.advance()
+    job.stop()
+    end = place.run("retry", "job")
+    check(b"1 came too late" in end.out, "retry says: {}", end.out + end.err.encode())
+    check_equal(rows(place), [("a", 0, {"n": 1, "up": 2})], "the rows")
+
+
 # --- another script ---
 
 @test(sample=0)

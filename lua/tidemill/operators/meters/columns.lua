@@ -6,6 +6,7 @@
 --- has said that it is complete. Nothing is added after that, so a row comes once.
 local aggregates = require "tidemill.operators.meters.aggregates"
 local groups = require "tidemill.api.stages.groups"
+local panes = require "tidemill.api.stages.panes"
 local readings = require "tidemill.operators.meters.readings"
 local units = require "tidemill.api.units"
 local windows = require "tidemill.operators.windows.windows"
@@ -102,7 +103,13 @@ M.KIND = setmetatable({}, { __index = windows })
 
 function M.KIND.head() return HEAD end
 
-function M.KIND.gather(w, node, stage) windows.gather(w, node.inner, stage) end
+--- A dead letter that is retried here would give a complete row again.
+function M.KIND.gather(w, node, stage)
+   if node.input.tells_complete and w.segment.input.kind == "letter" then
+      panes.refuse_late(w, node, "true")
+   end
+   windows.gather(w, node.inner, stage)
+end
 
 --- Another max_gap would move the window's watermark past open windows, or back to closed ones.
 --- And with fill, rows come at another moment.

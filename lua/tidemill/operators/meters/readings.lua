@@ -16,12 +16,14 @@ local values = require "tidemill.values.values"
 local ffi = abi.ffi
 
 ffi.cdef [[int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffer *key,
-   const double *ids, const double *row, uint32_t width, uint32_t origin);]] -- of bundles.h
+   const double *numbers, uint32_t width, uint32_t origin);]] -- of bundles.h
 
 local M = {}
 
 --- What a group is. A piece adds the number of its series, from 1.
 M.RECORD, M.COMPLETE = 0, 1
+
+local EXACT_MAX = 2 ^ 53
 
 --- Convert a reading that is no plain number within its range, or refuse it.
 ---@param x any
@@ -34,7 +36,8 @@ local function to_reading(x, low, high)
       error(("a counter cannot be below 0: %.17g; for a gauge, use time_avg or integral")
          :format(x), 0)
    elseif x >= high then
-      error(("a counter must be below rolls_over_at: %.17g"):format(x), 0)
+      error(("a counter must be below %s: %.17g"):format(high < EXACT_MAX and "rolls_over_at"
+         or "2^53, or small increases would be lost", x), 0)
    end
    return x
 end
@@ -49,7 +52,7 @@ local CONDITION = "X = X and not rawequal(X, null) and 1 or 0 n = n + 2"
 --- All functions run first, so a record for which one fails is in no series.
 local PUT = [[
    local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f,
-      recent, ids, row = ...
+      recent, numbers = ...
    return function(k, v, time, origin)
       local n, lacks = %d, false
       %s
@@ -76,9 +79,10 @@ end
 local function write_code(node)
    local lines = {}
    if has_bundles(node) then
-      for i in ipairs(node.series) do lines[i] = ("row[%d] = x%d or 0 / 0"):format(i, i) end
-      return ("row[0] = time %s failure = C.mill_bundle_add(s, recent, key, ids, row, %d, origin)")
-         :format(table.concat(lines, " "), #node.series)
+      local width = #node.series
+      for i = 1, width do lines[i] = ("numbers[%d] = x%d or 0 / 0"):format(width + i, i) end
+      return ("numbers[%d] = time %s failure = C.mill_bundle_add(s, recent, key, numbers, %d, "
+         .. "origin)"):format(width, table.concat(lines, " "), width)
    end
    for i, series in ipairs(node.series) do
       lines[i] = ("if x%d then C.mill_pack_number(value, %d) C.mill_pack_number(value, x%d) end")
@@ -93,9 +97,10 @@ end
 ---@param i integer
 ---@return string code that reads x<i>
 local function read_code(series, i)
+   local is_counter = series.reads == "counter"
    local names = {
-      X = "x" .. i, LOW = series.reads == "counter" and "0" or "-1.7976931348623157e308",
-      HIGH = series.rolls_over_at and ("%.0f"):format(series.rolls_over_at) or "(1 / 0)",
+      X = "x" .. i, LOW = is_counter and "0" or "-1.7976931348623157e308",
+      HIGH = is_counter and ("%.0f"):format(series.rolls_over_at or EXACT_MAX) or "(1 / 0)",
    }
    local lacks = series.field and "if X == nil then lacks = true end " or ""
    local code = series.reads == "condition" and CONDITION or lacks .. NUMBER
@@ -119,8 +124,7 @@ local function make_put(linker, node)
    local text = PUT:format(node.others[1] and 1 or 0, table.concat(read, " "), write_code(node))
    return { put = assert(loadstring(text, "=tidemill.readings"))(abi.C, linker:shuffle_of(node),
       linker.key, linker.value, values.key, values.pack, to_reading, values.null, type, rawequal,
-      error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", #ids, ids),
-      ffi.new("double[?]", #ids + 1)) }
+      error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", 2 * #ids + 1, ids)) }
 end
 
 ---@param w table
