@@ -44,7 +44,8 @@ parts:join(parts:by_window():sum("kwh"):named("buildings")):map(function(_, v)
    return { meter = v.left.meter, day = v.left.day, share = share }
 end):to_sqlite(into("shares", "day"))
 
-readings:alert { silent_after = "30m" }:named("silence"):to_files(out .. "alerts")
+readings:alert { silent_after = "30m", keys = meters, keys_since = "since" }
+   :named("silence"):to_files(out .. "alerts")
 
 local NOON, HOUR = 1714557600000, 3600000 -- noon in Berlin
 

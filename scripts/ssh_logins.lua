@@ -24,8 +24,8 @@ local tries = job:file_stream(input .. "auth", { format = "syslog", zone = zone,
 
 tries:key_by("ip"):match({ { "failed", function(e) return not e.ok end, times = 5 },
    { "login", "ok" } }, { within = "10m" }):named("guessed"):map("login"):to_files(out .. "guessed")
-tries:key_by("ip"):sliding("1h", "1m", { fill = 0, fill_for = "1m" }):count_distinct("user")
-   :named("users"):alert { when = function(n) return n > 20 end }:named("sprayed")
+tries:key_by("ip"):sliding("1h", "1m"):count_distinct("user"):named("users")
+   :alert { when = function(n) return n > 20 end }:named("sprayed")
    :filter(function(a) return a.status == "firing" end)
    :map(function(a) return { ip = a.key, time = a.time + 1 } end):to_files(out .. "sprayed")
 tries:filter("ok"):drop_duplicates(function(e) return { e.user, mill.network_of(e.ip) or e.ip } end,

@@ -55,4 +55,4 @@ def the_example_energy_shares_its_readings_out_over_hours_and_days(place) -> Non
                   query, key, came[key], values)
     alerts = map(json.loads, oracle.part_bytes(place / "out/alerts").splitlines())
     check_equal(sorted((a["key"], a["status"]) for a in alerts),
-                [("m3", "resolved"), ("m3", "silent")], "the alerts")
+                [("m3", "resolved"), ("m3", "silent"), ("m4", "silent")], "the alerts")

@@ -6,9 +6,11 @@
 ---     reader   the window's node
 ---     piece    {what, amount, known}: a piece. The loop gives this table in place of a record
 local abi = require "tidemill.abi"
+local arithmetic = require "tidemill.values.arithmetic"
 local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"
 local results = require "tidemill.api.results"
+local summary = require "tidemill.api.stages.summary"
 local units = require "tidemill.api.units"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
@@ -52,7 +54,7 @@ local CONDITION = "X = X and not rawequal(X, null) and 1 or 0 n = n + 2"
 --- All functions run first, so a record for which one fails is in no series.
 local PUT = [[
    local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f,
-      recent, numbers = ...
+      recent, numbers, unread, say_unread = ...
    return function(k, v, time, origin)
       local n, lacks = %d, false
       %s
@@ -93,10 +95,11 @@ local function write_code(node)
       :format(table.concat(lines, " "), node.others[1] and "pack(value, v)" or "")
 end
 
+---@param node table
 ---@param series table
 ---@param i integer
 ---@return string code that reads x<i>
-local function read_code(series, i)
+local function read_code(node, series, i)
    local is_counter = series.reads == "counter"
    local names = {
       X = "x" .. i, LOW = is_counter and "0" or "-1.7976931348623157e308",
@@ -104,8 +107,10 @@ local function read_code(series, i)
    }
    local lacks = series.field and "if X == nil then lacks = true end " or ""
    local code = series.reads == "condition" and CONDITION or lacks .. NUMBER
-   return ("local x%d = %s %s"):format(i, series.fn and ("f[%d](v, k)"):format(i) or "v",
-      (code:gsub("%f[%w]%u+%f[%W]", names)))
+   local part = { name = series.name, fn = series.fn, field = series.field,
+      kind = series.reads ~= "condition" and "sum" or "count" }
+   return summary.take(node, part, i, ("f[%d]"):format(i)) .. " "
+      .. code:gsub("%f[%w]%u+%f[%W]", names)
 end
 
 --- Make the function that gives a record's readings to the stage. It returns whether the record
@@ -113,7 +118,7 @@ end
 local function make_put(linker, node)
    local read, functions, ids = {}, {}, {}
    for i, series in ipairs(node.series) do
-      read[i], functions[i], ids[i] = read_code(series, i), series.fn or false, series.id
+      read[i], functions[i], ids[i] = read_code(node, series, i), series.fn or false, series.id
    end
    for _, other in ipairs(node.others) do
       if other.field then
@@ -124,7 +129,8 @@ local function make_put(linker, node)
    local text = PUT:format(node.others[1] and 1 or 0, table.concat(read, " "), write_code(node))
    return { put = assert(loadstring(text, "=tidemill.readings"))(abi.C, linker:shuffle_of(node),
       linker.key, linker.value, values.key, values.pack, to_reading, values.null, type, rawequal,
-      error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", 2 * #ids + 1, ids)) }
+      error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", 2 * #ids + 1, ids),
+      arithmetic.unread, results.say_unread) }
 end
 
 ---@param w table
