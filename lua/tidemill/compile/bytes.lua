@@ -17,6 +17,7 @@ local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 local NUMBER, STRING, PACKED = abi.NUMBER, abi.STRING, abi.PACKED
+local band, IS_EXACT = bit.band, abi.IS_EXACT
 local KEY_MAX = 64 * 2 ^ 10 -- LIMIT_KEY_BYTES_MAX
 
 local M = {}
@@ -27,7 +28,7 @@ local function is_taken(w, is_key)
    return takes == true or is_key and takes == "keys"
 end
 
---- Name a function(row) that gives a field as a key; nil if it is neither a string nor a number.
+--- Name a function(row) that gives a field as a key; nil unless it is a string or a Lua number.
 --- Each loop has its own, since each source has its own columns.
 local function key_reader(w, node, name)
    return w:made("key" .. node.id, node, function()
@@ -36,7 +37,7 @@ local function key_reader(w, node, name)
          if not column then column = views.column_of(name) end
          if not column then return nil end
          local c = column[row]
-         if c.kind == NUMBER then return c.num end
+         if c.kind == NUMBER and band(c.known, IS_EXACT) == 0 then return c.num end
          if c.kind ~= STRING then return nil end
          key.text, key.len = c.ptr, c.len
          return key
@@ -56,7 +57,7 @@ local function kept_key_reader(w, node, name)
          local text, size = views.text_of(v)
          if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
          local c = found.value
-         if c.kind == NUMBER then return c.num end
+         if c.kind == NUMBER and band(c.known, IS_EXACT) == 0 then return c.num end
          if c.kind ~= STRING then return nil end
          key.text, key.len = c.ptr, c.len
          return key
