@@ -23,8 +23,7 @@ static int add_request(lua_State *L, const char *method, struct buffer *request)
     lua_getglobal(L, "require");
     lua_pushliteral(L, "tidemill.values.records");
     lua_call(L, 1, 1);
-    lua_getfield(L, -1, "msgpack");
-    lua_getfield(L, -1, "encode");
+    lua_getfield(L, -1, "pack_request");
     lua_pushvalue(L, 3);
     lua_call(L, 1, 1);
     const char *fields = lua_tolstring(L, -1, &size);

@@ -1,8 +1,8 @@
 --- `describe(stream)` at the prompt: the fields of a stream's first rows, with their types, how
 --- often they are null or missing, and examples.
+local exact_rows = require "tidemill.tools.exact_rows"
 local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
-local json = require("tidemill.values.records").json
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -125,7 +125,7 @@ function M.lines(texts, shape, width)
    local roots = shape == "records" and { new_field("") }
       or { new_field("key"), new_field("value"), shape == "windows" and new_field("window") or nil }
    for _, text in ipairs(texts) do
-      local row = json.decode(text)
+      local row = exact_rows.as_written(text)
       summary.text = text
       for i, root in ipairs(roots) do
          if shape == "records" then

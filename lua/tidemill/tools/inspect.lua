@@ -2,6 +2,7 @@
 --- Tables that contain themselves, texts that are not UTF-8, nulls and 64-bit integers are shown
 --- for what they are. Nothing of the value is called, so no value can do harm by being shown.
 local ffi = require "ffi"
+local numbers = require "tidemill.values.numbers"
 local text_tools = require "tidemill.api.text"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -63,8 +64,7 @@ end
 
 local function show_cdata(v)
    if views.is_view(v) then return "a view, which ended with its call" end
-   local is_integer = ffi.istype("int64_t", v) or ffi.istype("uint64_t", v)
-   return is_integer and tostring(v) or tostring(ffi.typeof(v))
+   return numbers.is_exact(v) and tostring(v) or tostring(ffi.typeof(v))
 end
 
 local function show_function(f)

@@ -1,5 +1,6 @@
 --- Runs a job on as much of its input as the first rows of its first output need, and shows them.
 local engine = require "tidemill.engine"
+local exact_rows = require "tidemill.tools.exact_rows"
 local field_summary = require "tidemill.tools.field_summary"
 local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
@@ -265,7 +266,7 @@ function M.lines(found, width, describe)
       }
    end
    local rows, lines, left_out = {}, {}, {}
-   for i = 1, math.min(#found.rows, ROWS_MAX) do rows[i] = records.json.decode(found.rows[i]) end
+   for i = 1, math.min(#found.rows, ROWS_MAX) do rows[i] = exact_rows.as_written(found.rows[i]) end
    if #rows > 0 then
       lines, left_out = grid.lines(rows, found.shape, width, function(i, object)
          return grid.fields_in_order(found.rows[i], object)

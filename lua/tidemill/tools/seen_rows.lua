@@ -1,5 +1,6 @@
 --- Makes a test for a script (job:test) of the first records of its own input, and of the rows that
 --- they give now.
+local exact_rows = require "tidemill.tools.exact_rows"
 local format_kinds = require "tidemill.api.format_kinds"
 local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
@@ -28,6 +29,11 @@ local function fields_of(rows)
    return names
 end
 
+--- A record that becomes a text again keeps the digits of its numbers.
+local function decode(row, becomes_text)
+   return (becomes_text and exact_rows.as_written or records.json.decode)(row)
+end
+
 --- Some records of a source, as t:input wants them; nil if they cannot be written again.
 local function records_of(rows, node, first, last)
    local format, list = node.options.format, {}
@@ -38,7 +44,7 @@ local function records_of(rows, node, first, last)
    end
    local lines_of = SAMPLES[format].lines_of
    if not lines_of and not node.gives_values and format and format ~= "text" then return nil end
-   for i = first, math.min(last, #rows) do list[#list + 1] = records.json.decode(rows[i]) end
+   for i = first, math.min(last, #rows) do list[#list + 1] = decode(rows[i], lines_of) end
    return lines_of and lines_of(list, fields_of(rows), node.options, inspect.show) or list
 end
 
@@ -63,7 +69,7 @@ end
 local function write_test(job, inputs, rows)
    local texts = {}
    for i, row in ipairs(rows) do
-      texts[i] = ("      %s,\n"):format(literal.write(records.json.decode(row)))
+      texts[i] = ("      %s,\n"):format(literal.write(exact_rows.reduced(row)))
    end
    return ('\n%s:test("rows that were seen", function(t)\n%s   t:advance()\n   t:expect {\n%s   }\n'
       .. "end)\n"):format(job, table.concat(inputs), table.concat(texts))

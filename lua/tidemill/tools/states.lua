@@ -1,16 +1,49 @@
 --- `tidemill state` prints the states of keys. state_edits.lua changes and exports them.
 local engine = require "tidemill.engine"
 local json = require("tidemill.values.records").json
+local decimals = require "tidemill.values.decimals"
+local exact_rows = require "tidemill.tools.exact_rows"
 local printing = require "tidemill.tools.printing"
 local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
+--- Replace {"$decimal": "1.5"} by its decimal, and with `are_all` also each number.
+---@param key any
+---@param are_all boolean?
+---@return any
+local function with_decimals(key, are_all)
+   if type(key) == "number" and are_all then return decimals.make(key) end
+   if type(key) ~= "table" then return key end
+   if key["$decimal"] then return decimals.make(key["$decimal"]) end
+   for i, part in ipairs(key) do key[i] = with_decimals(part, are_all) end
+   return key
+end
+
 --- Read a key as `tidemill state` prints keys: "ann", 5, true, ["a",1]. Other text stays a string.
-local function printed_key(text)
-   local ok, value = pcall(json.decode, text)
+---@param text string
+---@param are_decimals boolean? its numbers are decimals
+---@return any
+local function printed_key(text, are_decimals)
+   local ok, value = pcall(are_decimals and exact_rows.as_written or json.decode, text)
+   if ok then ok, value = pcall(with_decimals, value, are_decimals) end
    if ok and value ~= nil then return value end
    return text
+end
+
+--- The key of a text whose numbers are decimals, if that has a state and the numbers have none.
+---@param options table
+---@param text string
+---@return any
+function M.decimal_key(options, text)
+   local function has_state(key)
+      local answer = engine.ask(options.data, "state",
+         { operator = options.operator, key = key, held = true })
+      return answer and answer[1]
+   end
+   local key = printed_key(text, true)
+   return exact_rows.has_decimal(key) and not has_state(printed_key(text)) and has_state(key)
+      and key or nil
 end
 
 --- Ask the job. An instance of a cluster warns if the list lacks the keys of other instances.
@@ -27,7 +60,8 @@ local function key_after(options)
       local answer = engine.ask(options.data, "state", { operator = options.operator, key = key })
       return answer and answer[1]
    end
-   local text, key = options.after, printed_key(options.after)
+   local text = options.after
+   local key = M.decimal_key(options, text) or printed_key(text)
    if type(key) ~= "string" and not has_state(key) and has_state(text) then return text end
    return key
 end
@@ -40,6 +74,7 @@ local function ask_state(options, with_held)
    local answer, err, code = ask_all(options, "state", request)
    request.key = options.key and printed_key(options.key)
    if answer and answer[1] or request.key == options.key then return answer, err, code end
+   request.key = M.decimal_key(options, options.key) or request.key
    -- Also after an error: in a cluster, another instance may have the key in this form.
    local other, its_err, its_code = engine.ask(options.data, "state", request)
    if other and not other[1] then return answer, err, code end
@@ -75,7 +110,7 @@ local function show_states(states, as_json)
          s.more and json.encode(s.more) }
       if as_json then
          local all = s.more or {}
-         all.key, all.value = json.decode(s.key), s.value
+         all.key, all.value = exact_rows.reduced(s.key), s.value
          printing.json(all)
       end
    end

@@ -168,6 +168,15 @@ local function read_record(text)
    return is_damaged and marks.null or value
 end
 
+--- Like msgpack.encode, but decimals and long integers stay what they are. For requests to a job.
+---@param v any
+---@return string
+function M.pack_request(v)
+   C.mill_buffer_clear(buffer)
+   values.pack(buffer, spelling.plain(copy(v), marks.null))
+   return take_text()
+end
+
 --- The value of some msgpack; nil is mill.null.
 function M.msgpack.decode(text)
    check_text("msgpack", text)

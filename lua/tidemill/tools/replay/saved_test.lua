@@ -4,6 +4,7 @@
 --- the rows and states of the story. The saved test expects the rows of that try.
 local base64 = require("tidemill.api.text").base64
 local engine = require "tidemill.engine"
+local exact_rows = require "tidemill.tools.exact_rows"
 local format_kinds = require "tidemill.api.format_kinds"
 local launch_module = require "tidemill.tools.launch"
 local literal = require "tidemill.tools.literal"
@@ -117,7 +118,7 @@ local function write_rows(lines, rows, output, plan)
    local open, close = to == "" and " {" or "({", to == "" and "}" or "}" .. to .. ")"
    lines[#lines + 1] = "   t:expect" .. open .. (#rows == 0 and close or "")
    for _, row in ipairs(rows) do
-      lines[#lines + 1] = ("      %s,"):format(literal.write(json.decode(row), true))
+      lines[#lines + 1] = ("      %s,"):format(literal.write(exact_rows.reduced(row), true))
    end
    if #rows > 0 then lines[#lines + 1] = "   " .. close end
 end

@@ -5,6 +5,7 @@
 --- records of a job that keeps no dead letters. `came.tables` has the current rows of the outputs
 --- whose table a step expects.
 local abi = require "tidemill.abi"
+local exact_rows = require "tidemill.tools.exact_rows"
 local literal = require "tidemill.tools.literal"
 local marks = require "tidemill.values.marks"
 local output_table = require "tidemill.tools.tester.output_table"
@@ -30,14 +31,31 @@ local function to_json(launch, value)
    return launch:value_text()
 end
 
+--- How rows are read. All their digits count if a decimal is expected; else a Lua number's.
+---@param expected any
+---@return fun(row: string): any
+local function decoder_for(expected)
+   return exact_rows.has_decimal(expected) and exact_rows.reduced or json.decode
+end
+
 --- Rows written as to_json writes values: without blanks, with sorted names.
-local function in_one_form(launch, rows)
+local function in_one_form(launch, rows, decode)
    local out = {}
    for i, row in ipairs(rows) do
-      local ok, value = pcall(json.decode, row)
+      local ok, value = pcall(decode, row)
       out[i] = ok and to_json(launch, value) or row
    end
    return out
+end
+
+--- The texts of expected values, in which 19.90 is 19.9.
+---@param launch userdata
+---@param list any[]
+---@return string[]
+local function to_rows(launch, list)
+   local texts = {}
+   for i, value in ipairs(list) do texts[i] = to_json(launch, value) end
+   return exact_rows.has_decimal(list) and in_one_form(launch, texts, exact_rows.reduced) or texts
 end
 
 --- The reasons for which records were left out, each once.
@@ -88,11 +106,10 @@ end
 
 --- Compare with the rows of an output. @return string? how they differ
 function M.rows(launch, step, came, output_count)
-   local wanted, rows = {}, came[step.output] or {}
-   for i, row in ipairs(step.rows) do
-      wanted[i] = step.is_json and row or to_json(launch, row)
+   local wanted, rows = step.rows, came[step.output] or {}
+   if not step.is_json then
+      wanted, rows = to_rows(launch, wanted), in_one_form(launch, rows, decoder_for(wanted))
    end
-   rows = step.is_json and rows or in_one_form(launch, rows)
    came[step.output] = {}
    local diff = rows_module.difference(wanted, rows, step.expect == "expect_in_order",
       step.tolerance)
@@ -108,9 +125,12 @@ end
 function M.new_tables(launch, plan, steps)
    local tables = {}
    local function encode(value) return to_json(launch, value) end
+   local expected = {}
    for _, step in ipairs(steps) do
       if step.expect == "expect_table" then
-         tables[step.output] = output_table.new(plan.outputs[step.output].node, encode)
+         expected[#expected + 1] = step.rows
+         tables[step.output] = output_table.new(plan.outputs[step.output].node, encode,
+            decoder_for(expected))
       end
    end
    return tables
@@ -123,8 +143,7 @@ end
 ---@param output_count integer
 ---@return string? how they differ
 function M.table(launch, step, came, output_count)
-   local wanted, current = {}, came.tables[step.output]
-   for i, row in ipairs(step.rows) do wanted[i] = to_json(launch, row) end
+   local wanted, current = to_rows(launch, step.rows), came.tables[step.output]
    local diff = current:difference(wanted, step.tolerance)
    if not diff then return nil end
    if current:misses_withdrawals() then
@@ -148,8 +167,9 @@ end
 function M.state(launch, step)
    local found, err = ask_state(launch, { operator = step.state, key = step.key, limit = 1 })
    if not found then return ("%s: t:expect_state: %s"):format(step.line, err) end
-   local wanted = step.value ~= nil and { to_json(launch, step.value) } or {}
-   local came = found[1] and { to_json(launch, found[1].value) } or {}
+   local wanted = step.value ~= nil and to_rows(launch, { step.value }) or {}
+   local came = found[1] and in_one_form(launch, { to_json(launch, found[1].value) },
+      decoder_for(step.value)) or {}
    local diff = rows_module.difference(wanted, came, false, step.tolerance)
    if not diff then return nil end
    if #came == 0 then

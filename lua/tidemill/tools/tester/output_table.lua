@@ -29,11 +29,12 @@ end
 
 ---@param node table the output
 ---@param encode fun(value: any): string equal values must have one text
+---@param decode fun(row: string): any
 ---@return table
-function M.new(node, encode)
+function M.new(node, encode, decode)
    return setmetatable({
       input = node.input, target = target_of(node) or { by_window = true }, encode = encode,
-      by_key = {}, keyless = {},
+      decode = decode, by_key = {}, keyless = {},
    }, Table)
 end
 
@@ -85,7 +86,7 @@ end
 --- Apply a row that the output got.
 ---@param line string its JSON
 function Table:add(line)
-   local row = json.decode(line)
+   local row = self.decode(line)
    local key, is_gone = self:place_of(row)
    if key then
       self.by_key[key] = not is_gone and self.encode(row) or nil
@@ -113,7 +114,7 @@ function Table:difference(wanted, tolerance)
    local is_extra, out = {}, {}
    for _, text in ipairs(extra) do is_extra[text] = true end
    for _, text in ipairs(missing) do
-      local actual = self.by_key[self:place_of(json.decode(text)) or false]
+      local actual = self.by_key[self:place_of(self.decode(text)) or false]
       if is_extra[actual] then
          is_extra[actual] = nil
          out[#out + 1] = ("  expected  %s\n    but is  %s"):format(text, actual)

@@ -5,7 +5,7 @@ local json = require("tidemill.values.records").json
 local output_table = require "tidemill.tools.tester.output_table"
 
 local function fold(node, ...)
-   local current = output_table.new(node, json.encode)
+   local current = output_table.new(node, json.encode, json.decode)
    for _, line in ipairs { ... } do current:add(line) end
    return current
 end
