@@ -18,7 +18,7 @@ static struct slice reduce(struct slice text, struct arena *arena)
 
 struct mill_cell exact_number_for(const struct column *column, const struct mill_cell *value,
                                   bool keeps_digits, struct arena *arena,
-                                  const struct column **rounded)
+                                  struct number_losses *losses)
 {
     struct slice reduced = reduce(row_fields_bytes(value), arena);
     bool keeps_zeros = !column->is_key && column->type != COLUMN_INTEGER; /* 1.50 is the key 1.5 */
@@ -38,8 +38,11 @@ struct mill_cell exact_number_for(const struct column *column, const struct mill
         return cell_bytes(MILL_STRING, text);
     }
     if (is_rounded && column->type == COLUMN_NUMBER) {
-        *rounded = column;
+        losses->rounded = column;
         return number;
+    }
+    if (is_rounded && memchr(reduced.data, '.', reduced.size) != NULL) {
+        losses->as_text = column;
     }
     return is_rounded ? cell_bytes(MILL_STRING, text) : number;
 }

@@ -5,7 +5,6 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/json/json_spelling.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/output/sql/exact_numbers.h"
 #include "pipeline/output/sql/number_times.h"
 
 void row_batch_init(struct row_batch *s, struct columns *columns, bool is_keyed)
@@ -110,7 +109,7 @@ static void note_second_value(struct row_batch *s, const struct column *column,
     bool is_converted = column->unit_ns != 0 && value->kind == MILL_STRING;
     struct mill_cell as_column;
     if (row_fields_is_exact(value)) {
-        as_column = exact_number_for(column, value, s->keeps_digits, &s->arena, &s->rounded);
+        as_column = exact_number_for(column, value, s->keeps_digits, &s->arena, &s->losses);
         value = &as_column;
     }
     if (s->contested == NULL && value->kind != MILL_EMPTY && value->kind != MILL_BAD &&
@@ -158,7 +157,7 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
         column->type = type_for_both(column->type, type_of(value));
     }
     *cell = row_fields_is_exact(value)
-                ? exact_number_for(column, value, s->keeps_digits, &s->arena, &s->rounded)
+                ? exact_number_for(column, value, s->keeps_digits, &s->arena, &s->losses)
                 : *value;
     cell->known = cell->kind == MILL_EMPTY || cell->known != 0;
     column->is_written = true;
@@ -227,7 +226,7 @@ static void restore_text(struct row_batch *s, struct slice name, double number, 
         return;
     }
     if (is_for_numbers(column->type) && !s->keeps_digits) {
-        s->rounded = json_spelling_is_long(text) ? column : s->rounded;
+        s->losses.rounded = json_spelling_is_long(text) ? column : s->losses.rounded;
         return;
     }
     if (column->is_key && ((s->is_keyed && !s->is_in_key) || !json_spelling_is_long(text))) {

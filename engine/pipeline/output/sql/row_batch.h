@@ -15,6 +15,7 @@
 #include "pipeline/data/keyset.h"
 #include "pipeline/output/row_fields.h"
 #include "pipeline/output/sql/columns.h"
+#include "pipeline/output/sql/exact_numbers.h"
 
 struct row_batch_row {
     struct slice bytes; /**< as the epoch has it */
@@ -33,8 +34,7 @@ struct row_batch {
     uint32_t misfits; /**< rows that were refused for their form or a type, not for a constraint */
     /** A column for which a row had two different values; or NULL. */
     const struct column *contested;
-    /** A column that keeps fewer digits than a number had; or NULL. */
-    const struct column *rounded;
+    struct number_losses losses;
     bool keeps_digits; /**< set by the owner: a column of numbers can keep any number of digits */
 
     uint32_t capacity;

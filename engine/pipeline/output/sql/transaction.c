@@ -230,12 +230,21 @@ static void report_losses(const struct transaction *t)
                       "written; the key of a pair comes before the fields",
                       label, t->row_batch.contested->name.data);
     }
-    if (t->row_batch.rounded != NULL) {
+    if (t->row_batch.losses.rounded != NULL) {
         OWNED char *topic = text_format("digits in %s", label);
         doubts_note(topic,
                     "%s: the column \"%s\" keeps about 16 digits of a number, and one has more; "
                     "a column of text keeps them all: give it the type \"string\" in `columns`",
-                    label, t->row_batch.rounded->name.data);
+                    label, t->row_batch.losses.rounded->name.data);
+    }
+    if (t->row_batch.losses.as_text != NULL) {
+        OWNED char *topic = text_format("decimal texts in %s", label);
+        doubts_note(
+            topic,
+            "%s: a decimal has more than 15 digits, so the column \"%s\" keeps it as a text, "
+            "which SQL takes to be greater than any number; round it, as in d:round(4), "
+            "or give the column the type \"number\" or \"string\" in `columns`",
+            label, t->row_batch.losses.as_text->name.data);
     }
 }
 
