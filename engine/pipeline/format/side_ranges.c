@@ -40,9 +40,8 @@ static uint64_t ordered_bits(double v)
 }
 
 /* Points sort as numbers do. No number is the first or the last point. */
-static interval_point point_of_number(const struct mill_cell *number)
+static interval_point point_of(struct split_number split)
 {
-    struct split_number split = number_split(number);
     return (interval_point)ordered_bits(split.near) << 64 | ordered_bits(split.rest);
 }
 
@@ -84,8 +83,12 @@ static bool read_bound(const struct side_ranges *r, struct slice column,
                     wrong);
         return false;
     }
-    if (kind_is_number(value.kind) || value.kind == MILL_PACKED) {
-        *point = point_of_number(&value);
+    struct mill_decimal d; /* a text may have more digits than its cell */
+    if (cell->kind == MILL_STRING && value.kind == MILL_NUMBER &&
+        field_read_decimal(&r->form, (struct slice){cell->ptr, cell->len}, &d) == NULL) {
+        *point = point_of((struct split_number){mill_decimal_number(&d), mill_decimal_rest(&d)});
+    } else if (kind_is_number(value.kind) || value.kind == MILL_PACKED) {
+        *point = point_of(number_split(&value));
     } else if (value.kind != MILL_EMPTY) {
         refuse_cell(column, &value, "is neither a number nor a time", wrong);
         return false;
@@ -187,7 +190,7 @@ uint32_t side_ranges_find(const struct interval_maps *maps, uint32_t key,
                           const struct mill_cell *number)
 {
     bool is_nan = number->kind == MILL_NUMBER && isnan(number->num);
-    return is_nan ? 0 : interval_maps_find(maps, key - 1, point_of_number(number));
+    return is_nan ? 0 : interval_maps_find(maps, key - 1, point_of(number_split(number)));
 }
 
 int32_t side_ranges_find_address(const struct interval_maps *maps, uint32_t key, struct slice text)
