@@ -28,7 +28,8 @@ def prepared(count: int) -> Path:
         for n in range(FILES):
             with open(into / f"{n:03}.json", "w", encoding="ascii") as file:
                 file.writelines(
-                    f'{{"shop":"shop-{i * 31 % SHOPS}","ts":{START_MS + i},"price":{cents_of(i) / 100:.2f}}}\n'
+                    f'{{"shop":"shop-{i * 31 % SHOPS}","ts":{START_MS + i},'
+                    f'"price":{cents_of(i) / 100:.2f}}}\n'
                     for i in range(n * count // FILES, (n + 1) * count // FILES))
 
     replace_whole(folder, make)

@@ -346,6 +346,92 @@ def a_trailing_sum_that_overflows_is_a_dead_letter(place):
     check("38 digits" in done.err, "no reason in {}", done.err)
 
 
+IDS = ["89490200001234567891", "89490200001234567892"]
+STAGES = {
+    "drop_duplicates": 'timed:drop_duplicates("id"):map("id")',
+    "over": 'keyed:over("1h"):count():keys()',
+    "in_time_order": "keyed:in_time_order():keys()",
+    "a second shuffle": 'timed:key_by("t"):in_time_order():values():key_by("id"):in_time_order():keys()',
+    "map_with_state": "keyed:map_with_state(function(k) return k end)",
+    "group_by_key": "keyed:group_by_key():keys()",
+    "list": 'keyed:tumbling("1h"):list():keys()',
+    "join": 'keyed:join(keyed, { within = "1h" }):keys()',
+    "match": 'keyed:match({ { "a", "id" } }, { within = "1h" }):map(function(m) return m.key end)',
+    "a constructor": "timed:map_to_pair(function(e) return e.id, { t = e.t } end):group_by_key():keys()",
+}
+
+
+@test(each=[f"{stage} {kind}" for stage in STAGES for kind in ("long", "decimal")])
+def a_stage_keeps_the_digits_of_keys(place, how):
+    stage, kind = how.rsplit(" ", 1)
+    ids = [i + ".5" * (kind == "decimal") for i in IDS]
+    types = ', types = { id = "decimal" }' * (kind == "decimal")
+    place.write("in/a", "".join(f'{{"id":{i},"t":{10**12 + n}}}\n' for n, i in enumerate(ids)))
+    script(place, f'local timed = job:file_stream("in", {{ format = "json"{types} }}):event_time("t")\n'
+                  f'local keyed = timed:key_by("id")\n{STAGES[stage]}:to_files("out")')
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(sorted(rows(place)), ids, "the keys")
+
+
+@test
+def a_test_compares_all_digits_of_a_decimal(place):
+    cases = [("19.90", "D'19.9'", 0), ("20", "D'20.00'", 0), ("19.90", "19.9", 0),
+             ("3.3333333333333333", "D(10) / 3", 0), ("1" * 25 + ".01", f"D'{'1' * 25}.02'", 1)]
+    for given, wanted, code in cases:
+        for check_it in ('expect {{ {{ "k", {} }} }}', 'expect_table {{ {{ "k", {} }} }}',
+                         'expect_state("sum", "k", {})'):
+            script(place, f"""local D = mill.decimal
+                job:stdin():map_to_pair(function(s) return "k", D(s) end):running():sum():named("sum")
+                   :to_stdout()
+                job:test("it", function(t) t:input("{given}") t:advance() t:{check_it.format(wanted)} end)""")
+            place.run("test", "job.lua").exits(code)
+
+
+@test
+def the_prompt_shows_all_digits(place):
+    place.write("a.json", f'{{"id":{IDS[0]},"p":"12345678901234567.80"}}\n')
+    rows_of = 'mill.file("a.json"):map(function(e) return { id = e.id, p = mill.decimal(e.p) } end)'
+    alone = f'mill.decimal("12345678901234567.80"), mill.number("{IDS[0]}")'
+    for line in rows_of, f"describe({rows_of})", alone:
+        out = place.run("repl", "-e", line).exits(0).out.decode()
+        check(IDS[0] in out and "12345678901234567.80" in out, "{} shows {}", line, out)
+
+
+@test(each=[("mill.number(line)", IDS[0]), ("mill.decimal(line)", "1.5"),
+            ('{ "a", mill.decimal(line) }', '["a",1.5]')])
+def the_state_command_finds_exact_keys(place, case):
+    key, typed = case
+    place.write("in/1", typed.strip('["a,]') + "\n")
+    script(place, f'job:text_file_stream("in"):map_to_pair(function(line) return {key}, 1 end)\n'
+                  '   :running():sum():named("n"):to_files("out")')
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(place.run("state", "job", "n", typed).exits(0).out.decode().split(), [typed, "1"], "it")
+    place.run("state", "job", "n", typed, "--delete").exits(0)
+    check_equal(place.run("state", "job", "n").exits(0).out, b"", "the states")
+
+
+@test
+def the_bounds_of_ranges_keep_their_digits_without_types(place):
+    bounds = ["100000000000000.0001", "100000000000000.0002"] + IDS
+    place.write("t.csv", "low\n" + "".join(b + "\n" for b in bounds))
+    place.write("in/a", "".join(b + "\n" for b in bounds))
+    script(place, 'local t = mill.table("t.csv", { from = "low" })\njob:text_file_stream("in")'
+                  ':map(function(line) return t[mill.decimal(line)].low end):to_files("out")')
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(rows(place), bounds, "the rows")
+
+
+@test(each=['map_values(function(e) return { v = mill.number(e.v) } end)'
+            ':running():summarize { x = mill.sum("v") }',
+            "running():summarize { x = mill.percentile(function(e) return mill.number(e.v) end, 50, "
+            "{ exact = true }) }"])
+def a_text_that_is_no_number_is_said(place, steps):
+    place.write("in/a", "".join(f'{{"k":1,"v":"{v}"}}\n' for v in ("5", "1,250", "7")))
+    script(place, f'job:file_stream("in", {{ format = "json" }}):key_by("k"):{steps}:to_files("out")')
+    done = place.run("run", "--once", "job.lua").exits(0)
+    check('"1,250"' in done.err, "no warning in {}", done.err)
+
+
 WHOLE = ["19.90", "-0.001", "12345678901234567890123456789012.345678", "7"]
 
 
@@ -369,8 +455,9 @@ def decimals_arrive_whole_in_sqlite(place, where):
     pairs = {"field": "e.id, e", "value": "e.id, e.price", "key": "e.price, e.id"}[where]
     names = 'key = "price", value = "id"' if where == "key" else 'key = "id", value = "price"'
     names = 'key = "id"' if where == "field" else names
-    write_whole(place, f"all:map_to_pair(function(e) return {pairs} end)"
-                       f':to_sqlite {{ file = "a.db", table = "a", {names}, create = true }}')
+    done = write_whole(place, f"all:map_to_pair(function(e) return {pairs} end)"
+                              f':to_sqlite {{ file = "a.db", table = "a", {names}, create = true }}')
+    check("keeps it as a text" in done.err, "no warning in {}", done.err)
     with sqlite3.connect(place / "a.db") as db:
         came = [Decimal(str(price)) for price, in db.execute("SELECT price FROM a ORDER BY id")]
     db.close()

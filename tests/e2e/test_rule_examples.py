@@ -52,7 +52,8 @@ def check_rows(place, folder, fields, wanted):
 @test
 def the_examples_of_rules_have_at_most_20_lines_of_code(_place):
     for name in NAMES:
-        text = re.sub(r"(?ms)^(job:test.*?^end\)|--- Give.*?^end)$", "", (SCRIPTS / f"{name}.lua").read_text())
+        text = (SCRIPTS / f"{name}.lua").read_text()
+        text = re.sub(r"(?ms)^(job:test.*?^end\)|--- Give.*?^end)$", "", text)
         lines = [line for line in text.splitlines() if line and not line.startswith("--")]
         check(len(lines) <= 20, "{} has {} lines", name, len(lines))
 

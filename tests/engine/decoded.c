@@ -40,6 +40,7 @@ static void add_cell(struct buffer *into, const struct mill_cell *c)
     case MILL_LIST:
         add(into, c->ptr, c->len);
         break;
+    case MILL_DECIMAL:
     case MILL_PACKED:
     case MILL_BOXED:
         fail();

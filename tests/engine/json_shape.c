@@ -142,6 +142,8 @@ static bool is_same(const struct mill_cell *a, const struct mill_cell *b)
     case MILL_INT64:
     case MILL_UINT64:
         return a->u64 == b->u64;
+    case MILL_DECIMAL:
+        return a->i64 == b->i64 && a->len == b->len;
     case MILL_BOOLEAN:
         return a->len == b->len;
     case MILL_EMPTY:

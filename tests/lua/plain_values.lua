@@ -4,6 +4,7 @@ local abi = require "tidemill.abi"
 local integers = require "tidemill.values.integers"
 local joined = require "tidemill.values.joined"
 local marks = require "tidemill.values.marks"
+local numbers = require "tidemill.values.numbers"
 local spelling = require "tidemill.values.spelling"
 local views = require "tidemill.values.views"
 
@@ -455,6 +456,7 @@ local function member_at(c, name, nulls)
    if v.kind == abi.RECORD or v.kind == abi.LIST then
       return M.read_json(v.ptr, v.len, nulls, v.kind == abi.LIST)
    end
+   if v.kind == abi.NUMBER and bit.band(v.known, abi.IS_EXACT) ~= 0 then return numbers.at(c) end
    local size = v.known ~= 0 and C.mill_spelling_size(c) or 0
    name = type(name) == "number" and "an element" or name
    return scalar_of(v, name), size > 0 and ffi.string(c.at - size, size) or nil

@@ -25,8 +25,8 @@ local function judge(text)
    local number = tonumber(digits)
    local held = ("%.0f"):format(number)
    if not is_at_most(digits, "18446744073709551615") then
-      return held ~= digits and ('%s loses digits, and does not fit into 64 bits; write "%s" for '
-         .. "a text, or %s.0 if it may be rounded"):format(text, text, text) or nil
+      return held ~= digits and ('%s loses digits, and does not fit into 64 bits; write '
+         .. 'mill.number("%s"), or %s.0 if it may be rounded'):format(text, text, text) or nil
    end
    local better = text .. (is_at_most(digits, "9223372036854775807") and "LL" or "ULL")
    if held ~= digits then

@@ -201,6 +201,6 @@ function M.number(s)
    return n
 end
 
-M.decimal = decimals.make
+M.decimal, M.round = decimals.make, decimals.round
 
 return M

@@ -299,15 +299,22 @@ local function flag(name, is_set)
    return is_set and (',"%s":true'):format(name) or ""
 end
 
+--- A string takes any value, so a format without types has nothing to learn.
+---@param column table
+---@param format string
+---@return string? type nil: it is learned
+local function type_given(column, format)
+   local given = column.type or column.unit and "time"
+   if format_kinds.TABLES[format].has_types then return given end
+   if given == "decimal" then return "number" end -- its text stays as it is
+   return not column.is_local and given or "string"
+end
+
 ---@param column table
 ---@param format string
 ---@return string
 local function column_text(column, format)
-   local has_types = format_kinds.TABLES[format].has_types
-   -- A string takes any value, so a format without types has nothing to learn.
-   local given = column.type or column.unit and "time" or not has_types and "string"
-   if column.is_local and not has_types then given = "string" end
-   if given == "decimal" and not has_types then given = "number" end -- its text stays as it is
+   local given = type_given(column, format)
    local digits, places = size_of_decimal(given)
    return ('{"name":%s,"type":"%s"'):format(quote(column.name),
          digits and "decimal" or given or "open")

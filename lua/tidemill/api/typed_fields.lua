@@ -29,8 +29,9 @@ function M.check_decimals(what, types)
       if type(name) ~= "string" or name == "" then
          options.fail('%s: types must name its fields: types = {price = "decimal"}', what)
       elseif kind ~= "decimal" then
-         options.fail('%s: types: these fields have types of their own, so %s can only be made '
-            .. '"decimal", not %s', what, name, options.show(kind))
+         options.fail('%s: types: in this format, %s can only be made "decimal", not %s; '
+            .. "convert it in a function, with tostring, mill.number or mill.time",
+            what, name, options.show(kind))
       end
    end
 end

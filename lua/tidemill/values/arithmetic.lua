@@ -25,6 +25,13 @@ local function replace(name, f)
    M.MATH[name], M.BUILT_IN[f] = f, math[name]
 end
 
+--- The larger or smaller of two numbers. With a decimal, it is one too.
+local function pick_exact(a, b, is_max)
+   local best = (is_max and b > a or not is_max and b < a) and b or a
+   if is_decimal(a) or is_decimal(b) then return (decimals.if_exact(best)) end
+   return best
+end
+
 for name, is_max in pairs { min = false, max = true } do
    local built_in = math[name]
    --- @return number|ffi.cdata*|nil nil if a value is no number
@@ -33,8 +40,7 @@ for name, is_max in pairs { min = false, max = true } do
       if not is_exact(b) then b = tonumber(b) end
       if not (a and b) then return nil end
       if type(a) == "number" and type(b) == "number" then return (built_in(a, b)) end
-      if is_max then return b > a and b or a end
-      return b < a and b or a
+      return (pick_exact(a, b, is_max))
    end
    local function of_all(...)
       local all = { ... }
@@ -90,8 +96,11 @@ for _, name in ipairs { "log", "pow", "fmod" } do
    local built_in = math[name]
    replace(name, function(a, b)
       if longs.is_one(a) or name ~= "fmod" and is_exact(a) then a = numbers.near(a) end
+      if b == nil and name == "log" then
+         if type(a) == "number" then return (built_in(a)) end
+         return built_in(a)
+      end
       if type(a) ~= "number" then return built_in(a, b) end
-      if b == nil and name == "log" then return (built_in(a)) end
       if type(b) == "number" then return (built_in(a, b)) end
       return built_in(a, longs.is_one(b) and numbers.near(b) or b)
    end)

@@ -83,7 +83,8 @@ local function describe_misfit(v)
    if type(v) ~= "number" then return ("needs a number or its text, not %s"):format(type(v)) end
    if C.mill_decimal_of(to_cell(v), ALL_DIGITS, right) then
       return ("a number has more than 15 digits, so it may be rounded already: %s. Read its field "
-         .. 'with types = { NAME = "decimal" }, and compute with decimals from the start')
+         .. 'with types = { NAME = "decimal" } and compute with decimals from the start, or round '
+         .. "the number: mill.round(n, 3) keeps 3 places")
          :format(text_of(decimal_type(right.low, right.high, right.scale, 0)))
    end
    return ("a number does not fit into the 38 digits of a decimal: %s"):format(tostring(v))
@@ -98,12 +99,26 @@ local function convert(into, v)
    return type(v) == "string" and C.mill_text_decimal(v, #v, into) == nil
 end
 
+--- Like convert, for a Lua number with any digits. What lies beyond 38 places is dropped.
+local function convert_any(into, v)
+   return C.mill_decimal_of(to_cell(v), ALL_DIGITS, into)
+      or v > -1 and v < 1 and convert(into, ("%.38f"):format(v))
+end
+
 --- mill.decimal.
 ---@param v string|number|ffi.cdata*
 ---@return ffi.cdata*
 function M.make(v)
    if is_one(v) then return v end
    if not convert(left, v) then error("mill.decimal: " .. describe_misfit(v), 2) end
+   return (result())
+end
+
+--- The decimal of a number; the number itself if no decimal is surely equal to it.
+---@param v number|ffi.cdata*
+---@return number|ffi.cdata*
+function M.if_exact(v)
+   if is_one(v) or not convert(left, v) then return v end
    return (result())
 end
 
@@ -271,6 +286,22 @@ function methods.divide(d, divisor, places, rounding)
    return (result())
 end
 
+--- mill.round.
+---@param v string|number|ffi.cdata* a Lua number may have any digits
+---@param places integer?
+---@param rounding string?
+---@return ffi.cdata*
+function M.round(v, places, rounding)
+   local number = check_rounding("mill.round", places or 0, rounding)
+   if is_one(v) then
+      put(left, v)
+   elseif not (type(v) == "number" and convert_any(left, v) or convert(left, v)) then
+      error("mill.round: " .. describe_misfit(v), 2)
+   end
+   if not C.mill_decimal_divide_to(left, ONE, places or 0, number) then overflow(v, "/", 1) end
+   return (result())
+end
+
 function meta.__index(_, name)
    local method = methods[name]
    if not method then
@@ -281,6 +312,7 @@ function meta.__index(_, name)
 end
 
 ffi.metatype(decimal_type, meta)
+longs.give_way_to(is_one, meta)
 
 --- An object of this type, for C.
 M.MODEL = decimal_type()

@@ -59,20 +59,37 @@ end
 
 local function text(v) return ffi.string(v.tidemill_text_, v.tidemill_size_) end
 
+local is_decimal, of_decimals
+
+--- Let decimals do the operations in which one of them is on the right of a long integer.
+---@param is_theirs fun(v: any): boolean
+---@param meta table their metamethods
+function M.give_way_to(is_theirs, meta) is_decimal, of_decimals = is_theirs, meta end
+
+---@param name string of a metamethod
+---@param own function
+---@return function
+local function operator(name, own)
+   return function(a, b)
+      if is_decimal and is_decimal(b) then return of_decimals[name](a, b) end
+      return own(a, b)
+   end
+end
+
 ffi.metatype(long_type, {
-   __add = function(a, b) return near(a) + near(b) end,
-   __sub = function(a, b) return near(a) - near(b) end,
-   __mul = function(a, b) return near(a) * near(b) end,
-   __div = function(a, b) return near(a) / near(b) end,
-   __mod = function(a, b) return near(a) % near(b) end,
+   __add = operator("__add", function(a, b) return near(a) + near(b) end),
+   __sub = operator("__sub", function(a, b) return near(a) - near(b) end),
+   __mul = operator("__mul", function(a, b) return near(a) * near(b) end),
+   __div = operator("__div", function(a, b) return near(a) / near(b) end),
+   __mod = operator("__mod", function(a, b) return near(a) % near(b) end),
    __pow = function(a, b) return near(a) ^ near(b) end,
    __unm = function(a) return -a.tidemill_near_ end,
-   __eq = function(a, b)
+   __eq = operator("__eq", function(a, b)
       if is_one(a) then return compare(a, b) == 0 end
       return compare(b, a) == 0
-   end,
-   __lt = function(a, b) return order(a, b) < 0 end,
-   __le = function(a, b) return order(a, b) <= 0 end,
+   end),
+   __lt = operator("__lt", function(a, b) return order(a, b) < 0 end),
+   __le = operator("__le", function(a, b) return order(a, b) <= 0 end),
    __concat = function(a, b)
       return (is_one(a) and text(a) or a) .. (is_one(b) and text(b) or b)
    end,

@@ -55,14 +55,15 @@ function M.to_cell(v)
    return cell
 end
 
---- The number in a cell. One of the kind BAD raises its error.
+--- The number in a cell; nil if it is empty. One of the kind BAD raises its error.
 ---@param c ffi.cdata*
----@return number|ffi.cdata*
+---@return number|ffi.cdata*|nil
 function M.of_cell(c)
    local kind = c.kind
    if kind == NUMBER then return c.num end
    if kind == INT64 then return c.i64 end
    if kind == UINT64 then return c.u64 end
+   if kind == abi.EMPTY then return nil end
    if kind ~= PACKED then error(ffi.string(c.ptr, c.len), 0) end
    return (marshal.unpack_cell(c))
 end

@@ -17,7 +17,7 @@ it("a number that loses digits gets the suffix that holds it", function()
    assert.equal("1 18446744073709551615ULL", found "t[18446744073709551615] = 1")
    assert.equal("1 0x20000000000001LL", found "x = 0x20000000000001")
    assert.equal("1 0xffffffffffffffffULL", found "x = 0xffffffffffffffff")
-   assert.equal('1 "123456789012345678901"', found "x = 123456789012345678901")
+   assert.equal('1 mill.number("123456789012345678901"),', found "x = 123456789012345678901")
    assert.equal("2 9007199254740993LL, 4 9007199254740995LL",
       found "--[[\n]] x = 'a'..9007199254740993\n\ny = {9007199254740995}")
 end)

@@ -60,3 +60,22 @@ it("a compiled loop allocates no decimal that it does not keep", function()
       assert.is_true(grown < 200, grown)
    end)
 end)
+
+it("mill.round takes any number", function()
+   local round = require("tidemill.values.decimals").round
+   assert.equal("0.200 3 2 0.00 1.01", round(1000.3 - 1000.1, 3) .. " " .. round("2.5") .. " "
+      .. round(decimal "2.5", 0, "half_even") .. " " .. round(1e-50, 2) .. " " .. round(1.005, 2))
+   assert.matches("does not fit", half.failure(round, math.huge))
+end)
+
+it("a long integer on the left is exact too", function()
+   local long = require("tidemill.values.numbers").long_of "89490200001234567891"
+   assert.equal("89490200001234567892", tostring(long + decimal(1)))
+   assert.is_true(long == decimal(long) and long > decimal(1))
+end)
+
+it("a cap or an allowance gives a decimal", function()
+   local own = require("tidemill.values.arithmetic").MATH
+   assert.equal("0.00 5.00", own.max(0, decimal "-1.5"):round(2) .. " "
+      .. own.min(decimal "19.90", 5):round(2))
+end)

@@ -17,7 +17,7 @@ it("texts follow insert and remove", function()
             lists.insert(list, place, 7)
             table.insert(texts, place, "7")
          else
-            assert.equal(tonumber(table.remove(texts, place)), lists.remove(list, place))
+            assert.equal(records.json.decode(table.remove(texts, place)), lists.remove(list, place))
          end
       end
       assert.equal("[" .. table.concat(texts, ",") .. "]", records.json.encode(list))

@@ -44,7 +44,7 @@ end)
 
 it("what C merged is read, and other parts are folded by the function", function()
    local merged = half.loop(PAIRS .. "reduce_by_key(mill.sum):print()", 2)
-   has(merged, "local c = cells[g.first] local v = c.num")
+   has(merged, "local c = cells[g.first] local v if c.kind == 1 then v = c.num")
    assert.falsy(merged:find("ctl.op = 4", 1, true))
    has(half.loop(PAIRS .. "reduce_by_key(print):print()", 2),
       "for p = g.first + 1, g.first + g.count - 1 do", "v = f4(v, b)")

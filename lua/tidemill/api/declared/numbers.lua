@@ -20,6 +20,16 @@ return {
             example = 'local price = mill.decimal("19.99")',
             page = PAGE,
          },
+         round = {
+            summary = "Any number as a decimal with so many places.",
+            parameters = {
+               { "value", "string|number|tidemill.Decimal", "a Lua number is its shortest text" },
+               { "places?", "integer", PLACES .. "; 0 without it" }, ROUNDING,
+            },
+            result = "tidemill.Decimal",
+            example = "local kwh = mill.round(1000.3 - 1000.1, 3)",
+            page = PAGE,
+         },
       },
       Decimal = {
          round = {

@@ -1,6 +1,7 @@
 --- The key of a SQL table, as the claim of a changing row: what the columns of `key` get of it.
 --- This follows row_batch_add (engine/pipeline/output/sql/row_batch.c).
 local joined = require "tidemill.values.joined"
+local longs = require "tidemill.values.longs"
 local records = require "tidemill.values.records"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local values = require "tidemill.values.values"
@@ -32,6 +33,7 @@ local function field_of(record, column)
    if joined.is_one(record) then record = joined.to_table(record) end
    local name = find_field(record, column)
    local v = name and record[name]
+   if longs.is_one(v) then return tostring(v) end
    if type(v) == "number" and math.abs(v) >= 2 ^ 53 then -- the column gets all its digits
       return records.json.encode(records.pick(record, name)):match(".*:(.*)}$")
    end

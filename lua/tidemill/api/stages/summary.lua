@@ -106,7 +106,7 @@ end
 
 local NEED_NUMBERS = {
    sum = true, avg = true, min = true, max = true, percentile = true, histogram = true,
-   stddev = true,
+   exact_percentile = true, stddev = true,
 }
 
 --- The code that gives x1, x2 and so on what an aggregate takes of the record. An aggregate passes
@@ -118,14 +118,15 @@ local NEED_NUMBERS = {
 ---@return string
 function M.take(node, aggregate, i, f)
    local code = ("local x%d = %s"):format(i, aggregate.fn and f .. "(v, k)" or "v")
-   if not (aggregate.fn and aggregate.name and NEED_NUMBERS[aggregate.kind]) or aggregate.field
-      or node.is_single then
+   if not (aggregate.fn and aggregate.name and NEED_NUMBERS[aggregate.kind]) or node.is_single then
       return code
    end
    local label = ("%s at %s"):format(node.kind, node.line)
-   return ("unread.text = false %s if x%d == nil and unread.text then lacks = true "
-      .. "say_unread(%s, %s, unread.text) end")
-      :format(code, i, M.quoted(label), M.quoted(aggregate.name))
+   local say = ("if x%d == nil and unread.text then lacks = true say_unread(%s, %s, unread.text) "
+      .. "end"):format(i, M.quoted(label), M.quoted(aggregate.name))
+   if aggregate.field then return code .. " " .. say end -- an earlier step may have read the text
+   return ("local earlier%d = unread.text unread.text = false %s %s unread.text = earlier%d")
+      :format(i, code, say, i)
 end
 
 ---@param text string
@@ -164,6 +165,7 @@ local function generate(node)
          local s = T.slots[q]
          local is_new, lacks = s.kind == 0, false
          %s %s
+         unread.text = false
          if is_new then C.mill_table_touch(T, q) C.mill_summary_begin(S, q) s.kind = BOXED end
          local a = S.columns + q * %d
          %s
@@ -255,11 +257,6 @@ function M.add(w, t, node)
    folds.end_when_full(w, t)
 end
 
-local function number_of(cell)
-   if cell.kind == abi.EMPTY then return nil end
-   return (numbers.of_cell(cell))
-end
-
 --- The value of `first` or `last`.
 local function value_of(cell)
    if cell.kind == abi.EMPTY then return nil end
@@ -319,7 +316,8 @@ local function make_result(_, node)
          return %s
       end]]):format(read, node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
    local cells = ffi.new("struct mill_cell[?]", #node.parts)
-   return { row = assert(loadstring(text, "=summarize"))(C, cells, value_of, number_of, asked) }
+   local make = assert(loadstring(text, "=summarize"))
+   return { row = make(C, cells, value_of, numbers.of_cell, asked) }
 end
 
 --- Write the code that makes the row v of group g.

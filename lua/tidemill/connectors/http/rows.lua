@@ -2,6 +2,7 @@
 --- the workers, so a row with a wrong key, label or time becomes a dead letter.
 local abi = require "tidemill.abi"
 local caller = require "tidemill.api.row_function"
+local numbers = require "tidemill.values.numbers"
 
 local C = abi.C
 
@@ -32,7 +33,7 @@ end
 ---@param id any
 ---@return any id
 function M.check_id(id)
-   if type(id) == "number" or abi.ffi.istype("int64_t", id) or abi.ffi.istype("uint64_t", id)
+   if type(id) == "number" or numbers.is_exact(id)
       or type(id) == "string" and id ~= "" and #id <= ID_BYTES_MAX then
       return id
    end
@@ -40,7 +41,7 @@ function M.check_id(id)
 end
 
 local function put_id(b, id, json)
-   if type(id) == "string" then return json(b, id) end
+   if type(id) ~= "number" then return json(b, tostring(id)) end
    put(b, '"')
    json(b, id)
    put(b, '"')

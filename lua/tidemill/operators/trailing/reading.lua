@@ -77,6 +77,7 @@ local C, list, key, arena, fns, writers, unread, say_unread = ...
 return function(g, v, k)
    local lacks = false
    %s
+   unread.text = false
    C.mill_buffer_clear(list)
    C.mill_pack_array(list, %d)
    %s

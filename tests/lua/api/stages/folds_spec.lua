@@ -10,7 +10,9 @@ it("each aggregate of C folds numbers", function()
    } do
       local text = half.loop(("values:map_to_pair(print):reduce_by_key(mill.%s):print()")
          :format(name))
-      local also = (name == "min" or name == "max") and " and type(n4) == 'number'" or ""
+      local also = (name == "min" or name == "max") and " and type(n4) == 'number'"
+         or name == "count" and ""
+         or " and type(n4) == 'number' and n4 % 1 == 0 and s.num + n4 < 2^53 and s.num + n4 > -2^53"
       assert.truthy(text:find("if s.kind == 1" .. also .. " then " .. fold, 1, true), text)
       assert.truthy(text:find("if t1.full ~= 0 then  return 1 end", 1, true), text)
    end
