@@ -19,6 +19,12 @@ import patterns
 from jobs import few_keys, num
 
 PRELUDE = jobs.PRELUDE + patterns.PRELUDE + """
+-- Joins each result with the number of its window's results.
+local function with_count(results)
+   local all = results:map_keys(function() return 1 end)
+   return all:join(all:by_window():count())
+end
+
 -- For map_with_state. If `o.ties` is false, records of equal time may come in any order.
 local function step(o, v, s)
    local state, t, at, name = s:get() or { n = 0 }, s.time, s.woke_at, s.woke_for
@@ -127,6 +133,7 @@ class Job(jobs.Job):
         for stream in self.needed_for(outputs):
             given = [names[i] for i in stream.inputs]
             call = f"{given[0]}:{stream.call.replace('OTHER', given[-1])}" if given else source_texts[stream]
+            call = re.sub(r"(?s)(.*):WITH_COUNT$", r"with_count(\1)", call)
             lines.append(f"{names[stream]} = {call.replace('OPTIONS', options)}")
         lines += [output_text(i, self.streams[i]) for i in outputs]
         return "\n".join([*lines, 'if all then all:to_files("out") end', ""])
@@ -393,6 +400,10 @@ def meters(s, r):
                 f"for name, x in pairs(v) do row[name] = name == 'n' and x or {meter_model.ROUNDED % 'x'} "
                 "end return row end)")
     sizes = ", ".join(f'"{n}ms"' for n in ([size, slide] if kind == "sliding" else [size]))
+    if r.random() < 0.3:
+        return s.then(f"{kind}({sizes}):{text}:WITH_COUNT",
+                      lambda *i: law_results.followed(operator(*i), law_results.with_count), kind="windows",
+                      number=False, order="none", **SHUFFLED)
     return s.then(f"{kind}({sizes}):{text}", operator, kind="windows", number="value" in chosen, order="key",
                   **SHUFFLED)
 

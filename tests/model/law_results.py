@@ -31,6 +31,12 @@ def largest(rows, n):
     return [row for time in {row.time for row in rows} for row in [r for r in rows if r.time == time][:n]]
 
 
+def with_count(rows):
+    """The function of that name in the prelude."""
+    return [row._replace(key=1, value={"left": row.value, "right": sum(r.time == row.time for r in rows)})
+            for row in rows]
+
+
 def choose(r, slide, is_number, last):
     """@param last the end of the last window with a result. How far the rows after it go depends on the
                 watermark, which the model does not know, so the job drops them

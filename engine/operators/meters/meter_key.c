@@ -73,7 +73,7 @@ static uint64_t complete_panes(struct meter *m, struct meter_key *k, uint64_t un
 
 void meter_advance(struct meter *m, struct meter_key *k, uint64_t now_ms)
 {
-    uint64_t until_ms = now_ms;
+    uint64_t until_ms = now_ms > m->wait_ms ? now_ms - m->wait_ms : 0;
     for (uint32_t i = 0; i < m->count; i++) {
         const struct meter_series *s = &k->series[i];
         if (s->is_live && s->time_ms + m->rules[i].gap_ms < now_ms) {
@@ -84,7 +84,8 @@ void meter_advance(struct meter *m, struct meter_key *k, uint64_t now_ms)
             until_ms = s->time_ms;
         }
     }
-    reach(m, complete_panes(m, k, until_ms));
+    uint64_t end_ms = complete_panes(m, k, until_ms);
+    reach(m, end_ms == 0 ? 0 : end_ms + m->wait_ms);
 }
 
 void meter_finish(struct meter *m, struct meter_key *k)
@@ -109,7 +110,8 @@ uint64_t meter_due(const struct meter *m, const struct meter_key *k)
             waits_for_end = waits_for_end && s->time_ms >= k->open_end_ms;
         }
     }
-    return waits_for_end && k->open_end_ms < due_ms ? k->open_end_ms : due_ms;
+    return waits_for_end && k->open_end_ms + m->wait_ms < due_ms ? k->open_end_ms + m->wait_ms
+                                                                 : due_ms;
 }
 
 /* --- readings --- */

@@ -68,6 +68,7 @@ struct meter {
     uint32_t count;
     const struct window_shape *window; /**< NULL: there is one pane, which never ends */
     bool is_eager;                     /**< each interval gives its pieces at once */
+    uint64_t wait_ms;                  /**< no pane is complete sooner than this after its end */
     void (*tell)(void *context, const struct meter_event *event);
     void *context;
 

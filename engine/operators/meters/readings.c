@@ -99,6 +99,7 @@ static void read_rules(const struct stage_chunk *c, struct meter *m)
     const struct graph_stage *next = &c->h->graph->stages[settings_count(s, "window_stage") - 1];
     m->window = next->is_endless ? NULL : &next->window;
     m->is_eager = settings_flag(s, "is_eager");
+    m->wait_ms = settings_count_or_zero(s, "wait_ms");
     m->count = (uint32_t)settings_count(s, "series");
     check(m->count <= METER_SERIES_MAX);
     for (uint32_t i = 0; i < m->count; i++) {

@@ -139,7 +139,44 @@ def a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
     check_equal(rows(place), [("a", 0, {"n": 1, "up": 2})], "the rows")
 
 
+ALL = "local all = keyed:tumbling('1m'):increase('v', {max_gap = '2m'}):map_keys(function() return 1 end)\n"
+
+
+@test(each=("all:by_window():last()", "all:tumbling('2m'):first()", "all:by_window():list()",
+            "all:join(all:by_window():sum())", "all:join(keyed:tumbling('1m'):rate('v', {max_gap = '2m'})"
+            ":map_keys(function() return 1 end):by_window():count())",
+            "all:by_window():sum():latest():join(keyed:map_keys(function() return 1 end):tumbling('1m')"
+            ":count():latest())"), sample=0)
+def what_follows_a_window_does_not_depend_on_which_key_is_complete_first(place, after: str) -> None:
+    write_job(place, ALL + after)
+    results = []
+    for slow, fast in "ab", "ba":
+        records = [(slow, 0, 0), (fast, 0, 0), (fast, 60, 2), (fast, 66, 2), (slow, 72, 12), ("z", 200, 0)]
+        for cuts in [6], [4, 5, 6]:
+            for first, end in zip([0, *cuts], cuts):
+                add(place, *records[first:end])
+                jobs.run_once(place, "job.lua", *["--fresh"] * (first == 0),
+                              *["--keep-open"] * (end < 6)).exits(0).says_not("late")
+            results.append(sorted(jobs.lines_out(place)))
+            for name in "in", "out":
+                (place / name).rename(place / f"{name}{len(results)}")
+        check(results[-2], "no rows")
+        check_equal(results[-1], results[-2], "the rows of several runs")
+
+
 # --- another script ---
+
+@test(each=(True, False), sample=0)
+def each_row_comes_once_if_a_reader_that_needs_all_keys_comes_or_goes(place, comes: bool) -> None:
+    plain = f"local used = {MINUTES}\nused"
+    bodies = [plain, plain + ":group_by_key():to_files('lists')\nused"]
+    write_job(place, bodies[not comes])
+    step(place, [("a", 0, 0), ("b", 0, 0), ("a", 60, 2), ("z", 61, 0)]).exits(0)
+    check_equal(rows(place), [("a", 0, 2)] * comes, "the rows before")
+    write_job(place, bodies[comes])
+    step(place, [("b", 120, 6), ("z", 181, 0)]).exits(0)
+    check_equal([row for row in rows(place) if row[1] == 0], [("a", 0, 2), ("b", 0, 3)], "the rows")
+
 
 @test(sample=0)
 def a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:

@@ -3,7 +3,8 @@
 ---
 --- A tumbling window does not wait for the watermark, which a key that has stopped would hold back
 --- for all keys. It runs as with emit = "update", and drops each row until the stage of readings
---- has said that it is complete. Nothing is added after that, so a row comes once.
+--- has said that it is complete. Nothing is added after that, so a row comes once. If rows must
+--- come together (together.lua), that stage says it when the window's watermark passes their end.
 local aggregates = require "tidemill.operators.meters.aggregates"
 local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"

@@ -11,6 +11,7 @@ local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"
 local results = require "tidemill.api.results"
 local summary = require "tidemill.api.stages.summary"
+local together = require "tidemill.operators.meters.together"
 local units = require "tidemill.api.units"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
@@ -166,6 +167,9 @@ function M.describe(node, plan)
       is_eager = window.emit == "update", tells_complete = node.tells_complete,
       passes_records = node.others[1] ~= nil, has_bundles = has_bundles(node),
    }
+   if node.tells_complete and together.is_needed(node.reader, plan) then
+      settings.wait_ms = node.holds
+   end
    for i, series in ipairs(node.series) do
       for _, name in ipairs { "id", "shape", "gap_ms", "rolls_over_at" } do
          settings[name .. i] = series[name]

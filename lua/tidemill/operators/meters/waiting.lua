@@ -1,6 +1,7 @@
 --- Warns if the default of max_gap delays short windows, or what reads them, by more than a window.
 --- A node's `waits_for_gap` is the stage of readings before it that has not been warned of.
 local options = require "tidemill.api.options"
+local together = require "tidemill.operators.meters.together"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -36,6 +37,7 @@ end
 
 ---@param node table
 function M.inherit(node)
+   together.check(node)
    local waits = follow(node)
    local from = node.waits_for_gap
    if from and waits then
