@@ -211,10 +211,11 @@ int bundles_divide(struct bundles *b, struct mill_shuffle *singles, struct error
 /* --- loading --- */
 
 /* A bundle from a cluster's topic may be of another script. @return `width`: it lacks the series */
-static uint32_t column_of(const struct shuffle_entry *bundle, uint32_t width, uint32_t id)
+static uint32_t column_of(const struct shuffle_entry *bundle, uint32_t width, uint64_t id)
 {
     uint32_t i = 0;
-    while (i < width && double_at(bundle->cell.ptr + sizeof(struct bundle_head), i) != id) {
+    while (i < width &&
+           !meter_is_source(double_at(bundle->cell.ptr + sizeof(struct bundle_head), i), id)) {
         i++;
     }
     return i;

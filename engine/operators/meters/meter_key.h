@@ -28,8 +28,21 @@ enum meter_shape {
     METER_LINES
 };
 
+/* The id of a series tells it from others, in this script and in later ones. It has three hashes.
+ */
+#define METER_ID_SOURCE  UINT64_C(0xfffff00000000) /**< of what is read of a record */
+#define METER_ID_NAME    UINT64_C(0x00000fffff000) /**< of the aggregate's name */
+#define METER_ID_OPTIONS UINT64_C(0x0000000000fff) /**< of the rest of its rule */
+
+/** Whether a reading that came with an id is one of a series. */
+static inline bool meter_is_source(double given_id, uint64_t id)
+{
+    double first = (double)(id & METER_ID_SOURCE);
+    return given_id >= first && given_id <= first + (double)(METER_ID_NAME | METER_ID_OPTIONS);
+}
+
 struct meter_rule {
-    uint32_t id; /**< tells the series from others, in this script and in later ones */
+    uint64_t id;
     enum meter_shape shape;
     uint64_t gap_ms;
     double rolls_over_at; /**< 0: it never does */

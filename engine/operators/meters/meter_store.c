@@ -10,7 +10,7 @@
 
 #define OPEN_AT      16
 #define HEAD_BYTES   24
-#define SERIES_BYTES 36
+#define SERIES_BYTES 40
 #define NOTE_BYTES   24
 
 #define STORE_COUNTS_GROUP 0x7900u /* plus the shard: pipeline/state/keys.h */
@@ -43,14 +43,38 @@ static bool has_state_size(struct slice bytes)
 }
 
 /* @return its id */
-static uint32_t read_series(struct reader *in, struct meter_series *s)
+static uint64_t read_series(struct reader *in, struct meter_series *s)
 {
-    uint32_t id = reader_u32(in);
+    uint64_t id = reader_u64(in);
     *s = (struct meter_series){.is_live = true, .time_ms = reader_u64(in)};
     s->value = read_double(in);
     s->amount = read_double(in);
     s->known_ms = reader_u64(in);
     return id;
+}
+
+/* @return the series with the source and the name of an id; m->count if there is none */
+static uint32_t find_named(const struct meter *m, uint64_t id)
+{
+    uint32_t i = 0;
+    while (i < m->count && ((m->rules[i].id ^ id) & ~METER_ID_OPTIONS) != 0) {
+        i++;
+    }
+    return i;
+}
+
+/* A stored series whose name is gone goes on in a new one that differs only in its name. */
+static void take_renamed(struct reader *in, const struct meter *m, struct meter_key *k)
+{
+    while (reader_left(in) > 0) {
+        struct meter_series s;
+        uint64_t id = read_series(in, &s);
+        bool is_taken = find_named(m, id) < m->count;
+        for (uint32_t i = 0; i < m->count && !is_taken; i++) {
+            is_taken = !k->series[i].is_live && ((m->rules[i].id ^ id) & ~METER_ID_NAME) == 0;
+            k->series[i] = is_taken ? s : k->series[i];
+        }
+    }
 }
 
 int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key *k,
@@ -64,13 +88,19 @@ int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key
     k->is_open = k->open_ms != METER_NEVER;
     bool is_sound = has_state_size(bytes) && k->last_ms < (uint64_t)1 << 48 &&
                     (!k->is_open || (k->open_ms <= k->last_ms && m->window != NULL));
+    struct reader again = in;
+    bool has_rest = false;
     while (is_sound && reader_left(&in) > 0) {
         struct meter_series s;
-        uint32_t id = read_series(&in, &s);
+        uint32_t i = find_named(m, read_series(&in, &s));
         is_sound = s.time_ms <= k->last_ms;
-        for (uint32_t i = 0; i < m->count; i++) {
-            k->series[i] = m->rules[i].id == id ? s : k->series[i];
+        has_rest = has_rest || i == m->count;
+        if (i < m->count) {
+            k->series[i] = s;
         }
+    }
+    if (is_sound && has_rest) {
+        take_renamed(&again, m, k);
     }
     return is_sound ? 0 : damaged(e);
 }
@@ -85,7 +115,7 @@ void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_
     for (uint32_t i = 0; i < m->count; i++) {
         const struct meter_series *s = &k->series[i];
         if (s->is_live) {
-            rc = rc == 0 ? bytes_add_u32(into, m->rules[i].id) : rc;
+            rc = rc == 0 ? bytes_add_u64(into, m->rules[i].id) : rc;
             rc = rc == 0 ? bytes_add_u64(into, s->time_ms) : rc;
             rc = rc == 0 ? add_double(into, s->value) : rc;
             rc = rc == 0 ? add_double(into, s->amount) : rc;

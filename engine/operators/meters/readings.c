@@ -104,7 +104,7 @@ static void read_rules(const struct stage_chunk *c, struct meter *m)
     check(m->count <= METER_SERIES_MAX);
     for (uint32_t i = 0; i < m->count; i++) {
         m->rules[i] = (struct meter_rule){
-            .id = (uint32_t)count_of_series(s, "id", i),
+            .id = count_of_series(s, "id", i),
             .shape = (enum meter_shape)count_of_series(s, "shape", i),
             .gap_ms = count_of_series(s, "gap_ms", i),
             .rolls_over_at = (double)count_of_series(s, "rolls_over_at", i),
@@ -282,7 +282,7 @@ static int take_record(struct readings *r, const struct shuffle_entry *entry, st
         double value = 0;
         is_sound = next_number(all, &at, &id) && next_number(all, &at, &value);
         for (uint32_t i = 0; i < r->meter.count && is_sound; i++) {
-            if (r->meter.rules[i].id == id) {
+            if (meter_is_source(id, r->meter.rules[i].id)) {
                 meter_read(&r->meter, &r->state, i, value);
             }
         }

@@ -188,6 +188,29 @@ def a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:
     check_equal(rows(place), [("a", 0, {"avg": 7, "kwh": 10})], "the rows")
 
 
+UP, LINE, STEP = "mill.increase('v')", "mill.time_avg('v', {between = 'line'})", "mill.time_avg('v')"
+
+
+@test(each=((f"b = {UP}", f"a = mill.rate('v'), b = {UP}", {"b": 60}),
+            (f"b = {STEP}", f"a = {LINE}, b = {STEP}", {"b": 25}),
+            (f"a = {LINE}, b = {STEP}", f"b = {STEP}", {"b": 25}),
+            (f"a = {LINE}, b = {STEP}", f"d = {LINE}, c = {STEP}", {"c": 25, "d": 30})), sample=0)
+def aggregates_of_one_field_keep_their_own_series(place, case: tuple[str, str, dict[str, int]]) -> None:
+    for row, times in (case[0], range(0, 50, 10)), (case[1], (50, 60, 61)):
+        write_job(place, f"keyed:tumbling('1m'):summarize {{ {row} }}:named('used')")
+        step(place, [("a", t, t) for t in times]).exits(0)
+    check_equal({name: rows(place)[0][2][name] for name in case[2]}, case[2], "the row")
+
+
+@test(sample=0)
+def another_name_for_the_readings_of_a_function_is_reported(place) -> None:
+    row = "keyed:tumbling('1m'):summarize { %s = mill.increase(function(e) return e.v end) }:named('used')"
+    write_job(place, row % "old")
+    step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
+    write_job(place, row % "new")
+    step(place, []).exits(0).says('"new" is new')
+
+
 @test(sample=0)
 def another_meaning_is_reported(place) -> None:
     write_job(place, MINUTES)

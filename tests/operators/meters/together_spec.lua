@@ -25,6 +25,6 @@ it("windows that close apart are refused, with a way on", function()
       ["s:rate { max_gap = '5m' }:cogroup(s:increase())"] = "cogroup: .* close 55m after",
       ["s:count():union(s:increase():by_window():sum()):group_by_key()"] = "close 1h after",
    } do
-      assert.matches(wanted, half.plan_refusal(KEYED .. text .. ":print() return job"))
+      assert.matches(wanted, half.plan_refusal(KEYED .. text .. ":print()"))
    end
 end)

@@ -1,5 +1,5 @@
 -- Goal: the stage of readings holds the watermark back by the longest max_gap, and its series have
--- ids that outlast a new name. Method: the nodes of scripts.
+-- ids that outlast a new neighbour. Method: the nodes of scripts.
 local half = require "half"
 
 local function before(text)
@@ -16,9 +16,9 @@ it("the default is shorter for tiny windows", function()
    assert.equal(100000, before("tumbling('1ms'):increase()").holds)
 end)
 
-it("a series is known by its field, and two of one field differ", function()
-   local one = before("running():increase('v')").series
+it("a neighbour of the same field has another id, and changes none", function()
+   local one = before("running():summarize { b = mill.increase('v') }").series
    local two = before("running():summarize { a = mill.rate('v'), b = mill.increase('v') }").series
-   assert.equal(one[1].id, two[1].id)
+   assert.equal(one[1].id, two[2].id)
    assert.not_equal(two[1].id, two[2].id)
 end)

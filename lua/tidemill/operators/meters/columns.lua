@@ -127,6 +127,9 @@ function M.KIND.lineage(t, node, row)
    local parts = { unpack(node.input.others) }
    for _, series in ipairs(node.input.series) do
       local kind = aggregates.describe(series)
+      if series.fn and not series.field then -- its readings are found by its name
+         kind = ("%s of the readings %q"):format(kind, series.name)
+      end
       parts[#parts + 1] = { name = series.name, kind = kind, fn = series.fn }
       parts[#parts + 1] = { name = known_of(series), kind = "time of " .. kind, fn = series.fn }
       t:rule("max_gap", series.gap_ms)

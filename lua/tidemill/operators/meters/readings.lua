@@ -88,7 +88,7 @@ local function write_code(node)
          .. "origin)"):format(width, table.concat(lines, " "), width)
    end
    for i, series in ipairs(node.series) do
-      lines[i] = ("if x%d then C.mill_pack_number(value, %d) C.mill_pack_number(value, x%d) end")
+      lines[i] = ("if x%d then C.mill_pack_number(value, %.0f) C.mill_pack_number(value, x%d) end")
          :format(i, series.id, i)
    end
    return ("C.mill_timed_begin(value, time, 0) C.mill_pack_array(value, n) %s %s "

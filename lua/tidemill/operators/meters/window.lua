@@ -60,16 +60,27 @@ local function gap_of(meter, window)
    return meter.max_gap or math.min(GAP_DEFAULT, most)
 end
 
---- A series goes on in a changed script if it reads the same field, or else has the same name.
+--- A hash that no other text has got.
+---@param text string
+---@param bits integer
+---@param texts table<integer, string> by their hashes
+---@return integer
+local function own_hash(text, bits, texts)
+   local hash = abi.C.mill_hash(text, #text) % 2 ^ bits
+   while (texts[hash] or text) ~= text do hash = (hash + 1) % 2 ^ bits end
+   texts[hash] = text
+   return hash
+end
+
+--- Give each series the id by which a changed script finds it: meter_rule.id of meter_key.h.
 ---@param series table[]
 local function add_ids(series)
-   local is_taken = {}
+   local sources, names, rules = {}, {}, {}
    for _, one in ipairs(series) do
-      local text = one.reads .. " " .. (one.field or one.name)
-      repeat
-         one.id, text = abi.C.mill_hash(text, #text) % 2 ^ 31, text .. " " .. one.name
-      until not is_taken[one.id]
-      is_taken[one.id] = true
+      local source = one.field and "field " .. one.field or one.fn and "of " .. one.name or "value"
+      local rule = ("%d %.0f %.0f"):format(one.shape, one.gap_ms, one.rolls_over_at or 0)
+      one.id = own_hash(one.reads .. " " .. source, 20, sources) * 2 ^ 32
+         + own_hash(one.name, 20, names) * 2 ^ 12 + own_hash(rule, 12, rules)
    end
 end
 
