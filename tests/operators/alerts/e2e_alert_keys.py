@@ -165,6 +165,17 @@ def the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str, str
         result.says_not("is not resolved")
 
 
+@test(each=((0, True), (1, False)), sample=0)
+def it_is_said_if_no_record_reaches_the_listed_keys(place: Place, case: tuple[int, bool]) -> None:
+    jobs.script(place, """job:file_stream('in', {format = 'json'}):event_time('t', {max_delay = '5s'})
+        :key_by('k'):filter(function(_, e) return e.v == 1 end)
+        :alert{silent_after = '10s', keys = {'a', 'b'}}:to_files('out')""")
+    for time_ms in 0, 1000, 60000:
+        add(place, ("x", time_ms, case[0]))
+        said = jobs.run_once(place, "job.lua", "--keep-open").exits(0).err
+        check_equal(said.count("and give keys_since"), int(case[1]), f"the warnings at {time_ms}")
+
+
 # --- changes ---
 
 LISTED = "silent_after = '10s', keys = keys"

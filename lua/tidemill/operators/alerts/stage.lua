@@ -7,6 +7,7 @@ local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local listed = require "tidemill.operators.alerts.listed"
+local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
@@ -96,6 +97,27 @@ local function slide_of_counts(node)
       return nil
    end
    return COUNTS[node.kind:match("^%a+_(.*)")] and window.slide or nil
+end
+
+---@param node table
+---@return boolean whether it is a step on single records that may give none for one
+local function may_drop(node)
+   local operator = operators.of(node)
+   return operator ~= nil and (operator.role == "flat" or node.kind == "filter")
+end
+
+--- Whether event time may go on, and no record come out of a node, not even later.
+---@param node table
+---@param seen table<table, boolean>
+---@return boolean
+local function may_give_nothing(node, seen)
+   if seen[node] or (operators.of(node) or {}).gives_time then return false end
+   seen[node] = true
+   if may_drop(node) or node.stage and not node.window then return true end
+   for _, input in ipairs(node.inputs or { node.input }) do
+      if may_give_nothing(input, seen) then return true end
+   end
+   return false
 end
 
 ---@param before table gives results of windows
@@ -268,6 +290,7 @@ return {
             silent_ms = given.silent_after, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
             may_begin_late = true,
+            may_get_nothing = given.keys and node.event and may_give_nothing(node.input, {}) or nil,
          }),
       }
    end,
