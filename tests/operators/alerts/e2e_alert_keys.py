@@ -152,6 +152,10 @@ def a_window_without_records_counts_as_zero(place: Place, case: tuple[int, int, 
             (":session('1m'):count()", "", "give the alert forget_after"),
             (":tumbling('1m'):count():filter(function() return true end)", "", "give the alert forget_after"),
             (":tumbling('1m', {fill = 0}):avg('v')", "", None),
+            (":tumbling('1m', {fill = 0}):count():map_values(tonumber)", "", None),
+            (":tumbling('1m', {fill = 0}):count():filter(tostring):map_values(tonumber)", "",
+             "not resolved when filter at"),
+            (":tumbling('1m', {fill = 0, fill_gaps_only = true}):count()", "", "give the alert forget_after"),
             (":tumbling('1m'):count_distinct('v')", "", None),
             (":tumbling('1m'):avg('v')", "forget_after = '1h'", None)), sample=0)
 def the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str, str, str | None]) -> None:

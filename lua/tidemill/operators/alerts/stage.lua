@@ -120,11 +120,25 @@ local function may_give_nothing(node, seen)
    return false
 end
 
+--- The step because of which a key may get no filled results after its last one.
+---@param node table whose results may be filled
+---@return table? node
+local function find_end_of_fill(node)
+   if node.fill then return node.fill.gaps_only and node or nil end
+   if may_drop(node) then return node end
+   for _, input in ipairs(node.inputs or { node.input }) do
+      if not input.may_be_filled then return input end
+      local found = find_end_of_fill(input)
+      if found then return found end
+   end
+end
+
 ---@param before table gives results of windows
 local function note_unresolved(before)
-   local stage = before.stage and before or before.last_stage
+   local stage = before.may_be_filled and find_end_of_fill(before) or before.stage and before
+      or before.last_stage
    local can_fill = stage == before and stage.window and stage.window.kind ~= "session"
-      and not stage.changes
+      and not stage.changes and not stage.fill
    note(before.job, "a key that fires is not resolved when %s at %s gives no more results for "
       .. "it, so its next bad result gives no row; give %sthe alert forget_after or silent_after",
       stage.kind, stage.line, can_fill and "the window fill, or " or "")
@@ -135,8 +149,8 @@ end
 ---@param checked table the options
 ---@return number? slide
 local function follow_windows(before, checked)
-   if not (before.event and before.windowed) or before.may_be_filled or checked.silent_after
-      or checked.forget_after then
+   if not (before.event and before.windowed) or checked.silent_after or checked.forget_after
+      or before.may_be_filled and not find_end_of_fill(before) then
       return nil
    end
    local slide = slide_of_counts(before)
