@@ -45,17 +45,33 @@ local function to_reading(x, low, high)
    return x
 end
 
+local SAYS_FALSE = { ["false"] = true, ["0"] = true, off = true, no = true }
+
+--- Refuse a text that says false, since each text is true.
+---@param text string
+---@param field string?
+local function check_state(text, field)
+   if #text <= #"false" and SAYS_FALSE[text:lower()] then
+      error(('the text %q would count as true. Give the source types = { %s = "boolean" }, or '
+         .. "time_in a function that compares the text"):format(text, field or "NAME"), 0)
+   end
+end
+
 local NUMBER = [[
    if X then
       if type(X) ~= "number" or not (X >= LOW and X < HIGH) then X = to_reading(X, LOW, HIGH) end
       n = n + 2
    end]]
-local CONDITION = "X = X and not rawequal(X, null) and 1 or 0 n = n + 2"
+local CONDITION = [[
+   if type(X) == "string" then check_state(X, FIELD) end
+   X = X and not rawequal(X, null) and 1 or 0 n = n + 2]]
+local FIELD_CONDITION = 'if X == nil or X == "" then X, lacks = nil, true else ' .. CONDITION
+   .. " end"
 
 --- All functions run first, so a record for which one fails is in no series.
 local PUT = [[
    local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f,
-      recent, numbers, unread, say_unread = ...
+      recent, numbers, unread, say_unread, check_state = ...
    return function(k, v, time, origin)
       local n, lacks = %d, false
       %s
@@ -105,9 +121,11 @@ local function read_code(node, series, i)
    local names = {
       X = "x" .. i, LOW = is_counter and "0" or "-1.7976931348623157e308",
       HIGH = is_counter and ("%.0f"):format(series.rolls_over_at or EXACT_MAX) or "(1 / 0)",
+      FIELD = series.field and summary.quoted(series.field) or "nil",
    }
    local lacks = series.field and "if X == nil then lacks = true end " or ""
-   local code = series.reads == "condition" and CONDITION or lacks .. NUMBER
+   local code = series.reads ~= "condition" and lacks .. NUMBER or series.field and FIELD_CONDITION
+      or CONDITION
    local part = { name = series.name, fn = series.fn, field = series.field,
       kind = series.reads ~= "condition" and "sum" or "count" }
    return summary.take(node, part, i, ("f[%d]"):format(i)) .. " "
@@ -131,7 +149,7 @@ local function make_put(linker, node)
    return { put = assert(loadstring(text, "=tidemill.readings"))(abi.C, linker:shuffle_of(node),
       linker.key, linker.value, values.key, values.pack, to_reading, values.null, type, rawequal,
       error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", 2 * #ids + 1, ids),
-      arithmetic.unread, results.say_unread) }
+      arithmetic.unread, results.say_unread, check_state) }
 end
 
 ---@param w table
