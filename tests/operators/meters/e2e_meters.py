@@ -212,6 +212,14 @@ def another_name_for_the_readings_of_a_function_is_reported(place) -> None:
 
 
 @test(sample=0)
+def a_changed_function_is_no_gap(place) -> None:
+    for factor, times in (1, (0, 10, 20)), (2, (30, 40)):
+        write_job(place, f"keyed:tumbling('1m'):increase(function(e) return e.v * {factor} end)")
+        end = step(place, [("a", t, t) for t in times]).exits(0)
+    end.says("its values changed").says_not("has had no reading")
+
+
+@test(sample=0)
 def another_meaning_is_reported(place) -> None:
     write_job(place, MINUTES)
     step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
