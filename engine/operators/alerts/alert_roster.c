@@ -23,6 +23,36 @@ bool alert_has_roster(const struct graph_stage *stage)
            settings_text(&stage->settings, "keys_list") != NULL;
 }
 
+/* Keys of different sorts are never equal. */
+enum sort { SORT_STRING, SORT_NUMBER, SORT_DECIMAL, SORT_BOOLEAN, SORT_LIST };
+static const char *const SORT_NAMES[] = {"strings", "numbers", "decimals", "booleans", "lists"};
+
+static enum sort sort_of(enum key_type type)
+{
+    return type == KEY_IS_STRING    ? SORT_STRING
+           : type == KEY_IS_DECIMAL ? SORT_DECIMAL
+           : type == KEY_IS_BOOLEAN ? SORT_BOOLEAN
+           : type == KEY_IS_ARRAY   ? SORT_LIST
+                                    : SORT_NUMBER;
+}
+
+/* The sort of a key, and those of its columns up to the first that is a list. @return how many */
+static uint32_t read_sorts(struct slice key, enum sort sorts[ROSTER_PLACES_MAX])
+{
+    struct reader in;
+    struct key_element element;
+    uint32_t count = 0;
+    reader_init(&in, key.data, key.size);
+    while (count < ROSTER_PLACES_MAX && key_read(&in, count > 0, &element) &&
+           element.type != KEY_IS_END) {
+        sorts[count++] = sort_of(element.type);
+        if ((element.type == KEY_IS_ARRAY) != (count == 1)) {
+            break;
+        }
+    }
+    return count;
+}
+
 /* --- reading --- */
 
 /* @return where the key's time is kept; NULL if the key is another shard's */
@@ -30,8 +60,10 @@ static uint64_t *enroll(struct alert_roster *r, uint32_t shard, struct slice key
 {
     uint64_t hash = hash_key(key.data, key.size);
     uint8_t tag = (uint8_t)key.data[0];
-    r->has_strings = r->has_strings || tag == KEY_STRING;
-    r->has_numbers = r->has_numbers || tag == KEY_NUMBER;
+    enum sort sorts[ROSTER_PLACES_MAX];
+    for (uint32_t i = 0, count = read_sorts(key, sorts); i < count; i++) {
+        r->sorts[i] |= (uint8_t)(1u << sorts[i]);
+    }
     if (shard_of_group(key_group_of(hash)) != shard) {
         return NULL;
     }
@@ -159,17 +191,23 @@ uint32_t alert_roster_find(const struct alert_roster *r, struct slice key)
 void alert_roster_check_kind(const struct alert_roster *r, const struct stage_chunk *c,
                              struct slice key)
 {
-    uint8_t tag = (uint8_t)key.data[0];
-    if (r->has_strings == r->has_numbers || tag != (r->has_strings ? KEY_NUMBER : KEY_STRING)) {
+    enum sort sorts[ROSTER_PLACES_MAX];
+    uint32_t count = read_sorts(key, sorts);
+    uint32_t i = 0;
+    while (i < count && (r->sorts[i] == 0 || (r->sorts[i] & 1u << sorts[i]) != 0)) {
+        i++;
+    }
+    if (i == count) {
         return;
     }
     const char *label = dead_letter_label(c->h, c->stage->operator_id);
     OWNED char *topic = text_format("kinds of keys of %s", label);
+    OWNED char *column = text_format(" in their column %u", i);
     log_warn_once(topic,
-                  "%s: the keys of the option keys are %s, but the stream has %s, so they count as "
-                  "different keys; make them alike, in a file with the option types",
-                  label, r->has_strings ? "strings" : "numbers",
-                  r->has_strings ? "numbers" : "strings");
+                  "%s: the keys of the option keys are %s%s, but the stream has %s, so they count "
+                  "as different keys; make them alike, in a file with the option types",
+                  label, SORT_NAMES[__builtin_ctz(r->sorts[i])], i > 0 ? column : "",
+                  SORT_NAMES[sorts[i]]);
 }
 
 /* --- the first record --- */

@@ -18,14 +18,17 @@
 #define ROSTER_NO_TIME    UINT64_MAX
 #define ROSTER_WRONG_TIME (UINT64_MAX - 1) /**< its column has something that is no time */
 
+#define ROSTER_PLACES_MAX 9 /**< a key, and the most columns that a table's key has */
+
 /** All zero: empty. */
 struct alert_roster {
     struct keyset keys;
     uint64_t *since_ms; /**< by the number of the key; since 1970 */
     uint32_t capacity;
     bool lacks_times; /**< some key has none */
-    bool has_strings; /**< among the keys of all shards, like the next */
-    bool has_numbers;
+    /** A bit for each sort that occurs among the keys of all shards: first of whole keys, then of
+     * each column of those that are lists. */
+    uint8_t sorts[ROSTER_PLACES_MAX];
 };
 
 bool alert_has_roster(const struct graph_stage *stage);
@@ -36,7 +39,7 @@ void alert_roster_deinit(struct alert_roster *r);
 
 /** @param key  encoded. @return the number of the key, from 1; 0: it is not in the roster */
 uint32_t alert_roster_find(const struct alert_roster *r, struct slice key);
-/** Warn once if a key of the stream is a number and all listed keys are strings, or the reverse. */
+/** Warn once if a key of the stream, or a column of it, is of a sort that no listed one has. */
 void alert_roster_check_kind(const struct alert_roster *r, const struct stage_chunk *c,
                              struct slice key);
 

@@ -267,6 +267,26 @@ def what_is_wrong_with_the_table_is_said(place: Place) -> None:
     jobs.run_once(place).exits(0).says('no column "from"')
 
 
+@test(each=(("'k'", "mill.decimal('1.5')", "strings, but the stream has decimals"),
+            ("'k', types = {k = 'number'}", "mill.decimal('1.5')", "numbers, but the stream has decimals"),
+            ("'k', types = {k = 'decimal'}", "1.5", "decimals, but the stream has numbers"),
+            ("'k'", "mill.number('123456789012345678901234')", "strings, but the stream has numbers"),
+            ("{'since', 'k'}", "{'x', 1.5}", "strings in their column 2, but the stream has numbers"),
+            ("{'since', 'k'}", "'x'", "lists, but the stream has strings"),
+            ("{'since', 'k'}, types = {k = 'number'}", "{'y', 2}", None)), sample=0)
+def keys_of_another_sort_are_said(place: Place, case: tuple[str, str, str | None]) -> None:
+    jobs.script(place, f"""job:file_stream('in', {{format = 'json'}}):event_time('t')
+        :key_by(function() return {case[1]} end)
+        :alert{{silent_after = '10s', keys = mill.table('keys.csv', {{key = {case[0]}}})}}:to_files('out')""")
+    write_keys(place, "1.5,x")
+    add(place, (1, 0, 1))
+    result = jobs.run_once(place).exits(0)
+    if case[2]:
+        result.says(case[2])
+    else:
+        result.says_not("count as different keys")
+
+
 @test(each=(("", "clear_hold = '1h'", []), ("", "clear_hold = '5s'", ["a resolved cleared"]),
             ("", "", ["a resolved changed"]),
             (" + 9", "clear_hold = '1h'", ["a resolved changed"])), sample=0)
