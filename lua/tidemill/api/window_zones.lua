@@ -6,6 +6,7 @@
 ---     place      the option zone: a name, a function of the key, or nil
 ---     unit       "part", "day", "week" or "month"
 ---     starts_at  ms on the clocks, after midnight of the period's first day
+---     has_start  the script gave starts_at, even if that comes to 0
 ---     is_regrouped  it only groups results in the windows that they have
 local operators = require "tidemill.api.operators"
 local times = require "tidemill.api.times"
@@ -24,6 +25,7 @@ local ZONES_MAX = 1000 -- that are remembered
 ---@field place string|function|nil
 ---@field unit string?
 ---@field starts_at integer?
+---@field has_start boolean?
 ---@field has_key boolean? the rows still have the key that `place` needs
 ---@field problem string? why the rows have no local time
 
@@ -47,7 +49,8 @@ local function describe(node, has_key)
    local needs_key = type(window.place) == "function"
       and (window.unit == "day" or window.unit == "part")
    return { id = node.id, place = window.place, unit = window.unit, starts_at = window.starts_at,
-      has_key = has_key, problem = needs_key and not has_key and KEY_IS_LOST or nil }
+      has_start = window.has_start, has_key = has_key,
+      problem = needs_key and not has_key and KEY_IS_LOST or nil }
 end
 
 ---@param node table

@@ -296,6 +296,15 @@ keyed:tumbling('1h', {zone = 'Europe/Berlin', starts_at = '00:30'}):sum():named(
                                             ["2024-10-27T02:30:00+02:00", "1"]], "the hours")
 
 
+@test(each=(("1h", "06:00", "2024-05-13T08:00:00+08:00"), ("1d", "00:00", "2024-05-13")), sample=0)
+def a_start_that_moves_no_bound_gives_local_times_too(place: Place, case: tuple[str, str, str]) -> None:
+    write_job(place, f"keyed:tumbling('{case[0]}', {{zone = 'Asia/Shanghai', starts_at = '{case[1]}'}}):sum()"
+              ":to_files('out', {format = 'csv', columns = {'window_start'}})", {})
+    feed(place, [(b"a", 1715558400000, 1)])
+    jobs.run_once(place).exits(0).says_not("local_times")
+    check_equal(csv_rows(place / "out"), [[case[2]]], "the rows")
+
+
 @test(sample=0)
 def a_dead_letter_without_local_times_gets_no_empty_bounds(place: Place) -> None:
     body = "keyed:tumbling('1d', {zone = 'Asia/Tokyo'}):sum():to_files('out', {format = 'csv', %s})"

@@ -96,8 +96,8 @@ function M.window(size, duration, checked)
          .. "and a window with that zone")
    end
    return { kind = "tumbling", size = ms, slide = ms, pane = ms, zone = zone, unit = unit,
-      place = checked.zone, starts_at = starts_at, emit = checked.emit,
-      correct_for = checked.correct_for }
+      place = checked.zone, starts_at = starts_at, has_start = checked.starts_at ~= nil,
+      emit = checked.emit, correct_for = checked.correct_for }
 end
 
 return M

@@ -14,7 +14,7 @@ local DAY_MS = 24 * 3600 * 1000
 --- Whether 0.3.0 had windows of this zone. It wrote their bounds in UTC.
 ---@param zone WindowZone
 ---@return boolean
-local function is_released(zone) return type(zone.place) == "string" and zone.starts_at == 0 end
+local function is_released(zone) return type(zone.place) == "string" and not zone.has_start end
 
 --- Decide whether an output writes local times, and warn if their days may be a surprise.
 ---@param what string the output
