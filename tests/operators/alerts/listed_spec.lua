@@ -9,7 +9,8 @@ local function of_list(keys)
 end
 
 local function columns_of(key)
-   local plan = { tables = { { label = "the table", options = { key = key } } } }
+   local shape = { key = type(key) == "table" and key or { key } }
+   local plan = { tables = { { label = "the table", shape = shape } } }
    return listed.add_settings({ keys = 1 }, plan, {}).keys_columns
 end
 

@@ -6,7 +6,7 @@ local function notes(text)
    return table.concat(half.plan("values:event_time('t'):key_by('k'):" .. text .. ":print()").notes)
 end
 
-local ALERT = ":filter(print):alert { when = print }"
+local ALERT = ":filter(print):alert { when = print, forget_after = '1d' }"
 
 it("sliding windows wait, and so does what goes by time after a window", function()
    assert.matches("sliding_rate: its rows come 1h after", notes "sliding('5m', '1m'):rate()")

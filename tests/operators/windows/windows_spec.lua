@@ -19,5 +19,5 @@ it("parts are merged and kept by a loop of their own", function()
 end)
 
 it("what C merges needs one loop", function()
-   has(half.loop(KEYED .. "keyed:tumbling('1s'):sum():print()", 2), "local v = c.num", "out1")
+   has(half.loop(KEYED .. "keyed:tumbling('1s'):sum():print()", 2), "v = c.num", "out1")
 end)
