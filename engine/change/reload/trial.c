@@ -105,6 +105,7 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     options.committer = NULL;
     options.exchange_ops = NULL;
     options.manual_clock = false;
+    options.is_quiet = true;
     options.once = options.keep_open = options.capture = options.queues_only = true;
     return script_run_open(&t->run, &t->data, &options, &callbacks, e);
 }

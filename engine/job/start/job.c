@@ -28,6 +28,7 @@ struct host_options job_host_options(const struct job *job)
         .spill_folder = job->data->spill,
         .jit_off = job->options.jit_off,
         .capture = job->options.capture,
+        .is_quiet = job->options.is_quiet,
         .trace = job->options.trace,
     };
 }

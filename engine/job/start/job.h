@@ -98,6 +98,7 @@ struct job_options {
     bool jit_off;
     bool capture;     /**< the caller takes the rows of each epoch; no output gets them */
     bool asks_all;    /**< with capture: lookups ask and wait as in a run, not as in a trial */
+    bool is_quiet;    /**< with capture: host_options.is_quiet */
     bool tries_held;  /**< with capture: stage_task.tries_held */
     bool queues_only; /**< every source reads from its queue; of files: lines of text (tests) */
     bool trace;       /**< hosts note what LuaJIT compiles (explain) */

@@ -602,7 +602,7 @@ static int warn_if_nothing_came(const struct alerts *a, struct error *e)
 {
     const struct stage_task *t = a->c->task;
     if (!settings_flag(&a->c->stage->settings, "may_get_nothing") || a->at.due_ms == 0 ||
-        held_has_note(t, SHARDS_ALL)) {
+        a->c->h->options.is_quiet || held_has_note(t, SHARDS_ALL)) {
         return 0;
     }
     uint64_t first_ms = 0;

@@ -133,7 +133,7 @@ static void give_group(struct readings *r, uint32_t what, const struct mill_cell
 /* @param name  of the setting that has the text after the key */
 static void warn_of_key(const struct readings *r, const char *name, uint32_t series)
 {
-    if (r->c->task->tries_held) { /* its watermark is made up */
+    if (r->c->h->options.is_quiet) {
         return;
     }
     const char *label = dead_letter_label(r->c->h, r->c->stage->operator_id);

@@ -71,8 +71,9 @@ struct host_options {
     struct recent_records *recent;          /**< borrowed; NULL: nobody wants the recent records */
     const char *spill_folder;
     bool jit_off;
-    bool trace;   /**< record what LuaJIT compiles, for host_trace_report */
-    bool capture; /**< every output's rows are JSON, whatever its format (tests of jobs) */
+    bool trace;    /**< record what LuaJIT compiles, for host_trace_report */
+    bool capture;  /**< every output's rows are JSON, whatever its format (tests of jobs) */
+    bool is_quiet; /**< a trial, whose records and times are not the job's: they need no warning */
 };
 
 /** An element that ran past its deadline. The next run of the epoch does not call its function. */

@@ -213,8 +213,10 @@ def another_name_for_the_readings_of_a_function_is_reported(place) -> None:
 
 @test(sample=0)
 def a_changed_function_is_no_gap(place) -> None:
-    for factor, times in (1, (0, 10, 20)), (2, (30, 40)):
-        write_job(place, f"keyed:tumbling('1m'):increase(function(e) return e.v * {factor} end)")
+    """The start tries both scripts on the recent records, with a watermark that closes all windows."""
+    for reading, times in ("e.v", (0, 10, 20)), ("e.v * 2", (30, 40)):
+        write_job(place, f"keyed:tumbling('1h'):increase(function(e) return {reading} end, "
+                  "{max_gap = '2m'})")
         end = step(place, [("a", t, t) for t in times]).exits(0)
     end.says("its values changed").says_not("has had no reading")
 

@@ -112,6 +112,13 @@ local function write_code(node)
       :format(table.concat(lines, " "), node.others[1] and "pack(value, v)" or "")
 end
 
+---@param series table
+---@return string code that makes a reading of X, or nil
+local function check_code(series)
+   if series.reads == "condition" then return series.field and FIELD_CONDITION or CONDITION end
+   return (series.field and "if X == nil then lacks = true end " or "") .. NUMBER
+end
+
 ---@param node table
 ---@param series table
 ---@param i integer
@@ -123,13 +130,10 @@ local function read_code(node, series, i)
       HIGH = is_counter and ("%.0f"):format(series.rolls_over_at or EXACT_MAX) or "(1 / 0)",
       FIELD = series.field and summary.quoted(series.field) or "nil",
    }
-   local lacks = series.field and "if X == nil then lacks = true end " or ""
-   local code = series.reads ~= "condition" and lacks .. NUMBER or series.field and FIELD_CONDITION
-      or CONDITION
    local part = { name = series.name, fn = series.fn, field = series.field,
       kind = series.reads ~= "condition" and "sum" or "count" }
    return summary.take(node, part, i, ("f[%d]"):format(i)) .. " "
-      .. code:gsub("%f[%w]%u+%f[%W]", names)
+      .. check_code(series):gsub("%f[%w]%u+%f[%W]", names)
 end
 
 --- Make the function that gives a record's readings to the stage. It returns whether the record

@@ -6,7 +6,9 @@ local units = require "tidemill.api.units"
 
 local M = {}
 
-local IN_ANY_ORDER = { avg = true, count = true, distinct = true, max = true, min = true, sum = true }
+local IN_ANY_ORDER = {
+   avg = true, count = true, distinct = true, max = true, min = true, sum = true,
+}
 
 ---@param node table
 ---@return table[] the nearest stages before it
