@@ -597,28 +597,6 @@ static int mark_all(struct alerts *a, struct error *e)
     return rc;
 }
 
-/* Event time has begun, but a step before the alert may have dropped all records. */
-static int warn_if_nothing_came(const struct alerts *a, struct error *e)
-{
-    const struct stage_task *t = a->c->task;
-    if (!settings_flag(&a->c->stage->settings, "may_get_nothing") || a->at.due_ms == 0 ||
-        a->c->h->options.is_quiet || held_has_note(t, SHARDS_ALL)) {
-        return 0;
-    }
-    uint64_t first_ms = 0;
-    int rc = alert_find_first_time(t, SHARDS_ALL, ALERT_NEVER, &first_ms, e);
-    if (rc == 0 && first_ms == ALERT_NEVER) {
-        const char *label = dead_letter_label(a->c->h, a->c->stage->operator_id);
-        OWNED char *topic = text_format("first record of %s", label);
-        log_warn_once(topic,
-                      "%s: the input has records, but none has reached the alert. Until one does, "
-                      "no key of the option keys is reported as silent; to watch them from a time "
-                      "of their own, list them in a table, and give keys_since",
-                      label);
-    }
-    return rc;
-}
-
 /*
  * Before event time has begun, listed keys are awaited from the alert's earliest record, since the
  * first watermark depends on the batches. All shards find that record in the same epoch: the first
@@ -636,7 +614,7 @@ static int find_beginning(struct alerts *a, struct error *e)
     a->listed_ms = a->note.waits ? ALERT_NEVER
                    : is_alone    ? first_ms
                                  : smaller(first_ms, a->at.due_ms);
-    return rc == 0 && a->note.waits ? warn_if_nothing_came(a, e) : rc;
+    return rc == 0 && a->note.waits && a->at.due_ms > 0 ? alert_warn_if_nothing_came(a->c, e) : rc;
 }
 
 /* @param waited  in the epoch before */
@@ -763,7 +741,7 @@ static bool has_change(const struct graph_stage *stage, const struct stage_task 
     return false;
 }
 
-/* Whether warn_if_nothing_came may have something to say. */
+/* Whether alert_warn_if_nothing_came may have something to say. */
 static bool lacks_first_record(const struct graph_stage *stage, const struct stage_task *t)
 {
     bool may = settings_flag(&stage->settings, "may_get_nothing") && t->watermark_ms > t->before_ms;
