@@ -25,7 +25,7 @@ bool alert_has_roster(const struct graph_stage *stage)
 
 /* Keys of different sorts are never equal. */
 enum sort { SORT_STRING, SORT_NUMBER, SORT_DECIMAL, SORT_BOOLEAN, SORT_LIST };
-static const char *const SORT_NAMES[] = {"strings", "numbers", "decimals", "booleans", "lists"};
+static const char *const sort_names[] = {"strings", "numbers", "decimals", "booleans", "lists"};
 
 static enum sort sort_of(enum key_type type)
 {
@@ -206,8 +206,8 @@ void alert_roster_check_kind(const struct alert_roster *r, const struct stage_ch
     log_warn_once(topic,
                   "%s: the keys of the option keys are %s%s, but the stream has %s, so they count "
                   "as different keys; make them alike, in a file with the option types",
-                  label, SORT_NAMES[__builtin_ctz(r->sorts[i])], i > 0 ? column : "",
-                  SORT_NAMES[sorts[i]]);
+                  label, sort_names[__builtin_ctz(r->sorts[i])], i > 0 ? column : "",
+                  sort_names[sorts[i]]);
 }
 
 /* --- the first record --- */
