@@ -127,6 +127,21 @@ static struct mill_cell of_number(const struct mill_cell *number)
     return near;
 }
 
+/* The numbers of a column mostly have as many places as the one before. @return false: not this */
+static inline bool convert_like(struct mill_cell *cell, uint32_t places, double power)
+{
+    double scaled = cell->num * power;
+    if (cell->kind != MILL_NUMBER || cell->known != 0 || !(fabs(scaled) < 1e15)) {
+        return false;
+    }
+    int64_t units = (int64_t)(scaled + copysign(0.5, scaled));
+    if ((double)units / power != cell->num || (places > 0 && units % 10 == 0)) {
+        return false;
+    }
+    *cell = (struct mill_cell){.kind = MILL_DECIMAL, .len = places, .i64 = units};
+    return true;
+}
+
 static struct mill_cell of_scalar(const struct mill_cell *cell)
 {
     if (cell->kind == MILL_NUMBER || cell->kind == MILL_INT64 || cell->kind == MILL_UINT64) {
@@ -146,14 +161,18 @@ void decimal_fields_convert(struct decimal_fields fields, struct slice name,
 {
     struct place place = enter(fields, (struct slice){NULL, 0}, name);
     OWNED_BUFFER marked = {.max = SIZE_MAX / 2};
+    uint32_t places = 0;
+    double power = 1;
     for (struct mill_cell *c = cells; place.path.size > 0 && c < cells + count; c++) {
         if (c->kind == MILL_LIST || (c->kind == MILL_RECORD && place.has_decimals)) {
             buffer_clear(&marked);
             add_marked(fields, place, (struct slice){c->ptr, c->len}, &marked, 1);
             c->ptr = arena_copy(arena, marked.data, marked.size);
             c->len = (uint32_t)marked.size;
-        } else if (place.is_decimal) {
+        } else if (place.is_decimal && !convert_like(c, places, power)) {
             *c = of_scalar(c);
+            places = c->kind == MILL_DECIMAL && c->len < DBL_DIG ? c->len : places;
+            power = (double)(int64_t)decimal_power(places);
         }
     }
 }
