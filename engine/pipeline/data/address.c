@@ -41,6 +41,45 @@ static bool read_v4(struct slice text, struct address *a)
     return at == end;
 }
 
+/* Without a branch, which the processor could not guess. @return 16 if it is no digit */
+static inline uint32_t hex_value(uint8_t c)
+{
+    uint32_t is_hex = (uint32_t)((uint8_t)(c - '0') < 10) | ((uint8_t)((c | 0x20) - 'a') < 6);
+    return (((c & 15u) + 9 * (c >> 6)) & -is_hex) | (1 - is_hex) << 4;
+}
+
+/* The usual form of IPv6: groups of digits, and at most one "::". @return false for any other */
+static bool read_groups(struct slice text, struct address *a)
+{
+    const char *end = text.data + text.size;
+    const char *at = text.data + (text.size > 1 && text.data[0] == ':' && text.data[1] == ':');
+    interval_point parts[2] = {0}; /* before and after "::" */
+    uint32_t counts[2] = {0};
+    for (uint32_t part = 0; counts[0] + counts[1] < 8; at++) {
+        const char *first = at;
+        uint32_t group = 0;
+        for (uint32_t digit = 0; at < end && (digit = hex_value((uint8_t)*at)) < 16; at++) {
+            group = group << 4 | digit;
+        }
+        if (at == end && at > first && at <= first + 4 && counts[0] + counts[1] + part <= 7 &&
+            (part == 1 || counts[0] == 7)) {
+            parts[part] = parts[part] << 16 | group;
+            bool is_shifted = part == 1 && counts[0] > 0;
+            *a = (struct address){parts[0] << (is_shifted ? 128 - 16 * counts[0] : 0) | parts[1],
+                                  ADDRESS_V6};
+            return true;
+        }
+        if (at == end || *at != ':' || at > first + 4 ||
+            (at == first && (part == 1 || at == text.data))) {
+            return false;
+        }
+        parts[part] = at > first ? parts[part] << 16 | group : parts[part];
+        counts[part] += at > first;
+        part += at == first;
+    }
+    return false;
+}
+
 /* The interface in fe80::1%eth0 does not count. */
 static bool read_v6(struct slice text, struct address *a)
 {
@@ -64,7 +103,7 @@ static bool read_v6(struct slice text, struct address *a)
 
 static bool read_address(struct slice text, struct address *a)
 {
-    return text.size > 0 && (read_v4(text, a) || read_v6(text, a));
+    return text.size > 0 && (read_v4(text, a) || read_groups(text, a) || read_v6(text, a));
 }
 
 static bool is_mapped(const struct address *a)

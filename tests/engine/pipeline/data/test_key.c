@@ -86,6 +86,8 @@ static void reads_back(long double v)
     case KEY_IS_BOOLEAN:
     case KEY_IS_STRING:
     case KEY_IS_ARRAY:
+    case KEY_IS_LONG:
+    case KEY_IS_DECIMAL:
     case KEY_IS_END:
         fail();
     }
