@@ -35,4 +35,14 @@ class Ids(Job):
                 for row in events.window_rows(f"{kind} {which}", portions, own.get(which))]
 
 
-add_tests(Corrections, Ids)
+class Sums(Job):
+    name = "sums"
+
+    def wanted(self):
+        names = [f"{kind} {size}" for kind in ("tumbling", "sliding", "session", "running")
+                 for size in ("small", "large")]
+        return [row for name in [*names, "running ids"]
+                for row in events.window_rows(name, self.portions(), sum)]
+
+
+add_tests(Corrections, Ids, Sums)
