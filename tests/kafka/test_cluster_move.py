@@ -81,7 +81,8 @@ def cluster_move_keeps_every_kind_of_state_while_input_flows(place):
     job.wait_for_shares()
     flow()
     with control.Client(place / "b") as client:  # the rows may all have come from the other one
-        job.wait_until(lambda: client.ask("status")["epoch"] > 0, "b has committed a batch")
+        job.wait_until(lambda: send(3) or "error" not in client.ask("history", number=1),
+                       "b has committed a batch, and with it the script")
     move("backup", "--data", "b", "single", "--end-cluster", "--verify")
     write_single(job).start("single")
     flow()

@@ -7,6 +7,7 @@
 
 #include "base/buffer.h"
 #include "base/ffi.h"
+#include "base/limits.h"
 #include "base/text.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/time/timestamp.h"

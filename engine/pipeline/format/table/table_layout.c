@@ -23,7 +23,7 @@ const char *table_type_name(enum table_type type)
 static bool is_similar(struct slice a, struct slice b)
 {
     for (size_t i = 0; a.size == b.size && i < a.size; i++) {
-        if (tolower((uint8_t)a.data[i]) != tolower((uint8_t)b.data[i])) {
+        if ((tolower)((uint8_t)a.data[i]) != (tolower)((uint8_t)b.data[i])) {
             return false;
         }
     }
