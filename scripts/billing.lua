@@ -13,7 +13,7 @@
 -- the same invoices as they did when they were new. The ids are kept for ever.
 local mill = require "tidemill"
 local job, dir = mill.job("billing"), mill.arg("input", mill.beside("data/billing/"))
-local db, D = mill.arg("output", "./") .. "billing.db", "decimal"
+local db, D = mill.arg("output", "out/") .. "billing.db", "decimal"
 local zones, tiers = mill.table(dir .. "customers.csv", { key = "customer" }),
    mill.table(dir .. "prices.csv", { key = "meter", many = true, types = { up_to = D, price = D } })
 local function into(name, ...) return { file = db, table = name, key = { ... }, create = true } end

@@ -225,7 +225,7 @@ def the_example_billing_is_exact_to_the_cent(place):
         cents = int((100 * amount).quantize(1, decimal.ROUND_HALF_UP))
         lines.append((customer, meter, month, float(quantity), cents))
         totals[customer, month] += cents
-    with contextlib.closing(sqlite3.connect(place / "billing.db")) as db:
+    with contextlib.closing(sqlite3.connect(place / "out/billing.db")) as db:
         check_equal(sorted(db.execute("SELECT customer, meter, month, quantity, cents FROM lines")),
                     sorted(lines), "the lines")
         check_equal({(c, m): n for c, m, n in db.execute("SELECT customer, month, cents FROM totals")},

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/disk.h"
 #include "base/machine/library.h"
 #include "pipeline/client/lookup/query_ops.h"
 #include "pipeline/data/cell.h"
@@ -120,6 +121,10 @@ static int open_file(struct sqlite **result, const struct settings *settings,
     /* With "./", names such as ":memory:" and "file:x" are files too. */
     OWNED char *path = text_format("%s%s", s->file[0] == '/' ? "" : "./", s->file);
     s->writes = (flags & SQLITE_OPEN_CREATE) != 0;
+    if (s->writes && settings_flag(settings, "create")) {
+        OWNED char *folder = memory_copy(path, (size_t)(strrchr(path, '/') - path) + 1);
+        (void)disk_make_folder(&disk_real, folder, NULL); /* if it fails, so does opening */
+    }
     if (s->writes) {
         /* SQLite would create the file with 0644, whatever the umask allows, and gives -wal and
          * -shm the same mode. Not with open(): closing a file ends the locks that other threads

@@ -43,7 +43,8 @@ return {
                file = {
                   type = "string", required = true,
                   help = "The path of the database. A missing file is created, in WAL mode, so "
-                     .. "that you can read while the job writes. Its permissions follow the umask.",
+                     .. "that you can read while the job writes. Its permissions follow the umask. "
+                     .. "`create` also makes a missing folder.",
                },
                timeout = TIMEOUT,
             },
