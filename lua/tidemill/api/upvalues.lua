@@ -45,11 +45,17 @@ local function line_of(f, pc)
    return info.currentline or info.linedefined or 0
 end
 
+--- Whether a function is the script's: neither written in C, nor one of the library.
+local function is_scripts(f)
+   local info = jutil.funcinfo(f)
+   return info.proto ~= nil and not info.source:match("^[=@]tidemill%.")
+end
+
 --- Find the captured variables that a function changes.
 ---@param and_globals boolean? whether to find global variables, too; they have no names
 ---@return table list of {name=, line=, how=}
 function M.find(f, and_globals)
-   if not jutil.funcinfo(f).proto then return {} end -- written in C
+   if not is_scripts(f) then return {} end
    local found, seen = {}, {}
    local assigns, gets = ASSIGNS, GETS
    if and_globals then assigns, gets = ASSIGNS_ALL, GETS_ALL end
@@ -89,7 +95,7 @@ local VALUES_MAX = 10000 -- functions and tables that is_tame looks at
 --- library's own functions.
 local function reached_by(f)
    local info, list = jutil.funcinfo(f), {}
-   if not info.proto or info.source:match("^[=@]tidemill%.") then return list end
+   if not is_scripts(f) then return list end
    for i = 1, info.upvalues do
       local _, value = debug.getupvalue(f, i)
       list[#list + 1] = value
