@@ -22,8 +22,11 @@ static void write_string(struct buffer *b, struct slice string, bool in_array)
     buffer_deinit(&plain);
 }
 
-static void write_part(struct buffer *b, const struct key_element *part, bool in_array)
+/* @param bytes  of the part, as it was read */
+static void write_part(struct buffer *b, const struct key_element *part, struct slice bytes,
+                       bool in_array)
 {
+    char text[KEY_NUMBER_TEXT_BYTES];
     switch (part->type) {
     case KEY_IS_BOOLEAN:
         mill_key_boolean(b, part->boolean);
@@ -36,6 +39,11 @@ static void write_part(struct buffer *b, const struct key_element *part, bool in
         break;
     case KEY_IS_UINT64:
         mill_key_uint64(b, part->uint64);
+        break;
+    case KEY_IS_LONG:
+    case KEY_IS_DECIMAL: /* key_read has written them again itself */
+        check(key_number_text(part, text).size <= sizeof text);
+        check(buffer_append(b, bytes.data, bytes.size) == 0);
         break;
     case KEY_IS_STRING:
         write_string(b, part->string, in_array);
@@ -57,10 +65,13 @@ static bool copy_key(const uint8_t *data, size_t size, struct buffer *copy)
     int depth = 0;
     reader_init(&r, data, size);
     do {
+        size_t start = size - reader_left(&r);
         if (!key_read(&r, depth > 0, &part)) {
             return false;
         }
-        write_part(copy, &part, depth > 0);
+        write_part(copy, &part,
+                   (struct slice){(const char *)data + start, size - reader_left(&r) - start},
+                   depth > 0);
         depth += part.type == KEY_IS_ARRAY ? 1 : part.type == KEY_IS_END ? -1 : 0;
     } while (depth > 0);
     return reader_left(&r) == 0;

@@ -104,7 +104,7 @@ class Script:
                    for s in self.job.sources()}
         text = self.job.script(self.outputs, sources, ', idle = "never"')
         text = text.replace("local s, all", f"{SHOW_READ}local s, all")
-        if "step({" not in text:
+        if "step({" not in text and text.count("with_count(") == 1:
             text = text.replace(law_jobs.PRELUDE, jobs.PRELUDE + patterns.PRELUDE * (":match(" in text))
         text = text.replace('batch = "1s"', 'batch = "50ms"')
         if "delay" in self.mistakes:
