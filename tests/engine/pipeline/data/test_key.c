@@ -74,6 +74,7 @@ static void reads_back(long double v)
     long double got = 0;
     switch (element.type) {
     case KEY_IS_NUMBER:
+    case KEY_IS_LONG:
         got = (long double)element.number;
         break;
     case KEY_IS_INT64:
@@ -86,7 +87,6 @@ static void reads_back(long double v)
     case KEY_IS_BOOLEAN:
     case KEY_IS_STRING:
     case KEY_IS_ARRAY:
-    case KEY_IS_LONG:
     case KEY_IS_DECIMAL:
     case KEY_IS_END:
         fail();
@@ -95,7 +95,7 @@ static void reads_back(long double v)
         fail_msg("%Lf came back as %Lf", v, got);
     }
     bool is_long = fabsl(v) > 0x1p53L && v >= -0x1p63L && v < 0x1p64L;
-    assert_int_equal(element.type != KEY_IS_NUMBER, is_long);
+    assert_int_equal(element.type == KEY_IS_INT64 || element.type == KEY_IS_UINT64, is_long);
 }
 
 static void the_numbers_that_hurt_sort_and_read_back(void **state)
