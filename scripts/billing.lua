@@ -10,7 +10,7 @@
 -- output  gets billing.db with the tables lines and totals
 --
 -- A record is late by the watermark before its batch. So batches are small: then old files give
--- the same invoices as they did when they were new. The ids are kept for ever.
+-- the same invoices as they did when they were new. An id is kept while its month can change.
 local mill = require "tidemill"
 local job, dir = mill.job("billing"), mill.arg("input", mill.beside("data/billing/"))
 local db, D = mill.arg("output", "out/") .. "billing.db", "decimal"
@@ -20,7 +20,7 @@ local function into(name, ...) return { file = db, table = name, key = { ... }, 
 
 local lines = job:file_stream(dir .. "usage", { format = "json", types = { quantity = D },
       order = "name", max_records_per_batch = 200 }):event_time("ts", { max_delay = "5m" })
-   :drop_duplicates("id"):named("seen"):key_by { "customer", "meter" }
+   :drop_duplicates("id", { within = "3d" }):named("seen"):key_by { "customer", "meter" }
    :tumbling("month", { zone = function(k) return zones[k[1]].zone end, correct_for = "3d" })
    :sum("quantity"):named("used"):map(function(k, used, month)
       local amount, billed = 0, 0

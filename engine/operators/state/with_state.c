@@ -114,7 +114,9 @@ static uint64_t due_of(const struct graph_stage *stage, const struct stage_task 
 uint64_t with_state_timers_due(const struct graph_stage *stage, const struct stage_task *t)
 {
     uint64_t due_ms = due_of(stage, t);
+    uint64_t kept_ms = settings_count_or_zero(&stage->settings, "takes_late_ms");
     uint64_t earned_ms = not_negative(t->earned_ms);
+    earned_ms -= earned_ms < kept_ms ? earned_ms : kept_ms;
     bool waits =
         is_by_time(stage) && settings_flag(&stage->settings, "only_frees") && !t->is_second_pass;
     return waits && earned_ms < due_ms ? earned_ms : due_ms;

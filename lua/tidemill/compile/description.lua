@@ -46,7 +46,7 @@ local function describe_events(plan)
       local given = event.node.options
       list[i] = {
          operator = event.operator, max_delay = given.max_delay, idle = given.idle,
-         max_ahead = given.max_ahead, max_jump = given.max_jump,
+         max_ahead = given.max_ahead, max_jump = given.max_jump, max_outage = given.max_outage,
          sources = graph.sources_of(plan.source_of, event.node),
       }
    end
@@ -114,7 +114,7 @@ local function describe_times(described, plan, node)
    described.every, described.input_every = every_of(node), every_of(graph.inputs_of(node)[1])
    described.correct_for = (node.window or node).correct_for or 0
    described.events, described.behind = events_of(plan, node), behind_of(node)
-   described.behind = described.behind + (node.waits_for_corrections or 0)
+   described.behind = described.behind + (not node.is_by_time and node.takes_late or 0)
    described.ends_with_input = node.ends_with_input or false
    described.ignores_clock = only_frees(node)
 end

@@ -141,6 +141,11 @@ end)]],
                      .. 'once. With `"time"`, the earliest one is kept, and is given when the '
                      .. "watermark has passed it.",
                },
+               take_late = {
+                  type = "duration", min = 0, otherwise = "as long as a window after it needs",
+                  help = "How far behind the watermark a record may be. Keys are remembered for "
+                     .. "so much longer.",
+               },
             },
          },
          join_latest = {

@@ -77,7 +77,11 @@ end
 
 function M.gather(w, node, stage, input)
    if node.refuses_late then
-      panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(w.time, w:table(stage, "pointer")))
+      -- In the order of arrival, the stage's whole watermark is lower by takes_late.
+      local ms = node.is_by_time and node.takes_late
+      local time = ms and ("%s + %d"):format(w.time, ms)
+      panes.refuse_late(w, node,
+         ("%s < %s.needed_ms"):format(time or w.time, w:table(stage, "pointer")))
    end
    if node.event then
       w:add("%s(%s, %s, %s, %d, %s)", w:made("timed" .. node.id, node, make_put, "put"), w.key,

@@ -79,14 +79,26 @@ function M.METHODS.drop_duplicates(stream, f, given)
    end
    local checked = options.check("drop_duplicates", DUPLICATES, given)
    local within = M.check_within("drop_duplicates", checked.within)
+   if checked.take_late and not (stream.node.event and (within or checked.order == "time")) then
+      options.fail('drop_duplicates: take_late needs event_time(), and within or order = "time"; '
+         .. "without them no record is late")
+   end
    local by = f or function(v) return v end
    local before = stream:key_by(field_names.check("drop_duplicates", by,
       { is_key = true, may_be_empty = true }))
    local node = {
       fn = first_of(within), within = within, has_timers = within ~= nil, version = 1,
       refuses_late = within and stream.node.event and true, only_frees = true, chooses = true,
+      takes_late = checked.take_late,
    }
-   return time_order.add_order("drop_duplicates", node, before.node, checked.order), before
+   time_order.add_order("drop_duplicates", node, before.node, checked.order)
+   --- A window after it takes records that are `ms` behind the watermark; nil: all.
+   function node.wait_for(ms)
+      if node.refuses_late and not checked.take_late then
+         node.takes_late = math.max(node.takes_late or 0, ms or within or 0)
+      end
+   end
+   return node, before
 end
 
 return M

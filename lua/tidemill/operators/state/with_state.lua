@@ -258,6 +258,7 @@ return {
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
             checks_order = node.checks_order, only_frees = node.only_frees,
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
+            takes_late_ms = node.is_by_time and node.takes_late or nil,
             memory_ms = node.within and 2 * node.within + 1,
          },
       }

@@ -49,18 +49,32 @@ local function add_fill(self, stream)
    return M.add(stream, fill.node_after(stream.node, filling))
 end
 
---- Let late records reach a window with correct_for. drop_duplicates in the order of
---- arrival can wait as long as the window; other operators before it get a warning.
+local HOUR_MS = 3600000
+local HOURS = { day = 24, week = 7 * 24, month = 31 * 24 }
+
+--- How far behind the watermark a record can be that a window still takes.
+---@param window table
+---@return number ms
+local function reach_of(window)
+   local size = HOURS[window.unit] and HOURS[window.unit] * HOUR_MS or window.size
+   size = size + (window.unit and 2 * HOUR_MS or 0) -- the clocks may be set back
+   -- The end of --once moves the watermark to a window's end, and does not use up correct_for.
+   return window.correct_for and 2 * size + window.correct_for or size
+end
+
+--- Let the records that a window takes reach it. An operator before it that has `wait_for` takes
+--- them, too. For the others, a window with correct_for warns.
 local function open_way(window, node, seen)
    if seen[node] or not node.event or node.changes then return end
    seen[node] = true
-   if node.chooses and not node.is_by_time then
-      node.waits_for_corrections =
-         math.max(node.waits_for_corrections or 0, window.window.correct_for)
+   if node.wait_for then
+      node.wait_for(not window.window.is_endless and reach_of(window.window) or nil)
    elseif node.refuses_late or node.window then
-      table.insert(node.job.notes, ("%s at %s has correct_for, but records behind the watermark "
-         .. "are late for %s at %s before it, so they correct nothing; raise max_delay to wait "
-         .. "for them"):format(window.kind, window.line, node.kind, node.line))
+      if window.window.correct_for then
+         table.insert(node.job.notes, ("%s at %s has correct_for, but records behind the watermark "
+            .. "are late for %s at %s before it, so they correct nothing; raise max_delay to wait "
+            .. "for them"):format(window.kind, window.line, node.kind, node.line))
+      end
       return
    end
    for _, input in ipairs(node.inputs or { node.input }) do open_way(window, input, seen) end
@@ -110,7 +124,7 @@ local function aggregate(self, name, node)
    end
    local stream = M.add(before, node)
    if not self.window.is_endless then node.event, node.windowed = inference.time_of(input), true end
-   if self.window.correct_for then open_way(node, input, {}) end
+   open_way(node, input, {})
    return add_fill(self, stream)
 end
 
