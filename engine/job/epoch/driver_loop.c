@@ -129,7 +129,8 @@ static bool end_input(struct driver *d)
         elapsed_ms = c->recorded.batch->elapsed_ms;
         closes_all = c->recorded.batch->closes_all;
     }
-    times_advance(&c->times, &d->pool, &d->input.read, elapsed_ms, closes_all);
+    struct outages_epoch ended = {&d->input.read, c->recorded.batch, d->epoch.clock_ms, elapsed_ms};
+    times_advance(&c->times, &d->pool, ended, closes_all);
     recording_end_input(&c->recording, elapsed_ms, closes_all);
     if (c->recorded.batch == NULL) {
         bool is_last = epoch_is_last(&d->epoch) || (o->manual_clock && !c->has_sequel);

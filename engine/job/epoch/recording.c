@@ -33,13 +33,26 @@ static struct past_batch *batch_of(struct recording *r)
  *
  * The watermarks know how long each partition has been idle, and how far the clock has come. For
  * each: its number u16, its record as a string, a count u32 of {source u16, partition u64, record}.
+ * If sources were down lately, OUTAGES_NUMBER and their record as a string come first.
  */
+
+#define OUTAGES_NUMBER UINT16_MAX
+
+static void save_outages(const struct outages *o, struct buffer *into)
+{
+    OWNED_BUFFER record = {.max = ABSENCES_BYTES_MAX};
+    absences_encode(&o->now, &record);
+    if (record.size > 0 && bytes_add_u16(into, OUTAGES_NUMBER) == 0) {
+        (void)!bytes_add_string(into, record.data, record.size);
+    }
+}
 
 static void save_memory(const void *context, struct buffer *into)
 {
     const struct recording *r = context;
     const struct times *t = r->times;
     r->silence->saves_idle = true; /* as a fork does that begins here: read_mark */
+    save_outages(&t->outages, into);
     for (uint32_t i = 0; i < t->count; i++) {
         struct watermark w = {.partitions = NULL};
         watermark_follow(&w, &t->marks[i]); /* without what an abandoned epoch has brought */
@@ -81,8 +94,13 @@ int recording_restore(struct recording *r, struct slice memory, struct error *e)
     struct reader in;
     reader_init(&in, memory.size > 0 ? memory.data : "", memory.size);
     int rc = 0;
+    t->outages.now.count = 0;
     while (reader_left(&in) > 0 && rc == 0) {
         uint16_t number = reader_u16(&in);
+        if (number == OUTAGES_NUMBER) {
+            rc = absences_decode(&t->outages.now, reader_string(&in), e);
+            continue;
+        }
         struct watermark w;
         watermark_init(&w, &(struct watermark_options){0});
         rc = read_mark(&in, &w, e);
@@ -198,6 +216,7 @@ static void add_sections(struct recording *r, struct past_batch *b)
     batch_inputs_add(r->job, r->stages, b);
     skips_record(r->skips, b);
     add_times(r->times, b);
+    outages_record(&r->times->outages, b);
     if (r->times->count > 0) {
         silence_record(r->silence, b);
     }

@@ -96,7 +96,8 @@ static bool is_turning_idle(const struct watermark *w, const struct watermark_pa
 /* Whether the store lacks silence that still matters. */
 static bool is_counting(const struct watermark *w)
 {
-    bool counts = w->next.runs_alone;
+    bool is_empty = w->next.empty_ms > 0 && w->next.empty_ms < w->options.idle_ms;
+    bool counts = w->next.runs_alone || w->next.absence >= ABSENCE_WAITS || is_empty;
     for (uint32_t i = 0; i < w->count && !counts; i++) {
         const struct watermark_partition *p = &w->partitions[i];
         counts = is_turning_idle(w, p) || (p->is_dirty && p->source != WATERMARK_OTHER_SHARD);

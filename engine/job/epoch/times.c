@@ -175,6 +175,7 @@ void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *
         watermark_begin(&t->marks[i], of->latest_ms, g->options.batch_ms);
         t->is_uncovered[i] = false;
     }
+    outages_begin(&t->outages);
     find_lateness(t, t->before_ms, t->earned_ms);
     t->is_advanced = false;
     t->closes_all = false;
@@ -239,6 +240,9 @@ void times_fill_task(const struct times *t, uint32_t stage, struct stage_task *t
     const struct graph_stage *s = &t->job->graph->stages[stage];
     const struct stage_task *of = &(struct stage_task){.stage = stage, .shard = task->shard};
     task->batch = t->batch;
+    if (s->event_count == 0) {
+        task->absences = outages_before(&t->outages, t->job, s->operator_id);
+    }
     task->earned_before_ms = least_earned(t, of, STAGE_WATERMARK_BEFORE);
     task->earned_ms = least_earned(t, of, STAGE_WATERMARK_NEXT);
     task->is_due = times_is_due(t, s->every_ms);
@@ -278,6 +282,7 @@ static void report(const struct times *t)
     }
     for (uint32_t i = 0; i < t->count; i++) {
         times_warn_of_held(t->job, i, &t->marks[i]);
+        times_warn_of_outages(t->job, i, &t->outages);
         if (t->is_uncovered[i]) {
             times_warn_of_uncovered(t->job, i, &t->marks[i]);
         }
@@ -290,6 +295,7 @@ void times_committed(struct times *t, bool is_stored)
         report(t);
     }
     t->is_reset = false;
+    outages_committed(&t->outages, is_stored);
     for (uint32_t i = 0; i < t->count; i++) {
         watermark_committed(&t->marks[i], is_stored);
     }

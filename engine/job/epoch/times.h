@@ -20,6 +20,7 @@
 #include "job/epoch/epoch.h"
 #include "job/epoch/exchange.h"
 #include "job/epoch/input.h"
+#include "job/epoch/outages.h"
 #include "job/epoch/pool.h"
 #include "job/start/job.h"
 #include "pipeline/flow/batch_window.h"
@@ -38,6 +39,7 @@ struct times {
     struct watermark marks[LIMIT_EVENT_TIMES_MAX];
     uint16_t numbers[LIMIT_EVENT_TIMES_MAX]; /**< of the event times, in the store */
     uint32_t count;
+    struct outages outages;
     int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: older records are late */
     int64_t earned_ms[LIMIT_STAGES_MAX]; /**< by stage: the watermark that records alone earned */
     int64_t sizes_ms; /**< sum of all windows: how far a result's time can pass its records' */
@@ -80,11 +82,10 @@ bool times_can_foresee(const struct times *t);
 /**
  * All input was read, no stage has run: move the watermarks. Does nothing when called again in the
  * same run.
- * @param elapsed_ms  since the previous epoch, while the job could read
  * @param closes_all  the input ends with this epoch
  */
-void times_advance(struct times *t, const struct pool *pool, const struct range_list *ranges,
-                   int64_t elapsed_ms, bool closes_all);
+void times_advance(struct times *t, const struct pool *pool, struct outages_epoch epoch,
+                   bool closes_all);
 /** Set the task's times: up to where windows close, and whether its input is due.
  *  @param stage  the stage whose times apply to the task */
 void times_fill_task(const struct times *t, uint32_t stage, struct stage_task *task);

@@ -17,6 +17,17 @@ static void on_partition(void *context, uint64_t partition, enum watermark_progr
     watermark_found(f->mark, f->source, partition, f->is_live_test ? PARTITION_ENDED : place);
 }
 
+/* With idle = "never" the source's own partitions wait for it. */
+static void find_absence(struct times *t, uint32_t event, uint16_t source)
+{
+    const struct graph_event *g = &t->job->graph->events[event];
+    const struct absence *a = absences_find(&t->outages.next, source);
+    int64_t wait_ms = g->idle_ms == WATERMARK_NEVER || t->job->options.once ? 0 : g->idle_ms;
+    watermark_found_absence(&t->marks[event], source, absence_effect(a, g->max_outage_ms, wait_ms));
+    t->marks[event].next.passed_outages +=
+        outages_is_passing(&t->outages, source, g->max_outage_ms);
+}
+
 static void find_partitions(struct times *t, uint32_t event, const struct range_list *ranges)
 {
     const struct graph_event *g = &t->job->graph->events[event];
@@ -35,6 +46,7 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
             const struct settings *given = &t->job->graph->sources[g->sources[i]].settings;
             watermark_found_files(f.mark, s->store_id, settings_flag(given, "by_name"));
         }
+        find_absence(t, event, s->store_id);
     }
     if (t->exchange != NULL) {
         t->exchange->ops->add_reports(t->exchange, event, &t->marks[event]);
@@ -103,22 +115,59 @@ static void move_to(struct watermark *w, const struct times_given *given)
     w->next_earned_ms = given->earned_ms > w->earned_ms ? given->earned_ms : w->earned_ms;
 }
 
-void times_advance(struct times *t, const struct pool *pool, const struct range_list *ranges,
-                   int64_t elapsed_ms, bool closes_all)
+/* The event time of a stage that its quiet ones follow: the slowest of those that are not quiet.
+ * If all are quiet, it is the furthest. */
+static const struct watermark *find_leader(const struct times *t, const struct graph_stage *s)
+{
+    const struct watermark *slowest = NULL;
+    const struct watermark *furthest = &t->marks[s->events[0]];
+    for (uint32_t i = 0; i < s->event_count; i++) {
+        const struct watermark *w = &t->marks[s->events[i]];
+        if (!w->is_quiet && (slowest == NULL || watermark_reach(w) < watermark_reach(slowest))) {
+            slowest = w;
+        }
+        furthest = watermark_reach(w) > watermark_reach(furthest) ? w : furthest;
+    }
+    return slowest != NULL ? slowest : furthest;
+}
+
+/* A quiet stream holds no other stream back, as a quiet partition holds no other partition. */
+static void pass_quiet_streams(struct times *t)
+{
+    const struct graph *g = t->job->graph;
+    for (const struct graph_stage *s = g->stages; s < g->stages + g->stage_count; s++) {
+        if (s->event_count < 2 || s->ignores_clock) {
+            continue;
+        }
+        const struct watermark *leader = find_leader(t, s);
+        int64_t reach_ms = watermark_reach(leader);
+        for (uint32_t i = 0; i < s->event_count && reach_ms != WATERMARK_NONE; i++) {
+            struct watermark *w = &t->marks[s->events[i]];
+            if (w->is_quiet) {
+                watermark_keep_up(w, reach_ms, leader->options.max_delay_ms);
+            }
+        }
+    }
+}
+
+void times_advance(struct times *t, const struct pool *pool, struct outages_epoch epoch,
+                   bool closes_all)
 {
     if (t->is_advanced) {
         return;
     }
+    outages_advance(&t->outages, t->job, epoch);
     take_all_seen(t, pool);
     for (uint32_t i = 0; i < t->count; i++) {
-        find_partitions(t, i, ranges);
-        watermark_advance(&t->marks[i], elapsed_ms);
+        find_partitions(t, i, epoch.read);
+        watermark_advance(&t->marks[i], epoch.elapsed_ms);
         if (t->given[i].is_given) {
             move_to(&t->marks[i], &t->given[i]);
         }
     }
+    pass_quiet_streams(t);
     if (t->exchange != NULL) {
-        t->exchange->ops->announce(t->exchange, t->marks, ranges->count > 0);
+        t->exchange->ops->announce(t->exchange, t->marks, epoch.read->count > 0);
     }
     t->is_advanced = true;
     t->closes_all = closes_all;

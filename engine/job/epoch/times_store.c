@@ -67,7 +67,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
 {
     const struct graph *g = job->graph;
     *t = (struct times){.job = job, .gone_ms = WATERMARK_NONE};
-    int rc = 0;
+    int rc = outages_load(&t->outages, job->data->store, e);
     for (uint32_t i = 0; i < g->event_count && rc == 0; i++) {
         const struct graph_event *event = &g->events[i];
         struct watermark_options options = {event->max_delay_ms, event->idle_ms, job->options.once,
@@ -88,6 +88,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
 void times_follow(struct times *t, const struct times *before)
 {
     t->is_reloaded = true;
+    t->outages = before->outages;
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = 0; k < before->count; k++) {
             if (t->numbers[i] == before->numbers[k]) {
@@ -208,5 +209,6 @@ int times_commit_into(struct times *t, struct store_batch *batch)
     if (t->exchange != NULL && t->count > 0) {
         put_clocks(t, batch);
     }
+    outages_commit_into(&t->outages, batch);
     return rc;
 }

@@ -33,6 +33,12 @@ char *times_name_partition(const struct job *job, uint16_t source, uint64_t part
     return name != NULL ? name : memory_text(graph_source_name(&job->graph->sources[s->index]));
 }
 
+const char *times_label_source(const struct job *job, uint16_t source)
+{
+    const struct source *s = source_numbered(job, source);
+    return s == NULL ? "" : job->graph->operators[job->graph->sources[s->index].operator_id].label;
+}
+
 static const char *label_of(const struct job *job, uint32_t event)
 {
     return job->graph->operators[job->graph->events[event].operator_id].label;
@@ -142,6 +148,20 @@ void times_warn_of_held(const struct job *job, uint32_t event, const struct wate
         label, (int)text.size, text.data,
         is_ahead ? "ahead of the machine's clock" : "more than max_jump ahead of the others",
         is_ahead ? "while punctual ones come; max_ahead refuses them" : "until most follow");
+}
+
+void times_warn_of_outages(const struct job *job, uint32_t event, const struct outages *o)
+{
+    const struct graph_event *g = &job->graph->events[event];
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        uint16_t source = job->sources[g->sources[i]]->store_id;
+        if (outages_is_passing(o, source, g->max_outage_ms)) {
+            log_warn("%s: %s has been down for longer than max_outage, so event time goes on "
+                     "without it, and what it brings later may be late; max_outage = \"never\" "
+                     "waits for it",
+                     label_of(job, event), times_label_source(job, source));
+        }
+    }
 }
 
 void times_warn_of_uncovered(const struct job *job, uint32_t event, const struct watermark *w)

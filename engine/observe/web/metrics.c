@@ -160,6 +160,10 @@ static const struct metric of_event_time[] = {
     {"tidemill_ahead_records_total", "ahead_records",
      "Records that were too far ahead to move the watermark.", AS_IS},
     {"tidemill_feed_ahead", "feed_ahead", "1 while the whole feed is ahead of the clock.", AS_IS},
+    {"tidemill_watermark_held_by_outage", "held_by_outage",
+     "1 while event time waits for a source that is down.", AS_IS},
+    {"tidemill_watermark_passed_outages_total", "passed_outages",
+     "Outages that lasted longer than max_outage.", AS_IS},
     {0},
 };
 

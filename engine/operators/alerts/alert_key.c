@@ -58,14 +58,21 @@ static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uin
 
 /* --- time --- */
 
+/* The time from which the key's silence counts. */
+static uint64_t quiet_from(const struct alert_key *k, const struct alert_rules *r)
+{
+    return k->last_ms + absence_pause_after(&r->pause, k->last_ms);
+}
+
 static uint64_t forget_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->forget_ms > 0 && !k->is_listed ? k->last_ms + r->forget_ms : ALERT_NEVER;
+    return r->forget_ms > 0 && !k->is_listed ? quiet_from(k, r) + r->forget_ms : ALERT_NEVER;
 }
 
 static uint64_t silence_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->silent_ms > 0 && k->status != ALERT_SILENT ? k->last_ms + r->silent_ms : ALERT_NEVER;
+    return r->silent_ms > 0 && k->status != ALERT_SILENT ? quiet_from(k, r) + r->silent_ms
+                                                         : ALERT_NEVER;
 }
 
 static uint64_t clear_due(const struct alert_key *k, const struct alert_rules *r)
@@ -159,6 +166,12 @@ void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64
     if (r->repeat_ms > 0 && until_ms > k->told_ms) {
         k->told_ms += (until_ms - 1 - k->told_ms) / r->repeat_ms * r->repeat_ms;
     }
+}
+
+void alert_skip_time(struct alert_key *k, uint64_t until_ms)
+{
+    k->last_ms = k->told_ms = k->good_ms = until_ms;
+    k->since_ms = alert_is_active(k->status) ? k->since_ms : until_ms;
 }
 
 /* --- records --- */

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "pipeline/flow/absence.h"
 
 #define ALERT_NEVER    UINT64_MAX
 #define ALERT_ROWS_MAX 2 /**< of one step */
@@ -56,7 +57,8 @@ struct alert_rules {
     uint64_t silent_ms;
     uint64_t repeat_ms;
     uint64_t forget_ms;
-    uint64_t slide_ms; /**< of the windows before, if one without a result stands for 0 */
+    uint64_t slide_ms;          /**< of the windows before, if one without a result stands for 0 */
+    struct absence_pause pause; /**< by the clock: time in which a source was down */
 };
 
 /** A value of a key. */
@@ -134,3 +136,5 @@ void alert_forget(struct alert_key *k, enum alert_cause cause, uint64_t time_ms,
 bool alert_stays_silent(const struct alert_key *k, const struct alert_rules *r, uint64_t time_ms);
 /** Skip the repeats before `until_ms`, but not past the key's other deadlines. */
 void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64_t until_ms);
+/** Take the time up to `until_ms` for no time at all: the key's deadlines count from then. */
+void alert_skip_time(struct alert_key *k, uint64_t until_ms);

@@ -19,12 +19,11 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "base/log.h"
-#include "base/text.h"
 #include "operators/alerts/alert_form.h"
 #include "operators/alerts/alert_question.h"
 #include "operators/alerts/alert_roster.h"
 #include "operators/alerts/alert_store.h"
+#include "operators/alerts/alert_time.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/dead_letter.h"
@@ -33,27 +32,12 @@
 #include "pipeline/stage/state_lookup.h"
 #include "pipeline/stage/state_scan.h"
 
-/* Rows of repeat_every for a key of an alert in an epoch, without a record between them; further
- * rows are left out, with a warning */
-#define LIMIT_ALERT_REPEATS 100000
-
 #define OWN_BYTES_MAX (8 * MIB)              /* in memory; more goes to disk */
 #define KEYS_MAX      STAGE_CHUNK_GROUPS_MAX /* collected at once, like the next two */
 #define RECORDS_MAX   STAGE_CHUNK_GROUPS_MAX
 #define BYTES_WANTED  MIB
 #define STORED_KEY    "a key of an alert"
 #define FIRST_ROW     ((uint32_t)1 << 31) /* ordinal of a key's first row; verdicts count from 0 */
-
-/* The times of an epoch. */
-struct moment {
-    bool is_by_clock;
-    uint64_t held_ms; /* records before this time are judged */
-    uint64_t due_ms;  /* deadlines before this time are due */
-    /* When a change of the script applies; by the clock, when everything does. */
-    uint64_t now_ms;
-    uint64_t earliest_ms; /* a row with an earlier event time would be late */
-    int64_t offset_ms;    /* the times in rows minus the stored times */
-};
 
 struct record {
     struct alert_sample sample;
@@ -75,7 +59,7 @@ struct watched {
 struct alerts {
     struct stage_chunk *c;
     struct alert_rules rules;
-    struct moment at;
+    struct alert_moment at;
     bool has_when;
     bool has_states; /* in the store */
     bool is_changed; /* all keys are judged again */
@@ -108,33 +92,6 @@ static uint64_t larger(uint64_t a, uint64_t b)
 static uint64_t smaller(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
-}
-
-static uint64_t not_negative(int64_t time_ms)
-{
-    return time_ms < 0 ? 0 : (uint64_t)time_ms;
-}
-
-/*
- * The end of the input may move the watermark far beyond the latest record, to the end of a window.
- * That must not make any key silent.
- */
-static struct moment moment_of(const struct graph_stage *stage, const struct stage_task *t)
-{
-    if (stage->event_count == 0) {
-        uint64_t now_ms = not_negative(t->clock_ms);
-        return (struct moment){.is_by_clock = true,
-                               .held_ms = UINT64_MAX,
-                               .due_ms = now_ms + 1,
-                               .now_ms = now_ms,
-                               .offset_ms = t->clock_offset_ms};
-    }
-    bool is_end = t->watermark_ms == WATERMARK_END;
-    struct moment at = {.held_ms = is_end ? UINT64_MAX : not_negative(t->watermark_ms),
-                        .earliest_ms = not_negative(t->before_ms)};
-    at.due_ms = smaller(at.held_ms, not_negative(t->last_record_ms));
-    at.now_ms = smaller(at.earliest_ms, at.due_ms);
-    return at;
 }
 
 static uint64_t judged_by(const struct graph_stage *stage, const struct stage_task *t)
@@ -261,17 +218,6 @@ static int give(struct alerts *a, struct watched *w, struct alert_rows *rows, st
 
 /* --- a key --- */
 
-static void warn_of_repeats(const struct alerts *a)
-{
-    const char *label = dead_letter_label(a->c->h, a->c->stage->operator_id);
-    OWNED char *topic = text_format("repeats of %s", label);
-    log_warn_once(topic,
-                  "%s: event time made a leap of more than %d times repeat_every, so further "
-                  "repeats in it were left out; if some records have wrong times, give event_time "
-                  "the option max_jump",
-                  label, LIMIT_ALERT_REPEATS);
-}
-
 /* The window after the key's latest one has no result, so its count is 0. Few keys come here, so
  * the verdict is not asked for in advance. */
 static int take_empty_window(struct alerts *a, struct watched *w, uint64_t time_ms,
@@ -295,6 +241,13 @@ static int take_empty_window(struct alerts *a, struct watched *w, uint64_t time_
     return rc;
 }
 
+static void pass_leap(const struct alerts *a, struct alert_key *k, uint64_t until_ms)
+{
+    if (!a->at.is_by_clock && alert_due(k, &a->rules) < until_ms) {
+        alert_skip_unset_clock(a->c, k, &a->rules, until_ms);
+    }
+}
+
 /* Apply the key's deadlines before `until_ms`. @param earliest_ms  overdue deadlines happen then */
 static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uint64_t earliest_ms,
                      struct error *e)
@@ -302,6 +255,7 @@ static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uin
     struct alert_key *k = &w->state.key;
     uint32_t repeats = 0;
     int rc = 0;
+    pass_leap(a, k, until_ms);
     for (uint64_t due_ms; rc == 0 && (due_ms = alert_due(k, &a->rules)) < until_ms;) {
         struct alert_rows rows;
         rows.count = 0;
@@ -312,9 +266,11 @@ static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uin
         }
         a->reached_ms = larger(a->reached_ms, due_ms + 1);
         repeats += rows.count > 0 && rows.items[0].cause == CAUSE_REPEATED;
-        if (repeats >= LIMIT_ALERT_REPEATS && alert_due(k, &a->rules) < until_ms) {
-            alert_skip_repeats(k, &a->rules, until_ms);
-            warn_of_repeats(a);
+        if (repeats == 0) {
+            pass_leap(a, k, until_ms); /* the key may have begun to repeat */
+        }
+        if (repeats >= ALERT_REPEATS_MAX && alert_due(k, &a->rules) < until_ms) {
+            alert_cut_repeats(a->c, k, &a->rules, until_ms);
         }
         rc = rc == 0 ? give(a, w, &rows, e) : rc;
     }
@@ -332,7 +288,8 @@ static int follow_roster(struct alerts *a, struct watched *w, struct error *e)
     }
     uint64_t own_ms = a->roster.since_ms[number];
     bool has_own = own_ms < ROSTER_WRONG_TIME;
-    uint64_t from_ms = has_own ? not_negative((int64_t)own_ms - a->at.offset_ms) : a->listed_ms;
+    uint64_t from_ms =
+        has_own ? alert_not_negative((int64_t)own_ms - a->at.offset_ms) : a->listed_ms;
     if (k->is_awaited && has_own && from_ms > k->last_ms) {
         k->last_ms = from_ms;
     }
@@ -694,7 +651,7 @@ static int run(struct stage_chunk *c, struct error *e)
                   .repeat_ms = settings_count_or_zero(s, "repeat_ms"),
                   .forget_ms = settings_count_or_zero(s, "forget_ms"),
                   .slide_ms = settings_count_or_zero(s, "slide_ms")},
-        .at = moment_of(c->stage, c->task),
+        .at = alert_moment_of(c->stage, c->task),
         .has_when = settings_flag(s, "has_when"),
         .has_roster = alert_has_roster(c->stage),
         .keys = memory_alloc(KEYS_MAX * sizeof *a.keys),
@@ -703,6 +660,7 @@ static int run(struct stage_chunk *c, struct error *e)
         .carried_key.max = LIMIT_KEY_BYTES_MAX + KIB,
         .carried_state.max = ALERT_STATE_BYTES_MAX,
     };
+    a.rules.pause = a.at.pause;
     arena_init(&a.arena);
     state_lookup_init(&a.lookup, KEYS_MAX);
     shuffle_init(&a.own, c->h->options.spill_folder, OWN_BYTES_MAX);
@@ -729,7 +687,7 @@ static bool has_change(const struct graph_stage *stage, const struct stage_task 
 {
     bool has_roster = alert_has_roster(stage);
     bool has_begun =
-        settings_flag(&stage->settings, "is_in_cluster") && moment_of(stage, t).due_ms > 0;
+        settings_flag(&stage->settings, "is_in_cluster") && alert_moment_of(stage, t).due_ms > 0;
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         struct alert_note n;
         if (alert_note_read(t->store, t->operator_number, shard, &n, NULL) != 0 ||
@@ -761,14 +719,14 @@ static bool waits_for_end(const struct stage_task *t)
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    struct moment at = moment_of(stage, t);
+    struct alert_moment at = alert_moment_of(stage, t);
     return !t->is_due || !(held_has_due(t, at.held_ms) || shard_has_due(t, at.due_ms) ||
                            has_change(stage, t) || lacks_first_record(stage, t));
 }
 
 static bool has_expired(const struct graph_stage *stage, const struct stage_task *t)
 {
-    struct moment at = moment_of(stage, t);
+    struct alert_moment at = alert_moment_of(stage, t);
     return has_change(stage, t) || (at.is_by_clock && shard_has_due(t, at.due_ms));
 }
 

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/time/timestamp.h"
+#include "pipeline/flow/jump.h"
 
 #define TIMER_MS_MAX 0x1p52 /* exact as a double; the year 144000 */
 #define YEAR_MS      31536e6
@@ -406,12 +407,29 @@ int calls_run_round(struct calls *c, struct error *e)
 
 /* --- wake_at --- */
 
+/* When a device sets its clock, event time leaps over years that have not passed. A timer that
+ * sets itself again goes on after them. */
+static void skip_unset_clock(struct calls *c, struct timer_setting *setting)
+{
+    const struct call_record *next = next_record(c, &c->keys[c->key]);
+    uint64_t until_ms = next != NULL && c->rules.is_by_time ? next->time_ms : c->rules.due_ms;
+    if (c->rules.has_event_time && jump_judge_leap(setting->time_ms, until_ms) != LEAP_USUAL) {
+        setting->time_ms = until_ms;
+        log_warn_once(
+            "timers of an unset clock",
+            "event time made a leap of over ten years, as when a device sets its clock, so timers "
+            "that set themselves again skip these years; filter out records whose clock "
+            "is not set before event_time");
+    }
+}
+
 /* Check the limits for a timer that is set in a timer's call, since such calls may never end. */
 static enum mill_wake judge_repeat(struct calls *c, struct timer_setting *setting)
 {
     if (c->shared->kind != MILL_CALL_TIMER || setting->time_ms == 0) {
         return MILL_WAKE_SET;
     }
+    skip_unset_clock(c, setting);
     if (!c->rules.is_by_time && setting->time_ms >= c->rules.again_ms) {
         setting->waits = true;
         return MILL_WAKE_SET;

@@ -201,7 +201,8 @@ static inline bool graph_stage_goes_by(const struct graph_stage *s, uint32_t eve
 struct graph_event {
     uint32_t operator_id;
     int64_t max_delay_ms;
-    int64_t idle_ms; /**< or WATERMARK_NEVER */
+    int64_t idle_ms;       /**< or WATERMARK_NEVER */
+    int64_t max_outage_ms; /**< or WATERMARK_NEVER */
     int64_t max_ahead_ms;
     int64_t max_jump_ms; /**< 0: no limit */
     uint32_t *sources;   /**< indexes of the sources whose partitions it sees */

@@ -53,3 +53,13 @@ enum jump_verdict jump_judge(struct jump *j, int64_t max_jump_ms, int64_t time_m
     }
     return time_ms > j->reached_ms + max_jump_ms ? JUMP_FAR : believe(j, time_ms);
 }
+
+/* A step beyond 2100 is no clock that was set. It may be the end of the input. */
+enum jump_leap jump_judge_leap(uint64_t from_ms, uint64_t to_ms)
+{
+    const uint64_t year_ms = 31557600000;
+    if (from_ms >= 31 * year_ms || to_ms <= from_ms + 10 * year_ms || to_ms > 130 * year_ms) {
+        return LEAP_USUAL;
+    }
+    return from_ms < year_ms ? LEAP_FROM_1970 : LEAP_SUSPECT;
+}

@@ -41,3 +41,12 @@ enum jump_verdict {
  * smallest lead is then enough to believe them. */
 void jump_confirm(struct jump *j);
 enum jump_verdict jump_judge(struct jump *j, int64_t max_jump_ms, int64_t time_ms);
+
+/** What a step of event time looks like, in which nothing happened. It needs no max_jump. */
+enum jump_leap {
+    LEAP_USUAL,
+    LEAP_SUSPECT,  /**< over ten years from before 2001: clocks also begin in 1980 and in 2000 */
+    LEAP_FROM_1970 /**< likewise from 1970, so a clock was surely not set */
+};
+
+enum jump_leap jump_judge_leap(uint64_t from_ms, uint64_t to_ms);

@@ -247,6 +247,32 @@ void watermark_found_files(struct watermark *w, uint16_t source, bool is_sorted)
     }
 }
 
+/* A source that is passed over cannot tell whether its partitions have more, so they count as read
+ * to their ends. */
+void watermark_found_absence(struct watermark *w, uint16_t source, enum absence_effect effect)
+{
+    if (effect == ABSENCE_NO_EFFECT) {
+        return;
+    }
+    if (effect > w->next.absence) {
+        w->next.absence = effect;
+        w->next.absent_source = source;
+    }
+    struct watermark_record furthest = WATERMARK_NO_RECORD;
+    for (uint32_t i = place_of(w, source, 0); i < w->count && w->partitions[i].source == source;
+         i++) {
+        struct watermark_partition *p = &w->partitions[i];
+        p->is_away = effect == ABSENCE_HOLDS;
+        p->progress = effect == ABSENCE_PASSED && !p->was_read ? PARTITION_ENDED : p->progress;
+        watermark_keep_later(
+            &furthest,
+            (struct watermark_record){p->next.seen_ms, source, p->partition, p->next.seen_offset});
+    }
+    if (effect != ABSENCE_PASSED && furthest.time_ms < w->absent.time_ms) {
+        w->absent = furthest;
+    }
+}
+
 void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t believed_ms)
 {
     struct watermark_partition *p = watermark_find(w, WATERMARK_OTHER_SHARD, shard);
@@ -283,14 +309,18 @@ void watermark_abandon(struct watermark *w)
         struct watermark_partition *p = &w->partitions[i];
         p->next = p->now;
         p->was_read = p->was_found = p->was_punctual = p->was_ahead = p->is_succeeded = false;
+        p->is_away = false;
     }
     w->next_ms = w->now_ms;
     w->next_earned_ms = w->earned_ms;
     w->next_largest_ms = w->largest_ms;
     w->next = w->basis;
+    w->next.absence = ABSENCE_NO_EFFECT;
+    w->absent = (struct watermark_record){.time_ms = WATERMARK_END};
     w->on_trial = WATERMARK_NO_RECORD;
     w->newest_punctual_ms = w->newest_ahead_ms = WATERMARK_NONE;
     w->ahead_count = 0;
+    w->is_quiet = false;
 }
 
 void watermark_committed(struct watermark *w, bool is_stored)

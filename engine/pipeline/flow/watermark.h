@@ -13,6 +13,9 @@
  * If no partition counts, the earned watermark is the largest believed time minus max_delay.
  * Without --once, the clock then runs on from that time.
  *
+ * A source that cannot be reached counts like one more partition, with the largest time of its own
+ * (flow/absence.h).
+ *
  * The clock does not move the watermark. It only sets how far stages may close windows
  * (watermark_reach). The watermark then steps to the last window that closed (watermark_step).
  *
@@ -38,6 +41,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "pipeline/flow/absence.h"
 #include "pipeline/flow/jump.h"
 #include "pipeline/flow/window.h"
 
@@ -98,6 +102,7 @@ struct watermark_partition {
     enum watermark_progress progress;
     bool was_found; /**< the source still has this partition */
     bool was_read;
+    bool is_away;      /**< its source has an outage, so it does not turn idle */
     bool is_succeeded; /**< a later file replaces it: watermark_found_files */
     bool was_punctual; /**< it had a believed time that is not well ahead of the clock */
     bool was_ahead;    /**< it had a time well ahead of the clock */
@@ -122,6 +127,7 @@ struct watermark_basis {
     int64_t ended_ms; /**< the end of an input has closed everything up to here */
     int64_t clock_ms; /**< the event time that the clock has reached during silence */
     bool runs_alone;  /**< no partition counts, so the clock runs */
+    int64_t empty_ms; /**< for how long it has had no time, and no partition that counts */
     struct jump jump; /**< of the furthest partition; new partitions start with a copy */
 
     enum watermark_feed feed;
@@ -134,6 +140,9 @@ struct watermark_basis {
     /* Not stored. */
     uint64_t held_count;          /**< records that were not believed */
     struct watermark_record held; /**< of those records, the latest */
+    enum absence_effect absence;  /**< the strongest, of all its sources */
+    uint16_t absent_source;       /**< has that effect */
+    uint64_t passed_outages;      /**< that have lasted for longer than max_outage */
 };
 
 struct watermark {
@@ -154,9 +163,11 @@ struct watermark {
     int64_t next_largest_ms;
     struct watermark_basis next;
     struct watermark_record on_trial; /**< would move the watermark if it were believed */
+    struct watermark_record absent; /**< the least time of sources that hold it; or WATERMARK_END */
     int64_t newest_punctual_ms;
     int64_t newest_ahead_ms;
     uint64_t ahead_count;
+    bool is_quiet;    /**< its input has brought nothing for `idle`, and has no more */
     bool is_resuming; /**< after a start: unheard partitions keep their idle times */
 };
 
@@ -210,14 +221,19 @@ void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
  *  replaces the files that are read to their end, which would hold the watermark back for ever.
  *  @param is_sorted  the files follow each other in time, so the furthest replaces all others */
 void watermark_found_files(struct watermark *w, uint16_t source, bool is_sorted);
+/** Report what a source's outage means, after all its times and partitions. */
+void watermark_found_absence(struct watermark *w, uint16_t source, enum absence_effect effect);
 /** In a cluster: take the report of another instance's shard, which counts as a partition.
  *  @param seen_ms  its watermark_of_shard. @param believed_ms  its basis.believed */
 void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t believed_ms);
 /**
- * The epoch's input has ended: compute next_ms. The next three functions come after this one.
+ * The epoch's input has ended: compute next_ms. The next four functions come after this one.
  * @param elapsed_ms  time since the previous epoch in which the job could read
  */
 void watermark_advance(struct watermark *w, int64_t elapsed_ms);
+/** Set the clock of a quiet watermark forward to the reach of another one, but keep a longer
+ *  max_delay. @param max_delay_ms  of the other one */
+void watermark_keep_up(struct watermark *w, int64_t reach_ms, int64_t max_delay_ms);
 /** Undo the move of watermark_advance, but keep the partitions' times. */
 void watermark_stay(struct watermark *w);
 /**

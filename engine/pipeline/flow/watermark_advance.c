@@ -61,7 +61,7 @@ static void note_idle(struct watermark *w, struct watermark_partition *p, int64_
 {
     bool is_quiet = p->was_found && p->progress == PARTITION_ENDED && !p->was_read;
     if (is_quiet || is_only_ahead(w, p)) {
-        p->next.idle_ms += elapsed_ms;
+        p->next.idle_ms += p->is_away ? 0 : elapsed_ms;
     } else if (!w->is_resuming || !watermark_is_unheard(p)) {
         p->next.idle_ms = 0;
     }
@@ -102,7 +102,8 @@ int64_t watermark_small_lead(const struct watermark *w, int64_t time_ms)
  * watermark back. @return false: no partition counts */
 static bool least(const struct watermark *w, struct watermark_record *found)
 {
-    bool some = false;
+    bool some = w->absent.time_ms != WATERMARK_END;
+    *found = some ? w->absent : *found;
     for (uint32_t i = 0; i < w->count; i++) {
         const struct watermark_partition *p = &w->partitions[i];
         if (counts(w, p)) {
@@ -188,8 +189,14 @@ static void run_clock(struct watermark *w, bool some_count, int64_t elapsed_ms)
             has_grown && p->source != WATERMARK_OTHER_SHARD ? WATERMARK_NONE : b->clock_ms;
     }
     int64_t from_ms = larger(w->next_ms, behind(w, w->on_trial.time_ms));
-    b->runs_alone = !some_count && !w->options.once && w->options.idle_ms != WATERMARK_NEVER &&
-                    from_ms != WATERMARK_NONE;
+    bool is_free = !some_count && !w->options.once && w->options.idle_ms != WATERMARK_NEVER;
+    b->runs_alone = is_free && from_ms != WATERMARK_NONE;
+    if (from_ms != WATERMARK_NONE) {
+        b->empty_ms = 0;
+    } else if (is_free) {
+        b->empty_ms = smaller(b->empty_ms + elapsed_ms, w->options.idle_ms);
+    }
+    w->is_quiet = b->runs_alone || (is_free && b->empty_ms >= w->options.idle_ms);
     if (b->runs_alone) {
         bool has_run = w->basis.runs_alone && b->clock_ms != WATERMARK_NONE;
         b->clock_ms = larger(from_ms, has_run ? b->clock_ms + elapsed_ms : b->clock_ms);
@@ -208,6 +215,14 @@ void watermark_advance(struct watermark *w, int64_t elapsed_ms)
     run_clock(w, some_count, elapsed_ms);
 }
 
+void watermark_keep_up(struct watermark *w, int64_t reach_ms, int64_t max_delay_ms)
+{
+    check(w->is_quiet && reach_ms != WATERMARK_NONE);
+    reach_ms -= larger(0, w->options.max_delay_ms - max_delay_ms);
+    w->next.clock_ms = larger(w->next.clock_ms, reach_ms);
+    w->next.runs_alone = true;
+}
+
 void watermark_stay(struct watermark *w)
 {
     w->next_ms = w->now_ms;
@@ -215,13 +230,13 @@ void watermark_stay(struct watermark *w)
     w->next.earned_by = w->basis.earned_by;
     w->next.mover = w->basis.mover;
     w->next.clock_ms = smaller(w->next.clock_ms, w->basis.clock_ms);
-    w->next.runs_alone = false;
+    w->next.runs_alone = w->is_quiet = false;
     w->on_trial = WATERMARK_NO_RECORD;
 }
 
 int64_t watermark_of_shard(const struct watermark *w, uint32_t shard)
 {
-    int64_t found = WATERMARK_END;
+    int64_t found = w->absent.time_ms;
     for (uint32_t i = 0; i < w->count; i++) {
         const struct watermark_partition *p = &w->partitions[i];
         if (shards_have(p->shards, shard) && counts(w, p)) {

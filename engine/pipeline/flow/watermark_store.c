@@ -61,7 +61,8 @@ int watermark_encode(const struct watermark *w, struct buffer *into)
     rc = rc == 0 ? buffer_append(into, small, sizeof small) : rc;
     rc = rc == 0 ? add_record(into, &b->believed) : rc;
     rc = rc == 0 ? add_record(into, &b->earned_by) : rc;
-    return rc == 0 ? buffer_append(into, jump, sizeof jump) : rc;
+    rc = rc == 0 ? buffer_append(into, jump, sizeof jump) : rc;
+    return rc == 0 && b->empty_ms > 0 ? bytes_add_u64(into, (uint64_t)b->empty_ms) : rc;
 }
 
 /* Version 1 believed all times, and its watermark went with the clock. */
@@ -94,7 +95,8 @@ static bool read_basis(struct watermark *w, struct reader *in)
     read_record(in, &b->believed);
     read_record(in, &b->earned_by);
     read_jump(in, &b->jump);
-    return b->mover <= MOVED_BY_END && b->feed <= FEED_AHEAD;
+    b->empty_ms = reader_left(in) > 0 ? (int64_t)reader_u64(in) : 0;
+    return b->empty_ms >= 0 && b->mover <= MOVED_BY_END && b->feed <= FEED_AHEAD;
 }
 
 int watermark_decode(struct watermark *w, struct slice bytes, struct error *e)

@@ -349,6 +349,7 @@ static void read_event(lua_State *L, struct arena *arena, void *element)
     ev->operator_id = get_u32(L, "operator");
     ev->max_delay_ms = (int64_t)get_number(L, "max_delay");
     ev->idle_ms = (int64_t)get_number(L, "idle");
+    ev->max_outage_ms = (int64_t)get_number(L, "max_outage");
     ev->max_ahead_ms = (int64_t)get_number(L, "max_ahead");
     ev->max_jump_ms = values_flag(L, -1, "max_jump") ? (int64_t)get_number(L, "max_jump") : 0;
     ev->sources = read_indexes(L, "sources", arena, &ev->source_count);

@@ -48,11 +48,16 @@ void outage_end_soon(struct outage *o)
 {
     LOCKED(&lock);
     int64_t now_us = clock_elapsed_us();
-    if (!lasts(o, now_us)) {
-        o->since_us = 0;
-    } else if (o->until_us == 0) {
+    if (o->since_us != 0 && o->until_us == 0) {
         o->until_us = now_us + PROOF_US;
+        o->since_us = o->since_us <= now_us ? o->since_us : o->until_us; /* then it never lasts */
     }
+}
+
+bool outage_is_possible(const struct outage *o)
+{
+    LOCKED(&lock);
+    return o->since_us != 0 && (o->until_us == 0 || clock_elapsed_us() < o->until_us);
 }
 
 bool outage_read(const struct outage *o, struct outage *copy)

@@ -1,6 +1,7 @@
 /*
  * An outage: since when, and why, something that a job reads cannot be reached. The code that tries
- * to connect updates the outage, and inspect/troubles.h reads it. All zero means no outage.
+ * to connect updates the outage, and inspect/troubles.h and epoch/outages.h read it. All zero means
+ * no outage.
  *
  * @thread any
  */
@@ -28,5 +29,7 @@ void outage_end(struct outage *o);
  * then. */
 void outage_end_soon(struct outage *o);
 
+/** Whether there is an outage, or an attempt has not proved yet that there is none. */
+bool outage_is_possible(const struct outage *o);
 /** @return whether there is an outage now. Only then is `copy` set */
 bool outage_read(const struct outage *o, struct outage *copy);

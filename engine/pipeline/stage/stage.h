@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "pipeline/flow/absence.h"
 #include "pipeline/flow/batch_window.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/share.h"
@@ -75,6 +76,9 @@ struct stage_task {
     const struct stage_initial *initial; /**< of an operator that is new, by key group and key */
     uint32_t initial_count;
     uint16_t initial_version; /**< of their format, if it is not the script's; else 0 */
+
+    /* Of stages without event time. */
+    struct absences_of absences; /**< of the sources before the stage */
 
     /* Of stages with windows; as window_scaled gives them. */
     int64_t before_ms;       /**< the watermark in force before the epoch: closed up to here */

@@ -15,6 +15,7 @@
  *     "c" u16, shard u16            how far a changelog was applied (cluster/replica.h)
  *     "epoch"                       newest epoch record
  *     "clock"                       what the machine's clock has done (epoch/stored_clock.h)
+ *     "outages"                     of the sources (epoch/outages.h)
  *     "clock_in_silence"            of a cluster's instance (epoch/times_store.c)
  *     "last_repair"                 the batches of the newest repair (past/repaired.h)
  *     "input_gone"                  empty: a receiver log was removed (start/removed.h)

@@ -51,6 +51,6 @@ void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct b
 void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more,
                         struct buffer *into);
 
-#define STATS_BASIS_FIELDS 7
+#define STATS_BASIS_FIELDS 11
 /** Append fields to a map: what has moved a watermark, and what it holds back or assumes. */
 void stats_pack_basis(const struct job *job, const struct watermark *w, struct buffer *into);

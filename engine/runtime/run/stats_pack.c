@@ -306,6 +306,10 @@ void stats_pack_basis(const struct job *job, const struct watermark *w, struct b
 {
     static const char *const movers[] = {
         [MOVED_BY_RECORD] = "record", [MOVED_BY_CLOCK] = "clock", [MOVED_BY_END] = "once"};
+    static const char *const effects[] = {[ABSENCE_NO_EFFECT] = "",
+                                          [ABSENCE_PASSED] = "passed",
+                                          [ABSENCE_WAITS] = "connecting",
+                                          [ABSENCE_HOLDS] = "holds"};
     const struct watermark_basis *b = &w->basis;
     bool holds = b->held.time_ms > b->believed.time_ms;
     bool is_ahead = b->feed == FEED_AHEAD || (b->feed == FEED_UNKNOWN && b->alone_epochs > 0);
@@ -317,6 +321,11 @@ void stats_pack_basis(const struct job *job, const struct watermark *w, struct b
     pack_number(into, "ahead_time", holds ? (double)b->held.time_ms : 0);
     pack_text(into, "ahead_partition", holds ? name : "");
     pack_number(into, "feed_ahead", is_ahead);
+    pack_text(into, "outage", effects[b->absence]);
+    pack_text(into, "outage_source",
+              b->absence == ABSENCE_NO_EFFECT ? "" : times_label_source(job, b->absent_source));
+    pack_number(into, "held_by_outage", b->absence == ABSENCE_HOLDS);
+    pack_number(into, "passed_outages", (double)b->passed_outages);
 }
 
 static void pack_partition(const struct job *job, const struct watermark_partition *p,

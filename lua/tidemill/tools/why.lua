@@ -27,11 +27,21 @@ local MOVERS = {
    once = "the end of a run with --once moved it there",
 }
 
+local OUTAGES = {
+   holds = "it waits for %s, which is down, for at most max_outage",
+   connecting = "it waits for what %s may have kept while it was not connected",
+   passed = "it goes on without %s, which has been down for longer than max_outage",
+}
+
 --- Print what a watermark holds back or assumes.
 ---@param e table an event time, as `why` and `stats` answer
 function M.print_basis(e)
    local function line(format, ...) printing.line("   " .. format:format(...)) end
    if MOVERS[e.moved_by] then line(MOVERS[e.moved_by]) end
+   if OUTAGES[e.outage] then line(OUTAGES[e.outage], e.outage_source) end
+   if (e.passed_outages or 0) > 0 then
+      line("outages that lasted longer than max_outage: %s", count(e.passed_outages))
+   end
    if (e.by_clock or 0) > 0 then
       line("the input is idle: the clock closes what ends up to %s", printing.time(e.by_clock))
    end

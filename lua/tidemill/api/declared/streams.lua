@@ -65,6 +65,10 @@ return {
                   help = "Stop waiting for a partition after it has brought nothing for this "
                      .. "long, and [let the clock close windows](event-time.md#silence). "
                      .. '`"never"` waits for ever.' },
+               max_outage = { type = "any", otherwise = '`"1h"`', shape = 'string|"never"',
+                  help = "How long event time [waits for a source that is down]"
+                     .. '(event-time.md#a-source-that-is-down). `"never"` waits for ever, as does '
+                     .. '`idle = "never"`.' },
                max_jump = { type = "duration", otherwise = "no limit",
                   help = "Records that are further ahead of the others [move the watermark only "
                      .. "once most follow](event-time.md#records-that-are-ahead)." },

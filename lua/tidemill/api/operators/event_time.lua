@@ -13,7 +13,6 @@ local type, error = type, error
 local time_of_number, doubt_early = times.of_number, times.doubt_early
 
 local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
-local NEVER = 2 ^ 53 -- WATERMARK_NEVER
 
 local OPTIONS = rooms.options("Stream", "event_time")
 
@@ -26,13 +25,14 @@ local function form_of(checked, before)
    return times.form("event_time", checked)
 end
 
-local function check_idle(value)
-   if value == "never" then return NEVER end
-   local ms, allowed = options.check_value({ type = "duration" }, value)
-   if not ms then
-      options.fail('event_time: idle = %s: must be "never" or %s', options.show(value), allowed)
+local function check_waiting(checked)
+   checked.idle = options.check_wait("event_time", "idle", checked.idle)
+   local usual = checked.idle == options.NEVER and "never" or "1h"
+   checked.max_outage = options.check_wait("event_time", "max_outage", checked.max_outage or usual)
+   if checked.idle == options.NEVER and checked.max_outage ~= options.NEVER then
+      options.fail('event_time: idle = "never" waits for ever, also for a source that is down; '
+         .. "leave max_outage out, or give idle a duration")
    end
-   return ms
 end
 
 local function refuse_after(stage)
@@ -63,7 +63,7 @@ local function method(stream, field, given)
       fn = not is_name and field or nil, field = is_name and field or nil,
       options = options.check("event_time", OPTIONS, given),
    }
-   node.options.idle = check_idle(node.options.idle)
+   check_waiting(node.options)
    node.form = form_of(node.options, before)
    node.event = { node }
    return node

@@ -23,6 +23,11 @@ return {
                      .. "a field that says so: only a missing field, null and `false` are false, "
                      .. 'so `0` and `""` are true.',
                },
+               max_outage = {
+                  type = "any", shape = 'string|"never"', otherwise = '`"1h"`',
+                  help = "Without event time: for how long [a source that is down]"
+                     .. "(operators/alerts.md#time) makes no key silent or forgotten.",
+               },
                hold = {
                   type = "duration", min = 0, otherwise = '`"0s"`',
                   help = "The key fires once `when` has been true for this long. It needs `when`.",

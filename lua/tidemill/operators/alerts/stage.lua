@@ -23,8 +23,6 @@ local band, rshift, error = bit.band, bit.rshift, error
 
 local OPTIONS = rooms.options("Stream", "alert")
 
-local IDLE_NEVER = 2 ^ 53 -- WATERMARK_NEVER
-
 --- The enums of alert_key.h.
 local GOOD, BETWEEN, BAD = 1, 2, 3
 local STATUSES = { "resolved", nil, "firing", "silent" }
@@ -58,6 +56,19 @@ local function check_options(given)
    return checked
 end
 
+--- For how long an outage is no silence. With event time, event_time() decides that.
+---@param checked table the options
+---@param before table the node before the alert
+---@return number? ms
+local function check_outage(checked, before)
+   if checked.max_outage and before.event then
+      options.fail("alert: with event time, give max_outage to event_time at %s",
+         before.event[1].line)
+   end
+   local ms = options.check_wait("alert", "max_outage", checked.max_outage or "1h")
+   return not before.event and (checked.silent_after or checked.forget_after) and ms or nil
+end
+
 local function note(job, format, ...)
    table.insert(job.notes, options.where() .. "alert: " .. format:format(...))
 end
@@ -67,7 +78,7 @@ local function note_silence(before, silent_after)
    local shown = units.format_duration
    for _, event in ipairs(before.event or {}) do
       local idle = event.options.idle
-      if idle == IDLE_NEVER then
+      if idle == options.NEVER then
          note(before.job, 'event_time at %s has idle = "never", so no key is reported while all '
             .. "input is silent; give idle a duration to have that, too", event.line)
       elseif idle > silent_after then
@@ -179,6 +190,7 @@ local function alert(stream, given)
    local before = stream.node
    inputs.check_pairs("alert", before)
    local checked = check_options(given)
+   checked.max_outage = check_outage(checked, before)
    if checked.silent_after then note_silence(before, checked.silent_after) end
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1 }
    node.slide = follow_windows(before, checked)
@@ -303,7 +315,7 @@ return {
             has_when = given.when ~= nil, is_by_time = node.is_by_time, hold_ms = given.hold,
             silent_ms = given.silent_after, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
-            may_begin_late = true,
+            may_begin_late = true, max_outage_ms = given.max_outage,
             may_get_nothing = given.keys and node.event and may_give_nothing(node.input, {}) or nil,
          }),
       }

@@ -7,7 +7,8 @@ local world = require "segment_world"
 it("it has its options, and a field or a function", function()
    local node = half.last_node('values:event_time("t", { max_delay = "5s" })')
    assert.same({ "t" }, { node.field, node.fn })
-   assert.same({ max_delay = 5000, idle = 30000, max_ahead = 86400000 }, node.options)
+   assert.same({ max_delay = 5000, idle = 30000, max_ahead = 86400000, max_outage = 3600000 },
+      node.options)
    node = half.last_node("values:event_time(print)")
    assert.is_function(node.fn)
    assert.is_nil(node.field)

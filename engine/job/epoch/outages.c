@@ -1,0 +1,140 @@
+#include "job/epoch/outages.h"
+
+#include "base/memory.h"
+#include "pipeline/state/keys.h"
+
+#define OUTAGES_KEY "outages"
+
+int outages_load(struct outages *o, struct store *store, struct error *e)
+{
+    OWNED_BUFFER value = {.max = ABSENCES_BYTES_MAX};
+    int rc = meta_find(store, store_key_text(OUTAGES_KEY), &value, e);
+    o->is_stored = rc == 1;
+    o->now.count = 0;
+    rc = rc == 1 ? absences_decode(&o->now, buffer_slice(&value), e) : rc;
+    outages_begin(o);
+    return rc;
+}
+
+void outages_begin(struct outages *o)
+{
+    o->next = o->now;
+}
+
+/* With --once no clock runs, and a source that cannot be reached fails the job. A manual clock must
+ * not depend on how quickly a server answers. */
+static enum presence ask(const struct job *job, const struct source *s)
+{
+    struct outage found;
+    if (job->options.once || source_has_ended(s)) {
+        return PRESENCE_SURE;
+    }
+    if (source_find_outage(s, &found)) {
+        return PRESENCE_NONE;
+    }
+    return !job->options.manual_clock && outage_is_possible(&s->outage) ? PRESENCE_UNSURE
+                                                                        : PRESENCE_SURE;
+}
+
+static enum presence recall(const struct past_batch *b, const struct source *s)
+{
+    struct slice bytes = past_find(b, PAST_PRESENCE, s->store_id);
+    return bytes.size != 1                    ? PRESENCE_SURE
+           : bytes.data[0] == PRESENCE_UNSURE ? PRESENCE_UNSURE
+                                              : PRESENCE_NONE;
+}
+
+static bool has_input(const struct range_list *read, uint16_t source)
+{
+    for (uint32_t i = 0; i < read->count; i++) {
+        if (read->items[i].source == source && read->items[i].to > read->items[i].from) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int64_t longest_idle(const struct graph *g)
+{
+    int64_t longest_ms = 0;
+    for (uint32_t i = 0; i < g->event_count; i++) {
+        int64_t ms = g->events[i].idle_ms;
+        longest_ms = ms != WATERMARK_NEVER && ms > longest_ms ? ms : longest_ms;
+    }
+    return longest_ms;
+}
+
+void outages_advance(struct outages *o, const struct job *job, struct outages_epoch epoch)
+{
+    struct absence_news news[LIMIT_SOURCES_MAX];
+    uint32_t count = job->graph->source_count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct source *s = job->sources[i];
+        news[i] = (struct absence_news){
+            .source = s->store_id,
+            .presence = epoch.recorded != NULL ? recall(epoch.recorded, s) : ask(job, s),
+            .has_input = o->now.count > 0 && has_input(epoch.read, s->store_id),
+        };
+    }
+    struct absence_times times = {epoch.clock_ms, epoch.elapsed_ms, longest_idle(job->graph)};
+    absences_advance(&o->now, news, count, times, &o->next);
+}
+
+bool outages_is_passing(const struct outages *o, uint16_t source, int64_t max_outage_ms)
+{
+    const struct absence *before = absences_find(&o->now, source);
+    const struct absence *after = absences_find(&o->next, source);
+    return after != NULL && after->absent_ms > max_outage_ms &&
+           (before == NULL || before->absent_ms <= max_outage_ms);
+}
+
+struct absences_of outages_before(const struct outages *o, const struct job *job,
+                                  uint32_t operator_id)
+{
+    const struct graph *g = job->graph;
+    struct absences_of found = {&o->next, 0};
+    if (o->next.count == 0) {
+        return found;
+    }
+    OWNED bool *reaches = memory_zero(g->operator_count + 1, sizeof *reaches);
+    reaches[operator_id] = true;
+    for (uint32_t id = operator_id; id > 0; id--) { /* inputs have smaller ids */
+        for (uint32_t i = 0; i < g->operators[id].input_count && reaches[id]; i++) {
+            reaches[g->operators[id].inputs[i]] = true;
+        }
+    }
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        const struct absence *a = absences_find(&o->next, job->sources[i]->store_id);
+        if (a != NULL && reaches[g->sources[i].operator_id]) {
+            found.chosen |= (uint64_t)1 << (a - o->next.items);
+        }
+    }
+    return found;
+}
+
+void outages_record(const struct outages *o, struct past_batch *b)
+{
+    for (const struct absence *a = o->next.items; a < o->next.items + o->next.count; a++) {
+        char presence = (char)a->presence;
+        if (a->presence != PRESENCE_SURE) {
+            past_add(b, PAST_PRESENCE, a->source, (struct slice){&presence, 1});
+        }
+    }
+}
+
+void outages_commit_into(const struct outages *o, struct store_batch *batch)
+{
+    OWNED_BUFFER value = {.max = ABSENCES_BYTES_MAX};
+    absences_encode(&o->next, &value);
+    if (value.size > 0) {
+        meta_put(batch, store_key_text(OUTAGES_KEY), buffer_slice(&value));
+    } else if (o->is_stored) {
+        meta_remove(batch, store_key_text(OUTAGES_KEY));
+    }
+}
+
+void outages_committed(struct outages *o, bool is_stored)
+{
+    o->now = o->next;
+    o->is_stored = is_stored ? o->now.count > 0 : o->is_stored;
+}

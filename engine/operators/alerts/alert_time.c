@@ -1,0 +1,74 @@
+#include "operators/alerts/alert_time.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "pipeline/flow/jump.h"
+#include "pipeline/script/dead_letter.h"
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/*
+ * The end of the input may move the watermark far beyond the latest record, to the end of a window.
+ * That must not make any key silent.
+ */
+struct alert_moment alert_moment_of(const struct graph_stage *stage, const struct stage_task *t)
+{
+    if (stage->event_count == 0) {
+        uint64_t now_ms = alert_not_negative(t->clock_ms);
+        int64_t max_outage_ms = (int64_t)settings_count_or_zero(&stage->settings, "max_outage_ms");
+        struct absence_pause pause = {0};
+        if (max_outage_ms > 0) {
+            pause = absences_pause(t->absences, max_outage_ms);
+        }
+        return (struct alert_moment){.is_by_clock = true,
+                                     .held_ms = UINT64_MAX,
+                                     .due_ms = pause.is_unsure ? 0 : now_ms + 1,
+                                     .pause = pause,
+                                     .now_ms = now_ms,
+                                     .offset_ms = t->clock_offset_ms};
+    }
+    bool is_end = t->watermark_ms == WATERMARK_END;
+    struct alert_moment at = {.held_ms = is_end ? UINT64_MAX : alert_not_negative(t->watermark_ms),
+                              .earliest_ms = alert_not_negative(t->before_ms)};
+    at.due_ms = smaller(at.held_ms, alert_not_negative(t->last_record_ms));
+    at.now_ms = smaller(at.earliest_ms, at.due_ms);
+    return at;
+}
+
+void alert_cut_repeats(const struct stage_chunk *c, struct alert_key *k,
+                       const struct alert_rules *r, uint64_t until_ms)
+{
+    alert_skip_repeats(k, r, until_ms);
+    const char *label = dead_letter_label(c->h, c->stage->operator_id);
+    OWNED char *topic = text_format("repeats of %s", label);
+    log_warn_once(topic,
+                  "%s: event time made a leap of more than %d times repeat_every, so further "
+                  "repeats in it were left out; if some records have wrong times, give event_time "
+                  "the option max_jump",
+                  label, ALERT_REPEATS_MAX);
+}
+
+void alert_skip_unset_clock(const struct stage_chunk *c, struct alert_key *k,
+                            const struct alert_rules *r, uint64_t until_ms)
+{
+    bool is_active = alert_is_active(k->status);
+    uint64_t from_ms = is_active && k->told_ms > k->last_ms ? k->told_ms : k->last_ms;
+    enum jump_leap leap = jump_judge_leap(from_ms, until_ms);
+    if (leap == LEAP_FROM_1970) {
+        alert_skip_time(k, until_ms);
+    } else if (leap == LEAP_SUSPECT && r->repeat_ms > 0 && is_active) {
+        alert_skip_repeats(k, r, until_ms);
+    } else {
+        return;
+    }
+    const char *label = dead_letter_label(c->h, c->stage->operator_id);
+    OWNED char *topic = text_format("unset clock of %s", label);
+    log_warn_once(topic,
+                  "%s: event time made a leap of over ten years, as when a device sets its clock, "
+                  "so the alert gives no %s for these years; filter out records whose clock is "
+                  "not set before event_time",
+                  label, leap == LEAP_FROM_1970 ? "rows" : "repeats");
+}
