@@ -56,6 +56,7 @@ M.CAPABILITIES = {
    delivery_note = "the conditions of that promise, in a sentence",
    writes_folder = "the target of an output is the path of a folder",
    needs_server = "it cannot run without a server or a peer",
+   sender_keeps = "the job fetches from a sender that keeps what it cannot deliver (tests/outages)",
    in_cluster = '"direct", "forwarded" through a topic, or "own" for each instance; else refused',
    in_cluster_instead = "what to write in a cluster instead; ALL stands for a key for all records",
    cannot_join_lines = "why a source does not take record_begins",

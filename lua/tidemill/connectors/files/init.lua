@@ -1,5 +1,5 @@
 local FOLDER = { "folder", "string", 'a path, or `"s3://BUCKET/PREFIX"`' }
-local EXACTLY_ONCE = { delivery = "exactly once" }
+local EXACTLY_ONCE = { delivery = "exactly once", sender_keeps = true }
 
 local NEW_FILES_ONLY = {
    type = "boolean", default = false, help = "Never read the files that exist at the first start.",

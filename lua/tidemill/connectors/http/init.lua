@@ -31,7 +31,7 @@ local HTTP_STREAM = {
       delivery = "at most once",
       delivery_note = "Exactly once if each event has an id, and the server continues after "
          .. "`Last-Event-ID`.",
-      needs_server = true, reads_url = true,
+      needs_server = true, reads_url = true, sender_keeps = true,
    },
 }
 

@@ -16,7 +16,7 @@ local KAFKA = {
    page = PAGE .. "#reading",
    is = "source", code = "source",
    can = {
-      delivery = "exactly once", needs_server = true, in_cluster = "direct",
+      delivery = "exactly once", needs_server = true, in_cluster = "direct", sender_keeps = true,
       cannot_join_lines = "each message is a record",
    },
    groups = { "kafka", "format", "encoding", "batch_size", "avro_source" },

@@ -36,7 +36,7 @@ local MQTT = {
    page = PAGE .. "#reading",
    is = "source", code = "source",
    can = {
-      delivery = "exactly once", needs_server = true,
+      delivery = "exactly once", needs_server = true, sender_keeps = true,
       delivery_note = "The publisher and the source must use QoS 2, and the broker must keep the "
          .. "session. QoS 1 gives at least once, and QoS 0 at most once.",
       cannot_join_lines = "each message is a record",

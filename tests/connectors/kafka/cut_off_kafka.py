@@ -1,0 +1,34 @@
+"""For tests/outages/run: a broker that hangs up on the job for a while."""
+import contextlib
+import pathlib
+import runpy
+import sys
+import types
+
+FOLDER = pathlib.Path(__file__).resolve().parents[2] / "kafka"
+sys.path.append(str(FOLDER))
+
+import broker  # noqa: E402
+
+# The tests of S3 have a module of the same name.
+Proxy = runpy.run_path(str(FOLDER / "proxy.py"))["Proxy"]
+
+
+@contextlib.contextmanager
+def a_topic(place):
+    kafka = broker.shared()
+    topic = kafka.topic(1)
+    with Proxy(kafka) as proxy:
+        def refuse(refuses):
+            proxy.refuses = refuses
+            proxy.drop()
+
+        yield types.SimpleNamespace(
+            source=f'job:kafka{{brokers = "{proxy.address}", topics = "{topic}", format = "json", '
+                   'discover_every = "500ms"}',
+            env={}, cut=lambda: refuse(True), mend=lambda: refuse(False),
+            send=lambda text: kafka.send(topic, [{"partition": 0, "value": text}]))
+
+
+LINES = [("kafka", a_topic)]
+AT_END = [broker.close_shared]
