@@ -35,6 +35,7 @@ struct receive_http_stream {
     struct sse events;
     struct buffer lines; /* of events */
     bool is_sse;         /* read events, whatever the response's content type */
+    bool has_ended_well; /* the last response */
     bool has_had_events; /* a response since the start was an event stream */
     bool is_within_line;
     bool has_asked;     /* since the start */
@@ -182,7 +183,9 @@ static int ask(struct receive_http_stream *s, const char *url, struct error *e)
         .context = s,
     };
     sse_begin(&s->events);
-    outage_expect(&s->thread.base.source->outage);
+    if (!s->has_ended_well) { /* a server that is polled may hold its answer until it has one */
+        outage_expect(&s->thread.base.source->outage);
+    }
     int rc = http_redirect_follow(s->client, url, &request, &s->response, e);
     if (rc != MILL_ESTOPPED) {
         advise(s, e);
@@ -212,15 +215,19 @@ static bool is_over(const struct receive_http_stream *s)
     return s->response.status == NO_CONTENT && (s->is_sse || s->has_had_events);
 }
 
-/* A response that ends normally is not an outage, unless the server wants no more requests. */
+/* A response that ends normally is not an outage, unless the server wants no more requests. One
+ * that breaks off is one if no other follows soon. */
 static void note_outage(struct receive_http_stream *s, const struct error *e)
 {
     struct receiver *x = &s->thread.base;
+    s->has_ended_well = s->response.status / 100 == 2 && e->code == 0;
     if (is_over(s)) {
         outage_note(&x->source->outage, "the server has ended the stream with status 204; the job "
                                         "asks again only after a restart");
-    } else if (s->response.status / 100 == 2) {
+    } else if (s->has_ended_well) {
         outage_end(&x->source->outage);
+    } else if (s->response.status / 100 == 2) {
+        outage_expect(&x->source->outage);
     } else {
         outage_note(&x->source->outage, "%s", e->message);
     }

@@ -56,7 +56,8 @@ void alert_skip_unset_clock(const struct stage_chunk *c, struct alert_key *k,
 {
     bool is_active = alert_is_active(k->status);
     uint64_t from_ms = is_active && k->told_ms > k->last_ms ? k->told_ms : k->last_ms;
-    enum jump_leap leap = jump_judge_leap(from_ms, until_ms);
+    bool is_unset = jump_judge_leap(k->last_ms, until_ms) != LEAP_USUAL;
+    enum jump_leap leap = is_unset ? jump_judge_leap(from_ms, until_ms) : LEAP_USUAL;
     if (leap == LEAP_FROM_1970) {
         alert_skip_time(k, until_ms);
     } else if (leap == LEAP_SUSPECT && r->repeat_ms > 0 && is_active) {

@@ -413,7 +413,7 @@ static void skip_unset_clock(struct calls *c, struct timer_setting *setting)
 {
     const struct call_record *next = next_record(c, &c->keys[c->key]);
     uint64_t until_ms = next != NULL && c->rules.is_by_time ? next->time_ms : c->rules.due_ms;
-    if (c->rules.has_event_time && jump_judge_leap(setting->time_ms, until_ms) != LEAP_USUAL) {
+    if (c->rules.has_event_time && jump_judge_leap(setting->time_ms, until_ms) == LEAP_FROM_1970) {
         setting->time_ms = until_ms;
         log_warn_once(
             "timers of an unset clock",

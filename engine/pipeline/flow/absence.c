@@ -2,8 +2,8 @@
 
 #include "base/check.h"
 
-#define OVER_MS     60000   /* a source that is back for so long begins a new outage next time */
-#define KEPT_MS_MIN 3600000 /* outages that are closer than this add up in lost_ms */
+#define OVER_MS     60000   /* after so long, and `idle`, a source begins a new outage */
+#define KEPT_MS_MIN 3600000 /* an outage is remembered for so long after its end */
 #define BACKLOG_MS  5000    /* what a sender has kept is taken to arrive within this time */
 
 _Static_assert(LIMIT_SOURCES_MAX <= 64, "absences_of has a bit for each source");
@@ -23,19 +23,21 @@ const struct absence *absences_find(const struct absences *a, uint16_t source)
     return NULL;
 }
 
+/* Outages with little time and no input between them are one, with that time. So a source that
+ * comes and goes holds nothing for longer than max_outage. */
 static void advance(struct absence *a, const struct absence_news *news, struct absence_times times)
 {
     a->presence = news->presence;
     if (news->presence == PRESENCE_NONE) {
         int64_t ms = times.elapsed_ms > 0 || a->absent_ms > 0 ? times.elapsed_ms : 1;
-        a->absent_ms += ms;
-        a->lost_ms += ms;
+        a->lost_ms += ms - (a->absent_ms > 0 ? 0 : smaller(a->lost_ms, a->back_ms));
+        a->absent_ms += ms + (a->absent_ms > 0 ? a->back_ms : 0);
         a->back_ms = 0;
         a->ended_ms = times.clock_ms;
-    } else if (news->presence == PRESENCE_SURE) {
-        a->back_ms += times.elapsed_ms;
+        return;
     }
-    if (news->presence != PRESENCE_NONE && (news->has_input || a->back_ms >= OVER_MS)) {
+    a->back_ms += news->presence == PRESENCE_SURE ? times.elapsed_ms : 0;
+    if (news->has_input || (a->back_ms >= OVER_MS && a->back_ms > times.kept_ms)) {
         a->absent_ms = 0;
     }
 }
@@ -49,7 +51,7 @@ void absences_advance(const struct absences *now, const struct absence_news *new
         const struct absence *before = absences_find(now, news[i].source);
         struct absence a = before != NULL ? *before : (struct absence){.source = news[i].source};
         advance(&a, &news[i], times);
-        bool is_recent = a.lost_ms > 0 && (a.back_ms < KEPT_MS_MIN || a.back_ms < times.kept_ms);
+        bool is_recent = a.lost_ms > 0 && (a.back_ms < KEPT_MS_MIN || a.back_ms <= times.kept_ms);
         if (is_recent || a.presence != PRESENCE_SURE) {
             next->items[next->count++] = a;
         }
@@ -73,7 +75,7 @@ enum absence_effect absence_effect(const struct absence *a, int64_t max_outage_m
     if (a->presence == PRESENCE_NONE) {
         return ABSENCE_HOLDS;
     }
-    bool has_returned = a->lost_ms > 0 && a->back_ms < wait_ms;
+    bool has_returned = a->lost_ms > 0 && a->back_ms < wait_ms && a->absent_ms <= max_outage_ms;
     return a->presence == PRESENCE_UNSURE || has_returned ? ABSENCE_WAITS : ABSENCE_NO_EFFECT;
 }
 

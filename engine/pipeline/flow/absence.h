@@ -32,7 +32,7 @@ struct absence {
     uint16_t source; /**< its number in the store */
     enum presence presence;
     int64_t absent_ms; /**< of this outage; outages with no input between them are one */
-    int64_t lost_ms;   /**< of all recent outages; 0: there was none */
+    int64_t lost_ms;   /**< of all recent outages, less the time between them; 0: there was none */
     int64_t back_ms;   /**< since the last outage ended */
     int64_t ended_ms;  /**< the steady clock at the last batch of an outage */
 };
@@ -53,7 +53,7 @@ struct absence_news {
 struct absence_times {
     int64_t clock_ms;   /**< the steady clock */
     int64_t elapsed_ms; /**< since the previous epoch */
-    int64_t kept_ms;    /**< an outage is remembered at least for so long after its end */
+    int64_t kept_ms;    /**< the longest `idle` of the job */
 };
 
 /** @param news  one for each source of the job. Other sources are forgotten */

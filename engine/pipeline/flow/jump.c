@@ -54,12 +54,19 @@ enum jump_verdict jump_judge(struct jump *j, int64_t max_jump_ms, int64_t time_m
     return time_ms > j->reached_ms + max_jump_ms ? JUMP_FAR : believe(j, time_ms);
 }
 
+static bool is_in_month_from(uint64_t time_ms, uint64_t start_ms)
+{
+    return time_ms >= start_ms && time_ms - start_ms < (uint64_t)31 * 86400000;
+}
+
 /* A step beyond 2100 is no clock that was set. It may be the end of the input. */
 enum jump_leap jump_judge_leap(uint64_t from_ms, uint64_t to_ms)
 {
     const uint64_t year_ms = 31557600000;
-    if (from_ms >= 31 * year_ms || to_ms <= from_ms + 10 * year_ms || to_ms > 130 * year_ms) {
+    if (to_ms <= from_ms + 10 * year_ms || to_ms > 130 * year_ms) {
         return LEAP_USUAL;
     }
-    return from_ms < year_ms ? LEAP_FROM_1970 : LEAP_SUSPECT;
+    bool is_suspect =
+        is_in_month_from(from_ms, 315532800000) || is_in_month_from(from_ms, 946684800000);
+    return from_ms < year_ms ? LEAP_FROM_1970 : is_suspect ? LEAP_SUSPECT : LEAP_USUAL;
 }

@@ -45,7 +45,7 @@ enum jump_verdict jump_judge(struct jump *j, int64_t max_jump_ms, int64_t time_m
 /** What a step of event time looks like, in which nothing happened. It needs no max_jump. */
 enum jump_leap {
     LEAP_USUAL,
-    LEAP_SUSPECT,  /**< over ten years from before 2001: clocks also begin in 1980 and in 2000 */
+    LEAP_SUSPECT,  /**< over ten years from January 1980 or 2000, where some clocks begin */
     LEAP_FROM_1970 /**< likewise from 1970, so a clock was surely not set */
 };
 

@@ -1,4 +1,6 @@
 """http_stream, with servers that stall, break off and refuse."""
+import time
+
 import inlet
 import jobs
 from harness import check_equal, test
@@ -57,4 +59,17 @@ def an_http_stream_makes_one_request_with_once(place):
         write_job(place, server)
         place.run(*once).exits(1).says("/x: HTTP status 401")
         place.run(*once).exits(0)
+    check_equal(inlet.rows(place), [1], "rows")
+
+
+@test
+def a_server_that_is_polled_and_has_nothing_is_quiet_and_not_down(place):
+    def answer(request):
+        time.sleep(0.5)
+        request.answer(200, 'retry: 1\n\ndata: {"t":1700000040000}\n\n' if request.number == 1 else "",
+                       Content_Type="text/event-stream")
+    with serve(answer) as server:
+        inlet.write(place, f"http_stream{{url = '{server.url}'}}:event_time('t', {{idle = '1s'}})"
+                           ":key_by('t'):tumbling('1s'):count():values()")
+        inlet.finish(place, place.start("run", "job.lua"), 1)
     check_equal(inlet.rows(place), [1], "rows")

@@ -62,13 +62,23 @@ local function reach_of(window)
    return window.correct_for and 2 * size + window.correct_for or size
 end
 
+--- The longest max_delay of a node's event times.
+---@param node table
+---@return number ms
+local function delay_of(node)
+   local ms = 0
+   for _, event in ipairs(node.event or {}) do ms = math.max(ms, event.options.max_delay) end
+   return ms
+end
+
 --- Let the records that a window takes reach it. An operator before it that has `wait_for` takes
 --- them, too. For the others, a window with correct_for warns.
 local function open_way(window, node, seen)
    if seen[node] or not node.event or node.changes then return end
    seen[node] = true
    if node.wait_for then
-      node.wait_for(not window.window.is_endless and reach_of(window.window) or nil)
+      local slower = math.max(0, delay_of(window) - delay_of(node)) -- after a union
+      node.wait_for(not window.window.is_endless and reach_of(window.window) + slower or nil)
    elseif node.refuses_late or node.window then
       if window.window.correct_for then
          table.insert(node.job.notes, ("%s at %s has correct_for, but records behind the watermark "

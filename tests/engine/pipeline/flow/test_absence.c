@@ -28,8 +28,8 @@ static void each_second_has_its_effect(void **state)
 {
     (void)state;
     const char *const stories[][2] = {
-        {"..?..", "..w.."},       {"xx....", "hhww.."},       {"xxxxx?x...", "hhhppppww."},
-        {"xx.xx.xx", "hhwhpwpp"}, {"xxixxixxx", "hhwhhwhhh"},
+        {"..?..", "..w.."},       {"xx....", "hhww.."},       {"xxxxx?x...", "hhhpppp..."},
+        {"xx.xx.xx", "hhwpp.pp"}, {"xxixxixxx", "hhwhhwhhh"},
     };
     for (size_t i = 0; i < sizeof stories / sizeof *stories; i++) {
         char effects[16];
@@ -62,7 +62,7 @@ static void it_reads_back_as_it_was(void **state)
     assert_int_equal(read.count, 1);
     const struct absence *one = &read.items[0];
     const int64_t times[] = {one->absent_ms, one->lost_ms, one->back_ms, one->ended_ms};
-    assert_memory_equal(times, ((int64_t[]){3000, 5000, 1000, 6000}), sizeof times);
+    assert_memory_equal(times, ((int64_t[]){3000, 4000, 1000, 6000}), sizeof times);
     bytes.size--;
     assert_int_equal(absences_decode(&read, buffer_slice(&bytes), NULL), MILL_ECORRUPT);
 }
