@@ -5,9 +5,12 @@
  * that may be an outage lowers the number of concurrent requests by one, and any other response
  * restores the number. At zero, the remaining keys fail without being asked.
  */
+#include <strings.h>
+
 #include "base/backoff.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "connectors/http/answer_body.h"
 #include "pipeline/client/http_redirect.h"
 #include "pipeline/client/http_settings.h"
 #include "pipeline/client/lookup/asker_ops.h"
@@ -25,6 +28,8 @@ struct slot {
     struct http_request request;
     struct http_response response;
     struct http_route route;
+    char *codings; /* the response's Content-Encoding; or NULL */
+    bool is_html;  /* by its Content-Type */
 };
 
 struct web {
@@ -85,6 +90,7 @@ static void close_web(void *self)
     for (uint32_t i = 0; i < w->concurrency; i++) {
         buffer_deinit(&w->slots[i].url);
         buffer_deinit(&w->slots[i].body);
+        memory_free(w->slots[i].codings);
     }
     memory_free(w->slots);
     arena_deinit(&w->arena);
@@ -92,6 +98,24 @@ static void close_web(void *self)
 }
 
 /* --- responses --- */
+
+static bool is_header(struct slice name, const char *wanted)
+{
+    return name.size == strlen(wanted) && strncasecmp(name.data, wanted, name.size) == 0;
+}
+
+static void take_header(void *slot, struct slice name, struct slice value)
+{
+    struct slot *s = slot;
+    if (is_header(name, "content-type")) {
+        OWNED char *type = memory_copy(value.data, value.size);
+        s->is_html = strcasestr(type, "html") != NULL;
+    } else if (is_header(name, "content-encoding")) {
+        OWNED char *earlier = s->codings;
+        s->codings =
+            text_format("%s,%.*s", earlier != NULL ? earlier : "", (int)value.size, value.data);
+    }
+}
 
 /* Many servers label their JSON as text/plain. */
 static void take_body(struct answers *answers, const struct slot *s)
@@ -112,6 +136,32 @@ static void take_body(struct answers *answers, const struct slot *s)
     answers_take(answers, s->key, body, format);
 }
 
+/* A login page counts as status 403 does: only other keys tell whether the login is at fault. */
+static void take_page(struct answers *answers, const struct slot *s)
+{
+    OWNED char *reason =
+        text_format("the answer is a page of HTML%s, such as a login page; check the credentials "
+                    "and the url, or take pages with format = \"text\"",
+                    s->route.count > 0 ? " after a redirect" : "");
+    struct answer *a = answers_fail(answers, s->key, reason);
+    a->may_pass = a->is_forbidden = a->is_page = true;
+}
+
+static void take_success(struct answers *answers, struct slot *s, struct error *why)
+{
+    int rc = s->codings == NULL ? 0 : answer_body_unpack(&s->body, s->codings, why);
+    if (rc == MILL_ELIMIT) {
+        answers_fail_by_size(answers, s->key);
+    } else if (rc != 0) {
+        answers_fail(answers, s->key, why->message);
+    } else if (answers->format != ANSWER_TEXT &&
+               answer_body_is_page(buffer_slice(&s->body), s->is_html)) {
+        take_page(answers, s);
+    } else {
+        take_body(answers, s);
+    }
+}
+
 static void refuse(struct round *r, const struct error *why)
 {
     if (!r->is_refused || why->code != MILL_EDOWN) {
@@ -123,7 +173,8 @@ static void refuse(struct round *r, const struct error *why)
 static void take_failure(struct round *r, const struct slot *s, struct error *why)
 {
     int status = s->response.status;
-    if (status >= 400 && secret_is_in(r->web->server.url)) { /* the body may quote the URL */
+    /* The body may be packed, or quote the URL. */
+    if (status >= 400 && (s->codings != NULL || secret_is_in(r->web->server.url))) {
         error_set(why, why->code, "HTTP status %d", status);
     }
     http_route_explain(&s->route, why);
@@ -146,7 +197,7 @@ static void take_failure(struct round *r, const struct slot *s, struct error *wh
     }
 }
 
-static void take_response(struct round *r, const struct slot *s, int rc, struct error *why)
+static void take_response(struct round *r, struct slot *s, int rc, struct error *why)
 {
     int status = s->response.status;
     if (status == 404 || status == 410 || (rc == 0 && status == 204)) {
@@ -154,7 +205,7 @@ static void take_response(struct round *r, const struct slot *s, int rc, struct 
     } else if (rc == MILL_ELIMIT) {
         answers_fail_by_size(r->answers, s->key);
     } else if (rc == 0 && (status == 200 || status == 203)) {
-        take_body(r->answers, s);
+        take_success(r->answers, s, why);
     } else {
         if (rc == 0) {
             error_set(why, MILL_EFAILED, "HTTP status %d; an answer must have status 200", status);
@@ -179,6 +230,9 @@ static void send_request(struct round *r, struct slot *s)
 {
     struct error why;
     s->response.body = &s->body;
+    memory_free(s->codings);
+    s->codings = NULL;
+    s->is_html = false;
     uint32_t number = (uint32_t)(s - r->web->slots);
     if (http_pool_begin(r->web->pool, number, &s->request, &s->response, &why) != 0) {
         refuse(r, &why);
@@ -195,7 +249,10 @@ static void begin_key(struct round *r, struct slot *s)
         answers_fail(answers, s->key, wrong);
         return;
     }
-    s->request = (struct http_request){.location = s->url.data, .timeout_ms = r->web->timeout_ms};
+    s->request = (struct http_request){.location = s->url.data,
+                                       .timeout_ms = r->web->timeout_ms,
+                                       .on_header = take_header,
+                                       .context = s};
     s->route = (struct http_route){.url = s->url.data};
     s->is_busy = true;
     r->running++;

@@ -175,6 +175,7 @@ struct attempt {
     uint32_t failed;    /* keys that failed and are still left */
     uint32_t blamed;    /* failed keys for which the server is at fault */
     uint32_t forbidden; /* failed keys for which the login may be at fault */
+    uint32_t pages;     /* those of them that have got a page */
     bool is_of_server;  /* the server is at fault for some failure */
     bool needs_repair;  /* ...and that failure will not pass by itself */
     int64_t retry_after_ms;
@@ -231,6 +232,7 @@ static int take_answer(struct work *w, struct attempt *t, uint32_t index,
         t->failed++;
         t->blamed += answer->is_of_server;
         t->forbidden += answer->is_forbidden;
+        t->pages += answer->is_page;
         note_failure(t, answer);
         return 1;
     }
@@ -389,10 +391,13 @@ static int wait_after(struct work *w, const struct attempt *t, struct failures *
     } else {
         f->verdict = hear_witnesses(w, t);
     }
-    bool is_locked_out = f->verdict == SERVER_IS_DOWN && t->forbidden == t->failed &&
-                         t->retry_after_ms == 0 && !a->server->is_stopped;
+    bool is_of_login = f->verdict == SERVER_IS_DOWN
+                           ? t->forbidden == t->failed
+                           : f->verdict != SERVER_IS_UP && t->pages == t->failed;
+    bool is_locked_out = is_of_login && t->retry_after_ms == 0 && !a->server->is_stopped;
     if (a->options.once && (t->needs_repair || is_locked_out)) {
-        return error_set(e, MILL_EFAILED, "%s: %s", a->options.label, t->reason);
+        return error_set(e, MILL_EFAILED, "%s: %s%s", a->options.label, t->reason,
+                         t->pages > 0 ? "; if only these keys are at fault, set on_error" : "");
     }
     f->of_keys = f->verdict == SERVER_IS_DOWN ? 0 : f->of_keys + 1;
     if (f->verdict == SERVER_IS_UP) {

@@ -1,13 +1,15 @@
 """How lookup asks a web server."""
 import collections
+import gzip
 import json
 import signal
 import threading
 import time
 import urllib.parse
+import zlib
 
-from harness import WAIT_S, check, check_cost, check_equal, test, wait_until
-from web_server import serve
+from harness import WAIT_S, Place, check, check_cost, check_equal, test, wait_until
+from web_server import Request, serve
 
 ONCE = ("run", "--once", "job.lua")
 
@@ -106,6 +108,62 @@ def lookup_stops_while_a_request_hangs(place):
         wait_until(lambda: server.requests, "the key is asked")
         running.signal(signal.SIGTERM).wait().exits(0)
         end.set()
+
+
+@test
+def lookup_unpacks_answers_up_to_its_limit(place: Place) -> None:
+    text = b"Berlin " * 5000
+    packed = gzip.compress(text)
+    good = [("gzip", packed), ("X-GZIP", packed), ("deflate", zlib.compress(text)),
+            ("deflate", zlib.compress(text)[2:-4]), ("gzip, deflate", zlib.compress(packed)),
+            ("zstd", b"\x28\xb5\x2f\xfd\0\x58" + (len(text) * 8 + 1).to_bytes(3, "little") + text),
+            ("identity", text), ("UTF-8", text)]
+    bad = [("gzip", packed[:-4]), ("gzip", text), ("deflate", zlib.compress(text)[:-9]),
+           ("br", text), ("gzip", gzip.compress(text + b"!" * 10)),
+           ("deflate", zlib.compress(text * 99))]
+
+    def answer(request: Request) -> None:
+        coding, body = (good + bad)[int(key_of(request))]
+        request.answer(200, body, Content_Type="text/plain", Content_Encoding=coding)
+    with serve(answer) as server:
+        write_job(place, range(len(good + bad)), f"url = '{server.url}/{{key}}', on_error = 'nil', "
+                  f"max_answer_bytes = '{len(text) + 9}B', concurrency = 2")
+        check_equal(answers(place.run(*ONCE)), [text.decode()] * len(good) + [None] * len(bad),
+                    "the answers")
+
+
+@test(sample=0, each=["auto", "text"])
+def lookup_takes_a_page_only_as_text(place: Place, form: str) -> None:
+    pages = [("text/html", "<h1>Sign in</h1>"), ("text/html", "Please <a>sign in</a>"),
+             ("application/json", "\n<!-- a -->\n<!DOCTYPE html><p>"),
+             ("text/plain", '<?xml version="1.0"?><HTML lang="en">')]
+    data = [("text/html", "Berlin"), ("text/html", '{"a":"</b>"}'), ("text/xml", "<a>1</a>")]
+
+    def answer(request: Request) -> None:
+        kind, body = (pages + data)[int(key_of(request))]
+        request.answer(200, body, Content_Type=kind)
+    with serve(answer) as server:
+        write_job(place, range(7), f"url = '{server.url}/{{key}}', on_error = 'nil', "
+                  f"format = '{form}'")
+        check_equal(answers(place.run(*ONCE)), [body for _, body in pages + data] if form == "text"
+                    else [None] * 4 + ["Berlin", {"a": "</b>"}, "<a>1</a>"], "the answers")
+
+
+@test(sample=0, each=[1, 30])
+def lookup_loses_no_record_to_a_login_page(place: Place, count: int) -> None:
+    def ask_to_log_in(request: Request) -> None:
+        if request.path == "/login":
+            return request.answer(200, "<html>Sign in</html>", Content_Type="text/html")
+        return request.answer(303, Location="/login")
+    with serve(ask_to_log_in) as server:
+        write_job(place, range(count), f"url = '{server.url}/{{key}}', concurrency = 2")
+        place.run(*ONCE).exits(1).says("page of HTML after a redirect")
+        running = place.start("run", "job.lua")
+        running.wait_for_text("page of HTML.*the batch waits")
+        server.function = echo
+        wait_until(lambda: running.out().count(b"\n") == count, "the keys have answers")
+        check_equal(answers(running.signal(signal.SIGTERM).wait()),
+                    [{"key": str(n)} for n in range(count)], "the answers")
 
 
 @test(slow=True, last=True, each=("close", "keep-alive"))

@@ -22,5 +22,6 @@ struct answer {
     bool may_pass;          /**< another try may help */
     bool is_of_server;      /**< any other key would fail too: no connection, a wrong login */
     bool is_forbidden;      /**< either the key or the login; only other keys can tell */
+    bool is_page;           /**< ...and it has got a page for people, so the login is more likely */
     int64_t retry_after_ms; /**< the pause that the server asks for, or 0 */
 };

@@ -27,7 +27,7 @@ return {
                type = "choice", default = "auto", "auto", "json", "text", fixed = DROPS_CACHE,
                help = 'With `"auto"`, a body is JSON if its Content-Type says so, if it is a valid '
                   .. "object or list, or if it is valid JSON and has no Content-Type. Text loses "
-                  .. "its last line end.",
+                  .. "its last line end. Only `\"text\"` takes a page of HTML.",
             },
          },
       },
