@@ -1,6 +1,7 @@
-/* Goal: any bytes are safe as a form, a signature, a location or a batch of requests, and a form in
- * UTF-8 gives JSON. The first line of the input is the Content-Type. */
+/* Goal: any bytes are safe as a form, a signature, a location, a packed answer or a batch of
+ * requests, and a form in UTF-8 gives JSON. The first line of the input is the header for it. */
 #include "base/check.h"
+#include "connectors/http/answer_body.h"
 #include "connectors/sockets/form.h"
 #include "connectors/sockets/signature.h"
 #include "fuzz/fuzz.h"
@@ -38,9 +39,26 @@ static void read_batch(struct slice batch)
 
 static void read_signature(const char *text, struct slice body)
 {
-    struct mill_hmac *key = NULL;
-    check(signature_open(&key, "secret", NULL) == 0 && !signature_matches(key, text, body));
-    mill_hmac_destroy(key);
+    for (enum signature_scheme scheme = 0; scheme < SIGNATURE_SCHEME_COUNT; scheme++) {
+        struct signature_rule rule = {scheme, INT64_MAX, NULL};
+        check(signature_open(&rule, "secret", NULL) == 0);
+        check(signature_check(&rule, &(struct signed_request){text, "1", text, body}, 0) != NULL);
+        check(signature_check(&rule, &(struct signed_request){"", text, NULL, body}, 0) != NULL);
+        signature_close(&rule);
+        (void)signature_open(&rule, text, NULL);
+        signature_close(&rule);
+    }
+}
+
+static void read_answer(const char *coding, struct slice body)
+{
+    OWNED_BUFFER bytes = {.max = 64 * KIB};
+    struct error e;
+    if (buffer_append(&bytes, body.data, body.size) == 0) {
+        (void)answer_body_unpack(&bytes, coding, &e);
+        check(bytes.size <= 64 * KIB);
+    }
+    (void)answer_body_is_page(body, body.size % 2 == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -54,6 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     read_form(type, body);
     read_batch(body);
     read_signature(type, body);
+    read_answer(type, body);
     check(http_redirect_judge("https://a.test/", type) != HTTP_REDIRECT_SAME_ORIGIN ||
           strcasestr(type, "a.test") != NULL);
     return 0;

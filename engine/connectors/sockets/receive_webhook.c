@@ -7,13 +7,16 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/clock.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "connectors/sockets/form.h"
 #include "connectors/sockets/receive_listen.h"
 #include "connectors/sockets/signature.h"
 #include "connectors/sockets/webhook_request.h"
+#include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_lines.h"
+#include "pipeline/data/json/json_read.h"
 #include "pipeline/data/url_text.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/coding/encoding_check.h"
@@ -31,7 +34,7 @@ struct receive_webhook {
     struct tls_server *tls; /* NULL: plain text */
     struct acks acks;
     struct webhook_credentials credentials;
-    struct mill_hmac *key; /* of signatures; NULL: signatures are not checked */
+    struct signature_rule signature; /* without a key, signatures are not checked */
     uint64_t requests;
 };
 
@@ -78,21 +81,43 @@ static bool is_gzip(const struct http_call *call)
            (strcasecmp(encoding, "gzip") == 0 || strcasecmp(encoding, "x-gzip") == 0);
 }
 
+struct advising {
+    const struct signature_rule *rule;
+    const char *advice;
+};
+
+static void find_advice(void *context, const char *name, const char *value)
+{
+    struct advising *a = context;
+    if (a->advice == NULL && strcasestr(name, "signature") != NULL) {
+        a->advice = signature_advise(a->rule, value);
+    }
+}
+
+static void refuse_as_unsigned(struct receive_webhook *w, struct http_call *call)
+{
+    struct advising a = {&w->signature, NULL};
+    http_each_header(call, find_advice, &a);
+    OWNED char *why = text_format(
+        "the request has no signature in the header %s%s%s", w->credentials.signature_header,
+        a.advice != NULL ? "; in another header, " : "", a.advice != NULL ? a.advice : "");
+    refuse(w, call, 401, why);
+}
+
 static void admit(void *context, struct http_call *call)
 {
     struct receive_webhook *w = context;
     const char *encoding = http_header(call, "Content-Encoding");
     const char *length = http_header(call, "Content-Length");
     const char *token = w->credentials.token;
+    bool needs_signature = w->signature.key != NULL;
     if (token != NULL && !has_token(call, token)) {
         http_answer_header(call, "WWW-Authenticate", "Bearer");
         refuse(w, call, 401,
                "send the token as \"Authorization: Bearer TOKEN\", or as ?token=TOKEN");
-    } else if (w->key != NULL && http_header(call, w->credentials.signature_header) == NULL) {
-        OWNED char *why = text_format("the request has no signature in the header %s",
-                                      w->credentials.signature_header);
-        refuse(w, call, 401, why);
-    } else if (token == NULL && w->key == NULL && http_header(call, "Origin") != NULL) {
+    } else if (needs_signature && http_header(call, w->credentials.signature_header) == NULL) {
+        refuse_as_unsigned(w, call);
+    } else if (token == NULL && !needs_signature && http_header(call, "Origin") != NULL) {
         /* Any web page can make a browser post to loopback. */
         refuse(w, call, 403, "web pages may post only to a source that has a token");
     } else if (strcmp(http_path(call), settings_text(&w->base.settings, "route")) != 0) {
@@ -125,19 +150,47 @@ static void refuse_as_no_json(struct receive_webhook *w, struct slice body)
     }
 }
 
-/* The steps from a body to its lines. Each step returns false if it has refused the call. A step
+/* The value of the header that a setting names; or NULL. */
+static const char *header_of(const struct receive_webhook *w, const struct http_call *call,
+                             const char *setting)
+{
+    const char *name = settings_text(&w->base.settings, setting);
+    return name == NULL ? NULL : http_header(call, name);
+}
+
+/* The steps from a body to its lines. Each step returns false if it has answered the call. A step
  * that changes the body puts the new body into a buffer. */
 
 static bool check_signature(struct receive_webhook *w, struct http_call *call, struct slice body)
 {
-    if (w->key == NULL ||
-        signature_matches(w->key, http_header(call, w->credentials.signature_header), body)) {
+    if (w->signature.key == NULL) {
         return true;
     }
-    refuse(
-        w, call, 401,
-        "the signature is not the HMAC-SHA-256 of the body; sender and job need the same secret");
-    return false;
+    const struct signed_request request = {header_of(w, call, "signature_header"),
+                                           header_of(w, call, "signature_time_header"),
+                                           header_of(w, call, "signature_id_header"), body};
+    const char *why = signature_check(&w->signature, &request, clock_now_ms(&clock_machine));
+    if (why != NULL) {
+        refuse(w, call, 401, why);
+    }
+    return why == NULL;
+}
+
+/* Slack sends no events to a URL until that has repeated a challenge. */
+static bool pass_challenge(const struct receive_webhook *w, struct http_call *call,
+                           struct slice body)
+{
+    size_t at = 0;
+    if (w->signature.scheme != SIGNATURE_SLACK || body.size == 0 || json_check(body, &at) != NULL ||
+        !slice_is(json_member_text(json_trim(body), "type"), "\"url_verification\"")) {
+        return true;
+    }
+    OWNED_BUFFER scratch = {.max = body.size};
+    struct mill_cell challenge = json_member(json_trim(body), "challenge", &scratch);
+    if (challenge.kind == MILL_STRING) {
+        http_answer(call, 200, "text/plain", (struct slice){challenge.ptr, challenge.len});
+    }
+    return challenge.kind != MILL_STRING;
 }
 
 static bool unpack(struct receive_webhook *w, struct http_call *call, struct slice *body,
@@ -235,7 +288,8 @@ static bool read_body(struct receive_webhook *w, struct http_call *call, struct 
     OWNED_BUFFER converted = {.max = LIMIT_REQUEST_BYTES_MAX};
     struct slice body = http_body(call);
     return check_signature(w, call, body) && unpack(w, call, &body, &unpacked) &&
-           convert(w, call, &body, &converted) && split(w, call, body, lines);
+           pass_challenge(w, call, body) && convert(w, call, &body, &converted) &&
+           split(w, call, body, lines);
 }
 
 static void serve(void *context, struct http_call *call)
@@ -261,6 +315,12 @@ static void give_ack(const struct ack *ack)
     http_answer_line(ack->peer, 200, "ok");
 }
 
+/* Slack shows the body of an answer to the person who gave a command. */
+static void give_empty_ack(const struct ack *ack)
+{
+    http_answer(ack->peer, 200, "text/plain", (struct slice){"", 0});
+}
+
 static void refuse_tls(void *context)
 {
     receiver_refused(context, STREAM_NO_TLS);
@@ -273,7 +333,12 @@ static int open_credentials(struct receive_webhook *w, struct error *e)
     c->signature_header = settings_text(settings, "signature_header");
     int rc = secret_resolve(settings_text(settings, "token"), &c->token, e);
     rc = rc != 0 ? rc : secret_resolve(settings_text(settings, "signature_secret"), &c->secret, e);
-    return rc != 0 || c->secret == NULL ? rc : signature_open(&w->key, c->secret, e);
+    if (rc != 0 || c->secret == NULL) {
+        return rc;
+    }
+    w->signature.scheme = signature_scheme_named(settings_text(settings, "signature_scheme"));
+    w->signature.age_ms_max = (int64_t)settings_count_or_zero(settings, "signature_max_age_ms");
+    return signature_open(&w->signature, c->secret, e);
 }
 
 static int start(struct receiver *base, struct error *e)
@@ -294,7 +359,8 @@ static int start(struct receiver *base, struct error *e)
         .context = w,
     };
     rc = rc != 0 ? rc : http_listen(&w->listener, &options, e);
-    rc = rc != 0 ? rc : acks_start(&w->acks, base, give_ack, e);
+    bool is_slack = w->signature.scheme == SIGNATURE_SLACK;
+    rc = rc != 0 ? rc : acks_start(&w->acks, base, is_slack ? give_empty_ack : give_ack, e);
     if (rc == 0) {
         listen_say_where(base, http_listener_port(w->listener),
                          settings_text(&base->settings, "route"));
@@ -325,9 +391,7 @@ static void deinit(struct receiver *base)
     http_listener_destroy(of(base)->listener);
     memory_free(of(base)->credentials.token);
     memory_free(of(base)->credentials.secret);
-    if (of(base)->key != NULL) {
-        mill_hmac_destroy(of(base)->key);
-    }
+    signature_close(&of(base)->signature);
 }
 
 const struct receiver_ops receiver_webhook = {

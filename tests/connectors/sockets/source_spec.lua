@@ -89,7 +89,8 @@ describe("webhooks and syslog", function()
       assert.is_nil(node.options.signature)
       for _, wrong in ipairs {
          '"sesame"', '{ "sesame" }', '{ secret = "" }', '{ secret = "sesame", header = "a b" }',
-         '{ secret = "sesame", key = "sesame" }',
+         '{ secret = "sesame", key = "sesame" }', '{ secret = "sesame", max_age = "1m" }',
+         '{ secret = "sesame", scheme = "other" }',
       } do
          local why = refusal(('job:listen("http://[::1]:1", { signature = %s })'):format(wrong))
          assert.matches("signature", why)

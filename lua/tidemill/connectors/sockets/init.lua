@@ -69,8 +69,17 @@ return {
                      .. 'secret = mill.secret("NAME") }`.',
                   fields = {
                      header = {
-                        type = "string", default = "X-Hub-Signature-256",
+                        type = "string", otherwise = "that of the scheme",
                         help = "The header that has the signature.",
+                     },
+                     max_age = {
+                        type = "duration", otherwise = '`"5m"`',
+                        help = "With a scheme that signs a time: how far that may be from the "
+                           .. "clock.",
+                     },
+                     scheme = {
+                        type = "choice", default = "plain", "plain", "stripe", "slack", "standard",
+                        help = "What is signed, and how the header is written.",
                      },
                      secret = { type = "secret", required = true, help = "The key of the HMAC." },
                   },

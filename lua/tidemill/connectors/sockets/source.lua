@@ -41,6 +41,34 @@ local SYSLOG_OPTIONS = rooms.group "listener"
 SYSLOG_OPTIONS.zone = STREAM_OPTIONS.zone
 
 local SIGNATURE = WEBHOOK_OPTIONS.signature.fields
+local SIGNATURE_MAX_AGE_MS = 5 * 60 * 1000
+
+--- The header of each scheme's signature. The names of its other headers have these words in place
+--- of "signature".
+local SCHEMES = {
+   plain = { header = "X-Hub-Signature-256" },
+   stripe = { header = "Stripe-Signature" },
+   slack = { header = "X-Slack-Signature", time = "request-timestamp" },
+   standard = { header = "webhook-signature", time = "timestamp", id = "id" },
+}
+
+---@param signature table the checked option
+---@param settings table
+local function take_scheme(signature, settings)
+   local scheme = SCHEMES[signature.scheme]
+   local header = signature.header or scheme.header
+   local stem = header:lower():match("^(.*)signature$") or scheme.header:lower():match("^(.*)sig")
+   if not header:find("^[%w_.-]+$") then
+      options.fail('listen: the header of a signature must be a name, such as "%s"', scheme.header)
+   elseif signature.max_age and signature.scheme == "plain" then
+      options.fail("listen: a plain signature has no time, so max_age needs a scheme, such as "
+         .. 'scheme = "stripe"')
+   end
+   settings.signature_scheme, settings.signature_header = signature.scheme, header
+   settings.signature_time_header = scheme.time and stem .. scheme.time
+   settings.signature_id_header = scheme.id and stem .. scheme.id
+   settings.signature_max_age_ms = signature.max_age or SIGNATURE_MAX_AGE_MS
+end
 
 --- Move the option `signature` to the settings. No message shows what may be its secret.
 local function take_signature(checked, settings)
@@ -50,14 +78,10 @@ local function take_signature(checked, settings)
    local secret = type(given) == "table" and options.check_value(SIGNATURE.secret, given.secret)
    if not secret or secret == "" or secret:find("%z") then
       options.fail('listen: write signature = { header = "%s", secret = mill.secret("NAME") }',
-         SIGNATURE.header.default)
+         SCHEMES.plain.header)
    end
-   local header = options.check("listen: signature", SIGNATURE, given).header
-   if not header:find("^[%w_.-]+$") then
-      options.fail('listen: the header of a signature must be a name, such as "%s"',
-         SIGNATURE.header.default)
-   end
-   settings.signature_header, settings.signature_secret = header, secret
+   take_scheme(options.check("listen: signature", SIGNATURE, given), settings)
+   settings.signature_secret = secret
 end
 
 --- The protocols of listen, by the scheme of the URL.
