@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/url_text.h"
