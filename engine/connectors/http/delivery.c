@@ -1,10 +1,13 @@
 #include "connectors/http/delivery.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "connectors/http/bulk_answer.h"
 #include "connectors/http/request.h"
 #include "pipeline/output/kept_rows.h"
@@ -12,6 +15,11 @@
 #define PROBES_MAX 8
 /* When all rows fail, later batches get this long to bring a row that the server takes. */
 #define STUCK_US INT64_C(3000000)
+/* A row that is proven to cause status 500 gets some more tries, in case the server fails at
+ * random.
+ */
+#define LAST_TRIES    4
+#define LAST_TRIES_US 200000
 
 /* One call of delivery_send. */
 struct attempt {
@@ -174,11 +182,79 @@ static enum halving_outcome note_refusal(struct delivery *d, const struct error 
     return server_works ? HALVING_REFUSED : HALVING_FAILED;
 }
 
+/* --- status 500 --- */
+
+static struct row_span span_of(const struct attempt *a, uint64_t first)
+{
+    return (struct row_span){a->d->epoch, first, a->request.end};
+}
+
+/* Call this after status 500. Manifests of releases without skip_after wait for ever. */
+static bool is_overdue(struct attempt *a, uint64_t first, struct error *e)
+{
+    const struct graph_output *g = a->remote->base.graph;
+    int64_t wait_ms = (int64_t)settings_count_or_zero(&g->settings, "skip_after_ms");
+    int64_t failing_us =
+        crashes_note_request(&a->d->crashes, span_of(a, first), clock_elapsed_us());
+    bool is_over = wait_ms > 0 && failing_us / 1000 >= wait_ms;
+    if (is_over && !a->skips) {
+        OWNED char *topic = text_format("%s: status 500", g->label);
+        log_warn_once(topic,
+                      "%s: the server keeps answering a request with status 500; if a row is at "
+                      "fault, skip_refused = true sets it aside",
+                      g->label);
+    } else if (!is_over && a->skips && wait_ms > 0) {
+        error_prefix(e, "a row that causes this status is set aside after %g s (skip_after): ",
+                     (double)wait_ms / 1000);
+    }
+    return is_over && a->skips;
+}
+
+static bool is_proven_to_crash(const struct attempt *a, uint64_t first)
+{
+    bool is_last = first + 1 == a->publication->manifest->row_count;
+    return a->request.end == first + 1 &&
+           crashes_is_proven(&a->d->crashes, span_of(a, first), is_last);
+}
+
+/* What the halving knows of the server is too old to blame a row, so it must probe again. */
+static enum halving_outcome note_crash(struct attempt *a, uint64_t first, const struct error *e)
+{
+    struct delivery *d = a->d;
+    d->refusal = *e;
+    if (is_proven_to_crash(a, first)) {
+        return HALVING_REFUSED;
+    }
+    if (a->request.end == first + 1) {
+        crashes_note_row(&d->crashes, span_of(a, first));
+        d->halving.has_success = false;
+        d->halving.proven_end = 0;
+    }
+    return HALVING_FAILED;
+}
+
+/* @param is_crash  out: the request has got status 500 for too long */
+static int post_patiently(struct attempt *a, uint64_t first, uint64_t count, bool *is_crash,
+                          struct error *e)
+{
+    for (uint32_t tries = 1;; tries++) {
+        int rc = post_rows(a, first, count, e);
+        *is_crash = rc == MILL_EDOWN && a->poster->has_crashed && is_overdue(a, first, e);
+        if (!*is_crash || tries == LAST_TRIES || !is_proven_to_crash(a, first)) {
+            return rc;
+        }
+        usleep(LAST_TRIES_US);
+    }
+}
+
+/* --- the steps of the halving --- */
+
 static int send_range(struct attempt *a, struct halving_step step, struct error *e)
 {
     struct delivery *d = a->d;
     uint64_t first = d->base + step.first;
-    int rc = post_rows(a, first, step.count, e);
+    bool is_crash = false;
+    int rc = post_patiently(a, first, step.count, &is_crash, e);
     size_t count = a->request.body.row_count;
     enum halving_outcome outcome = count > 0 ? HALVING_TAKEN : HALVING_IGNORED;
     if (rc == 0 && count > 0 && a->is_bulk) {
@@ -188,7 +264,13 @@ static int send_range(struct attempt *a, struct halving_step step, struct error 
     } else if (rc == 0 && count > 0) {
         note_taken(a, count);
     }
-    if (is_refusal(a, rc) && a->skips) {
+    if (rc == 0 && outcome == HALVING_TAKEN) {
+        crashes_note_taken(&d->crashes, span_of(a, first));
+    }
+    if (is_crash) {
+        outcome = note_crash(a, first, e);
+        rc = 0;
+    } else if (is_refusal(a, rc) && a->skips) {
         outcome = note_refusal(d, e);
         rc = 0;
     }
@@ -215,9 +297,15 @@ static int probe(struct attempt *a, const struct publication *p, uint64_t row, s
         rc = read_items(a, &item, 1, e);
         rc = rc == 0 ? bulk_answer_judge(&item, 1, e) : rc;
     }
+    struct row_span span = {p->manifest->epoch, row, row + 1};
+    if (rc == MILL_EDOWN && a->poster->has_crashed) {
+        crashes_note_row(&a->d->crashes, span);
+        return 0;
+    }
     if (rc != 0) {
         return is_refusal(a, rc) ? 0 : rc;
     }
+    crashes_note_taken(&a->d->crashes, span);
     note_taken(a, a->is_bulk ? 0 : 1);
     return 1;
 }
@@ -231,10 +319,46 @@ static int probe_row(struct attempt *a, struct halving_step step, struct error *
         halving_note(&d->halving, step, rc == 1 ? HALVING_TAKEN : HALVING_FAILED);
         d->halving.witness = a->is_bulk ? 0 : d->halving.witness;
     }
+    if (rc == 1 && !a->is_bulk) { /* the halving remembers only its latest witness */
+        row_set_add(d->settled, row);
+    }
     return rc < 0 ? rc : 0;
 }
 
 /* --- when all rows fail --- */
+
+/* A row that was delivered ahead is not sent again. @return as probe */
+static int probe_later_row(struct attempt *a, const struct publication *p, uint64_t row,
+                           struct error *e)
+{
+    struct delivery *d = a->d;
+    uint64_t epoch = p->manifest->epoch;
+    for (uint32_t i = 0; i < d->ahead_count; i++) {
+        if (d->ahead[i].epoch == epoch && d->ahead[i].first == row) {
+            return 0;
+        }
+    }
+    int rc = probe(a, p, row, e);
+    d->witness_epoch = rc == 1 ? epoch : 0;
+    if (rc == 1 && !a->is_bulk) {
+        d->ahead = memory_room(d->ahead, d->ahead_count, &d->ahead_capacity, sizeof *d->ahead);
+        d->ahead[d->ahead_count++] = (struct row_span){epoch, row, row + 1};
+    }
+    return rc;
+}
+
+/* The next batch may begin with rows that cause status 500 too, and no other batch may follow it.
+ * @return as probe */
+static int probe_later_batch(struct attempt *a, const struct publication *p, struct error *e)
+{
+    bool is_next = p == a->publication->next;
+    uint64_t count = is_next && a->d->refusal.code == MILL_EDOWN ? PROBES_MAX : 1;
+    int rc = 0;
+    for (uint64_t row = 0; row < count && row < p->manifest->row_count && rc == 0; row++) {
+        rc = probe_later_row(a, p, row, e);
+    }
+    return rc;
+}
 
 /* Probes the first row of several later batches: the next batch, batches at doubling distances, the
  * last batch, and one more in rotation. @return as probe */
@@ -249,8 +373,7 @@ static int probe_later_batches(struct attempt *a, struct error *e)
     int rc = 0;
     for (const struct publication *p = a->publication->next; p != NULL && rc == 0; p = p->next) {
         if ((distance & (distance - 1)) == 0 || distance == count || distance == in_turn) {
-            rc = probe(a, p, 0, e);
-            a->d->witness_epoch = rc == 1 ? p->manifest->epoch : 0;
+            rc = probe_later_batch(a, p, e);
         }
         distance++;
     }
@@ -286,6 +409,12 @@ static int get_unstuck(struct attempt *a, struct error *e)
         return rc < 0 ? rc : 0;
     }
     a->remote->wants_later_rows = true;
+    crashes_note_stuck(&d->crashes);
+    if (d->refusal.code == MILL_EDOWN) {
+        return error_set(e, MILL_EDOWN,
+                         "the server takes no other row either, so none is set aside: %s",
+                         d->refusal.message);
+    }
     d->stuck_since_us = d->stuck_since_us == 0 ? clock_elapsed_us() : d->stuck_since_us;
     if (clock_elapsed_us() - d->stuck_since_us < STUCK_US) {
         return error_set(e, MILL_EDOWN, "the server refuses each row that was tried: %s",
@@ -304,6 +433,19 @@ static int get_unstuck(struct attempt *a, struct error *e)
 
 /* --- a manifest --- */
 
+static void settle_rows_ahead(struct delivery *d)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < d->ahead_count; i++) {
+        if (d->ahead[i].epoch == d->epoch) {
+            row_set_add(d->settled, d->ahead[i].first);
+        } else if (d->ahead[i].epoch > d->epoch) {
+            d->ahead[kept++] = d->ahead[i];
+        }
+    }
+    d->ahead_count = kept;
+}
+
 static void begin(struct attempt *a)
 {
     struct delivery *d = a->d;
@@ -313,9 +455,7 @@ static void begin(struct attempt *a)
     d->epoch = m->epoch;
     d->has_taken = d->is_guessing = false;
     d->stuck_since_us = 0;
-    if (d->witness_epoch == m->epoch && !a->is_bulk) {
-        row_set_add(d->settled, 0);
-    }
+    settle_rows_ahead(d);
     d->halving = (struct halving){
         .rows_max = settings_count(&a->remote->base.graph->settings, "rows_max"),
         .probes_max = PROBES_MAX,
@@ -400,4 +540,5 @@ int delivery_send(struct delivery *d, struct poster *poster, const struct public
 void delivery_deinit(struct delivery *d)
 {
     memory_free(d->settled);
+    memory_free(d->ahead);
 }

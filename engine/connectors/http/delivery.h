@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include "connectors/http/crashes.h"
 #include "connectors/http/poster.h"
 #include "pipeline/output/halving.h"
 
@@ -19,12 +20,16 @@ struct delivery {
     uint64_t base;    /* the row that is 0 for the halving */
     struct halving halving;
     int64_t stuck_since_us; /* 0: the last request was taken */
-    uint64_t witness_epoch; /* a later epoch whose first row the server took, or 0 */
+    uint64_t witness_epoch; /* a later epoch of which the server took a row, or 0 */
     uint64_t rounds;        /* of looking for such a row */
     bool has_taken;         /* the server has taken a row of this epoch */
     bool is_guessing;       /* rows of this epoch are skipped without proof that the server works */
     bool has_guessed;       /* rows were so skipped, and no row was taken since */
     struct error refusal;   /* the last refusal that was not of a probe */
+    struct crashes crashes;
+    struct row_span *ahead; /* single rows of later epochs that probes have delivered */
+    uint32_t ahead_count;
+    uint32_t ahead_capacity;
 };
 
 /** @return as remote_ops.send */

@@ -8,6 +8,7 @@
  *     rows_max, bytes_max   a request ends before the row that would pass either limit
  *     timeout_ms            of a request
  *     skip_refused          keep rows that the server calls wrong (output/kept_rows.h), and go on
+ *     skip_after_ms         ...and rows that have got status 500 for so long (crashes.h)
  *
  * META "h" target holds a u64: how many rows the output has numbered (manifest.first_row).
  */

@@ -100,7 +100,7 @@ static int judge(int rc, const struct http_response *response, bool is_at_work, 
 int poster_send(struct poster *p, struct body *body, bool is_old, struct buffer *answer,
                 struct error *e)
 {
-    p->was_too_large = p->was_denied = false;
+    p->was_too_large = p->was_denied = p->has_crashed = false;
     if (remote_is_stopped(p->remote)) {
         return error_set(e, MILL_ESTOPPED, "stopped");
     }
@@ -127,6 +127,7 @@ int poster_send(struct poster *p, struct body *body, bool is_old, struct buffer 
     note_size(p, bytes.size, response.status);
     rc = judge(rc, &response, may_be_at_work(p, key, is_old), e);
     p->was_denied = rc == MILL_EFAILED && is_denial(&response);
+    p->has_crashed = response.status == 500 && response.retry_after_ms == 0 && rc == MILL_EDOWN;
     if (rc != 0 && rc != MILL_EREJECTED && response.retry_after_ms > 0) {
         begin_pause(p, response.retry_after_ms, e);
     }

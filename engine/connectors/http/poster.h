@@ -17,6 +17,7 @@ struct poster {
     size_t too_large;   /**< the smallest body that got 413; 0: none did */
     bool was_too_large; /**< the last body got 413 */
     bool was_denied;    /**< the last status may be due to a row, the url or the rights */
+    bool has_crashed;   /**< the last status was 500, which may be due to a row or an outage */
 
     struct arena arena; /* of the client */
     struct http_client *client;

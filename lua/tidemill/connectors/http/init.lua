@@ -63,6 +63,11 @@ local TO_HTTP = {
          help = "[Set rows aside](connectors/http.md#rows-that-a-web-server-refuses) that the "
             .. "server calls wrong, and send the others.",
       },
+      skip_after = {
+         type = "duration", default = "20s",
+         help = "With `skip_refused`: how long a row must get [status 500]"
+            .. "(connectors/http.md#status-500) before it may be set aside.",
+      },
       labels = {
          type = "any", otherwise = "the job's name as `job`",
          shape = "table<string, tidemill.Value>|fun(row: tidemill.Value, ...: tidemill.Value): "

@@ -29,6 +29,8 @@ local function check(given)
    end
    if checked.max_bytes_per_request > BYTES_MAX then
       options.fail("to_http: max_bytes_per_request must be at most 64MiB")
+   elseif given.skip_after and not checked.skip_refused then
+      options.fail("to_http: skip_after needs skip_refused = true")
    elseif checked.id and not options.is_name(checked.id) then
       options.fail("to_http: id = %q is not allowed; it must be %s", checked.id, options.NAME_RULE)
    end
@@ -49,7 +51,7 @@ local function make_settings(checked)
    settings.rows_max = format == "single" and 1 or checked.max_rows_per_request
    settings.bytes_max = checked.max_bytes_per_request
    settings.timeout_ms, settings.skip_refused = checked.timeout, checked.skip_refused
-   settings.resolve_ms = checked.resolve_after
+   settings.skip_after_ms, settings.resolve_ms = checked.skip_after, checked.resolve_after
    return settings
 end
 
