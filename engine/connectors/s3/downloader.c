@@ -47,6 +47,7 @@ struct downloader {
     struct download_lane lanes[LANES];
     uint32_t started;     /* of the lanes */
     uint64_t ahead_bytes; /* asked for, and not taken */
+    char *witness;        /* changes only while no lane fetches */
     atomic_bool must_stop;
 
     pthread_mutex_t lock; /* for the fields below */
@@ -206,6 +207,21 @@ static bool is_refusal(int code)
     return code == MILL_EFAILED || code == MILL_EINVAL;
 }
 
+/* After a refusal, find out what else is refused. @return 0: the bucket can be listed */
+static int probe_others(struct download_lane *l, struct object_copy *copy, struct error *e)
+{
+    const char *witness = l->owner->witness;
+    int rc = object_list_probe(l->client, e);
+    if (rc != 0 || witness == NULL) {
+        return rc;
+    }
+    struct s3_object object = {0};
+    struct error why;
+    rc = s3_head(l->client, witness, &object, &why);
+    copy->is_refused_alone = rc == 0 || object.lacks_ranges;
+    return rc == MILL_EDOWN ? error_set(e, rc, "%s", why.message) : 0;
+}
+
 /* An object that is refused while the bucket can be listed must not stop the other objects.
  * @return false: the thread must stop */
 static bool fetch(struct download_lane *l, struct download *wanted)
@@ -222,7 +238,7 @@ static bool fetch(struct download_lane *l, struct download *wanted)
         if (wanted->copy.fetched > before) {
             note_progress(l);
         }
-        is_listable = is_refusal(rc) && object_list_probe(l->client, &e) == 0;
+        is_listable = is_refusal(rc) && probe_others(l, &wanted->copy, &e) == 0;
         if (!is_listable && !wait_after(l, &e)) {
             return false;
         }
@@ -309,6 +325,14 @@ bool downloader_take_list(struct downloader *d, struct file_list *list, int64_t 
     *list = d->list;
     *at_us = d->listed_us;
     return true;
+}
+
+void downloader_set_witness(struct downloader *d, const char *key)
+{
+    LOCKED(&d->lock);
+    check(d->taken == d->asked);
+    memory_free(d->witness);
+    d->witness = key == NULL ? NULL : memory_text(key);
 }
 
 bool downloader_has_room(const struct downloader *d)
@@ -440,5 +464,6 @@ void downloader_close(struct downloader *d)
     pthread_mutex_destroy(&d->lock);
     memory_free(d->label);
     memory_free(d->pattern);
+    memory_free(d->witness);
     memory_free(d);
 }

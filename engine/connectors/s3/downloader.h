@@ -31,12 +31,15 @@ bool downloader_ask_list(struct downloader *d);
  *  @return false if no listing is complete yet */
 bool downloader_take_list(struct downloader *d, struct file_list *list, int64_t *at_us);
 
+/** Name an object that was read, to try when another is refused. No copy may be asked for just now.
+ *  @param key  is copied; NULL: there is none */
+void downloader_set_witness(struct downloader *d, const char *key);
 /** Whether another copy may be asked for. */
 bool downloader_has_room(const struct downloader *d);
 /** @param copy  taken */
 void downloader_ask_copy(struct downloader *d, struct object_copy copy);
 /** The oldest copy that was asked for. @param copy  out. @owns the caller
- *  @param why  out: code 0; MILL_ENOENT: the object is gone; else the server refuses only this
+ *  @param why  out: code 0; MILL_ENOENT: the object is gone; else the server refuses this
  * object
  *  @return false if that copy is not complete yet */
 bool downloader_take_copy(struct downloader *d, struct object_copy *copy, struct error *why);

@@ -13,6 +13,9 @@
 #define LISTINGS_PER_RETRY  12 /* at least */
 #define RETRIES_PER_LISTING 10 /* on average, at most */
 
+#define REFUSED_ALONE_MAX                                                                          \
+    2 /* more new objects in a row mean that the right to new ones is missing */
+
 void known_objects_deinit(struct known_objects *k)
 {
     file_watch_deinit(&k->watch);
@@ -158,6 +161,26 @@ struct object_copy known_objects_want(const struct known_objects *k, const struc
     };
 }
 
+static void count_refusal(struct known_objects *k, const struct known_file *f,
+                          const struct object_copy *copy, const struct error *why)
+{
+    file_numbers_add(&k->refused, f->serial);
+    k->counts.refused++;
+    k->counts.newly_refused += !f->was_warned && (k->witness == NULL || f > k->witness);
+    k->counts.is_alone = copy->is_refused_alone;
+    k->refusal = *why;
+}
+
+/* Call this after the last fetch of a listing. */
+static void judge_refusals(struct known_objects *k)
+{
+    if (k->counts.fetched == 0 && k->counts.refused > 0) {
+        k->refused_in_a_row += k->counts.newly_refused;
+        k->is_locked_out |=
+            k->watch.once || !k->counts.is_alone || k->refused_in_a_row > REFUSED_ALONE_MAX;
+    }
+}
+
 void known_objects_fetched(struct known_objects *k, struct known_file *f,
                            const struct object_copy *copy, const struct error *why)
 {
@@ -165,10 +188,13 @@ void known_objects_fetched(struct known_objects *k, struct known_file *f,
     if (why->code == MILL_ENOENT && !f->was_warned) {
         say_gone(w, f);
     } else if (why->code != 0) {
-        file_numbers_add(&k->refused, f->serial);
+        count_refusal(k, f, copy, why);
     }
+    k->counts.fetched += why->code == 0;
     if (why->code != 0) {
         file_watch_block(w, f, why);
+    } else if (k->is_locked_out) {
+        f->is_blocked = true;
     } else {
         struct known_file *old = predecessor_of(k, f);
         if (old != NULL) {
@@ -181,6 +207,9 @@ void known_objects_fetched(struct known_objects *k, struct known_file *f,
         file_registry_touch(&w->registry, f);
     }
     file_backlog_update(&w->registry.backlog, f);
+    if (w->registry.backlog.bytes == 0) {
+        judge_refusals(k);
+    }
 }
 
 /* --- listings --- */
@@ -238,6 +267,38 @@ static void block_refused(struct known_objects *k)
     }
 }
 
+static bool lists_refused(struct known_objects *k)
+{
+    for (uint32_t i = 0; i < k->refused.count; i++) {
+        const struct known_file *f = file_registry_find(&k->watch.registry, k->refused.items[i]);
+        if (f != NULL && f->is_listed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Ends a lockout if an object was fetched, or if the refused objects are gone. */
+static void begin_counts(struct known_objects *k)
+{
+    if (k->is_locked_out && (k->counts.fetched > 0 || !lists_refused(k))) {
+        k->is_locked_out = false;
+        k->listings = k->refused.count = k->refused_in_a_row = 0;
+    }
+    k->refused_in_a_row = k->counts.fetched > 0 ? 0 : k->refused_in_a_row;
+    k->counts = (struct fetch_counts){0};
+}
+
+static const struct known_file *find_witness(const struct file_registry *r)
+{
+    for (uint32_t i = r->count; i > 0; i--) {
+        if (r->files[i - 1].is_listed && known_file_read(&r->files[i - 1]) > 0) {
+            return &r->files[i - 1];
+        }
+    }
+    return NULL;
+}
+
 int known_objects_list(struct known_objects *k, const struct file_list *list,
                        const struct file_moment *when, struct error *e)
 {
@@ -249,6 +310,7 @@ int known_objects_list(struct known_objects *k, const struct file_list *list,
     }
     file_registry_match(r, list, when);
     keep_predecessors(k);
+    begin_counts(k);
     block_refused(k);
     for (uint32_t i = 0; i < r->count; i++) {
         compare_with_listing(w, &r->files[i]);
@@ -266,8 +328,10 @@ int known_objects_list(struct known_objects *k, const struct file_list *list,
     texts_clear(&k->skipped);
     file_backlog_fill(&r->backlog, r->files, r->count);
     k->gone_count = 0;
+    k->witness = NULL;
     if (r->backlog.bytes > 0) {
         find_gone(k);
+        k->witness = find_witness(r);
     }
     w->was_listed = true;
     return rc;

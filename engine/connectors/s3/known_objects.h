@@ -5,6 +5,11 @@
  * *predecessor*. If it begins with all bytes of that one, as a log does that is uploaded again, it
  * is read on from where that one stands. The same commit retires the predecessor.
  *
+ * The source is *locked out* when all objects that a listing gave it to fetch were refused, and the
+ * fault is not theirs alone: the *witness*, which is the newest object that was read, is refused
+ * too or missing, or several objects after it were refused. When an object can be fetched again, it
+ * waits for the next listing, which tries the refused ones first, so that they are not late.
+ *
  * No network, no disk. Owner: one source.
  */
 #pragma once
@@ -12,6 +17,14 @@
 #include "base/text.h"
 #include "connectors/files/source/file_watch.h"
 #include "connectors/s3/object_copy.h"
+
+/** The fetches of one listing. */
+struct fetch_counts {
+    uint32_t fetched;
+    uint32_t refused;
+    uint32_t newly_refused; /**< for the first time, and after the witness */
+    bool is_alone;          /**< the witness could be read after the last refusal */
+};
 
 struct known_objects {
     struct file_watch watch;  /**< its folder is the URL */
@@ -23,6 +36,12 @@ struct known_objects {
     uint32_t listings;           /**< since the last such try */
     int64_t started_ms;          /**< of the source: later objects are new for new_files_only */
     bool has_retired;            /**< a predecessor was retired since the last commit */
+
+    const struct known_file *witness; /**< as of the last listing; or NULL */
+    struct fetch_counts counts;
+    uint32_t refused_in_a_row; /**< newly, in listings of which nothing was fetched */
+    struct error refusal;      /**< the last one */
+    bool is_locked_out;        /**< with --once: whenever all objects were refused */
 };
 
 void known_objects_deinit(struct known_objects *k);

@@ -17,6 +17,7 @@
 #define RANGE_BYTES ((uint64_t)8 * MIB)
 #define STEP_BYTES  ((uint64_t)64 * KIB) /* stored checksums depend on it */
 #define SPARE_BYTES ((uint64_t)64 * MIB) /* disk space that a large copy leaves for commits */
+#define ASK_AGAIN   (S3_UNMET + 1)
 #define NS_PER_S    1000000000
 
 struct writing {
@@ -64,13 +65,50 @@ static int check_room(const struct object_copy *c, struct s3 *client, int fd, st
                      s3_url(client), c->key, c->size, folder);
 }
 
+static int fail_as_replaced(const struct object_copy *c, const struct s3 *client, struct error *e)
+{
+    return error_set(e, MILL_ENOENT, "%s/%s was replaced", s3_url(client), c->key);
+}
+
+/* @return 0: the answer has the stored bytes of the wanted version; ASK_AGAIN, in the next way */
+static int judge_first_answer(struct object_copy *c, struct s3 *client, const struct s3_object *now,
+                              struct error *e)
+{
+    c->served = object_version(c->key, now);
+    int64_t listed = c->version;
+    int rc = c->version == 0 || c->served == c->version
+                 ? 0
+                 : object_list_find(client, c->key, &listed, e);
+    if (rc != 0 || listed != c->version) {
+        return rc != 0 ? rc : fail_as_replaced(c, client, e);
+    }
+    if (!now->lacks_ranges && (now->size == c->size || (c->version == 0 && now->size > c->size))) {
+        return 0;
+    }
+    if (c->way + 1 < OBJECT_WAY_COUNT) {
+        c->way++;
+        return ASK_AGAIN;
+    }
+    if (c->version == 0) {
+        return fail_as_replaced(c, client, e);
+    }
+    return error_set(e, MILL_EFAILED,
+                     "%s/%s: the server does not send the %" PRIu64 " bytes that it lists; if it "
+                     "unpacks the object, store that without Content-Encoding, or with "
+                     "Cache-Control: no-transform",
+                     s3_url(client), c->key, c->size);
+}
+
+/* @return also ASK_AGAIN: nothing was fetched, and the next call asks in another way */
 static int fetch_range(struct object_copy *c, struct s3 *client, struct writing *w, struct error *e)
 {
-    struct s3_object now;
+    struct s3_object now = {0};
     struct s3_read read = {
         .key = c->key,
         .offset = c->fetched,
-        .size = least_offset(c->size - c->fetched, RANGE_BYTES),
+        .size =
+            least_offset(c->size - c->fetched, c->way == OBJECT_GZIP_WHOLE ? c->size : RANGE_BYTES),
+        .accepts_gzip = c->way != OBJECT_PLAIN,
         .on_body = write_chunk,
         .context = w,
     };
@@ -78,11 +116,14 @@ static int fetch_range(struct object_copy *c, struct s3 *client, struct writing 
     if (w->why != 0) {
         return fail(c, client, w->why, e);
     }
+    if (c->fetched == 0 && (rc == 0 || now.lacks_ranges)) {
+        rc = judge_first_answer(c, client, &now, e);
+    }
     if (rc != 0) {
         return rc;
     }
-    if (now.size < c->size || (c->version != 0 && object_version(c->key, &now) != c->version)) {
-        return error_set(e, MILL_ENOENT, "%s/%s was replaced", s3_url(client), c->key);
+    if (now.size < c->size || (c->version != 0 && object_version(c->key, &now) != c->served)) {
+        return fail_as_replaced(c, client, e);
     }
     if (w->at != c->fetched + read.size) {
         return error_set(e, MILL_EDOWN, "%s/%s: the server sent %" PRIu64 " bytes, not %" PRIu64,
@@ -117,6 +158,9 @@ static int fetch_into(struct object_copy *c, struct s3 *client, int fd, struct o
         struct writing w = {.fd = fd, .at = c->fetched, .outage = outage};
         int rc = check_room(c, client, fd, e);
         rc = rc == 0 ? fetch_range(c, client, &w, e) : rc;
+        if (rc == ASK_AGAIN) {
+            continue;
+        }
         if (rc != 0) {
             return rc;
         }

@@ -5,12 +5,18 @@
  * It comes in ranges, so a broken connection costs one range. Each answer must have the listed
  * version, so a copy never mixes two.
  *
+ * If the first answer differs from the listing, the key is listed again. If that still has the old
+ * version, the object was not replaced: the server gives it another ETag, or has unpacked it.
+ *
  * @thread any, one at a time
  */
 #pragma once
 
 #include "pipeline/client/s3/s3.h"
 #include "pipeline/source/outage.h"
+
+/** How to ask for an object's bytes as they are stored. The ways are tried in this order. */
+enum object_way { OBJECT_PLAIN, OBJECT_GZIP, OBJECT_GZIP_WHOLE, OBJECT_WAY_COUNT };
 
 struct object_copy {
     char *key;       /**< owned */
@@ -20,6 +26,10 @@ struct object_copy {
     int64_t mtime_ns;     /**< the copy gets it */
     uint64_t prefix_size; /**< at most `size` */
 
+    /** After a refusal (downloader.h): an object that was read before can still be read. */
+    bool is_refused_alone;
+    enum object_way way;
+    int64_t served;      /**< the version that the first answer had */
     uint64_t fetched;    /**< bytes so far */
     uint64_t sum;        /**< once it is complete: the checksum of all its bytes... */
     uint64_t prefix_sum; /**< ...and of the first prefix_size */

@@ -103,6 +103,29 @@ int object_list_read(struct object_list *l, struct s3 *client, struct outage *ou
     return rc;
 }
 
+struct finding {
+    const char *key;
+    int64_t version;
+};
+
+/* A key sorts before all longer keys, but not all servers sort. */
+static int take_version(void *context, const struct s3_entry *entry)
+{
+    struct finding *f = context;
+    f->version = strcmp(entry->key, f->key) == 0 ? object_version(f->key, &entry->object) : 0;
+    return f->version != 0;
+}
+
+int object_list_find(struct s3 *client, const char *key, int64_t *version, struct error *e)
+{
+    struct finding f = {key, 0};
+    struct s3_listing listing = {
+        .prefix = key, .by_folder = true, .on_entry = take_version, .context = &f};
+    int rc = s3_list(client, &listing, e);
+    *version = f.version;
+    return rc == 1 ? 0 : rc;
+}
+
 static int stop(void *context, const struct s3_entry *entry)
 {
     (void)context;

@@ -35,5 +35,8 @@ bool object_list_shows(const char *key, const char *pattern);
 int object_list_read(struct object_list *l, struct s3 *client, struct outage *outage,
                      struct error *e);
 
+/** List one key. @param version  out; 0: there is no such object  @return as s3_list */
+int object_list_find(struct s3 *client, const char *key, int64_t *version, struct error *e);
+
 /** Ask for one object, to see whether listing works. @return as s3_list */
 int object_list_probe(struct s3 *client, struct error *e);

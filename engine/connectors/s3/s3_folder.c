@@ -11,6 +11,8 @@
  *
  * The mark is only ever written on the condition that it has not changed: before the first file,
  * now and then, and after the last. So a job that has lost the target begins no other epoch.
+ * The pause between two writes (mark_object.h) comes before the files. After them, it would give a
+ * reader time to delete a file that a kill then makes the job send again.
  *
  * In a cluster, a blank and the learned columns follow the number of files. While an epoch is only
  * begun they are the columns from before that epoch, so another instance makes the same files.
@@ -22,24 +24,24 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "pipeline/client/s3/s3.h"
+#include "connectors/s3/mark_object.h"
 #include "pipeline/output/files/remote_roll.h"
 #include "pipeline/output/forms/convert.h"
 #include "pipeline/output/row_view.h"
 
-#define MARK_KEY       REMOTE_HIDDEN_FOLDER "/MARK"
-#define MARK_BYTES_MAX (256 + S3_KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX)
 #define FILES_PER_MARK 100
 #define HELD_BYTES_MAX (4 * MIB) /* of a file in memory; less than any part */
 #define PUT_TRIES      3
+#define BEHIND_COUNT   4         /* so many waiting manifests are a backlog... */
+#define BEHIND_BYTES   (8 * MIB) /* ...and so is one of this size */
 
 struct s3_folder {
     struct remote_roll base;
     struct s3 *client;
-    struct s3_object mark; /* its ETag is empty if the bucket has no mark */
-    char *upload;          /* the key that may have an open upload; or NULL */
-    struct mark begun;     /* the epoch that is being sent, and... */
-    uint64_t sent_count;   /* ...how many of its files are in the bucket, at least */
+    struct mark_object mark;
+    char *upload;        /* the key that may have an open upload; or NULL */
+    struct mark begun;   /* the epoch that is being sent, and... */
+    uint64_t sent_count; /* ...how many of its files are in the bucket, at least */
 };
 
 static struct s3_folder *of(void *output)
@@ -66,13 +68,11 @@ static void note_begun(struct s3_folder *f, const struct mark *mark, uint64_t se
 
 static int read_mark(struct s3_folder *f, struct mark *found, struct error *e)
 {
-    OWNED_BUFFER bytes = {.max = MARK_BYTES_MAX};
-    int rc = s3_get(f->client, &(struct s3_read){.key = MARK_KEY, .into = &bytes}, &f->mark, e);
-    if (rc != 0) {
-        f->mark = (struct s3_object){0};
-        return rc == MILL_ENOENT ? 0 : rc;
+    OWNED char *text = NULL;
+    int rc = mark_object_read(&f->mark, f->client, &text, e);
+    if (text == NULL) {
+        return rc;
     }
-    OWNED char *text = memory_copy(bytes.size > 0 ? bytes.data : "", bytes.size);
     char *rest = text + mark_from_line(text, found);
     note_begun(f, found, strtoull(rest, &rest, 10));
     size_t size = strcspn(rest, "\n");
@@ -111,18 +111,10 @@ static int write_mark(struct s3_folder *f, const struct mark *mark, const char *
     memory_free(f->upload);
     f->upload = NULL;
     note_begun(f, mark, 0);
-    struct s3_object last = f->mark;
     OWNED char *line = mark_to_line(mark);
     OWNED char *columns = columns_for(f->base.remote.shared, mark);
     OWNED char *text = text_format("%s\n%" PRIu64 "%s\n%s", line, f->sent_count, columns, upload);
-    struct s3_write write = {.key = MARK_KEY,
-                             .if_absent = last.etag[0] == '\0',
-                             .if_match = last.etag[0] == '\0' ? NULL : last.etag,
-                             .content_type = "text/plain"};
-    rc = s3_put(f->client, &write, (struct slice){text, strlen(text)}, &f->mark, e);
-    return rc == S3_UNMET
-               ? error_set(e, MILL_EDOWN, "the mark in %s has changed", s3_url(f->client))
-               : rc;
+    return mark_object_write(&f->mark, f->client, text, e);
 }
 
 /* --- files --- */
@@ -204,6 +196,7 @@ static int send_file(struct sending *s, struct error *e)
     bool needs_mark = is_large || s->is_resumed || s->index % FILES_PER_MARK == 0;
     s->is_resumed = false;
     rc = needs_mark ? write_mark(f, &s->begun, is_large ? s->key : "", e) : 0;
+    rc = rc == 0 && needs_mark ? mark_object_rest(&f->mark, f->client, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
     if (rc != 0) {
         return rc;
@@ -230,6 +223,7 @@ static int end_file(struct file_sink *sink, struct error *e)
 static int connect_bucket(struct remote *r, struct mark *found, struct error *e)
 {
     const struct graph_output *g = r->base.graph;
+    of(r)->mark.remote = r;
     int rc = s3_open(&of(r)->client, g->target, &g->settings, r->is_stopped, e);
     return judge(of(r), rc == 0 ? read_mark(of(r), found, e) : rc, e);
 }
@@ -242,6 +236,15 @@ static int read_mark_again(struct remote *r, struct mark *found, struct error *e
 static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 {
     return judge(of(r), write_mark(of(r), mark, "", e), e);
+}
+
+/* Without `roll`, rows collect while a manifest is sent, so the pace of the mark holds none back.
+ * A cluster does not count what waits, and only files that end by size can pile up there. */
+static bool is_behind(const struct remote *r, const struct manifest *m)
+{
+    bool may_pile_up =
+        r->shared != NULL && settings_count_or_zero(&r->base.graph->settings, "roll_bytes") > 0;
+    return may_pile_up || r->waiting_count >= BEHIND_COUNT || m->byte_count >= BEHIND_BYTES;
 }
 
 static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
@@ -257,6 +260,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
                         .held = {.max = HELD_BYTES_MAX},
                         .path = path,
                         .file = {.fd = -1}};
+    s.folder->mark.is_behind = is_behind(r, p->manifest);
     s.is_resumed = mark_equals(&r->mark, &s.begun);
     note_begun(s.folder, &s.begun, 0);
     target_init(&s.names, s.disk, r->base.graph->target, p->env->store_id);

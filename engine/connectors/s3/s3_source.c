@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/last_line.h"
 #include "connectors/files/source/packed_file.h"
@@ -37,6 +38,8 @@ struct s3_source {
     struct file_plan plan;
     struct line_limit limit;
     struct line_numbers lines;
+    char *label;
+    struct outage lockout; /* the bucket can be listed, but all objects are refused */
 
     /* Indexes into the backlog: next <= fetched <= asked, except at files with nothing to read. */
     uint32_t next;             /* the file that joins the plan next */
@@ -83,6 +86,43 @@ static struct known_file *find_unread(const struct s3_source *s, uint32_t *at)
     return NULL;
 }
 
+/* --- when all objects are refused --- */
+
+static void note_lockout(struct s3_source *s)
+{
+    const struct known_objects *k = &s->known;
+    struct outage last;
+    if (k->watch.once || k->is_locked_out == outage_read(&s->lockout, &last)) {
+        return;
+    }
+    if (k->is_locked_out) {
+        outage_note(&s->lockout, "each object is refused: %s", k->refusal.message);
+        log_warn("%s: each object is refused: %s; the job tries again", s->label,
+                 k->refusal.message);
+    } else {
+        outage_end(&s->lockout);
+        log_info("%s: objects of %s are no longer refused", s->label, k->watch.folder);
+    }
+}
+
+static int check_lockout(const struct s3_source *s, struct error *e)
+{
+    const struct known_objects *k = &s->known;
+    if (!k->watch.once || !k->is_locked_out) {
+        return 0;
+    }
+    return error_set(e, MILL_EFAILED,
+                     "%s: each object that is left to read is refused (%" PRIu32
+                     " in all; --skip-file leaves one out): %s",
+                     s->label, k->counts.refused, k->refusal.message);
+}
+
+static bool find_outage(const struct source *base, struct outage *found)
+{
+    const struct s3_source *s = of_const(base);
+    return outage_read(&s->lockout, found) || downloader_find_outage(s->downloader, found);
+}
+
 /* --- copies --- */
 
 static char *path_of(const struct s3_source *s, uint64_t serial)
@@ -118,6 +158,7 @@ static bool take_copy(struct s3_source *s, struct known_file *f)
     }
     check(copy.version == f->identity.birth_ns);
     known_objects_fetched(&s->known, f, &copy, &why);
+    note_lockout(s);
     if (known_file_unread(f) == 0) {
         object_copy_remove(&copy);
     }
@@ -142,6 +183,8 @@ static int take_listing(struct s3_source *s, struct error *e)
     file_list_deinit(&list);
     s->next = s->fetched = s->asked = 0;
     s->is_current = s->has_moved = true;
+    note_lockout(s);
+    downloader_set_witness(s->downloader, s->known.witness == NULL ? NULL : s->known.witness->name);
     ask_for_copies(s);
     return rc;
 }
@@ -274,7 +317,7 @@ static int next_block(struct source *base, struct source_block *block, struct er
         struct file_range *range = file_plan_current(&s->plan);
         if (range == NULL) {
             if (!plan_more(s)) {
-                return 0;
+                return check_lockout(s, e);
             }
         } else if (range->file == NULL) {
             rc = open_range(s, range, e);
@@ -358,7 +401,7 @@ static bool holds_watermark(const struct s3_source *s)
         return false;
     }
     return !w->was_listed || w->registry.backlog.bytes > 0 ||
-           (!w->once && (!s->is_current || downloader_find_outage(s->downloader, &down)));
+           (!w->once && (!s->is_current || find_outage(&s->base, &down)));
 }
 
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
@@ -387,6 +430,7 @@ static void close_source(struct source *base)
     arena_deinit(&s->arena);
     memory_free(s->spent.items);
     memory_free(s->copies);
+    memory_free(s->label);
     memory_free(s);
 }
 
@@ -399,6 +443,8 @@ static void set_options(struct s3_source *s, const struct source_options *o)
     poll_ms = o->idle_ms > 0 && o->idle_ms / 2 < poll_ms ? o->idle_ms / 2 : poll_ms;
     s->apart_ms = poll_ms - (o->batch_ms < poll_ms ? o->batch_ms : poll_ms) / 2;
     s->idle_ms = o->idle_ms;
+    memory_free(s->label);
+    s->label = memory_text(o->label);
     s->has_moved = true;
     w->reading = s->lines.reading = file_reading_of(o->graph);
     w->rejects = o->rejects;
@@ -468,11 +514,6 @@ static void count(const struct source *base, struct source_count *count)
 {
     file_watch_count(&of_const(base)->known.watch, count);
     count->is_unlisted = count->is_unlisted || !of_const(base)->known.watch.was_listed;
-}
-
-static bool find_outage(const struct source *base, struct outage *found)
-{
-    return downloader_find_outage(of_const(base)->downloader, found);
 }
 
 static uint64_t find_line(struct source *base, const struct reason_location *at, uint64_t bytes_max)

@@ -69,6 +69,9 @@ static struct attempt begin_attempt(const struct publisher *p, struct lane *l)
     a.paths = memory_zero(a.count, sizeof(char *));
     struct output *output = find_output(p, &l->head->manifest);
     const struct lane_item *item = l->head;
+    if (l->remote != NULL) {
+        l->remote->waiting_count = l->batches;
+    }
     for (uint32_t i = 0; i < a.count; i++, item = item->next) {
         const struct manifest *m = &item->manifest;
         a.paths[i] = manifest_find_file(p->env, m);

@@ -76,7 +76,7 @@ struct remote_shared {
     struct buffer next_columns; /**< the columns after the rows that are being sent */
 };
 
-/** The first member of the struct of every remote output. Kinds use the first seven fields. */
+/** The first member of the struct of every remote output. Kinds use the first eight fields. */
 struct remote {
     struct output base;
     char *name;       /**< of its mark: "JOB/TARGET" */
@@ -89,6 +89,7 @@ struct remote {
     /** Set by `connect`: the target may refuse a row until another output has written its rows to
      * the same address. */
     atomic_bool refers_to_others;
+    uint64_t waiting_count; /**< manifests that wait, with the one being sent; 0 in a cluster */
     struct remote_shared *shared; /**< NULL: the job runs alone */
 
     struct buffer settings; /**< encoded, for manifests */

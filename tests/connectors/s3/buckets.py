@@ -2,8 +2,9 @@
 
     bucket = Bucket()            a new one, on the server that tests share
     place.run(..., env=bucket.env), bucket.url, bucket.objects(), bucket.open_uploads()
-    with Minio() as server:      a test's own: Bucket(server), server.kill(), server.start()
+    with Store() as server:      a test's own: Bucket(server), server.kill(), server.start()
 
+Store is Minio, or Seaweed if TIDEMILL_TEST_SEAWEEDFS has the path of its program `weed`.
 proxy.py adds faults.
 """
 import concurrent.futures
@@ -11,12 +12,14 @@ import contextlib
 import functools
 import http.client
 import itertools
+import json
 import os
 import subprocess
 import threading
 
 import boto3
 import botocore.config
+import botocore.exceptions
 import botocore.handlers
 
 import servers
@@ -37,6 +40,7 @@ os.environ.update(AWS_ENDPOINT_URL=f"http://{HOST}:{CLOSED.getsockname()[1]}",
 PARENT = concurrent.futures.ThreadPoolExecutor(1)  # a server ends with the thread that started it
 BOTO_LOCK = threading.Lock()
 NUMBERS = itertools.count(1)
+WEED = os.environ.get("TIDEMILL_TEST_SEAWEEDFS")
 
 
 @functools.cache
@@ -44,11 +48,10 @@ def fetch_minio():
     return subprocess.run([REPOSITORY / "tools/minio"], capture_output=True, text=True)
 
 
-class Minio(servers.Server):
+class S3Server(servers.Server):
+    env: dict[str, str] = {}
+
     def __init__(self, region=None):
-        """@param region: it then refuses requests that are signed for another"""
-        if fetch_minio().returncode != 0:
-            raise Skip(fetch_minio().stderr.strip())
         super().__init__()
         self.region, self.endpoint = region, f"http://{HOST}:{self.port}"
         self.client = self.connect("s3")
@@ -62,34 +65,87 @@ class Minio(servers.Server):
                                 aws_access_key_id=KEY_ID, aws_secret_access_key=SECRET,
                                 config=config)
 
-    def command(self):
-        return [fetch_minio().stdout.strip(), "server", "--address", f"{HOST}:{self.port}", "data"]
-
     def spawn(self, command):
-        env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "MINIO_UPDATE": "off",
-               "MINIO_BROWSER": "off", "MINIO_CALLHOME_ENABLE": "off", "MINIO_ROOT_USER": KEY_ID,
-               "MINIO_ROOT_PASSWORD": SECRET, "MINIO_SITE_REGION": self.region or ""}
+        env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), **self.env}
         with open(self.folder / "log", "wb") as log:
             return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], cwd=self.folder,
                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=env)
 
+    def is_ready(self) -> bool:
+        raise NotImplementedError
+
+    def start(self):
+        def has_started() -> bool:
+            check(self.process.poll() is None, "the server does not start: {!r}", self.log())
+            return self.is_ready()
+        self.process = PARENT.submit(self.spawn, self.command()).result()
+        wait_until(has_started, "the server is ready", servers.START_S, 0.05)
+        return self
+
+
+class Minio(S3Server):
+    def __init__(self, region=None):
+        """@param region: it then refuses requests that are signed for another"""
+        if fetch_minio().returncode != 0:
+            raise Skip(fetch_minio().stderr.strip())
+        super().__init__(region)
+        self.env = {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CALLHOME_ENABLE": "off",
+                    "MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": SECRET,
+                    "MINIO_SITE_REGION": region or ""}
+
+    def command(self):
+        return [fetch_minio().stdout.strip(), "server", "--address", f"{HOST}:{self.port}", "data"]
+
     def is_ready(self):
-        check(self.process.poll() is None, "MinIO does not start: {!r}", self.log())
         with contextlib.closing(http.client.HTTPConnection(HOST, self.port)) as connection:
             with contextlib.suppress(OSError):
                 connection.request("GET", "/minio/health/cluster")
                 return connection.getresponse().status == 200
         return False
 
-    def start(self):
-        self.process = PARENT.submit(self.spawn, self.command()).result()
-        wait_until(self.is_ready, "MinIO is ready", servers.START_S)
-        return self
+
+class Seaweed(S3Server):
+    """SeaweedFS: its master, volume server, filer and S3 gateway, in one process."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        names = [f"{part}.port{kind}" for part in ("master", "volume", "filer", "s3")
+                 for kind in ("", ".grpc")]
+        self.holders = {name: self.holder if name == "s3.port" else servers.reserve_port()
+                        for name in names}
+        user = {"name": "tests", "actions": ["Admin", "Read", "Write", "List"],
+                "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}]}
+        (self.folder / "users.json").write_text(json.dumps({"identities": [user]}))
+
+    def command(self) -> list[str]:
+        """Each bucket takes several volumes."""
+        ports = [f"-{name}={holder.getsockname()[1]}" for name, holder in self.holders.items()]
+        return [os.path.abspath(WEED or ""), "server", "-s3", f"-dir={self.folder}", f"-ip={HOST}",
+                f"-ip.bind={HOST}", "-master.telemetry=false", "-master.peers=none",
+                "-s3.config=users.json", "-s3.port.iceberg=0", "-volume.max=5000",
+                "-master.volumeSizeLimitMB=1000", "-filer.localSocket=filer.sock",
+                "-s3.localSocket=s3.sock", *ports]
+
+    def is_ready(self) -> bool:
+        with contextlib.suppress(botocore.exceptions.BotoCoreError, botocore.exceptions.ClientError):
+            if "ready" not in [bucket["Name"] for bucket in self.client.list_buckets()["Buckets"]]:
+                self.client.create_bucket(Bucket="ready")
+            self.client.put_object(Bucket="ready", Key="a", Body=b"a")
+            return True
+        return False
+
+    def close(self) -> None:
+        super().close()
+        for holder in self.holders.values():
+            holder.close()
+
+
+Store = Seaweed if WEED else Minio
 
 
 class Bucket:
     def __init__(self, server=None):
-        self.server = server or servers.shared(Minio)
+        self.server = server or servers.shared(Store)
         self.client, self.endpoint = self.server.client, self.server.endpoint
         self.name = f"bucket-{next(NUMBERS):05}"
         self.url = f"s3://{self.name}"
@@ -132,4 +188,6 @@ class Bucket:
 
     def uploads_on_disk(self):
         """The open uploads of all the server's buckets, as paths."""
+        if isinstance(self.server, Seaweed):
+            return self.open_uploads()
         return list(self.server.folder.glob("data/.minio.sys/multipart/*/*/xl.meta"))

@@ -7,6 +7,8 @@
 
 `proxy.rule = f` decides for each request instead: f(line) returns a fault or None. It runs before
 the server hears the request, so it may also wait, or kill something.
+`proxy.edit = f` makes it another kind of server: f(request, ask) returns (status, headers, body),
+and ask() gets these from the real server.
 """
 import contextlib
 import http.client
@@ -15,6 +17,8 @@ import re
 import threading
 
 from servers import HOST
+
+Answer = tuple[int, list[tuple[str, str]], bytes]
 
 
 def error(status, code, message="said the proxy"):
@@ -53,15 +57,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
 
-    def forward(self, body, fault):
+    def ask(self, body: bytes) -> Answer:
         with contextlib.closing(http.client.HTTPConnection(HOST, self.server.target)) as server:
             server.request(self.command, self.path, body or None, dict(self.headers))
             response = server.getresponse()
             data = response.read()
-        headers = [("Content-Length", len(data)) if name == "Transfer-Encoding" else (name, value)
-                   for name, value in response.getheaders()]
+        return response.status, [
+            ("Content-Length", str(len(data))) if name == "Transfer-Encoding" else (name, value)
+            for name, value in response.getheaders()], data
+
+    def forward(self, body, fault):
+        status, headers, data = self.server.edit(self, lambda: self.ask(body))
         if fault != LOST_ANSWER:
-            self.answer(response.status, headers, data[:len(data) // 2] if fault else data)
+            self.answer(status, headers, data[:len(data) // 2] if fault else data)
 
     def answer(self, status, headers, body):
         self.send_response_only(status)
@@ -91,6 +99,7 @@ class Proxy(http.server.ThreadingHTTPServer):
         self.env = {**bucket.env, "AWS_ENDPOINT_URL": self.endpoint}
         self.lock, self.planned, self.rule = threading.Lock(), [], lambda line: None
         self.requests, self.faults, self.bytes_sent = [], [], 0
+        self.edit = lambda request, ask: ask()
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 
     def fail(self, fault, pattern="", times=float("inf")):

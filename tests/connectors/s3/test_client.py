@@ -11,7 +11,7 @@ import time
 
 from buckets import HOST, KEY_ID, SECRET, Bucket, Minio
 from certificates import Authority
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, Skip, check, check_equal, test, wait_until
 from proxy import BUSY, CUT_ANSWER, ETAG, LOST_ANSWER, LOST_REQUEST, NO_MD5, SLOW, Proxy, error
 from wrong_clock import Clock
 
@@ -55,7 +55,8 @@ def client_keeps_any_key_as_it_is(place):
     check_equal(s3.keys(page=3), sorted(KEYS), "the list")
     check_equal(s3.keys("a", start_after="a b"), ["a+b"], "the list after a key")
     check_equal(s3.keys("订", by_folder=True), ["订单/"], "the folders")
-    s3("put", "../out", body="x").says("^MILL_EINVAL")
+    if isinstance(bucket.server, Minio):  # others take such a key
+        s3("put", "../out", body="x").says("^MILL_EINVAL")
     s3("put", "k" * 1020, body="x").says("^MILL_EINVAL.*1 to 1024 bytes")
     for key in [*KEYS, "missing"]:
         s3("delete", key).says(OK)
@@ -216,6 +217,8 @@ def client_verifies_the_certificate(place):
 
 
 def session_of(bucket):
+    if not isinstance(bucket.server, Minio):
+        raise Skip("only MinIO is set up to give temporary keys")
     return bucket.server.connect("sts").assume_role(
         RoleArn="arn:xxx:xxx:xxx:xxxx", RoleSessionName="tests")["Credentials"]
 

@@ -30,11 +30,16 @@ static void only_a_pattern_with_a_slash_sees_folders(void **state)
 static void a_version_depends_on_key_tag_and_size(void **state)
 {
     (void)state;
-    int64_t version = object_version("a", &(struct s3_object){1, 5, "\"x\"", ""});
-    assert_true(version == object_version("a", &(struct s3_object){1, 6, "x", ""}));
-    assert_true(version != object_version("b", &(struct s3_object){1, 5, "x", ""}));
-    assert_true(version != object_version("a", &(struct s3_object){2, 5, "x", ""}));
-    assert_true(version != object_version("a", &(struct s3_object){1, 5, "y", ""}));
+    int64_t version =
+        object_version("a", &(struct s3_object){.size = 1, .modified_ms = 5, .etag = "\"x\""});
+    assert_true(version ==
+                object_version("a", &(struct s3_object){.size = 1, .modified_ms = 6, .etag = "x"}));
+    assert_true(version !=
+                object_version("b", &(struct s3_object){.size = 1, .modified_ms = 5, .etag = "x"}));
+    assert_true(version !=
+                object_version("a", &(struct s3_object){.size = 2, .modified_ms = 5, .etag = "x"}));
+    assert_true(version !=
+                object_version("a", &(struct s3_object){.size = 1, .modified_ms = 5, .etag = "y"}));
 }
 
 TEST_SUITE()

@@ -10,7 +10,7 @@ import time
 import duck
 import file_rows
 import stepping
-from buckets import Bucket, Minio
+from buckets import Bucket, Store
 from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
 from proxy import BUSY, FORBIDDEN, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy
 
@@ -24,10 +24,11 @@ class Job:
         self.write(options)
         (place / "in").mkdir()
 
-    def write(self, options):
+    def write(self, options, reading=""):
         self.place.write("job.lua", f"""local mill = require "tidemill"
 local job = mill.job("job", {{ batch = "50ms" }})
-job:file_stream("in", {{ format = "json" }}):to_files("{self.url}", {{ {options} }})
+job:file_stream("in", {{ format = "json", {reading} }})
+   :to_files("{self.url}", {{ {options} }})
 return job
 """)
 
@@ -170,7 +171,7 @@ def output_to_a_wrong_bucket_ends_the_job_at_its_start(place):
     job = Job(place)
     job.feed(5)
     job.env = {**job.bucket.env, "AWS_SECRET_ACCESS_KEY": "wrong"}
-    job.once().exits(1).says("to_files at job.lua:3", "secret")
+    job.once().exits(1).says("to_files at job.lua:4", "secret")
     job.env, url, job.url = job.bucket.env, job.url, "s3://no-such-bucket/x"
     job.write("")
     job.once().exits(1).says("NoSuchBucket|does not exist")
@@ -223,7 +224,7 @@ def output_that_rolls_goes_to_its_old_prefix_when_the_script_changes(place):
 @test
 def output_survives_30_kills_of_the_job_and_5_of_the_server(place):
     chance = random.Random(1)
-    with Minio() as server:
+    with Store() as server:
         job = Job(place, 'format = "parquet", partition_by = "p", part_size = "5MiB"',
                   Bucket(server))
         for kill in range(30):

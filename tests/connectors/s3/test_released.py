@@ -3,7 +3,7 @@ has its own server."""
 import json
 import sys
 
-from buckets import Bucket, Minio
+from buckets import Bucket, Store
 from harness import REPOSITORY
 
 sys.path.append(str(REPOSITORY / "tests/released"))
@@ -16,7 +16,7 @@ class FromS3(Job):
     name = "from_s3"
 
     def step(self, number):
-        with Minio() as server:
+        with Store() as server:
             server.client.create_bucket(Bucket="released")
             for n in range(number + 1):
                 lines = "".join(json.dumps(e) + "\n" for e in events.portion(n))

@@ -13,7 +13,7 @@ import threading
 import time
 
 import jobs
-from buckets import SECRET, Bucket, Minio
+from buckets import SECRET, Bucket, Store
 from harness import DEBUG, check, check_equal, test, wait_until
 from proxy import BUSY, CUT_ANSWER, ETAG, FORBIDDEN, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy
 from services import Service
@@ -290,7 +290,7 @@ def backup_and_restore_bear_a_fault_at_each_second_request(place, fault):
 
 @test
 def backup_goes_on_after_a_kill_of_the_server(place):
-    with Minio() as server, Vault(place, server) as v:
+    with Store() as server, Vault(place, server) as v:
         with v.held_at("PUT " + SLAB, "backup", "job", v.url, "--verify", after=2) as running:
             server.kill()
         running.wait_for_text("trying again")

@@ -7,8 +7,8 @@ import re
 import signal
 import time
 
-from buckets import Bucket, Minio
-from harness import check, check_equal, test, wait_until
+from buckets import Bucket, Store
+from harness import Place, check, check_equal, test, wait_until
 from proxy import BUSY, CUT_ANSWER, FORBIDDEN, LOST_ANSWER, SLOW, Proxy, error
 from reading import FETCH, LIST, Reader, lines
 
@@ -23,7 +23,7 @@ def large(first):
 @test
 def a_source_counts_once_through_kills_of_engine_and_server(place):
     chance = random.Random(1)
-    with Minio() as server:
+    with Store() as server:
         bucket = Bucket(server)
 
         def put(number):
@@ -132,6 +132,46 @@ def a_source_reads_the_others_if_one_object_is_forbidden(place):
 
 
 @test
+def a_source_that_is_refused_all_objects_fails_with_once(place: Place) -> None:
+    bucket = Bucket()
+    for key in "abc":
+        bucket.put(f"in/{key}", lines(key))
+    with Proxy(bucket) as proxy:
+        proxy.fail(FORBIDDEN, FETCH)
+        job = Reader(place, bucket.url, proxy.env)
+        job.once().exits(1).says(r"each object .* is refused \(3 in all.*s3:GetObject")
+        proxy.heal()
+        proxy.fail(FORBIDDEN, "/in/b$")
+        job.once().exits(0).says("in/b.*left out for now")
+        job.once().exits(1).says("1 in all")
+        job.once("--skip-file", f"{bucket.url}/in/b").exits(0)
+    check_equal(job.rows(), list("ac"), "rows")
+
+
+@test(each=["all", "new ones", "one"])
+def a_source_that_is_refused_each_object_has_an_outage(place: Place, which: str) -> None:
+    def is_up() -> bool:
+        return job.stats()["sources"][0]["up"] == 1
+    bucket = Bucket()
+    bucket.put("in/a", lines("a"))
+    with Proxy(bucket) as proxy:
+        job = Reader(place, bucket.url, proxy.env)
+        running = job.start()
+        job.wait_for_rows(1)
+        proxy.fail(FORBIDDEN, FETCH if which == "all" else "/in/[^a]$")
+        refused = "bcd" if which == "new ones" else "b"
+        for key in refused:
+            bucket.put(f"in/{key}", lines(key))
+            running.wait_for_text(f"in/{key}.*left out for now")
+        check_equal(is_up(), which == "one", "whether it is up")
+        proxy.heal()
+        bucket.put("in/e", lines("e"))
+        job.wait_for_rows(len(refused) + 2)
+        check(is_up(), "it is still down")
+        check(which == "one" or job.rows() == list(f"a{refused}e"), "the order: {}", job.rows())
+
+
+@test
 def a_source_asks_less_often_for_many_archived_objects(place):
     bucket = Bucket()
     for number in range(150):
@@ -176,7 +216,7 @@ def a_source_stops_while_its_server_hangs(place, how):
 
 
 OUTAGES = {"busy": (BUSY, LIST), "forbidden": (FORBIDDEN, ""), "slow": (SLOW, LIST),
-           "objects": (BUSY, FETCH)}
+           "objects": (BUSY, FETCH), "forbidden objects": (FORBIDDEN, FETCH)}
 
 
 @test(each=OUTAGES)

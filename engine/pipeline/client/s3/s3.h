@@ -38,6 +38,8 @@ struct s3_object {
     int64_t modified_ms;      /**< since 1970; 0 after a write */
     char etag[S3_TAG_BYTES];  /**< with its quotes, as if_match takes it */
     char label[S3_TAG_BYTES]; /**< see s3_write; only s3_head and s3_get set it */
+    bool is_versioned;        /**< the bucket may keep its old versions; a listing does not tell */
+    bool lacks_ranges;        /**< s3_get has failed, because the server sends the whole object */
 };
 
 /** Whether a text begins with s3:// */
@@ -55,6 +57,8 @@ void s3_close(struct s3 *c);
 void s3_outlast_stop(struct s3 *c);
 /** "s3://bucket/prefix", without a slash at its end. */
 const char *s3_url(const struct s3 *c);
+/** Whether the last answer has asked for fewer requests. */
+bool s3_was_throttled(const struct s3 *c);
 
 /* --- reading --- */
 
@@ -63,7 +67,10 @@ struct s3_read {
     uint64_t offset;      /**< at or after the end: no bytes, and no error */
     uint64_t size;        /**< at most; 0: up to the end */
     const char *if_match; /**< an ETag; or NULL */
-    struct buffer *into;  /**< gets the bytes appended; MILL_ELIMIT when full. NULL: use on_body */
+    /** Some servers unpack an object with Content-Encoding: gzip, unless this is set. If it is set,
+     *  a proxy may pack any other object. */
+    bool accepts_gzip;
+    struct buffer *into; /**< gets the bytes appended; MILL_ELIMIT when full. NULL: use on_body */
     /** @return false to end the request, with MILL_ESTOPPED */
     bool (*on_body)(void *context, struct slice bytes);
     void *context;
@@ -102,6 +109,9 @@ int s3_upload(struct s3 *c, const struct s3_write *write, const struct disk *dis
               struct error *e);
 /** Deleting a missing object is not an error. */
 int s3_delete(struct s3 *c, const char *key, struct error *e);
+/** Delete up to a hundred versions of an object that the server lists as replaced. Does nothing if
+ *  the server has no such list. */
+int s3_delete_old_versions(struct s3 *c, const char *key, struct error *e);
 
 /**
  * Abort the open multipart uploads of one key.

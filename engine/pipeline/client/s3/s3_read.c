@@ -8,6 +8,7 @@
 struct reading {
     const struct s3_read *read;
     const struct s3_answer *answer;
+    uint64_t received;
     bool lacks_range; /* the server sends more than was asked for */
     bool is_full;
 };
@@ -16,8 +17,9 @@ static bool on_bytes(void *reading, struct slice bytes)
 {
     struct reading *r = reading;
     const struct s3_read *read = r->read;
-    r->lacks_range = !r->answer->is_range &&
-                     (read->offset > 0 || (read->size > 0 && r->answer->object.size > read->size));
+    r->received += bytes.size;
+    bool is_more = r->answer->object.size > read->size || r->received > read->size;
+    r->lacks_range = !r->answer->is_range && (read->offset > 0 || (read->size > 0 && is_more));
     if (r->lacks_range) {
         return false;
     }
@@ -58,6 +60,7 @@ int s3_get(struct s3 *c, const struct s3_read *read, struct s3_object *object, s
         .right = "s3:GetObject, and s3:ListBucket to learn that an object is missing",
         .key = read->key,
         .headers = headers,
+        .accepts_gzip = read->accepts_gzip,
         .on_body = on_bytes,
         .context = &r};
     size_t size_before = read->into != NULL ? read->into->size : 0;
@@ -72,12 +75,15 @@ int s3_get(struct s3 *c, const struct s3_read *read, struct s3_object *object, s
         rc = s3_request_fail(c, read->key, MILL_EFAILED, "the server does not serve ranges", e);
     } else if (r.is_full) {
         rc = s3_request_fail(c, read->key, MILL_ELIMIT, "the object is too large", e);
+    } else if (!answer.is_range) {
+        answer.object.size = r.received; /* an answer in chunks has no Content-Length */
     }
     if (rc != 0 && read->into != NULL) {
         read->into->size = size_before;
     }
-    if (rc == 0 && object != NULL) {
+    if ((rc == 0 || r.lacks_range) && object != NULL) {
         *object = answer.object;
+        object->lacks_ranges = r.lacks_range;
     }
     return rc;
 }

@@ -76,6 +76,19 @@ static int blame_right(const struct s3_refusal *r, struct error *e)
                      named != NULL ? named : r->right);
 }
 
+/* The services behind S3, such as KMS, throttle with status 400 or 403, under many names. */
+bool s3_refusal_is_throttling(int status, struct slice body)
+{
+    static const char *const words[] = {"Throttl", "SlowDown", "TooManyRequests",
+                                        "RequestLimitExceeded"};
+    OWNED char *name = status >= 400 ? s3_xml_text(body, "Code") : NULL;
+    bool is_named = false;
+    for (size_t i = 0; i < sizeof words / sizeof *words && name != NULL; i++) {
+        is_named = is_named || strstr(name, words[i]) != NULL;
+    }
+    return is_named || status == 503 || status == 429;
+}
+
 static int explain_status(const struct s3_refusal *r, const char *name, struct error *e)
 {
     bool has_name = *name != '\0';
@@ -85,7 +98,7 @@ static int explain_status(const struct s3_refusal *r, const char *name, struct e
     if (r->status == 401 || (r->status == 403 && !has_name) || strcmp(name, "AccessDenied") == 0) {
         return blame_right(r, e);
     }
-    if (r->status == 503 || r->status == 429) {
+    if (s3_refusal_is_throttling(r->status, r->body)) {
         return error_set(e, MILL_EDOWN, BUSY);
     }
     if (r->status >= 500 || r->status == 408 || r->status == 200) {

@@ -15,3 +15,5 @@ struct s3_refusal {
 
 /** @return S3_UNMET, MILL_ENOENT, MILL_EDOWN, MILL_EFAILED or MILL_EINVAL */
 int s3_refusal_explain(const struct s3_refusal *r, struct error *e);
+/** Whether an answer asks for fewer requests. */
+bool s3_refusal_is_throttling(int status, struct slice body);

@@ -94,6 +94,11 @@ const char *s3_url(const struct s3 *c)
     return c->address.url;
 }
 
+bool s3_was_throttled(const struct s3 *c)
+{
+    return c->was_throttled;
+}
+
 int s3_request_fail(const struct s3 *c, const char *key, int code, const char *cause,
                     struct error *e)
 {
@@ -132,6 +137,8 @@ static void on_header(void *exchange, struct slice name, struct slice value)
         (void)snprintf(object->etag, sizeof object->etag, "%s", text);
     } else if (is_named(name, S3_LABEL_HEADER)) {
         (void)snprintf(object->label, sizeof object->label, "%s", text);
+    } else if (is_named(name, "x-amz-version-id")) {
+        object->is_versioned = strcmp(text, "null") != 0;
     } else if (is_named(name, "last-modified")) {
         object->modified_ms = s3_xml_time(text);
     } else if (is_named(name, "content-length") && !x->answer->is_range) {
@@ -254,6 +261,9 @@ static int sign_and_send(struct s3 *c, struct exchange *x, struct error *why)
                                             .now_ms = clock_now_ms(&clock_machine)};
         sigv4_sign(&plain, &c->credentials.keys, &headers);
     }
+    if (r->accepts_gzip) { /* it is not signed, since servers in front of the store change it */
+        texts_add(&headers, memory_text("accept-encoding:gzip"));
+    }
     texts_add(&headers, NULL);
     const struct http_request request = {.method = r->method,
                                          .path = target,
@@ -286,6 +296,7 @@ static int send_once(struct s3 *c, const struct s3_request *request, struct s3_a
     rc = rc != 0 ? rc : sign_and_send(c, &x, &why);
     answer->status = x.response.status;
     answer->was_sent = x.response.was_sent;
+    c->was_throttled = s3_refusal_is_throttling(answer->status, buffer_slice(&answer->body));
     return rc == 0 ? 0 : s3_request_fail(c, request->key, rc, why.message, e);
 }
 

@@ -18,7 +18,9 @@ struct s3 {
     struct http_client *http;
     const atomic_bool *stop;
     int64_t timeout_ms;
-    bool sends_md5; /**< the server has asked for Content-MD5 */
+    bool sends_md5;    /**< the server has asked for Content-MD5 */
+    bool flips_quotes; /**< it compares If-Match with an ETag in the other form than it sends */
+    bool was_throttled;
 };
 
 struct s3_request {
@@ -30,6 +32,7 @@ struct s3_request {
     struct slice body;
     const char *result; /**< the element that the answer must be; or NULL */
     bool is_sent_once;  /**< as in http.h */
+    bool accepts_gzip;
     /** Takes an object's bytes instead of the answer's body; or NULL. As in http.h. */
     bool (*on_body)(void *context, struct slice bytes);
     void *context;

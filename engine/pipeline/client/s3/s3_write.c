@@ -15,6 +15,8 @@
 #define PAUSE_MS_MIN       100
 #define PAUSE_MS_MAX       250
 
+#define STATUS_NOT_IMPLEMENTED 501
+
 #define BYTES_TYPE "application/octet-stream"
 
 static const char *type_of(const struct s3_write *write)
@@ -34,12 +36,24 @@ static int judge_write(const struct s3 *c, const struct s3_write *write, int rc,
     return rc;
 }
 
-int s3_put(struct s3 *c, const struct s3_write *write, struct slice body, struct s3_object *object,
-           struct error *e)
+/* The value of If-Match. Ceph takes an ETag only without its quotes. @owns the caller */
+static char *condition_of(const struct s3 *c, const struct s3_write *write)
+{
+    const char *etag = write->if_match;
+    if (etag == NULL || !c->flips_quotes) {
+        return etag == NULL ? NULL : memory_text(etag);
+    }
+    return *etag == '"' ? memory_copy(etag + 1, strcspn(etag + 1, "\""))
+                        : text_format("\"%s\"", etag);
+}
+
+static int put_once(struct s3 *c, const struct s3_write *write, struct slice body,
+                    struct s3_object *object, struct error *e)
 {
     OWNED_ANSWER answer = {0};
+    OWNED char *condition = condition_of(c, write);
     const struct sigv4_pair headers[] = {{"content-type", type_of(write)},
-                                         {"if-match", write->if_match},
+                                         {"if-match", condition},
                                          {"if-none-match", write->if_absent ? "*" : NULL},
                                          {S3_LABEL_HEADER, write->label},
                                          {NULL, NULL}};
@@ -54,8 +68,29 @@ int s3_put(struct s3 *c, const struct s3_write *write, struct slice body, struct
                                "the answer is not one of S3; check the endpoint", e);
     }
     if (rc == 0 && object != NULL) {
-        *object = (struct s3_object){.size = body.size};
+        *object = (struct s3_object){.size = body.size, .is_versioned = answer.object.is_versioned};
         memcpy(object->etag, answer.object.etag, sizeof object->etag);
+    }
+    return rc;
+}
+
+/* The other form of the ETag is tried only if the object is unchanged: a server might ignore a
+ * condition that it cannot read. */
+int s3_put(struct s3 *c, const struct s3_write *write, struct slice body, struct s3_object *object,
+           struct error *e)
+{
+    struct s3_object now;
+    struct error ignored;
+    int rc = put_once(c, write, body, object, e);
+    if (rc != S3_UNMET || write->if_match == NULL || s3_head(c, write->key, &now, &ignored) != 0 ||
+        strcmp(now.etag, write->if_match) != 0) {
+        return rc;
+    }
+    error_clear(e);
+    c->flips_quotes = !c->flips_quotes;
+    rc = put_once(c, write, body, object, e);
+    if (rc == S3_UNMET) {
+        c->flips_quotes = !c->flips_quotes;
     }
     return rc;
 }
@@ -68,6 +103,58 @@ int s3_delete(struct s3 *c, const char *key, struct error *e)
     if (rc == MILL_ENOENT) {
         error_clear(e);
         return 0;
+    }
+    return rc;
+}
+
+/* The key of an entry in a list of those that begin with `prefix`. SeaweedFS may say that it has
+ * escaped keys when it has not. @return as s3_xml_key */
+static char *listed_key(struct slice xml, bool is_escaped, const char *prefix)
+{
+    OWNED char *key = s3_xml_key(xml, "Key", is_escaped);
+    return key != NULL && text_starts_with(key, prefix) ? memory_text(key)
+                                                        : s3_xml_text(xml, "Key");
+}
+
+/* --- old versions --- */
+
+static int delete_version(struct s3 *c, const char *key, const char *id, struct error *e)
+{
+    OWNED_ANSWER answer = {0};
+    const struct sigv4_pair query[] = {{"versionId", id}, {NULL, NULL}};
+    const struct s3_request request = {
+        .method = "DELETE", .right = "s3:DeleteObjectVersion", .key = key, .query = query};
+    int rc = s3_request_send(c, &request, &answer, e);
+    return answer.status == 404 ? 0 : rc;
+}
+
+/* Only the list proves that a version is old. A server without versions may give ids all the same,
+ * and might delete the object itself. The id "null" may become that of the newest version again. */
+int s3_delete_old_versions(struct s3 *c, const char *key, struct error *e)
+{
+    OWNED_ANSWER answer = {0};
+    OWNED char *whole = text_format("%s%s", c->address.prefix, key);
+    const struct sigv4_pair query[] = {{"encoding-type", "url"},
+                                       {"max-keys", "101"},
+                                       {"prefix", whole},
+                                       {"versions", ""},
+                                       {NULL, NULL}};
+    const struct s3_request request = {
+        .method = "GET", .right = "s3:ListBucketVersions", .query = query};
+    int rc = s3_request_send(c, &request, &answer, e);
+    if (answer.status == STATUS_NOT_IMPLEMENTED) {
+        return 0;
+    }
+    struct slice page = buffer_slice(&answer.body);
+    bool is_escaped = s3_xml_is(page, "EncodingType", "url");
+    struct slice xml;
+    while (rc == 0 && s3_xml_next(&page, "Version", &xml)) {
+        OWNED char *listed = listed_key(xml, is_escaped, whole);
+        OWNED char *id = s3_xml_text(xml, "VersionId");
+        if (listed != NULL && strcmp(listed, whole) == 0 && s3_xml_is(xml, "IsLatest", "false") &&
+            id != NULL && *id != '\0' && strcmp(id, "null") != 0) {
+            rc = delete_version(c, key, id, e);
+        }
     }
     return rc;
 }
@@ -101,7 +188,7 @@ static int abort_page(struct s3 *c, struct slice page, const char *whole, bool i
     struct slice xml;
     int rc = 0;
     while (rc == 0 && s3_xml_next(&page, "Upload", &xml)) {
-        OWNED char *key = s3_xml_key(xml, "Key", is_escaped);
+        OWNED char *key = listed_key(xml, is_escaped, whole);
         OWNED char *id = s3_xml_text(xml, "UploadId");
         if (key == NULL || id == NULL || *id == '\0') {
             return s3_request_fail(c, NULL, MILL_EFAILED, "the list of uploads is malformed", e);
@@ -247,8 +334,9 @@ static int complete(struct upload *u, struct error *e)
     OWNED char *body = text_format("<CompleteMultipartUpload>%.*s</CompleteMultipartUpload>",
                                    (int)u->parts.size, u->parts.data);
     const struct sigv4_pair query[] = {{"uploadId", u->id}, {NULL, NULL}};
+    OWNED char *condition = condition_of(u->client, u->write);
     const struct sigv4_pair headers[] = {{"content-type", "application/xml"},
-                                         {"if-match", u->write->if_match},
+                                         {"if-match", condition},
                                          {"if-none-match", u->write->if_absent ? "*" : NULL},
                                          {NULL, NULL}};
     const struct s3_request request = {.method = "POST",

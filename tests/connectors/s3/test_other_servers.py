@@ -1,0 +1,160 @@
+"""Servers that differ from AWS, as their documents and bug reports describe them: a proxy changes
+the answers of the real server."""
+import gzip
+import random
+import re
+import time
+from collections.abc import Callable
+
+from buckets import Bucket
+from harness import Place, check, check_equal, test, wait_until
+from proxy import FORBIDDEN, Answer, Handler, Proxy, error
+from reading import FETCH, Reader, lines
+from test_output import Job
+from test_source_faults import NUMBER, large
+
+Ask = Callable[[], Answer]
+MARK = "out +=潮/.tidemill-mark/MARK"
+
+
+def refusal(status: int, code: str) -> Answer:
+    body = error(status, code)[1]
+    return status, [("Content-Length", str(len(body)))], body
+
+
+def writes_mark(request: Handler) -> bool:
+    return request.command == "PUT" and request.path.endswith("MARK")
+
+
+@test
+def output_goes_to_a_server_that_takes_only_bare_etags(place: Place) -> None:
+    def as_ceph(request: Handler, ask: Ask) -> Answer:
+        is_quoted = request.command == "PUT" and '"' in request.headers.get("If-Match", "")
+        return refusal(412, "PreconditionFailed") if is_quoted else ask()
+    job = Job(place)
+    with Proxy(job.bucket) as proxy:
+        job.env, proxy.edit = proxy.env, as_ceph
+        job.feed(8)
+        first = job.start()
+        wait_until(lambda: len(job.parts()) == 4, "the rows are there")
+        job.check()
+        job.once("--data", "other", "--adopt", job.url).exits(0).says_not("has changed")
+        parts = job.parts()
+        job.feed(8)
+        first.wait().exits(3).says("--adopt")
+    check_equal(job.parts(), parts, "parts")
+
+
+@test(each=["nil", '"1B"'])
+def output_writes_its_mark_once_a_second(place: Place, roll: str) -> None:
+    """An output that must catch up hurries, but only until the server objects."""
+    def as_r2(request: Handler, ask: Ask) -> Answer:
+        if writes_mark(request):
+            too_soon.append(time.monotonic() - written[-1] < 1)
+            if too_soon[-1]:
+                return refusal(429, "TooManyRequests")
+            written.append(time.monotonic())
+        return ask()
+    job, written, too_soon = Job(place), [-1.0], []
+    job.write(f"roll = {roll}", "max_records_per_batch = 1")
+    job.feed(5)
+    with Proxy(job.bucket) as proxy:
+        job.env, proxy.edit = proxy.env, as_r2
+        job.once().exits(0).says_not("warning")
+        job.feed(1)
+        job.once().exits(0).says_not("warning")
+    job.check()
+    check(sum(too_soon) <= (roll != "nil"), "writes that came too soon: {}", too_soon)
+
+
+@test
+def output_that_waits_for_its_turn_notices_another_writer(place: Place) -> None:
+    def take_over(request: Handler, ask: Ask) -> Answer:
+        answer = ask()
+        if writes_mark(request) and request.headers["If-Match"]:
+            job.bucket.put(MARK, b"0 0123456789abcdef\n0\n")
+        return answer
+    job = Job(place)
+    job.feed(4)
+    with Proxy(job.bucket) as proxy:
+        job.env, proxy.edit = proxy.env, take_over
+        job.once().exits(3).says("--adopt")
+    check_equal(job.parts(), [], "parts")
+
+
+@test
+def output_leaves_one_version_of_its_mark(place: Place) -> None:
+    def count_versions(key: str) -> int:
+        found = job.bucket.client.list_object_versions(Bucket=job.bucket.name, Prefix=key)
+        return sum(version["Key"] == key for version in found["Versions"])
+    job = Job(place)
+    job.bucket.client.put_bucket_versioning(Bucket=job.bucket.name,
+                                            VersioningConfiguration={"Status": "Enabled"})
+    for _ in range(2):
+        job.bucket.put(MARK + "2", b"of somebody else")
+    with Proxy(job.bucket) as proxy:
+        job.env = proxy.env
+        proxy.fail(FORBIDDEN, "^DELETE")
+        job.feed(4)
+        job.once().exits(0).says("pile up.*s3:DeleteObjectVersion.*lifecycle")
+        check_equal((count_versions(MARK), len(proxy.faults)), (3, 1), "versions and refusals")
+        proxy.heal()
+        job.feed(4)
+        job.once().exits(0).says_not("warning")
+    job.check()
+    check_equal((count_versions(MARK), count_versions(MARK + "2")), (1, 2), "versions")
+
+
+@test(each=["unless asked", "and has no ranges", "always"])
+def a_source_reads_objects_that_the_server_unpacks(place: Place, how: str) -> None:
+    def as_gcs(request: Handler, ask: Ask) -> Answer:
+        data = stored.get(request.path.rpartition("/")[2])
+        is_asked = "gzip" in request.headers.get("Accept-Encoding", "") and how != "always"
+        if data is None or (is_asked and how == "unless asked"):
+            return ask()
+        etag = dict((name.lower(), value) for name, value in ask()[1])["etag"]
+        return 200, [("ETag", etag if is_asked else f"W/{etag}")], (
+            data if is_asked else gzip.decompress(data))
+    bucket = Bucket()
+    padded = lines(*(f"{n:<8}{random.randbytes(500).hex()}" for n in range(2, 9002)))
+    stored = {"b": gzip.compress(lines(1)), "c.gz": gzip.compress(padded, 0)}
+    for key, data in {"a": lines(0), **stored}.items():
+        bucket.put(f"in/{key}", data)
+    with Proxy(bucket) as proxy:
+        proxy.edit = as_gcs
+        job = Reader(place, bucket.url, proxy.env, steps=NUMBER)
+        result = job.once().exits(0).says_not("replaced")
+    if how == "always":
+        result.says("2 files were left out.*Content-Encoding")
+    check_equal(sorted(job.rows()), list(range(1 if how == "always" else 9002)), "rows")
+
+
+@test(each=["stays", "is replaced"])
+def a_source_reads_an_object_that_is_listed_with_another_etag(place: Place, how: str) -> None:
+    def as_gateway(request: Handler, ask: Ask) -> Answer:
+        if how == "is replaced" and len(proxy.requests) == 2:
+            bucket.put("in/a", large(10000))
+        status, headers, body = ask()
+        return status, [(name, '"0x' + value[1:] if name.lower() == "etag" else value)
+                        for name, value in headers], body
+    bucket = Bucket()
+    bucket.put("in/a", large(0))
+    with Proxy(bucket) as proxy:
+        proxy.edit = as_gateway
+        job = Reader(place, bucket.url, proxy.env, steps=NUMBER)
+        check_equal("replaced" in job.once().exits(0).err, how != "stays", "the warning")
+        job.once().exits(0)
+    first = 0 if how == "stays" else 10000
+    check_equal(job.rows(), list(range(first, first + 10000)), "rows")
+
+
+@test(each=["ThrottlingException", "KMS.ThrottlingException"])
+def a_source_waits_when_it_is_throttled_with_status_400(place: Place, code: str) -> None:
+    bucket = Bucket()
+    bucket.put("in/a", b"a\n")
+    with Proxy(bucket) as proxy:
+        proxy.fail(error(400, code), FETCH, times=3)
+        job = Reader(place, bucket.url, proxy.env)
+        job.once().exits(0).says_not("left out")
+    check_equal((job.rows(), len([r for r in proxy.requests if re.search(FETCH, r)])), (["a"], 4),
+                "rows and requests")
