@@ -12,7 +12,7 @@ struct reading {
     struct civil *found;
     enum date_shape shape; /* NONE until there is a date */
     enum date_half half;   /* named before the time */
-    bool has_year, has_clock, has_half, has_zone;
+    bool has_year, has_clock, has_half, has_zone, has_weekday;
 };
 
 /* --- words --- */
@@ -45,7 +45,8 @@ static bool take_word(struct reading *r)
     if (word.size == 2 && (word.data[1] | 0x20) == 'm' && (first == 'a' || first == 'p')) {
         return apply_half(r, first == 'p');
     }
-    bool is_named = zone_name_take(word, r->found);
+    bool is_before_year = r->has_weekday && r->has_clock && !r->has_year && c->end - c->at == 5;
+    bool is_named = zone_name_take(word, is_before_year, r->found);
     if (is_named || is_utc(word)) {
         bool is_first = r->has_clock && !r->has_zone;
         bool goes_on = date_peek(c, 0) == '+' || date_peek(c, 0) == '-'; /* "GMT+0200" */
@@ -59,7 +60,8 @@ static bool take_word(struct reading *r)
         r->found->month = month;
         return is_first;
     }
-    return date_is_weekday(word);
+    r->has_weekday = date_is_weekday(word);
+    return r->has_weekday;
 }
 
 /* --- times of day --- */

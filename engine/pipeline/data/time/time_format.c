@@ -44,7 +44,7 @@ static bool take_half(struct date_cursor *c, struct half *half)
 static bool take_zone(struct date_cursor *c, struct civil *found)
 {
     struct date_cursor after = *c;
-    if (zone_name_take(date_take_word(&after), found)) {
+    if (zone_name_take(date_take_word(&after), true, found)) {
         *c = after;
         return true;
     }

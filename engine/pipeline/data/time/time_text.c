@@ -7,6 +7,8 @@
 #include "pipeline/data/time/date_fields.h"
 #include "pipeline/data/time/date_text.h"
 #include "pipeline/data/time/time_format.h"
+#include "pipeline/data/time/time_suffix.h"
+#include "pipeline/data/time/zone_names.h"
 
 #define EXACT_MAX      ((int64_t)1 << 53)
 #define TIME_BYTES_MAX 128
@@ -267,6 +269,19 @@ static bool is_day_and_month(struct slice text)
     return false;
 }
 
+/* The forms of data/time/time_suffix.h. */
+static const char *read_with_suffix(struct slice text, struct civil *t)
+{
+    struct slice bare = time_suffix_strip(text);
+    *t = (struct civil){.year = 0};
+    if (bare.size < text.size && time_text_read_usual(bare, t)) {
+        return t->has_offset ? NULL
+                             : "a time with the name of a zone, but no offset; remove the "
+                               "brackets, and give the name as zone = \"Europe/Berlin\"";
+    }
+    return time_suffix_read_dotnet(text, t) ? NULL : time_text_none;
+}
+
 static const char *read_other(struct slice text, const struct mill_time_form *form, struct civil *t)
 {
     enum date_shape shape = date_text_read(text, (enum date_order)form->order, t);
@@ -274,7 +289,7 @@ static const char *read_other(struct slice text, const struct mill_time_form *fo
         return is_day_and_month(text)
                    ? "a date without a year; time_format = \"%m-%d %H:%M:%S.%f\" or "
                      "another order reads it"
-                   : time_text_none;
+                   : read_with_suffix(text, t);
     }
     if (shape == DATE_SHORT) {
         return "a date with a short year; time_format = \"%d.%m.%y\" or another order reads it";
@@ -326,6 +341,14 @@ const char *time_text_read(struct slice text, const struct mill_time_form *form,
 
 /* --- where a time ends --- */
 
+/* Go names the zone after the offset. A level may stand there too, so the name must be known. */
+static bool names_offset(struct slice word, const struct civil *before)
+{
+    struct civil named = {.year = 0};
+    bool is_utc = slice_is(word, "UTC") || slice_is(word, "GMT");
+    return is_utc ? before->offset_min == 0 : zone_name_take(word, false, &named);
+}
+
 /*
  * Whether the text after a time of day belongs to the time, if both could be read together. It does
  * not if it is the next field, such as a process number, an amount, or a host called "sun".
@@ -346,7 +369,11 @@ static bool belongs(struct slice text, size_t from, size_t to, const struct time
         return before->civil.has_offset || before->civil.zone_name != NULL ||
                date_is_weekday(date_take_word(&c));
     }
-    return !date_is_weekday(date_take_word(&c));
+    struct slice word = date_take_word(&c);
+    if (before->civil.has_offset && word.size >= 3 && !date_is_weekday(word)) {
+        return date_month(word) > 0 || names_offset(word, &before->civil);
+    }
+    return !date_is_weekday(word);
 }
 
 /* Whether a word follows that is neither AM or PM nor a zone, such as a level. Most lines of logs

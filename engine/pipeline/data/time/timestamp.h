@@ -10,7 +10,7 @@
  *     2024-05-13T10:00:36 -07:00       offset: Z, +hh, +hhmm or +hh:mm, a blank before it
  *     13/May/2024:10:00:36 -0700       access logs; the offset is optional
  *
- * These forms are tried first, then the forms of data/time/date_text.h.
+ * These forms are tried first, then the forms of data/time/date_text.h and time_suffix.h.
  *
  * A number gets the unit that makes it a time from 1980 to 2099. At most one unit does: the next
  * smaller unit gives a day in early 1970, and the next larger unit a time thousands of years ahead.

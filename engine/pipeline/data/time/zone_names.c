@@ -34,20 +34,39 @@ static const struct name {
     {"BRT", NONE, {-180}},
 };
 
-static const struct name *find(struct slice word)
+/* Many of these are also words, or names of hosts. */
+static const struct name rare_names[] = {
+    {"TRT", NONE, {180}},  {"ICT", NONE, {420}},   {"WIB", NONE, {420}},   {"WITA", NONE, {480}},
+    {"WIT", NONE, {540}},  {"MYT", NONE, {480}},   {"PHT", NONE, {480}},   {"GST", NONE, {240}},
+    {"NPT", NONE, {345}},  {"BDT", NONE, {360}},   {"IRST", NONE, {210}},  {"UZT", NONE, {300}},
+    {"WAT", NONE, {60}},   {"CAT", NONE, {120}},   {"EAT", NONE, {180}},   {"ART", NONE, {-180}},
+    {"UYT", NONE, {-180}}, {"CLT", NONE, {-240}},  {"CLST", NONE, {-180}}, {"COT", NONE, {-300}},
+    {"PET", NONE, {-300}}, {"BRST", NONE, {-120}}, {"VET", NONE, {-240}},  {"MET", NONE, {60}},
+    {"MEST", NONE, {120}},
+};
+
+static const struct name *find_in(const struct name *list, size_t count, struct slice word)
 {
-    for (size_t i = 0; word.size >= 3 && i < sizeof names / sizeof *names; i++) {
-        if (word.size == strlen(names[i].text) &&
-            strncasecmp(word.data, names[i].text, word.size) == 0) {
-            return &names[i];
+    for (size_t i = 0; word.size >= 3 && i < count; i++) {
+        if (word.size == strlen(list[i].text) &&
+            strncasecmp(word.data, list[i].text, word.size) == 0) {
+            return &list[i];
         }
     }
     return NULL;
 }
 
-bool zone_name_take(struct slice word, struct civil *found)
+static const struct name *find(struct slice word, bool may_be_rare)
 {
-    const struct name *name = find(word);
+    const struct name *name = find_in(names, sizeof names / sizeof *names, word);
+    return name != NULL || !may_be_rare
+               ? name
+               : find_in(rare_names, sizeof rare_names / sizeof *rare_names, word);
+}
+
+bool zone_name_take(struct slice word, bool may_be_rare, struct civil *found)
+{
+    const struct name *name = find(word, may_be_rare);
     if (name != NULL) {
         found->zone_name = name->text;
         found->has_offset = name->usual != NONE;
@@ -69,7 +88,7 @@ static bool is_in_use(const struct name *name, struct time_zone zone, int64_t ti
 
 enum zone_name_meaning zone_name_apply(struct civil *t, struct time_zone zone)
 {
-    const struct name *name = find((struct slice){t->zone_name, strlen(t->zone_name)});
+    const struct name *name = find((struct slice){t->zone_name, strlen(t->zone_name)}, true);
     int64_t about_s = civil_local_s(t);
     t->has_offset = true;
     /* In summer, too, a zone knows the name of its winter time. */

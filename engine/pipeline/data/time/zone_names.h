@@ -17,8 +17,9 @@ enum zone_name_meaning {
     ZONE_NAME_OPEN     /**< only a zone that uses it can tell */
 };
 
-/** If a word is a zone's name, in any letter case, stores the name and its usual offset. */
-bool zone_name_take(struct slice word, struct civil *found);
+/** If a word is a zone's name, in any letter case, stores the name and its usual offset.
+ *  @param may_be_rare  nothing but a zone can stand here, so names such as CAT count too */
+bool zone_name_take(struct slice word, bool may_be_rare, struct civil *found);
 
 /** Give a time with a year and a zone_name its offset, unless the name stays open. */
 enum zone_name_meaning zone_name_apply(struct civil *t, struct time_zone zone);

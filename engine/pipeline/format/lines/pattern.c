@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/data/scan.h"
+#include "pipeline/data/time/time_suffix.h"
 #include "pipeline/data/time/time_text.h"
 
 /* A pattern is text, field, text, field, ..., text: the texts stand between the fields, the first
@@ -14,6 +15,7 @@
 struct step {
     struct slice text; /* after the field; in the first step, at the line's start */
     int field;         /* index in `fields`, or FIELD_SKIPPED */
+    bool leaves_zone;  /* the pattern may have its own place for the zone's name after a time */
     bool is_date;      /* the next field is its time of day */
 };
 
@@ -125,6 +127,16 @@ static bool is_clock_of(const struct field *date, const struct field *next)
     return is_one && next->type == FIELD_STRING;
 }
 
+static bool is_zone(const struct pattern *p, const struct step *step)
+{
+    static const char *const names[] = {"zone", "tz", "timezone", "time_zone", "zone_name"};
+    bool is_one = step->field == FIELD_SKIPPED;
+    for (size_t i = 0; i < sizeof names / sizeof *names && !is_one; i++) {
+        is_one = slice_is(p->fields[step->field].name, names[i]);
+    }
+    return is_one;
+}
+
 static int take_step(struct compiler *c)
 {
     struct pattern *p = c->p;
@@ -141,6 +153,8 @@ static int take_step(struct compiler *c)
     if (step->field != FIELD_SKIPPED && step[-1].field != FIELD_SKIPPED) {
         step[-1].is_date = is_clock_of(&p->fields[step[-1].field], &p->fields[step->field]);
     }
+    step[-1].leaves_zone = rc == 0 && (step[-1].text.size > 1 || is_zone(p, step));
+    step->leaves_zone = true;
     p->step_count++;
     return rc;
 }
@@ -271,9 +285,15 @@ static size_t least_size(const struct pattern *p, const struct step *step, const
     then.size = p->is_padded && then.size > 0 ? 1 : then.size;
     struct slice rest = {at, (size_t)(end - at)};
     const struct mill_time_form *form = &p->fields[step->field].form.time;
-    return then.size == 0 || time_text_is_ended_by(rest, *then.data, form)
-               ? 0
-               : time_text_extent(rest, then, form);
+    if (then.size == 0 || time_text_is_ended_by(rest, *then.data, form)) {
+        return 0;
+    }
+    size_t size = time_text_extent(rest, then, form);
+    if (!step->leaves_zone) {
+        return size;
+    }
+    size_t bare = time_suffix_strip((struct slice){at, size}).size;
+    return stands_at(at + bare, end, step->text) ? bare : size;
 }
 
 /* Matches the text with which the pattern begins. @return the end of the match, or NULL */
