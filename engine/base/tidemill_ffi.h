@@ -304,6 +304,9 @@ bool mill_json_find(struct mill_cursor *c, const char *text, size_t size, const 
 /* Read the whole text, one value of any kind, into c->value. @return NULL, or why it is not JSON */
 const char *mill_json_value(struct mill_cursor *c, const char *text, size_t size,
                             struct buffer *scratch);
+/* Append a text with null for each NaN and infinity (data/json/json_finite.h).
+ * @return false: it has none, and nothing was appended */
+bool mill_json_add_finite(struct buffer *b, const char *text, size_t size);
 
 /* --- records as the tables that scripts make of them: data/json/json_sorted.c --- */
 /* Whether a record surely has no value that cannot be read. */

@@ -2,6 +2,7 @@
 
 #include <stdbool.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/check.h"
 #include "base/memory.h"
@@ -55,8 +56,23 @@ static bool take_string(struct shape_walk *w)
     return take(w, '"');
 }
 
+/* The walk leaves these to the decoder. */
+static bool is_not_finite(const char *at, const char *end)
+{
+    static const char *const words[] = {"nan", "inf", "infinity"};
+    at += *at == '-';
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if ((size_t)(end - at) == strlen(words[i]) &&
+            strncasecmp(at, words[i], strlen(words[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool take_word(struct shape_walk *w)
 {
+    const char *start = w->at;
     static const char first[] = "-0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     if (w->at == w->end || !is_one_of(*w->at, first)) {
         w->is_uncertain = w->at < w->end && is_one_of(*w->at, "\\");
@@ -69,7 +85,7 @@ static bool take_word(struct shape_walk *w)
         }
         w->at++;
     }
-    return true;
+    return !is_not_finite(start, w->at);
 }
 
 static bool take_value(struct shape_walk *w, int depth);

@@ -1,5 +1,5 @@
 /* Goal: whatever is written as JSON is JSON, and numbers read back to the same double.
- * Input: taken as a double, as a string, as msgpack, and as bytes for base64. */
+ * Input: taken as a double, as a string, as msgpack, as JSON with NaN, and as bytes for base64. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,6 +43,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_json(&b);
     json_add_base64(&b, data, size);
     check_json(&b);
+    if (mill_json_add_finite(&b, (const char *)data, size)) {
+        OWNED_BUFFER again = {.max = b.max};
+        check(!is_json((const char *)data, size) && !mill_json_add_finite(&again, b.data, b.size));
+        buffer_clear(&b);
+    }
     size_t used = 0;
     int rc = cell_msgpack_to_json((struct slice){(const char *)data, size}, &used, &b);
     check(rc == 0 || rc == MILL_ECORRUPT);

@@ -4,10 +4,12 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/text.h"
 #include "formats/json/json_cut.h"
 #include "formats/json/json_layout.h"
 #include "formats/json/json_walk.h"
 #include "pipeline/data/json/json_check.h"
+#include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/decoder.h"
@@ -162,7 +164,9 @@ static void note_list(struct decoder *d)
     for (uint32_t i = 0; i < j->field_count; i++) {
         j->has_field = j->has_field || j->tokens[i].data != NULL;
     }
-    d->notice[0] = '\0'; /* clear the notice for a field that was read before */
+    if (text_starts_with(d->notice, ONE_RECORD)) {
+        d->notice[0] = '\0'; /* it was for a field that was read before */
+    }
     struct slice list = json_find_list(j->only);
     if (!j->has_field && list.size > 0 && list.size < LIST_NAME_MAX) {
         int size = (int)list.size;
@@ -171,6 +175,29 @@ static void note_list(struct decoder *d)
                        "; flat_map(function(e) return e[\"%.*s\"] end) gives those in it",
                        size, list.data);
     }
+}
+
+/*
+ * Walk a row that has failed again, with null in place of NaN and infinities.
+ * @return the copy in which the tokens are; data NULL: the row is still bad
+ */
+static struct slice walk_finite(struct decoder *d, struct slice row, struct arena *arena)
+{
+    static const char text[] = "NaN and Infinity are not JSON, and are read as null; strict = true "
+                               "makes such a record a dead letter";
+    struct slice copy = json_finite(row, LIMIT_TEXT_PADDING, arena);
+    if (copy.data == row.data) {
+        return (struct slice){NULL, 0};
+    }
+    d->reason = json_walk_line(of(d)->walk, copy, of(d)->tokens);
+    if (d->reason != NULL) {
+        return (struct slice){NULL, 0};
+    }
+    if (!of(d)->is_strict && d->notice[0] == '\0') {
+        decoder_notice(d, sizeof text, "%s", text);
+    }
+    d->has_non_finite = true;
+    return copy;
 }
 
 static enum decoder_result read_record(struct decoder *d, struct slice row,
@@ -184,6 +211,7 @@ static enum decoder_result read_record(struct decoder *d, struct slice row,
         return DECODER_BAD;
     }
     d->reason = json_walk_line(j->walk, line, j->tokens);
+    struct slice finite = d->reason == NULL ? (struct slice){NULL, 0} : walk_finite(d, row, arena);
     if (d->reason != NULL) {
         explain(d, row);
     }
@@ -197,7 +225,7 @@ static enum decoder_result read_record(struct decoder *d, struct slice row,
     for (uint32_t i = 0; i < j->field_count; i++) {
         struct slice token = j->tokens[i];
         if (token.data != NULL) {
-            token.data = row.data + (token.data - line.data);
+            token.data = finite.data != NULL ? token.data : row.data + (token.data - line.data);
             token = d->is_stream ? json_on_one_line(token, arena) : token;
             columns[i][at] = has_no_escape ? json_plain_cell(token) : json_cell(token, arena);
         }

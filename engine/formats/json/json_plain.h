@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/limits.h"
+#include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/scan.h"
 
 #define PLAIN_STRING_STEP (4 * sizeof(bytes16))
@@ -92,5 +93,6 @@ static inline const char *plain_end_of_value(const char *at, const char *end, bo
         return after;
     }
     *is_sure = false;
-    return plain_begins_scalar(*at) ? plain_end_of_scalar(at, end) : NULL;
+    return plain_begins_scalar(*at) && !json_may_be_non_finite(at) ? plain_end_of_scalar(at, end)
+                                                                   : NULL;
 }

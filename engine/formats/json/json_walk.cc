@@ -19,6 +19,7 @@ extern "C" {
 #include "base/check.h"
 #include "formats/json/json_layout.h"
 #include "pipeline/data/json/json_escape.h"
+#include "pipeline/data/json/json_finite.h"
 #include "pipeline/format/json_key.h"
 }
 
@@ -112,12 +113,6 @@ static inline int32_t field_of(struct json_walk *w, const char *key, uint32_t at
 
 /* --- structure --- */
 
-static inline bool begins_scalar(char c)
-{
-    return c == '"' || (c >= '0' && c <= '9') || c == '-' ||
-           ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
-}
-
 static inline bool begins_container(char c)
 {
     return c == '{' || c == '[';
@@ -138,11 +133,23 @@ static struct slice trimmed(const char *text, size_t size)
     return {text, size};
 }
 
+/* NaN is refused, so that the decoder learns of it at no cost to other lines. */
+static inline bool is_scalar(std::string_view token)
+{
+    char c = token[0];
+    if (c == '"' || (c >= '0' && c <= '9')) {
+        return true;
+    }
+    return (c == '-' || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z')) &&
+           !(json_may_be_non_finite(token.data()) &&
+             json_is_non_finite(trimmed(token.data(), token.size())));
+}
+
 /* A token extends to the next token, which must end the value. */
 static inline error_code check_scalar(std::string_view token)
 {
     bool is_good =
-        !token.empty() && begins_scalar(token[0]) && is_end_of_value(token.data()[token.size()]);
+        !token.empty() && is_scalar(token) && is_end_of_value(token.data()[token.size()]);
     return is_good ? simdjson::SUCCESS : simdjson::TAPE_ERROR;
 }
 

@@ -10,7 +10,7 @@
  * What is checked: UTF-8, strings that end and have no control characters, braces, brackets, commas
  * and colons at any depth up to LIMIT_JSON_DEPTH_MAX, and that nothing but blanks follows. The
  * spelling of values is checked when they are read (json_read.h), or for a whole text by
- * json_check.h.
+ * json_check.h. Only NaN and infinities are refused here (json_finite.h).
  *
  * The walk does not stop after the last wanted member, because simdjson's stream must find the end
  * of the record anyway. Its rare cases are separate functions, so that its state stays in

@@ -120,6 +120,8 @@ struct decoder {
     struct slice part;
     /** Out of read(), like `part`: the rest of the row, if more records follow in it. */
     struct slice rest;
+    /** Out of read(), and stays set: rows may have NaN or Infinity, which JSON must not have. */
+    bool has_non_finite;
     const char *reason; /**< after DECODER_BAD; valid until the next read */
     size_t head_size;   /**< out of head(): so many bytes at the beginning have no records */
     /**

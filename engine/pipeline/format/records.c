@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/json_line.h"
 
@@ -259,6 +260,10 @@ static void find_text(struct mill_records *r, uint32_t row, struct mill_slice *t
     if (r->decoder->ops->to_json == NULL && r->decoder->is_stream) {
         struct slice line = json_on_one_line((struct slice){text->ptr, text->len}, &r->arena);
         *text = (struct mill_slice){.ptr = line.data, .len = (uint32_t)line.size};
+    }
+    if (r->decoder->has_non_finite && text->reserved != ROW_IS_READABLE) {
+        struct slice finite = json_finite((struct slice){text->ptr, text->len}, 0, &r->arena);
+        *text = (struct mill_slice){.ptr = finite.data, .len = (uint32_t)finite.size};
     }
     if (r->decoder->ops->to_json == NULL) {
         return;

@@ -567,12 +567,16 @@ function M.fields(v)
    return (marshal.read_names(text, size))
 end
 
---- Any JSON text as a value: objects are tables, null is mill.null.
+--- Any JSON text as a value: objects are tables, null, NaN and Infinity are mill.null.
 ---@return any value, string? error
 function M.decode(text)
    local c = cursors[1]
    local wrong = C.mill_json_value(c, text, #text, scratch)
-   if wrong ~= nil then return nil, str(wrong) end
+   if wrong ~= nil then
+      C.mill_buffer_clear(scratch)
+      if not C.mill_json_add_finite(scratch, text, #text) then return nil, str(wrong) end
+      return M.decode(str(C.mill_buffer_data(scratch), C.mill_buffer_size(scratch)))
+   end
    if c.value.kind == EMPTY then return null end
    local v = c.value
    if v.kind == NUMBER and band(v.known, IS_EXACT) ~= 0 then

@@ -222,7 +222,7 @@ static void a_record_is_its_own_json(void **state)
 
 /* --- a suite of spellings --- */
 
-enum verdict { TAKEN, STRICT_REFUSES, REFUSED };
+enum verdict { TAKEN, STRICT_REFUSES, READS_AS_NULL, REFUSED };
 
 static const struct spelling {
     enum verdict verdict;
@@ -273,10 +273,10 @@ static const struct spelling {
     {STRICT_REFUSES, "1/**/"},
     {STRICT_REFUSES, "1e400"},
     {STRICT_REFUSES, "-1e400"},
-    {STRICT_REFUSES, "NaN"},
-    {STRICT_REFUSES, "nan"},
-    {STRICT_REFUSES, "Infinity"},
-    {STRICT_REFUSES, "-Infinity"},
+    {READS_AS_NULL, "NaN"},
+    {READS_AS_NULL, "nan"},
+    {READS_AS_NULL, "Infinity"},
+    {READS_AS_NULL, "-Infinity"},
     {STRICT_REFUSES, "True"},
     {STRICT_REFUSES, "nul"},
     {STRICT_REFUSES, "nulll"},
@@ -390,6 +390,9 @@ static void is_judged(const struct spelling *s, const char *line)
     }
     if (s->verdict == STRICT_REFUSES) {
         assert_int_equal(a.kind, MILL_BAD); /* where it is read, it is the record's fault */
+    }
+    if (s->verdict == READS_AS_NULL) {
+        assert_int_equal(a.kind, MILL_EMPTY);
     }
     if (s->verdict == TAKEN) {
         assert_int_not_equal(a.kind, MILL_BAD);

@@ -38,14 +38,19 @@ static const char *add_next(struct buffer *lines, struct slice text, size_t *at)
     struct slice value = {start, (size_t)(json_skip(start, text.data + text.size) - start)};
     size_t fault = 0;
     const char *wrong = json_check(value, &fault);
-    if (wrong != NULL) {
+    OWNED_BUFFER finite = {.max = 2 * value.size};
+    size_t later_fault = 0;
+    if (wrong != NULL && !(mill_json_add_finite(&finite, value.data, value.size) &&
+                           json_check(buffer_slice(&finite), &later_fault) == NULL)) {
         *at += fault;
         return wrong;
     }
+    struct slice valid = wrong == NULL ? value : buffer_slice(&finite);
+    wrong = NULL;
     if (*start == '[') {
-        wrong = add_elements(lines, value);
+        wrong = add_elements(lines, valid);
     } else {
-        json_lines_add(lines, value);
+        json_lines_add(lines, valid);
     }
     *at += wrong == NULL ? value.size : 0;
     return wrong;
