@@ -13,13 +13,14 @@ local mill = require "tidemill"
 local job, input = mill.job("ssh_logins"), mill.arg("input", mill.beside("data/ssh/"))
 local out, zone, year = mill.arg("output", "out/"), mill.arg("zone"), mill.arg("year")
 local allowed = mill.network(mill.table(input .. "allow.csv", { key = "network" }))
-local attempt = mill.regex([[^(?:message repeated (?<n>\d+) times: \[ )?(?<is>Accepted|Failed) ]]
-   .. [[\S+ for (?:invalid user )?(?<user>.*) from (?<ip>\S+) port]])
+local attempt = mill.regex([[^(?<is>Accepted|Failed) \S+ for (?:invalid user )?(?<user>.*) ]]
+   .. [[from (?<ip>\S+) port]])
 
-local tries = job:file_stream(input .. "auth", { format = "syslog", zone = zone, year = year })
+local tries = job:file_stream(input .. "auth",
+      { format = "syslog", repeats = true, zone = zone, year = year })
    :event_time("time", { max_delay = "30s" }):flat_map(function(e, emit)
       local m = mill.starts_with(e.app or "", "sshd") and attempt:match(e.message)
-      for _ = 1, m and not allowed:contains(m.ip) and tonumber(m.n or 1) or 0 do
+      if m and not allowed:contains(m.ip) then
          emit { time = e.time, ip = m.ip, user = m.user, ok = m.is == "Accepted" } end end)
 
 tries:key_by("ip"):match({ { "failed", function(e) return not e.ok end, times = 5 },

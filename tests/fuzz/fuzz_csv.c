@@ -10,6 +10,7 @@ static void check_form(const struct csv_options *o, struct slice text)
 {
     struct csv_hints hints = {.separator = o->dialect.separator,
                               .escape = o->dialect.escape,
+                              .comment = o->comment,
                               .is_multiline = o->is_multiline,
                               .has_header = o->has_header,
                               .column_count = o->columns.count,
@@ -37,7 +38,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .spellings = {columns, flags & 8 ? 2 : 0},
         .types = types,
         .type_count = flags & 1 && flags & 2 ? 2 : 0,
-        .dialect.separator = flags & 4 ? (flags & 128 ? CSV_WIDE_COMMA : ';') : 0,
+        .dialect.separator =
+            flags & 4 ? (flags & 128 ? CSV_WIDE_COMMA : ';') : (flags & 128 ? ' ' : 0),
+        .comment = (flags & 96) == 96 ? "//" : NULL,
+        .is_excel = (flags & 2) != 0,
         .has_header = (flags & 9) != 1,
         .is_multiline = (flags & 16) != 0,
         .dialect.escape = flags & 32 ? '\\' : '\0',

@@ -6,6 +6,6 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct mill_time_form form = {.year = 2024};
-    check_decoder(syslog_decoder_create(&form), data, size);
+    check_decoder(syslog_decoder_create(&form, false), data, size);
     return 0;
 }

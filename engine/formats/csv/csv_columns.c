@@ -1,5 +1,6 @@
 #include "formats/csv/csv_columns.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -65,20 +66,51 @@ static struct slice spell(const struct csv_columns *c, struct slice name)
     return i >= 0 ? c->spellings.items[i] : name;
 }
 
-static void add(struct csv_columns *c, struct slice name)
+static void set_type(const struct csv_columns *c, struct field *column)
 {
-    struct field *column = &c->fields[c->count];
-    *column = (struct field){
-        .name = name,
-        .type = FIELD_STRING,
-        .is_hidden = field_find(c->fields, c->count, name) >= 0,
-    };
-    int32_t type = column->is_hidden ? -1 : find(c->types, c->type_count, name);
+    int32_t type = find(c->types, c->type_count, column->name);
     if (type >= 0) {
         column->type = c->types[type].type;
         column->form = c->form;
     }
-    c->count++;
+}
+
+static void add(struct csv_columns *c, struct slice name)
+{
+    c->fields[c->count] = (struct field){.name = name, .type = FIELD_STRING};
+    set_type(c, &c->fields[c->count++]);
+}
+
+/* Give a column its name with the next number that no other column has. */
+static void number_column(struct csv_columns *c, struct field *column, uint32_t *number)
+{
+    struct slice name = column->name;
+    char *text = arena_alloc(&c->made, name.size + sizeof "_4294967295");
+    struct slice numbered = {text, 0};
+    memcpy(text, name.data, name.size);
+    do {
+        int size = snprintf(text + name.size, sizeof "_4294967295", "_%u", ++*number);
+        numbered.size = name.size + (size_t)size;
+    } while (field_find(c->fields, c->count, numbered) >= 0);
+    *column = (struct field){.name = numbered, .type = FIELD_STRING, .is_unnamed = name.size == 0};
+    set_type(c, column);
+}
+
+static void number_columns(struct csv_columns *c)
+{
+    for (uint32_t i = 0; i < c->count; i++) {
+        uint32_t number = 1;
+        for (uint32_t k = i + 1; k < c->count; k++) {
+            if (!slice_equal(c->fields[i].name, c->fields[k].name)) {
+                continue;
+            }
+            number_column(c, &c->fields[k], &number);
+            if (c->renamed < 0 && !c->fields[k].is_unnamed) {
+                c->renamed = (int32_t)k;
+                c->renamed_after = (int32_t)i;
+            }
+        }
+    }
 }
 
 static const char *find_unknown_type(const struct csv_columns *c)
@@ -96,7 +128,7 @@ static void spell_names(struct csv_columns *c)
 {
     for (uint32_t i = 0; i < c->count; i++) {
         struct slice name = spell(c, c->fields[i].name);
-        if (!c->fields[i].is_hidden && field_find(c->fields, c->count, name) < 0) {
+        if (field_find(c->fields, c->count, name) < 0) {
             c->fields[i].name = name;
         }
     }
@@ -137,6 +169,7 @@ static const char *split(struct csv_columns *c, const struct csv_dialect *dialec
         add(c, name);
         at += name.size;
     }
+    number_columns(c);
     spell_names(c);
     return NULL;
 }
@@ -145,6 +178,8 @@ void csv_columns_set(struct csv_columns *c, struct slice line, const struct csv_
                      struct csv_field *values)
 {
     buffer_clear(&c->head);
+    arena_reset(&c->made);
+    c->renamed = -1;
     c->count = 0;
     c->type_unknown = NULL;
     c->wrong = buffer_append(&c->head, line.data, line.size) != 0
@@ -172,7 +207,8 @@ enum csv_head_order csv_columns_compare(const struct csv_columns *c, struct slic
 {
     bool is_named[LIMIT_COLUMNS_MAX] = {false};
     const char *reason = NULL;
-    struct csv_dialect d = {.separator = dialect->separator, .escape = dialect->escape};
+    struct csv_dialect d = *dialect;
+    d.null = (struct slice){NULL, 0};
     d.is_padded = d.separator != ' ' && d.separator != '\t';
     uint32_t count = csv_split(line, &d, values, LIMIT_COLUMNS_MAX, &reason);
     uint32_t named = 0;
@@ -241,7 +277,8 @@ static void keep_types(struct csv_columns *c, const struct csv_options *options)
 
 void csv_columns_init(struct csv_columns *c, const struct csv_options *options)
 {
-    *c = (struct csv_columns){0};
+    *c = (struct csv_columns){.renamed = -1};
+    arena_init(&c->made);
     arena_init(&c->kept);
     buffer_init(&c->head, LIMIT_HEADER_BYTES);
     c->fields = memory_zero(LIMIT_COLUMNS_MAX, sizeof *c->fields);
@@ -267,6 +304,7 @@ void csv_columns_init(struct csv_columns *c, const struct csv_options *options)
 void csv_columns_deinit(struct csv_columns *c)
 {
     arena_deinit(&c->kept);
+    arena_deinit(&c->made);
     buffer_deinit(&c->head);
     memory_free(c->fields);
 }

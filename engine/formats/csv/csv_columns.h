@@ -4,6 +4,7 @@
  *
  * A file may spell a name in another way than the script ("Order ID " for "order id"). The column
  * then has the script's spelling, so that functions find it in records that were kept, too.
+ * Columns of one name get numbers: title, title_2, title_3.
  *
  * Owner: one decoder. @thread owner only
  */
@@ -35,6 +36,9 @@ struct csv_columns {
     uint32_t type_count;
     struct field_format form; /**< of their values */
     struct arena kept;        /**< texts of the options, and of `reads` */
+    struct arena made;        /**< names that no line has */
+    int32_t renamed;          /**< the first column that had the name of an earlier one, or -1 */
+    int32_t renamed_after;    /**< that earlier column */
     struct buffer head;       /**< the header line */
 };
 

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "formats/csv/csv_comments.h"
+#include "formats/csv/csv_excel.h"
 #include "formats/csv/csv_format.h"
 #include "formats/csv/csv_head.h"
 #include "pipeline/format/named_decoder.h"
@@ -44,7 +46,9 @@ static bool take_head(struct decoder *d, struct slice text)
     struct csv_decoder *c = of(d);
     bool is_certain = csv_head_set_format(c, text);
     c->was_given_header = true;
-    d->header_mark = c->form.is_w3c ? W3C_FIELDS : NULL;
+    bool is_zeek = csv_line_begins(text, ZEEK_BEGINNING) || csv_line_begins(text, ZEEK_FIELDS);
+    const char *w3c_mark = is_zeek ? ZEEK_FIELDS : W3C_FIELDS;
+    d->header_mark = c->form.is_w3c ? w3c_mark : c->is_influx ? CSV_INFLUX_HEAD : NULL;
     d->head_size = c->form.rows_at;
     return is_certain;
 }
@@ -156,9 +160,30 @@ static const char *refuse_count(struct csv_decoder *c, struct slice row, uint32_
                                 help);
 }
 
+/* Files that were joined with cat have a mark at the beginning of each. */
+static inline struct slice without_mark(struct slice row)
+{
+    size_t mark = mark_size(row);
+    return (struct slice){row.data + mark, row.size - mark};
+}
+
+/* Single blanks may stand around an empty field, and runs of them may align a row. */
+static bool fits_other_blanks(const struct csv_decoder *c, struct slice row,
+                              struct csv_field *values)
+{
+    const char *reason = NULL;
+    struct csv_dialect other = c->dialect;
+    other.has_runs = !other.has_runs;
+    uint32_t columns = c->columns.count;
+    uint32_t count = csv_split(row, &other, values, columns, &reason);
+    return count == columns || (!other.has_runs && c->given.separator == ' ' && count > columns &&
+                                has_empty_rest(row, ' ', count - columns));
+}
+
 static const char *split(struct named_decoder *d, struct slice row, struct csv_field *values)
 {
     struct csv_decoder *c = (struct csv_decoder *)d;
+    row = without_mark(row);
     const char *reason = c->columns.wrong;
     uint32_t columns = c->columns.count;
     if (reason != NULL) {
@@ -174,9 +199,31 @@ static const char *split(struct named_decoder *d, struct slice row, struct csv_f
         (count > columns && has_empty_rest(row, dialect->separator, count - columns))) {
         return NULL;
     }
+    if (dialect->separator == ' ' && !c->form.is_w3c && fits_other_blanks(c, row, values)) {
+        return NULL;
+    }
     const char *help = advice(c, row, values);
     return count == 0 ? named_decoder_refuse(d, "%s%s", reason, help)
                       : refuse_count(c, row, count, help);
+}
+
+static const char *split_excel(struct named_decoder *d, struct slice row, struct csv_field *values)
+{
+    const char *reason = split(d, row, values);
+    for (uint32_t i = 0; reason == NULL && i < d->field_count; i++) {
+        (void)csv_excel_read(&values[i], ((struct csv_decoder *)d)->arena);
+    }
+    return reason;
+}
+
+static void to_json(struct decoder *d, struct slice row, struct buffer *into)
+{
+    struct arena arena;
+    arena_init(&arena);
+    of(d)->arena = &arena;
+    named_decoder_to_json(d, row, into);
+    of(d)->arena = NULL;
+    arena_deinit(&arena);
 }
 
 /* @return whether the names are wrong; if so, the decoder's reason is set */
@@ -221,6 +268,20 @@ static enum decoder_result read_directive(struct csv_decoder *c, struct slice ro
     return refuse_header(c) ? DECODER_BAD : DECODER_NOTHING;
 }
 
+/* Each table of an answer of InfluxDB has its own header. As in a W3C log, it ends the chunk. */
+static enum decoder_result read_influx_head(struct csv_decoder *c, struct slice row, uint32_t at)
+{
+    if (csv_repeats_find(&c->repeats, row, c->base.values) == CSV_REPEAT) {
+        return DECODER_NOTHING;
+    }
+    if (at > 0) {
+        return DECODER_LATER;
+    }
+    csv_head_set_columns(c, row, c->dialect.separator);
+    csv_repeats_set(&c->repeats, (struct slice){row.data, 0}, row, &c->dialect, c->base.values);
+    return refuse_header(c) ? DECODER_BAD : DECODER_NOTHING;
+}
+
 /* Whether a row has only blanks and separators. */
 static bool is_bare(struct csv_decoder *c, struct slice row)
 {
@@ -238,25 +299,52 @@ static bool is_bare(struct csv_decoder *c, struct slice row)
 
 static bool is_comment(const struct csv_decoder *c, struct slice row)
 {
+    if (c->comment != NULL && csv_line_begins(row, c->comment)) {
+        return true;
+    }
     bool is_one = row.data[0] == '#' && c->columns.count > 1;
+    if (is_one && (csv_comments_is_annotation(row) || csv_repeats_has_comment(&c->repeats, row) ||
+                   (c->dialect.has_runs && csv_line_begins(row, "# ")))) {
+        return true;
+    }
     for (size_t i = 0; is_one && i < row.size; i++) {
         is_one = csv_separator_at(row.data + i, row.data + row.size, c->dialect.separator) == 0;
     }
     return is_one;
 }
 
-/* Each sender of received input may begin with a header. A single field could be a value. */
-static bool is_received_head(struct csv_decoder *c, struct slice row)
+/* @param has_mark  a byte order mark was before the row, so a file began there */
+static bool is_repeat(struct csv_decoder *c, struct slice row, bool has_mark)
+{
+    enum csv_repeat found = csv_repeats_find(&c->repeats, row, c->base.values);
+    if (found == CSV_REPEAT && c->columns.count == 1 && !has_mark) {
+        csv_head_notice_row(c, "a row looks like the header", row,
+                            "it is read as a record, so filter it out if it is not data");
+        return false;
+    }
+    if (found == CSV_REPEAT_MOVED) {
+        csv_head_notice_row(c, "a later header has the names in another order", row,
+                            "the rows below it are read in the first order, so put them into a "
+                            "file of their own");
+    }
+    return found != CSV_NO_REPEAT;
+}
+
+/*
+ * Whether a row has the names of the option `columns`. Each sender of received input may begin with
+ * them, and each of the files that were joined. A single field could be a value.
+ */
+static bool names_columns(struct csv_decoder *c, struct slice row)
 {
     struct csv_field first;
-    size_t mark = mark_size(row);
-    row = (struct slice){row.data + mark, row.size - mark};
+    struct csv_dialect dialect = c->dialect;
+    dialect.has_runs = dialect.separator == ' ';
     struct slice left = row;
-    if (c->columns.count == 1 || !csv_next(&left, &c->dialect, &first) ||
+    if (c->columns.count == 1 || !csv_next(&left, &dialect, &first) ||
         csv_names_index(&c->columns.known, first.text) < 0) {
         return false;
     }
-    enum csv_head_order order = csv_columns_compare(&c->columns, row, &c->dialect, c->base.values);
+    enum csv_head_order order = csv_columns_compare(&c->columns, row, &dialect, c->base.values);
     if (order == CSV_OTHER_ORDER) {
         csv_head_remark_on_order(c, row);
         csv_head_give_remark(c);
@@ -273,17 +361,25 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
     if (is_header) {
         return refuse_header(c) ? DECODER_BAD : DECODER_NOTHING;
     }
-    if (row.data < c->rows || is_bare(c, row)) {
+    struct slice line = without_mark(row);
+    if (row.data < c->rows || is_bare(c, line)) {
         return DECODER_NOTHING;
     }
-    if (c->form.is_w3c && row.data[0] == '#') {
-        return read_directive(c, row, at);
+    if (c->form.is_w3c && line.data[0] == '#') {
+        return read_directive(c, line, at);
     }
-    if (!d->is_file && !c->names_in_header && c->may_begin_head[(uint8_t)row.data[0]] &&
-        is_received_head(c, row)) {
+    if (c->is_influx && csv_line_begins(line, CSV_INFLUX_HEAD)) {
+        return read_influx_head(c, line, at);
+    }
+    bool has_mark = line.size < row.size;
+    bool may_name = !c->names_in_header && (!d->is_file || has_mark);
+    if ((csv_repeats_may_have(&c->repeats, line) && is_repeat(c, line, has_mark)) ||
+        (may_name && c->may_begin_head[(uint8_t)line.data[0]] && names_columns(c, line)) ||
+        is_comment(c, line)) {
         return DECODER_NOTHING;
     }
-    return is_comment(c, row) ? DECODER_NOTHING : named_decoder_read(d, row, columns, at, arena);
+    c->arena = arena;
+    return named_decoder_read(d, row, columns, at, arena);
 }
 
 /* --- fields that are read --- */
@@ -309,6 +405,7 @@ static void destroy(struct decoder *d)
 {
     struct csv_decoder *c = of(d);
     csv_columns_deinit(&c->columns);
+    csv_repeats_deinit(&c->repeats);
     named_decoder_deinit(&c->base);
     memory_free(c);
 }
@@ -322,7 +419,7 @@ static const struct field *list_columns(const struct decoder *d, uint32_t *count
 
 static void note_first_bytes(struct csv_decoder *c, const struct csv_names *names)
 {
-    for (const char *at = "\" #" BYTE_ORDER_MARK; *at != '\0'; at++) {
+    for (const char *at = "\" #"; *at != '\0'; at++) {
         c->may_begin_head[(uint8_t)*at] = true;
     }
     for (uint32_t i = 0; i < names->count; i++) {
@@ -337,7 +434,7 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
                                              .head = take_head,
                                              .want = want,
                                              .read = read_row,
-                                             .to_json = named_decoder_to_json,
+                                             .to_json = to_json,
                                              .columns = list_columns,
                                              .destroy = destroy};
     static const struct decoder_ops multiline = {.begin = begin,
@@ -345,17 +442,23 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
                                                  .cut = cut,
                                                  .want = want,
                                                  .read = read_row,
-                                                 .to_json = named_decoder_to_json,
+                                                 .to_json = to_json,
                                                  .columns = list_columns,
                                                  .destroy = destroy};
     struct csv_decoder *c = memory_zero(1, sizeof *c);
     c->base.base.ops = options->is_multiline ? &multiline : &lines;
-    c->base.split = split;
+    c->base.split = options->is_excel ? split_excel : split;
+    c->is_excel = options->is_excel;
+    csv_repeats_init(&c->repeats);
     named_decoder_init(&c->base);
     csv_columns_init(&c->columns, options);
     c->given = options->dialect;
     if (options->dialect.null.data != NULL) {
         c->given.null = csv_columns_keep(&c->columns, options->dialect.null);
+    }
+    if (options->comment != NULL) {
+        struct slice comment = {options->comment, strlen(options->comment)};
+        c->comment = csv_columns_keep(&c->columns, comment).data;
     }
     note_first_bytes(c, &options->columns);
     c->dialect = c->given;

@@ -4,6 +4,8 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "formats/csv/csv_blanks.h"
+#include "formats/csv/csv_comments.h"
 #include "formats/csv/csv_lines.h"
 #include "pipeline/format/csv_names.h"
 
@@ -27,9 +29,7 @@ static bool is_blank(csv_separator c)
 
 static struct csv_dialect dialect_of(const struct finder *f, uint32_t separator)
 {
-    csv_separator s = f->lines.separators[separator];
-    return (struct csv_dialect){
-        .separator = s, .escape = f->hints->escape, .is_padded = !is_blank(s)};
+    return csv_lines_dialect(&f->lines, separator);
 }
 
 /* --- names that are known --- */
@@ -38,23 +38,12 @@ static struct csv_dialect dialect_of(const struct finder *f, uint32_t separator)
 static uint32_t count_names(const struct finder *f, const struct csv_line *l, uint32_t separator)
 {
     struct csv_dialect d = dialect_of(f, separator);
-    struct csv_field field;
-    struct slice left = l->text;
-    uint32_t count = 0;
-    while (left.data != NULL && csv_next(&left, &d, &field)) {
-        count += csv_names_index(&f->hints->names, field.text) >= 0;
-    }
-    return count;
+    return csv_line_count_names(l->text, &d, &f->hints->names);
 }
 
 static uint32_t count_most_names(const struct finder *f, const struct csv_line *l)
 {
-    uint32_t most = 0;
-    for (uint32_t i = 0; i < f->lines.separator_count; i++) {
-        uint32_t count = count_names(f, l, i);
-        most = count > most ? count : most;
-    }
-    return most;
+    return csv_lines_count_names(&f->lines, l->text, &f->hints->names);
 }
 
 /* --- the header --- */
@@ -93,17 +82,10 @@ static uint32_t find_named(const struct finder *f)
     return f->lines.count;
 }
 
-/* Count the fields that begin like numbers, which column names do not. */
 static uint32_t count_numbers(const struct finder *f, const struct csv_line *l, uint32_t separator)
 {
     struct csv_dialect d = dialect_of(f, separator);
-    struct csv_field field;
-    uint32_t count = 0;
-    for (struct slice left = l->text; left.data != NULL && csv_next(&left, &d, &field);) {
-        count += field.text.size > 0 && field.text.data[0] != '\0' &&
-                 strchr("0123456789+-.", field.text.data[0]) != NULL;
-    }
-    return count;
+    return csv_line_count_numbers(l->text, &d);
 }
 
 /* Find the first line after titles beside empty fields, as spreadsheets write them. */
@@ -369,13 +351,14 @@ static size_t take_separator_line(struct finder *f)
 }
 
 /*
- * The header of a W3C log is among its first lines, which begin with #.
+ * The header of a W3C log, and of a log of Zeek, is among its first lines, which begin with #.
  * @return where the lines after these directives begin
  */
 static size_t pass_directives(const struct finder *f, size_t at, struct csv_format *form)
 {
     struct csv_line l = csv_line_read(&f->lines, at);
-    while (w3c_is_directive(l.text)) {
+    bool is_zeek = slice_is(l.text, ZEEK_BEGINNING) || csv_line_begins(l.text, ZEEK_FIELDS);
+    while (w3c_is_directive(l.text) || (is_zeek && csv_line_begins(l.text, "#"))) {
         struct slice names;
         at = l.end;
         if (form->head.data == NULL && w3c_has_fields(l.text, &names)) {
@@ -394,6 +377,7 @@ static void init_lines(struct csv_lines *l, struct slice text, const struct csv_
         .text = text,
         .escape = hints->escape,
         .is_multiline = hints->is_multiline,
+        .comment = hints->comment,
         .separator_count = COUNT_OF(usual),
     };
     memcpy(l->separators, usual, sizeof usual);
@@ -497,7 +481,8 @@ csv_separator csv_format_fitting(struct slice row, const struct csv_dialect *dia
             return d.separator;
         }
     }
-    return 0;
+    d = (struct csv_dialect){.separator = ' ', .escape = d.escape, .has_runs = true};
+    return csv_split(row, &d, NULL, 0, &reason) == count ? ' ' : 0;
 }
 
 bool csv_format_find(struct slice text, const struct csv_hints *hints, struct csv_format *form)
@@ -509,9 +494,17 @@ bool csv_format_find(struct slice text, const struct csv_hints *hints, struct cs
     if (form->is_w3c && hints->column_count == 0) {
         return form->has_rows;
     }
-    bool is_certain = find_from(&f, at, form);
+    struct csv_comments comments = {.end = at, .is_certain = true};
+    if (hints->column_count == 0) {
+        comments = csv_comments_find(&f.lines, at, &hints->names);
+    }
+    bool is_certain = find_from(&f, comments.end, form) && comments.is_certain;
     if (f.lines.separator_count > 1 && f.lines.count > 0 && may_be_wide(&f)) {
-        is_certain = try_wide(&f, at, form) && is_certain;
+        is_certain = try_wide(&f, comments.end, form) && is_certain;
+    }
+    form->below = csv_line_begins(form->head, "#") ? comments.next : form->below;
+    if (form->separator == ' ' || (hints->separator == 0 && f.lines.separator_count > 1)) {
+        is_certain = csv_blanks_try(&f.lines, at, hints, form) && is_certain;
     }
     return is_certain;
 }

@@ -20,36 +20,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "pipeline/format/csv.h"
-#include "pipeline/format/csv_names.h"
-
-/** What the script says of a table. */
-struct csv_hints {
-    /**
-     * 0: the lines decide between , ; | and tab; if no such separator fits, between the full-width
-     * , ; and |.
-     */
-    csv_separator separator;
-    char escape; /**< as in struct csv_dialect */
-    bool is_multiline;
-    bool has_header; /**< with column_count: the first line is not a row */
-    /** The number of columns that the script names; 0: a line names them. */
-    uint32_t column_count;
-    struct csv_names names; /**< of fields that the script reads, or of its columns: the line
-                                 that has them is the header */
-};
-
-struct csv_format {
-    csv_separator separator;
-    csv_separator
-        rival;          /**< another separator that fits as well: the format is not clear. Else 0 */
-    bool is_padded;     /**< blanks around fields do not count: "id, name" */
-    bool is_w3c;        /**< the header is the text after "#Fields:" (pipeline/format/csv.h) */
-    struct slice head;  /**< the header line; borrowed, without line end. data NULL: no header */
-    struct slice title; /**< a line that is skipped, but may name the only column; else empty */
-    size_t rows_at;     /**< where the first row begins in the text */
-    bool has_rows;      /**< the text has a row */
-};
+#include "formats/csv/csv_form.h"
 
 /**
  * Find the format of a table.

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "formats/csv/csv_comments.h"
+#include "formats/csv/csv_excel.h"
 #include "formats/csv/csv_rows.h"
 #include "formats/csv/csv_values.h"
 
@@ -32,6 +34,22 @@ static bool has_database_null(struct csv_decoder *c, struct slice text)
         for (uint32_t i = 0; i < count && i < c->columns.count; i++) {
             bool is_text = c->columns.fields[i].type == FIELD_STRING && !fields[i].is_quoted;
             has_one = has_one || (is_text && slice_is(fields[i].text, "\\N"));
+        }
+    }
+    return has_one;
+}
+
+/* Whether one of the first rows has a formula such as ="007". */
+static bool has_formula(struct csv_decoder *c, struct slice text)
+{
+    struct csv_field *fields = c->base.values;
+    size_t at = c->form.rows_at;
+    bool has_one = false;
+    for (int row = 0; row < LOOKED_AT_MAX && !has_one; row++) {
+        uint32_t count =
+            csv_format_row(&c->dialect, c->is_multiline, text, &at, fields, LIMIT_COLUMNS_MAX);
+        for (uint32_t i = 0; i < count && i < c->columns.count; i++) {
+            has_one = has_one || csv_excel_read(&fields[i], NULL);
         }
     }
     return has_one;
@@ -93,6 +111,56 @@ static void remark_on_title(struct csv_decoder *c)
              size, title.data, shown_size(head, LINE_SHOWN), head.data, size, title.data);
 }
 
+static void remark_on_names(struct csv_decoder *c)
+{
+    if (c->columns.renamed >= 0 && c->columns.wrong == NULL) {
+        struct slice name = c->columns.fields[c->columns.renamed_after].name;
+        struct slice made = c->columns.fields[c->columns.renamed].name;
+        snprintf(c->remark, sizeof c->remark,
+                 "two columns have one name: \"%.*s\"; the second is read as \"%.*s\". columns = "
+                 "{...} with header = true gives other names",
+                 shown_size(name, LINE_SHOWN), name.data, shown_size(made, LINE_SHOWN), made.data);
+    }
+}
+
+/* The later remarks matter more, and replace the earlier ones. */
+static void remark_on_form(struct csv_decoder *c, struct slice text)
+{
+    struct slice head = c->form.head;
+    struct slice below = c->form.below;
+    if (!c->is_excel && c->remark[0] == '\0' && has_formula(c, text)) {
+        snprintf(c->remark, sizeof c->remark,
+                 "formulas such as =\"007\" are strings here: excel = true reads their values");
+    }
+    remark_on_names(c);
+    if (c->form.may_have_blanks && c->given.separator == 0) {
+        snprintf(c->remark, sizeof c->remark,
+                 "the file is read as one column: \"%.*s\"; set separator = \" \" if blanks "
+                 "separate its fields, and separator = \",\" if not",
+                 shown_size(head, LINE_SHOWN), head.data);
+    }
+    if (below.size > 0) {
+        snprintf(c->remark, sizeof c->remark,
+                 "a line that begins with # names the columns: \"%.*s\"; if it is a comment above "
+                 "\"%.*s\", set comment = \"#\"",
+                 shown_size(head, LINE_SHOWN), head.data, shown_size(below, LINE_SHOWN),
+                 below.data);
+    }
+    if (c->form.title.size > 0) {
+        remark_on_title(c);
+    }
+}
+
+/* Not all workers see the first line of received input, so it decides nothing. */
+static void note_first_lines(struct csv_decoder *c, struct slice text)
+{
+    bool is_seen = (c->base.base.is_file || c->names_in_header) && !c->form.is_w3c;
+    struct slice head = is_seen ? c->form.head : (struct slice){NULL, 0};
+    struct slice above = {text.data, head.data == NULL ? 0 : (size_t)(head.data - text.data)};
+    csv_repeats_set(&c->repeats, above, head, &c->dialect, c->base.values);
+    c->is_influx = c->names_in_header && csv_line_begins(head, CSV_INFLUX_HEAD);
+}
+
 void csv_head_remark_on_order(struct csv_decoder *c, struct slice line)
 {
     snprintf(c->remark, sizeof c->remark,
@@ -134,6 +202,7 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
     struct csv_hints hints = {
         .separator = c->given.separator,
         .escape = c->given.escape,
+        .comment = c->comment,
         .is_multiline = c->is_multiline,
         .has_header = c->has_header,
         .column_count = c->names_in_header ? 0 : c->columns.count,
@@ -147,6 +216,7 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
     c->dialect = c->given;
     c->dialect.separator = c->form.separator;
     c->dialect.is_padded = c->form.is_padded;
+    c->dialect.has_runs = c->form.has_runs && (c->base.base.is_file || c->names_in_header);
     c->w3c_names = (char)c->form.separator;
     c->is_judged = false;
     c->remark[0] = '\0';
@@ -160,9 +230,8 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
     } else if (text.size > 0) {
         order_columns(c, first_line(&c->form, text));
     }
-    if (c->form.title.size > 0) {
-        remark_on_title(c);
-    }
+    remark_on_form(c, text);
+    note_first_lines(c, text);
     c->lacks_null = c->given.null.data == NULL && !c->form.is_w3c && has_database_null(c, text);
     learn_values(c, text);
     c->form.rows_at += mark;
@@ -194,8 +263,11 @@ static void judge_columns(struct csv_decoder *c)
     }
     size_t topic = csv_columns_explain(&c->columns, text, sizeof text);
     if (missing == c->columns.read_count && missing >= c->least_refused) {
-        decoder_refuse(&c->base.base, "%s. If no line of the file names them, set columns = {...}",
-                       text);
+        struct slice first = c->columns.fields[0].name;
+        bool has_blanks = c->columns.count == 1 && memchr(first.data, ' ', first.size) != NULL;
+        decoder_refuse(&c->base.base,
+                       "%s. If %sno line of the file names them, set columns = {...}", text,
+                       has_blanks ? "blanks separate them, set separator = \" \"; if " : "");
     } else {
         decoder_notice(&c->base.base, topic, "%s", text);
     }
@@ -231,6 +303,13 @@ void csv_head_judge(struct csv_decoder *c)
 }
 
 /* --- rows that may not be records --- */
+
+void csv_head_notice_row(struct csv_decoder *c, const char *before, struct slice row,
+                         const char *after)
+{
+    decoder_notice(&c->base.base, strlen(before), "%s: \"%.*s\"; %s", before,
+                   shown_size(row, LINE_SHOWN), row.data, after);
+}
 
 static void notice_row(struct csv_decoder *c, const char *kind, struct slice row)
 {

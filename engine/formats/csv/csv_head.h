@@ -8,6 +8,7 @@
 
 #include "formats/csv/csv_columns.h"
 #include "formats/csv/csv_format.h"
+#include "formats/csv/csv_repeats.h"
 #include "pipeline/format/named_decoder.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
@@ -18,6 +19,11 @@ struct csv_decoder {
     struct csv_dialect given;   /* by the script */
     struct csv_dialect dialect; /* of the file's rows; in a W3C log, of the current row */
     char w3c_names;             /* the separator of the names in a W3C log */
+    struct csv_repeats repeats;
+    const char *comment; /* of the script, or NULL */
+    bool is_excel;
+    struct arena *arena; /* for the values of the row that is split */
+    bool is_influx;      /* each table of the file has its own header */
     bool has_header;
     bool names_in_header;
     bool is_multiline;
@@ -67,5 +73,8 @@ void csv_head_judge_rows(struct csv_decoder *c);
 
 /** Sets c->remark: `line` has the names in another order than the option `columns`. */
 void csv_head_remark_on_order(struct csv_decoder *c, struct slice line);
+/** Gives a notice about a row: `before`, a colon, the row in quotes, `after`. */
+void csv_head_notice_row(struct csv_decoder *c, const char *before, struct slice row,
+                         const char *after);
 /** Gives c->remark as the decoder's notice. */
 void csv_head_give_remark(struct csv_decoder *c);

@@ -80,7 +80,7 @@ struct csv_line csv_line_read(const struct csv_lines *l, size_t from)
 
 bool csv_line_is_empty(const struct csv_lines *l, const struct csv_line *line)
 {
-    bool is_empty = false;
+    bool is_empty = csv_line_begins(line->text, l->comment);
     for (uint32_t i = 0; i < l->separator_count; i++) {
         is_empty = is_empty || line->filled[i] == 0;
     }
@@ -101,6 +101,53 @@ bool csv_lines_fit(const struct csv_lines *l, const struct csv_line *a, const st
     return is_one;
 }
 
+bool csv_line_begins(struct slice line, const char *start)
+{
+    return start != NULL && line.size >= strlen(start) &&
+           memcmp(line.data, start, strlen(start)) == 0;
+}
+
+uint32_t csv_line_count_numbers(struct slice line, const struct csv_dialect *dialect)
+{
+    struct csv_field field;
+    uint32_t count = 0;
+    while (line.data != NULL && csv_next(&line, dialect, &field)) {
+        count += field.text.size > 0 && field.text.data[0] != '\0' &&
+                 strchr("0123456789+-.", field.text.data[0]) != NULL;
+    }
+    return count;
+}
+
+uint32_t csv_line_count_names(struct slice line, const struct csv_dialect *dialect,
+                              const struct csv_names *names)
+{
+    struct csv_field field;
+    uint32_t count = 0;
+    while (line.data != NULL && csv_next(&line, dialect, &field)) {
+        count += csv_names_index(names, field.text) >= 0;
+    }
+    return count;
+}
+
+struct csv_dialect csv_lines_dialect(const struct csv_lines *l, uint32_t separator)
+{
+    csv_separator s = l->separators[separator];
+    return (struct csv_dialect){
+        .separator = s, .escape = l->escape, .is_padded = s != ' ' && s != '\t'};
+}
+
+uint32_t csv_lines_count_names(const struct csv_lines *l, struct slice line,
+                               const struct csv_names *names)
+{
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < l->separator_count; i++) {
+        struct csv_dialect d = csv_lines_dialect(l, i);
+        uint32_t count = csv_line_count_names(line, &d, names);
+        most = count > most ? count : most;
+    }
+    return most;
+}
+
 /* "# exported by ...", and not "#id": that is the name of a column. */
 static bool is_comment(const struct csv_line *line)
 {
@@ -118,6 +165,15 @@ static void drop_comment(struct csv_lines *l, const struct csv_line *next)
     if (last != NULL && is_comment(last) && !csv_lines_fit(l, last, next)) {
         l->count--;
     }
+}
+
+struct csv_line csv_lines_next(const struct csv_lines *l, size_t from)
+{
+    struct csv_line line = csv_line_read(l, from);
+    while (line.is_whole && csv_line_is_empty(l, &line)) {
+        line = csv_line_read(l, line.end);
+    }
+    return line;
 }
 
 void csv_lines_read(struct csv_lines *l, size_t from, bool is_final)

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "pipeline/format/csv.h"
+#include "pipeline/format/csv_names.h"
 
 #define CSV_LINES_MAX      12 /* lines that are examined, not counting empty lines */
 #define CSV_SEPARATORS_MAX 4
@@ -27,8 +28,9 @@ struct csv_line {
 
 struct csv_lines {
     struct slice text;
-    char escape;       /**< as in struct csv_dialect */
-    bool is_multiline; /**< quoted fields may hold line ends */
+    char escape;         /**< as in struct csv_dialect */
+    bool is_multiline;   /**< quoted fields may hold line ends */
+    const char *comment; /**< lines that begin with it count as empty; or NULL */
     csv_separator separators[CSV_SEPARATORS_MAX];
     uint32_t separator_count;
     struct csv_line items[CSV_LINES_MAX]; /**< without empty lines and comments */
@@ -38,6 +40,8 @@ struct csv_lines {
 
 /** Read the line at an offset. */
 struct csv_line csv_line_read(const struct csv_lines *l, size_t from);
+/** Read the first line from an offset on that is not empty, or else the rest of the text. */
+struct csv_line csv_lines_next(const struct csv_lines *l, size_t from);
 /** Set the items: the lines from an offset on. @param is_final  no text follows. Else a last line
  * is left out if more text could change it, or show that it is a comment */
 void csv_lines_read(struct csv_lines *l, size_t from, bool is_final);
@@ -48,3 +52,16 @@ bool csv_line_is_empty(const struct csv_lines *l, const struct csv_line *line);
 bool csv_lines_fit_with(const struct csv_line *a, const struct csv_line *b, uint32_t separator);
 /** As csv_lines_fit_with, with any of the separators. */
 bool csv_lines_fit(const struct csv_lines *l, const struct csv_line *a, const struct csv_line *b);
+
+/** Whether a line begins with a text. @param start  NULL: no line does */
+bool csv_line_begins(struct slice line, const char *start);
+/** Counts the fields that begin like numbers, which column names do not. */
+uint32_t csv_line_count_numbers(struct slice line, const struct csv_dialect *dialect);
+/** Counts the fields that are among the names. */
+uint32_t csv_line_count_names(struct slice line, const struct csv_dialect *dialect,
+                              const struct csv_names *names);
+/** How the lines are split with one of their separators. */
+struct csv_dialect csv_lines_dialect(const struct csv_lines *l, uint32_t separator);
+/** As csv_line_count_names, with the separator that finds the most. */
+uint32_t csv_lines_count_names(const struct csv_lines *l, struct slice line,
+                               const struct csv_names *names);

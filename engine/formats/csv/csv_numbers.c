@@ -60,6 +60,7 @@ static void find_names(struct table *t)
 {
     const char *reason = NULL;
     struct csv_dialect d = {.separator = t->form.separator, .escape = t->dialect.escape};
+    d.has_runs = t->form.has_runs;
     d.is_padded = d.separator != '\t' && d.separator != ' ';
     bool has_columns = t->hints.column_count > 0;
     if (has_columns && (t->hints.has_header || t->form.head.data == NULL)) {
@@ -113,7 +114,8 @@ uint32_t mill_csv_numbers(const char *text, size_t size, const struct mill_csv_o
     t->dialect = (struct csv_dialect){.separator = t->form.separator,
                                       .escape = t->hints.escape,
                                       .null = {o->null, o->null == NULL ? 0 : strlen(o->null)},
-                                      .is_padded = t->form.is_padded};
+                                      .is_padded = t->form.is_padded,
+                                      .has_runs = t->form.has_runs};
     find_names(t);
     classify_rows(t);
     uint32_t count = 0;

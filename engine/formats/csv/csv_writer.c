@@ -1,9 +1,11 @@
 /*
  * format = "csv" of outputs: lines that are quoted by RFC 4180. Text that a spreadsheet would run
- * as a formula gets an apostrophe before it, unless the layout keeps formulas.
+ * as a formula gets an apostrophe before it, unless the layout keeps formulas. A file for Excel
+ * is UTF-16 with tabs: the only form whose letters and columns do not depend on the locale.
  */
 #include "base/check.h"
 #include "base/memory.h"
+#include "formats/csv/csv_excel.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/time/time_write.h"
 #include "pipeline/format/table/table_row.h"
@@ -15,6 +17,9 @@ struct csv_writer {
     const struct table_layout *layout; /* borrowed */
     struct slice separator;
     struct slice null;
+    struct slice line_end;
+    struct buffer line;               /* for Excel: the line as UTF-8 */
+    struct buffer number;             /* with a decimal comma */
     bool needs_quotes[UINT8_MAX + 1]; /* by byte: a field that contains it needs quotes */
 };
 
@@ -23,7 +28,11 @@ static void *create(const struct table_layout *layout)
     struct csv_writer *csv = memory_alloc(sizeof *csv);
     *csv = (struct csv_writer){.layout = layout,
                                .separator = {layout->separator, strlen(layout->separator)},
-                               .null = {layout->null, strlen(layout->null)}};
+                               .null = {layout->null, strlen(layout->null)},
+                               .line_end = layout->is_for_excel ? (struct slice){"\r\n", 2}
+                                                                : (struct slice){"\n", 1},
+                               .line.max = SIZE_MAX / 2,
+                               .number.max = SIZE_MAX / 2};
     /* LibreOffice splits at all three usual separators, and a formula could follow any of them. */
     for (const char *at = "\"\r\n,;\t"; *at != '\0'; at++) {
         csv->needs_quotes[(uint8_t)*at] = true;
@@ -34,7 +43,10 @@ static void *create(const struct table_layout *layout)
 
 static void destroy(void *writer)
 {
-    memory_free(writer);
+    struct csv_writer *csv = writer;
+    buffer_deinit(&csv->line);
+    buffer_deinit(&csv->number);
+    memory_free(csv);
 }
 
 static void add(struct buffer *out, struct slice text)
@@ -62,13 +74,43 @@ static bool is_negative_number(struct slice text)
     return text.data[0] == '-' && (at == text.size || json_number_size(text) == text.size);
 }
 
+/* Controls, and what Unicode calls white space, a format character or ignorable by default. */
+static bool is_unseen(uint32_t code)
+{
+    static const uint32_t ranges[][2] = {
+        {0x7f, 0xa0},       {0xad, 0xad},       {0x34f, 0x34f},     {0x600, 0x605},
+        {0x61c, 0x61c},     {0x6dd, 0x6dd},     {0x70f, 0x70f},     {0x890, 0x891},
+        {0x8e2, 0x8e2},     {0x115f, 0x1160},   {0x1680, 0x1680},   {0x17b4, 0x17b5},
+        {0x180b, 0x180f},   {0x2000, 0x200f},   {0x2028, 0x202f},   {0x205f, 0x206f},
+        {0x2800, 0x2800},   {0x3000, 0x3000},   {0x3164, 0x3164},   {0xfe00, 0xfe0f},
+        {0xfeff, 0xfeff},   {0xffa0, 0xffa0},   {0xfff0, 0xfffb},   {0x110bd, 0x110bd},
+        {0x110cd, 0x110cd}, {0x13430, 0x1343f}, {0x1bca0, 0x1bca3}, {0x1d173, 0x1d17a},
+        {0xe0000, 0xe0fff}};
+    size_t i = 0;
+    while (i < sizeof ranges / sizeof *ranges && code > ranges[i][1]) {
+        i++;
+    }
+    return code <= ' ' || (i < sizeof ranges / sizeof *ranges && code >= ranges[i][0]);
+}
+
+/* A spreadsheet, or a program before it, may drop these first. @return the offset after them */
+static size_t pass_unseen(struct slice text)
+{
+    size_t at = 0;
+    while (at < text.size && !(text.data[at] > ' ' && (uint8_t)text.data[at] < 0x7f)) {
+        uint32_t code = 0;
+        size_t size = csv_excel_character((struct slice){text.data + at, text.size - at}, &code);
+        if (!is_unseen(code)) {
+            break;
+        }
+        at += size;
+    }
+    return at;
+}
+
 static bool is_formula(struct slice text)
 {
-    /* A spreadsheet may drop a byte order mark and leading blanks first. */
-    size_t at = has_at(text, 0, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
-    while (at < text.size && (uint8_t)text.data[at] <= ' ') {
-        at++;
-    }
+    size_t at = pass_unseen(text);
     if (has_at(text, at, "-")) {
         return !is_negative_number(text);
     }
@@ -110,7 +152,52 @@ static void write_field(const struct csv_writer *csv, struct slice text, bool is
     add_byte(out, '"');
 }
 
-/* 2024-05-13T10:00:00Z, with a fraction of 0, 3 or 6 digits. */
+/* "+45 12 34-5" needs no apostrophe where it is written as a constant. */
+static bool has_only_figures(struct slice text)
+{
+    size_t at = 0;
+    while (at < text.size && text.data[at] != '\0' && strchr("0123456789+-.,/() ", text.data[at])) {
+        at++;
+    }
+    return at == text.size;
+}
+
+static void write_text(const struct csv_writer *csv, struct slice text, struct buffer *out)
+{
+    if (csv->layout->is_for_excel && csv_excel_changes_text(text) &&
+        (!is_formula(text) || has_only_figures(text))) {
+        csv_excel_add_text(text, out);
+    } else {
+        write_field(csv, text, true, out);
+    }
+}
+
+/* A number, a boolean or JSON. */
+static void write_other(struct csv_writer *csv, struct slice text, struct buffer *out)
+{
+    const struct table_layout *l = csv->layout;
+    bool is_number = (l->is_for_excel || l->decimal == ',') && text.size > 0 &&
+                     json_number_size(text) == text.size;
+    const char *point = is_number ? memchr(text.data, '.', text.size) : NULL;
+    if (is_number && l->is_for_excel && csv_excel_rounds(text)) {
+        csv_excel_add_text(text, out);
+    } else if (point != NULL && l->decimal == '\0') {
+        csv_excel_add_number(text, out);
+    } else if (point != NULL && l->decimal == ',') {
+        buffer_clear(&csv->number);
+        add(&csv->number, text);
+        csv->number.data[point - text.data] = ',';
+        bool is_apart = csv->separator.data[0] != ',';
+        add(out, (struct slice){"\"", !is_apart});
+        add(out, buffer_slice(&csv->number));
+        add(out, (struct slice){"\"", !is_apart});
+    } else {
+        write_field(csv, text, false, out);
+    }
+}
+
+/* 2024-05-13T10:00:00Z, with a fraction of 0, 3 or 6 digits. Excel knows it only without T and Z.
+ */
 static void write_time(const struct csv_writer *csv, int64_t us, struct buffer *out)
 {
     char room[64] = "000"; /* %Y has fewer digits before the year 1000 */
@@ -128,26 +215,28 @@ static void write_time(const struct csv_writer *csv, int64_t us, struct buffer *
             text[size++] = (char)('0' + fraction / place % 10);
         }
     }
-    text[size++] = 'Z';
+    if (csv->layout->is_for_excel) {
+        text[strlen("2024-05-13")] = ' ';
+    } else {
+        text[size++] = 'Z';
+    }
     write_field(csv, (struct slice){text, (size_t)size}, false, out);
 }
 
-static void write_header(void *writer, struct buffer *out)
+static void add_names(const struct csv_writer *csv, struct buffer *out)
 {
-    const struct csv_writer *csv = writer;
     const struct table_layout *l = csv->layout;
     uint32_t left = l->has_header ? l->count - l->left_out_count : 0;
     for (uint32_t i = 0; left > 0; i++) {
         if (!l->columns[i].is_left_out) {
             write_field(csv, table_column_name(&l->columns[i]), true, out);
-            add(out, --left > 0 ? csv->separator : (struct slice){"\n", 1});
+            add(out, --left > 0 ? csv->separator : csv->line_end);
         }
     }
 }
 
-static void write_row(void *writer, struct table_row *r, struct buffer *out)
+static void add_values(struct csv_writer *csv, struct table_row *r, struct buffer *out)
 {
-    const struct csv_writer *csv = writer;
     const struct table_layout *l = csv->layout;
     uint32_t left = l->count - l->left_out_count;
     /* Readers skip an empty line, and the row would be lost. */
@@ -161,11 +250,43 @@ static void write_row(void *writer, struct table_row *r, struct buffer *out)
             add(out, null);
         } else if (l->columns[i].type == TABLE_TIME) {
             write_time(csv, v->us, out);
+        } else if (v->is_text) {
+            write_text(csv, v->text, out);
         } else {
-            write_field(csv, v->text, v->is_text, out);
+            write_other(csv, v->text, out);
         }
-        add(out, --left > 0 ? csv->separator : (struct slice){"\n", 1});
+        add(out, --left > 0 ? csv->separator : csv->line_end);
     }
+}
+
+/* Returns where to write a line. Call end_line after it. */
+static struct buffer *begin_line(struct csv_writer *csv, struct buffer *out)
+{
+    return csv->layout->is_for_excel ? &csv->line : out;
+}
+
+static void end_line(struct csv_writer *csv, struct buffer *out)
+{
+    if (csv->layout->is_for_excel) {
+        csv_excel_add_utf16(buffer_slice(&csv->line), out);
+        buffer_clear(&csv->line);
+    }
+}
+
+static void write_header(void *writer, struct buffer *out)
+{
+    struct csv_writer *csv = writer;
+    if (csv->layout->is_for_excel) {
+        add(&csv->line, (struct slice){BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)});
+    }
+    add_names(csv, begin_line(csv, out));
+    end_line(csv, out);
+}
+
+static void write_row(void *writer, struct table_row *r, struct buffer *out)
+{
+    add_values(writer, r, begin_line(writer, out));
+    end_line(writer, out);
 }
 
 const struct table_format_ops table_format_csv = {

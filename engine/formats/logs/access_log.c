@@ -296,34 +296,16 @@ static void split_url(struct slice *values)
         path == end ? (struct slice){NULL, 0} : (struct slice){path, (size_t)(end - path)};
 }
 
-/*
- * [type] time balancer client:port target:port 3 times, 2 status, 2 sizes, "request" "agent" ...
- * @return false: the line is not of a load balancer
- */
-static bool split_balancer(struct cursor *c, struct slice *values)
+static void take_balancer(const struct balancer_line *b, struct slice *values)
 {
-    struct slice words[12];
-    struct slice port;
-    bool has_type = c->at < c->end && *c->at >= 'a' && *c->at <= 'z';
-    for (int i = has_type ? 0 : 1; i < 12; i++) {
-        if (!take_word(c, &words[i]) || !take_text(c, " ")) {
-            return false;
-        }
-    }
-    struct slice time = words[1];
-    bool is_time = time.size >= 20 && time.data[4] == '-' && time.data[10] == 'T';
-    if (!is_time || words[3].data == NULL || !take_text(c, "\"") ||
-        !take_quoted(c, &values[REQUEST]) || !take_text(c, " \"") ||
-        !take_quoted(c, &values[AGENT])) {
-        return false;
-    }
-    split_host(words[3], &values[IP], &port);
-    values[TIME] = time;
-    values[STATUS] = words[8];
-    values[BYTES] = words[11];
+    values[IP] = b->ip;
+    values[TIME] = b->time;
+    values[REQUEST] = b->request;
+    values[STATUS] = b->status;
+    values[BYTES] = b->bytes;
+    values[AGENT] = b->agent;
     split_request(values[REQUEST], values);
     split_url(values);
-    return true;
 }
 
 static void clear(struct slice *values)
@@ -333,19 +315,21 @@ static void clear(struct slice *values)
     }
 }
 
-const char *access_log_split(struct slice line, struct slice *values, size_t *stopped)
+const char *access_log_split(struct slice line, struct slice *values, size_t *stopped,
+                             struct balancer_line *balancer)
 {
     struct cursor c = {.at = line.data, .end = line.data + line.size};
     values[HOST] = values[PORT] = (struct slice){NULL, 0};
     const char *wanted = split(&c, values);
     *stopped = (size_t)(c.at - line.data);
-    if (wanted != NULL) {
-        struct cursor again = {.at = line.data, .end = line.data + line.size};
-        clear(values);
-        wanted = split_balancer(&again, values) ? NULL : wanted;
-        *stopped = wanted == NULL ? (size_t)(again.at - line.data) : *stopped;
+    if (wanted == NULL || !balancer_log_split(line, balancer)) {
+        balancer->time = (struct slice){NULL, 0};
+        return wanted;
     }
-    return wanted;
+    clear(values);
+    take_balancer(balancer, values);
+    *stopped = balancer->rest;
+    return NULL;
 }
 
 /* --- added fields --- */

@@ -5,7 +5,7 @@
  *     ip  ident user time                         request         status bytes referer   agent
  *
  * The name of a virtual host may stand before or after the address, with its port: `host`, `port`.
- * Logs of AWS load balancers have other places for the same fields.
+ * Logs of AWS load balancers have other places for the same fields, and more: balancer_log.h.
  *
  * `request` has three fields, `method`, `path` and `protocol`. They have no value if it is not a
  * request (what a scanner sent). A "-" is no value either. Within quotes, a quote is \" (Apache) or
@@ -17,6 +17,7 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "formats/logs/balancer_log.h"
 #include "pipeline/format/field.h"
 
 #define ACCESS_LOG_FIELDS 14
@@ -28,9 +29,11 @@ const struct field *access_log_fields(void);
  * Split a line.
  * @param values   out, ACCESS_LOG_FIELDS: in the line; data NULL: no value
  * @param stopped  out: the byte up to which the line fits. Added fields follow there
+ * @param balancer out: its time has data only if a load balancer wrote the line
  * @return NULL, or what was expected there
  */
-const char *access_log_split(struct slice line, struct slice *values, size_t *stopped);
+const char *access_log_split(struct slice line, struct slice *values, size_t *stopped,
+                             struct balancer_line *balancer);
 
 /**
  * Split the fields that a server has added. Each is a word, a text in quotes, or a list such as

@@ -34,7 +34,7 @@ static struct decoder *create_logfmt(const struct format_options *options)
 
 static struct decoder *create_syslog(const struct format_options *options)
 {
-    return syslog_decoder_create(&options->form.time);
+    return syslog_decoder_create(&options->form.time, options->expands_repeats);
 }
 
 static struct decoder *create_cri(const struct format_options *options)

@@ -38,7 +38,8 @@ static void want(struct decoder *d, const struct slice *names, uint32_t count)
 static struct field field_of(const struct csv_options *o, struct slice key)
 {
     int32_t i = field_find(o->types, o->type_count, key);
-    return (struct field){key, i < 0 ? FIELD_STRING : o->types[i].type, o->form, false};
+    return (struct field){
+        .name = key, .type = i < 0 ? FIELD_STRING : o->types[i].type, .form = o->form};
 }
 
 /* @return NULL, or why the value is not of its type */

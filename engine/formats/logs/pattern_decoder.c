@@ -10,14 +10,19 @@
 #include "pipeline/format/named_decoder.h"
 
 #define WANTED_SHOWN 40 /* bytes shown of an expected text that is missing */
+#define TEXTS_MAX    (LIMIT_PATTERN_FIELDS_MAX + BALANCER_LOG_FIELDS)
 
 struct pattern_decoder {
     struct named_decoder base; /* first */
     struct pattern *pattern;   /* NULL: access logs */
     bool has_noted_padding;
-    bool must_note_rest; /* whole records lack "rest", and no notice has said so yet */
-    struct slice texts[LIMIT_PATTERN_FIELDS_MAX];
-    struct field fields[LIMIT_PATTERN_FIELDS_MAX]; /* of access logs, with the added fields */
+    bool must_note_rest;     /* whole records lack "rest", and no notice has said so yet */
+    bool must_note_balancer; /* the same for the fields of load balancers */
+    struct slice texts[TEXTS_MAX];
+    struct field fields[TEXTS_MAX]; /* of access logs; then the added ones, and of load balancers */
+    uint32_t extra_count;
+    int32_t balancer_places[BALANCER_LOG_FIELDS]; /* among the fields, or -1 */
+    struct balancer_line balancer;
 };
 
 _Static_assert(ACCESS_LOG_FIELDS <= LIMIT_PATTERN_FIELDS_MAX, "texts of an access log");
@@ -116,6 +121,23 @@ static void note_rest(struct pattern_decoder *d)
     }
 }
 
+static void take_balancer_texts(struct pattern_decoder *d)
+{
+    static const char topic[] = "lines of a load balancer have more fields";
+    for (uint32_t i = 0; i < BALANCER_LOG_FIELDS; i++) {
+        if (d->balancer_places[i] >= 0) {
+            d->texts[d->balancer_places[i]] = d->balancer.values[i];
+        }
+    }
+    if (d->must_note_balancer) {
+        d->must_note_balancer = false;
+        decoder_notice(&d->base.base, sizeof topic - 1,
+                       "%s, such as target_processing_time, which are left out; load_balancer = "
+                       "true keeps them, and extra = {} ignores them",
+                       topic);
+    }
+}
+
 static const char *split_access_log(struct named_decoder *d, struct slice row,
                                     struct csv_field *values)
 {
@@ -124,15 +146,22 @@ static const char *split_access_log(struct named_decoder *d, struct slice row,
     if (other != NULL) {
         return other;
     }
-    const char *wanted = access_log_split(row, of(d)->texts, &stopped);
+    const char *wanted = access_log_split(row, of(d)->texts, &stopped, &of(d)->balancer);
     if (wanted != NULL) {
         return named_decoder_refuse(d, "not an access log: at byte %zu, expected %s", stopped + 1,
                                     wanted);
     }
     access_log_split_extra((struct slice){row.data + stopped, row.size - stopped},
-                           d->fields + ACCESS_LOG_FIELDS, d->field_count - ACCESS_LOG_FIELDS,
+                           d->fields + ACCESS_LOG_FIELDS, of(d)->extra_count,
                            of(d)->texts + ACCESS_LOG_FIELDS);
-    note_rest(of(d));
+    for (uint32_t i = ACCESS_LOG_FIELDS + of(d)->extra_count; i < d->field_count; i++) {
+        of(d)->texts[i] = (struct slice){NULL, 0};
+    }
+    if (of(d)->balancer.time.data != NULL) {
+        take_balancer_texts(of(d));
+    } else {
+        note_rest(of(d));
+    }
     take_texts(d, values);
     return NULL;
 }
@@ -178,8 +207,23 @@ struct decoder *access_log_decoder_create(void)
     struct pattern_decoder *p = create(&ops);
     p->base.split = split_access_log;
     p->base.has_comments = true;
+    memset(p->balancer_places, -1, sizeof p->balancer_places);
     named_decoder_set_fields(&p->base, access_log_fields(), ACCESS_LOG_FIELDS);
     return &p->base.base;
+}
+
+/* A name in `extra` keeps its place and its type, and gets the value of that name. */
+static uint32_t add_balancer_fields(struct pattern_decoder *p, uint32_t count, bool adds_all)
+{
+    for (uint32_t i = 0; i < BALANCER_LOG_FIELDS; i++) {
+        const struct field *field = &balancer_log_fields()[i];
+        p->balancer_places[i] = field_find(p->fields, count, field->name);
+        if (p->balancer_places[i] < 0 && adds_all) {
+            p->balancer_places[i] = (int32_t)count;
+            p->fields[count++] = *field;
+        }
+    }
+    return count;
 }
 
 struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_options *extra)
@@ -202,6 +246,9 @@ struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_op
             (struct field){.name = extra->reads.items[0], .type = FIELD_STRING, .is_hidden = true};
         p->must_note_rest = true;
     }
+    p->extra_count = count - ACCESS_LOG_FIELDS;
+    p->must_note_balancer = p->must_note_rest && !extra->has_balancer_fields;
+    count = add_balancer_fields(p, count, extra->has_balancer_fields);
     named_decoder_set_fields(&p->base, p->fields, count);
     return d;
 }

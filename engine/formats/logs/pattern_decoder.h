@@ -17,5 +17,6 @@ struct decoder *access_log_decoder_create(void);
 /** Apply the option `extra`: names for the fields that a server adds. Call it once, before reading.
  *  @param d      of access_log_decoder_create
  *  @param extra  borrowed; its columns, types and form count. In place of columns, `reads` may
- *                have "rest": that can be read, but whole records lack it  @return d */
+ *                have "rest": that can be read, but whole records lack it. The fields of
+ *                load balancers follow with has_balancer_fields  @return d */
 struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_options *extra);

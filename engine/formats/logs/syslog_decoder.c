@@ -25,7 +25,8 @@ struct syslog_decoder {
     const struct mill_time_form *form;
     uint32_t places[LIMIT_FIELDS_MAX]; /* of the wanted names; COUNT: there is no such field */
     uint32_t wanted_count;
-    struct buffer data; /* of the last row, as JSON */
+    bool must_note_repeats, must_note_last; /* no notice has told of such a line yet */
+    struct buffer data;                     /* of the last row, as JSON */
 };
 
 static struct syslog_decoder *of(struct decoder *d)
@@ -96,6 +97,31 @@ static struct mill_cell read_data(struct syslog_decoder *d, struct mill_cell dat
                       (struct slice){arena_copy(arena, d->data.data, d->data.size), d->data.size});
 }
 
+static inline bool begins_with(struct slice text, const char *start)
+{
+    return text.size >= strlen(start) && memcmp(text.data, start, strlen(start)) == 0;
+}
+
+/* Without a tag, the first word of "last message repeated 3 times" is taken for the host. */
+static void note_repeats(struct syslog_decoder *d, struct slice text)
+{
+    static const char repeats[] = "a line \"message repeated N times: [...]\" is one record; "
+                                  "repeats = true gives N records of the message";
+    static const char last[] = "a line \"last message repeated N times\" is one record, since it "
+                               "lacks the message; turn this off in the syslog daemon";
+    bool is_repeat = begins_with(text, "message repeated ");
+    if (!is_repeat && !begins_with(text, "last message repeated ")) {
+        return;
+    }
+    bool has_message = is_repeat && memchr(text.data, '[', text.size) != NULL;
+    bool *must_note = has_message ? &d->must_note_repeats : &d->must_note_last;
+    if (*must_note) {
+        *must_note = false;
+        const char *notice = has_message ? repeats : last;
+        decoder_notice(&d->base, strlen(notice), "%s", notice);
+    }
+}
+
 static enum decoder_result read_row(struct decoder *decoder, struct slice row,
                                     struct mill_cell *const *columns, uint32_t at,
                                     struct arena *arena)
@@ -109,6 +135,7 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
     if (decoder->reason != NULL) {
         return DECODER_BAD;
     }
+    note_repeats(d, (struct slice){cells[MESSAGE].ptr, cells[MESSAGE].len});
     for (uint32_t i = 0; i < d->wanted_count; i++) {
         struct mill_cell cell = cells[d->places[i]];
         columns[i][at] = cell.kind == MILL_RECORD ? read_data(d, cell, arena) : cell;
@@ -143,13 +170,15 @@ static void destroy(struct decoder *d)
     memory_free(d);
 }
 
-struct decoder *syslog_decoder_create(const struct mill_time_form *form)
+struct decoder *syslog_decoder_create(const struct mill_time_form *form, bool expands_repeats)
 {
     static const struct decoder_ops ops = {
         .want = want, .read = read_row, .to_json = to_json, .destroy = destroy};
     struct syslog_decoder *d = memory_zero(1, sizeof *d);
     d->base.ops = &ops;
     d->form = form;
+    d->must_note_repeats = !expands_repeats;
+    d->must_note_last = true;
     d->data.max = 7 * LIMIT_RECORD_BYTES_MAX;
     return &d->base;
 }

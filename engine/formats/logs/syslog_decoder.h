@@ -7,5 +7,7 @@
 
 #include "pipeline/format/decoder.h"
 
-/** @param form  borrowed. @owns the caller, until ops->destroy */
-struct decoder *syslog_decoder_create(const struct mill_time_form *form);
+/** @param form  borrowed
+ *  @param expands_repeats  else a notice tells of "message repeated 3 times"
+ *  @owns the caller, until ops->destroy */
+struct decoder *syslog_decoder_create(const struct mill_time_form *form, bool expands_repeats);

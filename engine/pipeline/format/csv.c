@@ -144,9 +144,53 @@ static inline __attribute__((always_inline)) const char *take(const char *at, co
                                   : take_plain(at, end, d, field);
 }
 
+/* Take the first field off a row whose separators are runs of blanks. @return as csv_next */
+static bool take_word(struct slice *row, const struct csv_dialect *dialect, struct csv_field *field,
+                      const char **reason)
+{
+    const char *end = row->data + row->size;
+    const char *at = skip_blanks(row->data, end);
+    struct csv_dialect d = *dialect;
+    const char *stop = at;
+    while (stop < end && *stop != ' ' && *stop != '\t') {
+        stop++;
+    }
+    d.separator = stop < end && *stop == '\t' ? '\t' : ' ';
+    d.is_padded = false;
+    stop = take(at, end, &d, field, reason);
+    if (stop == NULL) {
+        return false;
+    }
+    stop = skip_blanks(stop, end);
+    *row = stop == end ? (struct slice){NULL, 0} : (struct slice){stop, (size_t)(end - stop)};
+    return true;
+}
+
+static __attribute__((noinline)) uint32_t split_words(struct slice row,
+                                                      const struct csv_dialect *dialect,
+                                                      struct csv_field *fields, uint32_t fields_max,
+                                                      const char **reason)
+{
+    uint32_t count = 0;
+    do {
+        struct csv_field field;
+        if (!take_word(&row, dialect, &field, reason)) {
+            return 0;
+        }
+        if (count < fields_max) {
+            fields[count] = field;
+        }
+        count++;
+    } while (row.data != NULL);
+    return count;
+}
+
 uint32_t csv_split(struct slice row, const struct csv_dialect *dialect, struct csv_field *fields,
                    uint32_t fields_max, const char **reason)
 {
+    if (dialect->has_runs) {
+        return split_words(row, dialect, fields, fields_max, reason);
+    }
     const char *at = row.data;
     const char *end = row.data + row.size;
     size_t step = csv_separator_size(dialect->separator);
@@ -169,6 +213,9 @@ uint32_t csv_split(struct slice row, const struct csv_dialect *dialect, struct c
 bool csv_next(struct slice *row, const struct csv_dialect *dialect, struct csv_field *field)
 {
     const char *reason = NULL;
+    if (dialect->has_runs) {
+        return take_word(row, dialect, field, &reason);
+    }
     const char *end = row->data + row->size;
     const char *stop = take(row->data, end, dialect, field, &reason);
     if (stop == NULL) {
@@ -286,9 +333,10 @@ static bool is_blank(char c)
 
 bool w3c_has_fields(struct slice line, struct slice *names)
 {
+    _Static_assert(sizeof W3C_FIELDS == sizeof ZEEK_FIELDS, "the names begin at one place");
     size_t from = sizeof W3C_FIELDS - 1;
     size_t to = line.size;
-    if (!begins(line, W3C_FIELDS)) {
+    if (!begins(line, W3C_FIELDS) && !begins(line, ZEEK_FIELDS)) {
         return false;
     }
     while (from < to && is_blank(line.data[from])) {

@@ -66,6 +66,8 @@ struct csv_dialect {
     /** An unquoted field with this text has no value. Data NULL: there is no such text. */
     struct slice null;
     bool is_padded; /**< blanks around fields and around quotes do not count */
+    bool has_runs;  /**< with a blank as separator: a run of blanks and tabs is one separator, and
+                       does not count at the ends of a row */
 };
 
 struct csv_field {
@@ -136,6 +138,9 @@ size_t csv_scan_record(struct csv_scan *s, struct slice piece, bool is_last,
 
 /** The prefix of the line that names the fields of the following lines. */
 #define W3C_FIELDS "#Fields:"
+/** The same in the logs of Zeek, which begin with the line ZEEK_BEGINNING. */
+#define ZEEK_FIELDS    "#fields\t"
+#define ZEEK_BEGINNING "#separator \\x09"
 
 /** Whether a line is a directive, such as "#Version:". No format's records begin like that. */
 bool w3c_is_directive(struct slice line);

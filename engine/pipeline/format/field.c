@@ -5,6 +5,7 @@
 
 #include "pipeline/data/cell.h"
 #include "pipeline/data/decimal.h"
+#include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/data/wide_blank.h"
@@ -50,7 +51,7 @@ static bool is_currency_of(const struct field_format *form, struct slice currenc
            strcmp(form->currency, FIELD_ANY_CURRENCY) == 0;
 }
 
-/* Texts that no double can hold ("1e400") and "inf" or "0x10" are refused. */
+/* Texts that no double can hold ("1e400") and "0x10" are refused. */
 static const char *read_other_number(const struct field_format *known, struct slice text,
                                      struct mill_cell *cell, struct mill_decimal *d)
 {
@@ -131,9 +132,10 @@ static bool is_one_of(struct slice text, const char *words)
     return memmem(words, strlen(words), word, text.size + 2) != NULL;
 }
 
-static bool is_nothing(struct slice text)
+static bool is_nothing(const struct field *field, struct slice text)
 {
-    return is_one_of(text, " na n/a null \\n - none nil nan #n/a ");
+    return is_one_of(text, " na n/a null \\n - none nil nan #n/a ") ||
+           (field_is_numeric(field) && json_is_non_finite(text));
 }
 
 static const char *read_boolean(struct slice text, struct mill_cell *cell)
@@ -195,7 +197,7 @@ const char *field_read(const struct field *field, struct slice text, struct mill
     }
     struct slice value = trim(text);
     const char *reason = value.size > 0 ? read_value(field, value, cell) : NULL;
-    if (value.size == 0 || (reason != NULL && !field->form.has_null && is_nothing(value))) {
+    if (value.size == 0 || (reason != NULL && !field->form.has_null && is_nothing(field, value))) {
         *cell = (struct mill_cell){.kind = MILL_EMPTY};
         return NULL;
     }

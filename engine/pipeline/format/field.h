@@ -38,7 +38,8 @@ struct field {
     struct slice name;
     enum field_type type;
     struct field_format form;
-    bool is_hidden; /**< an earlier field has the same name, so this field is not seen */
+    bool is_hidden;  /**< it can be read by its exact name, but whole records lack it */
+    bool is_unnamed; /**< its name is made up, so whole records lack it if it is empty */
 };
 
 static inline bool field_is_numeric(const struct field *f)

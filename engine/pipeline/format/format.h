@@ -21,6 +21,9 @@ struct csv_options {
     uint32_t type_count;
     struct field_format form;   /**< how values are written, by the script's options */
     struct csv_dialect dialect; /**< separator 0: the file's first lines decide */
+    const char *comment;        /**< lines that begin with it are skipped; or NULL */
+    bool is_excel;              /**< formulas of constants are read as their values */
+    bool has_balancer_fields;   /**< of an access log: those that only load balancers write */
     bool has_header;            /**< with `columns`: the first line is not a record */
     bool is_multiline;          /**< quoted fields may hold line ends */
     bool needs_reads; /**< refuse a file even if `reads` has only one name, which is missing */
@@ -28,8 +31,9 @@ struct csv_options {
 
 /** The script's options for a format. They have been validated already. */
 struct format_options {
-    bool is_strict;   /**< check values that no script reads, too */
-    bool joins_lines; /**< a record may have several lines (lines/joiner.h) */
+    bool is_strict;       /**< check values that no script reads, too */
+    bool joins_lines;     /**< a record may have several lines (lines/joiner.h) */
+    bool expands_repeats; /**< the job makes several records of a line that stands for them */
     /** The line pattern for `format = "pattern"` (lines/pattern.h); or NULL. */
     const char *layout;
     struct field_format form; /**< how values are written */

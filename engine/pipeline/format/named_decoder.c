@@ -159,7 +159,7 @@ void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buf
     for (uint32_t i = 0; i < d->field_count; i++) {
         struct slice name = d->fields[i].name;
         struct mill_cell cell = read_value(d, i, &arena);
-        bool is_unused = name.size == 0 && d->values[i].text.size == 0;
+        bool is_unused = (name.size == 0 || d->fields[i].is_unnamed) && d->values[i].text.size == 0;
         if (cell.kind == MILL_EMPTY || d->fields[i].is_hidden || is_unused) {
             continue;
         }

@@ -239,6 +239,9 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
         const char *null = get_text(L, "null", arena);
         o->dialect.null = (struct slice){null, strlen(null)};
     }
+    o->comment = get_text(L, "comment", arena);
+    o->is_excel = values_flag(L, -1, "excel");
+    o->has_balancer_fields = values_flag(L, -1, "load_balancer");
     o->has_header = values_flag(L, -1, "header");
     o->is_multiline = values_flag(L, -1, "multiline");
 }
@@ -269,6 +272,7 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     check(s->format != NULL);
     s->record_begins = get_text(L, "record_begins", arena);
     o->is_strict = values_flag(L, -1, "strict");
+    o->expands_repeats = values_flag(L, -1, "repeats");
     o->layout = get_text(L, "layout", arena);
     o->joins_lines = graph_joins_lines(s);
     s->record_wait_ms = o->joins_lines ? (int64_t)get_number(L, "record_wait") : 0;

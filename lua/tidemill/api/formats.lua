@@ -6,6 +6,9 @@
 ---     check(what, given, is_file)   refuses wrong options
 ---     describe(given, names)        returns the columns for C: typed_fields.describe
 ---     field_names(given)            returns the set of all fields, if the options decide them
+---     follow(stream, given)         returns the source's stream with the operators of its options
+---
+--- A source that converts its input to JSON may name the format that it came in as `sent_as`.
 local abi = require "tidemill.abi"
 local format_kinds = require "tidemill.api.format_kinds"
 local joining = require "tidemill.api.joining"
@@ -111,7 +114,7 @@ local function check_owners(what, given)
    end
    for name, spec in pairs(SCHEMA) do
       local owner = spec.of_format
-      if owner and given[name] ~= nil and given.format ~= owner then
+      if owner and given[name] ~= nil and (given.sent_as or given.format) ~= owner then
          options.fail("%s: %s is an option of format = %s", what, name, options.show(owner))
       end
    end
@@ -144,11 +147,21 @@ function M.check_messages(what, given)
    return M.check(what, given, false)
 end
 
+--- The stream that a script gets from a source.
+---@param stream table
+---@param given table? the source's checked options
+---@return table stream
+function M.follow(stream, given)
+   local follow = given and CODE[given.sent_as or given.format or "text"].follow
+   return follow and follow(stream, given) or stream
+end
+
 --- Add the format to a source's description for C (script/plan_read.c).
----@param names table? {reads = fields that are surely read, spelled = names in the script}
+---@param names table? {reads = fields that are surely read, spelled = names in the script's
+---       functions, aggregated = those in its aggregates}
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
-   source.padded = given.padded
+   source.padded, source.repeats = given.padded, given.repeats ~= nil or nil
    source.layout = given.layout
    joining.describe(given, source)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end

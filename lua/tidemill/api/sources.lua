@@ -22,6 +22,7 @@
 ---     batches       the script's own input
 ---     no_input      why a test of the job cannot give the source input; nil if it can
 local encodings = require "tidemill.api.encodings"
+local formats = require "tidemill.api.formats"
 local rooms = require "tidemill.api.rooms"
 local stream = require "tidemill.api.stream"
 
@@ -34,7 +35,7 @@ function M.install(Job)
          local node = describe(self.nodes, ...)
          node.kind = name
          encodings.pass_on(name, node)
-         return stream.new(self:add(node))
+         return formats.follow(stream.new(self:add(node)), node.options)
       end
    end
 end

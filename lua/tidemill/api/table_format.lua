@@ -190,8 +190,23 @@ end
 
 ---@param what string
 ---@param checked table
+local function check_excel(what, checked)
+   if what ~= "to_files" then
+      options.fail("%s: excel is an option of to_files", what)
+   elseif (checked.separator or "\t") ~= "\t" then
+      options.fail("%s: excel = true separates with tabs, which Excel finds in any locale; remove "
+         .. "the option separator", what)
+   end
+end
+
+---@param checked table
+---@return string
+local function separator_of(checked) return checked.separator or checked.excel and "\t" or "," end
+
+---@param what string
+---@param checked table
 local function check_marks(what, checked)
-   local separator, null = checked.separator or ",", checked.null or ""
+   local separator, null = separator_of(checked), checked.null or ""
    if #separator == 0 or #separator > 4 or separator:find('["\r\n%z]')
       or quote(separator):find("\\x", 1, true) then
       options.fail("%s: separator must be one to four bytes of UTF-8, without a quote or line end",
@@ -228,6 +243,7 @@ function M.check(what, checked)
    if checked.value then check_name(what, "value", checked.value, declared) end
    if checked.units then check_units(what, checked.units, declared) end
    check_types(what, checked)
+   if checked.excel then check_excel(what, checked) end
    check_marks(what, checked)
 end
 
@@ -351,9 +367,10 @@ function M.text(checked, rows)
    return ('{"format":"%s"'):format(format) .. flag("keyed", rows.keyed)
       .. flag("fixed", checked.columns) .. flag("has_value", checked.value)
       .. flag("header", format_kinds.TABLES[format].has_header and checked.header ~= false)
-      .. flag("formulas", checked.formulas)
+      .. flag("formulas", checked.formulas) .. flag("excel", checked.excel)
+      .. (checked.decimal and ',"decimal":' .. quote(checked.decimal) or "")
       .. (',"separator":%s,"null":%s,"value":%s,"columns":[%s]}'):format(
-         quote(checked.separator or ","), quote(checked.null or ""),
+         quote(separator_of(checked)), quote(checked.null or ""),
          quote(value_column(checked, columns)), table.concat(texts, ","))
 end
 

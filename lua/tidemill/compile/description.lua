@@ -201,7 +201,10 @@ end
 --- Names of fields, for the formats that have them beforehand.
 local function names_of(plan, node, spelled)
    if not format_kinds.can(node.options.format).needs_names then return nil end
-   return { reads = fields.read_of(plan.job, node), spelled = spelled }
+   return {
+      reads = fields.read_of(plan.job, node), spelled = spelled,
+      aggregated = fields.aggregated(plan.job),
+   }
 end
 
 local function describe_sources(plan, spelled)

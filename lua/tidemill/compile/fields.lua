@@ -81,4 +81,18 @@ function M.spelled(job)
    return sorted(names)
 end
 
+--- The names of fields that aggregates read, as in mill.avg("price"), of any value.
+function M.aggregated(job)
+   local names = {}
+   for _, node in ipairs(job.nodes) do
+      for _, part in ipairs(node.parts or {}) do
+         if part.field then names[part.field] = true end
+         for _, field in ipairs(is_in_lua(part.fn) and bytecode.fields_read(part.fn) or {}) do
+            names[field.name] = true
+         end
+      end
+   end
+   return sorted(names)
+end
+
 return M

@@ -22,6 +22,6 @@ end)
 it("to_stdout writes JSON or text", function()
    assert.equal("json", node_of("to_stdout()").format)
    assert.equal("text", node_of('to_stdout { format = "text" }').format)
-   assert.matches("^to_stdout: unknown option \"roll\"; known are: columns, format, ",
+   assert.matches("^to_stdout: unknown option \"roll\"; known are: columns, decimal, ",
       refusal('to_stdout { roll = "1m" }'))
 end)

@@ -42,7 +42,7 @@ static void types_find_their_columns(void **state)
     assert_null(c.type_unknown);
     set(&c, "n,n,b");
     assert_string_equal(c.type_unknown, "at");
-    assert_true(c.fields[1].is_hidden);
+    assert_true(slice_is(c.fields[1].name, "n_2"));
     assert_int_equal(c.fields[1].type, FIELD_STRING);
     csv_columns_deinit(&c);
 }

@@ -93,13 +93,13 @@ static void a_record_has_as_many_fields_as_there_are_columns(void **state)
                "3|4\n! text after the closing quote of a field\n");
 }
 
-static void the_first_of_two_columns_of_one_name_counts(void **state)
+static void the_second_column_of_a_name_gets_a_number(void **state)
 {
     (void)state;
     decodes_to(with_head(), "a,a,b\n1,2,3\n", "a b", "1|3\n");
     const char text[] = "a,a,b\n1,2,3\n";
     char *json = decode_to_json(with_head(), text, strlen(text));
-    assert_string_equal(json, "{\"a\":\"1\",\"b\":\"3\"}\n");
+    assert_string_equal(json, "{\"a\":\"1\",\"a_2\":\"2\",\"b\":\"3\"}\n");
     memory_free(json);
 }
 
@@ -264,7 +264,7 @@ TEST_SUITE()
         cmocka_unit_test(what_is_not_of_its_type_makes_a_bad_record),
         cmocka_unit_test(a_type_for_no_column_is_said_once),
         cmocka_unit_test(a_record_has_as_many_fields_as_there_are_columns),
-        cmocka_unit_test(the_first_of_two_columns_of_one_name_counts),
+        cmocka_unit_test(the_second_column_of_a_name_gets_a_number),
         cmocka_unit_test(a_head_that_is_none_makes_all_records_bad),
         cmocka_unit_test(a_block_in_the_middle_of_a_file_is_given_the_head),
         cmocka_unit_test(quoted_fields_hold_line_ends_when_they_may),

@@ -124,3 +124,76 @@ def whole_records_of_an_access_log_gain_no_field_unasked(place):
     _, rests = read(place, 'format = "access_log"', None,
                     ':map(function(e) return { e[("REST"):lower()] } end)')
     check_equal(rests, [["0.125"]] * 3, "by a computed name")
+
+
+ALB = ('https 2024-05-13T10:00:00.186641Z app/shop/01 2001:db8::7:2817 10.0.0.1:80 0.001 0.048 0.002 '
+       '200 201 34 366 "GET https://shop.example:443/cart HTTP/1.1" "curl/8" AES TLSv1.3 arn:group '
+       '"Root=1" "shop.example" "arn:cert" 1 2024-05-13T10:00:00.100000Z "waf,forward" "-" "-" '
+       '"10.0.0.1:80 10.0.0.2:80" "502 201" "Ambiguous" "UndefinedContentLengthSemantics" TID_1 '
+       '"a.example" "/b" "TransformSuccess" "one more"\n')
+CLASSIC = '2024-05-13T10:00:00.186641Z old 192.0.2.7:2817 - -1 -1 -1 503 0 0 0 "- - - " "-" - -\n'
+NLB = ('tls 2.0 2024-05-13T10:00:00 net/n/1 g3 192.0.2.7:51341 10.0.0.9:443 5 2 98 246 - arn:cert - '
+       'AES tlsv12 - n.example h2 h2 "h2","http/1.1" 2024-05-13T09:59:59\n')
+TEN = calendar.timegm((2024, 5, 13, 10, 0, 0)) * 1000
+SHARED = {"ip": "2001:db8::7", "time": TEN + 186, "method": "GET", "path": "/cart", "status": 200,
+          "request": "GET https://shop.example:443/cart HTTP/1.1", "protocol": "HTTP/1.1",
+          "bytes": 366, "agent": "curl/8", "host": "shop.example", "port": 443}
+OF_ALB = {
+    "type": "https", "elb": "app/shop/01", "client_port": 2817, "target_ip": "10.0.0.1",
+    "target_port": 80, "request_processing_time": 0.001, "target_processing_time": 0.048,
+    "response_processing_time": 0.002, "elb_status_code": 200, "target_status_code": 201,
+    "received_bytes": 34, "sent_bytes": 366, "ssl_cipher": "AES", "ssl_protocol": "TLSv1.3",
+    "target_group_arn": "arn:group", "trace_id": "Root=1", "domain_name": "shop.example",
+    "chosen_cert_arn": "arn:cert", "matched_rule_priority": 1, "request_creation_time": TEN + 100,
+    "actions_executed": "waf,forward", "target_port_list": "10.0.0.1:80 10.0.0.2:80",
+    "target_status_code_list": "502 201", "classification": "Ambiguous",
+    "classification_reason": "UndefinedContentLengthSemantics", "conn_trace_id": "TID_1",
+    "transformed_host": "a.example", "transformed_uri": "/b",
+    "request_transform_status": "TransformSuccess"}
+OF_NLB = {
+    "ip": "192.0.2.7", "time": TEN, "bytes": 246, "type": "tls", "version": "2.0", "elb": "net/n/1",
+    "listener": "g3", "client_port": 51341, "destination_ip": "10.0.0.9", "destination_port": 443,
+    "connection_time": 5, "tls_handshake_time": 2, "received_bytes": 98, "sent_bytes": 246,
+    "chosen_cert_arn": "arn:cert", "tls_cipher": "AES", "tls_protocol_version": "tlsv12",
+    "domain_name": "n.example", "alpn_fe_protocol": "h2", "alpn_be_protocol": "h2",
+    "alpn_client_preference_list": '"h2","http/1.1"', "tls_connection_creation_time": TEN - 1000}
+
+
+@test
+def load_balancers_have_all_their_fields(place):
+    plain = '::1 - - [13/May/2024:10:00:00 +0000] "-" 408 0\n'
+    _, rows = read(place, 'format = "access_log", load_balancer = true', ALB + plain + CLASSIC + NLB)
+    check_equal(rows, [
+        {**SHARED, **OF_ALB}, {"ip": "::1", "time": TEN, "status": 408, "bytes": 0},
+        {"ip": "192.0.2.7", "time": TEN + 186, "request": "- - - ", "status": 503, "bytes": 0,
+         "elb": "old", "client_port": 2817, "elb_status_code": 503, "target_status_code": 0,
+         "received_bytes": 0, "sent_bytes": 0}, OF_NLB], "rows")
+
+
+@test
+def the_fields_of_load_balancers_come_when_they_are_asked_for(place):
+    result, rows = read(place, 'format = "access_log"', ALB)
+    check_equal((rows, "load_balancer = true" in result.err), ([SHARED], True), "by default")
+    _, rows = read(place, 'format = "access_log", extra = { "cipher", "target_processing_time" }', ALB)
+    check_equal(rows, [{**SHARED, "cipher": "AES", "target_processing_time": "0.048"}], "with extra")
+    _, rows = read(place, 'format = "access_log"', ALB,
+                   ':key_by("ip"):summarize_by_key { t = require("tidemill").max('
+                   '"target_processing_time") }:values()')
+    check_equal(rows, [{"t": 0.048}], "an aggregate")
+
+
+@test
+def a_repeated_message_counts_each_time(place):
+    lines = [f"May 13 10:00:00 box sshd[1]: {text}\n" for text in
+             ("no [root]", "message repeated 9000 times: [ no [root]]", "yes",
+              "message repeated 100001 times: [ flood]")]
+    options = 'format = "syslog", year = 2024'
+    count = ":map(function(e) return e.app .. ' ' .. e.message end):count_by_value()"
+    result, rows = read(place, options + ", repeats = true", "".join(lines), count)
+    check_equal(sorted(rows), [["sshd no [root]", 9001], ["sshd yes", 1]], "counts")
+    check_equal("at most 100000 messages" in result.err, True, "the limit is said")
+    result, rows = read(place, options, None, count)
+    check_equal((len(rows), "repeats = true" in result.err), (4, True), "without the option")
+    check_equal("repeats" in read(place, options + ", repeats = false", None)[0].err, False, "a warning")
+    result, _ = read(place, options, "May 13 10:00:00 box last message repeated 2 times\n")
+    check_equal("lacks the message" in result.err, True, "the old form is said")

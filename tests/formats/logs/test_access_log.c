@@ -20,7 +20,8 @@ static void splits_into(const char *line, const char *expected)
     struct slice values[ACCESS_LOG_FIELDS];
     size_t stopped = 0;
     char *exact = exact_copy(line, strlen(line));
-    const char *wanted = access_log_split((struct slice){exact, strlen(line)}, values, &stopped);
+    const char *wanted = access_log_split((struct slice){exact, strlen(line)}, values, &stopped,
+                                          &(struct balancer_line){.rest = 0});
     if (wanted != NULL) {
         fail_msg("%s: at %zu: %s", line, stopped, wanted);
     }
@@ -42,7 +43,8 @@ static void stops(const char *line, size_t at, const char *because)
     struct slice values[ACCESS_LOG_FIELDS];
     size_t stopped = 0;
     char *exact = exact_copy(line, strlen(line));
-    const char *wanted = access_log_split((struct slice){exact, strlen(line)}, values, &stopped);
+    const char *wanted = access_log_split((struct slice){exact, strlen(line)}, values, &stopped,
+                                          &(struct balancer_line){.rest = 0});
     assert_non_null(wanted);
     assert_string_equal(wanted, because);
     assert_int_equal(stopped, at);
@@ -190,7 +192,8 @@ static void changed_lines_are_split_or_say_where(void **state)
         char *exact = exact_copy(line, size);
         struct slice values[ACCESS_LOG_FIELDS];
         size_t stopped = 0;
-        const char *wanted = access_log_split((struct slice){exact, size}, values, &stopped);
+        const char *wanted = access_log_split((struct slice){exact, size}, values, &stopped,
+                                              &(struct balancer_line){.rest = 0});
         assert_true(stopped <= size);
         for (int i = 0; wanted == NULL && i < ACCESS_LOG_FIELDS; i++) {
             assert_true(

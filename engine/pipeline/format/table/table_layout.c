@@ -181,6 +181,9 @@ static bool read_layout(struct table_layout *l, struct slice text)
     l->has_value = read_flag(text, "has_value");
     l->has_header = read_flag(text, "header");
     l->keeps_formulas = read_flag(text, "formulas");
+    l->is_for_excel = read_flag(text, "excel");
+    struct slice decimal = read_string(text, "decimal", &scratch);
+    l->decimal = *(decimal.size > 0 ? decimal.data : "");
     l->separator = copy_string(text, "separator", &scratch);
     l->null = copy_string(text, "null", &scratch);
     l->value = copy_string(text, "value", &scratch);
@@ -239,6 +242,10 @@ void table_layout_write(const struct table_layout *l, struct buffer *into)
     write_flag(into, "has_value", l->has_value);
     write_flag(into, "header", l->has_header);
     write_flag(into, "formulas", l->keeps_formulas);
+    write_flag(into, "excel", l->is_for_excel);
+    if (l->decimal != '\0') {
+        write_string(into, "decimal", (const char[]){l->decimal, '\0'});
+    }
     write_string(into, "separator", l->separator);
     write_string(into, "null", l->null);
     write_string(into, "value", l->value);

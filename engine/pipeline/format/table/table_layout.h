@@ -54,6 +54,8 @@ struct table_layout {
     bool has_value; /**< `value` gets each value whole, even one with fields */
     bool has_header;
     bool keeps_formulas;
+    bool is_for_excel;
+    char decimal; /**< the mark before a fraction; 0: the script has not chosen one */
     char *separator;
     char *null;
     char *value; /**< the column of values without fields; empty: they are left out */

@@ -21,10 +21,19 @@ return {
                help = "The names of the columns, if no line has them. Sources that do not read "
                   .. "files always need them.",
             },
+            comment = {
+               type = "string", of_format = "csv", otherwise = "the first lines decide about `#`",
+               help = [[Lines that begin with this text, such as `"#"` or `"//"`, are skipped.]],
+            },
             escape = {
                type = "string", of_format = "csv", otherwise = "none",
                help = "One byte that makes a quote, a separator, a line end or itself an ordinary "
                   .. [[character. Files from MySQL and Spark contain `\"`, and need `"\\"`.]],
+            },
+            excel = {
+               type = "boolean", of_format = "csv", otherwise = "`false`",
+               help = 'Reads `="007"` as `007` and `=1250/100` as `12.50`, as in [files for Excel]'
+                  .. "(formats/csv.md#for-excel).",
             },
             header = {
                type = "boolean", of_format = "csv", otherwise = "`false`",
@@ -44,7 +53,8 @@ return {
             separator = {
                type = "string", of_format = "csv",
                otherwise = "the first lines of each file decide; in received input, a comma",
-               help = 'One to four bytes, such as `";"`, `"，"` or `"::"`.',
+               help = 'One to four bytes, such as `";"`, `"，"` or `"::"`. `" "` also '
+                  .. "stands for runs of blanks and tabs.",
             },
          },
       },
@@ -52,6 +62,16 @@ return {
          summary = 'Options of `format = "csv"` in outputs.',
          page = "formats/csv.md#options-for-writing",
          options = {
+            decimal = {
+               type = "choice", ".", ",", of_format = "csv",
+               otherwise = '`"."`; with `excel`, a form without a mark',
+               help = "The mark before the fraction of a number.",
+            },
+            excel = {
+               type = "boolean", of_format = "csv", otherwise = "`false`",
+               help = "Writes files that [Excel opens rightly](formats/csv.md#for-excel) in any "
+                  .. "locale. Only for `to_files`.",
+            },
             formulas = {
                type = "boolean", of_format = "csv", otherwise = "`false`",
                help = "`true` writes all text unchanged, even if a spreadsheet would run it as a "

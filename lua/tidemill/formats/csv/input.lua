@@ -58,6 +58,10 @@ local function check_csv(what, given, is_file)
    local columns = given.columns and check_columns(what, given.columns)
    if given.types then typed_fields.check(what, given.types, columns) end
    check_marks(what, given)
+   if given.comment and not given.comment:find('^[^"\r\n%z]+$') then
+      options.fail('%s: comment must be what a line begins with, such as "#", without a quote',
+         what)
+   end
    if not is_file then given.separator = given.separator or "," end
    if not is_file then check_received_csv(what, given) end
    if not columns and given.header == false then

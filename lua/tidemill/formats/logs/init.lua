@@ -8,7 +8,8 @@ return {
       access_log = { order = 4, has_types_with = "extra", needs_names = true,
          has_fixed_fields = true, group = "access_log" },
       logfmt = { order = 6, has_types = true },
-      syslog = { order = 7, has_dates = true, takes_record_begins = true, time_field = "time" },
+      syslog = { order = 7, has_dates = true, takes_record_begins = true, time_field = "time",
+         group = "syslog_input" },
       cri = { order = 8, joins_lines = true, takes_record_begins = true },
       docker = { order = 9, joins_lines = true, takes_record_begins = true },
    },
@@ -22,6 +23,23 @@ return {
                otherwise = "they are in `rest`",
                help = "Names for the fields that a server adds to each line, in their order: "
                   .. '`{ "request_time" }`. At most 50.',
+            },
+            load_balancer = {
+               type = "boolean", of_format = "access_log",
+               otherwise = "`true` if the script reads one of these fields",
+               help = "Records have all [fields of the load balancers of AWS]"
+                  .. "(formats/logs.md#load-balancers-of-aws).",
+            },
+         },
+      },
+      syslog_input = {
+         summary = 'Options of `format = "syslog"`.',
+         page = "formats/logs.md#repeated-messages",
+         options = {
+            repeats = {
+               type = "boolean", of_format = "syslog", otherwise = "`false`, with a warning",
+               help = "A line `message repeated 3 times: [ text]` gives three records with the "
+                  .. "message `text`. With `false` it is one record, without a warning.",
             },
          },
       },

@@ -1,11 +1,24 @@
---- Checks the options of patterns, access logs and logfmt, for api/formats.lua.
+--- Checks the options of patterns, access logs, logfmt and syslog, for api/formats.lua.
 local abi = require "tidemill.abi"
 local options = require "tidemill.api.options"
+local repeats = require "tidemill.formats.logs.repeats"
 local typed_fields = require "tidemill.api.typed_fields"
 local ffi, C = abi.ffi, abi.C
 
 local ACCESS_LOG_FIELDS =
    " ip ident user time request method path protocol status bytes referer agent host port "
+local BALANCER_FIELDS = [[
+   type version elb listener client_port target_ip target_port destination_ip
+   destination_port request_processing_time target_processing_time response_processing_time
+   connection_time tls_handshake_time elb_status_code target_status_code received_bytes
+   sent_bytes ssl_cipher ssl_protocol target_group_arn trace_id domain_name chosen_cert_arn
+   matched_rule_priority request_creation_time actions_executed redirect_url error_reason
+   target_port_list target_status_code_list classification classification_reason
+   conn_trace_id transformed_host transformed_uri request_transform_status
+   incoming_tls_alert chosen_cert_serial tls_cipher tls_protocol_version tls_named_group
+   alpn_fe_protocol alpn_be_protocol alpn_client_preference_list
+   tls_connection_creation_time
+]]
 local EXTRA_DEFAULT = { "rest" }
 local EXTRA_MAX = 50 -- with these, LIMIT_PATTERN_FIELDS_MAX
 
@@ -55,8 +68,30 @@ end
 local function access_log_names(given)
    local names = {}
    for name in ACCESS_LOG_FIELDS:gmatch("%S+") do names[name] = true end
+   for name in BALANCER_FIELDS:gmatch("%S+") do
+      names[name] = names[name] or given.load_balancer ~= false or nil
+   end
    for _, name in ipairs(given.extra or EXTRA_DEFAULT) do names[name] = true end
    return names
+end
+
+--- Whether the script reads a field that only load balancers have, and that `extra` does not name.
+--- Names of one word, such as `type`, may belong to other tables, unless they are surely read.
+---@param given table
+---@param names table? as for formats.describe
+---@return boolean
+local function reads_balancer(given, names)
+   local is_read = {}
+   for _, list in ipairs { "spelled", "aggregated", "reads" } do
+      for _, name in ipairs(names and names[list] or {}) do
+         is_read[name] = list == "reads" or name:find("_")
+      end
+   end
+   for _, name in ipairs(given.extra or {}) do is_read[name] = nil end
+   for name in BALANCER_FIELDS:gmatch("%S+") do
+      if is_read[name] then return true end
+   end
+   return false
 end
 
 --- Without `extra`, whole records have `rest` only if the script is seen to read it: an output's
@@ -69,8 +104,11 @@ local function describe_access_log(given, names)
    for _, name in ipairs(names and names.reads or {}) do
       if name == "rest" then extra = extra or EXTRA_DEFAULT end
    end
-   return typed_fields.describe({ types = given.types, columns = extra },
+   local described = typed_fields.describe({ types = given.types, columns = extra },
       { reads = extra and {} or EXTRA_DEFAULT, spelled = {} })
+   described.load_balancer = given.load_balancer
+      or given.load_balancer == nil and reads_balancer(given, names) or nil
+   return described
 end
 
 ---@param given table
@@ -83,4 +121,5 @@ return {
    },
    logfmt = { check = check_logfmt, describe = describe_logfmt },
    pattern = { check = check_pattern },
+   syslog = { follow = repeats.follow },
 }

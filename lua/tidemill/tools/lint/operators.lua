@@ -30,7 +30,7 @@ local function read_names(node)
    local wanted = {
       format = given.format, columns = given.columns, separator = given.separator,
       header = given.header, multiline = given.multiline, escape = given.escape,
-      files = given.pattern, pattern = given.layout,
+      comment = given.comment, files = given.pattern, pattern = given.layout,
    }
    local ok, reader = pcall(launch.prepare, { path = "lint", text = FIELDS,
       args = { folder = node.target, options = records.json.encode(wanted) } })

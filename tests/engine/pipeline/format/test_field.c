@@ -84,9 +84,9 @@ static void wide_whole_numbers_are_exact(void **state)
 static void what_is_no_number_says_so(void **state)
 {
     (void)state;
-    static const char *const texts[] = {"abc", "1x",    "1 2",   "--1", "+-1", "1e",
-                                        "e5",  ".",     "+",     "0x1", "inf", "1.",
-                                        "١",   "1.2.3", "1e400", "-5-", "()",  "-1e999"};
+    static const char *const texts[] = {"abc", "1x",    "1 2",   "--1", "+-1",  "1e",
+                                        "e5",  ".",     "+",     "0x1", "info", "1.",
+                                        "١",   "1.2.3", "1e400", "-5-", "()",   "-1e999"};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         is_no(FIELD_NUMBER, texts[i], "not a number");
     }
