@@ -33,6 +33,16 @@ void source_count_unread(struct source_count *c, const struct source_unread *par
     }
 }
 
+int sources_check_read(struct source *const *sources, uint32_t count, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        const struct source_report_ops *ops = report_ops(sources[i]);
+        rc = ops->check_read == NULL ? 0 : ops->check_read(sources[i], e);
+    }
+    return rc;
+}
+
 bool source_has_lines(const struct source *s)
 {
     return report_ops(s)->find_line != NULL;

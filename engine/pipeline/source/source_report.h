@@ -51,6 +51,7 @@ struct source_report_ops {
     bool (*add_location)(const struct source *s, const struct reason_location *at,
                          struct buffer *b);
     char *(*name_partition)(struct source *s, uint64_t partition); /* one partition only */
+    int (*check_read)(const struct source *s, struct error *e);    /* it refuses no input */
 };
 
 struct source_count sources_count(struct source *const *sources, uint32_t count);
@@ -58,6 +59,10 @@ struct source_count sources_count(struct source *const *sources, uint32_t count)
 void source_count(const struct source *s, struct source_count *c);
 /** For the sources' own functions: count a partition that may have something left. */
 void source_count_unread(struct source_count *c, const struct source_unread *partition);
+
+/** At the end of --once. @return 0; MILL_EREFUSED: a source has found input, and could read none
+ *  of it */
+int sources_check_read(struct source *const *sources, uint32_t count, struct error *e);
 
 /** Whether its records have line numbers. */
 bool source_has_lines(const struct source *s);

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "pipeline/source/source_report.h"
 #include "runtime/run/log_queue.h"
 #include "runtime/run/rejects_print.h"
 
@@ -141,13 +142,20 @@ int ending_finish(struct ending *x, struct error *e)
     if (c->result != COMMIT_UNKNOWN) {
         rejects_forget(&c->rejects);
     }
-    events_ended(&s->events, &s->driver.last, reasons[x->end], has_failed ? &x->error : NULL);
+    bool is_refused =
+        x->end == RUNNER_FINISHED && s->job.options.once &&
+        sources_check_read(s->job.sources, s->job.graph->source_count, &x->error) != 0;
+    x->end = is_refused ? RUNNER_FAILED : x->end;
+    events_ended(&s->events, &s->driver.last, reasons[x->end],
+                 x->end == RUNNER_FAILED ? &x->error : NULL);
     int rc = !has_failed || ending_has_fault(x) ? save_marks(x, e) : 0;
     if (has_failed) {
         struct error ignored; /* one output's failure must not make others repeat their rows */
         if (x->publishing->has_failed && s->job.publisher.done_count > 0) {
             (void)save_marks(x, &ignored);
         }
+    }
+    if (has_failed || (is_refused && rc == 0)) {
         *e = x->error;
         return e->code;
     }

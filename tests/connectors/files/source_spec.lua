@@ -22,8 +22,32 @@ describe("text_file_stream", function()
          refusal("job:text_file_stream('')"))
       assert.equal('text_file_stream: unknown option "patern"; known are: '
          .. 'encoding, max_bytes_per_batch, max_records_per_batch, new_files_only, order, pattern, '
-         .. 'record_begins, record_wait',
+         .. 'record_begins, record_wait, recursive',
          refusal('job:text_file_stream("in", { patern = "*" })'))
+   end)
+end)
+
+describe("subfolders", function()
+   local function read(arguments)
+      local node = node_of("job:file_stream(" .. arguments .. ")")
+      return { node.target, node.settings.pattern, node.settings.recursive or false }
+   end
+
+   it("are read with recursive, two stars or a slash", function()
+      assert.same({ "in", "*", false }, read '"in"')
+      assert.same({ "in", "*.a//*.b", false }, read '"in", { files = { "*.a", "*.b" } }')
+      assert.same({ "in", "*", true }, read '"in", { recursive = true }')
+      assert.same({ "/in", "*.a", true }, read '"/in/**/", { files = "*.a" }')
+      assert.same({ ".", "*.a", true }, read '"**/*.a"')
+      assert.same({ "in", "dt=*/**/*.a", true }, read '"in/dt=*/**/*.a"')
+      assert.same({ "in", "*.a//b/*", true }, read '"in", { files = { "*.a", "b/*" } }')
+   end)
+
+   it("are not chosen in two ways that differ", function()
+      assert.equal('file_stream: both the folder and the option files choose files; write the '
+         .. 'folder as "in/**"', refusal('job:file_stream("in/**/*.a", { files = "*.b" })'))
+      assert.equal('file_stream: recursive = false, but "**" reads subfolders',
+         refusal('job:file_stream("in/**", { recursive = false })'))
    end)
 end)
 

@@ -1,6 +1,5 @@
 #include "connectors/files/source/file_index.h"
 
-#include <limits.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -48,7 +47,7 @@ static bool is_wanted(const struct known_file *f)
 
 static void add_log(struct file_index *x, uint32_t i)
 {
-    char log[NAME_MAX + 1];
+    char log[FILE_NAME_BYTES_MAX + 1];
     if (x->files[i].is_outside && file_name_find_log(x->files[i].name, x->pattern, log)) {
         add(x, i, BY_LOG, key_of_log(log));
     }
@@ -217,7 +216,7 @@ static int64_t time_before(const struct known_file *f)
 
 static bool is_of_log(const struct file_index *x, const struct known_file *f, const char *log)
 {
-    char other[NAME_MAX + 1];
+    char other[FILE_NAME_BYTES_MAX + 1];
     return f->is_outside ? file_name_find_log(f->name, x->pattern, other) && strcmp(other, log) == 0
                          : strcmp(f->name, log) == 0;
 }
@@ -266,7 +265,7 @@ static bool is_missed(const struct known_file *f, unsigned has)
 
 bool file_index_may_be(const struct file_index *x, const char *name, uint64_t inode)
 {
-    char log[NAME_MAX + 1];
+    char log[FILE_NAME_BYTES_MAX + 1];
     struct listed_file listed = {.name = name, .identity.inode = inode};
     struct file_relative found[FILE_RELATIVES_MAX];
     struct search s = {x, &listed, NULL, is_missed, found, 0};
@@ -279,7 +278,7 @@ bool file_index_may_be(const struct file_index *x, const char *name, uint64_t in
  * same time. */
 bool file_index_is_new_log(const struct file_index *x, const struct listed_file *listed)
 {
-    char log[NAME_MAX + 1];
+    char log[FILE_NAME_BYTES_MAX + 1];
     if (!file_name_find_log(listed->name, x->pattern, log)) {
         return false;
     }

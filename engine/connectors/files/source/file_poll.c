@@ -1,6 +1,7 @@
 #include "connectors/files/source/file_poll.h"
 
 #include <errno.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -13,9 +14,6 @@
 
 #define LARGE_US       1000 /* a folder is large if listing it takes longer */
 #define LISTINGS_APART 100  /* listing a quiet folder takes at most 1% of the time */
-
-#define SMALL_FILES_MAX 256 /* a folder with at most this many files is listed again on change */
-#define LISTINGS_MAX    8   /* per poll */
 
 /* Refuses files that shrank, unless another file has the bytes that were read from them. */
 static void refuse_shrunk(struct file_watch *w)
@@ -130,42 +128,66 @@ static void keep_last_records(struct file_watch *w, int64_t now_ms)
     }
 }
 
-/* A listing takes time. If the folder changes meanwhile, the listing may show a log both before and
- * after a rotation. A large folder may never stay unchanged for a whole listing. */
-static int read_folder(struct file_watch *w, struct error *e)
+/* A pattern without stars names one file, whose folder may hold anything else. */
+static void say_subfolder(struct file_watch *w, const struct texts *names)
 {
-    int64_t before_ns = 0;
-    int64_t after_ns = 0;
-    (void)!file_list_changed_at(w->folder, &before_ns); /* the listing reports a failure */
-    for (uint32_t tries = 1;; tries++, before_ns = after_ns) {
-        int rc = file_list_read(&w->list, w->folder, w->pattern, e);
-        if (rc != 0 || tries == LISTINGS_MAX || w->list.count > SMALL_FILES_MAX ||
-            file_list_changed_at(w->folder, &after_ns) != 0 || after_ns == before_ns) {
-            return rc;
+    bool has_its_file = w->list.count > 0 && strpbrk(w->pattern, "*?") == NULL;
+    for (uint32_t i = 0; i < names->count && !has_its_file && !w->may_have_folders; i++) {
+        OWNED char *path = text_path(w->folder, names->items[i]);
+        if (!own_files_have_folder(&w->own, path)) {
+            log_warn("the subfolders of %s, such as %s, are not read; recursive = true reads them, "
+                     "and recursive = false ends this warning",
+                     w->folder, path);
+            w->may_have_folders = true;
         }
     }
 }
 
-static int list(struct file_watch *w, int64_t now_ms, struct error *e)
+static int read_folder(struct file_watch *w, struct error *e)
 {
-    struct file_registry *r = &w->registry;
+    struct folder_rest rest = {0};
+    file_list_clear(&w->list);
+    int rc = file_list_read_more(&w->list, w->folder, "", w->pattern,
+                                 w->may_have_folders ? NULL : &rest, e);
+    file_list_sort(&w->list);
+    say_subfolder(w, &rest.folders);
+    say_subfolder(w, &rest.links);
+    folder_rest_deinit(&rest);
+    return rc;
+}
+
+struct file_moment file_poll_moment(const struct file_watch *w, int64_t now_ms)
+{
     /* While the clock is behind, new files get early times too, and must not look old. */
     int64_t behind_ms = w->doubted_ms < 0 ? -w->doubted_ms : 0;
     bool waits_longer = !w->once && w->record_wait_ms > w->still_ms;
-    struct file_moment when = {
+    return (struct file_moment){
         now_ms - behind_ms, w->is_manual ? now_ms * 1000 : clock_elapsed_us(),
         waits_longer ? w->record_wait_ms : w->still_ms, w->offset_ms - behind_ms, w->is_manual};
-    int rc = read_folder(w, e);
-    if (rc != 0) {
-        return rc;
+}
+
+static void say_closed_link(struct file_watch *w)
+{
+    if (w->list.closed_link != NULL) {
+        OWNED char *path = text_path(w->folder, w->list.closed_link);
+        OWNED char *topic = text_format("closed links of %s", w->folder);
+        log_warn_once(topic, "cannot follow the link %s: permission denied; it is left out for now",
+                      path);
+        w->refused_count++;
     }
+}
+
+int file_poll_take(struct file_watch *w, const struct file_moment *when, struct error *e)
+{
+    struct file_registry *r = &w->registry;
+    say_closed_link(w);
     add_outside(w);
-    file_registry_match(r, &w->list, &when);
+    file_registry_match(r, &w->list, when);
     file_watch_check(w);
     file_recognize(w);
     refuse_shrunk(w);
     bool is_read = r->source.was_polled || !w->new_files_only;
-    rc = file_registry_finish(r, is_read, e);
+    int rc = file_registry_finish(r, is_read, e);
     if (rc == 0) {
         file_watch_skip_chosen(w);
         take_heads(w);
@@ -173,10 +195,10 @@ static int list(struct file_watch *w, int64_t now_ms, struct error *e)
         last_lines_hold(w);
     }
     if (rc == 0 && w->once) {
-        wait_for_last_lines(w, when.elapsed_us);
+        wait_for_last_lines(w, when->elapsed_us);
     }
     if (rc == 0 && w->once && w->record_wait_ms > 0) {
-        keep_last_records(w, when.now_ms);
+        keep_last_records(w, when->now_ms);
     }
     file_backlog_fill(&r->backlog, r->files, r->count);
     w->was_listed = rc == 0;
@@ -210,7 +232,9 @@ int file_poll(struct file_watch *w, int64_t now_ms, struct error *e)
         return 0;
     }
     w->listed_us = clock_elapsed_us();
-    int rc = list(w, now_ms, e);
+    struct file_moment when = file_poll_moment(w, now_ms);
+    int rc = read_folder(w, e);
+    rc = rc == 0 ? file_poll_take(w, &when, e) : rc;
     w->cost_us = clock_elapsed_us() - w->listed_us;
     return rc;
 }

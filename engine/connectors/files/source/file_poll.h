@@ -16,3 +16,10 @@
  * (it cannot be listed: nothing changed), MILL_ELIMIT */
 int file_poll(struct file_watch *w, int64_t now_ms, struct error *e)
     __attribute__((warn_unused_result));
+
+/* The two steps around a listing, for file_tree.h. */
+
+struct file_moment file_poll_moment(const struct file_watch *w, int64_t now_ms);
+/** Compare w.list with the known files. @return 0, MILL_ELIMIT */
+int file_poll_take(struct file_watch *w, const struct file_moment *when, struct error *e)
+    __attribute__((warn_unused_result));

@@ -57,7 +57,10 @@ static void search(struct recognizer *c)
 {
     struct file_watch *w = c->w;
     uint32_t count = w->list.count;
-    file_list_search_outside(&w->list, w->folder, w->pattern, is_wanted, &c->index);
+    for (uint32_t i = 0; i < (w->is_recursive ? w->to_search.count : 1); i++) {
+        const char *sub = w->is_recursive ? w->to_search.items[i] : "";
+        file_list_search_outside(&w->list, w->folder, sub, w->pattern, is_wanted, &c->index);
+    }
     for (uint32_t i = count; i < w->list.count; i++) {
         struct listed_file *listed = &w->list.files[i];
         listed->was_inside = file_index_is_new_log(&c->index, listed);
@@ -219,7 +222,8 @@ static void say_what_was_assumed(const struct recognizer *c)
 /* An empty folder may just be unmounted, so its files are not reported as lost. */
 static void say_what_is_lost(struct file_watch *w)
 {
-    for (uint32_t i = 0; w->list.count > 0 && i < w->registry.count; i++) {
+    bool has_files = w->list.count > 0 || w->registry.has_others;
+    for (uint32_t i = 0; has_files && i < w->registry.count; i++) {
         const struct known_file *f = &w->registry.files[i];
         uint64_t read = known_file_read(f);
         uint64_t size = f->size > 0 ? f->size : f->emptied;
@@ -257,6 +261,9 @@ static bool must_search(struct file_watch *w)
 {
     struct timespec now;
     int64_t changed_ns = 0;
+    if (w->is_recursive) {
+        return w->to_search.count > 0 && w->registry.count > 0;
+    }
     if (strcmp(w->pattern, "*") == 0 || w->registry.count == 0 ||
         file_list_changed_at(w->folder, &changed_ns) != 0) {
         return false;

@@ -1,11 +1,11 @@
 #include "connectors/files/source/file_record.h"
 
-#include <limits.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/memory.h"
 #include "pipeline/client/s3/s3.h"
+#include "pipeline/source/files/file_pattern.h"
 
 #define SOURCE_VERSION  2
 #define VERSION_NO_LOSS 1 /* in this version the record of a source lacked `lost` */
@@ -73,7 +73,7 @@ void file_record_encode(const struct known_file *f, struct buffer *into)
     failed |= bytes_add_u32(into, f->copy_of);
     failed |= bytes_add_u32(into, f->text.size);
     failed |= bytes_add_u64(into, f->text.hash);
-    check(failed == 0); /* a name has at most S3_KEY_BYTES_MAX bytes */
+    check(failed == 0); /* a name has at most S3_KEY_BYTES_MAX or FILE_NAME_BYTES_MAX bytes */
 }
 
 static void decode_head(struct reader *r, struct file_head *h)
@@ -97,14 +97,22 @@ static void decode_content(struct reader *r, struct known_file *f)
     f->text.hash = reader_u64(r);
 }
 
+/* No listing enters a folder whose name begins with a dot. */
+static bool is_below(struct slice path)
+{
+    return path.data[0] != '/' && path.data[path.size - 1] != '/' &&
+           memmem(path.data, path.size, "//", 2) == NULL &&
+           memmem(path.data, path.size, "/.", 2) == NULL &&
+           (path.data[0] != '.' || memchr(path.data, '/', path.size) == NULL);
+}
+
 static bool is_name_valid(struct slice name, uint8_t flags)
 {
     if (name.size == 0 || memchr(name.data, '\0', name.size) != NULL) {
         return false;
     }
-    return (flags & FILE_OBJECT) != 0
-               ? name.size <= S3_KEY_BYTES_MAX
-               : name.size <= NAME_MAX && memchr(name.data, '/', name.size) == NULL;
+    return (flags & FILE_OBJECT) != 0 ? name.size <= S3_KEY_BYTES_MAX
+                                      : name.size <= FILE_NAME_BYTES_MAX && is_below(name);
 }
 
 /* A file that was read has a head. Only a .gz has a packed size. */

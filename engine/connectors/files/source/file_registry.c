@@ -36,7 +36,7 @@ static struct known_file *append(struct file_registry *r)
     return &r->files[r->count++];
 }
 
-struct known_file *file_registry_find(struct file_registry *r, uint32_t serial)
+uint32_t file_registry_place(const struct file_registry *r, uint32_t serial)
 {
     uint32_t low = 0;
     uint32_t high = r->count;
@@ -48,7 +48,13 @@ struct known_file *file_registry_find(struct file_registry *r, uint32_t serial)
             high = middle;
         }
     }
-    return low < r->count && r->files[low].serial == serial ? &r->files[low] : NULL;
+    return low;
+}
+
+struct known_file *file_registry_find(struct file_registry *r, uint32_t serial)
+{
+    uint32_t at = file_registry_place(r, serial);
+    return at < r->count && r->files[at].serial == serial ? &r->files[at] : NULL;
 }
 
 /* --- matching listed files to known files --- */
@@ -358,24 +364,39 @@ static void forget(struct file_registry *r, struct known_file *f)
     memory_free(f->name);
 }
 
-static void forget_missed(struct file_registry *r)
+/* @return whether anything has changed */
+static bool forget_missed(struct file_registry *r)
 {
     uint32_t kept = 0;
+    bool has_marked = false;
     for (uint32_t i = 0; i < r->count; i++) {
         struct known_file *f = &r->files[i];
         if (!f->is_listed && (f->flags & FILE_MISSED) == 0) {
             mark_missed(r, f);
+            has_marked = true;
         }
         /* A file that was replaced cannot come back. */
         int64_t wait_ms = (f->flags & FILE_RETIRED) != 0 ? RETIRED_FORGET_MS : FILE_FORGET_MS;
-        bool is_missed = (f->flags & FILE_MISSED) != 0;
+        bool is_missed = (f->flags & FILE_MISSED) != 0 && !r->is_part;
         if (is_missed && r->when.now_ms - r->when.offset_ms - f->missed_ms >= wait_ms) {
             forget(r, f);
         } else {
             r->files[kept++] = *f;
         }
     }
+    bool has_changed = has_marked || kept < r->count;
     r->count = kept;
+    return has_changed;
+}
+
+bool file_registry_forget(struct file_registry *r)
+{
+    if (!forget_missed(r)) {
+        return false;
+    }
+    r->has_few_touched = false;
+    file_backlog_fill(&r->backlog, r->files, r->count);
+    return true;
 }
 
 int file_registry_finish(struct file_registry *r, bool is_read, struct error *e)
@@ -388,14 +409,51 @@ int file_registry_finish(struct file_registry *r, bool is_read, struct error *e)
     /* Logs that left the pattern are older than the files that have their names now. */
     rc = add_all(r, true, is_read, e);
     rc = rc == 0 ? add_all(r, false, is_read, e) : rc;
-    if (r->list->count > 0) {
-        forget_missed(r);
+    if (r->list->count > 0 || r->has_others) {
+        (void)forget_missed(r);
     }
     r->is_source_dirty = r->is_source_dirty || !r->source.was_polled;
     r->source.was_polled = true;
     r->list = NULL;
     file_backlog_fill(&r->backlog, r->files, r->count);
     return rc;
+}
+
+/* --- a part of the files --- */
+
+void file_registry_split(const struct file_registry *all, const struct file_numbers *files,
+                         bool has_others, struct file_registry *part)
+{
+    *part =
+        (struct file_registry){.source = all->source, .is_part = true, .has_others = has_others};
+    for (uint32_t i = 0; i < files->count; i++) {
+        *append(part) = all->files[files->items[i]];
+    }
+}
+
+bool file_registry_merge(struct file_registry *all, struct file_numbers *files,
+                         struct file_registry *part)
+{
+    check(part->is_part && part->count >= files->count);
+    bool has_changed = part->is_source_dirty || part->has_lost;
+    for (uint32_t i = 0; i < part->count; i++) {
+        if (i == files->count) {
+            file_numbers_add(files, all->count);
+            *append(all) = (struct known_file){0};
+        }
+        struct known_file *f = &all->files[files->items[i]];
+        *f = part->files[i];
+        if (f->is_dirty) {
+            file_registry_touch(all, f);
+            has_changed = true;
+        }
+    }
+    all->source = part->source;
+    all->is_source_dirty = all->is_source_dirty || part->is_source_dirty;
+    all->has_lost = all->has_lost || part->has_lost;
+    part->count = 0; /* `all` owns the names */
+    file_registry_deinit(part);
+    return has_changed;
 }
 
 /* --- the store --- */

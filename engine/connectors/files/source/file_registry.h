@@ -60,6 +60,8 @@ struct file_registry {
     struct file_numbers touched;      /**< indices of files that changed since the last commit */
     bool has_few_touched; /**< no other file is to be written, or has next_... of its own */
     struct file_numbers forgotten; /**< serials that are to be removed from the store */
+    bool is_part;                  /**< it has only some files of its source, and forgets none */
+    bool has_others;               /**< of a part: other files of the source were listed */
 
     /* Of a listing, between match and finish. */
     const struct file_list *list;
@@ -84,6 +86,9 @@ int file_registry_load(struct file_registry *r, uint16_t source, struct store *s
 
 /** @return NULL when no such file is known */
 struct known_file *file_registry_find(struct file_registry *r, uint32_t serial);
+
+/** The index of the first file whose serial is not smaller; r.count if there is none. */
+uint32_t file_registry_place(const struct file_registry *r, uint32_t serial);
 
 /** Begin with a listing. @param list  borrowed until finish */
 void file_registry_match(struct file_registry *r, const struct file_list *list,
@@ -114,6 +119,27 @@ void file_registry_move(struct file_registry *r, struct known_file *f, uint32_t 
  */
 int file_registry_finish(struct file_registry *r, bool is_read, struct error *e)
     __attribute__((warn_unused_result));
+
+/** Forget the files that have been missing for long enough at r.when, as a finish does.
+ *  @return whether anything has changed. Then files have other indices */
+bool file_registry_forget(struct file_registry *r);
+
+/**
+ * Make a registry of some files, for a listing of only their folders. Do not use `all` until the
+ * merge.
+ * @param files       indices, ascending
+ * @param has_others  as in the struct
+ */
+void file_registry_split(const struct file_registry *all, const struct file_numbers *files,
+                         bool has_others, struct file_registry *part);
+/**
+ * Take back what the listing has changed in the part, and end the part. The backlog of `all` is
+ * left to the caller.
+ * @param files  in: those of the split; out: also the new files
+ * @return whether there is something to commit
+ */
+bool file_registry_merge(struct file_registry *all, struct file_numbers *files,
+                         struct file_registry *part);
 
 /** Read the file again from its start: the next listing gives it a new serial. */
 void file_registry_reread(struct file_registry *r, struct known_file *f);

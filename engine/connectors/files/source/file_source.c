@@ -21,6 +21,7 @@
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/file_poll.h"
 #include "connectors/files/source/file_preview.h"
+#include "connectors/files/source/file_tree.h"
 #include "connectors/files/source/file_watch.h"
 #include "connectors/files/source/last_line.h"
 #include "connectors/files/source/line_number.h"
@@ -43,11 +44,13 @@ extern const struct source_ops source_files;
 struct file_source {
     struct source base;
     struct file_watch watch;
+    struct file_tree *tree; /* NULL: subfolders are not read */
     struct file_plan plan;
     struct line_limit limit;
     struct input_file *kept; /* partly read by the last epoch; open, so it survives removal */
     uint32_t kept_serial;
     bool is_by_name; /* the files' names are in order of time */
+    bool has_read;   /* anything, since it was opened */
     struct line_numbers lines;
 
     /* Since the partitions were noted, only these files and those of the plan have moved... */
@@ -79,7 +82,7 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
     if (s->plan.is_rerun || s->plan.sequence > 0 || has_enough) {
         return 0;
     }
-    return file_poll(&s->watch, now_ms, e);
+    return s->tree != NULL ? file_tree_poll(s->tree, now_ms, e) : file_poll(&s->watch, now_ms, e);
 }
 
 static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct error *e)
@@ -206,6 +209,7 @@ static int open_range(struct file_source *s, struct file_range *range, struct er
         return 0;
     }
     known->is_another = opening == INPUT_REWRITTEN;
+    s->watch.refused_count += opening == INPUT_UNREADABLE;
     file_watch_block(&s->watch, known, &why);
     file_plan_drop(&s->plan);
     return 0;
@@ -287,6 +291,7 @@ static void block_done(struct source *base, const struct source_block *block,
         return;
     }
     if (done->next > known->next_offset) {
+        s->has_read = true;
         known->next_offset = done->next;
         known->next_tail = tail;
     }
@@ -308,6 +313,11 @@ static bool wants_commit(const struct source *base)
 {
     const struct file_watch *w = &of_const(base)->watch;
     return w->new_files_only && w->registry.is_source_dirty;
+}
+
+static bool is_idle(const struct source *base)
+{
+    return of_const(base)->tree == NULL || file_tree_is_idle(of_const(base)->tree);
 }
 
 static void note_unfinished(const struct file_source *s, const struct file_range *range,
@@ -342,6 +352,9 @@ static void committed(struct source *base)
 {
     struct file_source *s = of(base);
     file_registry_committed(&s->watch.registry);
+    if (s->tree != NULL) {
+        file_tree_committed(s->tree);
+    }
     s->moved.count = 0;
     s->noted_us = base->is_noted ? s->noted_us : -1;
     for (uint32_t i = 0; i < s->plan.count; i++) {
@@ -375,7 +388,16 @@ static struct source_preview *open_preview(const struct source *base, uint64_t b
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
 {
     const struct file_source *s = of_const(base);
-    file_partitions_each(&s->watch.registry, s->is_by_name, fn, context);
+    if (s->tree != NULL) {
+        file_tree_each_partition(s->tree, fn, context);
+    } else {
+        file_partitions_each(&s->watch.registry, s->is_by_name, fn, context);
+    }
+}
+
+static bool find_outage(const struct source *base, struct outage *found)
+{
+    return of_const(base)->tree != NULL && file_tree_find_outage(of_const(base)->tree, found);
 }
 
 static void close_source(struct source *base)
@@ -385,6 +407,7 @@ static void close_source(struct source *base)
     file_plan_deinit(&s->plan);
     line_limit_deinit(&s->limit);
     memory_free(s->moved.items);
+    file_tree_close(s->tree);
     file_watch_deinit(&s->watch);
     memory_free(s);
 }
@@ -400,6 +423,7 @@ static void set_options(struct file_source *s, const struct source_options *o)
         s->kept->reading = s->watch.reading;
     }
     s->noted_us = -1;
+    s->watch.may_have_folders |= settings_flag(&o->graph->settings, "ignores_folders");
     s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
     s->plan.graph = s->watch.graph = o->graph;
@@ -414,11 +438,16 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->base = (struct source){.ops = &source_files, .index = o->index, .store_id = o->store_id};
     file_watch_init(&s->watch, o->graph->target, settings_text(settings, "pattern"));
     s->watch.once = o->once;
+    s->watch.is_recursive = settings_flag(settings, "recursive");
+    s->watch.own = own_files_of(o->key, o->spill);
     s->watch.new_files_only = settings_flag(settings, "new_files_only");
     s->is_by_name = s->watch.list.by_name = settings_flag(settings, "by_name");
     file_plan_init(&s->plan);
     set_options(s, o);
     int rc = file_registry_load(&s->watch.registry, o->store_id, o->store, e);
+    if (rc == 0 && s->watch.is_recursive) {
+        rc = file_tree_open(&s->watch, o, &s->tree, e);
+    }
     if (rc != 0) {
         close_source(&s->base);
         return rc;
@@ -436,7 +465,9 @@ static bool keep(struct source *base, const struct source_options *o)
     if (strcmp(s->watch.folder, o->graph->target) != 0 ||
         strcmp(s->watch.pattern, pattern == NULL ? "*" : pattern) != 0 ||
         s->watch.new_files_only != settings_flag(settings, "new_files_only") ||
-        s->is_by_name != settings_flag(settings, "by_name")) {
+        s->is_by_name != settings_flag(settings, "by_name") ||
+        s->watch.is_recursive != settings_flag(settings, "recursive") ||
+        (s->tree != NULL && !file_tree_keep(s->tree, o))) {
         return false;
     }
     if (s->plan.sequence > 0) {
@@ -456,7 +487,28 @@ static bool keep(struct source *base, const struct source_options *o)
 
 static void count(const struct source *base, struct source_count *count)
 {
-    file_watch_count(&of_const(base)->watch, count);
+    const struct file_source *s = of_const(base);
+    if (s->tree != NULL) {
+        file_tree_count(s->tree, count);
+    } else {
+        file_watch_count(&s->watch, count);
+    }
+}
+
+/* Beside files that were read before, one that is no text is probably not meant as input. */
+static int check_read(const struct source *base, struct error *e)
+{
+    const struct file_source *s = of_const(base);
+    const struct file_watch *w = &s->watch;
+    struct source_count all = {0};
+    count(base, &all);
+    if (s->has_read || (w->refused_count == 0 && (w->not_text_count == 0 || all.files_done > 0))) {
+        return 0;
+    }
+    return error_set(e, MILL_EREFUSED,
+                     "nothing was read from %s, because all of its new input was left out; fix "
+                     "what the warnings say, or leave a file out with --skip-file FILE",
+                     w->folder);
 }
 
 static uint64_t find_line(struct source *base, const struct reason_location *at, uint64_t bytes_max)
@@ -467,6 +519,9 @@ static uint64_t find_line(struct source *base, const struct reason_location *at,
 static char *name_partition(struct source *base, uint64_t partition)
 {
     struct file_watch *w = &of(base)->watch;
+    if (partition == FILE_TREE_REFUSED && of(base)->tree != NULL) {
+        return file_tree_name_refused(of(base)->tree);
+    }
     const struct known_file *f = file_registry_find(&w->registry, (uint32_t)partition);
     return f == NULL ? NULL : file_watch_path(w, f);
 }
@@ -494,7 +549,7 @@ static bool each_moved(struct source *base, source_partition_fn fn, void *contex
 {
     struct file_source *s = of(base);
     struct file_registry *r = &s->watch.registry;
-    bool is_known = s->noted_us == s->watch.listed_us && !s->is_by_name;
+    bool is_known = s->noted_us == s->watch.listed_us && !s->is_by_name && s->tree == NULL;
     for (uint32_t i = 0; i < s->moved.count && is_known; i++) {
         file_partition_tell(file_registry_find(r, s->moved.items[i]), fn, context);
     }
@@ -526,6 +581,7 @@ static const struct source_epoch_ops epoch_ops = {
     .set_clock = set_clock,
     .leave_out = leave_out,
     .wants_commit = wants_commit,
+    .is_idle = is_idle,
 };
 
 static const struct source_report_ops report_ops = {
@@ -533,6 +589,7 @@ static const struct source_report_ops report_ops = {
     .find_line = find_line,
     .add_location = file_watch_add_location,
     .name_partition = name_partition,
+    .check_read = check_read,
 };
 
 static const struct source_override_ops override_ops = {
@@ -563,6 +620,7 @@ const struct source_ops source_files = {
     .is_drained = is_drained,
     .each_partition = each_partition,
     .close = close_source,
+    .find_outage = find_outage,
     .epoch = &epoch_ops,
     .report = &report_ops,
     .overrides = &override_ops,

@@ -79,21 +79,23 @@ void file_watch_say(struct file_watch *w, const char *path, const char *format, 
     }
 }
 
+void file_watch_count_one(const struct known_file *f, struct source_count *count)
+{
+    uint64_t left = known_file_left(f);
+    count->bytes += left;
+    count->files += left > 0;
+    if (f->was_warned && left > 0) {
+        count->unreadable++;
+        count->last_unreadable = f->serial;
+    }
+    source_count_unread(count, &(struct source_unread){f->serial, f->offset, .bytes = left});
+    count->files_done += known_file_is_done(f);
+}
+
 void file_watch_count(const struct file_watch *w, struct source_count *count)
 {
-    const struct file_registry *r = &w->registry;
-    for (uint32_t i = 0; i < r->count; i++) {
-        const struct known_file *f = &r->files[i];
-        uint64_t left = known_file_left(f);
-        count->bytes += left;
-        count->files += left > 0;
-        if (f->was_warned && left > 0) {
-            count->unreadable++;
-            count->last_unreadable = f->serial;
-        }
-        source_count_unread(count, &(struct source_unread){f->serial, f->offset, .bytes = left});
-        count->files_done +=
-            (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0 && known_file_read(f) >= f->size;
+    for (uint32_t i = 0; i < w->registry.count; i++) {
+        file_watch_count_one(&w->registry.files[i], count);
     }
 }
 
@@ -105,21 +107,18 @@ bool file_watch_add_location(const struct source *base, const struct reason_loca
     return true;
 }
 
-static const char *name_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash == NULL ? path : slash + 1;
-}
-
-/* Whether `path` is a file in the folder whose name matches the pattern. */
-static bool has_file(const struct file_watch *w, const char *path)
+/* @return the name of a file in the folder that matches the pattern; NULL: `path` is none */
+static const char *name_of(const struct file_watch *w, const char *path)
 {
     struct listed_file now;
-    char *own = text_path(w->folder, name_of(path));
-    bool is_there = strcmp(own, path) == 0 && file_list_shows(name_of(path), w->pattern) &&
-                    file_stat(path, &now) == 0;
-    memory_free(own);
-    return is_there;
+    OWNED char *prefix = text_path(w->folder, "");
+    if (!text_starts_with(path, prefix)) {
+        return NULL;
+    }
+    const char *name = path + strlen(prefix);
+    bool is_there = (w->is_recursive || strchr(name, '/') == NULL) &&
+                    file_list_shows(name, w->pattern) && file_stat(path, &now) == 0;
+    return is_there ? name : NULL;
 }
 
 struct known_file *file_watch_find(struct file_watch *w, const char *path, struct error *e)
@@ -139,11 +138,11 @@ struct known_file *file_watch_find(struct file_watch *w, const char *path, struc
 
 bool file_watch_take_as_new(struct file_watch *w, const char *path)
 {
-    if (!has_file(w, path)) {
-        return false;
+    const char *name = name_of(w, path);
+    if (name != NULL) {
+        add_name(&w->new_names, name);
     }
-    add_name(&w->new_names, name_of(path));
-    return true;
+    return name != NULL;
 }
 
 bool file_watch_is_taken_as_new(const struct file_watch *w, const char *name)
@@ -191,6 +190,7 @@ static void check_one(struct file_watch *w, struct known_file *f)
         f->is_blocked = f->is_cut = true;
         break;
     case INPUT_UNREADABLE:
+        w->refused_count++;
         file_watch_block(w, f, &why);
         break;
     case INPUT_GONE: /* gone since the listing; the next listing will find out more */
@@ -249,10 +249,11 @@ static bool has_unread(const struct known_file *f, const char *path)
 /* A file may be refused before anything was stored, so `f` may be NULL. */
 static int skip(struct file_watch *w, struct known_file *f, const char *path)
 {
+    const char *name = name_of(w, path);
     if (f != NULL) {
         file_registry_skip(&w->registry, f);
-    } else if (has_file(w, path)) {
-        add_name(&w->skipped_names, name_of(path));
+    } else if (name != NULL) {
+        add_name(&w->skipped_names, name);
     } else {
         return MILL_ENOENT;
     }

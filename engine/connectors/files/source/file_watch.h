@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/overrides.h"
 #include "connectors/files/source/file_registry.h"
+#include "connectors/files/source/own_files.h"
 #include "pipeline/flow/reasons.h"
 #include "pipeline/source/files/file_list.h"
 #include "pipeline/source/files/input_file.h"
@@ -48,6 +49,13 @@ struct file_watch {
     int64_t cost_us;              /**< ...and how long it took */
     bool was_listed;              /**< since it was opened */
     struct error refused; /**< of the last listing: a file is smaller than what was read of it */
+
+    bool is_recursive;      /**< file_tree.h lists it */
+    bool may_have_folders;  /**< subfolders need no warning, or have had it */
+    struct texts to_search; /**< of file_tree.h: listed folders with files outside the pattern */
+    struct own_files own;
+    uint64_t refused_count;  /**< how often a file or a subfolder could not be read */
+    uint64_t not_text_count; /**< how often a file was left out because it is no text */
 };
 
 void file_watch_init(struct file_watch *w, const char *folder, const char *pattern);
@@ -83,6 +91,7 @@ void file_watch_say(struct file_watch *w, const char *path, const char *format, 
 
 /* As in source_report_ops. */
 void file_watch_count(const struct file_watch *w, struct source_count *count);
+void file_watch_count_one(const struct known_file *f, struct source_count *count);
 bool file_watch_add_location(const struct source *base, const struct reason_location *at,
                              struct buffer *b);
 

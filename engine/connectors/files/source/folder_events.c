@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <linux/magic.h>
 #include <stddef.h>
-#include <sys/inotify.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -12,8 +11,6 @@
 #include "base/text.h"
 
 #define EVENT_BYTES 4096
-#define EVENTS                                                                                     \
-    (IN_MODIFY | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
 
 struct folder_events {
     int fd;
@@ -22,8 +19,7 @@ struct folder_events {
     ino_t inode;
 };
 
-/* Whether the folder is on a file system that only this machine writes to. */
-static bool is_local(const char *folder)
+bool folder_events_are_all(const char *folder)
 {
     static const long types[] = {EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC, TMPFS_MAGIC};
     struct statfs s;
@@ -41,11 +37,11 @@ static bool is_local(const char *folder)
 struct folder_events *folder_events_open(const char *folder)
 {
     struct stat s;
-    int fd = is_local(folder) ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
+    int fd = folder_events_are_all(folder) ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
     if (fd < 0) {
         return NULL;
     }
-    if (inotify_add_watch(fd, folder, EVENTS) < 0 || stat(folder, &s) != 0) {
+    if (inotify_add_watch(fd, folder, FOLDER_EVENTS) < 0 || stat(folder, &s) != 0) {
         close(fd);
         return NULL;
     }

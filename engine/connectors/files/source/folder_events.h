@@ -10,6 +10,13 @@
 #pragma once
 
 #include <stdbool.h>
+#include <sys/inotify.h>
+
+#define FOLDER_EVENTS                                                                              \
+    (IN_MODIFY | IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | IN_DELETE_SELF | IN_MOVE_SELF)
+
+/** Whether the folder is on a file system that only this machine writes to. */
+bool folder_events_are_all(const char *folder);
 
 struct folder_events; /* opaque */
 

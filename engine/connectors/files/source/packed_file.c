@@ -12,6 +12,7 @@ static bool give_up(struct known_file *known)
 static void say_other(struct file_watch *w, const char *path, const struct file_format *format,
                       struct known_file *known)
 {
+    w->not_text_count++;
     if (!known->was_warned) {
         file_watch_say(w, path, "%s is %s, and is left out: %s", path, format->what,
                        format->advice);
@@ -46,6 +47,8 @@ bool packed_file_begin(struct file_watch *w, struct file_plan *p, struct known_f
 static void say_unreadable(struct file_watch *w, const char *path, const struct packed_text *text,
                            struct known_file *known)
 {
+    w->not_text_count += text->format.kind == FILE_OTHER;
+    w->refused_count += text->format.kind != FILE_OTHER;
     if (known->was_warned) {
         return;
     }

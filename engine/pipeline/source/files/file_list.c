@@ -3,7 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,8 +11,12 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "pipeline/source/files/file_pattern.h"
 
 #define NS_PER_S 1000000000
+
+#define SMALL_FILES_MAX 256 /* a folder with at most this many files is listed again on change */
+#define LISTINGS_MAX    8
 
 #define STAT_MASK (STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_BTIME)
 
@@ -82,25 +86,9 @@ int file_list_changed_at(const char *folder, int64_t *changed_ns)
     return 0;
 }
 
-static bool is_visible(const char *name)
-{
-    return name[0] != '.' && name[0] != '_' && !text_ends_with(name, ".tmp");
-}
-
-static bool matches_any(const char *name, const char *pattern)
-{
-    for (const char *end; (end = strstr(pattern, "//")) != NULL; pattern = end + 2) {
-        OWNED char *one = text_format("%.*s", (int)(end - pattern), pattern);
-        if (fnmatch(one, name, 0) == 0) {
-            return true;
-        }
-    }
-    return fnmatch(pattern, name, 0) == 0;
-}
-
 bool file_list_shows(const char *name, const char *pattern)
 {
-    return is_visible(name) && matches_any(name, pattern);
+    return file_pattern_is_visible(file_pattern_base(name)) && file_pattern_matches(pattern, name);
 }
 
 void file_list_add(struct file_list *l, struct listed_file *file, const char *name)
@@ -113,17 +101,21 @@ void file_list_add(struct file_list *l, struct listed_file *file, const char *na
 /* A file that vanished after its name was read is not in the folder, and neither is the target of a
  * link if we may not reach it. Any other error fails the whole listing, because a file that was
  * left out would count as missing. @return 0, or an errno */
-static int add_name(struct file_list *l, int folder_fd, const struct dirent *d)
+static int add_name(struct file_list *l, int folder_fd, const struct dirent *d, const char *name)
 {
     struct listed_file file;
     int rc = stat_at(folder_fd, d->d_name, 0, &file);
-    if (rc == MILL_ENOENT || (rc != 0 && errno == EACCES && d->d_type == DT_LNK)) {
+    if (rc == MILL_ENOENT) {
+        return 0;
+    }
+    if (rc != 0 && errno == EACCES && d->d_type == DT_LNK) {
+        l->closed_link = arena_copy(&l->names, name, strlen(name) + 1);
         return 0;
     }
     if (rc != 0) {
         return errno;
     }
-    file_list_add(l, &file, d->d_name);
+    file_list_add(l, &file, name);
     l->has_links = l->has_links || file.is_linked || d->d_type != DT_REG;
     return 0;
 }
@@ -168,20 +160,84 @@ static int fail(int why, const char *folder, struct error *e)
     }
 }
 
-/* @return 0, or the errno with which listing failed */
-static int read_names(struct file_list *l, DIR *dir, const char *pattern)
+void folder_rest_deinit(struct folder_rest *rest)
 {
+    texts_clear(&rest->folders);
+    texts_clear(&rest->links);
+    memory_free(rest->too_long);
+    *rest = (struct folder_rest){0};
+}
+
+/* The paths of the files of one subfolder. */
+struct name_below {
+    char text[FILE_NAME_BYTES_MAX + 1 + NAME_MAX + 1];
+    size_t base; /* where the file's own name begins */
+};
+
+static void begin_below(struct name_below *n, const char *sub)
+{
+    check(strlen(sub) <= FILE_NAME_BYTES_MAX);
+    n->base = (size_t)snprintf(n->text, sizeof n->text, "%s%s", sub, sub[0] == '\0' ? "" : "/");
+}
+
+/* @return false: the path is too long for a file */
+static bool set_below(struct name_below *n, const struct dirent *d)
+{
+    size_t size = strnlen(d->d_name, NAME_MAX);
+    memcpy(n->text + n->base, d->d_name, size);
+    n->text[n->base + size] = '\0';
+    return n->base + size <= FILE_NAME_BYTES_MAX;
+}
+
+/* @return the list for the entry, if that is a visible folder or a link to one; else NULL */
+static struct texts *list_for_folder(struct folder_rest *rest, int folder_fd,
+                                     const struct dirent *d)
+{
+    struct stat s;
+    if (d->d_type == DT_REG || !file_pattern_is_visible_folder(d->d_name)) {
+        return NULL;
+    }
+    if (d->d_type == DT_DIR) {
+        return &rest->folders;
+    }
+    if (fstatat(folder_fd, d->d_name, &s, 0) != 0 || !S_ISDIR(s.st_mode)) {
+        return NULL;
+    }
+    bool is_link =
+        fstatat(folder_fd, d->d_name, &s, AT_SYMLINK_NOFOLLOW) != 0 || S_ISLNK(s.st_mode);
+    return is_link ? &rest->links : &rest->folders;
+}
+
+/* @return 0, or the errno with which listing failed */
+static int read_names(struct file_list *l, DIR *dir, const char *sub, const char *pattern,
+                      struct folder_rest *rest)
+{
+    struct name_below name;
+    begin_below(&name, sub);
     for (;;) {
         errno = 0;
         const struct dirent *d = readdir(dir);
         if (d == NULL) {
             return errno;
         }
+        bool fits = set_below(&name, d);
         bool may_be_file = d->d_type == DT_REG || d->d_type == DT_LNK || d->d_type == DT_UNKNOWN;
-        int why =
-            may_be_file && file_list_shows(d->d_name, pattern) ? add_name(l, dirfd(dir), d) : 0;
+        bool is_shown = may_be_file && file_list_shows(name.text, pattern);
+        uint32_t count = l->count;
+        int why = is_shown && fits ? add_name(l, dirfd(dir), d, name.text) : 0;
         if (why != 0) {
             return why;
+        }
+        if (rest == NULL || l->count > count) {
+            continue;
+        }
+        struct texts *folders = list_for_folder(rest, dirfd(dir), d);
+        if (!fits && (is_shown || folders != NULL) && rest->too_long == NULL) {
+            rest->too_long = memory_text(name.text);
+        } else if (fits && folders != NULL) {
+            texts_add(folders, memory_text(name.text));
+        } else if (may_be_file && !is_shown && file_pattern_is_visible(d->d_name)) {
+            rest->has_others = true;
         }
     }
 }
@@ -193,23 +249,57 @@ void file_list_sort(struct file_list *l)
     }
 }
 
-int file_list_read(struct file_list *l, const char *folder, const char *pattern, struct error *e)
+void file_list_clear(struct file_list *l)
 {
     l->count = 0;
     l->has_links = false;
+    l->closed_link = NULL;
     arena_reset(&l->names);
-    DIR *dir = opendir(folder);
-    if (dir == NULL) {
-        return fail(errno, folder, e);
+}
+
+static char *path_below(const char *folder, const char *sub)
+{
+    return sub[0] == '\0' ? memory_text(folder) : text_path(folder, sub);
+}
+
+/* A listing takes time. If the folder changes meanwhile, the listing may show a log both before and
+ * after a rotation. A large folder may never stay unchanged for a whole listing. */
+int file_list_read_more(struct file_list *l, const char *folder, const char *sub,
+                        const char *pattern, struct folder_rest *rest, struct error *e)
+{
+    OWNED char *path = path_below(folder, sub);
+    uint32_t first = l->count;
+    int64_t before_ns = 0;
+    int64_t after_ns = 0;
+    (void)!file_list_changed_at(path, &before_ns); /* the listing reports a failure */
+    for (uint32_t tries = 1;; tries++, before_ns = after_ns) {
+        DIR *dir = opendir(path);
+        if (dir == NULL) {
+            return fail(errno, path, e);
+        }
+        int why = read_names(l, dir, sub, pattern, rest);
+        closedir(dir);
+        if (why != 0) {
+            l->count = first;
+            return fail(why, path, e);
+        }
+        if (tries == LISTINGS_MAX || l->count - first > SMALL_FILES_MAX ||
+            file_list_changed_at(path, &after_ns) != 0 || after_ns == before_ns) {
+            return 0;
+        }
+        l->count = first;
+        if (rest != NULL) {
+            folder_rest_deinit(rest);
+        }
     }
-    int why = read_names(l, dir, pattern);
-    closedir(dir);
-    if (why != 0) {
-        l->count = 0;
-        return fail(why, folder, e);
-    }
+}
+
+int file_list_read(struct file_list *l, const char *folder, const char *pattern, struct error *e)
+{
+    file_list_clear(l);
+    int rc = file_list_read_more(l, folder, "", pattern, NULL, e);
     file_list_sort(l);
-    return 0;
+    return rc;
 }
 
 /* --- names that the pattern does not match --- */
@@ -225,15 +315,19 @@ void file_list_add_outside(struct file_list *l, const char *folder, const char *
     memory_free(path);
 }
 
-void file_list_search_outside(struct file_list *l, const char *folder, const char *pattern,
-                              file_wanted_fn is_wanted, const void *context)
+void file_list_search_outside(struct file_list *l, const char *folder, const char *sub,
+                              const char *pattern, file_wanted_fn is_wanted, const void *context)
 {
-    DIR *dir = opendir(folder);
+    OWNED char *path = path_below(folder, sub);
+    struct name_below name;
+    begin_below(&name, sub);
+    DIR *dir = opendir(path);
     const struct dirent *d = dir == NULL ? NULL : readdir(dir);
     for (; d != NULL; d = readdir(dir)) {
-        bool is_outside = is_visible(d->d_name) && !file_list_shows(d->d_name, pattern);
-        if (is_outside && is_wanted(context, d->d_name, d->d_ino)) {
-            file_list_add_outside(l, folder, d->d_name);
+        bool is_outside = set_below(&name, d) && file_pattern_is_visible(d->d_name) &&
+                          !file_list_shows(name.text, pattern);
+        if (is_outside && is_wanted(context, name.text, d->d_ino)) {
+            file_list_add_outside(l, folder, name.text);
         }
     }
     if (dir != NULL) {

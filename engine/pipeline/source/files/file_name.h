@@ -1,10 +1,14 @@
 /*
  * Names that logs get when they are rotated or packed. Pure.
+ *
+ * A name is a path below the folder of a source. A rotated log is in the folder of its log, or in a
+ * subfolder of that, as with `olddir` of logrotate.
  */
 #pragma once
 
-#include <limits.h>
 #include <stdbool.h>
+
+#include "pipeline/source/files/file_pattern.h"
 
 /**
  * Whether `name` is a rotated name of `log`. For app.log: app.log.1, app.log-20261218, app.log.old,
@@ -25,6 +29,6 @@ bool file_name_each_log(const char *rotated, file_name_fn fn, void *context);
  * Finds the log name that matches the pattern and of which `name` is a rotated name.
  * @return false if there is no such name
  */
-bool file_name_find_log(const char *name, const char *pattern, char log[NAME_MAX + 1]);
+bool file_name_find_log(const char *name, const char *pattern, char log[FILE_NAME_BYTES_MAX + 1]);
 /** Whether a name could be the rotated name of some log. */
-bool file_name_has_mark(const char *name);
+bool file_name_has_mark(const char *path);

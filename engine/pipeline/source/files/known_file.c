@@ -152,6 +152,11 @@ uint64_t known_file_unread(const struct known_file *f)
     return waits || f->is_blocked ? 0 : known_file_left(f);
 }
 
+bool known_file_is_done(const struct known_file *f)
+{
+    return (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0 && known_file_read(f) >= f->size;
+}
+
 void file_backlog_deinit(struct file_backlog *b)
 {
     memory_free(b->files.items);
@@ -173,6 +178,21 @@ void file_backlog_fill(struct file_backlog *b, struct known_file *files, uint32_
         file_backlog_update(b, &files[i]);
         if (known_file_left(&files[i]) > 0) {
             file_numbers_add(&b->files, i);
+        }
+    }
+}
+
+void file_backlog_sift(struct file_backlog *b, struct known_file *files)
+{
+    uint32_t count = b->files.count;
+    b->files.count = b->from = 0;
+    b->bytes = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        struct known_file *f = &files[b->files.items[i]];
+        f->counted = 0;
+        file_backlog_update(b, f);
+        if (known_file_left(f) > 0) {
+            b->files.items[b->files.count++] = b->files.items[i];
         }
     }
 }

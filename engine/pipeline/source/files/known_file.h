@@ -187,6 +187,9 @@ uint64_t known_file_unread(const struct known_file *f);
 /** Bytes that were not read, even if they cannot be taken now. */
 uint64_t known_file_left(const struct known_file *f);
 
+/** Whether the file counts, and was read to its end. */
+bool known_file_is_done(const struct known_file *f);
+
 /** A list of indices or serials that grows. */
 struct file_numbers {
     uint32_t *items;
@@ -209,6 +212,9 @@ void file_backlog_deinit(struct file_backlog *b);
 
 /** Rebuilds the backlog after a listing. */
 void file_backlog_fill(struct file_backlog *b, struct known_file *files, uint32_t count);
+
+/** The same if all files that may have something left are in b.files already. */
+void file_backlog_sift(struct file_backlog *b, struct known_file *files);
 
 /** True when no file has anything left to read, now or later. */
 bool file_backlog_is_empty(struct file_backlog *b, const struct known_file *files);

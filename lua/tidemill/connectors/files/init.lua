@@ -9,6 +9,10 @@ local ORDER = {
    help = "The order of files that are found together: by the time of their last change, or by "
       .. 'name. `"name"` also states that the names are in order of event time.',
 }
+local RECURSIVE = {
+   type = "boolean", otherwise = "`false`, with a warning if there are any",
+   help = "Also read the [subfolders](connectors/files.md#subfolders).",
+}
 
 return {
    summary = "Reads and writes the files of a folder.",
@@ -40,6 +44,7 @@ return {
                },
                new_files_only = NEW_FILES_ONLY,
                order = ORDER,
+               recursive = RECURSIVE,
             },
             example = 'job:text_file_stream("logs", { pattern = "*.log" })',
             page = "connectors/files.md#text_file_stream",
@@ -60,6 +65,7 @@ return {
                },
                new_files_only = NEW_FILES_ONLY,
                order = ORDER,
+               recursive = RECURSIVE,
             },
             example = 'job:file_stream("orders", { format = "json", files = "*.json" })',
             page = "connectors/files.md#file_stream",

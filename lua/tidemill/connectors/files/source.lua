@@ -22,19 +22,72 @@ local function check(what, dir, given)
    return options.check(what, schema, given), is_bucket
 end
 
---- The option files as one text, for engine/pipeline/source/files/file_list.h.
-local function join_patterns(given)
+--- Whether a text can be one pattern of several: two slashes separate them.
+---@param pattern any
+---@param is_bucket boolean
+---@return boolean
+local function is_alternative(pattern, is_bucket)
+   return type(pattern) == "string" and pattern:find("^[^%z]+$") ~= nil
+      and not ("/" .. pattern .. "/"):find("//", 1, true) and not (is_bucket and pattern:find("/"))
+end
+
+--- The option files as one text, for engine/pipeline/source/files/file_pattern.h.
+local function join_patterns(given, is_bucket)
    if given == nil or type(given) == "string" then return given end
    local is_list = type(given) == "table" and given[1] ~= nil
    for key, pattern in pairs(is_list and given or {}) do
-      is_list = is_list and type(key) == "number" and type(pattern) == "string"
-         and pattern:find("^[^/%z]+$") ~= nil
+      is_list = is_list and type(key) == "number" and is_alternative(pattern, is_bucket)
    end
    if not is_list then
-      options.fail('file_stream: files must be a string such as "*.csv", or a list of them '
-         .. 'without "/"')
+      options.fail('file_stream: files must be a string such as "*.csv", or a list of them%s',
+         is_bucket and ' without "/"' or "")
    end
    return table.concat(given, "//")
+end
+
+--- Split a folder such as "logs/**/*.json" before its first part with a star.
+---@param dir string
+---@return string folder
+---@return string? rest nil if no part is `**`
+local function split_folder(dir)
+   local folder, rest = ("/" .. dir):match("^(.-)/([^/]*%*.*)$")
+   if not (rest and ("/" .. rest .. "/"):find("/**/", 1, true)) then return dir end
+   folder = folder == "" and "." or folder == "/" and "/" or folder:sub(2)
+   return folder, (rest:gsub("/+", "/"):gsub("/$", ""))
+end
+
+--- Decide whether a source reads subfolders.
+---@param what string the method
+---@param checked table its options; `recursive` is changed
+---@param pattern string from the options, or from the folder
+---@param is_bucket boolean
+local function set_recursive(what, checked, pattern, is_bucket)
+   local is_deep = pattern:gsub("//", " "):find("/") or pattern:find("**", 1, true)
+   if checked.recursive == false and (is_deep or is_bucket) then
+      options.fail("%s: recursive = false, but %s reads subfolders", what,
+         is_bucket and "a source on S3 always" or options.show(pattern))
+   end
+   if is_deep then checked.recursive = true end
+end
+
+--- Move the end of a folder into the pattern. A pattern without a slash is for any folder.
+---@param what string the method
+---@param dir string
+---@param checked table its options; `pattern` and `recursive` are changed
+---@param is_bucket boolean
+---@return string folder
+local function find_subfolders(what, dir, checked, is_bucket)
+   local folder, rest = split_folder(dir)
+   set_recursive(what, checked, rest or checked.pattern, is_bucket)
+   if rest and rest ~= "**" then
+      if checked.pattern ~= "*" then
+         options.fail("%s: both the folder and the option %s choose files; write the folder as %q",
+            what, what == "file_stream" and "files" or "pattern", folder .. "/**")
+      end
+      checked.pattern = rest
+   end
+   checked.pattern = checked.pattern:match("^%*%*/([^/]+)$") or checked.pattern
+   return folder
 end
 
 ---@param name_pattern string? the option `pattern`, if it is for names and not for lines
@@ -47,6 +100,7 @@ local function files(dir, checked, name_pattern)
       settings = {
          pattern = checked.pattern, new_files_only = checked.new_files_only,
          by_name = checked.order == "name", encoding = checked.encoding,
+         recursive = checked.recursive or nil, ignores_folders = checked.recursive == false or nil,
       },
    }
 end
@@ -55,6 +109,7 @@ function M.text_file_stream(_, dir, given)
    local checked, is_bucket = check("text_file_stream", dir, given)
    joining.check("text_file_stream", checked)
    encodings.check("text_file_stream", checked.encoding)
+   dir = find_subfolders("text_file_stream", dir, checked, is_bucket)
    local node = files(dir, checked, checked.pattern)
    if is_bucket then folders.bucket.read("text_file_stream", node) end
    return node
@@ -62,13 +117,15 @@ end
 
 function M.file_stream(_, dir, given)
    local checked, is_bucket = check("file_stream", dir, given)
-   checked.files = join_patterns(checked.files)
+   checked.files = join_patterns(checked.files, is_bucket)
    encodings.check("file_stream", checked.encoding)
    if checked.encoding and checked.format == "msgpack" then
       options.fail("file_stream: encoding is an option of text formats, not of msgpack")
    end
    local name_pattern = checked.format ~= "pattern" and checked.pattern or nil
-   local node = files(dir, formats.check("file_stream", checked, true), name_pattern)
+   formats.check("file_stream", checked, true)
+   dir = find_subfolders("file_stream", dir, checked, is_bucket)
+   local node = files(dir, checked, name_pattern)
    if is_bucket then folders.bucket.read("file_stream", node) end
    return node
 end

@@ -152,7 +152,7 @@ static void what_cannot_be_is_refused(void **state)
 {
     (void)state;
     char good_name[] = "a";
-    char path_name[] = "a/b";
+    char path_name[] = "a/../b";
     char no_name[] = "";
     struct known_file good = {.name = good_name, .next_offset = 1};
     file_head_take(&good.head, "x", 1);

@@ -3,13 +3,16 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/spill.h"
 #include "base/text.h"
+#include "connectors/files/source/folder_tree.h"
 #include "pipeline/source/files/file_name.h"
 #include "pipeline/source/files/text_stream.h"
 #include "pipeline/source/joined_reader.h"
@@ -20,6 +23,8 @@
 #define NS_PER_S           1000000000
 /* Earlier input may lack thousands of files, and all names of a folder may begin alike. */
 #define EARLIER_GUESSES_MAX 64
+/* Listing all subfolders takes one part in so many of the time. */
+#define TREE_PARTS 10
 
 /* The details of a block. */
 struct wanted {
@@ -36,6 +41,9 @@ struct wanted {
     uint64_t size;
     uint64_t read;
     uint64_t text_end;
+
+    uint32_t
+        name_size; /* of its path below the folder of the source; 0: that reads no subfolders */
 };
 
 static struct file_finder *of(struct source_finder *f)
@@ -89,11 +97,21 @@ static void add_details(const struct known_file *known, const struct input_file 
     }
 }
 
+static void add_name_size(const struct known_file *known, const struct graph_source *graph,
+                          struct buffer *details)
+{
+    if (graph != NULL && (known->flags & FILE_OBJECT) == 0 &&
+        settings_flag(&graph->settings, "recursive")) {
+        (void)!bytes_add_u32(details, (uint32_t)strlen(known->name));
+    }
+}
+
 void file_past_describe(const struct known_file *known, const struct source_block *block,
                         const struct source_done *done, struct buffer *details)
 {
     const struct input_file *file = block->input;
     add_details(known, file, known->opened_mtime_ns, tail_of(file, done->next), details);
+    add_name_size(known, block->graph, details);
 }
 
 void file_past_describe_known(const struct known_file *known, const struct graph_source *graph,
@@ -108,6 +126,7 @@ void file_past_describe_known(const struct known_file *known, const struct graph
         .packed.end = known->offset,
     };
     add_details(known, &file, known->mtime_ns, known->tail, details);
+    add_name_size(known, graph, details);
 }
 
 static int read_details(const struct recorded_block *b, struct wanted *w, struct error *e)
@@ -129,7 +148,9 @@ static int read_details(const struct recorded_block *b, struct wanted *w, struct
         w->read = reader_u64(&in);
         w->text_end = reader_u64(&in);
     }
-    return in.failed ? section_fail(e) : 0;
+    w->name_size = reader_left(&in) > 0 ? reader_u32(&in) : 0;
+    bool fits = w->name_size == 0 || w->name_size < strlen(b->block.partition_name);
+    return in.failed || !fits ? section_fail(e) : 0;
 }
 
 /* --- recognizing the file --- */
@@ -309,6 +330,63 @@ static int search_folder(struct file_finder *f, const struct wanted *w, struct f
     return file_list_read(&f->list, folder, "*", NULL) == 0 ? search_list(f, w, file, e) : 0;
 }
 
+static int compare_inodes(const void *left, const void *right)
+{
+    uint64_t a = ((const struct listed_file *)left)->identity.inode;
+    uint64_t b = ((const struct listed_file *)right)->identity.inode;
+    return (a > b) - (a < b);
+}
+
+static void list_tree(struct file_finder *f)
+{
+    int64_t begun_us = clock_elapsed_us();
+    struct folder_tree *tree = folder_tree_open(f->root, "*", NULL, false);
+    struct read_folder read;
+    file_list_clear(&f->tree);
+    (void)folder_tree_begin(tree, false);
+    while (folder_tree_read_next(tree, &f->tree, &read, NULL) == 1) {
+    }
+    folder_tree_close(tree);
+    if (f->tree.count > 1) {
+        qsort(f->tree.files, f->tree.count, sizeof *f->tree.files, compare_inodes);
+    }
+    f->tree_until_us = begun_us + (clock_elapsed_us() - begun_us) * TREE_PARTS;
+}
+
+static int try_tree(struct file_finder *f, const struct wanted *w, struct found_file *file,
+                    struct error *e)
+{
+    struct listed_file key = {.identity.inode = w->inode};
+    const struct listed_file *listed =
+        f->tree.count == 0
+            ? NULL
+            : bsearch(&key, f->tree.files, f->tree.count, sizeof key, compare_inodes);
+    OWNED char *path = listed == NULL ? NULL : text_path(f->root, listed->name);
+    return path == NULL ? 0 : try_path(f, w, path, file, e);
+}
+
+/* The file may have moved to another subfolder, or its folder may have another name. */
+static int search_tree(struct file_finder *f, const struct wanted *w, struct found_file *file,
+                       struct error *e)
+{
+    if (w->name_size == 0) {
+        return 0;
+    }
+    const char *path = w->b->block.partition_name;
+    OWNED char *root = memory_copy(path, strlen(path) - w->name_size);
+    if (f->root == NULL || strcmp(f->root, root) != 0) {
+        memory_free(f->root);
+        f->root = memory_text(root);
+        list_tree(f);
+    }
+    int rc = try_tree(f, w, file, e);
+    if (rc != 0 || clock_elapsed_us() < f->tree_until_us) {
+        return rc;
+    }
+    list_tree(f);
+    return try_tree(f, w, file, e);
+}
+
 static int say_gone(const struct file_finder *f, const struct wanted *w, struct error *e)
 {
     const char *path = w->b->block.partition_name;
@@ -346,6 +424,7 @@ static int find(struct file_finder *f, const struct recorded_block *b, struct wa
     }
     rc = try_path(f, w, f->copy != NULL ? f->copy : b->block.partition_name, file, e);
     rc = rc == 0 ? search_folder(f, w, file, e) : rc;
+    rc = rc == 0 ? search_tree(f, w, file, e) : rc;
     return rc == 0 ? say_gone(f, w, e) : rc == 1 ? 0 : rc;
 }
 
@@ -366,6 +445,8 @@ void file_past_close(struct source_finder *base)
     }
     memory_free(f->folder);
     file_list_deinit(&f->list);
+    memory_free(f->root);
+    file_list_deinit(&f->tree);
     text_stream_destroy(f->stream);
 }
 

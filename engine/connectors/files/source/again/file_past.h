@@ -1,9 +1,9 @@
 /*
  * The files of recorded batches (source/past_kind.h). A block's details say what its file was like.
  * The file is looked for under its name, and then among those of its folder that share its inode,
- * its time or the beginning of its name. One counts if its text has the head, and the tail before
- * the block's end (known_file.h). A file that was packed since is unpacked once, into a file
- * without a name.
+ * its time or the beginning of its name; at last by its inode in the subfolders of the source. One
+ * counts if its text has the head, and the tail before the block's end (known_file.h). A file that
+ * was packed since is unpacked once, into a file without a name.
  *
  * The block's checksum then shows whether all its bytes are the same. Large files that stand still
  * have none (file_plan.c): their time shows it, and there is a warning if that is another.
@@ -34,8 +34,11 @@ struct file_finder {
     struct found_file files[FILE_FINDER_FILES]; /**< by partition */
     char *folder;                               /**< that `list` is of; NULL: none */
     struct file_list list;
-    int64_t changed_ns; /**< the folder's time before it was listed */
-    bool only_checks;   /**< the block is not taken */
+    int64_t changed_ns;    /**< the folder's time before it was listed */
+    char *root;            /**< of a source that reads subfolders; NULL: none */
+    struct file_list tree; /**< all files below it, by inode */
+    int64_t tree_until_us; /**< until then, that list is not made again */
+    bool only_checks;      /**< the block is not taken */
     struct text_stream *stream;
     struct line_numbers lines;
     const char *copy; /**< not NULL: the next block is in this file, whatever its name; borrowed */

@@ -31,7 +31,7 @@ static void names_of_rotated_logs_are_known(void **state)
 static void a_rotated_name_leads_to_the_log(void **state)
 {
     (void)state;
-    char log[NAME_MAX + 1];
+    char log[FILE_NAME_BYTES_MAX + 1];
     assert_true(file_name_find_log("app.log.1.gz", "*.log", log));
     assert_string_equal(log, "app.log");
     assert_true(file_name_find_log("app-20261218.log.gz", "app.log", log));
@@ -39,9 +39,25 @@ static void a_rotated_name_leads_to_the_log(void **state)
     assert_false(file_name_find_log("app.txt.1", "*.log", log));
 }
 
+static void a_log_is_rotated_in_its_folder_or_one_below(void **state)
+{
+    (void)state;
+    char log[FILE_NAME_BYTES_MAX + 1];
+    assert_true(file_name_is_rotated("web/app.log.1", "web/app.log"));
+    assert_true(file_name_is_rotated("web/old/app.log.1", "web/app.log"));
+    assert_false(file_name_is_rotated("web/old/app.log", "web/app.log"));
+    assert_false(file_name_is_rotated("web/old/1/app.log.1", "web/app.log"));
+    assert_false(file_name_is_rotated("api/app.log.1", "web/app.log"));
+    assert_false(file_name_is_rotated("day-1/a.json", "day.json"));
+    assert_false(file_name_has_mark("day-1/a.json"));
+    assert_true(file_name_find_log("web/old/app.log.1.gz", "web/*.log", log));
+    assert_string_equal(log, "web/app.log");
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_log_is_rotated_in_its_folder_or_one_below),
         cmocka_unit_test(names_of_rotated_logs_are_known),
         cmocka_unit_test(a_rotated_name_leads_to_the_log),
     };

@@ -1,0 +1,37 @@
+/*
+ * Finds the known files that a listing of some folders concerns, without a walk over all of them.
+ *
+ * A file has a few keys: its folder; its inode; if it is lost, its time, by which its content may
+ * be recognized elsewhere (file_index.h); and if it is a copy, the folder of its original. Keys are
+ * hashes, so a search may also give other files.
+ *
+ * Pure. Owner: one file tree. Files are indices into the registry.
+ */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "connectors/files/source/file_registry.h"
+
+struct file_lookup {
+    struct lookup_entry *entries; /**< by file and kind of key */
+    uint32_t *slots;              /**< by a key: an entry + 1; 0: none */
+    uint32_t capacity;            /**< files that both have room for; a power of two */
+};
+
+void file_lookup_deinit(struct file_lookup *l);
+
+/** Take all files anew, because their indices have changed. */
+void file_lookup_fill(struct file_lookup *l, struct file_registry *r);
+/** A file is new, or may have changed. */
+void file_lookup_update(struct file_lookup *l, struct file_registry *r, uint32_t file);
+
+uint32_t file_lookup_folder_key(const char *folder);
+/** The key of the folder that a file or a subfolder is in. */
+uint32_t file_lookup_parent_key(const char *path);
+uint32_t file_lookup_inode_key(uint64_t inode);
+uint32_t file_lookup_time_key(int64_t mtime_ns);
+
+/** Append the files that have a key. */
+void file_lookup_find(const struct file_lookup *l, uint32_t key, struct file_numbers *found);

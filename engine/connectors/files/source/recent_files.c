@@ -1,0 +1,81 @@
+#include "connectors/files/source/recent_files.h"
+
+#include <string.h>
+
+#include "base/memory.h"
+#include "connectors/files/source/file_plan.h"
+
+struct recent_entry {
+    uint32_t serial;
+    int64_t noted_ms;
+};
+
+void recent_files_deinit(struct recent_files *x)
+{
+    memory_free(x->items);
+    *x = (struct recent_files){0};
+}
+
+void recent_files_note(struct recent_files *x, uint32_t serial)
+{
+    uint32_t at = 0;
+    for (uint32_t end = x->count; at < end;) {
+        uint32_t middle = at + (end - at) / 2;
+        if (x->items[middle].serial < serial) {
+            at = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    if (at == x->count || x->items[at].serial != serial) {
+        x->items = memory_room(x->items, x->count, &x->capacity, sizeof *x->items);
+        memmove(x->items + at + 1, x->items + at, (x->count++ - at) * sizeof *x->items);
+    }
+    x->items[at] = (struct recent_entry){serial, x->clock_ms};
+}
+
+int recent_files_load(struct recent_files *x, struct store *store, uint16_t source, struct error *e)
+{
+    struct store_key from = store_key_watermark(0);
+    struct store_key to = store_key_watermark_partition(UINT16_MAX, UINT16_MAX, UINT64_MAX);
+    struct store_iterator *i =
+        store_iterate(store, STORE_META, store_key_slice(&from), store_key_slice(&to));
+    struct slice key;
+    struct slice value;
+    int rc = 0;
+    while ((rc = store_next(i, &key, &value, e)) == 1) {
+        if (key.size == to.size && bytes_get_u16(key.data + from.size) == source) {
+            recent_files_note(x, (uint32_t)bytes_get_u64(key.data + key.size - sizeof(uint64_t)));
+        }
+    }
+    store_iterate_end(i);
+    return rc;
+}
+
+bool recent_files_pass(struct recent_files *x, int64_t passed_ms, int64_t idle_ms)
+{
+    uint32_t count = x->count;
+    x->clock_ms += passed_ms;
+    x->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        if (x->clock_ms - x->items[i].noted_ms <= idle_ms) {
+            x->items[x->count++] = x->items[i];
+        }
+    }
+    return x->count < count;
+}
+
+void recent_files_each(const struct recent_files *x, const struct file_registry *r,
+                       source_partition_fn fn, void *context)
+{
+    uint32_t at = 0;
+    for (uint32_t i = 0; i < x->count; i++) {
+        uint32_t serial = x->items[i].serial;
+        if (at >= r->count || r->files[at].serial != serial) { /* mostly it is the next one */
+            at = file_registry_place(r, serial);
+        }
+        if (at < r->count && r->files[at].serial == serial) {
+            file_partition_tell(&r->files[at++], fn, context);
+        }
+    }
+}
