@@ -301,10 +301,11 @@ static int search_list(struct file_finder *f, const struct wanted *w, struct fou
     const char *name = slash == NULL ? w->b->block.partition_name : slash + 1;
     uint32_t guesses = 0;
     int rc = 0;
-    for (uint32_t i = 0; i < 2 * f->list.count && rc == 0; i++) {
-        const struct listed_file *listed = &f->list.files[i % f->list.count];
+    uint32_t count = f->list.count;
+    for (uint32_t i = 0; i < 2 * count && rc == 0; i++) {
+        const struct listed_file *listed = &f->list.files[i < count ? i : i - count];
         bool is_same = listed->identity.inode == w->inode;
-        if (i < f->list.count ? is_same : !is_same && is_related(listed, w, name, &guesses)) {
+        if (i < count ? is_same : !is_same && is_related(listed, w, name, &guesses)) {
             OWNED char *path = text_path(f->folder, listed->name);
             rc = try_path(f, w, path, file, e);
             rc = rc == 1 || rc == MILL_ENOSPC ? rc : 0;
