@@ -5,6 +5,7 @@ local api = require "tidemill"
 local beside = require "tidemill.api.beside"
 local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
+local graph = require "tidemill.compile.graph"
 local job_module = require "tidemill.api.job"
 local literals = require "tidemill.compile.literals"
 local rooms = require "tidemill.api.rooms"
@@ -198,6 +199,19 @@ local function ask_for_headers(made, spec)
    end
 end
 
+--- A source of subfolders keeps a file as a partition while any watermark may wait for it.
+---@param made table the plan
+local function tell_longest_idle(made)
+   for _, event in ipairs(made.events) do
+      for _, index in ipairs(graph.sources_of(made.source_of, event.node)) do
+         local settings = made.sources[index].node.settings
+         if settings and settings.recursive then
+            settings.longest_idle = math.max(settings.longest_idle or 0, event.node.options.idle)
+         end
+      end
+   end
+end
+
 --- Load a script and plan its job. The first state leaves the plan's fingerprint in the spec, and
 --- the others compare theirs with it.
 ---@return table plan, with .job
@@ -211,6 +225,7 @@ function M.plan(spec)
    for _, module in pairs(spec.modules) do table.insert(made.texts, module.text) end
    check_sources(made, spec.allowed)
    ask_for_headers(made, spec)
+   tell_longest_idle(made)
    beside.mark(spec, made)
    if spec.fingerprint then
       fingerprint.check(made, spec.fingerprint, spec.path)

@@ -94,12 +94,31 @@ end)(]]
 local Playground = {}
 Playground.__index = Playground
 
-local function look_at_folder(path, given)
-   local names = {}
+--- The files of a folder. If it has none, those of its first subfolder that has, but of no link.
+---@param path string
+---@param is_recursive boolean?
+---@return string folder
+---@return string[] names
+local function first_files(path, is_recursive)
+   local names, folders = {}, {}
    for _, name in ipairs(engine.names(path)) do
-      if not engine.is_folder(path .. "/" .. name) then names[#names + 1] = name end
+      if found_format.is_seen(name) then
+         table.insert(engine.is_folder(path .. "/" .. name) and folders or names, name)
+      end
    end
-   local found, left_out = found_format.find_in_folder(path, names, given)
+   table.sort(folders)
+   for _, name in ipairs(is_recursive and not names[1] and folders or {}) do
+      if engine.real_path(path .. "/" .. name) == engine.real_path(path) .. "/" .. name then
+         local folder, below = first_files(path .. "/" .. name, true)
+         if below[1] then return folder, below end
+      end
+   end
+   return path, names
+end
+
+local function look_at_folder(path, given)
+   local folder, names = first_files(path, given.recursive)
+   local found, left_out = found_format.find_in_folder(folder, names, given)
    if left_out and given.files == nil then
       engine.log("warn", ("mill.file: reads only %s in %s, so %d %s left out; choose the files "
          .. "with the option files"):format(literal.write(found.files), path, left_out,

@@ -368,11 +368,21 @@ def once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
     run_as_nobody(place, "run", "--once", "job.lua").exits(3).says("cannot follow the link in/x")
 
 
+@test
+def the_prompt_and_lint_look_into_subfolders(place: Place) -> None:
+    place.write("in/2024/05/a.csv", "name,n\ntide,1\n")
+    end = place.run("repl", "-e", 'mill.file("in", {recursive = true})')
+    check("tide,1" not in str(end.exits(0).out) and "tide" in str(end.out), "rows: {}", end.out)
+    copy_source(place, 'file_stream("in/**", {format = "csv"}):map(function(e) return e.nam end)')
+    check("T102" in str(place.run("lint", "job.lua").exits(1).out), "the field is not named")
+
+
 # --- event time and the past ----------------------------------------------------------------------
 
 WINDOWS = """local job = require("tidemill").job("job")
-job:file_stream("in/**", {format = "json"})
-   :event_time("at", {max_delay = "1s", idle = "10s"})
+local all = job:file_stream("in/**", {format = "json"})
+all:event_time("at", {idle = "1s"}):to_files("hasty")
+all:event_time("at", {max_delay = "1s", idle = "10s"})
    :map_to_pair(function() return "all", 1 end):tumbling("1m"):count():to_files("out")
 return job
 """

@@ -22,7 +22,7 @@ struct file_tree {
     struct file_lookup lookup;
     struct recent_files recent;
     struct outage outage;
-    int64_t idle_ms; /* as in source_options */
+    int64_t idle_ms; /* the longest of its event times; 0: it has none */
     int64_t batch_ms;
     int64_t polled_ms; /* these two never jump */
     int64_t forgot_ms;
@@ -69,13 +69,18 @@ static bool has_only_recent(const struct file_tree *t)
     return !t->w->list.by_name && t->idle_ms != WATERMARK_NEVER;
 }
 
+static int64_t longest_idle_ms(const struct source_options *o)
+{
+    return (int64_t)settings_count_or_zero(&o->graph->settings, "longest_idle");
+}
+
 int file_tree_open(struct file_watch *w, const struct source_options *o, struct file_tree **result,
                    struct error *e)
 {
     struct file_tree *t = *result = memory_zero(1, sizeof *t);
     t->w = w;
     t->folders = folder_tree_open(w->folder, w->pattern, &w->own, !o->once);
-    t->idle_ms = o->idle_ms;
+    t->idle_ms = longest_idle_ms(o);
     t->batch_ms = o->batch_ms;
     return has_only_recent(t) ? recent_files_load(&t->recent, o->store, o->store_id, e) : 0;
 }
@@ -97,10 +102,10 @@ void file_tree_close(struct file_tree *t)
 
 bool file_tree_keep(struct file_tree *t, const struct source_options *o)
 {
-    if (t->idle_ms == WATERMARK_NEVER && o->idle_ms != WATERMARK_NEVER) {
+    if (t->idle_ms == WATERMARK_NEVER && longest_idle_ms(o) != WATERMARK_NEVER) {
         return false; /* only the store knows which files are recent */
     }
-    t->idle_ms = o->idle_ms;
+    t->idle_ms = longest_idle_ms(o);
     t->batch_ms = o->batch_ms;
     return true;
 }

@@ -31,6 +31,7 @@ local function read_names(node)
       format = given.format, columns = given.columns, separator = given.separator,
       header = given.header, multiline = given.multiline, escape = given.escape,
       comment = given.comment, files = given.pattern, pattern = given.layout,
+      recursive = given.recursive == true,
    }
    local ok, reader = pcall(launch.prepare, { path = "lint", text = FIELDS,
       args = { folder = node.target, options = records.json.encode(wanted) } })

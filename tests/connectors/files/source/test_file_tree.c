@@ -39,7 +39,9 @@ static void files_that_are_done_are_left_alone(void **state)
         assert_int_equal(mkdir(sub, 0700), 0);
         write_file(sub, "a", "a\n");
     }
-    struct source_options o = {.batch_ms = 1000, .idle_ms = 3000, .store = store_create_memory()};
+    struct setting idle = {.name = "longest_idle", .type = SETTING_NUMBER, .number = 3000};
+    struct graph_source graph = {.settings = {.items = &idle, .count = 1}};
+    struct source_options o = {.graph = &graph, .batch_ms = 1000, .store = store_create_memory()};
     struct file_watch w;
     struct file_tree *t = NULL;
     file_watch_init(&w, folder, NULL);
