@@ -11,31 +11,24 @@
 #define KEPT_BYTES_MAX    (4 * LIMIT_RECEIVE_BYTES)
 #define TOPIC_SHOWN_BYTES 100
 
-void mqtt_inbox_init(struct mqtt_inbox *b)
+void mqtt_inbox_init(struct mqtt_inbox *b, unsigned reading, struct recoder *recoder)
 {
     buffer_init(&b->messages, LIMIT_RECORD_BYTES_MAX);
     buffer_init(&b->fields, LIMIT_RECORD_BYTES_MAX);
-    buffer_init(&b->text, LIMIT_RECORD_BYTES_MAX);
+    mqtt_payload_init(&b->payload, reading, recoder);
 }
 
 void mqtt_inbox_deinit(struct mqtt_inbox *b)
 {
     buffer_deinit(&b->messages);
     buffer_deinit(&b->fields);
-    buffer_deinit(&b->text);
+    mqtt_payload_deinit(&b->payload);
 }
 
 void mqtt_inbox_clear(struct mqtt_inbox *b)
 {
     buffer_trim(&b->messages, KEPT_BYTES_MAX);
     buffer_trim(&b->fields, KEPT_BYTES_MAX);
-    buffer_trim(&b->text, KEPT_BYTES_MAX);
-}
-
-bool mqtt_inbox_has_room(const struct mqtt_inbox *b, const struct mqtt_packet *p)
-{
-    return b->messages.size == 0 ||
-           b->messages.size + KIB + p->size * RECODER_GROWTH_MAX <= b->messages.max;
 }
 
 /* @return the property's field in mill.origin(); NULL: there is no such field */
@@ -92,28 +85,42 @@ static void pack_fields(struct buffer *into, const struct mqtt_packet *p)
     }
 }
 
-static void add_too_large(struct mqtt_inbox *b, const struct mqtt_packet *p)
+/* The dead letter has the whole payload if that fits, and else its beginning. */
+static bool add_fault(struct mqtt_inbox *b, const struct mqtt_packet *p, const char *why)
 {
     char fault[UINT8_MAX];
     int shown = (int)(p->topic.size < TOPIC_SHOWN_BYTES ? p->topic.size : TOPIC_SHOWN_BYTES);
-    snprintf(fault, sizeof fault,
-             "the message is larger than 16 MiB: %" PRIu32 " bytes came on the topic %.*s", p->size,
+    snprintf(fault, sizeof fault, "%s: %" PRIu32 " bytes came on the topic %.*s", why, p->size,
              shown, p->topic.data);
     struct message m = {.key = p->topic, .value = p->payload, .fault = fault};
-    m.value.size = m.value.size < MESSAGE_HEADER_BYTES ? m.value.size : MESSAGE_HEADER_BYTES;
-    int rc = received_message_add(&b->messages, &m);
-    check(rc == 0);
+    if (p->size > b->messages.max - KIB && m.value.size > MESSAGE_HEADER_BYTES) {
+        m.value.size = MESSAGE_HEADER_BYTES;
+    }
+    bool fits = received_message_add(&b->messages, &m) == 0;
+    check(fits || b->messages.size > 0);
+    return fits;
 }
 
-void mqtt_inbox_add(struct mqtt_inbox *b, const struct mqtt_packet *p, struct recoder *recoder)
+bool mqtt_inbox_add(struct mqtt_inbox *b, const struct mqtt_packet *p)
 {
+    static const char too_large[] = "the message is larger than 16 MiB";
     buffer_clear(&b->fields);
     pack_fields(&b->fields, p);
-    struct message m = {.key = p->topic,
-                        .headers = buffer_slice(&b->fields),
-                        .value = recoder_convert(recoder, p->payload, &b->text)};
-    if (p->is_cut || b->fields.failed || b->text.failed ||
-        received_message_add(&b->messages, &m) != 0) {
-        add_too_large(b, p);
+    const char *fault = mqtt_payload_open(&b->payload, p->is_cut ? (struct slice){0} : p->payload);
+    if (fault != NULL || p->is_cut || b->fields.failed) {
+        return add_fault(b, p, fault != NULL ? fault : too_large);
     }
+    struct message m = {.key = p->topic, .headers = buffer_slice(&b->fields)};
+    size_t before = b->messages.size;
+    while (mqtt_payload_next(&b->payload, &m.value)) {
+        if (received_message_add(&b->messages, &m) != 0) {
+            const char *why = b->messages.size == before
+                                  ? too_large
+                                  : "the records of the message, each with its topic, have more "
+                                    "than 16 MiB";
+            b->messages.size = before;
+            return before == 0 && add_fault(b, p, why);
+        }
+    }
+    return true;
 }

@@ -7,20 +7,20 @@
 #pragma once
 
 #include "connectors/mqtt/packet.h"
-#include "pipeline/format/coding/recoder.h"
+#include "connectors/mqtt/payload.h"
 
 struct mqtt_inbox {
     struct buffer messages;
     struct buffer fields; /**< scratch */
-    struct buffer text;   /**< scratch */
+    struct mqtt_payload payload;
 };
 
-void mqtt_inbox_init(struct mqtt_inbox *b);
+/** @param reading, recoder  as in struct mqtt_payload */
+void mqtt_inbox_init(struct mqtt_inbox *b, unsigned reading, struct recoder *recoder);
 void mqtt_inbox_deinit(struct mqtt_inbox *b);
 void mqtt_inbox_clear(struct mqtt_inbox *b);
 
-/** If there is no room, store and clear the inbox first. */
-bool mqtt_inbox_has_room(const struct mqtt_inbox *b, const struct mqtt_packet *p);
-/** A message that is too large for a record gets a fault.
- *  @param recoder  of payloads; may be NULL */
-void mqtt_inbox_add(struct mqtt_inbox *b, const struct mqtt_packet *p, struct recoder *recoder);
+/** Add a message for each record of a packet, all or none. A packet whose records do not fit into
+ *  an empty inbox gives one message with a fault.
+ *  @return false: there is no room; store and clear the inbox, and call again */
+bool mqtt_inbox_add(struct mqtt_inbox *b, const struct mqtt_packet *p);

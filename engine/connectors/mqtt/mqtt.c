@@ -8,9 +8,8 @@
 #include "base/clock.h"
 #include "base/limits.h"
 
-#define CUT_BYTES       (128 * KIB) /* holds the longest topic, the id, and some of the payload */
-#define READS_MAX       16          /* per mqtt_next: a large packet must not hold up pings */
-#define IN_FLIGHT_3_1_1 20          /* a 3.1.1 broker cannot name its limit; this is mosquitto's */
+#define CUT_BYTES (128 * KIB) /* holds the longest topic, the id, and some of the payload */
+#define READS_MAX 16          /* per mqtt_next: a large packet must not hold up pings */
 
 void mqtt_init(struct mqtt *c, const struct settings *settings, const atomic_bool *is_stopped,
                int stop_fd)
@@ -125,14 +124,15 @@ int mqtt_keep_alive(struct mqtt *c, struct error *e)
     return send_empty(c, MQTT_PINGREQ, e);
 }
 
-int mqtt_idle(struct mqtt *c, struct error *e)
+int mqtt_idle(struct mqtt *c, int64_t until_us, struct error *e)
 {
     int rc = 0;
-    while (rc == 0 && (rc = mqtt_keep_alive(c, e)) == 0) {
+    while (rc == 0 && clock_elapsed_us() < until_us && (rc = mqtt_keep_alive(c, e)) == 0) {
         if (c->pinged_us > c->wire.heard_us) {
             return mqtt_wire_expect(&c->wire, POLLIN, c->pinged_us, e);
         }
-        rc = mqtt_wire_wait(&c->wire, POLLIN, mqtt_ping_time_us(c), e);
+        int64_t ping_us = mqtt_ping_time_us(c);
+        rc = mqtt_wire_wait(&c->wire, POLLIN, ping_us < until_us ? ping_us : until_us, e);
     }
     return rc == 1 ? 0 : rc;
 }
@@ -164,7 +164,7 @@ static void take_terms(struct mqtt *c, const struct mqtt_login *login, struct mq
         .has_session = connack->has_session,
         .has_retain = true,
         .qos_max = 2,
-        .receive_max = c->version == MQTT_5 ? UINT16_MAX : IN_FLIGHT_3_1_1,
+        .receive_max = c->version == MQTT_5 ? UINT16_MAX : 0,
         .packet_max = UINT32_MAX,
         .keep_alive_s = login->keep_alive_s,
         .session_expiry_s = login->session_expiry_s,

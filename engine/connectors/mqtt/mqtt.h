@@ -26,7 +26,7 @@ struct mqtt_terms {
     bool has_session;
     bool has_retain;
     uint32_t qos_max;
-    uint32_t receive_max; /**< messages that we may have in flight */
+    uint32_t receive_max; /**< messages that we may have in flight; 0: 3.1.1 does not say */
     uint32_t packet_max;
     uint32_t keep_alive_s;
     uint32_t session_expiry_s;
@@ -67,8 +67,8 @@ int mqtt_flush(struct mqtt *c, struct error *e);
 int mqtt_next(struct mqtt *c, struct mqtt_packet *p, struct error *e);
 /** Wait for a packet that the broker owes. */
 int mqtt_await(struct mqtt *c, struct mqtt_packet *p, struct error *e);
-/** After mqtt_next gave 0: wait for bytes, however long, while the broker answers pings. */
-int mqtt_idle(struct mqtt *c, struct error *e);
+/** After mqtt_next gave 0: wait for bytes or for a time, while the broker answers pings. */
+int mqtt_idle(struct mqtt *c, int64_t until_us, struct error *e);
 /** Send a ping, past `out`, if one is due. For an owner that does not read at present. */
 int mqtt_keep_alive(struct mqtt *c, struct error *e);
 /** When the next ping is due. */

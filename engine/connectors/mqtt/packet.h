@@ -29,16 +29,23 @@ enum mqtt_type {
 /** The reason codes that we act on. Those of a CONNACK of 3.1.1 are translated. */
 enum mqtt_reason {
     MQTT_FAILED = 0x80, /**< this and all above are failures */
+    MQTT_NOT_ACCEPTED = 0x83,
     MQTT_BAD_VERSION = 0x84,
     MQTT_BAD_CLIENT_ID = 0x85,
     MQTT_BAD_LOGIN = 0x86,
     MQTT_NOT_AUTHORIZED = 0x87,
     MQTT_UNAVAILABLE = 0x88,
+    MQTT_BUSY = 0x89,
     MQTT_TAKEN_OVER = 0x8e,
+    MQTT_BAD_FILTER = 0x8f,
     MQTT_BAD_TOPIC = 0x90,
+    MQTT_TOO_MANY = 0x93,
     MQTT_TOO_LARGE = 0x95,
+    MQTT_TOO_FAST = 0x96,
     MQTT_OVER_QUOTA = 0x97,
     MQTT_BAD_PAYLOAD = 0x99,
+    MQTT_NO_SHARING = 0x9e,
+    MQTT_NO_WILDCARDS = 0xa2,
 };
 
 enum mqtt_property_id {

@@ -8,7 +8,7 @@
  * sync.
  *
  * The settings, besides those of connectors/mqtt/mqtt.h: topics (each ends with "\n"), qos,
- * retained, client_id, keep_alive_s, session_expiry_s.
+ * retained, client_id, keep_alive_s, session_expiry_s, reading (payload.h).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -20,9 +20,10 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/text.h"
+#include "connectors/mqtt/filters.h"
 #include "connectors/mqtt/inbox.h"
-#include "connectors/mqtt/mqtt.h"
-#include "connectors/mqtt/session.h"
+#include "connectors/mqtt/subscriber.h"
 #include "pipeline/receive/receive_thread.h"
 #include "pipeline/source/received/receiver_source.h"
 
@@ -32,6 +33,9 @@
 #define RETRY_MIN_MS  100
 #define RETRY_MAX_MS  10000
 #define STEADY_US     30000000 /* a connection that lasts this long ends a series of failures */
+#define ONCE_TRIES    16       /* with --once, to find the filters for which the broker hangs up */
+
+#define MUST_RECONNECT 2 /* beside the codes of errors: the connection ends for a filter */
 
 /* While the thread runs, only the thread uses these fields. */
 struct receive_mqtt {
@@ -43,16 +47,16 @@ struct receive_mqtt {
     struct buffer bookmark;
     struct mqtt_login login;
     char own_id[MQTT_CLIENT_ID_BYTES];
-    struct slice topics;
-    uint8_t qos;
-    bool takes_retained;
+    struct mqtt_subscriber subscriber;
 
-    struct buffer added;   /* filters that this connection subscribes to... */
-    struct buffer removed; /* ...and unsubscribes from */
-    uint32_t unanswered;   /* packets with these filters that await an answer */
     bool is_overdue;       /* we have warned that an answer is overdue */
-    bool is_refused;       /* a filter was refused on this connection */
+    bool was_logged_in;    /* since the start */
     bool was_subscribed;   /* since the start */
+    bool is_announced;     /* the log says that the job is subscribed */
+    bool must_reconnect;   /* messages were left unanswered, so that they come again */
+    uint8_t last_reason;   /* of the broker's DISCONNECT; 0: there was none */
+    bool was_thrown_out;   /* the broker has ended this connection */
+    unsigned doubts;       /* the MQTT_DOUBTS_ bits that were logged */
     uint32_t failures;     /* in a row */
     struct error reported; /* the last failure that was logged; code 0: it is over */
 };
@@ -113,56 +117,37 @@ static int settle(struct receive_mqtt *m, struct error *e)
 
 /* --- subscribing --- */
 
-static void end_subscribing(struct receive_mqtt *m)
-{
-    if (m->unanswered > 0 || m->is_refused) {
-        return;
-    }
-    mqtt_session_confirm(m->session, m->topics, m->qos);
-    outage_end_soon(&m->thread.base.source->outage);
-    log_info("%s: subscribed at %s as %s, with MQTT %s", m->thread.base.name,
-             m->client.address.shown, m->login.client_id,
-             m->client.version == MQTT_5 ? "5" : "3.1.1");
-    m->was_subscribed = true;
-    error_clear(&m->reported);
-}
-
-/* A filter that is refused does not stop the others. */
-static int take_filter_reasons(struct receive_mqtt *m, const struct mqtt_packet *p, struct error *e)
+/* Only a source that gets no filter at all is cut off. @return 0; with --once, the refusal */
+static int report_subscriptions(struct receive_mqtt *m, struct error *e)
 {
     struct receiver *x = &m->thread.base;
-    bool is_added = p->type == MQTT_SUBACK;
-    struct buffer *asked = is_added ? &m->added : &m->removed;
-    struct slice rest = mqtt_filters_of(buffer_slice(asked), p->id);
-    struct slice filter;
-    for (size_t i = 0; i < p->payload.size && mqtt_next_filter(&rest, &filter); i++) {
-        uint8_t reason = (uint8_t)p->payload.data[i];
-        if (reason >= MQTT_FAILED) {
-            error_set(e, MILL_EIO, "the broker refuses to %s %.*s: %s",
-                      is_added ? "subscribe to" : "unsubscribe from", (int)filter.size, filter.data,
-                      mqtt_reason_text(reason));
-            if (is_once(m)) {
-                return MILL_EIO;
-            }
-            m->is_refused = true;
-            outage_note(&x->source->outage, "%s", e->message);
-            log_warn("%s: %s; a restart of the job asks again", x->name, e->message);
-        } else if (is_added && reason < m->qos && !m->was_subscribed) {
-            log_warn("%s: the broker grants only QoS %u for %.*s, so messages can %s; qos = %u "
-                     "accepts that",
-                     x->name, reason, (int)filter.size, filter.data,
-                     reason == 0 ? "be lost" : "count twice", reason);
-        }
+    const struct mqtt_subscriber *s = &m->subscriber;
+    if (mqtt_subscriber_is_all_refused(s)) {
+        outage_note(&x->source->outage, "%s", s->refusal.message);
+        m->is_announced = false;
+        return is_once(m) ? error_set(e, MILL_EIO, "%s", s->refusal.message) : 0;
     }
-    m->unanswered -= m->unanswered > 0;
-    end_subscribing(m);
+    if (s->unanswered > 0) {
+        return 0;
+    }
+    outage_end_soon(&x->source->outage);
+    uint32_t all = mqtt_filters_count(s->topics);
+    uint32_t granted = all - mqtt_filters_count(buffer_slice(&s->refused));
+    OWNED char *part = text_format(" to %" PRIu32 " of %" PRIu32 " filters", granted, all);
+    if (!m->is_announced) {
+        log_info("%s: subscribed%s at %s as %s, with MQTT %s", x->name, granted < all ? part : "",
+                 m->client.address.shown, m->login.client_id,
+                 m->client.version == MQTT_5 ? "5" : "3.1.1");
+    }
+    m->was_subscribed = m->is_announced = true;
+    error_clear(&m->reported);
     return 0;
 }
 
 /* AWS IoT ignores a SUBSCRIBE with QoS 2, and in 3.1.1 it cannot name its highest QoS. */
 static void warn_if_overdue(struct receive_mqtt *m)
 {
-    if (m->unanswered > 0 && !m->is_overdue) {
+    if (m->subscriber.unanswered > 0 && !m->subscriber.is_retrying && !m->is_overdue) {
         const char *why = "the broker answers pings, but not the subscription";
         outage_note(&m->thread.base.source->outage, "%s", why);
         log_warn("%s: %s; check its access rules, and whether it needs a lower qos",
@@ -171,26 +156,12 @@ static void warn_if_overdue(struct receive_mqtt *m)
     }
 }
 
-/* Subscribing again does no harm, and mends a session that a crash has left half made. Only in
- * 3.1.1 does subscribing bring the retained messages again. New filters come first, so that there
- * is no gap. */
-static void subscribe(struct receive_mqtt *m)
+/* Whether the broker will probably hang up for the filter that it was just asked for. It then reads
+ * no further acknowledgment, and sends those messages again. */
+static bool expects_hang_up(const struct receive_mqtt *m)
 {
-    struct mqtt *c = &m->client;
-    uint8_t options = m->qos < c->terms.qos_max ? m->qos : (uint8_t)c->terms.qos_max;
-    if (c->version == MQTT_5) {
-        options |= m->takes_retained ? MQTT_RETAINED_IF_NEW : MQTT_RETAINED_NEVER;
-    }
-    bool skips_known =
-        c->version == MQTT_3_1_1 && m->takes_retained && m->session->confirmed_qos == m->qos;
-    mqtt_session_plan(m->session, m->topics, skips_known, &m->added, &m->removed);
-    m->unanswered =
-        mqtt_write_filters(&c->out, c->version, MQTT_SUBSCRIBE, buffer_slice(&m->added), options);
-    m->unanswered +=
-        mqtt_write_filters(&c->out, c->version, MQTT_UNSUBSCRIBE, buffer_slice(&m->removed), 0);
-    m->is_overdue = false;
-    m->is_refused = false;
-    end_subscribing(m);
+    const struct mqtt_subscriber *s = &m->subscriber;
+    return s->broker_hangs_up && s->is_retrying && s->unanswered > 0;
 }
 
 /* --- logging in --- */
@@ -219,11 +190,12 @@ static void compare_sessions(struct receive_mqtt *m)
         receiver_source_count_lost(x->source, 0, m->session->client != 0);
         mqtt_session_reset(m->session, client);
     }
-    if (terms->session_expiry_s < m->login.session_expiry_s && !m->was_subscribed) {
+    if (terms->session_expiry_s < m->login.session_expiry_s && !m->was_logged_in) {
         log_warn("%s: the broker keeps the session for only %" PRIu32 " s, not for session_expiry",
                  x->name, terms->session_expiry_s);
     }
     m->session->is_past_repeats = false;
+    m->was_logged_in = true;
 }
 
 /* The broker says only once that a session is new. In case that answer is lost, the log first says
@@ -240,21 +212,44 @@ static int log_in(struct receive_mqtt *m, struct error *e)
     }
     m->session->confirmed_qos = confirmed_qos;
     compare_sessions(m);
-    subscribe(m);
-    return settle(m, e);
+    m->is_overdue = false;
+    mqtt_subscriber_begin(&m->subscriber);
+    rc = report_subscriptions(m, e);
+    return rc == 0 ? settle(m, e) : rc;
 }
 
 /* --- receiving --- */
 
+static void report_doubt(struct receive_mqtt *m, const struct mqtt_packet *p)
+{
+    unsigned doubt = m->inbox.payload.doubt;
+    if ((doubt & ~m->doubts) != 0) {
+        log_warn("%s: a message of %.*s %s", m->thread.base.name, (int)p->topic.size, p->topic.data,
+                 mqtt_payload_advice(doubt));
+        m->doubts |= doubt;
+    }
+}
+
+/* The inbox comes first: making room stores the session, which must not hold the id yet. */
 static int take_message(struct receive_mqtt *m, const struct mqtt_packet *p)
 {
-    int rc = mqtt_inbox_has_room(&m->inbox, p) ? 0 : store(m); /* before the session holds p->id */
-    if (rc != 0) {
-        return rc;
+    if (p->qos == 1 && (m->must_reconnect || expects_hang_up(m))) {
+        m->must_reconnect = true;
+        return 0;
     }
-    bool is_new = p->qos < 2 || mqtt_session_take(m->session, p);
-    if (is_new && (m->takes_retained || !p->is_retained)) {
-        mqtt_inbox_add(&m->inbox, p, m->thread.base.recoder);
+    bool is_wanted = m->subscriber.takes_retained || !p->is_retained;
+    size_t before = m->inbox.messages.size;
+    while (is_wanted && !mqtt_inbox_add(&m->inbox, p)) {
+        int rc = store(m);
+        if (rc != 0) {
+            return rc;
+        }
+        before = 0;
+    }
+    if (p->qos == 2 && !mqtt_session_take(m->session, p)) {
+        m->inbox.messages.size = before;
+    } else if (is_wanted) {
+        report_doubt(m, p);
     }
     if (p->qos > 0) {
         mqtt_write_ack(&m->client.out, p->qos == 1 ? MQTT_PUBACK : MQTT_PUBREC, p->id);
@@ -272,27 +267,59 @@ static int take_packet(struct receive_mqtt *m, const struct mqtt_packet *p, stru
         mqtt_write_ack(&m->client.out, MQTT_PUBCOMP, p->id);
     } else if (p->type == MQTT_PINGRESP) {
         warn_if_overdue(m);
+    } else if (p->type == MQTT_SUBACK || p->type == MQTT_UNSUBACK) {
+        mqtt_subscriber_take(&m->subscriber, p);
+        return report_subscriptions(m, e);
     }
-    return p->type == MQTT_SUBACK || p->type == MQTT_UNSUBACK ? take_filter_reasons(m, p, e) : 0;
+    return 0;
 }
 
+/* @return also MUST_RECONNECT */
 static int run_round(struct receive_mqtt *m, struct error *e)
 {
-    struct mqtt_packet p;
+    struct mqtt_packet p = {0};
     size_t bytes = 0;
     int rc = 0;
     while (rc == 0 && bytes < ROUND_BYTES && (rc = mqtt_next(&m->client, &p, e)) == 1) {
-        bytes += 2 + p.size;
         rc = take_packet(m, &p, e);
+        bytes += 2 + p.size + (p.type == MQTT_PUBLISH ? m->inbox.payload.unpacked.size : 0);
     }
     if (rc != 0) { /* store what came: QoS 0 is not resent, and the session has the other ids */
+        m->was_thrown_out = p.type == MQTT_DISCONNECT;
+        m->last_reason = m->was_thrown_out ? p.reason : 0;
         return rc == MILL_ESTOPPED || store(m) != 0 ? MILL_ESTOPPED : rc;
     }
-    rc = settle(m, e);
-    if (rc != 0) {
-        return rc;
+    bool is_due = clock_elapsed_us() >= m->subscriber.retry_us;
+    bool is_over = m->must_reconnect && (is_due || m->subscriber.unanswered == 0);
+    if (is_due && !is_over) {
+        mqtt_subscriber_retry(&m->subscriber);
     }
-    return bytes < ROUND_BYTES ? mqtt_idle(&m->client, e) : mqtt_keep_alive(&m->client, e);
+    rc = settle(m, e);
+    if (rc != 0 || is_over) {
+        return rc != 0 ? rc : MUST_RECONNECT;
+    }
+    return bytes < ROUND_BYTES ? mqtt_idle(&m->client, m->subscriber.retry_us, e)
+                               : mqtt_keep_alive(&m->client, e);
+}
+
+/* @return MUST_RECONNECT if the cause is a refused filter; else an error */
+static int explain_loss(struct receive_mqtt *m, struct error *e)
+{
+    bool is_hung_up = m->client.wire.is_hung_up;
+    receiver_source_count_lost(m->thread.base.source, 1, 0);
+    if ((is_hung_up || m->was_thrown_out) && mqtt_subscriber_lose(&m->subscriber, m->last_reason)) {
+        return MUST_RECONNECT;
+    }
+    if (is_hung_up && m->subscriber.unanswered > 0) {
+        error_set(e, MILL_EDOWN,
+                  "the broker has closed the connection before it has answered the subscription");
+    } else if (is_hung_up) {
+        error_set(e, MILL_EDOWN,
+                  "the broker has closed the connection: it has stopped, or another client has the "
+                  "same id, %s, and takes messages of this job (give each its own client_id)",
+                  m->login.client_id);
+    }
+    return MILL_EDOWN;
 }
 
 /* @return why the connection has ended */
@@ -300,6 +327,8 @@ static int run_connection(struct receive_mqtt *m, struct error *e)
 {
     struct mqtt *c = &m->client;
     outage_expect(&m->thread.base.source->outage);
+    m->must_reconnect = m->was_thrown_out = false;
+    m->last_reason = 0;
     int rc = mqtt_dial(c, e);
     rc = rc == 0 ? log_in(m, e) : rc;
     int64_t since_us = clock_elapsed_us();
@@ -307,17 +336,24 @@ static int run_connection(struct receive_mqtt *m, struct error *e)
         rc = m->thread.stop_wanted ? MILL_ESTOPPED : run_round(m, e);
     }
     if (rc == MILL_EDOWN && c->is_logged_in) {
-        receiver_source_count_lost(m->thread.base.source, 1, 0);
         m->failures = clock_elapsed_us() - since_us >= STEADY_US ? 0 : m->failures;
+        rc = explain_loss(m, e);
     }
-    if (rc == MILL_EDOWN && c->is_logged_in && c->wire.is_hung_up) {
-        error_set(e, rc,
-                  "the broker has closed the connection: it has stopped, or another client has the "
-                  "same id, %s, and takes messages of this job (give each its own client_id)",
-                  m->login.client_id);
-    }
-    rc = rc == MILL_ESTOPPED ? rc : mqtt_blame(c, rc, e);
+    rc = rc == MILL_ESTOPPED || rc == MUST_RECONNECT ? rc : mqtt_blame(c, rc, e);
     mqtt_close(c);
+    return rc;
+}
+
+/* Connects again at once after a refusal. That ends, since each refusal sets a filter aside.
+ * @return why the last connection has ended */
+static int run_connections(struct receive_mqtt *m, struct error *e)
+{
+    int rc = MUST_RECONNECT;
+    while (rc == MUST_RECONNECT) {
+        error_clear(e);
+        rc = run_connection(m, e);
+    }
+    m->is_announced = false;
     return rc;
 }
 
@@ -339,7 +375,7 @@ static void *run_forever(void *context)
     struct receive_mqtt *m = context;
     for (bool goes_on = true; goes_on;) {
         struct error e = {0};
-        goes_on = run_connection(m, &e) != MILL_ESTOPPED && back_off(m, &e);
+        goes_on = run_connections(m, &e) != MILL_ESTOPPED && back_off(m, &e);
     }
     return NULL;
 }
@@ -348,7 +384,11 @@ static void *run_once(void *context)
 {
     struct receive_mqtt *m = context;
     struct error e = {0};
-    if (run_connection(m, &e) != MILL_ESTOPPED) {
+    int rc = run_connections(m, &e);
+    for (unsigned i = 0; i < ONCE_TRIES && rc == MILL_EDOWN && m->subscriber.asks_singly; i++) {
+        rc = run_connections(m, &e);
+    }
+    if (rc != MILL_ESTOPPED) {
         error_prefix(&e, "%s: ", m->thread.base.name);
         receive_thread_end_input(&m->thread, &e);
     } else if (!m->was_subscribed) {
@@ -372,9 +412,14 @@ static void read_settings(struct receive_mqtt *m)
     bytes_put_u16(number, x->source->store_id);
     uint64_t key = receiver_log_options_of(x->log)->key;
     mqtt_make_client_id(hash_bytes_seeded(number, sizeof number, key), m->own_id);
-    m->topics = (struct slice){topics, strlen(topics)};
-    m->qos = (uint8_t)settings_count(&x->settings, "qos");
-    m->takes_retained = settings_flag(&x->settings, "retained");
+    m->subscriber = (struct mqtt_subscriber){
+        .name = x->name,
+        .client = &m->client,
+        .session = m->session,
+        .topics = {topics, strlen(topics)},
+        .qos = (uint8_t)settings_count(&x->settings, "qos"),
+        .takes_retained = settings_flag(&x->settings, "retained"),
+    };
     m->login = (struct mqtt_login){
         .client_id = id != NULL ? id : m->own_id,
         .keep_alive_s = (uint16_t)settings_count(&x->settings, "keep_alive_s"),
@@ -393,13 +438,12 @@ static int start(struct receiver *x, struct error *e)
     if (m->stop_fd < 0) {
         return error_set_system(e, errno, "cannot start %s", x->name);
     }
-    read_settings(m);
-    mqtt_init(&m->client, &x->settings, &m->thread.stop_wanted, m->stop_fd);
-    mqtt_inbox_init(&m->inbox);
-    buffer_init(&m->bookmark, RECEIVED_NOTE_BYTES_MAX);
-    buffer_init(&m->added, MQTT_FILTERS_BYTES_MAX);
-    buffer_init(&m->removed, MQTT_FILTERS_BYTES_MAX);
     m->session = mqtt_session_create(receiver_log_bookmark(x->log));
+    read_settings(m);
+    mqtt_subscriber_init(&m->subscriber);
+    mqtt_init(&m->client, &x->settings, &m->thread.stop_wanted, m->stop_fd);
+    mqtt_inbox_init(&m->inbox, (unsigned)settings_count(&x->settings, "reading"), x->recoder);
+    buffer_init(&m->bookmark, RECEIVED_NOTE_BYTES_MAX);
     outage_end(&x->source->outage); /* clear the outage of a receiver with other settings */
     return receive_thread_start(x, is_once(m) ? run_once : run_forever, e);
 }
@@ -418,8 +462,7 @@ static void stop(struct receiver *x)
     m->session = NULL;
     mqtt_inbox_deinit(&m->inbox);
     buffer_deinit(&m->bookmark);
-    buffer_deinit(&m->added);
-    buffer_deinit(&m->removed);
+    mqtt_subscriber_deinit(&m->subscriber);
 }
 
 const struct receiver_ops receiver_mqtt = {

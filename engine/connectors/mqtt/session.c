@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
+#include "connectors/mqtt/filters.h"
 
 #define FORMAT 'Q'
 #define WORDS  (MQTT_IDS / 64)
@@ -99,21 +100,6 @@ void mqtt_session_release(struct mqtt_session *s, uint16_t id)
 
 /* --- subscriptions --- */
 
-static bool has_filter(struct slice filters, struct slice wanted)
-{
-    for (struct slice filter; mqtt_next_filter(&filters, &filter);) {
-        if (slice_equal(filter, wanted)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void add_filter(struct buffer *filters, struct slice filter)
-{
-    (void)!buffer_append(filters, filter.data, filter.size + 1); /* with its line end */
-}
-
 /* A shared subscription brings no retained messages, and mosquitto 2.0.11 drops it at each
  * login. */
 static bool is_shared(struct slice filter)
@@ -129,17 +115,17 @@ void mqtt_session_plan(struct mqtt_session *s, struct slice wanted, bool skips_k
     buffer_clear(added);
     buffer_clear(removed);
     for (struct slice rest = buffer_slice(&s->filters); mqtt_next_filter(&rest, &filter);) {
-        if (!has_filter(wanted, filter)) {
-            add_filter(removed, filter);
+        if (!mqtt_filters_have(wanted, filter)) {
+            mqtt_filters_add(removed, filter);
         }
     }
     while (mqtt_next_filter(&wanted, &filter)) {
-        bool is_known = has_filter(buffer_slice(&s->filters), filter);
+        bool is_known = mqtt_filters_have(buffer_slice(&s->filters), filter);
         if (!is_known) {
-            add_filter(&s->filters, filter);
+            mqtt_filters_add(&s->filters, filter);
         }
         if (!is_known || !skips_known || is_shared(filter)) {
-            add_filter(added, filter);
+            mqtt_filters_add(added, filter);
         }
     }
     s->confirmed_qos = MQTT_UNCONFIRMED;

@@ -1,5 +1,6 @@
 /* Goal: whatever a broker sends is cut into the same packets however it arrives; a message comes
- * out of the log's form as it went in; and any bookmark gives a session that can be stored. */
+ * out of the log's form as it went in; any payload gives records; and any bookmark gives a session
+ * that can be stored. */
 #include "base/check.h"
 #include "base/hash.h"
 #include "connectors/mqtt/framer.h"
@@ -19,13 +20,28 @@ static void read_packet(struct slice bytes, enum mqtt_version version)
     if (!mqtt_read_packet(bytes, version, &p) || p.type != MQTT_PUBLISH) {
         return;
     }
-    mqtt_inbox_init(&inbox);
-    mqtt_inbox_add(&inbox, &p, NULL);
+    mqtt_inbox_init(&inbox, 0, NULL);
+    check(mqtt_inbox_add(&inbox, &p));
     struct slice rest = buffer_slice(&inbox.messages);
     check(received_message_next(&rest, &m) && rest.size == 0);
     check(slice_equal(m.key, p.topic) && slice_equal(m.value, p.payload));
     check(p.is_cut ? m.fault != NULL : msgpack_is_plain(m.headers.data, m.headers.size));
     mqtt_inbox_deinit(&inbox);
+}
+
+/* Records do not overlap, and come to an end. */
+static void read_payload(struct slice bytes, unsigned reading)
+{
+    struct mqtt_payload p;
+    mqtt_payload_init(&p, reading, NULL);
+    bool has_fault = mqtt_payload_open(&p, bytes) != NULL;
+    size_t left = p.rest.size + 1;
+    for (struct slice record; mqtt_payload_next(&p, &record);) {
+        size_t size = record.size > 0 ? record.size : 1;
+        check(!has_fault && size <= left);
+        left -= size;
+    }
+    mqtt_payload_deinit(&p);
 }
 
 /* @return a hash of the packets */
@@ -51,6 +67,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct slice all = {size == 0 ? "" : (const char *)data, size};
     check(cut(all, 1, MQTT_5) == cut(all, size + 1, MQTT_3_1_1));
+    read_payload(all, MQTT_UNPACKS | MQTT_TRIMS_NUL | MQTT_CUTS_JSON | MQTT_DOUBTS_LINES);
+    read_payload(all, MQTT_CUTS_JSON | MQTT_CUTS_LINES | MQTT_DOUBTS_PACKED | MQTT_DOUBTS_NUL);
     OWNED_BUFFER bookmark = {.max = UINT16_MAX};
     struct mqtt_session *s = mqtt_session_create(all);
     mqtt_session_encode(s, &bookmark);

@@ -24,7 +24,26 @@ def free_port():
             return port
 
 
-class Broker:
+class Reachable:
+    """A broker at whose `port` the test's own clients are welcome."""
+    port: int
+    qos_max = 2
+
+    def client(self, name="", **options):
+        client = paho.Client(name, protocol=paho.MQTTv5)
+        client.connect(HOST, self.port, keepalive=600, **options)
+        client.socket().setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        serve(client, client.is_connected)
+        return client
+
+    def publish(self, topic, *payloads, qos=2, **options):
+        client, qos = self.client(), min(qos, self.qos_max)
+        for payload in payloads:
+            serve(client, client.publish(topic, payload, qos, **options).is_published)
+        client.disconnect()
+
+
+class Broker(Reachable):
     """The test's clients use `port`. The job has a listener of its own, with more settings."""
 
     def __init__(self, place, settings="", listener="allow_anonymous true"):
@@ -48,19 +67,6 @@ class Broker:
         self.file.unlink(missing_ok=True)
         self.running.signal(signal.SIGUSR1)
         wait_until(self.file.exists, "the broker saves")
-
-    def client(self, name="", **options):
-        client = paho.Client(name, protocol=paho.MQTTv5)
-        client.connect(HOST, self.port, keepalive=600, **options)
-        client.socket().setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        serve(client, client.is_connected)
-        return client
-
-    def publish(self, topic, *payloads, qos=2, **options):
-        client = self.client()
-        for payload in payloads:
-            serve(client, client.publish(topic, payload, qos, **options).is_published)
-        client.disconnect()
 
 
 def serve(client, is_done):

@@ -176,8 +176,8 @@ def subscribing_keeps_to_the_highest_qos_and_to_eight_filters_a_packet(place):
         ids.append(body[:2])
     broker.send(packet(SUBACK, ids[1] + b"\0\1\1"))
     broker.send(packet(SUBACK, ids[0] + b"\0" + b"\1" * 7 + b"\x87"))
-    running.wait_for_text("(?s)grants only QoS 1 for j.*refuses to subscribe to h")
-    inlet.finish(place, running, 0).says_not("subscribed at")
+    running.wait_for_text("(?s)grants only QoS 1 for j.*refuses to subscribe to h.*to 9 of 10")
+    inlet.finish(place, running, 0)
 
 
 @test

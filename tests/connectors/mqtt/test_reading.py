@@ -1,4 +1,4 @@
-"""job:mqtt with mosquitto."""
+"""job:mqtt with real brokers."""
 import json
 import re
 import urllib.request
@@ -9,6 +9,7 @@ from paho.mqtt.properties import Properties
 import inlet
 import oracle
 import stepping
+from brokers import on_each_broker
 from certificates import Authority, Certificate
 from harness import DEBUG, check, check_equal, test, wait_until
 from mosquitto import HOST, VERSIONS, Broker, finish, free_port, start, stats, wait_for_row, write
@@ -50,9 +51,9 @@ FORMS = {"": (b"a\nb\0\r\n", "a\nb\0\r\n"), "format = 'msgpack'": (b"\x81\xa1n\n
          "format = 'csv', columns = {'a', 'b'}": (b"x,y", {"a": "x", "b": "y"})}
 
 
-@test(each=FORMS)
-def payloads_have_formats_and_batches_have_limits(place, form):
-    broker, (payload, row) = Broker(place), FORMS[form]
+@on_each_broker(each=FORMS)
+def payloads_have_formats_and_batches_have_limits(place, broker, form):
+    payload, row = FORMS[form]
     write(place, broker, "max_records_per_batch = 3, max_bytes_per_batch = '70B', " + form)
     inlet.finish(place, start(place), 0)
     broker.publish("t", *[payload] * 20)
@@ -89,8 +90,8 @@ def shared_subscriptions_divide_the_messages(place, version):
     check_equal({name for name, _ in inlet.rows(place)}, {"a", "b"}, "sources")
 
 
-@test(each=VERSIONS)
-def changed_topics_replace_the_subscriptions(place, version):
+@on_each_broker(each=VERSIONS)
+def changed_topics_replace_the_subscriptions(place, broker, version):
     def change(topics):
         write(place, broker, f"version = '{version}'", WITH_TOPIC, topics)
 
@@ -98,7 +99,6 @@ def changed_topics_replace_the_subscriptions(place, version):
         for topic in "abcz":
             broker.publish(topic, n)
         wait_for_row(place, running, f"z {n}")
-    broker = Broker(place)
     change("{'a', 'z'}")
     running = start(place)
     publish(1)
@@ -139,9 +139,8 @@ def no_tool_takes_the_session_of_a_running_job(place):
     place.run("check", "job").exits(0)
 
 
-@test
-def a_repair_keeps_the_session(place):
-    broker = Broker(place)
+@on_each_broker()
+def a_repair_keeps_the_session(place, broker):
     write(place, broker)
     running = start(place)
     broker.publish("t", "1")
@@ -149,9 +148,9 @@ def a_repair_keeps_the_session(place):
     write(place, broker, then=WITH_TOPIC)
     place.run("reload", "job", "--since", "batch:1", "--yes").exits(0)
     broker.publish("t", "2")
-    finish(place, running, "t 2").says_not("session", "client id")
+    finish(place, running, "t 2").says_not("forgotten", "earlier session", "client id")
     broker.publish("t", "3")
-    finish(place, start(place), "t 3").says_not("session", "client id")
+    finish(place, start(place), "t 3").says_not("forgotten", "earlier session", "client id")
 
 
 @test(each=VERSIONS)
@@ -218,9 +217,9 @@ def a_message_of_256_mib_is_a_dead_letter_and_costs_no_memory(place):
     check_equal(len(oracle.dead_letters(place / ".tidemill/job")), 2, "dead letters")
 
 
-@test(each=["TIDEMILL_TEST_UNREAD_BYTES", "TIDEMILL_TEST_RECEIVED_BYTES"])
-def a_backlog_passes_a_small_log(place, limit):
-    broker, rows = Broker(place), [f"{n:5000}" for n in range(1000)]
+@on_each_broker(each=["TIDEMILL_TEST_UNREAD_BYTES", "TIDEMILL_TEST_RECEIVED_BYTES"])
+def a_backlog_passes_a_small_log(place, broker, limit):
+    rows = [f"{n:5000}" for n in range(1000)]
     write(place, broker)
     inlet.finish(place, start(place), 0)
     broker.publish("t", *rows)

@@ -1,9 +1,10 @@
-"""to_mqtt with mosquitto."""
+"""to_mqtt with real brokers."""
 import json
 import random
 import signal
 
 import oracle
+from brokers import on_each_broker
 from harness import DEBUG, check, check_equal, test, wait_until
 from mosquitto import VERSIONS, Broker, Relay, Subscriber
 
@@ -21,9 +22,9 @@ def write(place, broker, options, then="", rows=None):
         place.write("in/a", "".join(json.dumps(row) + "\n" for row in rows))
 
 
-@test(each=[(version, qos) for version in VERSIONS for qos in range(3)])
-def rows_become_messages_in_order(place, case):
-    broker = Broker(place)
+@on_each_broker(each=[(version, qos) for version in VERSIONS for qos in range(3)],
+                but_rabbitmq=[(version, 2) for version in VERSIONS])
+def rows_become_messages_in_order(place, broker, case):
     heard = Subscriber(broker)
     write(place, broker, "version = '{}', qos = {}, ".format(*case) + BY_KEY, PAIRS,
           [[f"北/{n % 7}", {"n": n}] for n in range(1100)])
@@ -31,9 +32,8 @@ def rows_become_messages_in_order(place, case):
     check_equal(heard.so_far(), [(f"北/{n % 7}", b'{"n":%d}' % n) for n in range(1100)], "messages")
 
 
-@test
-def a_fixed_topic_gets_whole_pairs(place):
-    broker = Broker(place)
+@on_each_broker()
+def a_fixed_topic_gets_whole_pairs(place, broker):
     heard = Subscriber(broker)
     write(place, broker, "topic = 't'", PAIRS, [["k", 1], ["l", None]])
     place.run("run", "--once", "job.lua").exits(0)
@@ -64,6 +64,7 @@ def refused_messages_are_kept_and_stop_no_others(place, case):
     check_equal(came, [("open", b"1"), ("open", b"4")], "messages")
     kept = [json.loads(line) for path in place.folder.glob(".tidemill/job/refused/*.json")
             for line in path.read_text().splitlines()]
+    kept.sort(key=lambda row: row["row"])
     check_equal([row["row"] for row in kept], [2, 3], "kept rows")
     check("closed: not authorized" in kept[0]["reason"] and "large" in kept[1]["reason"], str(kept))
 
@@ -76,9 +77,9 @@ def what_the_broker_lacks_is_named(place):
         check(place.run("run", "--once", "job.lua").says(cause).code != 0, "the job went on")
 
 
-@test
-def kills_and_lost_answers_lose_no_row(place):
-    broker, chance = Broker(place), random.Random(1)
+@on_each_broker()
+def kills_and_lost_answers_lose_no_row(place, broker):
+    chance = random.Random(1)
     heard, relay = Subscriber(broker), Relay(broker)
     write(place, relay, "topic = 't', timeout = '1s'", rows=range(8000))
     for point in ["publish_before", "publish_after", "commit_after_write"] * 2:

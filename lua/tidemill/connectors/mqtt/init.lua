@@ -29,7 +29,7 @@ local CONNECTION = {
 }
 
 local MQTT = {
-   summary = "Subscribes to topics of an MQTT broker. Each message is one record.",
+   summary = "Subscribes to topics of an MQTT broker. A message is one record, or has several.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'job:mqtt { url = "mqtt://127.0.0.1", topics = "sensors/+/state", format = "json" }',
@@ -39,7 +39,7 @@ local MQTT = {
       delivery = "exactly once", needs_server = true, sender_keeps = true,
       delivery_note = "The publisher and the source must use QoS 2, and the broker must keep the "
          .. "session. QoS 1 gives at least once, and QoS 0 at most once.",
-      cannot_join_lines = "each message is a record",
+      cannot_join_lines = "each message stands alone",
    },
    groups = { "mqtt", "format", "encoding", "batch_size" },
    options = {
@@ -56,6 +56,18 @@ local MQTT = {
          type = "boolean", default = false,
          help = "A new subscription begins with the retained message of each topic. Messages that "
             .. "are published later count in either case.",
+      },
+      lines = {
+         type = "boolean", otherwise = "false, with a warning",
+         help = "Each line of a [payload](" .. PAGE .. "#payloads) is a record.",
+      },
+      unpack = {
+         type = "boolean", otherwise = "true, but for text without `lines`",
+         help = "Unpacks payloads that are packed with gzip, zlib, zstd, xz or bzip2.",
+      },
+      trim_nul = {
+         type = "boolean", otherwise = "true, but for text without `lines`",
+         help = "Removes the NUL bytes at the end of a payload.",
       },
       session_expiry = {
          type = "duration", default = "7d", min = 1000,
@@ -101,6 +113,22 @@ local TO_MQTT = {
          help = "The broker keeps the last message of each topic. A value that is `mill.null` "
             .. "deletes that message.",
       },
+      max_in_flight = {
+         type = "integer", min = 1, max = 256,
+         otherwise = "what the broker names; in 3.1.1, 20 with QoS 1 and 1 with QoS 2",
+         help = "How many messages may await their answer. In 3.1.1 it must not exceed the "
+            .. "broker's own limit.",
+      },
+      max_messages_per_second = {
+         type = "integer", min = 1, max = 1e6, otherwise = "no limit",
+         help = "Keeps the output below a [limit of the broker](" .. PAGE
+            .. "#full-queues-and-rate-limits).",
+      },
+      max_wait = {
+         type = "duration", min = 1, otherwise = "no limit",
+         help = "A row that a running broker has not taken for this long is set aside in "
+            .. "`refused/`.",
+      },
       id = {
          type = "string",
          help = "Tells two outputs apart that have the same topic, or that both have a function as "
@@ -132,6 +160,7 @@ for name, field in pairs(FIELDS) do ORIGIN[name] = field end
 
 return {
    summary = "Reads and writes the topics of an MQTT broker.",
+   needs = { "formats/json" },
    kinds = { receiver = { "mqtt" }, output = { "to_mqtt" }, metrics = { "mqtt" } },
    code = { test_messages = "messages" },
    groups = { mqtt = CONNECTION },

@@ -3,6 +3,7 @@
 local abi = require "tidemill.abi"
 local backlog = require "tidemill.api.outputs.backlog"
 local caller = require "tidemill.api.row_function"
+local feedback = require "tidemill.connectors.mqtt.feedback"
 local mqtt = require "tidemill.connectors.mqtt.connection"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -116,7 +117,11 @@ return function(given)
    local settings = backlog.settings(mqtt.settings("to_mqtt", checked), checked)
    local target = target_of(checked)
    settings.retain, settings.is_json = checked.retain, checked.format == "json"
+   settings.in_flight_max, settings.rate = checked.max_in_flight, checked.max_messages_per_second
+   settings.wait_max_ms = checked.max_wait
+   local output = { settings = settings, mqtt_topic = checked.topic }
    return {
+      mqtt_topic = checked.topic,
       target = target, format = "message", detail = checked.format, settings = settings,
       owns = target, if_shared = "write to %s; give one of them an id",
       make_writer = function(tools) return make_writer(checked, tools) end,
@@ -124,6 +129,11 @@ return function(given)
       refuse_cluster = refuse_cluster,
       follow = function(node, nodes)
          mqtt.check_unique("to_mqtt", checked.client_id, nodes)
+         for _, source in ipairs(nodes) do
+            if source.kind == "mqtt" then
+               feedback.check(source.settings, output, node.job, (options.where():gsub(": $", "")))
+            end
+         end
          if node.keyed and not settings.is_json and type(checked.topic) == "string" then
             options.fail('to_mqtt: format = "text" has no place for the key of a pair; let a '
                .. "function put it into the topic, or map the pairs to texts")

@@ -1,46 +1,17 @@
 --- job:mqtt: the messages of a broker's topics (engine/connectors/mqtt).
+local feedback = require "tidemill.connectors.mqtt.feedback"
 local formats = require "tidemill.api.formats"
 local mqtt = require "tidemill.connectors.mqtt.connection"
 local options = require "tidemill.api.options"
+local payloads = require "tidemill.connectors.mqtt.payloads"
 local rooms = require "tidemill.api.rooms"
+local topics = require "tidemill.connectors.mqtt.topics"
 
 require "tidemill.connectors.mqtt.messages" -- it adds the fields of mill.origin()
 
 local OPTIONS = rooms.options("Job", "mqtt")
 
 local TOPICS_BYTES_MAX = 16384 -- a third of MQTT_FILTERS_BYTES_MAX, which counts old filters too
-
---- Check a filter.
----@param filter any
----@return string[] levels without the name of a shared subscription
-local function levels_of(filter)
-   local function refuse(why) options.fail("mqtt: the topic %s %s", options.show(filter), why) end
-   local fault = mqtt.find_fault(filter)
-   if fault then refuse(fault) end
-   local own = filter:match("^%$share/[^/+#]+/(.+)$")
-   if not own and (filter .. "/"):find("^%$share/") then refuse('is not "$share/GROUP/TOPIC"') end
-   local levels = {}
-   for level in ((own or filter) .. "/"):gmatch("(.-)/") do
-      if levels[#levels] == "#" or #level > 1 and level:find("[+#]") then
-         refuse('has a misplaced wildcard: + is a whole level, and # the last, as in "site/+/t/#"')
-      end
-      levels[#levels + 1] = level
-   end
-   return levels
-end
-
---- Whether some topic matches both filters.
----@param a string[]
----@param b string[]
----@return boolean
-local function overlap(a, b)
-   if a[1]:find("^%$") ~= b[1]:find("^%$") then return false end -- no wildcard matches $SYS
-   for i = 1, math.max(#a, #b) do
-      if a[i] == "#" or b[i] == "#" then return true end
-      if not a[i] or not b[i] or a[i] ~= b[i] and a[i] ~= "+" and b[i] ~= "+" then return false end
-   end
-   return true
-end
 
 ---@param given any
 ---@return string[] filters sorted
@@ -51,12 +22,12 @@ local function check_topics(given)
    end
    local filters, levels, size = {}, {}, 0
    for _, filter in pairs(given) do
-      levels[filter], size = levels_of(filter), size + #filter + 1
+      levels[filter], size = topics.levels_of(filter), size + #filter + 1
       if size > TOPICS_BYTES_MAX then
          options.fail("mqtt: the topics have more than %d bytes; use wildcards", TOPICS_BYTES_MAX)
       end
       for _, other in ipairs(filters) do
-         if overlap(levels[other], levels[filter]) then
+         if topics.overlap(levels[other], levels[filter]) then
             options.fail("mqtt: the topics %q and %q overlap, so the broker may send a message "
                .. "twice; subscribe to one that covers both", other, filter)
          end
@@ -79,9 +50,13 @@ return function(nodes, given)
    settings.topics, settings.retained = table.concat(filters, "\n") .. "\n", checked.retained
    settings.keep_alive_s = math.min(math.ceil(checked.keep_alive / 1000), 2 ^ 16 - 1)
    settings.session_expiry_s = math.min(math.ceil(checked.session_expiry / 1000), 2 ^ 32 - 1)
+   settings.reading = payloads.reading(checked)
+   for _, node in ipairs(nodes) do
+      if node.kind == "to_mqtt" then feedback.check(settings, node, node.job, node.line) end
+   end
    return {
       source = "mqtt", target = "", detail = table.concat(filters, ","), is_received = true,
       options = formats.check_messages("mqtt", checked), settings = settings,
-      messages = { topic = table.concat(levels_of(filters[1]), "/"):gsub("[+#]", "test") },
+      messages = { topic = table.concat(topics.levels_of(filters[1]), "/"):gsub("[+#]", "test") },
    }
 end

@@ -1,0 +1,296 @@
+#include "connectors/mqtt/payload.h"
+
+#define ZLIB_CONST
+#include <zlib.h>
+
+#include "base/check.h"
+#include "base/ffi.h"
+#include "base/limits.h"
+#include "formats/json/json_cut.h"
+#include "pipeline/data/json/json_read.h"
+#include "pipeline/data/words.h"
+#include "pipeline/format/coding/packed_stream.h"
+
+#define STEP_BYTES     ((size_t)64 * KIB)
+#define KEPT_BYTES_MAX (4 * LIMIT_RECEIVE_BYTES)
+
+static const char too_large[] = "the payload has more than 16 MiB when it is unpacked";
+
+void mqtt_payload_init(struct mqtt_payload *p, unsigned reading, struct recoder *recoder)
+{
+    *p = (struct mqtt_payload){.reading = reading,
+                               .recoder = recoder,
+                               .unpacked.max = LIMIT_RECORD_BYTES_MAX + STEP_BYTES,
+                               .text.max = LIMIT_RECORD_BYTES_MAX,
+                               .cut = MQTT_CUT_DONE};
+}
+
+void mqtt_payload_deinit(struct mqtt_payload *p)
+{
+    buffer_deinit(&p->unpacked);
+    buffer_deinit(&p->text);
+}
+
+/* --- unpacking --- */
+
+/* @return false: the buffer is beyond the limit */
+static bool make_room(struct buffer *b)
+{
+    return b->size <= LIMIT_RECORD_BYTES_MAX && buffer_reserve(b, STEP_BYTES) == 0;
+}
+
+static bool unpack_members(struct slice bytes, enum file_kind kind, struct buffer *into)
+{
+    struct packed_stream stream = {.kind = kind};
+    struct packing_io io = {.in = (const uint8_t *)bytes.data, .in_size = bytes.size};
+    bool is_good = true;
+    while (is_good && io.out_size == 0 && make_room(into)) {
+        io.out = (uint8_t *)into->data + into->size;
+        io.out_size = STEP_BYTES;
+        is_good = packed_stream_unpack(&stream, &io);
+        into->size += STEP_BYTES - io.out_size;
+    }
+    is_good = is_good && !stream.is_in_member;
+    packed_stream_deinit(&stream);
+    return is_good;
+}
+
+/* RFC 1950: deflate with a window of at most 32 KiB, no dictionary, and a multiple of 31. */
+static bool may_be_zlib(struct slice bytes)
+{
+    unsigned head = bytes.size > 2 ? bytes_get_u16(bytes.data) : 0;
+    return (head & 0x8f20) == 0x0800 && head % 31 == 0;
+}
+
+/* No file has this form, but it is what compress() gives on a device. */
+static bool unpack_zlib(struct slice bytes, struct buffer *into)
+{
+    z_stream z = {.next_in = (const Bytef *)bytes.data, .avail_in = (uInt)bytes.size};
+    int rc = inflateInit(&z);
+    check(rc == Z_OK);
+    while (rc == Z_OK && make_room(into)) {
+        z.next_out = (Bytef *)into->data + into->size;
+        z.avail_out = STEP_BYTES;
+        rc = inflate(&z, Z_NO_FLUSH);
+        into->size += STEP_BYTES - z.avail_out;
+    }
+    while (z.avail_in > 0 && z.next_in[z.avail_in - 1] == 0) {
+        z.avail_in--;
+    }
+    inflateEnd(&z);
+    return rc == Z_STREAM_END && z.avail_in == 0;
+}
+
+/* Text may begin like zlib ("80", "x^"), so only its checksum proves that form. */
+static const char *unpack(struct mqtt_payload *p)
+{
+    enum file_kind kind = file_format_packing(p->rest.data, p->rest.size);
+    if (kind == FILE_PLAIN && !may_be_zlib(p->rest)) {
+        return NULL;
+    }
+    bool unpacks = (p->reading & MQTT_UNPACKS) != 0;
+    bool is_good = kind == FILE_PLAIN ? unpack_zlib(p->rest, &p->unpacked)
+                                      : !unpacks || unpack_members(p->rest, kind, &p->unpacked);
+    if (!unpacks) {
+        p->doubt = is_good ? MQTT_DOUBTS_PACKED : 0;
+    } else if (p->unpacked.size > LIMIT_RECORD_BYTES_MAX) {
+        return too_large;
+    } else if (is_good) {
+        p->rest = buffer_slice(&p->unpacked);
+    } else if (kind != FILE_PLAIN) {
+        return "the payload is packed, but is damaged or cut off";
+    }
+    return NULL;
+}
+
+/* --- what the text is like --- */
+
+static bool is_space(char c)
+{
+    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
+}
+
+static struct slice without_nuls(struct slice text)
+{
+    while (text.size > 0 && text.data[text.size - 1] == '\0') {
+        text.size--;
+    }
+    return text;
+}
+
+static struct slice after(struct slice text, size_t size)
+{
+    return (struct slice){text.data + size, text.size - size};
+}
+
+static struct slice without_spaces(struct slice text)
+{
+    while (text.size > 0 && is_space(text.data[text.size - 1])) {
+        text.size--;
+    }
+    while (text.size > 0 && is_space(*text.data)) {
+        text = after(text, 1);
+    }
+    return text;
+}
+
+static bool is_printable(struct slice text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if ((uint8_t)text.data[i] < ' ' && !is_space(text.data[i])) {
+            return false;
+        }
+    }
+    return text.size > 0;
+}
+
+/* Whether objects follow each other, with nothing but spaces and commas between them. */
+static bool has_objects(struct slice text)
+{
+    const char *end = text.data + text.size;
+    const char *at = text.data;
+    size_t count = 0;
+    if (end[-1] != '}' || memchr(at, '}', text.size) == end - 1) {
+        return false;
+    }
+    for (; at < end && *at == '{'; count++) {
+        for (at = json_skip(at, end); at < end && (is_space(*at) || *at == ',');) {
+            at++;
+        }
+    }
+    return at == end && count > 1;
+}
+
+/* Anything else stays whole, so that its dead letter shows all of it. */
+static bool has_json_records(struct slice text)
+{
+    if (text.size < 2 || *text.data != '[') {
+        return text.size >= 2 && *text.data == '{' && has_objects(text);
+    }
+    const char *end = text.data + text.size;
+    return end[-1] == ']' &&
+           (memchr(text.data, '{', text.size) != NULL || json_skip_between(text.data, end) == end);
+}
+
+/* @param text  without spaces at its ends */
+static enum mqtt_cut choose_cut(struct mqtt_payload *p, struct slice text)
+{
+    bool is_json = (p->reading & MQTT_CUTS_JSON) != 0;
+    bool has_lines = (p->reading & (MQTT_CUTS_LINES | MQTT_DOUBTS_LINES)) != 0 &&
+                     memchr(text.data, '\n', text.size) != NULL;
+    if (is_json && has_lines && (p->reading & MQTT_CUTS_LINES) != 0) {
+        return json_is_stream(text) ? MQTT_CUT_JSON : MQTT_CUT_LINES;
+    }
+    if (is_json && has_json_records(text)) {
+        return MQTT_CUT_JSON;
+    }
+    if ((p->reading & MQTT_CUTS_LINES) != 0) {
+        return MQTT_CUT_LINES;
+    }
+    if (has_lines && p->doubt == 0 && !(is_json && json_is_stream(text)) && is_printable(text)) {
+        p->doubt = MQTT_DOUBTS_LINES;
+    }
+    return MQTT_CUT_WHOLE;
+}
+
+const char *mqtt_payload_open(struct mqtt_payload *p, struct slice bytes)
+{
+    buffer_trim(&p->unpacked, KEPT_BYTES_MAX);
+    buffer_trim(&p->text, KEPT_BYTES_MAX);
+    p->rest = bytes;
+    p->doubt = 0;
+    p->cut = MQTT_CUT_DONE;
+    bool may_be_packed = bytes.size > 0 && (p->reading & (MQTT_UNPACKS | MQTT_DOUBTS_PACKED)) != 0;
+    const char *fault = may_be_packed ? unpack(p) : NULL;
+    if (fault != NULL) {
+        return fault;
+    }
+    p->rest = recoder_convert(p->recoder, p->rest, &p->text);
+    if (p->text.failed) {
+        return "the payload has more than 16 MiB as UTF-8";
+    }
+    struct slice text = without_nuls(p->rest);
+    if ((p->reading & MQTT_TRIMS_NUL) != 0) {
+        p->rest = text;
+    } else if ((p->reading & MQTT_DOUBTS_NUL) != 0 && text.size < p->rest.size &&
+               is_printable(text)) {
+        p->doubt = MQTT_DOUBTS_NUL;
+    }
+    p->cut = MQTT_CUT_WHOLE;
+    if (p->rest.size > 0) {
+        text = after(p->rest, text_mark_size(p->rest));
+        p->cut = choose_cut(p, without_spaces(text));
+        p->rest = p->cut == MQTT_CUT_WHOLE ? p->rest : text;
+    }
+    return NULL;
+}
+
+/* --- records --- */
+
+static bool next_line(struct mqtt_payload *p, struct slice *line)
+{
+    *line = (struct slice){0};
+    while (line->size == 0 && p->rest.size > 0) {
+        const char *end = memchr(p->rest.data, '\n', p->rest.size);
+        *line =
+            (struct slice){p->rest.data, end == NULL ? p->rest.size : (size_t)(end - p->rest.data)};
+        p->rest = after(p->rest, line->size + (end != NULL));
+        line->size -= line->size > 0 && line->data[line->size - 1] == '\r';
+    }
+    return line->size > 0;
+}
+
+static bool next_of_json(struct mqtt_payload *p, struct slice *record)
+{
+    struct mill_slice row = {0};
+    size_t used = p->rest.size;
+    uint32_t count = json_cut(p->rest.data, &used, p->rest.data + used, true, &row, 1);
+    p->rest = after(p->rest, used);
+    *record = (struct slice){row.ptr, row.len};
+    return count == 1;
+}
+
+bool mqtt_payload_next(struct mqtt_payload *p, struct slice *record)
+{
+    if (p->cut == MQTT_CUT_WHOLE) {
+        *record = p->rest;
+        p->cut = MQTT_CUT_DONE;
+        return true;
+    }
+    return p->cut == MQTT_CUT_LINES ? next_line(p, record)
+                                    : p->cut == MQTT_CUT_JSON && next_of_json(p, record);
+}
+
+const char *mqtt_payload_advice(unsigned doubt)
+{
+    if (doubt == MQTT_DOUBTS_PACKED) {
+        return "is packed, and the script gets these bytes; unpack = true gives it the text, and "
+               "unpack = false ends this warning";
+    }
+    if (doubt == MQTT_DOUBTS_NUL) {
+        return "ends with a NUL, and the script gets that byte too; trim_nul = true removes it, "
+               "and trim_nul = false ends this warning";
+    }
+    check(doubt == MQTT_DOUBTS_LINES);
+    return "has several lines, and is read as one record; lines = true makes each line a record, "
+           "and lines = false ends this warning";
+}
+
+const char *mill_mqtt_split(const char *bytes, size_t size, unsigned reading, struct buffer *into)
+{
+    struct mqtt_payload p;
+    mqtt_payload_init(&p, reading, NULL);
+    const char *fault = mqtt_payload_open(&p, (struct slice){bytes, size});
+    struct mqtt_payload counted = p;
+    struct slice record;
+    uint32_t count = 0;
+    while (mqtt_payload_next(&counted, &record)) {
+        count++;
+    }
+    mill_pack_array(into, count);
+    while (mqtt_payload_next(&p, &record)) {
+        mill_pack_string(into, record.data, record.size);
+    }
+    mqtt_payload_deinit(&p);
+    return fault;
+}

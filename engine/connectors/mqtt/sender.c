@@ -1,0 +1,554 @@
+#include "connectors/mqtt/sender.h"
+
+#include <poll.h>
+
+#include "base/backoff.h"
+#include "base/clock.h"
+#include "base/hash.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "connectors/mqtt/filters.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/msgpack.h"
+#include "pipeline/output/kept_rows.h"
+#include "pipeline/output/outbox_rows.h"
+
+#define KEEP_ALIVE_S    60
+#define LOADED_BYTES    (256 * KIB)
+#define IN_FLIGHT_3_1_1 20
+#define STUCK_US        5000000
+#define SEARCH_US       1200000 /* more than the second by which limits count */
+#define PROBES_MAX      8       /* of one search */
+#define SEARCH_BITS     32768
+#define STEP_MS         50
+
+enum warning { SAID_WAITING = 1, SAID_LOST = 2, SAID_OVERTAKEN = 4, SAID_READ_BACK = 8 };
+
+/* One call of mqtt_sender_send. */
+struct attempt {
+    struct mqtt_sender *s;
+    struct remote *remote;
+    const struct settings *settings;
+    const struct publication *publication;
+    struct kept_rows kept;
+    struct outbox_rows reader;
+    struct buffer bytes; /* of the loaded rows */
+    uint32_t count;      /* of the loaded rows */
+    uint32_t first;      /* the loaded rows before this one are settled */
+    struct mqtt_flight_item loaded[MQTT_FLIGHT_ROWS_MAX];
+    struct mqtt_flight flight;
+    bool is_resumed; /* the last call has asked for later batches */
+};
+
+static bool has_bit(const uint8_t *bits, uint64_t n)
+{
+    return (bits[n / 8] >> n % 8 & 1) != 0;
+}
+
+static void set_bit(uint8_t *bits, uint64_t n)
+{
+    bits[n / 8] |= (uint8_t)(1 << n % 8);
+}
+
+static bool is_first_time(struct mqtt_sender *s, enum warning warning)
+{
+    bool is_first = (s->said & warning) == 0;
+    s->said |= warning;
+    return is_first;
+}
+
+/* --- connecting --- */
+
+int mqtt_sender_log_in(struct mqtt_sender *s, struct error *e)
+{
+    struct mqtt *c = &s->client;
+    char own_id[MQTT_CLIENT_ID_BYTES];
+    uint64_t random = (uint64_t)backoff_random() << 32;
+    mqtt_make_client_id(random ^ (uint64_t)clock_elapsed_us(), own_id);
+    const char *id = settings_text(c->settings, "client_id");
+    struct mqtt_login login = {.client_id = id != NULL ? id : own_id, .keep_alive_s = KEEP_ALIVE_S};
+    int rc = mqtt_log_in(c, login, e);
+    if (rc == 0 && settings_count(c->settings, "qos") > c->terms.qos_max) {
+        return error_set(e, MILL_EIO, "the broker takes at most qos = %u", c->terms.qos_max);
+    }
+    if (rc == 0 && settings_flag(c->settings, "retain") && !c->terms.has_retain) {
+        return error_set(e, MILL_EIO, "the broker has no retained messages; remove retain = true");
+    }
+    return rc;
+}
+
+/* We send no pings between batches, so a broker that has hung up meanwhile is not a failure. */
+static void close_if_stale(struct mqtt *c)
+{
+    struct mqtt_packet unasked;
+    if (!c->is_logged_in || clock_elapsed_us() >= mqtt_ping_time_us(c) ||
+        mqtt_next(c, &unasked, &(struct error){0}) != 0) {
+        mqtt_close(c);
+    }
+}
+
+/* Waits for the next flight's turn, and connects if need be. */
+static int get_ready(struct attempt *a, struct error *e)
+{
+    struct mqtt *c = &a->s->client;
+    int64_t left_us = 0;
+    while (!remote_is_stopped(a->remote) &&
+           (left_us = a->s->pace.next_us - clock_elapsed_us()) > 0) {
+        (void)poll(NULL, 0, left_us / 1000 < STEP_MS ? (int)(left_us + 999) / 1000 : STEP_MS);
+    }
+    if (remote_is_stopped(a->remote) || c->is_logged_in) {
+        return remote_is_stopped(a->remote) ? MILL_ESTOPPED : 0;
+    }
+    int rc = mqtt_dial(c, e);
+    return mqtt_blame(c, rc == 0 ? mqtt_sender_log_in(a->s, e) : rc, e);
+}
+
+/* A broker of 3.1.1 cannot name its window. Beyond it, mosquitto confirms messages of QoS 2 and
+ * drops them. A message of QoS 1 leaves the window with its one answer. */
+static uint32_t window_of(const struct attempt *a)
+{
+    uint32_t given = (uint32_t)settings_count_or_zero(a->settings, "in_flight_max");
+    uint32_t named = a->flight.qos == 0 ? MQTT_FLIGHT_ROWS_MAX : a->s->client.terms.receive_max;
+    if (named == 0 && given == 0) {
+        return a->flight.qos == 2 ? 1 : IN_FLIGHT_3_1_1;
+    }
+    return named == 0 || (given > 0 && given < named) ? given : named;
+}
+
+/* --- rows --- */
+
+static bool read_string(struct slice row, size_t *at, struct slice *text)
+{
+    struct slice value = msgpack_next(row, at);
+    struct mill_cell cell = value.size == 0 ? (struct mill_cell){0} : cell_of_msgpack(value);
+    if (cell.kind == MILL_STRING) {
+        *text = (struct slice){cell.ptr, cell.len};
+    }
+    return cell.kind == MILL_STRING;
+}
+
+bool mqtt_row_read(struct slice row, struct slice *topic, struct slice *payload)
+{
+    uint32_t count = 0;
+    size_t at = msgpack_array_header(row.data, row.size, &count);
+    return at > 0 && read_string(row, &at, topic) && read_string(row, &at, payload);
+}
+
+static int read_item(struct slice row, struct mqtt_flight_item *item, struct error *e)
+{
+    return mqtt_row_read(row, &item->topic, &item->payload)
+               ? 0
+               : error_set(e, MILL_ECORRUPT, "a row that waits is damaged");
+}
+
+static struct mqtt_row_traits traits_of(const struct mqtt_flight_item *item)
+{
+    return (struct mqtt_row_traits){hash_bytes(item->topic.data, item->topic.size),
+                                    item->payload.size};
+}
+
+static void warn_if_read_back(struct attempt *a)
+{
+    const char *filters = settings_text(a->settings, "read_back");
+    struct slice list = {filters, filters == NULL ? 0 : strlen(filters)};
+    for (uint32_t i = 0; i < a->count && list.size > 0 && (a->s->said & SAID_READ_BACK) == 0; i++) {
+        struct slice topic = a->loaded[i].topic;
+        if (mqtt_filters_match(list, topic) && is_first_time(a->s, SAID_READ_BACK)) {
+            log_warn("%s publishes to %.*s, and the job subscribes to that topic, so it may read "
+                     "its own results again and again; publish outside the source's topics",
+                     a->remote->base.graph->label, (int)topic.size, topic.data);
+        }
+    }
+}
+
+/* Load the next rows that are not settled. */
+static int load(struct attempt *a, struct error *e)
+{
+    size_t ends[MQTT_FLIGHT_ROWS_MAX];
+    uint32_t count = 0;
+    struct slice row;
+    int rc = 0;
+    buffer_clear(&a->bytes);
+    while (rc == 0 && count < MQTT_FLIGHT_ROWS_MAX && a->bytes.size < LOADED_BYTES &&
+           a->reader.count < a->publication->manifest->row_count &&
+           (rc = outbox_rows_next(&a->reader, &row, e)) == 1) {
+        rc = 0;
+        if (!has_bit(a->s->settled, a->reader.count - 1)) {
+            (void)!buffer_append(&a->bytes, row.data, row.size); /* else read_item fails */
+            a->loaded[count].row = a->reader.count - 1;
+            ends[count++] = a->bytes.size;
+        }
+    }
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        size_t at = i == 0 ? 0 : ends[i - 1];
+        rc = read_item((struct slice){a->bytes.data + at, ends[i] - at}, &a->loaded[i], e);
+    }
+    a->count = rc == 0 ? count : 0;
+    a->first = 0;
+    warn_if_read_back(a);
+    return rc;
+}
+
+/* Move `first` to the first row that waits. @return 1; 0: there is none; or an error */
+static int find_first(struct attempt *a, struct error *e)
+{
+    while (a->first < a->count && has_bit(a->s->settled, a->loaded[a->first].row)) {
+        a->first++;
+    }
+    int rc = a->first < a->count ? 0 : load(a, e);
+    return rc != 0 ? rc : a->count > 0;
+}
+
+static int keep(struct attempt *a, const struct mqtt_flight_item *item, const char *why,
+                struct error *e)
+{
+    OWNED char *reason =
+        text_format("topic %.*s: %s", (int)item->topic.size, item->topic.data, why);
+    int rc = kept_rows_add(&a->kept, a->publication->manifest, item->row, item->payload, reason, e);
+    if (rc == 0) {
+        set_bit(a->s->settled, item->row);
+        mqtt_culprits_forget(&a->s->culprits);
+        mqtt_pace_settled(&a->s->pace, clock_elapsed_us());
+    }
+    return rc;
+}
+
+static int keep_culprit(struct attempt *a, uint8_t reason, struct error *e)
+{
+    mqtt_pace_resume(&a->s->pace);
+    return keep(a, &a->loaded[a->first],
+                reason != 0 ? mqtt_reason_text(reason)
+                            : "the broker closes the connection for it; check its access rules, "
+                              "and its limit on the size of messages",
+                e);
+}
+
+/* --- flights --- */
+
+static void fill_flight(struct attempt *a)
+{
+    struct mqtt_sender *s = a->s;
+    struct mqtt_flight *f = &a->flight;
+    uint32_t max = mqtt_pace_rows_max(&s->pace, window_of(a));
+    f->count = 0;
+    for (uint32_t i = a->first; i < a->count && f->count < max; i++) {
+        if (has_bit(s->settled, a->loaded[i].row)) {
+            continue;
+        }
+        bool is_trusted = mqtt_culprits_trusts(&s->culprits, traits_of(&a->loaded[i]));
+        if (is_trusted || f->count == 0) {
+            f->items[f->count++] = a->loaded[i];
+        }
+        max = is_trusted ? max : 0;
+    }
+}
+
+static int send_flight(struct attempt *a, struct error *e)
+{
+    struct mqtt_pace *pace = &a->s->pace;
+    int64_t since_us = clock_elapsed_us();
+    mqtt_pace_sent(pace, a->flight.count, since_us);
+    int rc = mqtt_flight_send(&a->flight, &a->s->client, mqtt_pace_timeout_us(pace), e);
+    if (rc == 0 && a->flight.ending == MQTT_ANSWERED) {
+        mqtt_pace_answered(pace, clock_elapsed_us() - since_us);
+    }
+    return rc;
+}
+
+/* Whether a row that was taken has passed one of its topic that must be sent again. */
+static bool has_overtaken(const struct mqtt_flight *f, uint32_t index, uint32_t first_waiting)
+{
+    for (uint32_t i = first_waiting; i < index; i++) {
+        bool waits = f->items[i].outcome == MQTT_PUT_OFF || f->items[i].outcome == MQTT_UNANSWERED;
+        if (waits && slice_equal(f->items[i].topic, f->items[index].topic)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The last message of a topic is what the broker retains, so there a repeat is the smaller harm. */
+static bool must_repeat(struct attempt *a, uint32_t index, uint32_t first_waiting)
+{
+    const struct mqtt_flight *f = &a->flight;
+    if (!has_overtaken(f, index, first_waiting)) {
+        return false;
+    }
+    if (!f->is_retained && is_first_time(a->s, SAID_OVERTAKEN)) {
+        log_warn("%s: the broker has taken a message of %.*s before an earlier one; "
+                 "max_in_flight = 1 keeps the order",
+                 a->remote->base.graph->label, (int)f->items[index].topic.size,
+                 f->items[index].topic.data);
+    }
+    return f->is_retained;
+}
+
+/* @param waiting  out: the index of the first row that must be sent again; else the count */
+static int settle_flight(struct attempt *a, uint32_t *waiting, struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    const struct mqtt_flight *f = &a->flight;
+    uint32_t taken = 0;
+    int rc = 0;
+    *waiting = f->count;
+    for (uint32_t i = 0; i < f->count && rc == 0; i++) {
+        const struct mqtt_flight_item *item = &f->items[i];
+        if (item->outcome == MQTT_REFUSED) {
+            rc = keep(a, item, mqtt_reason_text(item->reason), e);
+        } else if (item->outcome != MQTT_TAKEN) {
+            *waiting = *waiting < i ? *waiting : i;
+        } else if (!must_repeat(a, i, *waiting)) {
+            set_bit(s->settled, item->row);
+            mqtt_culprits_taken(&s->culprits, traits_of(item), false);
+            taken++;
+        }
+    }
+    if (taken > 0) {
+        row_counts_add_sent(&a->remote->counts, a->remote->base.graph, taken);
+        mqtt_pace_settled(&s->pace, clock_elapsed_us());
+    }
+    return rc;
+}
+
+/* --- witnesses --- */
+
+static bool is_settled(const struct mqtt_sender *s, uint64_t epoch, uint64_t row)
+{
+    bool is_found = epoch == s->epoch && has_bit(s->settled, row);
+    for (uint32_t i = 0; i < MQTT_WITNESSES_MAX && !is_found && epoch != s->epoch; i++) {
+        is_found = s->witnesses[i].epoch == epoch && s->witnesses[i].row == row;
+    }
+    return is_found;
+}
+
+/* Send a later row ahead of its turn. A retained row is sent in its turn too, since it may have
+ * overtaken rows of its topic. */
+static int probe(struct attempt *a, const struct mqtt_flight_item *item, uint64_t epoch,
+                 struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    a->flight.items[0] = *item;
+    a->flight.count = 1;
+    int rc = get_ready(a, e);
+    rc = rc == 0 ? send_flight(a, e) : rc;
+    if (rc != 0 || a->flight.items[0].outcome != MQTT_TAKEN) {
+        return rc;
+    }
+    mqtt_culprits_taken(&s->culprits, traits_of(item), true);
+    if (!a->flight.is_retained) {
+        row_counts_add_sent(&a->remote->counts, a->remote->base.graph, 1);
+        if (epoch == s->epoch) {
+            set_bit(s->settled, item->row);
+        } else {
+            s->witnesses[s->witness_count++ % MQTT_WITNESSES_MAX] =
+                (struct mqtt_witness){epoch, item->row};
+        }
+    }
+    return 0;
+}
+
+/* Candidates are the first row of each other topic, which overtakes none of its topic, and in the
+ * suspect's topic the first row of each order of size. */
+static bool is_candidate(uint8_t *seen, struct mqtt_row_traits row, uint64_t suspect_topic)
+{
+    uint64_t order = row.topic == suspect_topic ? (uint64_t)__builtin_clzll(row.size | 1) : 0;
+    uint64_t bit = (row.topic + order) % SEARCH_BITS;
+    bool is_new = !has_bit(seen, bit);
+    set_bit(seen, bit);
+    return is_new;
+}
+
+/* Probe some of the candidates among the rows that wait. The next search takes the next ones.
+ * @param is_complete  out: there are no others */
+static int search_witness(struct attempt *a, bool *is_complete, struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    const struct mqtt_flight_item *suspect = &a->loaded[a->first];
+    uint64_t topic = traits_of(suspect).topic;
+    uint8_t seen[SEARCH_BITS / 8] = {0};
+    uint32_t found = 0;
+    struct outbox_rows rows;
+    struct slice row;
+    int rc = outbox_rows_open(&rows, a->publication, e);
+    while (rc == 0 && !s->culprits.has_witness && found < s->passed + PROBES_MAX &&
+           (rc = outbox_rows_next(&rows, &row, e)) == 1) {
+        struct mqtt_flight_item item = {.row = rows.count - 1};
+        uint64_t epoch = rows.publication->manifest->epoch;
+        rc = read_item(row, &item, e);
+        if (rc == 0 && !is_settled(s, epoch, item.row) &&
+            !(epoch == s->epoch && item.row == suspect->row) &&
+            is_candidate(seen, traits_of(&item), topic) && found++ >= s->passed) {
+            rc = probe(a, &item, epoch, e);
+        }
+    }
+    outbox_rows_close(&rows);
+    *is_complete = found < PROBES_MAX;
+    s->passed = found == s->passed + PROBES_MAX && !s->culprits.has_witness ? found : 0;
+    s->searched_us = clock_elapsed_us();
+    return rc;
+}
+
+/* The first row that waits has ended the connection, alone, and is not known to be at fault. */
+static int examine_suspect(struct attempt *a, struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    int64_t now_us = clock_elapsed_us();
+    bool is_first_look = s->searched_us < s->culprits.since_us;
+    int64_t since_us = is_first_look ? s->culprits.since_us : s->searched_us;
+    bool is_last_look = a->is_resumed && now_us - s->culprits.since_us >= STUCK_US;
+    if (!is_last_look && now_us - since_us < SEARCH_US &&
+        !(is_first_look && s->culprits.is_strict)) {
+        return 0;
+    }
+    bool is_complete = false;
+    int64_t next_us = s->pace.next_us;
+    s->pace.next_us = 0; /* a trouble that ends during a pause must not pass for a witness */
+    int rc = search_witness(a, &is_complete, e);
+    s->pace.next_us = next_us;
+    if (rc == 0 && is_last_look && is_complete && !s->culprits.has_witness &&
+        mqtt_culprits_guess(&s->culprits, traits_of(&a->loaded[a->first]))) {
+        return keep_culprit(a, 0, e);
+    }
+    return rc;
+}
+
+/* --- setbacks --- */
+
+/* Nothing has moved for a while, and `why` is the latest cause. */
+static int check_stuck(struct attempt *a, const struct error *why, struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    int64_t wait_max_us = (int64_t)settings_count_or_zero(a->settings, "wait_max_ms") * 1000;
+    int64_t stuck_us =
+        s->pace.stuck_since_us == 0 ? 0 : clock_elapsed_us() - s->pace.stuck_since_us;
+    if (wait_max_us > 0 && stuck_us >= wait_max_us) {
+        OWNED char *reason = text_format("not taken within max_wait: %s", why->message);
+        int rc = find_first(a, e);
+        return rc == 1 ? keep(a, &a->loaded[a->first], reason, e) : rc;
+    }
+    if (stuck_us < STUCK_US || s->culprits.has_witness) {
+        return 0;
+    }
+    a->remote->wants_later_rows = s->culprits.hang_ups > 0;
+    return error_set(e, MILL_EDOWN, "%s%s", why->message,
+                     wait_max_us > 0 ? "" : " (with max_wait, rows that wait are set aside)");
+}
+
+/* A row of the flight must be sent again. @param why  from mqtt_flight_send */
+static int take_setback(struct attempt *a, uint32_t waiting, struct error *why, struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    const struct mqtt_flight *f = &a->flight;
+    const char *label = a->remote->base.graph->label;
+    bool is_suspect = f->ending == MQTT_HUNG_UP && f->count == 1;
+    if (is_suspect && mqtt_culprits_hung_up(&s->culprits, traits_of(&f->items[0]),
+                                            f->reason == MQTT_NOT_AUTHORIZED, clock_elapsed_us())) {
+        return keep_culprit(a, f->reason, e);
+    }
+    if (f->ending == MQTT_ANSWERED) {
+        error_set(why, MILL_EDOWN, "%s: the broker takes no messages now: %s",
+                  s->client.address.shown, mqtt_reason_text(f->items[waiting].reason));
+    }
+    if (f->ending == MQTT_HUNG_UP && is_first_time(s, SAID_LOST)) {
+        log_warn("%s: %s; messages without an answer are sent again", label, why->message);
+    } else if (f->ending != MQTT_HUNG_UP && is_first_time(s, SAID_WAITING)) {
+        log_warn("%s: %s; the job sends more slowly (option max_messages_per_second)", label,
+                 why->message);
+    }
+    if (!is_suspect) {
+        mqtt_culprits_forget(&s->culprits);
+    }
+    mqtt_pace_set_back(&s->pace, f->ending == MQTT_DROPPED, clock_elapsed_us());
+    int rc = is_suspect ? examine_suspect(a, e) : 0;
+    return rc == 0 ? check_stuck(a, why, e) : rc;
+}
+
+/* The broker is away, which says nothing about the rows. @return rc */
+static int note_outage(struct mqtt_sender *s, int rc)
+{
+    mqtt_culprits_forget(&s->culprits);
+    mqtt_pace_set_back(&s->pace, false, clock_elapsed_us());
+    s->pace.stuck_since_us = 0;
+    return rc;
+}
+
+static int send_next(struct attempt *a, struct error *e)
+{
+    struct mqtt_sender *s = a->s;
+    if (mqtt_culprits_is_barred(&s->culprits, traits_of(&a->loaded[a->first]),
+                                clock_elapsed_us())) {
+        return keep_culprit(a, 0, e);
+    }
+    int rc = get_ready(a, e);
+    if (rc != 0) {
+        return note_outage(s, rc);
+    }
+    struct error why = {0};
+    uint32_t waiting = 0;
+    fill_flight(a);
+    int send_rc = send_flight(a, &why);
+    rc = settle_flight(a, &waiting, e);
+    if (rc == 0 && send_rc != 0) {
+        *e = why;
+        return note_outage(s, send_rc);
+    }
+    return rc == 0 && waiting < a->flight.count ? take_setback(a, waiting, &why, e) : rc;
+}
+
+/* --- a batch --- */
+
+void mqtt_sender_deinit(struct mqtt_sender *s)
+{
+    memory_free(s->settled);
+    s->settled = NULL;
+}
+
+static void begin_batch(struct mqtt_sender *s, const struct manifest *m)
+{
+    mqtt_sender_deinit(s);
+    mqtt_culprits_forget(&s->culprits);
+    s->epoch = m->epoch;
+    s->settled = memory_zero(m->row_count / 8 + 1, 1);
+    for (uint32_t i = 0; i < MQTT_WITNESSES_MAX; i++) {
+        if (s->witnesses[i].epoch == m->epoch && s->witnesses[i].row < m->row_count) {
+            set_bit(s->settled, s->witnesses[i].row);
+        }
+    }
+}
+
+int mqtt_sender_send(struct mqtt_sender *s, struct remote *r, const struct publication *p,
+                     struct error *e)
+{
+    const struct settings *settings = s->client.settings;
+    struct attempt a = {
+        .s = s,
+        .remote = r,
+        .settings = settings,
+        .publication = p,
+        .kept.remote = r,
+        .bytes.max = s->client.out.max,
+        .flight = {.qos = (uint8_t)settings_count(settings, "qos"),
+                   .is_retained = settings_flag(settings, "retain")},
+        .is_resumed = r->wants_later_rows,
+    };
+    if (s->settled == NULL || s->epoch != p->manifest->epoch) {
+        begin_batch(s, p->manifest);
+    }
+    s->pace.rate = (uint32_t)settings_count_or_zero(settings, "rate");
+    r->wants_later_rows = false;
+    close_if_stale(&s->client);
+    int rc = outbox_rows_open(&a.reader, p, e);
+    while (rc == 0 && (rc = find_first(&a, e)) == 1) {
+        rc = send_next(&a, e);
+    }
+    if (rc == 0) {
+        error_clear(e);
+    }
+    outbox_rows_close(&a.reader);
+    buffer_deinit(&a.bytes);
+    int kept_rc = kept_rows_finish(&a.kept, e);
+    if (kept_rc != 0 || rc == 0) { /* copies of refused rows may be lost, or the batch is done */
+        mqtt_sender_deinit(s);
+    }
+    return kept_rc != 0 ? kept_rc : rc;
+}

@@ -1,0 +1,59 @@
+--- How job:mqtt finds the records in a payload (engine/connectors/mqtt/payload.h).
+local abi = require "tidemill.abi"
+local format_kinds = require "tidemill.api.format_kinds"
+local options = require "tidemill.api.options"
+local records = require "tidemill.values.records"
+
+local ffi, C = abi.ffi, abi.C
+
+ffi.cdef [[const char *mill_mqtt_split(const char *bytes, size_t size, unsigned reading,
+   struct buffer *into);]]
+
+local M = {}
+
+local SPLIT_BYTES_MAX = 2 ^ 26 -- holds the records of any payload of 16 MiB
+
+-- enum mqtt_reading
+local STEPS = { unpack = 1, trim_nul = 2, lines = 4 }
+local CUTS_JSON = 8
+local DOUBTS = { unpack = 16, trim_nul = 32, lines = 64 }
+
+--- A plain text may be any bytes, which stay as they are unless the script says otherwise.
+---@param checked table the options of the source
+---@return table<string, boolean> steps without those that are in doubt
+local function default_steps(checked)
+   if not format_kinds.can(checked.format).is_binary then
+      local has_records = (checked.format or "text") ~= "text" or checked.lines or nil
+      return { unpack = has_records, trim_nul = has_records }
+   end
+   if checked.lines or checked.trim_nul then
+      options.fail("mqtt: %s is an option of text formats, not of %s",
+         checked.lines and "lines" or "trim_nul", checked.format)
+   end
+   return { unpack = true, trim_nul = false, lines = false }
+end
+
+---@param checked table the options of the source
+---@return integer reading
+function M.reading(checked)
+   local chosen = default_steps(checked)
+   local reading = format_kinds.can(checked.format).lines_are_json and CUTS_JSON or 0
+   for name, step in pairs(STEPS) do
+      if checked[name] ~= nil then chosen[name] = checked[name] end
+      reading = reading + (chosen[name] == nil and DOUBTS[name] or chosen[name] and step or 0)
+   end
+   return reading
+end
+
+--- The records of a payload in a test.
+---@param payload string
+---@param reading integer
+---@return string[]
+function M.split(payload, reading)
+   local buffer = ffi.gc(C.mill_buffer_create(SPLIT_BYTES_MAX), C.mill_buffer_destroy)
+   local fault = C.mill_mqtt_split(payload, #payload, reading, buffer)
+   if fault ~= nil then options.fail("t:input: %s", ffi.string(fault)) end
+   return records.msgpack.decode(ffi.string(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)))
+end
+
+return M
