@@ -1,6 +1,7 @@
 """Brokers that refuse a topic or a filter, or take no more messages for a while."""
 import contextlib
 import json
+import re
 import signal
 import socket
 import socketserver
@@ -268,6 +269,28 @@ def forbidden_filters_of_RabbitMQ_stop_no_others(place: Place, version: str) -> 
         check_equal([said.count(text) for text in ("warning", "to no/1:", "to no/2/#:")],
                     [2, 1, 1], said)
     check_equal(inlet.rows(place), ["a1", "z1", "a2", "z2"], "rows")
+
+
+@test
+def asking_RabbitMQ_again_repeats_no_message(place: Place) -> None:
+    def publish_some() -> bool:
+        nonlocal count
+        for count in range(count + 1, count + 1001):
+            sent = client.publish("a", count, 1)
+        serve(client, sent.is_published)
+        return re.findall("lost connections.*", stats(place)) != first
+    broker, count = RabbitMQ(), 0
+    write(place, broker, "qos = 1", ":map(tonumber)", "{'a', 'no/1'}")
+    running = place.start("run", "job.lua")
+    running.wait_for_text("subscribed to 1 of 2 filters")
+    wait_until(lambda: "lost connections" in stats(place), "RabbitMQ hangs up")
+    broker.publish("a", 0)
+    wait_for_row(place, running, 0)
+    first = re.findall("lost connections.*", stats(place))
+    client = broker.client()
+    wait_until(publish_some, "the job asks again")
+    wait_for_row(place, running, count)
+    check_equal(sorted(filter(None, inlet.rows(place))), list(range(1, count + 1)), "rows")
 
 
 @test(each=[0x87, HANG_UP, DISCONNECT + 0x87])
