@@ -1,4 +1,4 @@
-/* The series of job:mqtt in /metrics. receive_mqtt.c counts the losses. */
+/* The series of job:mqtt in /metrics. receive_mqtt.c has the counting. */
 #include "observe/web/metrics.h"
 
 static const struct metric of_sessions[] = {
@@ -6,6 +6,10 @@ static const struct metric of_sessions[] = {
      "Connections to an MQTT broker that were lost.", AS_IS},
     {"tidemill_source_lost_sessions_total", "lost_sessions",
      "MQTT sessions that were lost, with the messages that waited in them.", AS_IS},
+    {"tidemill_source_refused_filters", "refused_filters",
+     "Topic filters that an MQTT broker refuses now.", AS_IS},
+    {"tidemill_source_doubtful_payloads_total", "doubtful_payloads",
+     "MQTT payloads that seem to need the option lines, unpack or trim_nul.", AS_IS},
     {0},
 };
 

@@ -122,6 +122,8 @@ static int report_subscriptions(struct receive_mqtt *m, struct error *e)
 {
     struct receiver *x = &m->thread.base;
     const struct mqtt_subscriber *s = &m->subscriber;
+    uint32_t refused = mqtt_filters_count(buffer_slice(&s->refused));
+    receiver_source_set_refused_filters(x->source, refused);
     if (mqtt_subscriber_is_all_refused(s)) {
         outage_note(&x->source->outage, "%s", s->refusal.message);
         m->is_announced = false;
@@ -132,7 +134,7 @@ static int report_subscriptions(struct receive_mqtt *m, struct error *e)
     }
     outage_end_soon(&x->source->outage);
     uint32_t all = mqtt_filters_count(s->topics);
-    uint32_t granted = all - mqtt_filters_count(buffer_slice(&s->refused));
+    uint32_t granted = all - refused;
     OWNED char *part = text_format(" to %" PRIu32 " of %" PRIu32 " filters", granted, all);
     if (!m->is_announced) {
         log_info("%s: subscribed%s at %s as %s, with MQTT %s", x->name, granted < all ? part : "",
@@ -223,6 +225,9 @@ static int log_in(struct receive_mqtt *m, struct error *e)
 static void report_doubt(struct receive_mqtt *m, const struct mqtt_packet *p)
 {
     unsigned doubt = m->inbox.payload.doubt;
+    if (doubt != 0) {
+        receiver_source_count_doubtful(m->thread.base.source);
+    }
     if ((doubt & ~m->doubts) != 0) {
         log_warn("%s: a message of %.*s %s", m->thread.base.name, (int)p->topic.size, p->topic.data,
                  mqtt_payload_advice(doubt));
@@ -444,6 +449,7 @@ static int start(struct receiver *x, struct error *e)
     mqtt_init(&m->client, &x->settings, &m->thread.stop_wanted, m->stop_fd);
     mqtt_inbox_init(&m->inbox, (unsigned)settings_count(&x->settings, "reading"), x->recoder);
     buffer_init(&m->bookmark, RECEIVED_NOTE_BYTES_MAX);
+    receiver_source_set_refused_filters(x->source, 0);
     outage_end(&x->source->outage); /* clear the outage of a receiver with other settings */
     return receive_thread_start(x, is_once(m) ? run_once : run_forever, e);
 }

@@ -270,7 +270,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     source_count(source, &left);
     struct outage down;
     bool has_session = g->sources[index].is_received && g->sources[index].has_messages;
-    pack_map(b, 12u + (left.has_messages ? 2 : 0) + (has_session ? 2 : 0));
+    pack_map(b, 12u + (left.has_messages ? 2 : 0) + (has_session ? 4 : 0));
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_text(b, "id", stats_id(s, d->job, g->sources[index].operator_id));
     pack_number(b, "up", !left.is_cut_off && !source_find_outage(source, &down));
@@ -287,6 +287,8 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     if (has_session) {
         pack_number(b, "lost_connections", (double)left.lost_connections);
         pack_number(b, "lost_sessions", (double)left.lost_sessions);
+        pack_number(b, "refused_filters", (double)left.refused_filters);
+        pack_number(b, "doubtful_payloads", (double)left.doubtful_payloads);
     }
     if (left.has_messages) {
         pack_number(b, "lag", (double)left.lag);

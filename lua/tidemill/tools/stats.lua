@@ -170,6 +170,14 @@ local function print_lost(s)
       printing.line(("%s: lost connections: %s; lost sessions: %s"):format(s.source,
          count(s.lost_connections), count(s.lost_sessions)))
    end
+   if (s.refused_filters or 0) > 0 then
+      printing.line(("%s: filters that the broker refuses: %s"):format(s.source,
+         count(s.refused_filters)))
+   end
+   if (s.doubtful_payloads or 0) > 0 then
+      printing.line(("%s: payloads that may need an option (see the log): %s"):format(s.source,
+         count(s.doubtful_payloads)))
+   end
 end
 
 local function print_sources(sources)

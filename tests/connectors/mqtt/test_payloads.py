@@ -10,7 +10,7 @@ import inlet
 import oracle
 from brokers import on_each_broker
 from harness import Place, check, check_equal, test
-from mosquitto import Broker, Reachable, finish, start, wait_for_row, write
+from mosquitto import Broker, Reachable, finish, start, stats, wait_for_row, write
 
 WITH_TOPIC = ":map(function(e) return {mill.origin().topic, e.n} end)"
 
@@ -101,6 +101,8 @@ def a_text_keeps_its_bytes_and_the_options_are_named(place: Place, choice: str) 
     running = start(place)
     broker.publish("t", *payloads)
     wanted = [b"80", b"x^2", b"21.5", b"a", b"b", b"c", b"22"] if choice == "true" else payloads
+    wait_for_row(place, running, list(wanted[-1]))
+    check_equal("an option (see the log): 4" in stats(place), not choice, stats(place))
     said = inlet.finish(place, running, len(wanted)).err
     check_equal([bytes(row) for row in inlet.rows(place)], wanted, "rows")
     check_equal([said.count(f"{name} = true") for name in names], [int(not choice)] * 3, said)

@@ -264,7 +264,8 @@ def forbidden_filters_of_RabbitMQ_stop_no_others(place: Place, version: str) -> 
         for topic in "az":
             broker.publish(topic, topic + turn)
         wait_for_row(place, running, "z" + turn)
-        check("could reach" not in stats(place), stats(place))
+        shown = stats(place)
+        check("could reach" not in shown and "the broker refuses: 2" in shown, shown)
         said = inlet.finish(place, running, 0).err
         check_equal([said.count(text) for text in ("warning", "to no/1:", "to no/2/#:")],
                     [2, 1, 1], said)

@@ -35,6 +35,8 @@ struct receiver_source {
     uint64_t refused; /* requests, messages and clients, since then */
     _Atomic uint64_t lost_connections;
     _Atomic uint64_t lost_sessions;
+    _Atomic uint64_t refused_filters;
+    _Atomic uint64_t doubtful_payloads;
 
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
@@ -391,6 +393,16 @@ void receiver_source_count_lost(struct source *s, uint64_t connections, uint64_t
     of(s)->lost_sessions += sessions;
 }
 
+void receiver_source_set_refused_filters(struct source *s, uint64_t filters)
+{
+    of(s)->refused_filters = filters;
+}
+
+void receiver_source_count_doubtful(struct source *s)
+{
+    of(s)->doubtful_payloads++;
+}
+
 uint64_t receiver_source_handed(const struct source *s)
 {
     return of_const(s)->at;
@@ -439,6 +451,8 @@ static void count(const struct source *base, struct source_count *count)
     count->refused += s->refused;
     count->lost_connections += s->lost_connections;
     count->lost_sessions += s->lost_sessions;
+    count->refused_filters += s->refused_filters;
+    count->doubtful_payloads += s->doubtful_payloads;
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 

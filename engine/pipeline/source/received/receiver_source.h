@@ -47,6 +47,10 @@ void receiver_source_count_refused(struct source *s);
 
 /** Counts lost connections to a broker, and lost sessions. @thread any */
 void receiver_source_count_lost(struct source *s, uint64_t connections, uint64_t sessions);
+/** Sets how many filters the broker refuses now. @thread any */
+void receiver_source_set_refused_filters(struct source *s, uint64_t filters);
+/** Counts a payload that may need another option. @thread any */
+void receiver_source_count_doubtful(struct source *s);
 
 /** Returns the offset up to which the text was handed out. */
 uint64_t receiver_source_handed(const struct source *s);

@@ -3,6 +3,7 @@
 local declaration = require "tidemill.connectors.mqtt"
 local messages = require "tidemill.values.messages"
 local options = require "tidemill.api.options"
+local payloads = require "tidemill.connectors.mqtt.payloads"
 local values = require "tidemill.values.values"
 
 local PARTITION = -1 -- of each message in a receiver log
@@ -56,6 +57,19 @@ function M.convert(node, given)
       value = given.value or "", headers = fields, key = given.topic or node.messages.topic,
       partition = PARTITION,
    }
+end
+
+---@param node table of the source
+---@param message table from M.convert
+---@return table[] messages one for each record of the payload
+function M.split(node, message)
+   local list = {}
+   for i, value in ipairs(payloads.split(message.value, node.settings.reading)) do
+      list[i] = {
+         value = value, headers = message.headers, key = message.key, partition = PARTITION,
+      }
+   end
+   return list
 end
 
 return M

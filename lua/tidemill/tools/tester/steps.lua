@@ -94,6 +94,7 @@ end
 ---     called                 what an error calls such a message
 ---     fields                 what t:message takes for this source alone, as for options.check
 ---     convert(node, fields)  returns the message for values/messages.lua
+---     split(node, message)   returns a list with a message for each of its records
 local MESSAGE, FORMS = {}, {}
 for name, spec in pairs(rooms.METHODS.Test.message.room.classes.Message.fields) do
    MESSAGE[name] = spec
@@ -198,7 +199,10 @@ function Test:input_to(name, ...)
       if record == nil then options.fail("t:input: record %d is nil", i) end
       refuse_foreign_fields(node, record)
       if is_text then record = convert(node, record) end
-      table.insert(self.waiting[source], record)
+      local form = FORMS[node.source]
+      for _, one in ipairs(form and form.split(node, record) or { record }) do
+         table.insert(self.waiting[source], one)
+      end
    end
    self.unread_line = here()
 end
