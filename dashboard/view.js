@@ -23,6 +23,13 @@ function setProperty(element, name, value) {
   else element.setAttribute(name, value);
 }
 
+// Unicode's controls of direction would turn the text after them around, and its separators end a
+// line. So they are shown as in JSON.
+function visible(text) {
+  return text.replace(/[\p{Bidi_Control}\u2028\u2029]/gu,
+    (c) => `\\u${c.charCodeAt(0).toString(16).toUpperCase().padStart(4, "0")}`);
+}
+
 function patchText(old, text) {
   if (!(old instanceof Text)) return new Text(text);
   if (old.data !== text) old.data = text;
@@ -48,7 +55,8 @@ function patch(parent, children) {
   const wanted = [children].flat(Infinity).filter((child) => child || child === 0);
   wanted.forEach((child, i) => {
     const old = parent.childNodes[i];
-    const node = child instanceof Tag ? patchElement(old, child) : patchText(old, String(child));
+    const node = child instanceof Tag ? patchElement(old, child)
+      : patchText(old, visible(String(child)));
     if (!old) parent.append(node);
     else if (node !== old) old.replaceWith(node);
   });

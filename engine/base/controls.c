@@ -18,6 +18,18 @@ static size_t measure(const char *text, size_t size, bool *is_control)
     return 1;
 }
 
+/* @return the code of a character that sets the direction of text or ends a line; else 0 */
+static uint32_t direction_code(const char *text, size_t length)
+{
+    const unsigned char *b = (const unsigned char *)text;
+    uint32_t code = length == 2   ? (b[0] & 0x1FU) << 6 | (b[1] & 0x3FU)
+                    : length == 3 ? (b[0] & 0x0FU) << 12 | (b[1] & 0x3FU) << 6 | (b[2] & 0x3FU)
+                                  : 0;
+    bool is_one = code == 0x061C || code == 0x200E || code == 0x200F ||
+                  (code >= 0x2028 && code <= 0x202E) || (code >= 0x2066 && code <= 0x2069);
+    return is_one ? code : 0;
+}
+
 /* Whether a text is only the beginning of a character. */
 static bool is_unfinished(const char *text, size_t size)
 {
@@ -37,6 +49,12 @@ static void escape(struct controls_state *state, const char *text, size_t size, 
     while (at < size && !is_unfinished(text + at, size - at)) {
         bool is_control = false;
         size_t length = measure(text + at, size - at, &is_control);
+        uint32_t code = state->is_for_terminal ? direction_code(text + at, length) : 0;
+        if (code != 0) {
+            (void)!buffer_printf(into, "\\u%04X", code);
+            at += length;
+            continue;
+        }
         for (size_t end = at + length; at < end; at++) {
             (void)!(is_control ? buffer_printf(into, "\\x%02X", (unsigned char)text[at])
                                : buffer_append_byte(into, (uint8_t)text[at]));

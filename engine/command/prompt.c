@@ -77,7 +77,7 @@ static void take_text(lua_State *L, int index, struct buffer *into)
  * unchanged. */
 static void take_shown(lua_State *L, int index, struct buffer *into)
 {
-    struct controls_state state = {.held_size = 0};
+    struct controls_state state = {.is_for_terminal = true};
     struct slice text = {NULL, 0};
     text.data = lua_tolstring(L, index, &text.size);
     while (text.size > 0) {

@@ -23,6 +23,9 @@ def read_charts(place, browser):
     check_equal(browser.value("document.querySelector('.c2 .curve').getAttribute('d')"),
                 "M0.00 98.00L50.00 20.00", "the line of tea, in percent of the axes")
     check_equal(browser.value("document.images.length"), 0, "elements made of records")
+    check_equal(browser.value(r"""(() => { const p = document.createElement("p");
+        patch(p, h("b", {}, "a\u202eb\u061c\u05d0")); return p.textContent; })()"""),
+                "a\\u202Eb\\u061C\u05d0", "controls of direction")
 
 
 def use_keys(browser):

@@ -1,6 +1,8 @@
 """Control characters of records and names never reach a terminal, nor any message. Rows and what
 scripts print reach files and pipes unchanged."""
+import json
 import re
+import unicodedata
 
 import jobs
 from harness import check, check_equal, test, wait_until
@@ -90,3 +92,38 @@ def clients_of_a_job_show_control_characters(place):
     wait_until(lambda: b"owned" in place.run("errors", "job").out, "the failure is known")
     shown_by(place, "errors", "job")
     shown_by(place, "errors", "--json", "job")
+
+
+def turns_or_breaks(c: str) -> bool:
+    """Whether a character is one of Unicode's Bidi_Control, or a separator of lines."""
+    explicit = {"LRE", "RLE", "LRO", "RLO", "PDF", "LRI", "RLI", "FSI", "PDI"}
+    is_mark = re.fullmatch(r"(\w+-TO-\w+|ARABIC LETTER) MARK", unicodedata.name(c, ""))
+    return (unicodedata.bidirectional(c) in explicit or bool(is_mark)
+            or unicodedata.category(c) in ("Zl", "Zp"))
+
+
+@test(sample=0)
+def controls_of_direction_are_escaped_on_a_terminal_and_json_stays_valid(place):
+    text = "".join(map(chr, [*range(0x5d0, 0x700), *range(0x2000, 0x2100)])) + "\\\u202e owned"
+    place.write("in/a", text + "\n")
+    jobs.script(place, "lines:to_stdout()")
+    t = Terminal(place, "run", "--once", "job.lua").shows("owned")
+    t.ends()
+    row = re.search(r'".*owned"', t.raw.decode())[0]
+    check_equal(json.loads(row), text, "the row")
+    check_equal(re.findall(r"\\u([0-9A-F]{4})", row),
+                [f"{ord(c):04X}" for c in text if turns_or_breaks(c)], "the escapes")
+    check("\u202e" in jobs.run_once(place, "job.lua", "--fresh").exits(0).out.decode(),
+          "a file gets an escape")
+
+
+@test(sample=0)
+def messages_reports_and_the_prompt_show_controls_of_direction(place):
+    text = '"a\\226\\128\\174b"'
+    place.write("in/a", "x\n")
+    jobs.script(place, f'lines:map(function() error({text}) end):to_stdout() '
+                f'job:test("t", function() error({text}) end)', "max_error_ratio = 1")
+    for arguments in (["run", "--once", "job.lua"], ["errors", "job"], ["test", "job.lua"],
+                      ["repl", "-e", text]):
+        shown = shown_by(place, *arguments, until=r"a\u202Eb")
+        check("\u202e" not in shown, "{} shows {!r}", arguments, shown)

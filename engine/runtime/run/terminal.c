@@ -21,6 +21,7 @@ struct slice terminal_text(int fd, struct controls_state *state, struct slice by
     if (streams[fd].plain == NULL) {
         return bytes;
     }
+    state->is_for_terminal = true;
     controls_escape(state, bytes, room);
     return buffer_slice(room);
 }

@@ -5,11 +5,11 @@
 #include "base/controls.h"
 #include "testing.h"
 
-static void is_shown_as(const char *text, const char *expected)
+static void is_escaped_as(const char *text, bool is_for_terminal, const char *expected)
 {
     size_t size = strlen(text);
     for (size_t step = 1; step <= size; step++) {
-        struct controls_state state = {.held_size = 0};
+        struct controls_state state = {.is_for_terminal = is_for_terminal};
         OWNED_BUFFER shown = {.max = 1024};
         for (size_t at = 0; at < size; at += step) {
             struct slice piece = {text + at, size - at < step ? size - at : step};
@@ -18,6 +18,20 @@ static void is_shown_as(const char *text, const char *expected)
         assert_int_equal(buffer_append_byte(&shown, 0), 0);
         assert_string_equal(shown.data, expected);
     }
+}
+
+static void is_shown_as(const char *text, const char *expected)
+{
+    is_escaped_as(text, false, expected);
+    is_escaped_as(text, true, expected);
+}
+
+static void controls_of_direction_are_shown_only_on_terminals(void **state)
+{
+    (void)state;
+    const char *text = "\xd8\x9c \xe2\x80\xae\xe2\x80\xac \xe2\x80\xa8.";
+    is_escaped_as(text, true, "\\u061C \\u202E\\u202C \\u2028.");
+    is_escaped_as(text, false, text);
 }
 
 static void control_characters_are_shown(void **state)
@@ -38,6 +52,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(control_characters_are_shown),
+        cmocka_unit_test(controls_of_direction_are_shown_only_on_terminals),
         cmocka_unit_test(other_characters_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
