@@ -103,18 +103,20 @@ static bool take_field(struct date_cursor *c, char field, struct civil *found, s
 
 bool time_format_is_good(const char *format)
 {
-    bool has_year_or_hour = false;
+    bool has_year = false;
+    bool has_hour = false;
     bool has_month = false;
     bool has_day = false;
     for (const char *at = strchr(format, '%'); at != NULL; at = strchr(at + 2, '%')) {
         if (at[1] == '\0' || strchr("YymbBdeaAHIpMSfzZFT%", at[1]) == NULL) {
             return false;
         }
-        has_year_or_hour = has_year_or_hour || strchr("YyFHIT", at[1]) != NULL;
+        has_year = has_year || strchr("YyF", at[1]) != NULL;
+        has_hour = has_hour || strchr("HIT", at[1]) != NULL;
         has_month = has_month || strchr("mbBF", at[1]) != NULL;
         has_day = has_day || strchr("deF", at[1]) != NULL;
     }
-    return has_year_or_hour && has_month && has_day;
+    return has_month && (has_day ? has_year || has_hour : has_year && !has_hour);
 }
 
 enum date_order time_format_order(const char *format)
@@ -149,7 +151,7 @@ bool time_format_read(const char *format, struct slice text, struct civil *found
 {
     struct date_cursor c = {text.data, text.data + text.size};
     struct half half = {.hours = -1};
-    *found = (struct civil){.lacks_year = true};
+    *found = (struct civil){.lacks_year = true, .day = 1};
     for (; *format != '\0'; format++) {
         if (*format == ' ') {
             while (date_take(&c, " \t")) {

@@ -18,7 +18,8 @@
 #include "pipeline/data/time/civil.h"
 #include "pipeline/data/time/date_text.h"
 
-/** @return whether a format has a month, a day, a year or an hour, and no unknown directive */
+/** @return whether a format has no unknown directive, and either a month, a day, and a year or an
+ * hour; or only a year and a month, which stand for its first day */
 bool time_format_is_good(const char *format);
 
 /** Returns whether the day or the month comes first in a format. */

@@ -62,6 +62,8 @@ static void a_format_gives_a_date(void **state)
     (void)state;
     assert_true(time_format_is_good("%d/%m/%Y"));
     assert_true(time_format_is_good("%e %b %y at %H:%M"));
+    assert_true(time_format_is_good("%Y%m"));
+    assert_false(time_format_is_good("%Y-%m %H"));
     assert_false(time_format_is_good("%H:%M"));
     assert_false(time_format_is_good("%d/%m"));
     assert_false(time_format_is_good("%d/%m/%Y %Q"));
