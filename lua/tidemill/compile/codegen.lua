@@ -266,9 +266,24 @@ local function makes_keys_of_two(segment)
       and constructors.returns_list_of_two(last.node.fn)
 end
 
+local UPVALUES_MAX = 60 -- of a Lua function
+
+--- The lines before the loop. Names beyond the limit of upvalues become locals of the function.
+---@param names string[]
+---@return string[]
+local function open_function(names)
+   local all = ("local %s = ..."):format(table.concat(names, ", "))
+   if #names <= UPVALUES_MAX then return { all, "return function()" } end
+   local lines = { all, "local all_names = { ... }", "return function()" }
+   for i = UPVALUES_MAX, #names do
+      lines[#lines + 1] = ("local %s = all_names[%d]"):format(names[i], i)
+   end
+   return lines
+end
+
 --- Put the loop around what was written.
 local function assemble(w)
-   local out = { ("local %s = ..."):format(table.concat(w.names, ", ")), "return function()" }
+   local out = open_function(w.names)
    if w.before_loop then table.insert(out, w.before_loop) end
    table.insert(out, "for i = ctl.i, ctl.n - 1 do")
    table.insert(out, ("ctl.i = i ctl.op = %d"):format((w.first_op or 0) + writer.READING))
