@@ -88,6 +88,19 @@ static int sift(struct message_batch *p, struct table_schema *schema, bool is_pa
     return kept_rc != 0 ? kept_rc : rc;
 }
 
+/* The workers have checked the rows of a declared schema. They are read only for their columns. */
+static void look_for_columns(struct table_schema *schema, bool is_partitioned, struct slice rows)
+{
+    struct lines lines = {.piece = rows};
+    struct error why;
+    for (struct slice row; lines_next(&lines, &row) == 1;) {
+        if (is_partitioned) {
+            (void)spool_take_folder(&row);
+        }
+        (void)table_schema_take(schema, row, &why);
+    }
+}
+
 static void settle(struct table_schema *schema, const char *label)
 {
     OWNED_BUFFER warnings = {.max = LIMIT_RECORD_BYTES_MAX};
@@ -107,8 +120,11 @@ static int learn(struct message_batch *p, struct spool_form *form, struct manife
     int rc = open_schema(form->schema, buffer_slice(columns), &schema, e);
     if (rc == 0 && !table_schema_is_declared(schema)) {
         rc = sift(p, schema, form->is_partitioned, m, e);
+    } else if (rc == 0 && !p->remote->unfilled.is_over) {
+        look_for_columns(schema, form->is_partitioned, m->rows);
     }
     if (rc == 0) {
+        unfilled_columns_of_schema(&p->remote->unfilled, p->remote->base.graph->label, schema);
         settle(schema, p->remote->base.graph->label);
         buffer_clear(columns);
         if (table_schema_write(schema, columns) != 0) {

@@ -26,6 +26,7 @@
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote_notes.h"
 #include "pipeline/output/row_counts.h"
+#include "pipeline/output/unfilled_columns.h"
 
 struct remote;
 
@@ -111,7 +112,8 @@ struct remote {
     _Atomic uint64_t open_rows; /**< committed, but in no manifest yet */
     struct remote_notes stored;
     struct remote_notes in_batch;
-    struct row_counts counts; /**< the kind updates these counts */
+    struct row_counts counts;         /**< the kind updates these counts */
+    struct unfilled_columns unfilled; /**< for the thread that sends rows into columns */
 };
 
 /* --- for the tables of a kind: output_ops.open, close, prepare, is_idle; manifest_ops.publish.

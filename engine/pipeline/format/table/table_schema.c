@@ -20,7 +20,7 @@ struct table_schema {
     struct table_layout layout;
     struct table_row *row;
     uint32_t settled_count; /* columns at the end of the last batch */
-    bool has_rows;
+    uint64_t row_count;
     bool has_files; /* an earlier batch had rows */
     bool has_new_notes;
     struct history history[LIMIT_COLUMNS_MAX];
@@ -40,7 +40,7 @@ static const uint8_t fitting[TABLE_TYPE_COUNT] = {
 static void mark_settled(struct table_schema *s)
 {
     s->settled_count = s->layout.count;
-    s->has_files |= s->has_rows;
+    s->has_files |= s->row_count > 0;
     for (uint32_t i = 0; i < s->layout.count; i++) {
         const struct table_column *c = &s->layout.columns[i];
         s->history[i].settled = c->type;
@@ -80,6 +80,17 @@ int table_schema_write(const struct table_schema *s, struct buffer *into)
 const struct table_layout *table_schema_layout(const struct table_schema *s)
 {
     return &s->layout;
+}
+
+uint64_t table_schema_row_count(const struct table_schema *s)
+{
+    return s->row_count;
+}
+
+bool table_schema_is_filled(const struct table_schema *s, uint32_t column)
+{
+    const struct table_column *c = &s->layout.columns[column];
+    return s->row->slots[column].row != 0 || (!c->is_typed && c->type != TABLE_OPEN);
 }
 
 bool table_schema_is_declared(const struct table_schema *s)
@@ -271,7 +282,7 @@ int table_schema_take(struct table_schema *s, struct slice row, struct error *wh
     for (uint32_t i = 0; i < s->row->count; i++) {
         learn_value(s, s->row->filled[i]);
     }
-    s->has_rows = true;
+    s->row_count++;
     return 0;
 }
 

@@ -54,4 +54,11 @@ void table_schema_tell(struct table_schema *s, struct buffer *warnings);
  * check each row. */
 bool table_schema_is_declared(const struct table_schema *s);
 
+/** How many rows it has taken since it was read. */
+uint64_t table_schema_row_count(const struct table_schema *s);
+
+/** Whether one of these rows had a column's field, even as null; or the column has a type that it
+ * has learned from earlier rows. */
+bool table_schema_is_filled(const struct table_schema *s, uint32_t column);
+
 const struct table_layout *table_schema_layout(const struct table_schema *s);

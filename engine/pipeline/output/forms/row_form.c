@@ -5,6 +5,7 @@
 #include "pipeline/data/lines.h"
 #include "pipeline/format/table/table_schema.h"
 #include "pipeline/output/forms/spool.h"
+#include "pipeline/output/unfilled_columns.h"
 #include "pipeline/state/keys.h"
 
 struct row_form {
@@ -20,6 +21,7 @@ struct row_form {
     struct rows_gap *gaps;
     uint32_t gap_count;
     uint32_t gap_capacity;
+    struct unfilled_columns unfilled;
 };
 
 static bool keeps_columns(const struct row_form *f)
@@ -131,6 +133,27 @@ static int take_rows(struct row_form *f, struct table_schema *schema, struct row
     return rc;
 }
 
+/* The workers have checked the rows of a declared schema. Reads them until all columns are seen. */
+static int look_for_columns(struct row_form *f, struct table_schema *schema,
+                            struct rows_reader *rows, struct error *e)
+{
+    struct lines lines = {.held = {.max = SPOOL_LINE_BYTES_MAX}};
+    struct slice row;
+    struct error why;
+    int rc = 0;
+    while (!unfilled_columns_are_none(&f->unfilled, schema) &&
+           (rc = rows_reader_bytes(rows, &lines.piece, e)) == 1) {
+        while (lines_next(&lines, &row) == 1) {
+            if (f->is_partitioned) {
+                (void)spool_take_folder(&row);
+            }
+            (void)table_schema_take(schema, row, &why);
+        }
+    }
+    buffer_deinit(&lines.held);
+    return rc == 1 ? 0 : rc;
+}
+
 static int learn(struct row_form *f, struct rows_reader *rows, struct misfit_sink *sink,
                  struct error *e)
 {
@@ -141,6 +164,11 @@ static int learn(struct row_form *f, struct rows_reader *rows, struct misfit_sin
     }
     if (!table_schema_is_declared(schema) || sink->is_retry) {
         rc = take_rows(f, schema, rows, sink, e);
+    } else if (!f->unfilled.is_over) {
+        rc = look_for_columns(f, schema, rows, e);
+    }
+    if (rc == 0) {
+        unfilled_columns_of_schema(&f->unfilled, f->output->label, schema);
     }
     table_schema_settle(schema, &f->warnings);
     if (rc == 0 && table_schema_write(schema, &f->next_schema) != 0) {

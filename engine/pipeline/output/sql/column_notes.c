@@ -1,6 +1,7 @@
 #include "pipeline/output/sql/column_notes.h"
 
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/text.h"
 
 static const struct {
@@ -40,4 +41,20 @@ void column_notes_report(const struct columns *c, const char *label)
                           notes[i].text);
         }
     }
+}
+
+void column_notes_unfilled(const struct columns *c, struct unfilled_columns *u, const char *label)
+{
+    if (u->is_over) {
+        return;
+    }
+    OWNED struct slice *names = memory_zero(c->declared_count + 1, sizeof *names);
+    for (const struct column *column = c->items; column < c->items + c->count; column++) {
+        if (column->is_declared && (column->traits & (TRAIT_GENERATED | TRAIT_IDENTITY)) == 0) {
+            names[column->place] = column->name;
+            u->is_filled[column->place] = u->is_filled[column->place] || column->is_filled;
+        }
+    }
+    u->keeps_missing = c->keeps_missing;
+    unfilled_columns_end_batch(u, label, names, c->declared_count);
 }

@@ -5,6 +5,10 @@
 #pragma once
 
 #include "pipeline/output/sql/columns.h"
+#include "pipeline/output/unfilled_columns.h"
 
 /** @param label  of the output */
 void column_notes_report(const struct columns *c, const char *label);
+
+/** End a transaction, whose rows were added to u->row_count. */
+void column_notes_unfilled(const struct columns *c, struct unfilled_columns *u, const char *label);

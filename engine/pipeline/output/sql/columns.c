@@ -242,6 +242,7 @@ static int declare_column(struct columns *c, char *line, struct error *e)
     if (column == NULL) {
         return error_set(e, MILL_EINVAL, "columns: the table cannot have a column \"%s\"", line);
     }
+    column->place = column->is_declared ? column->place : c->declared_count++;
     column->is_declared = true;
     column->is_json = column->is_json || type == COLUMN_JSON;
     mark_written(column);

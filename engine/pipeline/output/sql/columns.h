@@ -79,6 +79,8 @@ struct column {
     bool is_declared; /**< the script lists the column */
     bool is_json;     /**< the table or the script gives it the type JSON */
     bool is_written;  /**< the output has had a value for the column, in any epoch so far */
+    bool is_filled;   /**< a row of this transaction has had its field, even as null */
+    uint32_t place;   /**< of a declared column, in the script's list */
 };
 
 struct columns {
@@ -87,6 +89,7 @@ struct columns {
     uint32_t count;
     struct column *keys[LIMIT_KEY_COLUMNS_MAX];
     uint32_t key_count;
+    uint32_t declared_count;
     const char *const *reserved; /**< names that no new column may have, up to a NULL; or NULL */
     bool has_table;              /**< the database has the table */
     bool is_closed;              /**< the script lists the columns */

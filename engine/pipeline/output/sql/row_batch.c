@@ -137,6 +137,7 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
     if (s->wants_only_key && !column->is_key) {
         return;
     }
+    column->is_filled = true;
     if (cell->kind != MILL_EMPTY) {
         note_second_value(s, column, value);
         return;

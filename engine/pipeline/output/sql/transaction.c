@@ -248,9 +248,18 @@ static void report_losses(const struct transaction *t)
     }
 }
 
+/* A row that deletes has only its key, so it tells nothing about the other columns. */
+static void count_filling_rows(struct unfilled_columns *u, const struct row_batch *b)
+{
+    for (uint32_t i = 0; !u->is_over && i < b->count; i++) {
+        u->row_count += !b->rows[i].deletes && b->rows[i].refusal == NULL;
+    }
+}
+
 static int write_row_batch(struct transaction *t, struct error *e)
 {
     struct sql_output *o = t->output;
+    count_filling_rows(&o->database.remote.unfilled, &t->row_batch);
     row_batch_finish(&t->row_batch);
     report_losses(t);
     bool has_rows = t->row_batch.misfits < t->row_batch.count;
@@ -337,6 +346,10 @@ static int write_epochs(struct transaction *t, const struct publication *p, stru
     }
     rc = rc == 0 && t->stuck_epoch != 0 ? try_later_epochs(t, p, e) : rc;
     row_batch_deinit(&t->row_batch);
+    if (rc == 0) {
+        struct remote *r = &t->output->database.remote;
+        column_notes_unfilled(&t->columns, &r->unfilled, r->base.graph->label);
+    }
     return rc;
 }
 
