@@ -12,16 +12,17 @@ local M = {}
 local RECORDS_MAX = 1024 -- without the field, until a job that goes on warns
 local SEARCHED_ALL = 32 -- later records are searched ever more rarely: LuaJIT cannot compile it
 
+--- Reads no field: a source of CSV, or a side table, would warn that the script reads it.
 --- @return string? the name itself, if the record has it with a null; else the most similar name
 local function search(record, name)
-   local names = {}
+   local names, shorter = {}, nil
    for i, other in ipairs(records.fields(record)) do
       if other == name then return name end
       names[i] = tostring(other)
+      -- The names of flags are often too short to be similar to anything.
+      if other == name:sub(1, -2) then shorter = other end
    end
-   -- The names of flags are often too short to be similar to anything.
-   local shorter = name:sub(1, -2)
-   return similar.find(name, names) or type(record[shorter]) ~= "nil" and shorter or nil
+   return similar.find(name, names) or shorter
 end
 
 --- Makes {is_open=, look=}: while is_open, the loop calls look with each record.
