@@ -94,6 +94,11 @@ void doubts_suspect(const char *topic, const char *text, bool is_due)
     }
 }
 
+void mill_doubt(const char *topic, const char *text)
+{
+    doubts_suspect(topic, text, true);
+}
+
 void doubts_dismiss(const char *topic)
 {
     LOCKED(&suspicions.lock);

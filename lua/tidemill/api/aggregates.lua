@@ -1,6 +1,7 @@
 --- Objects that scripts pass in place of a function: mill.sum, min, max, count and avg to reduce
 --- values; these and others for summarize; mill.words and mill.split for flat_map.
 local field_names = require "tidemill.api.field_names"
+local ignored_arguments = require "tidemill.api.ignored_arguments"
 local options = require "tidemill.api.options"
 
 local M = {}
@@ -24,8 +25,11 @@ function M.make(name, by, asked)
 end
 
 --- mill.max("price"), mill.max(f) or mill.max().
-Aggregate.__call = function(self, by)
-   return M.make(self.name, by, self.asked)
+Aggregate.__call = function(self, by, ...)
+   local made, ignored = M.make(self.name, by, self.asked), ignored_arguments.first(...)
+   made.ignored = ignored and ignored_arguments.text(tostring(self), ignored,
+      "it takes one field, or one function")
+   return made
 end
 
 local Splitter = {}
@@ -97,6 +101,7 @@ function M.check_row(name, given)
       aggregates[#aggregates + 1] = {
          name = field, kind = aggregate.name, fn = aggregate.by, field = aggregate.field,
          asked = asked, stored_name = asked and asked.tag and field .. "\0" .. asked.tag or field,
+         ignored = aggregate.ignored,
       }
    end
    if #aggregates > AGGREGATES_MAX then

@@ -35,7 +35,7 @@ function M.new(name, given, overrides)
    for key, value in pairs(given or {}) do merged[key] = value end
    for key, value in pairs(overrides or {}) do merged[key] = value end
    local job = setmetatable({
-      name = name, nodes = {}, tests = {}, handlers = {}, notes = {}, doubts = {},
+      name = name, nodes = {}, tests = {}, handlers = {}, notes = {}, doubts = {}, ignored = {},
    }, Job)
    job.options = read_only(options.check("--option", JOB_OPTIONS, merged))
    job.cluster = job.options.cluster and cluster.settings(name, job.options.cluster)

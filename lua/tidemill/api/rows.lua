@@ -15,7 +15,10 @@
 ---     spill_folder where rows are sorted that do not fit into memory
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
+local conditions = require "tidemill.api.conditions"
+local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
+local ignored_arguments = require "tidemill.api.ignored_arguments"
 local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
@@ -199,7 +202,8 @@ end
 
 --- The rows for which f returns true, unchanged.
 function Rows:filter(f)
-   f = field_names.check_condition("rows:filter", f, self.keyed)
+   f = conditions.checked(field_names.check_condition("rows:filter", f, self.keyed), self.keyed,
+      options.where() .. "rows:filter")
    return derive(self, self.keyed, function()
       local next_row = self.open()
       return function()
@@ -393,6 +397,8 @@ function Rows:join(other)
       end
    end)
 end
+
+ignored_arguments.watch(Rows, "Rows", function(_, text) doubts.say(options.where(), text) end)
 
 local METHODS = {}
 for name in pairs(Rows) do

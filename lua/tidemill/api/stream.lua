@@ -1,6 +1,7 @@
 --- Streams, as scripts use them. Each method adds a node to the job's graph and returns the stream
 --- after it. Nothing is computed here.
 local counterparts = require "tidemill.api.counterparts"
+local ignored_arguments = require "tidemill.api.ignored_arguments"
 local inputs = require "tidemill.api.inputs"
 local needless = require "tidemill.api.needless"
 local operators = require "tidemill.api.operators"
@@ -64,6 +65,8 @@ function Stream:named(name, given)
    own.was = options.check("named", NAMED_OPTIONS, given).was
    return self
 end
+
+ignored_arguments.watch(Stream, "Stream", ignored_arguments.note)
 
 --- An unknown name raises an error that names it. For a misspelt operator, Lua would only say
 --- "attempt to call a nil value".

@@ -6,6 +6,7 @@
 --- If that is impossible for a record, for example because a copied field has a list, the usual way
 --- applies: the script's own function makes a table.
 local abi = require "tidemill.abi"
+local conditions = require "tidemill.api.conditions"
 local constructors = require "tidemill.compile.constructors"
 local encoded = require "tidemill.values.encoded"
 local records = require "tidemill.values.records"
@@ -269,6 +270,9 @@ local function write_filter(w, node)
    end
    w:add("%s = %s({%s})", is_wanted, f, table.concat(entries, ", "))
    if object.table then w:add("end") end
+   w:add(conditions.code(w:constant("check_condition", conditions.check), node.fn, is_wanted,
+      ("%s or {%s}"):format(object.table or "nil", table.concat(entries, ", ")),
+      conditions.place(node)))
    w:add("if not %s then cnt[%d].filtered = cnt[%d].filtered + 1 %s end", is_wanted, node.id,
       node.id, w:next_element())
 end

@@ -162,9 +162,22 @@ local function check_folder(output, list)
    end
 end
 
+-- --- arguments ---
+
+--- What api/ignored_arguments.lua has found.
+---@param job table
+---@param list string[]
+local function add_ignored(job, list)
+   for _, text in ipairs(job.ignored) do list[#list + 1] = text end
+   for _, node in ipairs(job.nodes) do
+      for _, part in ipairs(node.parts or {}) do list[#list + 1] = part.ignored end
+   end
+end
+
 --- @return table list of texts
 function M.warnings(plan, spec)
    local list, files = {}, {}
+   add_ignored(plan.job, list)
    check_times(plan, list)
    for _, source in ipairs(plan.sources) do
       check_name_pattern(source.node, list)

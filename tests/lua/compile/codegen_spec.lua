@@ -19,12 +19,14 @@ end
 describe("a chain", function()
    it("is one loop that calls one function after the other", function()
       assert.equal("local ctl, cnt, C, type, inp, value_of, f3, bad_map, is_null, f4, "
-         .. "out1 = ... return function() local cells = inp.cells "
+         .. "check_condition, out1 = ... return function() local cells = inp.cells "
          .. "for i = ctl.i, ctl.n - 1 do ctl.i = i ctl.op = 131072 "
          .. "local c = cells[i] local r = c.num if c.kind ~= 1 then r = value_of(c) end "
          .. "ctl.op = 3 local r1, x2 = f3(r) if r1 == nil or x2 ~= nil then bad_map(r1, x2) end "
          .. "if type(r1) == 'table' and is_null(r1) then r1 = nil end "
-         .. "ctl.op = 4 if not f4(r1) then cnt[4].filtered = cnt[4].filtered + 1 goto next0 end "
+         .. "ctl.op = 4 local is3 = f4(r1) if is3 and type(is3) ~= 'boolean' then "
+         .. "check_condition(is3, r1, \"filter at job.lua:1\", nil) end "
+         .. "if not is3 then cnt[4].filtered = cnt[4].filtered + 1 goto next0 end "
          .. "cnt[5].elements = cnt[5].elements + 1 ctl.op = 5 out1(r1) "
          .. "::next0:: end end",
          text_of "values:map(print):filter(print):print()")

@@ -84,9 +84,10 @@ end)
 
 it("the code is that of the loop, indented", function()
    local _, out = run("values:filter(function(r) return r end):to_stdout()")
+   out = out:gsub('"filter at [^"]*"', "PLACE")
    assert.equal([[
 
-   local ctl, cnt, C, type, inp, value_of, f3, out1 = ...
+   local ctl, cnt, C, type, inp, value_of, f3, check_condition, out1 = ...
    return function()
       local cells = inp.cells
       for i = ctl.i, ctl.n - 1 do
@@ -94,7 +95,9 @@ it("the code is that of the loop, indented", function()
          local c = cells[i]
          local r = c.num if c.kind ~= 1 then r = value_of(c) end
          ctl.op = 3
-         if not f3(r) then cnt[3].filtered = cnt[3].filtered + 1 goto next0 end
+         local is1 = f3(r)
+         if is1 and type(is1) ~= 'boolean' then check_condition(is1, r, PLACE, nil) end
+         if not is1 then cnt[3].filtered = cnt[3].filtered + 1 goto next0 end
          cnt[4].elements = cnt[4].elements + 1
          ctl.op = 4
          out1(r)

@@ -13,12 +13,12 @@ end)
 
 it("a function that takes no key gets none", function()
    local text = half.loop(TIMED .. ":alert{when = function(v) return v end}:print()", 2)
-   assert.is_true(has(text, "(v, nil) then g.left = 3") and not has(text, "key_of"), text)
+   assert.is_true(has(text, "is1 = f5(v, nil)") and not has(text, "key_of"), text)
 end)
 
 it("each function gets the window if it takes it", function()
    local text = half.loop(TIMED .. ":tumbling('1m'):count():alert{when = function(v) end, "
       .. "clear = function(v, k, w) end}:print()", 3)
-   assert.is_true(has(text, "(v, k) then g.left = 3"), text)
-   assert.is_true(has(text, "(v, k, window5(k, g.start_ms, g.end_ms, nil)) then"), text)
+   assert.is_true(has(text, "is1 = f6(v, k)"), text)
+   assert.is_true(has(text, "(v, k, window5(k, g.start_ms, g.end_ms, nil))"), text)
 end)

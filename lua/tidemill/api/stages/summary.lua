@@ -8,9 +8,11 @@
 --- counts in no aggregate.
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
+local conditions = require "tidemill.api.conditions"
 local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
+local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local values = require "tidemill.values.values"
@@ -118,6 +120,10 @@ local NEED_NUMBERS = {
 ---@return string
 function M.take(node, aggregate, i, f)
    local code = ("local x%d = %s"):format(i, aggregate.fn and f .. "(v, k)" or "v")
+   if aggregate.kind == "count" and aggregate.fn then
+      return code .. " " .. conditions.code("check_condition", aggregate.fn, "x" .. i, "v",
+         conditions.place(node, not node.is_single and aggregate.name or nil))
+   end
    if not (aggregate.fn and aggregate.name and NEED_NUMBERS[aggregate.kind]) or node.is_single then
       return code
    end
@@ -206,6 +212,7 @@ local function make_tools(linker, node)
       C = C, S = summaries, T = linker:table(stage).pointer, BOXED = abi.BOXED, type = type,
       to_number = results.to_number, to_cell = numbers.to_cell, add_to = numbers.add_to,
       unread = arithmetic.unread, say_unread = results.say_unread,
+      check_condition = conditions.check,
       to_measure = results.to_measure, place = place, bounds = make_bounds(node.parts),
       encode = function(v, aggregate)
          write_key(keys[aggregate], v)
@@ -298,6 +305,23 @@ local function make_asked(aggregate)
       ffi.new("double[?]", #list + 1))
 end
 
+--- Mark a row of aggregates without any result, since an empty table would be written as a list.
+---@param row table
+function M.keep_object(row)
+   if next(row) == nil then setmetatable(row, marks.OBJECT) end
+end
+
+--- The code that calls M.keep_object, as `keep_object`. A row that has its first result is not
+--- searched, so LuaJIT need not allocate it.
+---@param node table
+---@param row string code
+---@return string
+function M.keep_object_code(node, row)
+   if node.is_single then return "" end
+   return ("if %s[%s] == nil then keep_object(%s) end"):format(row, M.quoted(node.parts[1].name),
+      row)
+end
+
 --- Make the function that gives the row of a cell. Changing rows have a cell for each aggregate.
 local function make_result(_, node)
    local row, asked = {}, {}
@@ -310,14 +334,17 @@ local function make_result(_, node)
    local read = node.reads_changes and "local r = cell"
       or "C.mill_summary_read(cell.ptr, cell.len, r)"
    local text = ([[
-      local C, r, value_of, number_of, asked = ...
+      local C, r, value_of, number_of, asked, keep_object = ...
       return function(cell)
          %s
-         return %s
-      end]]):format(read, node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}")
+         local row = %s
+         %s
+         return row
+      end]]):format(read, node.is_single and row[1] or "{" .. table.concat(row, ", ") .. "}",
+      M.keep_object_code(node, "row"))
    local cells = ffi.new("struct mill_cell[?]", #node.parts)
    local make = assert(loadstring(text, "=summarize"))
-   return { row = make(C, cells, value_of, numbers.of_cell, asked) }
+   return { row = make(C, cells, value_of, numbers.of_cell, asked, M.keep_object) }
 end
 
 --- Write the code that makes the row v of group g.

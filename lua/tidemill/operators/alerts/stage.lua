@@ -2,6 +2,7 @@
 --- (engine/operators/alerts). One loop calls `when` and `clear` for values and hands the verdicts
 --- to C; the other loop begins with the rows that C makes.
 local abi = require "tidemill.abi"
+local conditions = require "tidemill.api.conditions"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
@@ -257,12 +258,17 @@ local function write_verdict(w, node)
    w:enter(node)
    unseen_fields.write(w, node, node.fn, "v", "when", "so `when` is false")
    unseen_fields.write(w, node, clear, "v", "clear", "so `clear` is false")
-   w:add("if %s(%s) then g.left = %d", w:function_of(node), w:value_arguments(node.fn), BAD)
-   if clear then
-      w:add("elseif not %s(%s) then g.left = %d", w:constant("clear" .. node.id, clear),
-         w:value_arguments(clear), BETWEEN)
+   local function ask(f, name, role)
+      return conditions.write(w, node, f, ("%s(%s)"):format(name, w:value_arguments(f)),
+         { record = "v", role = role, is_state = true })
    end
-   w:add("else g.left = %d end", GOOD)
+   w:add("if %s then g.left = %d else", ask(node.fn, w:function_of(node), "when"), BAD)
+   if clear then
+      w:add("g.left = %s and %d or %d end",
+         ask(clear, w:constant("clear" .. node.id, clear), "clear"), GOOD, BETWEEN)
+   else
+      w:add("g.left = %d end", GOOD)
+   end
 end
 
 local function make_row(key, code, since, time, value)

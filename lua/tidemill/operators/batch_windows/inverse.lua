@@ -2,6 +2,7 @@
 --- window is made from its value in the window before. Workers fold the records of a batch as for
 --- reduce_by_key.
 local abi = require "tidemill.abi"
+local conditions = require "tidemill.api.conditions"
 local groups = require "tidemill.api.stages.groups"
 local numbers = require "tidemill.values.numbers"
 local tables = require "tidemill.operators.aggregates.tables"
@@ -20,6 +21,7 @@ end
 --- Make the function that gives a key's new value, or nil if the key has none any more.
 local function make(linker, node)
    local rt, f, inverse, filter = linker.runtime, node.fn or add, node.inverse, node.filter
+   filter = filter and conditions.checked(filter, true, conditions.place(node, "filter"))
    local state_of, set_state = rt.state_of, rt.set_state
    local value_of = node.combine == "sum" and sum_of or rt.value_of
 

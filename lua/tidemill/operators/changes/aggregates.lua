@@ -136,8 +136,11 @@ end
 function M.gather(w, node, stage)
    local needs_time = node.keeps_time or not node.window.is_endless or parts.use_time(node)
    find_windows(w, node, stage)
-   for i, part in ipairs(not node.is_single and node.parts or {}) do
-      unseen_fields.write(w, node, part.fn, w.value, "part" .. i, "so none counts in its aggregate")
+   for i, part in ipairs(node.parts or {}) do
+      if part.field then -- else a row without it is a dead letter
+         unseen_fields.write(w, node, part.fn, w.value, "part" .. i,
+            "so none counts in its aggregate")
+      end
    end
    w:add("if %s(%s, %s, %s, p, e, n, %s) then cnt[%d].lacking = cnt[%d].lacking + 1 end",
       w:made("add" .. node.id, node, parts.make, "add"), w.key, w.value, needs_time and w.time or 0,

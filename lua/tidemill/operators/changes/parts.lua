@@ -3,6 +3,7 @@
 local abi = require "tidemill.abi"
 local accumulators = require "tidemill.api.stages.accumulators"
 local arithmetic = require "tidemill.values.arithmetic"
+local conditions = require "tidemill.api.conditions"
 local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local rows = require "tidemill.operators.changes.rows"
@@ -236,6 +237,7 @@ local function make_tools(linker, node)
    tools.type, tools.to_score, tools.f = type, accumulators.to_score, {}
    tools.to_number, tools.to_measure = results.to_number, results.to_measure
    tools.unread, tools.say_unread = arithmetic.unread, results.say_unread
+   tools.check_condition = conditions.check
    for i, part in ipairs(M.of(node)) do tools.f[i] = part.fn end
    return tools
 end

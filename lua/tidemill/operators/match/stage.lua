@@ -2,6 +2,7 @@
 --- loop which steps to try on a record (engine/operators/match/matcher.h). The loop calls the
 --- functions of these steps, and makes tables of the rows.
 local abi = require "tidemill.abi"
+local conditions = require "tidemill.api.conditions"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local marshal = require "tidemill.values.marshal"
@@ -144,13 +145,17 @@ local function ask(w, node, i)
    unseen_fields.write(w, node, step.f, "r", "step" .. i,
       ("so no record fits the step %q (a text there names a field that is true, not a value)")
          :format(step.name))
+   local function fits(arguments)
+      return conditions.write(w, node, step.f, ("%s(%s)"):format(f, arguments),
+         { record = "r", role = "step " .. step.name })
+   end
    if pattern_steps.ignores_match(step) then
-      w:add("if band(wanted, %d) ~= 0 and %s(r) then fits, is_taken = fits + %d, true end", bit, f,
-         bit)
+      w:add("if band(wanted, %d) ~= 0 then", bit)
+      w:add("if %s then fits, is_taken = fits + %d, true end end", fits("r"), bit)
    else
       w:add("if band(wanted, %d) ~= 0 then while C.mill_match_next(call.match, %d) do", bit, i - 1)
-      w:add("if %s(r, %s) then C.mill_match_fit(call.match) is_taken = true end", f,
-         w:made("m" .. node.id .. "_match", node, make_m, "m"))
+      w:add("if %s then C.mill_match_fit(call.match) is_taken = true end",
+         fits("r, " .. w:made("m" .. node.id .. "_match", node, make_m, "m")))
       w:add("end end")
    end
 end

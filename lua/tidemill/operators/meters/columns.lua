@@ -9,6 +9,7 @@ local aggregates = require "tidemill.operators.meters.aggregates"
 local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"
 local readings = require "tidemill.operators.meters.readings"
+local summary = require "tidemill.api.stages.summary"
 local units = require "tidemill.api.units"
 local windows = require "tidemill.operators.windows.windows"
 
@@ -95,6 +96,8 @@ local function write_result(w, node)
       w:add("%s = %s and %s and %s %s = nil", amount, amount, known, result, known)
    end
    w:add(node.is_single and "v = v.value" or ("v[%q], v[%q] = nil, nil"):format(COMPLETE, RECORDS))
+   w:constant("keep_object", summary.keep_object)
+   w:add(summary.keep_object_code(node, "v"))
 end
 
 local HEAD = { calls = true, write = write_result }

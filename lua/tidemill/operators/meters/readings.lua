@@ -7,6 +7,7 @@
 ---     piece    {what, amount, known}: a piece. The loop gives this table in place of a record
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
+local conditions = require "tidemill.api.conditions"
 local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"
 local results = require "tidemill.api.results"
@@ -45,13 +46,13 @@ local function to_reading(x, low, high)
    return x
 end
 
-local SAYS_FALSE = { ["false"] = true, ["0"] = true, off = true, no = true }
+local SAYS_FALSE = conditions.SAYS_FALSE
 
 --- Refuse a text that says false, since each text is true.
 ---@param text string
 ---@param field string?
 local function check_state(text, field)
-   if #text <= #"false" and SAYS_FALSE[text:lower()] then
+   if SAYS_FALSE[text] then
       error(('the text %q would count as true. Give the source types = { %s = "boolean" }, or '
          .. "time_in a function that compares the text"):format(text, field or "NAME"), 0)
    end
@@ -131,7 +132,7 @@ local function read_code(node, series, i)
       FIELD = series.field and summary.quoted(series.field) or "nil",
    }
    local part = { name = series.name, fn = series.fn, field = series.field,
-      kind = series.reads ~= "condition" and "sum" or "count" }
+      kind = series.reads ~= "condition" and "sum" or series.kind }
    return summary.take(node, part, i, ("f[%d]"):format(i)) .. " "
       .. check_code(series):gsub("%f[%w]%u+%f[%W]", names)
 end

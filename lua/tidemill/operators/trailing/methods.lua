@@ -2,6 +2,7 @@
 --- (key, {record =, result =}). ewma() is such an aggregate with a window of its own.
 local aggregates = require "tidemill.api.aggregates"
 local field_names = require "tidemill.api.field_names"
+local ignored_arguments = require "tidemill.api.ignored_arguments"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local reading = require "tidemill.operators.trailing.reading"
@@ -107,6 +108,8 @@ end
 function Trailing:summarize(given)
    return add_stage(self, "over_summarize", aggregates.check_row("summarize", given))
 end
+
+ignored_arguments.watch(Trailing, "Trailing", ignored_arguments.note)
 
 setmetatable(Trailing, {
    __index = function(_, name)

@@ -4,6 +4,7 @@
 --- All functions of the script run first, so a record whose function fails counts in no aggregate.
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
+local conditions = require "tidemill.api.conditions"
 local results = require "tidemill.api.results"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
@@ -72,7 +73,7 @@ function M.is_needed(node)
 end
 
 local TEXT = [[
-local C, list, key, arena, fns, writers, unread, say_unread = ...
+local C, list, key, arena, fns, writers, unread, say_unread, check_condition = ...
 %s
 return function(g, v, k)
    local lacks = false
@@ -116,7 +117,7 @@ function M.make(linker, node)
    local list = ffi.gc(C.mill_buffer_create(LIST_MAX), C.mill_buffer_destroy)
    return {
       read = assert(loadstring(text, "=summarize"))(C, list, linker.key, linker.arena, fns,
-         writers, arithmetic.unread, results.say_unread),
+         writers, arithmetic.unread, results.say_unread, conditions.check),
    }
 end
 

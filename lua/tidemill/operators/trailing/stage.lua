@@ -2,8 +2,8 @@
 --- loop reads what the aggregates take of them, C moves the windows (engine/operators/trailing),
 --- and the other loop begins with each record and its results.
 local groups = require "tidemill.api.stages.groups"
-local marks = require "tidemill.values.marks"
 local reading = require "tidemill.operators.trailing.reading"
+local summary = require "tidemill.api.stages.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
 local unseen_fields = require "tidemill.api.unseen_fields"
@@ -32,11 +32,6 @@ local function checked_total(result)
    return result
 end
 
----@param row table
-local function keep_object(row)
-   if next(row) == nil then setmetatable(row, marks.OBJECT) end
-end
-
 --- A group's cells are the record, and the result of each aggregate.
 ---@param w table
 ---@param node table
@@ -53,9 +48,8 @@ local function write_row(w, node)
    end
    w:add("v = {record = v, result = %s}",
       node.is_single and fields[1] or "{" .. table.concat(fields, ", ") .. "}")
-   if not node.is_single then -- an empty table would be written as a list
-      w:add("%s(v.result)", w:constant("keep_object", keep_object))
-   end
+   w:constant("keep_object", summary.keep_object)
+   w:add(summary.keep_object_code(node, "v.result"))
    w:add("local tm = g.start_ms")
    w.time = "tm"
 end

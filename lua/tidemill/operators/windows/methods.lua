@@ -6,6 +6,7 @@ local changing = require "tidemill.operators.changes.aggregates"
 local declared = require "tidemill.operators.windows"
 local field_names = require "tidemill.api.field_names"
 local fill = require "tidemill.operators.windows.fill"
+local ignored_arguments = require "tidemill.api.ignored_arguments"
 local inference = require "tidemill.operators.changes.inference"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
@@ -167,6 +168,10 @@ function Windows:reduce(f, given)
          local name = f.name:gsub("^exact_", "")
          fail("reduce", "write :%s(...) in place of :reduce(mill.%s(...))", name, name)
       end
+      if f.by then
+         ignored_arguments.note(self, ignored_arguments.text("reduce", f.field or f.by,
+            ("write :summarize { NAME = mill.%s(...) }"):format(f.name)))
+      end
       return self[f.name](self)
    end
    return aggregate_of_form(self, "reduce",
@@ -289,6 +294,8 @@ function Windows:aggregate(functions, given)
    return aggregate_of_form(self, "aggregate", { combine = "lua", gathers = true, acc = checked },
       given)
 end
+
+ignored_arguments.watch(Windows, "Windows", ignored_arguments.note)
 
 setmetatable(Windows, {
    __index = function(_, name)
