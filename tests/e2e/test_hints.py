@@ -2,6 +2,7 @@
 import json
 import re
 import signal
+from datetime import datetime, timezone
 
 import jobs
 from harness import RELEASE, check, check_equal, test
@@ -90,3 +91,115 @@ events:lookup("k", { file = "none.db", query = "SELECT ?" }):to_files("out") ret
     check("keeps its state" in text and text.endswith("The previous script keeps running\n"),
           "{}", text)
     running.signal(signal.SIGTERM).wait().exits(0)
+
+
+def warnings(text: str, pattern: str) -> list:
+    return sorted(re.findall(r"warning: .*?job.lua:(\d+)\b.*?" + pattern, text))
+
+
+@test(sample=0)
+def the_search_for_a_similar_field_is_no_read_of_the_script(place):
+    place.write("meters/a.csv", "meter,since\nm,1\n")
+    write(place, 'job:file_stream("meters", { format = "csv" }):filter("kwh"):to_stdout()')
+    place.run("run", "--once", "job.lua").exits(0).says('no column "kwh"').says_not('"kw"')
+
+
+@test(sample=0)
+def ignored_arguments_are_named_and_change_no_row(place):
+    write(place, """keyed:tumbling("1m"):count("amuont"):values():to_stdout()
+keyed:tumbling("1m"):reduce(mill.count("a")):to_files("a")
+events:key_by("k", "b"):count_by_key("c"):to_files("b")
+keyed:over("1m"):sum("t", "d"):to_files("c")
+keyed:summarize_by_key { n = mill.sum("t", "e") }:to_files("d")
+events:for_each_batch(function(rows) rows:count("f") end)
+keyed:map_values("t"):reduce_by_key(mill.sum, 4):union(keyed, keyed):to_files("e")""")
+    end = place.run("run", "--once", "job.lua").exits(0)
+    check_equal(warnings(end.err, r' ignores (?:the )?"?(\w+)'),
+                [("10", "f"), ("5", "amuont"), ("6", "a"), ("7", "b"), ("7", "c"), ("8", "d"),
+                 ("9", "e")], "warnings")
+    check_equal(end.out, b"3\n", "the count")
+
+
+@test(sample=0)
+def the_last_value_of_changing_rows_names_a_field_that_none_has(place):
+    write(place, 'keyed:latest():running():last("ownr"):to_stdout()')
+    end = place.run("run", "--once", "job.lua")
+    check_equal(unseen(end.err), [("ownr", "owner")], "hints")
+
+
+CONDITIONS = """events:filter("on"):to_files("a")
+events:map(function(e) return { on = e.on } end):filter(function(r) return r.on end):to_files("b")
+keyed:alert { when = function(e) return e.on end }:to_files("c")
+keyed:alert { when = function() return false end, clear = "on" }:to_files("d")
+keyed:match({ { "a", "on" }, { "b", "fail" } }, { within = "1m" }):to_files("e")
+keyed:tumbling("1m"):summarize { n = mill.count("on") }:to_files("f")
+keyed:over("1m"):count("on"):to_files("g")
+keyed:latest():running():summarize { n = mill.count("on") }:to_files("h")
+events:for_each_batch(function(rows) rows:filter("on"):count() end)
+events:filter(function(e) return tostring(e.on):match(".+") end):to_files("i")"""
+
+
+@test(each=("false", "OFF", "0", "No", 0, "offline", False), sample=2)
+def a_text_that_says_false_is_named_in_each_condition(place, value):
+    write(place, CONDITIONS, [{**EVENT, "on": "ON"}] * 300 + [{**EVENT, "on": value}] * 2)
+    end = place.run("run", "--once", "job.lua").exits(0)
+    lines = range(5, 14) if value in ("false", "OFF", "0", "No") else []
+    lines = [7, 8] if value == 0 and value is not False else lines
+    check_equal(warnings(end.err, r'the field "(\w+)" has the \w+ (\S+), which counts as true'),
+                sorted((str(line), "on", json.dumps(value)) for line in lines), "warnings")
+    check_equal(end.err.count("counts as true"), len(lines), "all such warnings")
+
+
+@test(sample=0)
+def an_early_time_is_said_once_with_an_option_that_reads_it(place):
+    write(place, """events:event_time("month"):to_files("a")
+events:event_time(function(e) return tostring(e.t) end):to_files("b")
+events:event_time("day"):to_files("c")
+events:event_time("month", { time_format = "%Y%m" }):key_by("k"):tumbling("1d"):count():to_stdout()
+keyed:to_files("d")""", [{**EVENT, "month": 202405, "day": "1971-02-03"}] * 3)
+    end = place.run("run", "--once", "job.lua").exits(0)
+    check_equal(warnings(end.err, r"the time (\d+) is read as milli.* with (.*) for a date"),
+                [("5", "202405", 'time_format = "%Y%m"'), ("6", "5000", "time_format")], "warnings")
+    check_equal(json.loads(end.out)[2]["start_ms"],
+                datetime(2024, 5, 1, tzinfo=timezone.utc).timestamp() * 1000, "the month")
+
+
+COLUMNS = {
+    "learned": 'to_files("out", { format = "csv", columns = { "k", "none", "rare", "%s" } })',
+    "declared": 'to_files("out", { format = "parquet", partition_by = "t", columns = { '
+                'k = "string", none = "string", rare = "integer", %s = "string" } })',
+    "types": 'to_stdout { format = "csv", types = { rare = "integer", %s = "string" } }',
+    "sqlite": 'to_sqlite { file = "a.db", table = "t", create = true, columns = { '
+              'k = "string", none = "string", rare = "integer", %s = "string" } }',
+}
+
+
+def unfilled(text: str) -> list:
+    return re.findall(r"no row so far has a field for the columns? (.*);", text)
+
+
+@test(each=tuple(COLUMNS), sample=2)
+def a_column_that_no_row_fills_is_named_at_the_end(place, output):
+    write(place, "events:" + COLUMNS[output] % "ownr", [EVENT, {**EVENT, "rare": 1}])
+    check_equal(unfilled(place.run("run", "--once", "job.lua").exits(0).err), ['"ownr"'], "columns")
+
+
+@test(each=tuple(COLUMNS), sample=0)
+def a_column_may_be_empty_in_the_first_batch_and_in_most_rows(place, output):
+    write(place, "events:" + COLUMNS[output] % "ownr")
+    running = place.start("run", "job.lua")
+    jobs.wait_until_published(place)
+    rows = [EVENT] * 3000 + [{**EVENT, "rare": 1}]
+    place.write("b.json", "".join(json.dumps(e) + "\n" for e in rows))
+    (place / "b.json").rename(place / "events/b.json")
+    running.wait_for_text("no row so far")
+    check_equal(unfilled(running.signal(signal.SIGTERM).wait().exits(0).err), ['"ownr"'], "columns")
+
+
+@test(sample=0)
+def a_column_that_has_learned_its_type_in_an_earlier_run_is_not_named(place):
+    write(place, 'events:to_files("out", { format = "parquet", columns = { "k", "rare" } })',
+          [{**EVENT, "rare": 1}])
+    place.run("run", "--once", "job.lua").exits(0).says_not("no row so far")
+    place.write("events/b.json", json.dumps(EVENT) + "\n")
+    place.run("run", "--once", "job.lua").exits(0).says_not("no row so far")

@@ -21,7 +21,7 @@ STDIN = 'job:stdin { format = "json" }'
 TABLE = ':to_sqlite { file = "a.db", table = "a", key = "k", value = "v", create = true }'
 PAIRS = 'src:map_to_pair(function(e) return e.user, e.cents end)'
 TOTAL = PAIRS + ':running():sum():named("total")' + TABLE
-WINDOWS = (PAIRS.replace("src", 'src:event_time("t", { idle = "never" })')
+WINDOWS = (PAIRS.replace("src", 'src:event_time("t", { idle = "never", unit = "ms" })')
            + ':tumbling("1m"):sum():named("spent"):to_files("out")')
 VISITS = '\nsrc:key_by("user"):running():count():named("visits"):to_files("visits")'
 REBUILDS = 'on_change = "rebuild"'

@@ -1,5 +1,6 @@
 --- event_time: gives records their time, from a field or by a function. Windows use that time.
 local abi = require "tidemill.abi"
+local early_times = require "tidemill.api.early_times"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -175,11 +176,14 @@ local function write(w, node)
    w:constant("bad_time", bad_time)
    local event = w:upvalue("event" .. node.id, { kind = "event", node = node })
    w:add("local %s = %s", x, given)
+   local written = node.field and w.value or x .. "_written"
    if not node.field then
       w:constant("to_time", to_time)
-      w:add("%s = to_time(%s, %s)", x, x, form)
+      w:add("local %s = %s %s = to_time(%s, %s)", written, x, x, x, form)
    end
+   w:add("if not (%s >= %.0f and %s <= %d) then", x, early_times.limit(node), x, TIME_MAX)
    w:add("if not (%s >= 0 and %s <= %d) then bad_time(%s) end", x, x, TIME_MAX, x)
+   w:add("%s end", early_times.code(w, node, x, written))
    w:add("local %s = %s - %s %% 1", time, x, x)
    if node.options.max_jump then write_each(w, event, time) else write_largest(w, event, time) end
    -- Make a new view of the record: LuaJIT would allocate a view that lives across a call of C.
