@@ -14,7 +14,7 @@ from harness import DEBUG, check, check_equal, test
 
 PARSE = ("local function parse(line) return line:match('^(%S+) (%d+) (%d+)$') end\n"
          "local timed = lines:event_time(function(line) local _, t = parse(line) return t end,"
-         " {max_delay = '@DELAY@ms'})\n"
+         " {unit = 'ms', max_delay = '@DELAY@ms'})\n"
          "local keyed = timed:map_to_pair(function(line)"
          " local k, _, v = parse(line) return k, tonumber(v) end)\n")
 
