@@ -38,7 +38,7 @@ struct attempt {
 
 static void note_taken(struct attempt *a, uint64_t rows)
 {
-    a->d->has_taken = true;
+    a->d->has_worked = a->d->has_taken = true;
     a->d->has_guessed = false;
     a->d->stuck_since_us = 0;
     row_counts_add_sent(&a->remote->counts, a->remote->base.graph, rows);
@@ -214,7 +214,8 @@ static bool is_proven_to_crash(const struct attempt *a, uint64_t first)
 {
     bool is_last = first + 1 == a->publication->manifest->row_count;
     return a->request.end == first + 1 &&
-           crashes_is_proven(&a->d->crashes, span_of(a, first), is_last);
+           (crashes_is_proven(&a->d->crashes, span_of(a, first), is_last) ||
+            (is_last && a->d->is_guessing));
 }
 
 /* What the halving knows of the server is too old to blame a row, so it must probe again. */
@@ -391,12 +392,19 @@ static void restart_halving(struct delivery *d, uint64_t base, uint64_t row_coun
 
 /* Whether to blame the remaining rows without proof. No other row can show whether the server
  * works, and such a row may never come. The rows are probably at fault, and a copy is kept. But the
- * next rows that all fail must wait. */
+ * next rows that all fail must wait. Status 500 says less: only a last row is blamed, after one
+ * that was taken. That may be of an earlier epoch only if the job ends, so that no later row can
+ * come. */
 static bool may_guess(const struct attempt *a, uint64_t left)
 {
     const struct delivery *d = a->d;
-    return a->publication->next == NULL && !d->has_guessed && d->refusal.code == MILL_EREJECTED &&
-           (left == 1 || (d->has_taken && left <= PROBES_MAX));
+    if (a->publication->next != NULL || d->has_guessed) {
+        return false;
+    }
+    if (d->refusal.code == MILL_EDOWN) {
+        return left == 1 && (d->has_taken || (d->has_worked && a->publication->env->is_once));
+    }
+    return d->refusal.code == MILL_EREJECTED && (left == 1 || (d->has_taken && left <= PROBES_MAX));
 }
 
 static int get_unstuck(struct attempt *a, struct error *e)
@@ -410,20 +418,21 @@ static int get_unstuck(struct attempt *a, struct error *e)
     }
     a->remote->wants_later_rows = true;
     crashes_note_stuck(&d->crashes);
-    if (d->refusal.code == MILL_EDOWN) {
-        return error_set(e, MILL_EDOWN,
-                         "the server takes no other row either, so none is set aside: %s",
-                         d->refusal.message);
-    }
     d->stuck_since_us = d->stuck_since_us == 0 ? clock_elapsed_us() : d->stuck_since_us;
-    if (clock_elapsed_us() - d->stuck_since_us < STUCK_US) {
-        return error_set(e, MILL_EDOWN, "the server refuses each row that was tried: %s",
-                         a->d->refusal.message);
-    }
-    if (may_guess(a, row_count - d->base)) {
+    bool is_early = clock_elapsed_us() - d->stuck_since_us < STUCK_US;
+    if (!is_early && may_guess(a, row_count - d->base)) {
         d->has_guessed = true;
         d->is_guessing = true;
         return 0;
+    }
+    if (d->refusal.code == MILL_EDOWN) {
+        return error_set(e, MILL_EDOWN,
+                         "no other row shows that the server works, so none is set aside yet: %s",
+                         d->refusal.message);
+    }
+    if (is_early) {
+        return error_set(e, MILL_EDOWN, "the server refuses each row that was tried: %s",
+                         a->d->refusal.message);
     }
     return error_set(e, MILL_EREJECTED,
                      "the server refuses each row that was tried, so none is skipped; correct the "

@@ -22,6 +22,7 @@ struct delivery {
     int64_t stuck_since_us; /* 0: the last request was taken */
     uint64_t witness_epoch; /* a later epoch of which the server took a row, or 0 */
     uint64_t rounds;        /* of looking for such a row */
+    bool has_worked;        /* the server has taken a row of any epoch */
     bool has_taken;         /* the server has taken a row of this epoch */
     bool is_guessing;       /* rows of this epoch are skipped without proof that the server works */
     bool has_guessed;       /* rows were so skipped, and no row was taken since */

@@ -11,7 +11,8 @@ SKIPS = "skip_refused = true, skip_after = '100ms'"
 # The rows, those at fault, the rows of a batch, and those of a request.
 CASES = {"alone": (3, {1}, 9, 1), "in a request": (300, {0, 170, 299}, 300, 1000),
          "in a row": (6, {1, 2, 4}, 9, 1), "in their own batches": (4, {0, 1}, 1, 1),
-         "first in each batch": (4, {0, 1, 2}, 2, 1000)}
+         "first in each batch": (4, {0, 1, 2}, 2, 1000), "last": (3, {2}, 9, 1),
+         "last, in its own batch": (3, {2}, 1, 1)}
 
 
 def kept_rows(place: Place) -> list[str]:
@@ -31,7 +32,7 @@ def to_http_keeps_the_rows_that_always_get_500(place: Place, name: str) -> None:
     check_equal(kept_rows(place), [str(row) for row in sorted(bad)], "kept")
 
 
-@test(each=[(0, 1000), (2, 1), (8, 1), (5, 1000)], sample=0)
+@test(each=[(0, 1000), (2, 1), (7, 1), (5, 1000)], sample=0)
 def to_http_keeps_no_row_in_an_outage_with_500(place: Place, case: tuple[int, int]) -> None:
     """The outage begins after so many rows; in the last case, during the search for a bad row."""
     before, per_request = case
@@ -43,7 +44,7 @@ def to_http_keeps_no_row_in_an_outage_with_500(place: Place, case: tuple[int, in
         running = place.start(*ONCE)
         wait_until(lambda: len(hook.rows) >= before, "the outage begins")
         begun = len(hook.statuses)
-        wait_until(lambda: len(hook.statuses) > begun + (5 if before == 8 else 25), "more tries")
+        wait_until(lambda: len(hook.statuses) > begun + (12 if before == 7 else 25), "more tries")
         hook.is_bad = lambda row: row in bad
         running.wait().exits(0)
     check_equal(sorted(hook.rows), [row for row in lines if row not in bad], "rows")
@@ -61,3 +62,19 @@ def to_http_repeats_a_request_with_500_until_its_time(place: Place, options: str
         hook.is_bad = lambda row: False
         place.run(*ONCE).exits(0)
     check_equal((hook.rows, len(hook.bodies), kept(place)), (lines, 1, []), "rows and keys")
+
+
+@test(each=["a run that has sent nothing", "a job that goes on"], sample=0)
+def to_http_keeps_no_lone_row_with_500_in(place: Place, how: str) -> None:
+    """Nothing shows that the server works, or a later row may still show it."""
+    is_once = how.startswith("a run")
+    lines = write_lines(place, range(1 if is_once else 2))
+    hook = Hook(lambda row: row == lines[-1], refusal=500)
+    with serve(hook) as server:
+        write_job(place, server, SKIPS, 1)
+        running = place.start(*(ONCE if is_once else ("run", "job.lua")))
+        wait_until(lambda: len(hook.statuses) > 9, "the time to guess is over")
+        hook.is_bad = lambda row: False
+        wait_until(lambda: hook.rows == lines, "the row is sent")
+        running.signal(signal.SIGKILL).wait(may_die=True)
+    check_equal(kept_rows(place), [], "kept")
