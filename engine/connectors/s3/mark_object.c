@@ -104,11 +104,14 @@ static int put_in_turn(struct mark_object *m, struct s3 *client, const char *tex
 static void delete_old_versions(struct mark_object *m, struct s3 *client)
 {
     struct error why;
-    if (!m->seen.is_versioned || m->keeps_versions ||
-        s3_delete_old_versions(client, MARK_KEY, &why) != MILL_EFAILED) {
+    if (!m->seen.is_versioned || m->keeps_versions) {
         return;
     }
-    m->keeps_versions = true;
+    int rc = s3_delete_old_versions(client, MARK_KEY, &why);
+    m->keeps_versions = rc == MILL_EFAILED || rc == S3_UNMET;
+    if (rc != MILL_EFAILED) {
+        return;
+    }
     log_warn("%s: old versions of the mark pile up, and some servers limit their number; allow "
              "s3:ListBucketVersions and s3:DeleteObjectVersion for it and restart the job, or let "
              "a lifecycle rule expire its noncurrent versions: %s",

@@ -22,7 +22,7 @@ struct mark_object {
     uint64_t written_sum;  /* a hash of the last text that was written */
     int64_t written_us;    /* when the last write ended; 0: there was none */
     int64_t careful_us;    /* until then, the pace holds even if the output is behind */
-    bool keeps_versions;   /* the server has refused to delete them */
+    bool keeps_versions;   /* the server has refused to list or to delete them */
 };
 
 /** @param text  out; NULL: the bucket has no mark. @owns the caller  @return as s3_get */

@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "connectors/s3/object_list.h"
+#include "pipeline/format/coding/packer.h"
 #include "pipeline/source/source.h"
 
 #define RANGE_BYTES ((uint64_t)8 * MIB)
@@ -85,18 +86,8 @@ static int judge_first_answer(struct object_copy *c, struct s3 *client, const st
     if (!now->lacks_ranges && (now->size == c->size || (c->version == 0 && now->size > c->size))) {
         return 0;
     }
-    if (c->way + 1 < OBJECT_WAY_COUNT) {
-        c->way++;
-        return ASK_AGAIN;
-    }
-    if (c->version == 0) {
-        return fail_as_replaced(c, client, e);
-    }
-    return error_set(e, MILL_EFAILED,
-                     "%s/%s: the server does not send the %" PRIu64 " bytes that it lists; if it "
-                     "unpacks the object, store that without Content-Encoding, or with "
-                     "Cache-Control: no-transform",
-                     s3_url(client), c->key, c->size);
+    c->way++;
+    return ASK_AGAIN;
 }
 
 /* @return also ASK_AGAIN: nothing was fetched, and the next call asks in another way */
@@ -151,20 +142,94 @@ static int add_to_sum(struct object_copy *c, int fd, uint64_t end)
     return 0;
 }
 
+/* --- an object that the server unpacks in any case --- */
+
+struct repacking {
+    struct writing *to;
+    struct packer *packer;
+    struct buffer packed;
+    uint64_t received;
+    bool is_gzip; /* it was packed twice, so it is packed still */
+};
+
+static bool pack(struct repacking *r, struct slice chunk, bool is_last)
+{
+    buffer_clear(&r->packed);
+    int rc = packer_add(r->packer, chunk, is_last, &r->packed);
+    check(rc == 0);
+    return write_chunk(r->to, buffer_slice(&r->packed));
+}
+
+static bool repack_chunk(void *context, struct slice chunk)
+{
+    struct repacking *r = context;
+    if (r->received == 0) {
+        r->is_gzip = chunk.size >= 2 && memcmp(chunk.data, "\x1f\x8b", 2) == 0;
+    }
+    r->received += chunk.size;
+    return r->is_gzip ? write_chunk(r->to, chunk) : pack(r, chunk, false);
+}
+
+/* Only the ETag tells an unpacked object from a newer one that the listing does not show yet. */
+static bool has_listed_etag(const struct object_copy *c, const struct s3_object *now)
+{
+    struct s3_object stored = *now;
+    stored.size = c->size;
+    return c->version == 0 || object_version(c->key, &stored) == c->version;
+}
+
+/* It comes in one answer, because the server has no ranges of it. */
+static int fetch_unpacked(struct object_copy *c, struct s3 *client, struct writing *w,
+                          struct error *e)
+{
+    struct s3_object now = {0};
+    struct repacking r = {.to = w, .packer = packer_create(".gz"), .packed.max = RANGE_BYTES};
+    const struct s3_read read = {.key = c->key, .on_body = repack_chunk, .context = &r};
+    int rc = s3_get(client, &read, &now, e);
+    if (rc == 0 && !r.is_gzip) {
+        (void)pack(&r, (struct slice){"", 0}, true);
+    }
+    packer_destroy(r.packer);
+    buffer_deinit(&r.packed);
+    if (w->why != 0 || (rc == 0 && ftruncate(w->fd, (off_t)w->at) != 0)) {
+        return fail(c, client, w->why != 0 ? w->why : errno, e);
+    }
+    if (rc != 0 || has_listed_etag(c, &now)) {
+        return rc;
+    }
+    return error_set(e, MILL_EFAILED,
+                     "%s/%s: the server sends neither the size nor the ETag that it lists; if it "
+                     "unpacks the object, store that without Content-Encoding, or with "
+                     "Cache-Control: no-transform",
+                     s3_url(client), c->key);
+}
+
+/* @return as add_to_sum */
+static int sum_whole(struct object_copy *c, int fd, uint64_t size)
+{
+    c->sum = 0;
+    int why = add_to_sum(c, fd, size);
+    c->fetched = why == 0 ? c->size : 0;
+    return why;
+}
+
+/* --- a whole copy --- */
+
 static int fetch_into(struct object_copy *c, struct s3 *client, int fd, struct outage *outage,
                       struct error *e)
 {
     while (c->fetched < c->size) {
         struct writing w = {.fd = fd, .at = c->fetched, .outage = outage};
         int rc = check_room(c, client, fd, e);
-        rc = rc == 0 ? fetch_range(c, client, &w, e) : rc;
+        bool is_unpacked = c->way == OBJECT_UNPACKED;
+        rc = rc == 0 ? (is_unpacked ? fetch_unpacked : fetch_range)(c, client, &w, e) : rc;
         if (rc == ASK_AGAIN) {
             continue;
         }
         if (rc != 0) {
             return rc;
         }
-        int why = add_to_sum(c, fd, w.at);
+        int why = is_unpacked ? sum_whole(c, fd, w.at) : add_to_sum(c, fd, w.at);
         if (why != 0) {
             return fail(c, client, why, e);
         }

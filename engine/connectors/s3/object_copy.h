@@ -7,6 +7,8 @@
  *
  * If the first answer differs from the listing, the key is listed again. If that still has the old
  * version, the object was not replaced: the server gives it another ETag, or has unpacked it.
+ * If the server unpacks it in any case, the copy is packed again, and so has another size than the
+ * listed one. That does no harm, since a packed file is read as a whole.
  *
  * @thread any, one at a time
  */
@@ -15,8 +17,9 @@
 #include "pipeline/client/s3/s3.h"
 #include "pipeline/source/outage.h"
 
-/** How to ask for an object's bytes as they are stored. The ways are tried in this order. */
-enum object_way { OBJECT_PLAIN, OBJECT_GZIP, OBJECT_GZIP_WHOLE, OBJECT_WAY_COUNT };
+/** How to ask for an object. The ways are tried in this order; all but the last get its bytes as
+ *  they are stored. */
+enum object_way { OBJECT_PLAIN, OBJECT_GZIP, OBJECT_GZIP_WHOLE, OBJECT_UNPACKED };
 
 struct object_copy {
     char *key;       /**< owned */

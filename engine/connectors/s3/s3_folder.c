@@ -33,7 +33,8 @@
 #define HELD_BYTES_MAX (4 * MIB) /* of a file in memory; less than any part */
 #define PUT_TRIES      3
 #define BEHIND_COUNT   4         /* so many waiting manifests are a backlog... */
-#define BEHIND_BYTES   (8 * MIB) /* ...and so is one of this size */
+#define BEHIND_BYTES   (8 * MIB) /* ...and so are two, if the first has this size */
+#define ROLL_WAIT_MS   5000      /* more than a small manifest takes at the pace of the mark */
 
 struct s3_folder {
     struct remote_roll base;
@@ -238,13 +239,15 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     return judge(of(r), write_mark(of(r), mark, "", e), e);
 }
 
-/* Without `roll`, rows collect while a manifest is sent, so the pace of the mark holds none back.
+/* Unless files end by size, rows collect while a manifest is sent, so the pace holds none back.
  * A cluster does not count what waits, and only files that end by size can pile up there. */
 static bool is_behind(const struct remote *r, const struct manifest *m)
 {
     bool may_pile_up =
         r->shared != NULL && settings_count_or_zero(&r->base.graph->settings, "roll_bytes") > 0;
-    return may_pile_up || r->waiting_count >= BEHIND_COUNT || m->byte_count >= BEHIND_BYTES;
+    bool is_followed = r->shared != NULL || r->waiting_count > 1;
+    return may_pile_up || r->waiting_count >= BEHIND_COUNT ||
+           (is_followed && m->byte_count >= BEHIND_BYTES);
 }
 
 static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
@@ -302,6 +305,12 @@ static const struct manifest_ops manifests = {
     .publish = remote_publish,
 };
 
+static int open_output(struct output *o, struct error *e)
+{
+    of(o)->base.timeout_ms = ROLL_WAIT_MS;
+    return remote_roll_open(o, e);
+}
+
 static bool stands_in(const struct graph_output *graph)
 {
     return strcmp(graph->kind, "to_files") == 0 && s3_is_url(graph->target);
@@ -315,7 +324,7 @@ const struct output_ops output_to_s3_files = {
     .framing = ROWS_LINES,
     .manifests = {&manifests},
     .remote = &bucket_ops,
-    .open = remote_roll_open,
+    .open = open_output,
     .close = remote_roll_close,
     .prepare = remote_roll_prepare,
     .commit_into = remote_roll_commit_into,

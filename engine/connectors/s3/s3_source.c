@@ -292,6 +292,10 @@ static int open_range(struct s3_source *s, struct file_range *range, struct erro
     if (input_file_open(path, known, &w->reading, &range->file, e) != INPUT_OPENED) {
         return error_prefix(e, "the copy of %s: ", range->path);
     }
+    struct listed_file copy;
+    if (range->file->is_packed && file_fstat(range->file->fd, &copy) == 0) {
+        range->file->size = copy.size; /* it may have been packed again (object_copy.h) */
+    }
     last_line_say_split(w, known, range->file);
     if (packed_file_begin(w, &s->plan, known)) {
         range->is_stream = input_file_is_stream(range->file, range->limit, s->plan.graph);
@@ -333,10 +337,13 @@ static void block_done(struct source *base, const struct source_block *block,
 {
     struct s3_source *s = of(base);
     struct file_watch *w = &s->known.watch;
-    struct packed_text packed = ((const struct input_file *)block->input)->packed;
+    const struct input_file *copy = block->input;
+    struct packed_text packed = copy->packed;
+    uint64_t copy_size = copy->size;
     const struct file_range *range = file_plan_done(&s->plan, block); /* may close the file */
     struct known_file *known = known_of(s, range->serial);
     s->has_moved = true;
+    packed.read = packed.read == copy_size ? known->size : packed.read;
     if (range->is_packed && !packed_file_done(w, range, &packed, done->next, known)) {
         file_backlog_update(&w->registry.backlog, known);
         return;

@@ -3,6 +3,7 @@ the answers of the real server."""
 import gzip
 import random
 import re
+import signal
 import time
 from collections.abc import Callable
 
@@ -45,17 +46,25 @@ def output_goes_to_a_server_that_takes_only_bare_etags(place: Place) -> None:
     check_equal(job.parts(), parts, "parts")
 
 
+class R2:
+    """Takes one write of the mark a second."""
+
+    def __init__(self) -> None:
+        self.written, self.too_soon = -1.0, 0
+
+    def __call__(self, request: Handler, ask: Ask) -> Answer:
+        if writes_mark(request):
+            if time.monotonic() - self.written < 1:
+                self.too_soon += 1
+                return refusal(429, "TooManyRequests")
+            self.written = time.monotonic()
+        return ask()
+
+
 @test(each=["nil", '"1B"'])
 def output_writes_its_mark_once_a_second(place: Place, roll: str) -> None:
     """An output that must catch up hurries, but only until the server objects."""
-    def as_r2(request: Handler, ask: Ask) -> Answer:
-        if writes_mark(request):
-            too_soon.append(time.monotonic() - written[-1] < 1)
-            if too_soon[-1]:
-                return refusal(429, "TooManyRequests")
-            written.append(time.monotonic())
-        return ask()
-    job, written, too_soon = Job(place), [-1.0], []
+    job, as_r2 = Job(place), R2()
     job.write(f"roll = {roll}", "max_records_per_batch = 1")
     job.feed(5)
     with Proxy(job.bucket) as proxy:
@@ -64,7 +73,25 @@ def output_writes_its_mark_once_a_second(place: Place, roll: str) -> None:
         job.feed(1)
         job.once().exits(0).says_not("warning")
     job.check()
-    check(sum(too_soon) <= (roll != "nil"), "writes that came too soon: {}", too_soon)
+    check(as_r2.too_soon <= (roll != "nil"), "{} writes came too soon", as_r2.too_soon)
+
+
+@test(each=["a short roll", "a large file"])
+def output_keeps_the_pace_of_its_mark_with(place: Place, what: str) -> None:
+    job, as_r2 = Job(place, 'roll = "100ms"'), R2()
+    with Proxy(job.bucket) as proxy:
+        job.env, proxy.edit = proxy.env, as_r2
+        if what == "a large file":
+            job.feed(40, pad=450_000)
+        else:
+            running = job.start()
+            while len(job.parts()) < 2:
+                job.feed(1)
+                time.sleep(0.05)
+            running.signal(signal.SIGTERM).wait().exits(0)
+        job.once().exits(0)
+    job.check()
+    check_equal(as_r2.too_soon, 0, "writes that came too soon")
 
 
 @test
@@ -105,28 +132,50 @@ def output_leaves_one_version_of_its_mark(place: Place) -> None:
     check_equal((count_versions(MARK), count_versions(MARK + "2")), (1, 2), "versions")
 
 
-@test(each=["unless asked", "and has no ranges", "always"])
+@test
+def output_asks_once_for_versions_that_the_server_does_not_list(place: Place) -> None:
+    """R2 gives each write the id of a version, but keeps none."""
+    job = Job(place)
+    job.bucket.client.put_bucket_versioning(Bucket=job.bucket.name,
+                                            VersioningConfiguration={"Status": "Enabled"})
+    job.feed(4)
+    with Proxy(job.bucket) as proxy:
+        job.env = proxy.env
+        proxy.fail(error(501, "NotImplemented"), "versions")
+        job.once().exits(0).says_not("warning")
+    check_equal(len(proxy.faults), 1, "listings of versions")
+
+
+@test(each=["unless asked", "and has no ranges", "always", "always, with another ETag"])
 def a_source_reads_objects_that_the_server_unpacks(place: Place, how: str) -> None:
     def as_gcs(request: Handler, ask: Ask) -> Answer:
         data = stored.get(request.path.rpartition("/")[2])
-        is_asked = "gzip" in request.headers.get("Accept-Encoding", "") and how != "always"
+        is_asked = "gzip" in request.headers.get("Accept-Encoding", "") and "always" not in how
         if data is None or (is_asked and how == "unless asked"):
             return ask()
         etag = dict((name.lower(), value) for name, value in ask()[1])["etag"]
-        return 200, [("ETag", etag if is_asked else f"W/{etag}")], (
+        weak = f"W/{etag}" if how == "always" else 'W/"another"'
+        return 200, [("ETag", etag if is_asked else weak)], (
             data if is_asked else gzip.decompress(data))
     bucket = Bucket()
     padded = lines(*(f"{n:<8}{random.randbytes(500).hex()}" for n in range(2, 9002)))
     stored = {"b": gzip.compress(lines(1)), "c.gz": gzip.compress(padded, 0)}
+    if how == "always":  # one is packed twice, and one better than the job does it
+        stored |= {"d.gz": gzip.compress(gzip.compress(lines(9002))),
+                   "e": gzip.compress(lines(*range(9003, 20000)), 9)}
     for key, data in {"a": lines(0), **stored}.items():
         bucket.put(f"in/{key}", data)
     with Proxy(bucket) as proxy:
         proxy.edit = as_gcs
         job = Reader(place, bucket.url, proxy.env, steps=NUMBER)
         result = job.once().exits(0).says_not("replaced")
-    if how == "always":
-        result.says("2 files were left out.*Content-Encoding")
-    check_equal(sorted(job.rows()), list(range(1 if how == "always" else 9002)), "rows")
+        job.once().exits(1 if "ETag" in how else 0)
+        if "ETag" in how:
+            result.says("2 files were left out.*Content-Encoding")
+        else:
+            job.command("diff", "job").exits(0).says_not("replaced")
+    count = {"always": 20000, "always, with another ETag": 1}.get(how, 9002)
+    check_equal(sorted(job.rows()), list(range(count)), "rows")
 
 
 @test(each=["stays", "is replaced"])

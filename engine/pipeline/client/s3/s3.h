@@ -109,8 +109,8 @@ int s3_upload(struct s3 *c, const struct s3_write *write, const struct disk *dis
               struct error *e);
 /** Deleting a missing object is not an error. */
 int s3_delete(struct s3 *c, const char *key, struct error *e);
-/** Delete up to a hundred versions of an object that the server lists as replaced. Does nothing if
- *  the server has no such list. */
+/** Delete up to a hundred versions of an object that the server lists as replaced.
+ *  @return also S3_UNMET: the server has no such list */
 int s3_delete_old_versions(struct s3 *c, const char *key, struct error *e);
 
 /**

@@ -143,7 +143,7 @@ int s3_delete_old_versions(struct s3 *c, const char *key, struct error *e)
         .method = "GET", .right = "s3:ListBucketVersions", .query = query};
     int rc = s3_request_send(c, &request, &answer, e);
     if (answer.status == STATUS_NOT_IMPLEMENTED) {
-        return 0;
+        return s3_request_fail(c, key, S3_UNMET, "the server lists no versions", e);
     }
     struct slice page = buffer_slice(&answer.body);
     bool is_escaped = s3_xml_is(page, "EncodingType", "url");

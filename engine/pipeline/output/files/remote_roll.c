@@ -105,11 +105,14 @@ static bool is_due(const struct remote_roll *r, uint64_t length, int64_t age_ms)
     if (length >= (backlog > 0 ? backlog : LIMIT_BACKLOG_BYTES) / BACKLOG_SHARE) {
         return true;
     }
-    if (roll_ms > 0 || roll_bytes > 0) {
-        return roll_ms > 0 ? age_ms >= (int64_t)roll_ms : length >= roll_bytes;
+    bool is_free = r->remote.retired >= r->now.closed_epoch;
+    if (roll_ms > 0) {
+        return age_ms >= (int64_t)roll_ms && (is_free || age_ms >= r->timeout_ms);
     }
-    return o->ops->remote->takes_many || length >= COLLECTED_BYTES ||
-           r->remote.retired >= r->now.closed_epoch;
+    if (roll_bytes > 0) {
+        return length >= roll_bytes;
+    }
+    return o->ops->remote->takes_many || length >= COLLECTED_BYTES || is_free;
 }
 
 /* Also called without rows: an earlier try at this epoch may have left rows to cut off. */

@@ -24,6 +24,8 @@ struct remote_roll_state {
 /** The first member of the struct of a remote output that rolls. */
 struct remote_roll {
     struct remote remote;
+    /** Until this age, a file that ends by time stays open while the previous manifest waits. */
+    int64_t timeout_ms;
     struct remote_roll_state now;  /**< the committed state */
     struct remote_roll_state next; /**< the state after the epoch that is being prepared */
 };
