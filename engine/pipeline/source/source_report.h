@@ -62,7 +62,7 @@ void source_count(const struct source *s, struct source_count *c);
 /** For the sources' own functions: count a partition that may have something left. */
 void source_count_unread(struct source_count *c, const struct source_unread *partition);
 
-/** At the end of --once. @return 0; MILL_EREFUSED: a source has found input, and could read none
+/** At the end of --once. @return 0; MILL_EFAILED: a source has found input, and could read none
  *  of it */
 int sources_check_read(struct source *const *sources, uint32_t count, struct error *e);
 

@@ -348,11 +348,11 @@ def once_fails_if_all_input_is_refused(place: Place, how: str) -> None:
         os.chmod(path if how == "closed file" else path.parent, 0)
     jobs.copy_lines(place, RECURSIVE if how == "closed folder" else "{}")
     command = ("run", "--once", "job.lua")
-    end = run_as_nobody(place, *command).exits(3)
+    end = run_as_nobody(place, *command).exits(1)
     end.says("warning: .*in/(x|sub)", "nothing was read from in")
     place.write("in/good", "good\n")
     run_as_nobody(place, *command).exits(0)
-    run_as_nobody(place, *command).exits(0 if how == "no text" else 3)
+    run_as_nobody(place, *command).exits(0 if how == "no text" else 1)
     if how != "closed folder":
         run_as_nobody(place, *command, "--skip-file", "in/x").exits(0)
         run_as_nobody(place, *command).exits(0)
@@ -365,7 +365,7 @@ def once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
     (place / "in").mkdir()
     (place / "in/x").symlink_to("../far/x")
     jobs.copy_lines(place)
-    run_as_nobody(place, "run", "--once", "job.lua").exits(3).says("cannot follow the link in/x")
+    run_as_nobody(place, "run", "--once", "job.lua").exits(1).says("cannot follow the link in/x")
 
 
 @test

@@ -505,7 +505,7 @@ static int check_read(const struct source *base, struct error *e)
     if (s->has_read || (w->refused_count == 0 && (w->not_text_count == 0 || all.files_done > 0))) {
         return 0;
     }
-    return error_set(e, MILL_EREFUSED,
+    return error_set(e, MILL_EFAILED,
                      "nothing was read from %s, because all of its new input was left out; fix "
                      "what the warnings say, or leave a file out with --skip-file FILE",
                      w->folder);
