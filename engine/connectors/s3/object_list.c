@@ -1,6 +1,5 @@
 #include "connectors/s3/object_list.h"
 
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -25,7 +24,7 @@ int64_t object_version(const char *key, const struct s3_object *object)
     return (int64_t)(hash_bytes_seeded(tag, strcspn(tag, "\""), seed) | 1);
 }
 
-/* Two slashes separate alternatives, which are names. */
+/* Whether all keys that match begin as the pattern does. Two slashes separate alternatives. */
 static bool is_for_keys(const char *pattern)
 {
     return strchr(pattern, '/') != NULL && strstr(pattern, "//") == NULL;
@@ -43,9 +42,7 @@ bool object_list_shows(const char *key, const char *pattern)
     if (name[0] == '\0') { /* consoles make such objects for folders */
         return false;
     }
-    return is_for_keys(pattern)
-               ? file_list_shows(name, "*") && fnmatch(pattern, key, FNM_PATHNAME) == 0
-               : file_list_shows(name, pattern);
+    return file_list_shows(key, pattern);
 }
 
 static int add_entry(void *context, const struct s3_entry *entry)

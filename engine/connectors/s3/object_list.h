@@ -26,8 +26,8 @@ struct object_list {
 /** Never FILE_BIRTH_UNKNOWN. */
 int64_t object_version(const char *key, const struct s3_object *object);
 
-/** As file_list_shows, of the last part of the key. A pattern with a slash is for the whole key.
- *  Folders that begin with '.' or '_' are hidden too, except for those like _column=1/. */
+/** As file_list_shows. Folders that begin with '.' or '_' are hidden too, except for those like
+ *  _column=1/. */
 bool object_list_shows(const char *key, const char *pattern);
 
 /** List the objects. After a failure, the next call goes on after the last key.

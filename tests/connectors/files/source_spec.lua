@@ -43,6 +43,15 @@ describe("subfolders", function()
       assert.same({ "in", "*.a//b/*", true }, read '"in", { files = { "*.a", "b/*" } }')
    end)
 
+   it("are not chosen by a pattern that no file can match", function()
+      for _, pattern in ipairs { "./a/*", "/a/*", "a/", "../a/*", "a/_b/*", "**/.git/*" } do
+         assert.matches("matches no file",
+            refusal(('job:file_stream("in", { files = %q })'):format(pattern)))
+      end
+      assert.matches("matches no file", refusal('job:file_stream("in/**/_a/*")'))
+      assert.same({ "in", "_day=1/*//_*/*", true }, read '"in", { files = { "_day=1/*", "_*/*" } }')
+   end)
+
    it("are not chosen in two ways that differ", function()
       assert.equal('file_stream: both the folder and the option files choose files; write the '
          .. 'folder as "in/**"', refusal('job:file_stream("in/**/*.a", { files = "*.b" })'))

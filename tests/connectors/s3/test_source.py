@@ -93,6 +93,18 @@ def a_source_chooses_objects_by_pattern(place):
     check_equal(job.rows(), keys[:1], "rows")
 
 
+DEEP = ["d=1/a.log", "d=1/x/a.log", "d=1/x/y/a.log", "e/a.log"]
+
+
+@test(each=[("recursive = true", DEEP), ('files = "d=*/**/*.log"', DEEP[:3]),
+            ('files = {"**/y/*", "e/**"}', DEEP[2:])])
+def two_stars_stand_for_any_number_of_folders(place, case):
+    options, wanted = case
+    _, job = reader(place, {k: lines(k) for k in DEEP}, f'format = "text", {options}')
+    job.once().exits(0)
+    check_equal(sorted(job.rows()), wanted, "rows")
+
+
 @test
 def a_source_reads_keys_in_any_order_and_fetches_each_once(place):
     bucket = Bucket()

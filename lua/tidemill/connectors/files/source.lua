@@ -24,23 +24,21 @@ end
 
 --- Whether a text can be one pattern of several: two slashes separate them.
 ---@param pattern any
----@param is_bucket boolean
 ---@return boolean
-local function is_alternative(pattern, is_bucket)
+local function is_alternative(pattern)
    return type(pattern) == "string" and pattern:find("^[^%z]+$") ~= nil
-      and not ("/" .. pattern .. "/"):find("//", 1, true) and not (is_bucket and pattern:find("/"))
+      and not ("/" .. pattern .. "/"):find("//", 1, true)
 end
 
 --- The option files as one text, for engine/pipeline/source/files/file_pattern.h.
-local function join_patterns(given, is_bucket)
+local function join_patterns(given)
    if given == nil or type(given) == "string" then return given end
    local is_list = type(given) == "table" and given[1] ~= nil
    for key, pattern in pairs(is_list and given or {}) do
-      is_list = is_list and type(key) == "number" and is_alternative(pattern, is_bucket)
+      is_list = is_list and type(key) == "number" and is_alternative(pattern)
    end
    if not is_list then
-      options.fail('file_stream: files must be a string such as "*.csv", or a list of them%s',
-         is_bucket and ' without "/"' or "")
+      options.fail('file_stream: files must be a string such as "*.csv", or a list of them')
    end
    return table.concat(given, "//")
 end
@@ -70,6 +68,24 @@ local function set_recursive(what, checked, pattern, is_bucket)
    if is_deep then checked.recursive = true end
 end
 
+--- Refuse a path that no listing of a local folder has: the source would read nothing.
+---@param what string the method
+---@param patterns string two slashes separate them
+local function check_paths(what, patterns)
+   if patterns:find("^/[^/]") or patterns:find("[^/]/$") then
+      options.fail('%s: %s matches no file; write a path below the folder, such as "2024/*"',
+         what, options.show(patterns))
+   end
+   for pattern in (patterns .. "//"):gmatch("(.-)//") do
+      local path = "/" .. pattern
+      if path:find("/%.[^/]*/") or path:find("/_[^/=*?[]*/") then
+         options.fail('%s: %s matches no file, because subfolders that begin with "." or "_" are '
+            .. "ignored; leave that part out, or make it part of the source's folder", what,
+            options.show(pattern))
+      end
+   end
+end
+
 --- Move the end of a folder into the pattern. A pattern without a slash is for any folder.
 ---@param what string the method
 ---@param dir string
@@ -86,6 +102,7 @@ local function find_subfolders(what, dir, checked, is_bucket)
       end
       checked.pattern = rest
    end
+   if not is_bucket then check_paths(what, checked.pattern) end
    checked.pattern = checked.pattern:match("^%*%*/([^/]+)$") or checked.pattern
    return folder
 end
@@ -117,7 +134,7 @@ end
 
 function M.file_stream(_, dir, given)
    local checked, is_bucket = check("file_stream", dir, given)
-   checked.files = join_patterns(checked.files, is_bucket)
+   checked.files = join_patterns(checked.files)
    encodings.check("file_stream", checked.encoding)
    if checked.encoding and checked.format == "msgpack" then
       options.fail("file_stream: encoding is an option of text formats, not of msgpack")
