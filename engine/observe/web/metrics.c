@@ -96,6 +96,7 @@ static const struct metric of_state[] = {
 static const struct metric of_source[] = {
     {"tidemill_source_up", "up", "1 while the source reaches its input.", AS_IS},
     {"tidemill_source_file_lag_bytes", "bytes", "Bytes of files that are left to read.", AS_IS},
+    {"tidemill_source_unread_folders", "unread_folders", "Subfolders that are not read.", AS_IS},
     {"tidemill_source_received_lag_bytes", "received_bytes",
      "Received bytes that are left to read.", AS_IS},
     {"tidemill_source_lag_messages", "lag", "Messages of topics that are left to read.", AS_IS},

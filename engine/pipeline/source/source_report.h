@@ -31,13 +31,14 @@ struct source_count {
     uint64_t received_bytes; /**< of receiver logs */
     bool is_unlisted;        /**< a bucket's files have not been listed yet */
     uint64_t files_done;
-    uint64_t unreadable;        /**< files that cannot be opened or unpacked */
-    uint64_t last_unreadable;   /**< the partition of one such file */
-    uint64_t escaped;           /**< records whose bytes a receiver had to write as \xe9 */
-    uint64_t refused;           /**< times that a receiver did not take input */
-    uint64_t lost_connections;  /**< of a receiver to its broker */
-    uint64_t lost_sessions;     /**< of a receiver with its broker */
-    uint64_t refused_filters;   /**< that its broker refuses now */
+    uint64_t unreadable;       /**< files that cannot be opened or unpacked */
+    uint64_t last_unreadable;  /**< the partition of one such file */
+    uint64_t unread_folders;   /**< subfolders that are left out, unless the script asks for that */
+    uint64_t escaped;          /**< records whose bytes a receiver had to write as \xe9 */
+    uint64_t refused;          /**< times that a receiver did not take input */
+    uint64_t lost_connections; /**< of a receiver to its broker */
+    uint64_t lost_sessions;    /**< of a receiver with its broker */
+    uint64_t refused_filters;  /**< that its broker refuses now */
     uint64_t doubtful_payloads; /**< that may need another option of the receiver */
     bool has_messages;          /**< a source reads topics */
     uint64_t lag;               /**< offsets that are left in those topics */

@@ -270,7 +270,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     source_count(source, &left);
     struct outage down;
     bool has_session = g->sources[index].is_received && g->sources[index].has_messages;
-    pack_map(b, 12u + (left.has_messages ? 2 : 0) + (has_session ? 4 : 0));
+    pack_map(b, 13u + (left.has_messages ? 2 : 0) + (has_session ? 4 : 0));
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_text(b, "id", stats_id(s, d->job, g->sources[index].operator_id));
     pack_number(b, "up", !left.is_cut_off && !source_find_outage(source, &down));
@@ -279,6 +279,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     pack_number(b, "received_bytes", (double)left.received_bytes);
     pack_number(b, "refused", (double)left.refused);
     pack_number(b, "files_done", (double)left.files_done);
+    pack_number(b, "unread_folders", (double)left.unread_folders);
     pack_number(b, "misencoded",
                 (double)(left.escaped + count_doubted(d, index, REASON_BYTES) +
                          count_doubted(d, index, REASON_ENCODING)));

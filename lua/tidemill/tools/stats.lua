@@ -163,6 +163,10 @@ local function print_unread(s)
             count(p.offset), size(p.bytes)))
       end
    end
+   if (s.unread_folders or 0) > 0 then
+      printing.line(("   subfolders that are not read: %s; the log says why"):format(
+         count(s.unread_folders)))
+   end
 end
 
 local function print_lost(s)

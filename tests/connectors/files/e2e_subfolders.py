@@ -1,8 +1,12 @@
 """Subfolders: which are read, what happens to them, and what is said of those that are not."""
+import ctypes
 import gzip
 import os
 import random
+import re
 import shutil
+import threading
+import urllib.request
 
 import jobs
 import oracle
@@ -87,6 +91,31 @@ def a_subfolder_that_appears_is_named_once(place: Place) -> None:
     job.advance(3)
     err = job.stop().says("such as in/2024").err
     check_equal(err.count("subfolders"), 1, "warnings")
+
+
+@test(each=["{}", RECURSIVE])
+def unread_subfolders_are_counted(place: Place, options: str) -> None:
+    def count() -> int:
+        job.advance(2)
+        return int(job.ask("stats")["sources"][0]["unread_folders"])
+    write_names(place, ["a", "_temporary/a"])
+    (place / "far").mkdir()
+    copy_source(place, f'text_file_stream("in", {options})', "in/out")
+    job = stepping.start(place, "--http", "127.0.0.1:0", "job.lua")
+    check_equal(count(), 0, "folders at first")
+    write_names(place, ["2024/a"])
+    (place / "in/link").symlink_to("../far")
+    (place / "in/2024/link").symlink_to("../../far")
+    check_equal(count(), 2, "folders")
+    check("subfolders that are not read: 2" in str(place.run("stats", "job").out), "stats")
+    url = re.findall(r"http://[\d.:]+", job.err())[0] + "/metrics"
+    metrics = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url).read()
+    check(re.search(rb"source_unread_folders\{.*\} 2\n", metrics), "{}", metrics)
+    shutil.rmtree(place / "in/2024")
+    check_equal(count(), 1, "folders after a removal")
+    copy_source(place, 'text_file_stream("in", {recursive = false})', "in/out")
+    place.run("reload", "job").exits(0)
+    check_equal(count(), 0, "folders that the script leaves out")
 
 
 @test
@@ -208,6 +237,35 @@ def each_line_counts_once_whatever_happens_to_folders(place: Place,
         job.kill()
         for _ in range(5):
             tree.change()
+
+
+IN_OPEN = 0x20
+
+
+@test
+def a_folder_that_moves_while_the_tree_is_listed_is_read(place: Place) -> None:
+    """Folders are listed level by level. The move comes while a large one between the two is."""
+    def move() -> None:
+        os.read(events, 4096)
+        (place / "in/a").rename(place / "in/z/1/2/a")
+    write_names(place, ["a/x"])
+    (place / "in/z/1/2").mkdir(parents=True)
+    (place / "in/z/large").mkdir()
+    for n in range(5000):
+        (place / f"in/z/large/{n}").touch()
+    libc = ctypes.CDLL(None)
+    if (events := libc.inotify_init()) < 0:
+        raise Skip("the kernel has no inotify instance left")
+    libc.inotify_add_watch(events, bytes(place / "in/z/large"), IN_OPEN)
+    mover = threading.Thread(target=move, daemon=True)
+    mover.start()
+    jobs.copy_lines(place, RECURSIVE)
+    job = stepping.start(place, "job.lua")
+    job.advance()
+    mover.join()
+    os.close(events)
+    job.advance(2)
+    check_lines(place, ["a/x"])
 
 
 @test

@@ -128,18 +128,37 @@ static void keep_last_records(struct file_watch *w, int64_t now_ms)
     }
 }
 
-/* A pattern without stars names one file, whose folder may hold anything else. */
-static void say_subfolder(struct file_watch *w, const struct texts *names)
+static void count_unread_folders(struct file_watch *w, const struct texts *names)
 {
-    bool has_its_file = w->list.count > 0 && strpbrk(w->pattern, "*?") == NULL;
-    for (uint32_t i = 0; i < names->count && !has_its_file && !w->may_have_folders; i++) {
+    for (uint32_t i = 0; i < names->count; i++) {
         OWNED char *path = text_path(w->folder, names->items[i]);
-        if (!own_files_have_folder(&w->own, path)) {
+        if (own_files_have_folder(&w->own, path)) {
+            continue;
+        }
+        w->unread_folders++;
+        if (!w->has_said_folders) {
             log_warn("the subfolders of %s, such as %s, are not read; recursive = true reads them, "
                      "and recursive = false ends this warning",
                      w->folder, path);
-            w->may_have_folders = true;
+            w->has_said_folders = true;
         }
+    }
+}
+
+/* A pattern without stars names one file, whose folder may hold anything else. Looking into
+ * subfolders takes time, so that is done only if their number has changed. */
+static void note_subfolders(struct file_watch *w, const struct folder_rest *rest)
+{
+    bool has_its_file = w->list.count > 0 && strpbrk(w->pattern, "*?") == NULL;
+    uint32_t count = has_its_file ? 0 : rest->folders.count + rest->links.count;
+    if (count == w->folder_count) {
+        return;
+    }
+    w->folder_count = count;
+    w->unread_folders = 0;
+    if (count > 0) {
+        count_unread_folders(w, &rest->folders);
+        count_unread_folders(w, &rest->links);
     }
 }
 
@@ -148,10 +167,9 @@ static int read_folder(struct file_watch *w, struct error *e)
     struct folder_rest rest = {0};
     file_list_clear(&w->list);
     int rc = file_list_read_more(&w->list, w->folder, "", w->pattern,
-                                 w->may_have_folders ? NULL : &rest, e);
+                                 w->ignores_folders ? NULL : &rest, e);
     file_list_sort(&w->list);
-    say_subfolder(w, &rest.folders);
-    say_subfolder(w, &rest.links);
+    note_subfolders(w, &rest);
     folder_rest_deinit(&rest);
     return rc;
 }

@@ -423,7 +423,7 @@ static void set_options(struct file_source *s, const struct source_options *o)
         s->kept->reading = s->watch.reading;
     }
     s->noted_us = -1;
-    s->watch.may_have_folders |= settings_flag(&o->graph->settings, "ignores_folders");
+    s->watch.ignores_folders = settings_flag(&o->graph->settings, "ignores_folders");
     s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
     s->plan.graph = s->watch.graph = o->graph;

@@ -162,6 +162,25 @@ static void tidy_backlog(struct file_tree *t)
     file_backlog_sift(&r->backlog, r->files);
 }
 
+static void keep_if_hidden(void *context, uint64_t serial, enum watermark_progress place)
+{
+    (void)place;
+    struct file_tree *t = context;
+    const struct known_file *f = file_registry_find(&t->w->registry, (uint32_t)serial);
+    if (f->is_listed && folder_tree_hides(t->folders, f->name)) {
+        note_recent(t, f);
+    }
+}
+
+/* Nobody knows whether a file is quiet while its folder cannot be listed. */
+static void keep_hidden_recent(struct file_tree *t)
+{
+    struct outage found;
+    if (outage_read(&t->outage, &found)) {
+        recent_files_each(&t->recent, &t->w->registry, keep_if_hidden, t);
+    }
+}
+
 /* The time between two polls may also have a pause, which does not count for `idle`. */
 static void let_time_pass(struct file_tree *t, int64_t steady_ms)
 {
@@ -382,6 +401,24 @@ static int take_part(struct file_tree *t, const struct file_moment *when, struct
     return rc;
 }
 
+/* A file that moves during a round may be listed in both folders, and get the name that it has
+ * left. The kernel then reports only that folder. */
+static void ask_for_other_names(struct file_tree *t)
+{
+    for (uint32_t at = 0; at < t->w->list.count; at++) {
+        const struct listed_file *l = &t->w->list.files[at];
+        t->found.count = 0;
+        file_lookup_find(&t->lookup, file_lookup_inode_key(l->identity.inode), &t->found);
+        for (uint32_t i = 0; i < t->found.count; i++) {
+            const struct known_file *f = &t->w->registry.files[t->found.items[i]];
+            if (f->is_listed && file_identity_equal(&f->identity, &l->identity) &&
+                strcmp(f->name, l->name) != 0) {
+                folder_tree_ask_again(t->folders, l->name);
+            }
+        }
+    }
+}
+
 /* The list of all folders is large, so its memory is not kept. */
 static void end_poll(struct file_tree *t)
 {
@@ -422,10 +459,12 @@ int file_tree_poll(struct file_tree *t, int64_t now_ms, struct error *e)
     int rc = read_folders(t, is_whole, e);
     if (rc > 0 || (rc == 0 && t->part.count > 0)) {
         rc = is_whole ? take_whole(t, &when, e) : take_part(t, &when, e);
+        ask_for_other_names(t);
     }
     end_poll(t);
     if (rc == 0) {
         w->registry.when = when;
+        keep_hidden_recent(t);
         let_time_pass(t, steady_ms);
         forget_if_due(t, steady_ms);
     }
@@ -471,6 +510,7 @@ void file_tree_count(const struct file_tree *t, struct source_count *count)
     uint32_t refused = folder_tree_refused(t->folders).count;
     count->files_done += t->done_count;
     count->unreadable += refused;
+    count->unread_folders += refused + folder_tree_count_left_out(t->folders);
     count->last_unreadable = refused > 0 ? FILE_TREE_REFUSED : count->last_unreadable;
 }
 

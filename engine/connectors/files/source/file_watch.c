@@ -97,6 +97,7 @@ void file_watch_count(const struct file_watch *w, struct source_count *count)
     for (uint32_t i = 0; i < w->registry.count; i++) {
         file_watch_count_one(&w->registry.files[i], count);
     }
+    count->unread_folders += w->ignores_folders ? 0 : w->unread_folders;
 }
 
 bool file_watch_add_location(const struct source *base, const struct reason_location *at,

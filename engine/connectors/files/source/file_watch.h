@@ -50,9 +50,12 @@ struct file_watch {
     bool was_listed;              /**< since it was opened */
     struct error refused; /**< of the last listing: a file is smaller than what was read of it */
 
-    bool is_recursive;      /**< file_tree.h lists it */
-    bool may_have_folders;  /**< subfolders need no warning, or have had it */
-    struct texts to_search; /**< of file_tree.h: listed folders with files outside the pattern */
+    bool is_recursive;       /**< file_tree.h lists it */
+    bool ignores_folders;    /**< the script says that subfolders are not to be read */
+    bool has_said_folders;   /**< the warning that they are not read */
+    uint32_t folder_count;   /**< subfolders of the last listing, if they need that warning */
+    uint32_t unread_folders; /**< those of them that the job does not write to */
+    struct texts to_search;  /**< of file_tree.h: listed folders with files outside the pattern */
     struct own_files own;
     uint64_t refused_count;  /**< how often a file or a subfolder could not be read */
     uint64_t not_text_count; /**< how often a file was left out because it is no text */

@@ -51,7 +51,9 @@ struct folder {
     uint64_t round;      /* that last listed it */
     uint64_t seen_round; /* in which its parent last had it */
     char *refusal;       /* why it cannot be listed; owned. NULL: it can */
+    uint32_t left_out;   /* its share of the tree's count */
     bool hides_files;    /* it cannot be listed, and has known files */
+    bool is_changed;     /* its last listing had another sum */
     bool is_due;
     bool is_gone; /* it is in no table any more, and is freed when it is due */
 };
@@ -83,6 +85,7 @@ struct folder_tree {
     uint64_t watch_count;
     uint64_t watches_max;
     uint32_t refused_count;
+    uint64_t left_out;
     uint64_t round;
     int64_t begun_us;
     bool watches;
@@ -352,6 +355,7 @@ static void remove_leaf(struct folder_tree *t, struct folder *f)
     end_watch(t, f);
     end_refusal(t, f);
     leave_turns(t, f);
+    t->left_out -= f->left_out;
     (void)tdelete(f, &t->by_name, compare_folder_names);
     if (f->parent != NULL) {
         LIST_REMOVE(f, sibling);
@@ -475,12 +479,25 @@ static void go_up(char *name)
     *(slash == NULL ? name : slash) = '\0';
 }
 
-void folder_tree_ask(struct folder_tree *t, const char *file)
+static struct folder *find_folder_of(struct folder_tree *t, const char *file)
 {
     OWNED char *name = memory_text(file);
     go_up(name);
-    struct folder *f = find_folder(t, name);
+    return find_folder(t, name);
+}
+
+void folder_tree_ask(struct folder_tree *t, const char *file)
+{
+    struct folder *f = find_folder_of(t, file);
     if (f != NULL && f->round != t->round) {
+        make_due(t, f);
+    }
+}
+
+void folder_tree_ask_again(struct folder_tree *t, const char *file)
+{
+    struct folder *f = find_folder_of(t, file);
+    if (f != NULL && f->round == t->round && f->is_changed) {
         make_due(t, f);
     }
 }
@@ -496,10 +513,13 @@ static void say_left_out(const struct folder_tree *t, const char *name, const ch
     }
 }
 
-static void say_rest(const struct folder_tree *t, const struct folder_rest *rest)
+static void note_left_out(struct folder_tree *t, struct folder *f, const struct folder_rest *rest)
 {
+    t->left_out -= f->left_out;
+    f->left_out = rest->too_long != NULL;
     for (uint32_t i = 0; i < rest->links.count; i++) {
         if (file_pattern_enters(t->pattern, rest->links.items[i])) {
+            f->left_out++;
             say_left_out(t, rest->links.items[i],
                          "is a link to a folder. Such links are not followed; if its files are "
                          "not read under another name, give it a source of its own");
@@ -510,6 +530,7 @@ static void say_rest(const struct folder_tree *t, const struct folder_rest *rest
                      "is not read: a path below the folder may have " TEXT_OF(
                          FILE_NAME_BYTES_MAX) " bytes; shorten it");
     }
+    t->left_out += f->left_out;
 }
 
 static void take_children(struct folder_tree *t, struct folder *f, const struct texts *names,
@@ -551,6 +572,20 @@ static uint64_t sift(const struct folder_tree *t, struct file_list *list, uint32
     return sum;
 }
 
+/* Whether a file was written to lately, and after the last file came to its folder. */
+static bool has_growing_file(const struct file_list *list, uint32_t first, const struct stat *s)
+{
+    int64_t came_us = mtime_of(s) / 1000 + US_PER_S;
+    int64_t lately_us = (int64_t)time(NULL) * US_PER_S - RECENT_US;
+    for (uint32_t i = first; i < list->count; i++) {
+        int64_t written_us = list->files[i].mtime_ns / 1000;
+        if (written_us > came_us && written_us > lately_us) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int list_folder(struct folder_tree *t, struct folder *f, const struct stat *s,
                        struct file_list *list, struct read_folder *read, struct error *e)
 {
@@ -563,14 +598,17 @@ static int list_folder(struct folder_tree *t, struct folder *f, const struct sta
     int rc = is_own ? 0 : file_list_read_more(list, t->path, f->name, t->pattern, &rest, e);
     if (rc == 0) {
         uint64_t sum = sift(t, list, read->first) + (uint64_t)mtime_of(s);
-        f->changed_us = sum != f->sum && !t->is_whole ? t->begun_us : f->changed_us;
+        f->is_changed = sum != f->sum;
+        if (t->is_whole ? has_growing_file(list, read->first, s) : f->is_changed) {
+            f->changed_us = t->begun_us;
+        }
         f->sum = sum;
         take_children(t, f, &rest.folders, s->st_dev != f->device || s->st_ino != f->inode);
         f->device = s->st_dev;
         f->inode = s->st_ino;
         f->mtime_ns = mtime_of(s);
         read->has_others = rest.has_others;
-        say_rest(t, &rest);
+        note_left_out(t, f, &rest);
         end_refusal(t, f);
         bool is_sure = f->watch != NO_WATCH && !list->has_links && folder_events_are_all(path);
         join_turns(t, f, is_sure, cost_since(before) * COST_PER_LISTING);
@@ -679,4 +717,9 @@ struct refused_folders folder_tree_refused(const struct folder_tree *t)
         }
     }
     return refused;
+}
+
+uint64_t folder_tree_count_left_out(const struct folder_tree *t)
+{
+    return t->left_out;
 }

@@ -64,6 +64,8 @@ bool folder_tree_begin(struct folder_tree *t, bool is_manual);
 
 /** Make the folder of a file due, unless there is no such folder or this round has listed it. */
 void folder_tree_ask(struct folder_tree *t, const char *file);
+/** Make the folder of a file due in the next round, if this round has found a change in it. */
+void folder_tree_ask_again(struct folder_tree *t, const char *file);
 
 /**
  * Add the files of the next folder that is due to a list.
@@ -76,3 +78,7 @@ int folder_tree_read_next(struct folder_tree *t, struct file_list *list, struct 
 bool folder_tree_hides(struct folder_tree *t, const char *file);
 
 struct refused_folders folder_tree_refused(const struct folder_tree *t);
+
+/** How many links to folders are not followed, and how many folders have paths that are too long.
+ */
+uint64_t folder_tree_count_left_out(const struct folder_tree *t);

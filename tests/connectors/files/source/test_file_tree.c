@@ -78,8 +78,49 @@ static void files_that_are_done_are_left_alone(void **state)
     folder_remove(folder);
 }
 
+/* An outage holds event time by the source's partitions. */
+static void a_recent_file_of_a_closed_folder_stays_a_partition(void **state)
+{
+    (void)state;
+    char *folder = folder_create();
+    OWNED char *sub = text_path(folder, "closed");
+    assert_int_equal(mkdir(sub, 0755), 0);
+    write_file(sub, "a", "a\n");
+    write_file(folder, "b", "b\n");
+    struct graph_source graph = {0};
+    struct source_options o = {.graph = &graph, .batch_ms = 10000, .store = store_create_memory()};
+    struct file_watch w;
+    struct file_tree *t = NULL;
+    file_watch_init(&w, folder, NULL);
+    w.is_manual = w.is_recursive = true;
+    assert_int_equal(file_tree_open(&w, &o, &t, NULL), 0);
+    run_batch(t, &w.registry, 10);
+    assert_int_equal(chmod(folder, 0755), 0);
+    assert_int_equal(chmod(sub, 0), 0);
+    rights_drop();
+    for (int64_t second = 20; second < 100; second += 10) {
+        run_batch(t, &w.registry, second);
+    }
+    rights_restore();
+    assert_int_equal(chmod(sub, 0755), 0);
+    assert_true(file_tree_find_outage(t, &(struct outage){0}));
+    assert_int_equal(partitions_of(t), 1);
+    for (int64_t second = 100; second < 200; second += 10) {
+        run_batch(t, &w.registry, second);
+    }
+    assert_int_equal(partitions_of(t), 0);
+
+    file_tree_close(t);
+    file_watch_deinit(&w);
+    store_close(o.store);
+    folder_remove(folder);
+}
+
 TEST_SUITE()
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(files_that_are_done_are_left_alone)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(files_that_are_done_are_left_alone),
+        cmocka_unit_test(a_recent_file_of_a_closed_folder_stays_a_partition),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
