@@ -488,3 +488,22 @@ def the_past_is_found_in_a_folder_that_was_renamed(place: Place) -> None:
         "   :to_files", '   :map(function(l) return l .. "!" end):to_files'))
     out = place.run("diff", "job", "--since", "all").exits(1).out
     check(all(f"{line}!" in str(out) for line in ("new/a", "other/a", "more")), "diff: {}", out)
+
+
+@test
+def a_closed_subfolder_holds_the_watermark_beyond_idle(place: Place) -> None:
+    place.write("job.lua", WINDOWS)
+    for name in ("in/slow/a", "in/fast/a"):
+        place.write(name, f'{{"at":{HOUR}}}\n')
+    options = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.getuid() == 0 else {}
+    os.chmod(place.folder, 0o777)
+    try:
+        job = stepping.start(place, "job.lua", **options)
+    except PermissionError:
+        raise Skip("another user cannot run the program") from None
+    job.advance(2)
+    os.chmod(place / "in/slow", 0)
+    for _ in range(20):
+        job.feed("in/fast/a", f'{{"at":{HOUR + 130}}}\n')
+    os.chmod(place / "in/slow", 0o755)
+    check_equal(job.feed("in/slow/a", f'{{"at":{HOUR + 1}}}\n', 3)["late"], 0, "late records")
