@@ -129,10 +129,13 @@ static bool is_clock_of(const struct field *date, const struct field *next)
 
 static bool is_zone(const struct pattern *p, const struct step *step)
 {
-    static const char *const names[] = {"zone", "tz", "timezone", "time_zone", "zone_name"};
+    static const char *const parts[] = {"zone", "Zone", "tz",     "TZ",
+                                        "abbr", "skip", "ignore", "unused"};
     bool is_one = step->field == FIELD_SKIPPED;
-    for (size_t i = 0; i < sizeof names / sizeof *names && !is_one; i++) {
-        is_one = slice_is(p->fields[step->field].name, names[i]);
+    for (size_t i = 0; i < sizeof parts / sizeof *parts && !is_one; i++) {
+        struct slice name = p->fields[step->field].name;
+        is_one =
+            slice_is(name, "z") || memmem(name.data, name.size, parts[i], strlen(parts[i])) != NULL;
     }
     return is_one;
 }

@@ -38,7 +38,7 @@ local STREAM_OPTIONS = rooms.options("Job", "listen")
 STREAM_OPTIONS.signature = nil
 
 local SYSLOG_OPTIONS = rooms.group "listener"
-SYSLOG_OPTIONS.zone = STREAM_OPTIONS.zone
+SYSLOG_OPTIONS.zone, SYSLOG_OPTIONS.repeats = STREAM_OPTIONS.zone, STREAM_OPTIONS.repeats
 
 local SIGNATURE = WEBHOOK_OPTIONS.signature.fields
 local SIGNATURE_MAX_AGE_MS = 5 * 60 * 1000
@@ -104,6 +104,7 @@ local PROTOCOLS = {
       complete = function(checked, settings)
          times.form("listen", checked)
          settings.zone, checked.zone, checked.format = checked.zone, nil, "json"
+         checked.sent_as = "syslog"
       end,
    },
 }
