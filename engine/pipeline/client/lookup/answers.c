@@ -7,6 +7,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_lines.h"
 #include "pipeline/data/json/json_number.h"
@@ -178,6 +179,21 @@ static bool take_json(struct answers *a, uint32_t i, struct slice text)
     return wrong == NULL;
 }
 
+/* @return a copy in `into` if the text is an object or a list with NaN; else the text */
+static struct slice with_nulls(struct slice text, struct buffer *into)
+{
+    struct slice value = json_trim(text);
+    bool is_container = value.size > 0 && (value.data[0] == '{' || value.data[0] == '[');
+    if (!is_container || !mill_json_add_finite(into, value.data, value.size) ||
+        !answers_is_json(buffer_slice(into))) {
+        return text;
+    }
+    doubts_note("NaN in an answer",
+                "an answer to a lookup has NaN or Infinity, which are not JSON, and are read as "
+                "null; format = \"text\" gives the answer as it is");
+    return buffer_slice(into);
+}
+
 void answers_take(struct answers *a, uint32_t i, struct slice text, enum answer_format format)
 {
     if (text.size > a->bytes_max) {
@@ -188,6 +204,8 @@ void answers_take(struct answers *a, uint32_t i, struct slice text, enum answer_
     size_t mark = strlen(BYTE_ORDER_MARK);
     mark = text.size >= mark && memcmp(text.data, BYTE_ORDER_MARK, mark) == 0 ? mark : 0;
     struct slice json = {text.data + mark, text.size - mark};
+    OWNED_BUFFER finite = {.max = 2 * json.size};
+    json = format == ANSWER_TEXT ? json : with_nulls(json, &finite);
     buffer_clear(&a->packed);
     if (format == ANSWER_TEXT || (format == ANSWER_AUTO && !answers_is_json(json))) {
         mill_pack_string(&a->packed, text.data, text.size);
