@@ -34,8 +34,13 @@ static bool try_with_columns(const struct csv_lines *l, size_t from, const struc
                       csv_line_count_names(first.text, runs, &hints->names) == count;
     struct csv_line row = csv_lines_next(l, first.end);
     bool fits_other = count_fields(first.text, &found) > 1 || count_fields(row.text, &found) > 1;
-    if (count > 1 && count_fields(first.text, runs) == count &&
-        (hints->separator == ' ' || !fits_other)) {
+    for (uint32_t i = 0; i < l->count; i++) {
+        fits_other = fits_other || count_fields(l->items[i].text, &found) == count;
+    }
+    bool needs_runs = hints->separator == ' ' ? count_fields(first.text, &found) != count ||
+                                                    (has_header && form->head.data == NULL)
+                                              : !fits_other;
+    if (count > 1 && count_fields(first.text, runs) == count && needs_runs) {
         bool keeps_head = form->head.data != NULL;
         take(form,
              keeps_head   ? form->head
@@ -61,13 +66,17 @@ static bool is_header(struct slice head, struct slice row, const struct csv_hint
            (has_only_words && count >= WIDE_COLUMNS && numbers > 1);
 }
 
-/* The script has chosen the blank, so only the runs are open. */
+/* The script has chosen the blank, so only the runs are open. Single blanks come first. */
 static bool try_runs(const struct csv_lines *l, const struct csv_dialect *runs,
                      struct csv_format *form)
 {
     struct csv_line row = csv_lines_next(l, form->rows_at);
     struct slice head = without_mark(form->head);
-    form->has_runs = count_fields(head, runs) == count_fields(row.text, runs);
+    const struct csv_dialect single = {.separator = ' ', .escape = runs->escape};
+    uint32_t count = count_fields(form->head, &single);
+    bool fits_single =
+        count == count_fields(form->head, runs) && count == count_fields(row.text, &single);
+    form->has_runs = !fits_single && count_fields(head, runs) == count_fields(row.text, runs);
     form->head = form->has_runs ? head : form->head;
     return row.is_whole;
 }
@@ -98,6 +107,8 @@ bool csv_blanks_try(const struct csv_lines *l, size_t from, const struct csv_hin
         bool is_comment = csv_line_begins(row.text, "#");
         if (!is_comment && is_header(head, row.text, hints, &runs)) {
             take(form, head, line.end);
+            form->guesses_blanks =
+                hints->separator == 0 && csv_line_count_names(head, &runs, &hints->names) == 0;
             return row.is_whole;
         }
         bool is_last = hints->names.count == 0 && !csv_line_begins(line.text, "#");

@@ -65,7 +65,8 @@ static bool has_numbers(const struct csv_lines *l, const struct csv_line *line)
 }
 
 /* Without known names, the form of the lines decides. */
-static size_t choose_by_form(const struct csv_lines *l, const struct top *t, struct slice *next)
+static size_t choose_by_form(const struct csv_lines *l, const struct top *t,
+                             struct csv_comments *found)
 {
     bool is_head_below = names_numbers(l, &t->below, &t->row);
     bool fits_first = csv_lines_fit(l, &t->first, &t->below);
@@ -73,9 +74,11 @@ static size_t choose_by_form(const struct csv_lines *l, const struct top *t, str
     if (csv_line_begins(t->below.text, CSV_INFLUX_HEAD) ||
         (!fits_first && !fits_last && csv_lines_fit(l, &t->below, &t->row)) ||
         (is_head_below && (t->count > 1 || has_numbers(l, &t->first)))) {
+        bool may_be_head = fits_first && !csv_line_begins(t->below.text, CSV_INFLUX_HEAD);
+        found->first = may_be_head ? t->first.text : found->first;
         return start_of(l, &t->below);
     }
-    *next = is_head_below ? t->below.text : *next;
+    found->next = is_head_below ? t->below.text : found->next;
     return start_of(l, fits_last && !fits_first ? &t->last : &t->first);
 }
 
@@ -101,7 +104,7 @@ struct csv_comments csv_comments_find(const struct csv_lines *l, size_t from,
     } else if (t.names > 0) {
         found.end = t.named_at;
     } else {
-        found.end = choose_by_form(l, &t, &found.next);
+        found.end = choose_by_form(l, &t, &found);
     }
     return found;
 }

@@ -16,9 +16,10 @@
 #define CSV_INFLUX_HEAD ",result,table,"
 
 struct csv_comments {
-    size_t end;        /**< where the first line begins that is not surely a comment */
-    bool is_certain;   /**< more text could not change `end` */
-    struct slice next; /**< the line below the one at `end`, if it may be the header; else empty */
+    size_t end;         /**< where the first line begins that is not surely a comment */
+    bool is_certain;    /**< more text could not change `end` */
+    struct slice next;  /**< the line below the one at `end`, if it may be the header; else empty */
+    struct slice first; /**< the first comment, if it may be the header; else empty */
 };
 
 /** @param from  where the table begins  @param names  that the script reads */

@@ -297,14 +297,29 @@ static bool is_bare(struct csv_decoder *c, struct slice row)
     return i == row.size;
 }
 
-static bool is_comment(const struct csv_decoder *c, struct slice row)
+/* It might be data, so it is not skipped without a word. */
+static void notice_repeat(struct csv_decoder *c, struct slice row)
+{
+    if (c->base.base.notice[0] == '\0') {
+        csv_head_notice_row(
+            c, "a line is skipped, as the beginning of a joined file", row,
+            "if it is data, set columns = {...} to other names, and filter the header out");
+    }
+}
+
+static bool is_comment(struct csv_decoder *c, struct slice row)
 {
     if (c->comment != NULL && csv_line_begins(row, c->comment)) {
         return true;
     }
     bool is_one = row.data[0] == '#' && c->columns.count > 1;
-    if (is_one && (csv_comments_is_annotation(row) || csv_repeats_has_comment(&c->repeats, row) ||
+    bool is_annotated = c->is_influx || c->repeats.has_annotations;
+    if (is_one && ((is_annotated && csv_comments_is_annotation(row)) ||
                    (c->dialect.has_runs && csv_line_begins(row, "# ")))) {
+        return true;
+    }
+    if (is_one && csv_repeats_has_comment(&c->repeats, row)) {
+        notice_repeat(c, row);
         return true;
     }
     for (size_t i = 0; is_one && i < row.size; i++) {
@@ -313,21 +328,32 @@ static bool is_comment(const struct csv_decoder *c, struct slice row)
     return is_one;
 }
 
-/* @param has_mark  a byte order mark was before the row, so a file began there */
-static bool is_repeat(struct csv_decoder *c, struct slice row, bool has_mark)
+/*
+ * Workers read the blocks of a file side by side, so they cannot follow a later order of the names.
+ * @param has_mark  a byte order mark was before the row, so a file began there
+ * @return DECODER_RECORD: the row does not repeat the first lines
+ */
+static enum decoder_result read_repeat(struct csv_decoder *c, struct slice row, bool has_mark)
 {
     enum csv_repeat found = csv_repeats_find(&c->repeats, row, c->base.values);
-    if (found == CSV_REPEAT && c->columns.count == 1 && !has_mark) {
-        csv_head_notice_row(c, "a row looks like the header", row,
-                            "it is read as a record, so filter it out if it is not data");
-        return false;
+    if (found == CSV_NO_REPEAT) {
+        return DECODER_RECORD;
     }
     if (found == CSV_REPEAT_MOVED) {
-        csv_head_notice_row(c, "a later header has the names in another order", row,
-                            "the rows below it are read in the first order, so put them into a "
-                            "file of their own");
+        c->base.base.reason =
+            "a header with the names in another order; the rows below it are read "
+            "in the first order, so put them into a file of their own";
+        return DECODER_BAD;
     }
-    return found != CSV_NO_REPEAT;
+    if (c->columns.count == 1 && !has_mark) {
+        csv_head_notice_row(c, "a row looks like the header", row,
+                            "it is read as a record, so filter it out if it is not data");
+        return DECODER_RECORD;
+    }
+    if (!has_mark && !c->is_influx) {
+        notice_repeat(c, row);
+    }
+    return DECODER_NOTHING;
 }
 
 /*
@@ -373,8 +399,12 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
     }
     bool has_mark = line.size < row.size;
     bool may_name = !c->names_in_header && (!d->is_file || has_mark);
-    if ((csv_repeats_may_have(&c->repeats, line) && is_repeat(c, line, has_mark)) ||
-        (may_name && c->may_begin_head[(uint8_t)line.data[0]] && names_columns(c, line)) ||
+    enum decoder_result result =
+        csv_repeats_may_have(&c->repeats, line) ? read_repeat(c, line, has_mark) : DECODER_RECORD;
+    if (result != DECODER_RECORD) {
+        return result;
+    }
+    if ((may_name && c->may_begin_head[(uint8_t)line.data[0]] && names_columns(c, line)) ||
         is_comment(c, line)) {
         return DECODER_NOTHING;
     }

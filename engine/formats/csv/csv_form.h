@@ -31,10 +31,12 @@ struct csv_format {
     bool is_padded; /**< blanks around fields do not count: "id, name" */
     bool has_runs;  /**< as in struct csv_dialect */
     bool may_have_blanks; /**< it has one column, but blanks might separate several */
+    bool guesses_blanks;  /**< only the form of its lines says that blanks separate */
     bool is_w3c;          /**< the header is the text after "#Fields:" (pipeline/format/csv.h) */
     struct slice head;    /**< the header line; borrowed, without line end. data NULL: no header */
     struct slice title;   /**< a line that is skipped, but may name the only column; else empty */
     struct slice below;   /**< the first row, if it may be the header below a comment; else empty */
-    size_t rows_at;       /**< where the first row begins in the text */
-    bool has_rows;        /**< the text has a row */
+    struct slice above; /**< a line that is skipped as a comment, but may be the header; or empty */
+    size_t rows_at;     /**< where the first row begins in the text */
+    bool has_rows;      /**< the text has a row */
 };

@@ -502,6 +502,7 @@ bool csv_format_find(struct slice text, const struct csv_hints *hints, struct cs
     if (f.lines.separator_count > 1 && f.lines.count > 0 && may_be_wide(&f)) {
         is_certain = try_wide(&f, comments.end, form) && is_certain;
     }
+    form->above = comments.first;
     form->below = csv_line_begins(form->head, "#") ? comments.next : form->below;
     if (form->separator == ' ' || (hints->separator == 0 && f.lines.separator_count > 1)) {
         is_certain = csv_blanks_try(&f.lines, at, hints, form) && is_certain;

@@ -127,6 +127,7 @@ static void remark_on_names(struct csv_decoder *c)
 static void remark_on_form(struct csv_decoder *c, struct slice text)
 {
     struct slice head = c->form.head;
+    struct slice above = c->form.above;
     struct slice below = c->form.below;
     if (!c->is_excel && c->remark[0] == '\0' && has_formula(c, text)) {
         snprintf(c->remark, sizeof c->remark,
@@ -138,6 +139,20 @@ static void remark_on_form(struct csv_decoder *c, struct slice text)
                  "the file is read as one column: \"%.*s\"; set separator = \" \" if blanks "
                  "separate its fields, and separator = \",\" if not",
                  shown_size(head, LINE_SHOWN), head.data);
+    }
+    if (c->form.guesses_blanks) {
+        snprintf(
+            c->remark, sizeof c->remark,
+            "blanks are taken for separators: \"%.*s\"; set separator = \" \" if they are, and "
+            "separator = \",\" if the file has one column",
+            shown_size(head, LINE_SHOWN), head.data);
+    }
+    if (above.size > 0) {
+        snprintf(
+            c->remark, sizeof c->remark,
+            "a line is skipped as a comment: \"%.*s\", above the names \"%.*s\"; set comment = "
+            "\"#\" if it is one, and columns = {...} with header = true if it is the header",
+            shown_size(above, LINE_SHOWN), above.data, shown_size(head, LINE_SHOWN), head.data);
     }
     if (below.size > 0) {
         snprintf(c->remark, sizeof c->remark,

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "formats/csv/csv_comments.h"
+
 void csv_repeats_init(struct csv_repeats *r)
 {
     *r = (struct csv_repeats){.title_count = 0};
@@ -13,18 +15,25 @@ void csv_repeats_deinit(struct csv_repeats *r)
     arena_deinit(&r->arena);
 }
 
-static void allow(bool *bytes, char c)
+static uint8_t other_case(uint8_t c)
 {
-    bool is_letter = (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
-    bytes[(uint8_t)c] = true;
-    bytes[(uint8_t)(is_letter ? c ^ 0x20 : c)] = true;
+    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z' ? c ^ 0x20 : c;
+}
+
+static void allow(struct csv_repeats *r, struct slice text)
+{
+    const uint8_t *bytes = (const uint8_t *)text.data;
+    size_t at = text.size > 1 && bytes[0] == '"';
+    uint32_t seconds = at + 1 < text.size ? 1U << (bytes[at + 1] % 32) : UINT32_MAX;
+    r->may_begin[bytes[at]] |= seconds;
+    r->may_begin[other_case(bytes[at])] |= seconds;
+    r->may_end[bytes[text.size - 1]] = r->may_end[other_case(bytes[text.size - 1])] = true;
 }
 
 static struct slice keep(struct csv_repeats *r, struct slice text)
 {
     if (text.size > 0) {
-        allow(r->may_begin, text.data[0]);
-        allow(r->may_end, text.data[text.size - 1]);
+        allow(r, text);
     }
     return (struct slice){arena_copy(&r->arena, text.data, text.size), text.size};
 }
@@ -39,6 +48,7 @@ static void keep_titles(struct csv_repeats *r, struct slice above)
         struct slice line = {at, (size_t)(stop - at) - (stop > at && stop[-1] == '\r')};
         if (line.size > 0) {
             r->titles[r->title_count++] = keep(r, line);
+            r->has_annotations = r->has_annotations || csv_comments_is_annotation(line);
             r->size_min = line.size < r->size_min ? line.size : r->size_min;
         }
     }
@@ -63,7 +73,8 @@ void csv_repeats_set(struct csv_repeats *r, struct slice above, struct slice hea
         r->size_min += r->names[r->name_count].size;
     }
     (void)keep(r, head);
-    r->may_begin['"'] = r->may_end['"'] = r->may_begin[' '] = r->may_end[' '] = true;
+    r->may_begin['"'] = r->may_begin[' '] = UINT32_MAX;
+    r->may_end['"'] = r->may_end[' '] = true;
     keep_titles(r, above);
 }
 
@@ -121,7 +132,8 @@ static struct slice first_field(const struct csv_repeats *r, struct slice line)
 bool csv_repeats_has_comment(const struct csv_repeats *r, struct slice row)
 {
     for (uint32_t i = 0; i < r->title_count; i++) {
-        if (slice_equal(first_field(r, r->titles[i]), first_field(r, row))) {
+        struct slice first = first_field(r, r->titles[i]);
+        if (first.size < r->titles[i].size && slice_equal(first, first_field(r, row))) {
             return true;
         }
     }

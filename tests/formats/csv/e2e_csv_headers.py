@@ -41,9 +41,11 @@ def gives(place: Place, text: str, rows: list[Any], options: str = "", body: str
 
 @test
 def comments_are_above_the_header(place: Place) -> None:
-    for above in ("#exported,2024-05-13\n", "#made by a, b, and c\n", "#from,till\n#may,june\n",
+    for above in ("#exported,2024-05-13\n", "#from,till\n#may,june\n",
                   "".join(f"#note {n}, more\n" for n in range(30))):
-        gives(place, above + table(ROWS), ROWS)
+        gives(place, above + table(ROWS), ROWS, says="skipped as a comment")
+    gives(place, "#made by a, b, and c\n" + table(ROWS), ROWS)
+    gives(place, "#from,till\n#may,june\n" + table(ROWS), ROWS, 'comment = "#"')
     gives(place, "#from,till\n" + table(ROWS), ROWS, body=PICK)
     gives(place, "#from,till\n" + table(ROWS), [{"shop": "north"}, {"shop": "south"}],
           body=":map(function(e) return { shop = e.shop } end)")
@@ -54,8 +56,12 @@ def comments_are_above_the_header(place: Place) -> None:
 @test
 def a_header_and_rows_may_begin_with_the_sign_of_a_comment(place: Place) -> None:
     for rows in ([{"#": "1", "a": "x"}, {"#": "2", "a": "y"}], [{"#group": "a", "n": "1"}] * 2,
-                 [{"#colour": "#fff", "a": "white"}, {"#colour": "red", "a": "red"}]):
+                 [{"#colour": "#fff", "a": "white"}, {"#colour": "red", "a": "red"}],
+                 [{"tag": "#timezone x", "n": "1"}, {"tag": "#constant y", "n": "2"}]):
         gives(place, table(rows), rows)
+    gives(place, "#\nid,name\n#,a\n2,b\n", [{"id": "#", "name": "a"}, {"id": "2", "name": "b"}])
+    gives(place, "#rank,2023\nnorth,NA\nsouth,1\n", [{"a": "north", "b": "NA"}, {"a": "south", "b": "1"}],
+          'columns = { "a", "b" }, header = true')
     gives(place, "#made by hand\n#" + table(ROWS), ROWS, body=PICK)
 
 
@@ -89,14 +95,18 @@ def zeek_names_its_fields_in_a_comment(place: Place) -> None:
 @test
 def files_may_be_joined(place: Place) -> None:
     plain = table(ROWS)
-    for later in (plain, MARK + plain, table(ROWS, quoting=csv.QUOTE_ALL, lineterminator="\r\n"),
-                  plain.replace("shop,qty", "Shop,QTY"), MARK + "# note\n" + plain):
-        gives(place, MARK + plain + later, ROWS * 2)
-    gives(place, ("sep=,\nOrders,\n" + plain) * 2, ROWS * 2)
-    gives(place, f"#exported,2024-05-13\n{plain}#exported,2024-05-14\n{plain}", ROWS * 2)
-    gives(place, plain * 2, ROWS * 2, 'columns = { "shop", "qty" }')
+    joined = "the beginning of a joined file"
+    for later in (plain, table(ROWS, quoting=csv.QUOTE_ALL, lineterminator="\r\n"),
+                  plain.replace("shop,qty", "SHOP,Qty"), MARK + "# note\n" + plain):
+        gives(place, MARK + plain + later, ROWS * 2, says=joined)
+    gives(place, (MARK + plain) * 2, ROWS * 2)
+    gives(place, ("sep=,\nOrders,\n" + plain) * 2, ROWS * 2, says=joined)
+    gives(place, f"#exported,2024-05-13\n{plain}#exported,2024-05-14\n{plain}", ROWS * 2,
+          says="is skipped")
+    gives(place, 'x,y\n1,2\n"x","y"\nx,y\n', [{"x": "1", "y": "2"}], says=joined)
+    gives(place, plain * 2, ROWS * 2, 'columns = { "shop", "qty" }', says=joined)
     gives(place, plain * 2, [{"a": "north", "b": "3"}, {"a": "south", "b": "4"}] * 2,
-          'columns = { "a", "b" }, header = true')
+          'columns = { "a", "b" }, header = true', says=joined)
     place.append("in/a.csv", plain)
     check_equal(len(read(place, None, 'columns = { "a", "b" }, header = true', fresh=())[0]), 2,
                 "rows after a restart")
@@ -110,7 +120,8 @@ def what_only_resembles_the_header_is_said_or_stays(place: Place) -> None:
     gives(place, table(rows), rows)
     gives(place, "word\na\nword\n", [{"word": "a"}, {"word": "word"}], says="looks like the header")
     gives(place, f"word\na\n{MARK}word\nb\n", [{"word": "a"}, {"word": "b"}])
-    gives(place, table(ROWS) + "qty,shop\n", ROWS, says="another order")
+    gives(place, table(ROWS) + "qty,shop\n", ROWS, says="a.csv:4: a header with the names in another")
+    gives(place, "a,b\nA,B\n", [{"x": "a", "y": "b"}, {"x": "A", "y": "B"}], 'columns = { "x", "y" }')
 
 
 @test
@@ -124,7 +135,7 @@ def columns_of_one_name_get_numbers(place: Place) -> None:
 def blanks_separate(place: Place) -> None:
     flows = [{"version": "2", "srcaddr": f"192.0.2.{n}", "port": "22", "bytes": "-", "action": "OK"}
              for n in range(3)]
-    gives(place, table(flows, delimiter=" "), flows)
+    gives(place, table(flows, delimiter=" "), flows, says="blanks are taken for separators")
     for text in ("shop qty\nnorth 3\nsouth 4\n", '  shop   qty \n north\t3\n"south"    4\n',
                  "# made by hand\n# shop qty\nnorth 3\n# a note\nsouth  4\n"):
         gives(place, text, ROWS, body=PICK)
@@ -134,6 +145,21 @@ def blanks_separate(place: Place) -> None:
     rows = [{"a": "1", "b": "", "c": "x y"}, {"a": "", "b": "2", "c": ""}]
     gives(place, table(rows, delimiter=" "), rows, 'separator = " "')
     gives(place, table(rows[::-1], delimiter=" "), rows[::-1], 'separator = " "')
+
+
+@test
+def single_blanks_keep_their_meaning(place: Place) -> None:
+    rows = [{"a": "1", "b": "2", "c": "3"}, {"a": "#", "b": "5", "c": "6"},
+            {"a": "1\t2", "b": "", "c": "3"}]
+    text = table(rows, delimiter=" ")
+    gives(place, text, rows, 'separator = " "')
+    gives(place, text.split("\n", 1)[1], rows, 'separator = " ", columns = { "a", "b", "c" }')
+
+
+@test
+def a_title_does_not_choose_the_separator(place: Place) -> None:
+    gives(place, "Daily report\nMay\nnorth,3\nsouth,4\n", ROWS, 'columns = { "shop", "qty" }',
+          says="a.csv:1: 1 fields")
 
 
 @test
