@@ -88,6 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t at = 0;
     json_lines_split(&lines, all, &at);
     check(at <= size);
-    check_json(&lines);
+    OWNED_BUFFER finite = {.max = INT32_MAX};
+    check_json(mill_json_add_finite(&finite, lines.data, lines.size) ? &finite : &lines);
     return 0;
 }

@@ -193,9 +193,7 @@ static struct slice walk_finite(struct decoder *d, struct slice row, struct aren
     if (d->reason != NULL) {
         return (struct slice){NULL, 0};
     }
-    if (!of(d)->is_strict && d->notice[0] == '\0') {
-        decoder_notice(d, sizeof text, "%s", text);
-    }
+    d->non_finite = text;
     d->has_non_finite = true;
     return copy;
 }

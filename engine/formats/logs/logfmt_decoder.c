@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "formats/logs/logfmt.h"
+#include "pipeline/data/json/json_finite.h"
 
 #define SHOWN_BYTES 60 /* of a key or a value, in a reason */
 
@@ -84,7 +85,7 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
     decoder->reason = d->reason;
     for (; logfmt_take(&rest, &pair, &wrong); has_key = true) {
         struct field field = field_of(d->options, pair.key);
-        struct mill_cell cell;
+        struct mill_cell cell = {.kind = MILL_EMPTY};
         int32_t i = find_name(d, pair.key);
         bool is_wanted = i >= 0 && (found >> i & 1) == 0;
         has_value = has_value || pair.value.data != NULL;
@@ -94,6 +95,9 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
                      pair.key.data, shown(pair.value), pair.value.data,
                      pair.value.size > SHOWN_BYTES ? "..." : "", wrong);
             return DECODER_BAD;
+        }
+        if (field.type != FIELD_STRING && cell.kind == MILL_EMPTY && json_is_infinity(pair.value)) {
+            decoder->non_finite = JSON_INFINITY_IS_NIL;
         }
         if (is_wanted) {
             columns[i][at] = cell;

@@ -90,6 +90,9 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
     case REASON_TIME:
         (void)!buffer_printf(b, "%s a time that was guessed", is_one ? "has" : "have");
         break;
+    case REASON_NON_FINITE:
+        (void)!buffer_printf(b, "%s a number that is not finite", is_one ? "has" : "have");
+        break;
     case REASON_FILE:
     case REASON_SOURCE:
         break;
@@ -138,8 +141,9 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
 
 /* --- for programs --- */
 
-static const char *const kind_names[] = {"dead_letter", "skipped", "late", "bytes", "encoding",
-                                         "stray",       "time",    "file", "source"};
+static const char *const kind_names[] = {"dead_letter", "skipped", "late", "bytes",
+                                         "encoding",    "stray",   "time", "non_finite",
+                                         "file",        "source"};
 
 static const char *kept_in(const struct job *job, const struct reason *reason)
 {

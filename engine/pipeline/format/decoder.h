@@ -122,6 +122,8 @@ struct decoder {
     struct slice rest;
     /** Out of read(), and stays set: rows may have NaN or Infinity, which JSON must not have. */
     bool has_non_finite;
+    /** Out of read(), for a good record: what it has read as null, and the way on. In: NULL. */
+    const char *non_finite;
     const char *reason; /**< after DECODER_BAD; valid until the next read */
     size_t head_size;   /**< out of head(): so many bytes at the beginning have no records */
     /**

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/key.h"
 #include "pipeline/format/csv.h"
 #include "pipeline/format/csv_names.h"
@@ -89,6 +90,10 @@ static const char *check_types(struct named_decoder *d)
                                  : field_read(&d->fields[i], d->values[i].text, &d->cells[i]);
         if (reason != NULL) {
             return refuse_value(d, i, reason);
+        }
+        struct slice text = d->values[i].text;
+        if (text.data != NULL && d->cells[i].kind == MILL_EMPTY && json_is_infinity(text)) {
+            d->base.non_finite = JSON_INFINITY_IS_NIL;
         }
     }
     return NULL;

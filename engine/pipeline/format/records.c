@@ -14,6 +14,7 @@ struct mill_records *records_create(struct decoder *decoder)
     r->cut = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->cut);
     r->rows = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->rows);
     r->faults = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->faults);
+    r->non_finite = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->non_finite);
     arena_init(&r->arena);
     arena_init(&r->kept);
     buffer_init(&r->marked, SIZE_MAX / 2);
@@ -36,6 +37,7 @@ void records_destroy(struct mill_records *r)
     memory_free(r->cut);
     memory_free(r->rows);
     memory_free(r->faults);
+    memory_free(r->non_finite);
     memory_free(r);
 }
 
@@ -65,6 +67,19 @@ static void note_fault(struct mill_records *r, struct slice row)
     };
 }
 
+/* Reads a row into the next cells of the columns. */
+static inline enum decoder_result decode(struct mill_records *r, struct slice row)
+{
+    struct decoder *d = r->decoder;
+    d->non_finite = NULL;
+    enum decoder_result result = d->ops->read(d, row, r->columns, r->count, &r->arena);
+    if (d->non_finite != NULL && result == DECODER_RECORD) {
+        r->non_finite[r->non_finite_count++] = r->count;
+        r->non_finite_text = d->non_finite;
+    }
+    return result;
+}
+
 /* @param rest  out: what follows in the row; mostly nothing
  * @return false: the chunk ends before the row */
 static bool read_row(struct mill_records *r, struct slice row, struct slice *rest)
@@ -73,7 +88,7 @@ static bool read_row(struct mill_records *r, struct slice row, struct slice *res
     for (uint32_t f = 0; f < r->field_count; f++) {
         r->columns[f][r->count] = (struct mill_cell){.kind = MILL_EMPTY};
     }
-    enum decoder_result result = d->ops->read(d, row, r->columns, r->count, &r->arena);
+    enum decoder_result result = decode(r, row);
     *rest = d->rest;
     if (d->part.size > 0) {
         row = d->part;
@@ -113,7 +128,7 @@ static size_t read_usual_lines(struct mill_records *r, struct slice text)
         r->decoder->ops->read_usual(r->decoder, &usual);
     }
     r->count = usual.at;
-    r->fault_count = 0;
+    r->fault_count = r->non_finite_count = 0;
     return (size_t)(usual.text.data - text.data);
 }
 
@@ -168,9 +183,7 @@ static void take_row(struct mill_records *r, struct mill_slice given)
     for (uint32_t f = 0; f < r->field_count; f++) {
         r->columns[f][r->count] = (struct mill_cell){.kind = MILL_EMPTY};
     }
-    enum decoder_result result = given.reserved == ROW_IS_ABSENT
-                                     ? DECODER_RECORD
-                                     : d->ops->read(d, row, r->columns, r->count, &r->arena);
+    enum decoder_result result = given.reserved == ROW_IS_ABSENT ? DECODER_RECORD : decode(r, row);
     if (result == DECODER_RECORD) {
         r->rows[r->count++] = given;
         return;
@@ -194,7 +207,7 @@ uint32_t records_take(struct mill_records *r, struct slice text, const struct mi
     r->decoder->is_stream = r->decoder->is_whole = true;
     records_begin(r, text, LIMIT_HEADER_BYTES, LIMIT_TEXT_PADDING); /* no row is a file's header */
     arena_reset(&r->arena);
-    r->count = r->fault_count = 0;
+    r->count = r->fault_count = r->non_finite_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         r->cut[i] = r->decoder->is_binary ? rows[i] : without_line_end(rows[i]);
     }

@@ -31,12 +31,15 @@ struct record_fault {
 };
 
 struct mill_records {
-    struct decoder *decoder;                     /**< owned */
-    struct mill_slice *cut;                      /**< as they were cut off the text */
-    struct mill_slice *rows;                     /**< the good rows */
-    uint32_t count;                              /**< of `rows` */
-    struct record_fault *faults;                 /**< the bad rows, in order */
-    uint32_t fault_count;                        /**< of `faults` */
+    struct decoder *decoder;     /**< owned */
+    struct mill_slice *cut;      /**< as they were cut off the text */
+    struct mill_slice *rows;     /**< the good rows */
+    uint32_t count;              /**< of `rows` */
+    struct record_fault *faults; /**< the bad rows, in order */
+    uint32_t fault_count;        /**< of `faults` */
+    uint32_t *non_finite;        /**< indexes of the rows in which NaN or an infinity is null */
+    uint32_t non_finite_count;
+    const char *non_finite_text; /**< the decoder's last text about such a row; NULL: none ever */
     struct slice names[LIMIT_FIELDS_MAX];        /**< of the fields, in the arena `kept` */
     struct mill_cell *columns[LIMIT_FIELDS_MAX]; /**< LIMIT_CHUNK_RECORDS_MAX cells each */
     struct common_strings common[LIMIT_FIELDS_MAX];

@@ -328,7 +328,8 @@ int side_build(struct slice text, size_t padding, struct decoder *decoder,
     rc = rc == 0 ? make_maps(&b) : rc;
     arrange_rows(t, b.shape->is_many);
     t->columns = side_columns_of(decoder, t->rows + 1, rc == 0 ? t->head.row_count : 0, &t->text);
-    t->notice = decoder->notice[0] == '\0' ? NULL : memory_text(decoder->notice);
+    const char *notice = decoder->notice[0] == '\0' ? b.records->non_finite_text : decoder->notice;
+    t->notice = notice == NULL ? NULL : memory_text(notice);
     records_destroy(b.records);
     side_ranges_deinit(&b.ranges);
     buffer_deinit(&b.encoded);

@@ -140,6 +140,17 @@ static int refuse_faults(struct host *h, const struct mill_records *r, struct er
     return rc;
 }
 
+static void count_non_finite(struct host *h, const struct mill_records *r)
+{
+    for (uint32_t i = 0; i < r->non_finite_count; i++) {
+        struct mill_slice row = r->rows[r->non_finite[i]];
+        uint64_t byte = h->position.text_offset + (uint64_t)(row.ptr - h->position.text);
+        struct record_location place = {.offset = record_location_offset(h, byte),
+                                        .record = {row.ptr, row.len}};
+        record_location_count(h, REASON_NON_FINITE, 0, r->non_finite_text, &place);
+    }
+}
+
 /* Fail if the decoder cannot read the file at all; then no record of the chunk counts. @param text
  * the bytes that the decoder saw */
 static int check_refusal(const struct host *h, struct slice text, struct error *e)
@@ -188,6 +199,7 @@ static int run_records(struct host *h, struct source_piece *piece, uint32_t *cou
         rc = check_refusal(h, left, e);
         rc = rc == 0 ? refuse_faults(h, r, e) : rc;
         rc = rc == 0 ? run_rows(h, piece->text, r->count, e) : rc;
+        count_non_finite(h, r);
         *count += r->count;
         left.data += used;
         left.size -= used;
@@ -422,6 +434,7 @@ static int run_messages(struct host *h, const struct source_piece *piece, struct
     rc = rc == 0 ? run_rows(h, text, count, e) : rc;
     count_records(h, count);
     if (r != NULL) {
+        count_non_finite(h, r);
         print_notice(h, r->decoder);
     }
     count_strays(h, piece);

@@ -184,6 +184,13 @@ local function print_lost(s)
    end
 end
 
+---@param s table a source
+local function print_non_finite(s)
+   if (s.non_finite or 0) > 0 then
+      printing.line(("%s: records with NaN or Infinity: %s"):format(s.source, count(s.non_finite)))
+   end
+end
+
 local function print_sources(sources)
    for _, s in ipairs(sources) do
       if s.lag then print_lag(s) else print_unread(s) end
@@ -194,6 +201,7 @@ local function print_sources(sources)
       if (s.guessed_times or 0) > 0 then
          printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
       end
+      print_non_finite(s)
       print_lost(s)
       if (s.refused or 0) > 0 then
          printing.line(("%s: times that input was refused: %s"):format(s.source, count(s.refused)))

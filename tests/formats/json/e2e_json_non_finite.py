@@ -1,9 +1,11 @@
 """NaN and infinities, as Python writes them, are null wherever the record goes."""
 import json
 import random
+import re
+import urllib.request
 
 import jobs
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal, test, wait_until
 
 VALUES = [1.5, -2, float("nan"), float("inf"), float("-inf"), 'NaN", Infinity', None]
 
@@ -40,6 +42,8 @@ def they_cost_one_field(place: Place, name: str) -> None:
         wanted = json.loads(json.dumps(records(seed)), parse_constant=lambda _: None)
         check_equal(sorted(rows, key=json.dumps), sorted(map(expected, wanted), key=json.dumps), "rows")
         check_equal(end.err.count("are read as null"), 1, "warnings")
+        count = sum(a != b for a, b in zip(records(seed), wanted))
+        check(f" {count} records have a number that is not finite" in end.err, "it said {}", end.err)
 
 
 @test
@@ -48,3 +52,39 @@ def a_table_gets_a_null(place: Place) -> None:
     jobs.script(place, 'job:file_stream("in", { format = "json" }):to_stdout { format = "csv" }')
     out = jobs.run_once(place).exits(0).out
     check(out == b"a,b,c\n,[null],1\n", "it wrote {}", out)
+
+
+@test
+def an_infinity_in_a_table_is_said(place: Place) -> None:
+    place.write("in/a.csv", "a,b\n1,NaN\n2,-inf\n3,\n")
+    place.write("t.json", '{"id":"1","v":NaN}\n')
+    place.write("logs/a", "b=+Inf\nb=NaN\n")
+    jobs.script(place, 'mill.table("t.json", { key = "id" })\n'
+                'job:file_stream("logs", { format = "logfmt", types = { b = "number" } }):to_stdout()\n'
+                'job:file_stream("in", { format = "csv", types = { b = "number" } }):to_stdout()')
+    err = jobs.run_once(place).exits(0).err
+    check("1 record has a number that is not finite: in/a.csv:3" in err, "it said {}", err)
+    check("1 record has a number that is not finite: logs/a:1" in err, "it said {}", err)
+    check(re.search("t.json.*are read as null", err), "it said {}", err)
+
+
+@test(each=("false", "true"))
+def those_of_a_webhook_are_counted_or_refused(place: Place, strict: str) -> None:
+    jobs.script(place, f'job:listen("http://127.0.0.1:0", {{ format = "json", strict = {strict} }})'
+                ':to_stdout()')
+    running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
+    running.wait_for_text(r"listening on \S+\n")
+    running.wait_for_text(r"dashboard.*http://\S+\d")
+    web = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    hook = re.findall(r"listening on \S*?(127[\d.:]+)", running.err())[0]
+    for count in (1, 2):
+        web.open(urllib.request.Request(f"http://{hook}/", b'[{"a":NaN,"b":inf},\n{"a":1}]',
+                                        {"Content-Type": "application/json"})).close()
+        wanted = (b'{"a":1}\n' if strict == "true" else b'{"a":null,"b":null}\n{"a":1}\n') * count
+        wait_until(lambda: running.out() == wanted, "the rows")
+    if strict == "false":
+        check(b"NaN or Infinity: 2" in place.run("stats", "job").out, "stats does not count them")
+        metrics = web.open(re.findall(r"dashboard.*(http://[\d.:]+)", running.err())[0] + "/metrics").read()
+        check(re.search(rb"source_non_finite_records_total\{.*\} 2\n", metrics), "{}", metrics)
+    running.signal(15)
+    check_equal(running.wait().exits(0).err.count("are read as null"), int(strict == "false"), "warnings")

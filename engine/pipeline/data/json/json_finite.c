@@ -19,6 +19,11 @@ bool json_is_non_finite(struct slice word)
            (size == 8 && strncasecmp(at, "infinity", 8) == 0);
 }
 
+bool json_is_infinity(struct slice word)
+{
+    return json_is_non_finite(word) && (word.data[word.size - 1] | 0x20) != 'n';
+}
+
 static bool is_between_words(char c)
 {
     return c == ',' || c == ':' || c == '[' || c == ']' || c == '{' || c == '}' ||

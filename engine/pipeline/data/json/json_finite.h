@@ -12,6 +12,10 @@
 /** Whether a bare word is nan, inf or infinity, in any letter case, perhaps after a sign. */
 bool json_is_non_finite(struct slice word);
 
+/** The same without nan, which tables write for a missing value. */
+bool json_is_infinity(struct slice word);
+#define JSON_INFINITY_IS_NIL "an infinity is read as nil; a field without a type keeps its text"
+
 /**
  * Whether a bare word may be one: a quick test that refuses no valid JSON.
  * @param word  two bytes must be readable

@@ -45,12 +45,11 @@ static const char *add_next(struct buffer *lines, struct slice text, size_t *at)
         *at += fault;
         return wrong;
     }
-    struct slice valid = wrong == NULL ? value : buffer_slice(&finite);
     wrong = NULL;
     if (*start == '[') {
-        wrong = add_elements(lines, valid);
+        wrong = add_elements(lines, value);
     } else {
-        json_lines_add(lines, valid);
+        json_lines_add(lines, value);
     }
     *at += wrong == NULL ? value.size : 0;
     return wrong;

@@ -11,7 +11,7 @@
 void json_lines_add(struct buffer *lines, struct slice value);
 
 /** Append the records of a text: an object, an array of objects, or several of these.
- *  NaN and infinities become null (json_finite.h).
+ *  NaN and infinities stay, for the decoder to count or refuse (json_finite.h).
  *  @param at  out: where the text is wrong
  *  @return NULL, or what is wrong; then some records may have been appended */
 const char *json_lines_split(struct buffer *lines, struct slice text, size_t *at);

@@ -16,7 +16,7 @@ static void objects_and_arrays_become_lines(void **state)
 {
     (void)state;
     expect("{\r\n\"a\":\"}\"}", "{  \"a\":\"}\"}\n", 11);
-    expect("[{\"a\":NaN},{\"b\":[-Infinity]}]", "{\"a\":null}\n{\"b\":[null]}\n", 29);
+    expect("[{\"a\":NaN},{\"b\":[-Infinity]}]", "{\"a\":NaN}\n{\"b\":[-Infinity]}\n", 29);
     expect(" [{}, {}]\n[]{}\n", "{}\n{}\n{}\n", 15);
 }
 
