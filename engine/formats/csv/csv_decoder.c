@@ -325,6 +325,12 @@ static bool is_comment(struct csv_decoder *c, struct slice row)
     for (size_t i = 0; is_one && i < row.size; i++) {
         is_one = csv_separator_at(row.data + i, row.data + row.size, c->dialect.separator) == 0;
     }
+    if (row.data[0] == '#' && !is_one && c->comment == NULL && c->columns.count > 1 &&
+        c->dialect.separator != ' ' && csv_line_begins(row, "# ") &&
+        c->base.base.notice[0] == '\0') {
+        csv_head_notice_row(c, "a line that begins with # is read as a record", row,
+                            "if it is a comment, set comment = \"#\"");
+    }
     return is_one;
 }
 

@@ -225,3 +225,8 @@ def a_script_that_needs_too_much_memory_is_named(place):
     run(place, 'local t, s = {}, ("x"):rep(2 ^ 20) for i = 1, 1100 do t[i] = i .. s end '
         "lines:map(function() return #t end):print()", "").exits(2).says(
         r"job\.lua.*loading the script needs more than \d+ MiB")
+
+
+@test
+def a_row_that_looks_like_a_comment_is_said(place):
+    run(place, source() + ":to_stdout()", "id,total\n1,5\n# 2,600\n").says('"# 2,600".*comment = "#"')
