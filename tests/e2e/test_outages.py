@@ -47,9 +47,11 @@ def after_max_outage_time_goes_on_and_says_so(place):
     job.wait_for_batches(8)
     check_equal((len(rows(place)), event_time(job)["passed_outages"]), (1, 1), "rows and outages")
     check(b"it goes on without file_stream" in job.ask("why").out, "`why` does not say it")
-    (place / "away").rename(place / "in")
-    job.stop()
     check_equal(job.running.err().count("down for longer than max_outage"), 1, "warnings")
+    (place / "away").rename(place / "in")
+    job.feed([{"k": "a", "t": T0}])
+    job.stop()
+    check("after a source had been down" in job.running.err(), "the late record has another cause")
     check_equal(job.check()["rows"], 1, "rows of the past")
 
 

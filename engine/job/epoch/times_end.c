@@ -110,7 +110,8 @@ static struct watermark_cause cause_of_late(const struct times *t, uint32_t stag
                                          w->basis.mover,
                                          w->basis.earned_by,
                                          w->basis.feed == FEED_AHEAD,
-                                         watermark_small_lead(w, w->basis.earned_by.time_ms)};
+                                         watermark_small_lead(w, w->basis.earned_by.time_ms),
+                                         w->basis.passed_outages > 0 && t->outages.now.count > 0};
         if (s->ignores_clock && t->exchange == NULL) {
             cause.mover = ms > w->earned_ms ? MOVED_BY_END : MOVED_BY_RECORD;
         }

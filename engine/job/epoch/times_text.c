@@ -110,6 +110,13 @@ void times_add_cause(const struct job *job, const struct watermark_cause *cause,
 {
     (void)!buffer_append_text(b, ". The watermark was moved to ");
     add_time(b, cause->watermark_ms);
+    if (cause->follows_outage && cause->mover != MOVED_BY_END) {
+        (void)!buffer_printf(b,
+                             ", after a source had been down for longer than max_outage; "
+                             "max_outage = \"never\" in %s waits for it",
+                             label_of(job, cause->event));
+        return;
+    }
     (void)!buffer_append_text(b, " by ");
     switch (cause->mover) {
     case MOVED_BY_RECORD:

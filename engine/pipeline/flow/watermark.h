@@ -179,6 +179,7 @@ struct watermark_cause {
     struct watermark_record record; /**< of MOVED_BY_RECORD */
     bool is_ahead;                  /**< of the clock, with its whole feed */
     int64_t ahead_ms;               /**< of the record's time, if it is not well ahead; or 0 */
+    bool follows_outage;            /**< one that was lately passed over */
 };
 
 /** Whether a partition has neither brought input nor been at its end in the running epoch. */

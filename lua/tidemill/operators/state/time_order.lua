@@ -75,14 +75,18 @@ local function make_put(linker, node)
    return made
 end
 
+local function refuse_late(w, node, stage)
+   if not node.refuses_late then return end
+   -- In the order of arrival, the stage's whole watermark is lower by takes_late.
+   local ms = node.is_by_time and node.takes_late
+   local time = ms and ("%s + %d"):format(w.time, ms) or w.time
+   panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(time, w:table(stage, "pointer")))
+end
+
+--- A late right value of join_latest is reported, but still serves the left ones that are to come.
 function M.gather(w, node, stage, input)
-   if node.refuses_late then
-      -- In the order of arrival, the stage's whole watermark is lower by takes_late.
-      local ms = node.is_by_time and node.takes_late
-      local time = ms and ("%s + %d"):format(w.time, ms)
-      panes.refuse_late(w, node,
-         ("%s < %s.needed_ms"):format(time or w.time, w:table(stage, "pointer")))
-   end
+   local still_counts = node.joins_latest and input == 1
+   if not still_counts then refuse_late(w, node, stage) end
    if node.event then
       w:add("%s(%s, %s, %s, %d, %s)", w:made("timed" .. node.id, node, make_put, "put"), w.key,
          w.value, w.time, input, w.origin)
@@ -90,6 +94,7 @@ function M.gather(w, node, stage, input)
       w:add("%s(%s, %s, %s)", w:upvalue("shuffle" .. stage, { kind = "shuffle", stage = stage }),
          w.key, w.value, w.origin)
    end
+   if still_counts then refuse_late(w, node, stage) end
 end
 
 --- The value of a join's side must be seen, since it may have views in it.
