@@ -114,27 +114,20 @@ int64_t mqtt_ping_time_us(const struct mqtt *c)
     return c->wire.sent_us + (int64_t)c->terms.keep_alive_s * 1000000 / 2;
 }
 
-int mqtt_keep_alive(struct mqtt *c, struct error *e)
+bool mqtt_is_pinged(const struct mqtt *c)
 {
-    int64_t now_us = clock_elapsed_us();
-    if (!c->is_logged_in || now_us < mqtt_ping_time_us(c)) {
-        return 0;
-    }
-    c->pinged_us = c->pinged_us > c->wire.heard_us ? c->pinged_us : now_us;
+    return c->pinged_us > c->wire.heard_us;
+}
+
+int mqtt_ping(struct mqtt *c, struct error *e)
+{
+    c->pinged_us = mqtt_is_pinged(c) ? c->pinged_us : clock_elapsed_us();
     return send_empty(c, MQTT_PINGREQ, e);
 }
 
-int mqtt_idle(struct mqtt *c, int64_t until_us, struct error *e)
+int mqtt_keep_alive(struct mqtt *c, struct error *e)
 {
-    int rc = 0;
-    while (rc == 0 && clock_elapsed_us() < until_us && (rc = mqtt_keep_alive(c, e)) == 0) {
-        if (c->pinged_us > c->wire.heard_us) {
-            return mqtt_wire_expect(&c->wire, POLLIN, c->pinged_us, e);
-        }
-        int64_t ping_us = mqtt_ping_time_us(c);
-        rc = mqtt_wire_wait(&c->wire, POLLIN, ping_us < until_us ? ping_us : until_us, e);
-    }
-    return rc == 1 ? 0 : rc;
+    return c->is_logged_in && clock_elapsed_us() >= mqtt_ping_time_us(c) ? mqtt_ping(c, e) : 0;
 }
 
 /* --- connecting --- */

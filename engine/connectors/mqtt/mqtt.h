@@ -67,9 +67,11 @@ int mqtt_flush(struct mqtt *c, struct error *e);
 int mqtt_next(struct mqtt *c, struct mqtt_packet *p, struct error *e);
 /** Wait for a packet that the broker owes. */
 int mqtt_await(struct mqtt *c, struct mqtt_packet *p, struct error *e);
-/** After mqtt_next gave 0: wait for bytes or for a time, while the broker answers pings. */
-int mqtt_idle(struct mqtt *c, int64_t until_us, struct error *e);
-/** Send a ping, past `out`, if one is due. For an owner that does not read at present. */
+/** Send a ping, past `out`. */
+int mqtt_ping(struct mqtt *c, struct error *e);
+/** Whether nothing was read since a ping. */
+bool mqtt_is_pinged(const struct mqtt *c);
+/** Send a ping if one is due. */
 int mqtt_keep_alive(struct mqtt *c, struct error *e);
 /** When the next ping is due. */
 int64_t mqtt_ping_time_us(const struct mqtt *c);

@@ -22,6 +22,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "connectors/mqtt/filters.h"
+#include "connectors/mqtt/heartbeat.h"
 #include "connectors/mqtt/inbox.h"
 #include "connectors/mqtt/subscriber.h"
 #include "pipeline/receive/receive_thread.h"
@@ -48,6 +49,7 @@ struct receive_mqtt {
     struct mqtt_login login;
     char own_id[MQTT_CLIENT_ID_BYTES];
     struct mqtt_subscriber subscriber;
+    struct mqtt_heartbeat heartbeat;
 
     bool is_overdue;       /* we have warned that an answer is overdue */
     bool was_logged_in;    /* since the start */
@@ -73,6 +75,15 @@ static bool is_once(const struct receive_mqtt *m)
 
 /* --- the log --- */
 
+/* A source that reads nothing cannot miss an answer, to a ping or to its subscription. */
+static void expect_no_answer(struct receive_mqtt *m)
+{
+    bool is_refused = mqtt_subscriber_is_all_refused(&m->subscriber) || m->is_overdue;
+    if (m->client.is_logged_in && (m->heartbeat.is_on || !is_refused)) {
+        outage_end(&m->thread.base.source->outage);
+    }
+}
+
 /* While the log has no room, nothing is read or acknowledged, but pings go on. If a ping fails, so
  * does the next read. @return 0, MILL_ESTOPPED */
 static int store(struct receive_mqtt *m)
@@ -88,6 +99,7 @@ static int store(struct receive_mqtt *m)
     int rc = 0;
     while ((rc = receive_thread_offer(&m->thread, &record, messages, ROOM_STEP_MS)) ==
            MILL_ELIMIT) {
+        expect_no_answer(m);
         (void)mqtt_keep_alive(&m->client, &(struct error){0});
     }
     mqtt_inbox_clear(&m->inbox);
@@ -126,6 +138,7 @@ static int report_subscriptions(struct receive_mqtt *m, struct error *e)
     receiver_source_set_refused_filters(x->source, refused);
     if (mqtt_subscriber_is_all_refused(s)) {
         outage_note(&x->source->outage, "%s", s->refusal.message);
+        mqtt_heartbeat_switch(&m->heartbeat, false);
         m->is_announced = false;
         return is_once(m) ? error_set(e, MILL_EIO, "%s", s->refusal.message) : 0;
     }
@@ -133,6 +146,7 @@ static int report_subscriptions(struct receive_mqtt *m, struct error *e)
         return 0;
     }
     outage_end_soon(&x->source->outage);
+    mqtt_heartbeat_switch(&m->heartbeat, true);
     uint32_t all = mqtt_filters_count(s->topics);
     uint32_t granted = all - refused;
     OWNED char *part = text_format(" to %" PRIu32 " of %" PRIu32 " filters", granted, all);
@@ -303,8 +317,13 @@ static int run_round(struct receive_mqtt *m, struct error *e)
     if (rc != 0 || is_over) {
         return rc != 0 ? rc : MUST_RECONNECT;
     }
-    return bytes < ROUND_BYTES ? mqtt_idle(&m->client, m->subscriber.retry_us, e)
-                               : mqtt_keep_alive(&m->client, e);
+    if (bytes > 0) { /* only now, so that no batch closes a window before it has these messages */
+        mqtt_heartbeat_heard(&m->heartbeat);
+    }
+    int64_t idle_ms = receiver_source_idle_ms(m->thread.base.source);
+    return bytes < ROUND_BYTES
+               ? mqtt_heartbeat_wait(&m->heartbeat, idle_ms, m->subscriber.retry_us, e)
+               : mqtt_keep_alive(&m->client, e);
 }
 
 /* @return MUST_RECONNECT if the cause is a refused filter; else an error */
@@ -331,7 +350,8 @@ static int explain_loss(struct receive_mqtt *m, struct error *e)
 static int run_connection(struct receive_mqtt *m, struct error *e)
 {
     struct mqtt *c = &m->client;
-    outage_expect(&m->thread.base.source->outage);
+    m->heartbeat = (struct mqtt_heartbeat){.client = c, .outage = &m->thread.base.source->outage};
+    outage_expect(m->heartbeat.outage);
     m->must_reconnect = m->was_thrown_out = false;
     m->last_reason = 0;
     int rc = mqtt_dial(c, e);

@@ -1,6 +1,7 @@
 """For tests/outages/run: a broker that keeps the job's session while the way to it is cut."""
 import contextlib
 import socket
+import threading
 import types
 
 import mosquitto
@@ -19,7 +20,7 @@ class Relay(mosquitto.Relay):
         self.jobs.append(job)
         super().join(job)
 
-    def hang_up(self):
+    def cut(self):
         self.is_down = True
         for job in self.jobs:
             with contextlib.suppress(OSError):
@@ -29,13 +30,36 @@ class Relay(mosquitto.Relay):
         self.is_down = False
 
 
-def a_broker(place):
-    broker = mosquitto.Broker(place)
-    relay = Relay(broker)
+class SilentRelay(mosquitto.Relay):
+    """While it is cut, bytes wait, as they do in TCP, and nobody hangs up."""
+
+    def __init__(self, broker):
+        self.is_open = threading.Event()
+        self.is_open.set()
+        self.cut, self.mend = self.is_open.clear, self.is_open.set
+        super().__init__(broker)
+
+    def copy(self, source, target):
+        with contextlib.suppress(OSError):
+            while (data := source.recv(500)) and self.is_open.wait():
+                target.sendall(data)
+        with contextlib.suppress(OSError):
+            target.shutdown(socket.SHUT_RDWR)
+
+
+def line_through(relay):
     return contextlib.nullcontext(types.SimpleNamespace(
         source=f'job:mqtt{{url = "{relay.url}", topics = "t", format = "json"}}', env={},
         is_ready=lambda job: "subscribed at" in job.running.err(),
-        send=lambda text: broker.publish("t", text), cut=relay.hang_up, mend=relay.mend))
+        send=lambda text: relay.broker.publish("t", text), cut=relay.cut, mend=relay.mend))
 
 
-LINES = [("mqtt", a_broker)]
+def a_broker(place):
+    return line_through(Relay(mosquitto.Broker(place)))
+
+
+def a_broker_behind_a_silent_network(place):
+    return line_through(SilentRelay(mosquitto.Broker(place)))
+
+
+LINES = [("mqtt", a_broker), ("mqtt", a_broker_behind_a_silent_network)]

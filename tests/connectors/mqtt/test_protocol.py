@@ -4,8 +4,8 @@ import socket
 
 import inlet
 import test_writing
-from harness import DEBUG, check_equal, test, wait_until
-from mosquitto import HOST, finish, wait_for_row, write
+from harness import DEBUG, check, check_equal, test, wait_until
+from mosquitto import HOST, finish, stats, wait_for_row, write
 
 CONNECT, CONNACK, PUBACK, PUBREC, PUBREL, PUBCOMP = 0x10, 0x20, 0x40, 0x50, 0x62, 0x70
 SUBSCRIBE, SUBACK, PINGREQ, PINGRESP, DISCONNECT = 0x82, 0x90, 0xc0, 0xd0, 0xe0
@@ -30,6 +30,8 @@ class Played:
         return self.expect(CONNECT)
 
     def expect(self, first):
+        while first != PINGREQ and self.input.peek(1)[:1] == bytes([PINGREQ]):
+            self.expect(PINGREQ)  # the job has heard nothing for a while
         check_equal(self.input.read(1), bytes([first]), "the packet")
         return self.input.read(self.input.read(1)[0])
 
@@ -123,12 +125,11 @@ def without_room_pings_go_on_and_nothing_is_acknowledged(place, why):
     broker.send(packet(CONNACK, b"\0\0\3\x13\0\1"))  # the broker wants a keep-alive of 1 s
     broker.expect(SUBSCRIBE)
     broker.send(message(1, b"fits", 1))
-    while broker.input.peek(1)[0] == PINGREQ:
-        broker.expect(PINGREQ)
     broker.expect(PUBACK)
     broker.send(message(2, b"waits", 1))
-    for _ in range(3):
+    for _ in range(12):  # a source that waits for an answer is down after 5 s
         broker.expect(PINGREQ)
+    check("could reach" not in stats(place), "the source is down")
     running.signal(2).wait().exits(0, 130).says_not("keeps trying")
 
 
@@ -159,6 +160,24 @@ def a_silent_broker_is_left(place):
     broker.expect(PINGREQ)
     running.wait_for_text("has not answered for 3 s")
     broker.accept()
+
+
+@test
+def a_quiet_source_pings_and_is_down_until_a_packet_comes(place):
+    """The keep-alive asks for no ping here, and a reload brings the short `idle`."""
+    broker, options = Played(), "keep_alive = '1h', timeout = '1h', format = 'json'"
+    write(place, broker, options, ":event_time('t', {idle = '1h'})")
+    running = begin(place, broker)
+    running.wait_for_text("subscribed at")
+    write(place, broker, options, ":event_time('t', {idle = '200ms'})")
+    place.run("reload", "job").exits(0)
+    for _ in range(62):  # at the 10 s of a long `idle`, the test would not end in time
+        broker.send(packet(PINGRESP, b""))
+        broker.expect(PINGREQ)
+    check("could reach" not in stats(place), "the source is down")
+    wait_until(lambda: "could reach" in stats(place), "the source is down")
+    broker.send(packet(PINGRESP, b""))
+    wait_until(lambda: "could reach" not in stats(place), "the source is back")
 
 
 @test

@@ -37,6 +37,7 @@ struct receiver_source {
     _Atomic uint64_t lost_sessions;
     _Atomic uint64_t refused_filters;
     _Atomic uint64_t doubtful_payloads;
+    _Atomic int64_t idle_ms;
 
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
@@ -281,6 +282,7 @@ static bool keep(struct source *base, const struct source_options *o)
     line_limit_init(&s->limit, o->graph->records_max);
     receiver_log_limit(s->log, o->received_max);
     s->graph = o->graph;
+    s->idle_ms = o->idle_ms;
     begin(s);
     return true;
 }
@@ -336,6 +338,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->base = (struct source){.ops = &source_received, .index = o->index, .store_id = o->store_id};
     s->name = memory_text(graph_source_name(o->graph));
     s->once = o->once;
+    s->idle_ms = o->idle_ms;
     s->graph = o->graph;
     line_limit_init(&s->limit, o->graph->records_max);
     int rc = load_committed(o->store, o->store_id, &s->committed, e);
@@ -401,6 +404,11 @@ void receiver_source_set_refused_filters(struct source *s, uint64_t filters)
 void receiver_source_count_doubtful(struct source *s)
 {
     of(s)->doubtful_payloads++;
+}
+
+int64_t receiver_source_idle_ms(const struct source *s)
+{
+    return of_const(s)->idle_ms;
 }
 
 uint64_t receiver_source_handed(const struct source *s)

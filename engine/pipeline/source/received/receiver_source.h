@@ -52,6 +52,8 @@ void receiver_source_set_refused_filters(struct source *s, uint64_t filters);
 /** Counts a payload that may need another option. @thread any */
 void receiver_source_count_doubtful(struct source *s);
 
+/** Returns source_options.idle_ms, which a reload may change. @thread any */
+int64_t receiver_source_idle_ms(const struct source *s);
 /** Returns the offset up to which the text was handed out. */
 uint64_t receiver_source_handed(const struct source *s);
 /**

@@ -76,7 +76,8 @@ local MQTT = {
       },
       keep_alive = {
          type = "duration", default = "1m", min = 1000,
-         help = "The job pings the broker when it has sent nothing for half of this time.",
+         help = "The job pings the broker at the latest when it has sent nothing for half of this "
+            .. "time.",
       },
    },
 }
