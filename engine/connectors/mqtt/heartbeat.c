@@ -3,10 +3,11 @@
 #include <poll.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 
 #define QUIET_MIN_MS 100
 #define QUIET_MAX_MS 10000 /* also without event time, for alerts that go by the clock */
-#define RENEW_US     1000000
+#define STEP_US      250000
 
 static int64_t earlier(int64_t a, int64_t b)
 {
@@ -23,8 +24,11 @@ void mqtt_heartbeat_heard(struct mqtt_heartbeat *h)
 {
     if (h->is_expecting) {
         outage_end(h->outage);
-        h->is_expecting = false;
     }
+    if (h->is_down) {
+        log_info("%s: %s answers again", h->name, h->client->address.shown);
+    }
+    h->is_expecting = h->is_down = false;
 }
 
 static int64_t ping_time_us(const struct mqtt_heartbeat *h, int64_t idle_ms)
@@ -34,21 +38,34 @@ static int64_t ping_time_us(const struct mqtt_heartbeat *h, int64_t idle_ms)
     return earlier(mqtt_ping_time_us(h->client), h->is_on ? quiet_us : INT64_MAX);
 }
 
+static void report_outage(struct mqtt_heartbeat *h)
+{
+    if (!h->is_down && outage_read(h->outage, &(struct outage){0})) {
+        const char *why = "the broker does not answer a ping";
+        outage_note(h->outage, "%s: %s", h->client->address.shown, why);
+        log_warn("%s: %s: %s; the job waits for it", h->name, h->client->address.shown, why);
+        h->is_down = true;
+    }
+}
+
 /* The seconds after which an outage begins count from when the answer is due. So a link that is
  * always slow has no outage at each ping. */
 static int await_answer(struct mqtt_heartbeat *h, struct error *e)
 {
     struct mqtt *c = h->client;
     int64_t since_us = clock_elapsed_us();
-    int64_t due_us = since_us + h->delay_us;
+    int64_t end_us = c->pinged_us + c->wire.timeout.timeout_ms * 1000;
     if (!h->is_expecting) {
         outage_end(h->outage); /* after outage_end_soon, outage_expect would do nothing */
     }
     h->is_expecting = true;
     int rc = 0;
-    for (int64_t at_us = since_us; rc == 0 && at_us <= due_us; at_us += RENEW_US) {
-        outage_expect(h->outage);
-        rc = mqtt_wire_wait(&c->wire, POLLIN, earlier(at_us + RENEW_US, due_us), e);
+    for (int64_t now_us = since_us; rc == 0 && now_us < end_us; now_us = clock_elapsed_us()) {
+        if (now_us <= since_us + h->delay_us) {
+            outage_expect(h->outage);
+        }
+        report_outage(h);
+        rc = mqtt_wire_wait(&c->wire, POLLIN, earlier(now_us + STEP_US, end_us), e);
     }
     rc = rc == 0 ? mqtt_wire_expect(&c->wire, POLLIN, c->pinged_us, e) : rc;
     h->delay_us = clock_elapsed_us() - since_us;

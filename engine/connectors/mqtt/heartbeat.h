@@ -11,12 +11,14 @@
 #include "connectors/mqtt/mqtt.h"
 #include "pipeline/source/outage.h"
 
-/** For each connection, zero it and set the first two fields. */
+/** For each connection, zero it and set the first three fields. */
 struct mqtt_heartbeat {
+    const char *name; /**< of the source, for messages */
     struct mqtt *client;
     struct outage *outage;
     bool is_on;        /* the source is subscribed. Else the outage has another cause */
     bool is_expecting; /* outage_expect was called for a ping */
+    bool is_down;      /* the log says that the answer is overdue */
     int64_t delay_us;  /* how long the last ping has waited for an answer */
 };
 

@@ -350,7 +350,8 @@ static int explain_loss(struct receive_mqtt *m, struct error *e)
 static int run_connection(struct receive_mqtt *m, struct error *e)
 {
     struct mqtt *c = &m->client;
-    m->heartbeat = (struct mqtt_heartbeat){.client = c, .outage = &m->thread.base.source->outage};
+    m->heartbeat = (struct mqtt_heartbeat){
+        .name = m->thread.base.name, .client = c, .outage = &m->thread.base.source->outage};
     outage_expect(m->heartbeat.outage);
     m->must_reconnect = m->was_thrown_out = false;
     m->last_reason = 0;

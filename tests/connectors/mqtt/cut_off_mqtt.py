@@ -47,9 +47,9 @@ class SilentRelay(mosquitto.Relay):
             target.shutdown(socket.SHUT_RDWR)
 
 
-def line_through(relay):
+def line_through(relay, options=""):
     return contextlib.nullcontext(types.SimpleNamespace(
-        source=f'job:mqtt{{url = "{relay.url}", topics = "t", format = "json"}}', env={},
+        source=f'job:mqtt{{url = "{relay.url}", topics = "t", format = "json", {options}}}', env={},
         is_ready=lambda job: "subscribed at" in job.running.err(),
         send=lambda text: relay.broker.publish("t", text), cut=relay.cut, mend=relay.mend))
 
@@ -59,7 +59,8 @@ def a_broker(place):
 
 
 def a_broker_behind_a_silent_network(place):
-    return line_through(SilentRelay(mosquitto.Broker(place)))
+    """The keep-alive and the timeout are too long to find the cut."""
+    return line_through(SilentRelay(mosquitto.Broker(place)), 'keep_alive = "1h", timeout = "1h"')
 
 
 LINES = [("mqtt", a_broker), ("mqtt", a_broker_behind_a_silent_network)]

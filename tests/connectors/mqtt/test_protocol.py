@@ -5,7 +5,7 @@ import socket
 import inlet
 import test_writing
 from harness import DEBUG, check, check_equal, test, wait_until
-from mosquitto import HOST, finish, stats, wait_for_row, write
+from mosquitto import HOST, finish, wait_for_row, write
 
 CONNECT, CONNACK, PUBACK, PUBREC, PUBREL, PUBCOMP = 0x10, 0x20, 0x40, 0x50, 0x62, 0x70
 SUBSCRIBE, SUBACK, PINGREQ, PINGRESP, DISCONNECT = 0x82, 0x90, 0xc0, 0xd0, 0xe0
@@ -47,6 +47,10 @@ class Played:
     def release(self, number):
         self.send(packet(PUBREL, number.to_bytes(2)))
         self.expect(PUBCOMP)
+
+
+def is_up(place):
+    return json.loads(place.run("stats", "job", "--json").exits(0).out)["sources"][0]["up"] == 1
 
 
 def begin(place, broker, has_session=False, **env):
@@ -129,7 +133,7 @@ def without_room_pings_go_on_and_nothing_is_acknowledged(place, why):
     broker.send(message(2, b"waits", 1))
     for _ in range(12):  # a source that waits for an answer is down after 5 s
         broker.expect(PINGREQ)
-    check("could reach" not in stats(place), "the source is down")
+    check(is_up(place), "the source is down")
     running.signal(2).wait().exits(0, 130).says_not("keeps trying")
 
 
@@ -174,10 +178,12 @@ def a_quiet_source_pings_and_is_down_until_a_packet_comes(place):
     for _ in range(62):  # at the 10 s of a long `idle`, the test would not end in time
         broker.send(packet(PINGRESP, b""))
         broker.expect(PINGREQ)
-    check("could reach" not in stats(place), "the source is down")
-    wait_until(lambda: "could reach" in stats(place), "the source is down")
+    check(is_up(place), "the source is down")
+    running.wait_for_text("does not answer a ping")
+    check(not is_up(place), "the source is up")
     broker.send(packet(PINGRESP, b""))
-    wait_until(lambda: "could reach" not in stats(place), "the source is back")
+    running.wait_for_text("answers again")
+    check(is_up(place), "the source is still down")
 
 
 @test
