@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "formats/json/json_cut.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/msgpack.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/coding/packed_stream.h"
 
@@ -193,6 +194,41 @@ static enum mqtt_cut choose_cut(struct mqtt_payload *p, struct slice text)
     return MQTT_CUT_WHOLE;
 }
 
+/* @return the size of the first value; 0: it is not whole */
+static size_t measure_value(struct slice bytes)
+{
+    size_t size = 0;
+    bool is_whole =
+        bytes.size > 0 && msgpack_measure(bytes.data, bytes.size, &size) == MSGPACK_WHOLE;
+    return is_whole ? size : 0;
+}
+
+/* Records are the items of an array that has a map or is empty, or maps that follow each other.
+ * NULs may come after them. Anything else stays whole. */
+static enum mqtt_cut choose_msgpack_cut(struct mqtt_payload *p)
+{
+    uint32_t count = 0;
+    size_t header = msgpack_array_header(p->rest.data, p->rest.size, &count);
+    count = header > 0 ? count : 0;
+    struct slice rest = after(p->rest, header);
+    bool has_records = header > 0 && count == 0;
+    while (rest.size > 0 && (header == 0 || count > 0)) {
+        bool is_map = msgpack_map_header(rest.data, rest.size, &(uint32_t){0}) > 0;
+        size_t size = is_map || header > 0 ? measure_value(rest) : 0;
+        if (size == 0) {
+            break;
+        }
+        rest = after(rest, size);
+        count -= header > 0;
+        has_records = has_records || is_map;
+    }
+    if (!has_records || count > 0 || without_nuls(rest).size > 0) {
+        return MQTT_CUT_WHOLE;
+    }
+    p->rest = (struct slice){p->rest.data + header, p->rest.size - header - rest.size};
+    return MQTT_CUT_MSGPACK;
+}
+
 const char *mqtt_payload_open(struct mqtt_payload *p, struct slice bytes)
 {
     buffer_trim(&p->unpacked, KEPT_BYTES_MAX);
@@ -217,7 +253,9 @@ const char *mqtt_payload_open(struct mqtt_payload *p, struct slice bytes)
         p->doubt = MQTT_DOUBTS_NUL;
     }
     p->cut = MQTT_CUT_WHOLE;
-    if (p->rest.size > 0) {
+    if (p->rest.size > 0 && (p->reading & MQTT_CUTS_MSGPACK) != 0) {
+        p->cut = choose_msgpack_cut(p);
+    } else if (p->rest.size > 0) {
         text = after(p->rest, text_mark_size(p->rest));
         p->cut = choose_cut(p, without_spaces(text));
         p->rest = p->cut == MQTT_CUT_WHOLE ? p->rest : text;
@@ -256,6 +294,11 @@ bool mqtt_payload_next(struct mqtt_payload *p, struct slice *record)
         *record = p->rest;
         p->cut = MQTT_CUT_DONE;
         return true;
+    }
+    if (p->cut == MQTT_CUT_MSGPACK) {
+        *record = (struct slice){p->rest.data, measure_value(p->rest)};
+        p->rest = after(p->rest, record->size);
+        return record->size > 0;
     }
     return p->cut == MQTT_CUT_LINES ? next_line(p, record)
                                     : p->cut == MQTT_CUT_JSON && next_of_json(p, record);

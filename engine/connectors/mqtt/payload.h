@@ -2,6 +2,7 @@
  * The records in the payload of a message:
  *
  *     payload ─► unpacked ─► UTF-8 ─► without NULs at the end ─► lines, or the records of JSON
+ *                         └─► the records of msgpack
  *
  * Owner: one inbox. Pure.
  */
@@ -15,13 +16,14 @@ enum mqtt_reading {
     MQTT_TRIMS_NUL = 2,
     MQTT_CUTS_LINES = 4,
     MQTT_CUTS_JSON = 8,
+    MQTT_CUTS_MSGPACK = 128,
     /* The script has not chosen, so the step is left out. Note the payloads that may need it. */
     MQTT_DOUBTS_PACKED = 16,
     MQTT_DOUBTS_NUL = 32,
     MQTT_DOUBTS_LINES = 64,
 };
 
-enum mqtt_cut { MQTT_CUT_WHOLE, MQTT_CUT_LINES, MQTT_CUT_JSON, MQTT_CUT_DONE };
+enum mqtt_cut { MQTT_CUT_WHOLE, MQTT_CUT_LINES, MQTT_CUT_JSON, MQTT_CUT_MSGPACK, MQTT_CUT_DONE };
 
 struct mqtt_payload {
     unsigned reading;        /**< bits of enum mqtt_reading */

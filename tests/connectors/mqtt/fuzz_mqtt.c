@@ -69,6 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check(cut(all, 1, MQTT_5) == cut(all, size + 1, MQTT_3_1_1));
     read_payload(all, MQTT_UNPACKS | MQTT_TRIMS_NUL | MQTT_CUTS_JSON | MQTT_DOUBTS_LINES);
     read_payload(all, MQTT_CUTS_JSON | MQTT_CUTS_LINES | MQTT_DOUBTS_PACKED | MQTT_DOUBTS_NUL);
+    read_payload(all, MQTT_UNPACKS | MQTT_CUTS_MSGPACK);
     OWNED_BUFFER bookmark = {.max = UINT16_MAX};
     struct mqtt_session *s = mqtt_session_create(all);
     mqtt_session_encode(s, &bookmark);

@@ -5,7 +5,7 @@ local payloads = require "tidemill.connectors.mqtt.payloads"
 local SOURCE = 'job:mqtt { url = "mqtt://h", topics = "t", %s }'
 
 it("binary data keep their NULs and line ends", function()
-   assert.equal(1, half.source(SOURCE:format('format = "msgpack"')).settings.reading)
+   assert.equal(129, half.source(SOURCE:format('format = "msgpack"')).settings.reading)
    for _, name in ipairs { "lines", "trim_nul" } do
       assert.matches(name .. " is an option of text formats",
          half.plan_refusal(SOURCE:format('format = "msgpack", ' .. name .. " = true")))

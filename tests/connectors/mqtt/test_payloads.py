@@ -64,6 +64,22 @@ def a_bad_item_or_payload_costs_only_itself(place: Place) -> None:
 
 
 @test
+def msgpack_gives_its_records_too(place: Place) -> None:
+    def item(n: int) -> bytes:
+        return b"\x81\xa1n%c" % n
+    broker = Broker(place)
+    write(place, broker, "format = 'msgpack'", ":map(function(e) return e.n end)")
+    running = start(place)
+    broker.publish("t", item(0), item(0) + b"\0", b"\x92" + item(1) + item(0) + b"\0", b"\x90",
+                   item(2) + item(3), b"\x93\x07" + item(4) + b"\0", b"\x92\1\2",
+                   b"\x93" + item(9) * 2, item(9) + item(9)[:-1], b"\x91" + item(9) * 2,
+                   gzip.compress(b"\xdc\0\2" + item(5) + item(6)))
+    finish(place, running, 6)
+    check_equal(inlet.rows(place), [0, 0, 1, 0, 2, 3, 4, 5, 6], "rows")
+    check_equal(len(letters(place)), 6, "dead letters: two items, and four payloads")
+
+
+@test
 def messages_that_fill_several_records_of_the_log_count_once(place: Place) -> None:
     broker = Broker(place)
     write(place, broker, "lines = true", ":map(function(v) return tonumber(v) end)")

@@ -15,7 +15,7 @@ local SPLIT_BYTES_MAX = 2 ^ 26 -- holds the records of any payload of 16 MiB
 
 -- enum mqtt_reading
 local STEPS = { unpack = 1, trim_nul = 2, lines = 4 }
-local CUTS_JSON = 8
+local CUTS_JSON, CUTS_MSGPACK = 8, 128
 local DOUBTS = { unpack = 16, trim_nul = 32, lines = 64 }
 
 --- A plain text may be any bytes, which stay as they are unless the script says otherwise.
@@ -37,7 +37,8 @@ end
 ---@return integer reading
 function M.reading(checked)
    local chosen = default_steps(checked)
-   local reading = format_kinds.can(checked.format).lines_are_json and CUTS_JSON or 0
+   local reading = format_kinds.can(checked.format).lines_are_json and CUTS_JSON
+      or checked.format == "msgpack" and CUTS_MSGPACK or 0
    for name, step in pairs(STEPS) do
       if checked[name] ~= nil then chosen[name] = checked[name] end
       reading = reading + (chosen[name] == nil and DOUBTS[name] or chosen[name] and step or 0)
