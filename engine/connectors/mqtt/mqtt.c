@@ -147,7 +147,9 @@ void mqtt_close(struct mqtt *c)
     mqtt_address_deinit(&c->address);
     buffer_deinit(&c->in.bytes);
     buffer_deinit(&c->out);
+    bool has_worked = c->has_worked || c->is_logged_in;
     mqtt_init(c, c->settings, c->wire.timeout.is_stopped, c->wire.stop_fd);
+    c->has_worked = has_worked;
 }
 
 static void take_terms(struct mqtt *c, const struct mqtt_login *login, struct mqtt_packet *connack)
@@ -198,7 +200,9 @@ static int ask(struct mqtt *c, struct mqtt_login login, struct mqtt_packet *conn
     if (rc == 0 || c->wire.is_hung_up) { /* the broker may have refused our certificate */
         rc = mqtt_await(c, connack, e);
     }
-    if (rc == MILL_EDOWN) {
+    if (rc == MILL_EDOWN && c->has_worked) {
+        error_prefix(e, "cannot log in: ");
+    } else if (rc == MILL_EDOWN) {
         error_prefix(e, "cannot log in (does the port need %s%s?): ",
                      c->address.has_tls ? "a certificate_file" : "mqtts://",
                      c->version == MQTT_5 ? ", or version = \"3.1.1\"" : "");

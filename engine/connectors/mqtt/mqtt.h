@@ -41,6 +41,7 @@ struct mqtt {
     enum mqtt_version version;
     struct mqtt_terms terms;
     bool is_logged_in;
+    bool has_worked;   /**< a login with these settings has succeeded; outlasts mqtt_close */
     int64_t pinged_us; /**< the first ping since the broker was last heard */
 };
 
