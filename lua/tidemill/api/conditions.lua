@@ -56,8 +56,21 @@ local function explain(result, field)
       :format(field and ("the field %q has"):format(field) or "the function returns",
          is_text and "text" or "number", shown, field and spell(field) or "x", shown)
    if not (field and SAYS_FALSE[result]) then return text end
-   return ('%s, or give a source of CSV types = { %s = "boolean" }')
-      :format(text, (spell(field):gsub("^e%.?", "")))
+   return ('%s, or read CSV with types = { %s = "boolean" }. To ask whether the field is there, '
+      .. "write %s ~= nil"):format(text, (spell(field):gsub("^e%.?", "")), spell(field))
+end
+
+--- The text that is an ordinary value of a field, by the last word of the field's name.
+local CODES = { id = "0", country = "NO", lang = "no", language = "no", locale = "no" }
+
+--- Whether a text is an id or a code, such as Norway's: then the script asks whether it is there.
+---@param field string
+---@param result string|number
+---@return boolean
+local function is_code(field, result)
+   local words = field:gsub("(%l)(%u)", "%1_%2"):lower():gsub("_code$", "")
+   if words:find("^is_") or words:find("^has_") then return false end
+   return CODES[words:match("%a*$")] == result
 end
 
 local said = {}
@@ -74,6 +87,7 @@ local function say(result, record, place, field)
       local ok, found = pcall(field_with, record, result)
       field = ok and found or nil
    end
+   if field and is_code(field, result) then return end
    doubts.say("condition " .. place, place .. ": " .. explain(result, field))
 end
 

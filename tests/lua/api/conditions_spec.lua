@@ -23,11 +23,24 @@ it("only the first text that says false is said", function()
    local said = warnings_of("is on", { ["is on"] = "fAlSe" }, { ["is on"] = "0" })
    assert.equal(1, #said)
    assert.matches('e["is on"] ~= "fAlSe"', said[1], 1, true)
+   assert.matches('e["is on"] ~= nil', said[1], 1, true)
    assert.matches('types = { ["is on"] = "boolean" }', said[1], 1, true)
 end)
 
 it("other values are not said", function()
    assert.same({}, warnings_of("a", { a = "offer" }, { a = "" }, { a = 0 }, { a = "00" }))
+end)
+
+it("an id of 0, and the codes of Norway, are no flags", function()
+   for field, text in pairs { id = "0", channel_id = "0", userId = "0", country = "NO",
+      countryCode = "NO", lang = "no", ui_language = "no" } do
+      assert.same({}, warnings_of(field, { [field] = text }))
+      assert.same({}, warnings_of(function(e) return e[field] end, { [field] = text }))
+   end
+   for field, text in pairs { paid = "0", has_id = "0", error_code = "0", user_id = "false",
+      same_country = "no", isHomeCountry = "NO", slang = "no" } do
+      assert.equal(1, #warnings_of(field, { [field] = text }), field)
+   end
 end)
 
 it("a function's field is named only if no other has the text", function()
