@@ -2,6 +2,7 @@
 --- counts something else. So event_time warns once of such a time, unless an option says how to
 --- read it.
 local doubts = require "tidemill.api.doubts"
+local times = require "tidemill.api.times"
 
 local M = {}
 
@@ -18,6 +19,7 @@ end
 ---@param digits string
 ---@return string
 local function advice_for(digits)
+   if times.is_serial(tonumber(digits)) then return 'unit = "serial"' end
    if not digits:find("^%d%d%d%d%d%d$") then return "time_format" end
    local year, month = tonumber(digits:sub(1, 4)), tonumber(digits:sub(5))
    local is_month = year >= 1970 and year < 2100 and month >= 1 and month <= 12
@@ -31,8 +33,9 @@ end
 ---@param field string?
 local function check(ms, value, place, field)
    if field then value = value[field] end
-   -- A date in words is clear. The reader of times warns of 081109.
-   if type(value) == "string" and (tonumber(value) ~= ms or value:find("^0%d%d%d%d%d")) then
+   -- A date, in words or as 19700102, is clear. The reader of times warns of 081109.
+   if type(value) == "number" and value ~= ms
+      or type(value) == "string" and (tonumber(value) ~= ms or value:find("^0%d%d%d%d%d")) then
       return
    end
    local digits = ("%.15g"):format(ms)

@@ -38,6 +38,10 @@ end
 -- Days of a spreadsheet, from 1980 to 2099; and the largest date of six digits.
 local SERIAL_MIN, SERIAL_MAX, SHORT_DATE_MAX = 29221, 73050, 999999
 
+---@param x number
+---@return boolean
+function M.is_serial(x) return x >= SERIAL_MIN and x < SERIAL_MAX end
+
 --- Warn of a result that a serial number, or a date such as 240513, has put into 1970.
 ---@param may_be_count boolean event times may count from any moment; dates do not
 function M.doubt_early(ms, form, may_be_count)

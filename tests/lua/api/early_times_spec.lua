@@ -31,3 +31,11 @@ it("a date in words, and the time of a virtual clock, are not said", function()
    assert.is_nil(warning_of(5000, "1970-01-01T00:00:05Z"))
    assert.is_nil(warning_of(1000, 1000))
 end)
+
+it("a number that was read as a date is not said", function()
+   assert.is_nil(warning_of(86400000, 19700102))
+end)
+
+it("a day of a spreadsheet gets its unit", function()
+   assert.matches('unit = "serial"', warning_of(45400, 45400), 1, true)
+end)
