@@ -16,9 +16,8 @@ local allowed = mill.network(mill.table(input .. "allow.csv", { key = "network" 
 local attempt = mill.regex([[^(?<is>Accepted|Failed) \S+ for (?:invalid user )?(?<user>.*) ]]
    .. [[from (?<ip>\S+) port]])
 
-local tries = job:file_stream(input .. "auth",
-      { format = "syslog", repeats = true, zone = zone, year = year })
-   :event_time("time", { max_delay = "30s" }):flat_map(function(e, emit)
+local tries = job:file_stream(input .. "auth", { format = "syslog", repeats = true, zone = zone,
+      year = year }):event_time("time", { max_delay = "30s" }):flat_map(function(e, emit)
       local m = mill.starts_with(e.app or "", "sshd") and attempt:match(e.message)
       if m and not allowed:contains(m.ip) then
          emit { time = e.time, ip = m.ip, user = m.user, ok = m.is == "Accepted" } end end)

@@ -10,8 +10,10 @@ from harness import REPOSITORY, wait_until
 WORDCOUNT = REPOSITORY / "scripts" / "wordcount.lua"
 DEBUG_LOG = ["--log-level", "debug"]
 SCRIPT_WAITS = "a new script is ready, and waits for its turn"  # in that log
-# Any warning but the one that a job rightly gives when the machine holds up its publishing thread.
-WARNING = r"warning(?!: \d+ batches are not published yet; no input is taken)"
+# Any warning but the one that a job rightly gives when the machine holds up its publishing thread,
+# and that of the small times which many tests use.
+WARNING = (r"warning(?!: \d+ batches are not published yet; no input is taken"
+           r"|: event_time at \S+ the time \d+ is read as milliseconds)")
 
 
 def script(place, body, options="", name="job", path="job.lua"):
