@@ -5,6 +5,10 @@
 #include "pipeline/source/source_past.h"
 #include "pipeline/source/source_report.h"
 
+/* A source that is back begins to deliver within this time. A long `idle` would hold everything
+ * back for a source that has never brought anything. */
+#define RETURN_MS_MAX 10000
+
 struct found {
     struct watermark *mark;
     uint16_t source;
@@ -23,6 +27,7 @@ static void find_absence(struct times *t, uint32_t event, uint16_t source)
     const struct graph_event *g = &t->job->graph->events[event];
     const struct absence *a = absences_find(&t->outages.next, source);
     int64_t wait_ms = g->idle_ms == WATERMARK_NEVER || t->job->options.once ? 0 : g->idle_ms;
+    wait_ms = wait_ms < RETURN_MS_MAX ? wait_ms : RETURN_MS_MAX;
     watermark_found_absence(&t->marks[event], source, absence_effect(a, g->max_outage_ms, wait_ms));
     t->marks[event].next.passed_outages +=
         outages_is_passing(&t->outages, source, g->max_outage_ms);

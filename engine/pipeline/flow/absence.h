@@ -5,7 +5,7 @@
  *
  *     present ──outage──► absent ──max_outage──► passed over
  *        ▲                  │                        │
- *        └── idle ── back ◄─┴────────────────────────┘
+ *        └── soon ── back ◄─┴────────────────────────┘
  *
  * All durations count only time in which the job could read.
  *
