@@ -86,9 +86,9 @@ def a_folder_gives_all_files_of_its_format(place, kind):
 
 
 @test
-def a_list_of_files_has_only_names(place):
+def a_list_of_files_has_only_patterns(place):
     place.write("in/a.csv", ORDERS["csv"])
-    for files in ("{}", "{1}", '{"a/b"}', '{""}', '{"a", b = "c"}', "true"):
+    for files in ("{}", "{1}", '{""}', '{"a", b = "c"}', "true"):
         place.run("repl", "-e", f'mill.file("in", {{files = {files}}})').exits(1).says("or a list")
 
 

@@ -469,13 +469,18 @@ class Session(TimeWindow):
 
 class InTimeOrder(Operator):
     """Records wait until the watermark has passed them. `f` makes what is given for one."""
+    takes_late = 0
 
     def step(self, batch, rows):
         return [Row(row.key, self.f(row), time=row.time) for row in self.release(rows)]
 
+    def on_time(self, rows):
+        taken = [row for row in rows if row.time + self.takes_late >= self.before]
+        self.late += len(rows) - len(taken)
+        return taken
+
     def release(self, rows):
-        self.late += sum(row.time < self.before for row in rows)
-        held = in_time([*getattr(self, "held", []), *(row for row in rows if row.time >= self.before)])
+        held = in_time([*getattr(self, "held", []), *self.on_time(rows)])
         self.held = [row for row in held if row.time >= self.closing]
         return [row for row in held if row.time < self.closing]
 
@@ -491,8 +496,7 @@ class DropDuplicates(InTimeOrder):
         if self.by_time:
             rows = self.release(rows)
         elif self.within:
-            self.late += sum(row.time < self.before for row in rows)
-            rows = [row for row in rows if row.time >= self.before]
+            rows = self.on_time(rows)
         for key, _, its in groups(rows):
             name = text(key)
             while its := [row for row in its if name not in given
@@ -566,6 +570,12 @@ class JoinWithin(TimeJoin):
 class JoinLatest(TimeJoin):
     """Each left value with the newest right one at its time, when the watermark has passed that."""
 
+    def step(self, batch, lefts, rights):
+        """A late right value counts as late, and still serves."""
+        past = self.__dict__.setdefault("past", ([], []))
+        past[1].extend([row, False] for row in rights if row.time < self.before)
+        return super().step(batch, lefts, rights)
+
     def join(self, past, new):
         return []
 
@@ -582,11 +592,36 @@ class JoinLatest(TimeJoin):
         return out
 
 
+def longest_delay(operator):
+    if isinstance(operator, EventTime):
+        return operator.max_delay
+    return max(map(longest_delay, operator.inputs), default=0)
+
+
+def open_way(window, operator):
+    """drop_duplicates takes the records that a window after it takes."""
+    if isinstance(operator, DropDuplicates):
+        if isinstance(window, Running):
+            ms = operator.within
+        else:
+            ms = window.gap if isinstance(window, Session) else window.size
+            ms += max(0, longest_delay(window) - longest_delay(operator))
+        operator.takes_late = max(operator.takes_late, ms)
+    elif not isinstance(operator, (Each, Union, Transform, MapWithState, Silences)) \
+            or isinstance(operator, EventTime) or getattr(operator, "by_time", False):
+        return
+    for before in operator.inputs:
+        open_way(window, before)
+
+
 def run(operators, interval, keep_open, rows_max=math.inf):
     """@param operators in an order in which each follows what it reads
     @param rows_max no further batch runs when the last operator has given more
     @return for each operator, its rows of each batch"""
     count = max(len(o.batches) for o in operators if isinstance(o, Source))
+    for window in operators:
+        if isinstance(window, (TimeWindow, Running)):
+            open_way(window, window.inputs[0])
     results = [[] for _ in operators]
     for number in range(1, count + 1):
         batch = Batch(number, number * interval, number == count and not keep_open)
