@@ -1,55 +1,24 @@
 #include "connectors/http/answer_body.h"
 
-#define ZLIB_CONST
 #include <ctype.h>
 #include <strings.h>
 #include <zlib.h>
 
-#include "base/check.h"
-#include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/coding/packed_stream.h"
 
-#define UNPACK_STEP_BYTES (16 * KIB)
-#define CODINGS_MAX       4
+#define CODINGS_MAX 4
 
 /* --- unpacking --- */
-
-static bool unpack_members(enum file_kind kind, struct slice packed, struct buffer *into)
-{
-    uint8_t step[UNPACK_STEP_BYTES];
-    struct packed_stream stream = {.kind = kind};
-    struct packing_io io = {.in = (const uint8_t *)packed.data, .in_size = packed.size};
-    bool is_good = true;
-    while (is_good && io.out_size == 0) {
-        io.out = step;
-        io.out_size = sizeof step;
-        is_good = packed_stream_unpack(&stream, &io) &&
-                  buffer_append(into, step, sizeof step - io.out_size) == 0;
-    }
-    packed_stream_deinit(&stream);
-    return is_good && !stream.is_in_member;
-}
 
 /* "deflate" means the format of zlib, but some servers leave its head out (RFC 9110, 8.4.1.2). */
 static bool unpack_deflate(struct slice packed, struct buffer *into)
 {
-    uint8_t step[UNPACK_STEP_BYTES];
-    z_stream z = {.next_in = (const uint8_t *)packed.data, .avail_in = (unsigned)packed.size};
     bool has_head = packed.size >= 2 && (packed.data[0] & 0x0F) == Z_DEFLATED &&
                     bytes_get_u16(packed.data) % 31 == 0;
-    int rc = inflateInit2(&z, has_head ? MAX_WBITS : -MAX_WBITS);
-    check(rc == Z_OK);
-    while (rc == Z_OK && !into->failed) {
-        z.next_out = step;
-        z.avail_out = sizeof step;
-        rc = inflate(&z, Z_NO_FLUSH);
-        (void)!buffer_append(into, step, sizeof step - z.avail_out);
-    }
-    inflateEnd(&z);
-    return rc == Z_STREAM_END;
+    return packed_inflate_all(&packed, has_head, into);
 }
 
 /* Some servers put a character set or a coding of mail into this header. */
@@ -69,9 +38,9 @@ static int unpack_once(struct buffer *body, const char *coding, struct error *e)
     OWNED_BUFFER unpacked = {.max = body->max};
     bool is_good = false;
     if (strcasecmp(coding, "gzip") == 0 || strcasecmp(coding, "x-gzip") == 0) {
-        is_good = unpack_members(FILE_GZIP, buffer_slice(body), &unpacked);
+        is_good = packed_unpack_all(FILE_GZIP, buffer_slice(body), &unpacked);
     } else if (strcasecmp(coding, "zstd") == 0) {
-        is_good = unpack_members(FILE_ZSTD, buffer_slice(body), &unpacked);
+        is_good = packed_unpack_all(FILE_ZSTD, buffer_slice(body), &unpacked);
     } else if (strcasecmp(coding, "deflate") == 0) {
         is_good = unpack_deflate(buffer_slice(body), &unpacked);
     } else {

@@ -1,8 +1,5 @@
 #include "connectors/mqtt/payload.h"
 
-#define ZLIB_CONST
-#include <zlib.h>
-
 #include "base/check.h"
 #include "base/ffi.h"
 #include "base/limits.h"
@@ -12,7 +9,6 @@
 #include "pipeline/data/words.h"
 #include "pipeline/format/coding/packed_stream.h"
 
-#define STEP_BYTES     ((size_t)64 * KIB)
 #define KEPT_BYTES_MAX (4 * LIMIT_RECEIVE_BYTES)
 
 static const char too_large[] = "the payload has more than 16 MiB when it is unpacked";
@@ -21,7 +17,7 @@ void mqtt_payload_init(struct mqtt_payload *p, unsigned reading, struct recoder 
 {
     *p = (struct mqtt_payload){.reading = reading,
                                .recoder = recoder,
-                               .unpacked.max = LIMIT_RECORD_BYTES_MAX + STEP_BYTES,
+                               .unpacked.max = LIMIT_RECORD_BYTES_MAX,
                                .text.max = LIMIT_RECORD_BYTES_MAX,
                                .cut = MQTT_CUT_DONE};
 }
@@ -34,26 +30,12 @@ void mqtt_payload_deinit(struct mqtt_payload *p)
 
 /* --- unpacking --- */
 
-/* @return false: the buffer is beyond the limit */
-static bool make_room(struct buffer *b)
+static struct slice without_nuls(struct slice text)
 {
-    return b->size <= LIMIT_RECORD_BYTES_MAX && buffer_reserve(b, STEP_BYTES) == 0;
-}
-
-static bool unpack_members(struct slice bytes, enum file_kind kind, struct buffer *into)
-{
-    struct packed_stream stream = {.kind = kind};
-    struct packing_io io = {.in = (const uint8_t *)bytes.data, .in_size = bytes.size};
-    bool is_good = true;
-    while (is_good && io.out_size == 0 && make_room(into)) {
-        io.out = (uint8_t *)into->data + into->size;
-        io.out_size = STEP_BYTES;
-        is_good = packed_stream_unpack(&stream, &io);
-        into->size += STEP_BYTES - io.out_size;
+    while (text.size > 0 && text.data[text.size - 1] == '\0') {
+        text.size--;
     }
-    is_good = is_good && !stream.is_in_member;
-    packed_stream_deinit(&stream);
-    return is_good;
+    return text;
 }
 
 /* RFC 1950: deflate with a window of at most 32 KiB, no dictionary, and a multiple of 31. */
@@ -66,20 +48,7 @@ static bool may_be_zlib(struct slice bytes)
 /* No file has this form, but it is what compress() gives on a device. */
 static bool unpack_zlib(struct slice bytes, struct buffer *into)
 {
-    z_stream z = {.next_in = (const Bytef *)bytes.data, .avail_in = (uInt)bytes.size};
-    int rc = inflateInit(&z);
-    check(rc == Z_OK);
-    while (rc == Z_OK && make_room(into)) {
-        z.next_out = (Bytef *)into->data + into->size;
-        z.avail_out = STEP_BYTES;
-        rc = inflate(&z, Z_NO_FLUSH);
-        into->size += STEP_BYTES - z.avail_out;
-    }
-    while (z.avail_in > 0 && z.next_in[z.avail_in - 1] == 0) {
-        z.avail_in--;
-    }
-    inflateEnd(&z);
-    return rc == Z_STREAM_END && z.avail_in == 0;
+    return packed_inflate_all(&bytes, true, into) && without_nuls(bytes).size == 0;
 }
 
 /* Text may begin like zlib ("80", "x^"), so only its checksum proves that form. */
@@ -91,10 +60,10 @@ static const char *unpack(struct mqtt_payload *p)
     }
     bool unpacks = (p->reading & MQTT_UNPACKS) != 0;
     bool is_good = kind == FILE_PLAIN ? unpack_zlib(p->rest, &p->unpacked)
-                                      : !unpacks || unpack_members(p->rest, kind, &p->unpacked);
+                                      : !unpacks || packed_unpack_all(kind, p->rest, &p->unpacked);
     if (!unpacks) {
         p->doubt = is_good ? MQTT_DOUBTS_PACKED : 0;
-    } else if (p->unpacked.size > LIMIT_RECORD_BYTES_MAX) {
+    } else if (p->unpacked.failed) {
         return too_large;
     } else if (is_good) {
         p->rest = buffer_slice(&p->unpacked);
@@ -109,14 +78,6 @@ static const char *unpack(struct mqtt_payload *p)
 static bool is_space(char c)
 {
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct slice without_nuls(struct slice text)
-{
-    while (text.size > 0 && text.data[text.size - 1] == '\0') {
-        text.size--;
-    }
-    return text;
 }
 
 static struct slice after(struct slice text, size_t size)
