@@ -22,7 +22,7 @@ struct file_lookup {
 
 void file_lookup_deinit(struct file_lookup *l);
 
-/** Take all files anew, because their indices have changed. */
+/** Rebuild the lookup from all files. Call it when their indices have changed. */
 void file_lookup_fill(struct file_lookup *l, struct file_registry *r);
 /** A file is new, or may have changed. */
 void file_lookup_update(struct file_lookup *l, struct file_registry *r, uint32_t file);

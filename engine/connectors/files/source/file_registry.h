@@ -87,7 +87,7 @@ int file_registry_load(struct file_registry *r, uint16_t source, struct store *s
 /** @return NULL when no such file is known */
 struct known_file *file_registry_find(struct file_registry *r, uint32_t serial);
 
-/** The index of the first file whose serial is not smaller; r.count if there is none. */
+/** Returns the index of the first file with this serial or a larger one, or else r.count. */
 uint32_t file_registry_place(const struct file_registry *r, uint32_t serial);
 
 /** Begin with a listing. @param list  borrowed until finish */

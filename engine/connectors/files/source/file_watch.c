@@ -108,7 +108,7 @@ bool file_watch_add_location(const struct source *base, const struct reason_loca
     return true;
 }
 
-/* @return the name of a file in the folder that matches the pattern; NULL: `path` is none */
+/* @return the file's name in the folder; NULL: it is elsewhere, or does not match the pattern */
 static const char *name_of(const struct file_watch *w, const char *path)
 {
     struct listed_file now;

@@ -143,8 +143,8 @@ end)]],
                },
                take_late = {
                   type = "duration", min = 0, otherwise = "as long as a window after it needs",
-                  help = "How far behind the watermark a record may be. Keys are remembered for "
-                     .. "so much longer.",
+                  help = "How far behind the watermark a record may be. Each key is kept for this "
+                     .. "time in addition to `within`.",
                },
             },
          },
