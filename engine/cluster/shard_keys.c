@@ -72,6 +72,7 @@ int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard,
         {operator_number, STORE_LEDGER_GROUP + shard, STORE_LEDGER_GROUP + shard + 1},
         {operator_number, STORE_PRODUCER_GROUP + shard, STORE_PRODUCER_GROUP + shard + 1},
         {operator_number, STORE_CHANGES_GROUP + shard, STORE_CHANGES_GROUP + shard + 1},
+        {operator_number, STORE_EXPIRING_GROUP + shard, STORE_EXPIRING_GROUP + shard + 1},
         {operator_number | STORE_DEADLINE_OPERATOR, shard, shard + 1},
     };
     OWNED_BATCH *batch = store_batch_create();

@@ -32,7 +32,9 @@ struct stages {
     struct exchange *exchange;                      /**< borrowed; NULL: the job runs alone */
     const struct job_clock *clock;                  /**< borrowed */
     struct stage_server *servers[LIMIT_STAGES_MAX]; /**< by stage; NULL: the stage asks no server */
-    uint16_t operator_numbers[LIMIT_STAGES_MAX];    /**< in the store, of the stages with state */
+    struct expiring_cache *expiring;                /**< by stage and shard */
+    uint32_t expiring_count;
+    uint16_t operator_numbers[LIMIT_STAGES_MAX]; /**< in the store, of the stages with state */
     bool skips_readers;   /**< of ledgers: a trial has found that these need a refresh */
     uint64_t values_hash; /**< of the script's plan, and its values from --set */
 };

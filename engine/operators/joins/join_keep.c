@@ -14,32 +14,64 @@
 #define PASSING_MAX (LIMIT_STATE_VALUE_BYTES_MAX + JOIN_SLICE_BYTES)
 /* Least delay before a key that only the clock has passed is due again. */
 #define AGAIN_MS      60000
-#define CHECKED_EVERY MIB /* bytes of changes */
+#define CHECKED_EVERY MIB                /* bytes of changes */
+#define TIME_MAX      ((int64_t)1 << 52) /* the year 144000; later times never come */
+/* An expiring entry is written again with each change, and the old one stays. So a key with more
+ * records goes to STATE. */
+#define EXPIRING_RECORDS_MAX 4
 
-void join_keep_init(struct join_keep *k, struct stage_chunk *c, int64_t due_ms)
+int64_t join_keep_due(const struct stage_task *t)
+{
+    return t->watermark_ms == WATERMARK_END ? TIME_MAX : t->watermark_ms < 0 ? -1 : t->watermark_ms;
+}
+
+/* Return join_keep.sure_ms. */
+static int64_t sure_of(const struct stage_task *t)
+{
+    int64_t due_ms = join_keep_due(t);
+    int64_t earned_ms = t->before_ms > t->earned_ms ? t->before_ms : t->earned_ms;
+    bool is_by_clock = t->watermark_ms != WATERMARK_END && earned_ms < due_ms;
+    return !is_by_clock ? due_ms : earned_ms < 0 ? -1 : earned_ms;
+}
+
+static bool is_outer(const struct settings *s)
+{
+    return settings_flag(s, "keeps_left") || settings_flag(s, "keeps_right");
+}
+
+uint64_t join_keep_closing(const struct graph_stage *stage, const struct stage_task *t)
+{
+    const struct settings *s = &stage->settings;
+    int64_t closing_ms =
+        sure_of(t) + 1 - (is_outer(s) ? 0 : (int64_t)settings_count(s, "within_ms"));
+    return closing_ms < 0 ? 0 : (uint64_t)closing_ms;
+}
+
+int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct state_lookup *l,
+                   struct error *e)
 {
     const struct settings *s = &c->stage->settings;
+    int64_t due_ms = join_keep_due(c->task);
     *k = (struct join_keep){
         .c = c,
         .gives_lonely = {settings_flag(s, "keeps_left"), settings_flag(s, "keeps_right")},
         .within_ms = settings_flag(s, "is_by_time") ? -1 : (double)settings_count(s, "within_ms"),
         .before_ms = (double)c->task->before_ms,
-        .sure_ms = (double)due_ms,
+        .sure_ms = (double)sure_of(c->task),
         .reach_ms = (double)due_ms,
         .is_end = c->task->watermark_ms == WATERMARK_END,
     };
-    if (!k->is_end && c->task->watermark_ms > c->task->earned_ms) {
-        k->sure_ms = fmin(fmax(-1, fmax(k->before_ms, (double)c->task->earned_ms)), k->reach_ms);
-    }
     k->parts = store_batch_create();
     k->checked = store_batch_bytes(shard_changes(c->task));
     join_times_init(&k->times, c->task, c->h->epoch.number, due_ms);
     arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
+    return shard_expiring_begin(&k->expiring, c, l, join_keep_closing(c->stage, c->task), e);
 }
 
 void join_keep_deinit(struct join_keep *k)
 {
+    shard_expiring_deinit(&k->expiring);
     join_times_deinit(&k->times);
     arena_deinit(&k->arena);
     buffer_deinit(&k->value);
@@ -72,11 +104,13 @@ static void adopt_within(struct join_keep *k)
     k->is_changed = true;
 }
 
-int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, struct error *e)
+int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
+                    uint64_t expiring_ms, struct error *e)
 {
     k->key = key;
     k->due_ms = k->sure_ms;
-    k->exists = stored.data != NULL;
+    k->exists = stored.data != NULL && expiring_ms == EXPIRING_NONE;
+    k->expiring_ms = expiring_ms;
     k->sides[0].count = k->sides[1].count = 0;
     k->passing = 0;
     k->passed_ms = INFINITY;
@@ -85,7 +119,8 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
     k->header.indexed_ms = k->header.part_count = 0;
     k->header.closed_ms = k->header.within_ms = -1;
     k->header.loose = (struct slice){"", 0};
-    int rc = k->exists ? join_header_read(stored, &k->header, e) : 0;
+    int rc = stored.data != NULL ? join_header_read(stored, &k->header, e) : 0;
+    k->is_listed = k->exists && (double)k->header.indexed_ms > k->reach_ms;
     adopt_within(k);
     k->bytes = k->header.loose.size;
     for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
@@ -96,7 +131,8 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored, 
 
 bool join_keep_is_due(const struct join_keep *k)
 {
-    return k->exists && (double)k->header.indexed_ms <= k->reach_ms;
+    return k->exists ? (double)k->header.indexed_ms <= k->reach_ms
+                     : k->expiring_ms != EXPIRING_NONE;
 }
 
 /*
@@ -411,18 +447,17 @@ static void set_time(struct join_keep *k, const struct join_part loose[2])
         lonely_ms = fmin(lonely_ms, k->header.parts[i].lonely_ms);
         last_ms = fmax(last_ms, k->header.parts[i].last_ms);
     }
-    bool is_listed = k->exists && (double)k->header.indexed_ms > k->reach_ms;
-    if (!is_listed || lonely_ms < (double)k->header.indexed_ms) {
+    if (!k->is_listed || lonely_ms < (double)k->header.indexed_ms) {
         bool is_exact = lonely_ms <= last_ms;
         /* A key that only the clock has passed stays, and must not be due in each epoch. */
         last_ms = last_ms <= k->reach_ms ? k->reach_ms + fmax(k->within_ms, AGAIN_MS) : last_ms;
         k->header.indexed_ms =
             join_times_add(&k->times, k->key, is_exact ? lonely_ms : last_ms, is_exact);
-        k->is_changed = true;
+        k->is_changed = k->is_listed = true;
     }
 }
 
-static void write_header(struct join_keep *k, bool has_loose, double closed_ms)
+static struct slice pack_header(struct join_keep *k, bool has_loose, double closed_ms)
 {
     k->header.closed_ms = closed_ms;
     buffer_clear(&k->value);
@@ -432,8 +467,61 @@ static void write_header(struct join_keep *k, bool has_loose, double closed_ms)
         struct join_part p = no_part(side);
         (void)collect(k, &p, JOIN_LOOSE, JOIN_LOOSE, &k->value);
     }
-    store_batch_put(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key),
-                    buffer_slice(&k->value));
+    return buffer_slice(&k->value);
+}
+
+/*
+ * Keep the key as an expiring entry, if it is fit for that.
+ * @param size  of its records. @return false: it goes to STATE
+ */
+static bool keep_expiring(struct join_keep *k, const struct join_part loose[2], size_t size,
+                          double closed_ms)
+{
+    double last_ms = ceil(fmax(loose[0].last_ms, loose[1].last_ms));
+    if (k->exists || k->within_ms < 0 || loose[0].count + loose[1].count > EXPIRING_RECORDS_MAX ||
+        size > EXPIRING_ENTRY_BYTES_MAX || last_ms > (double)TIME_MAX) {
+        return false;
+    }
+    bool is_changed = k->is_changed || size != k->header.loose.size;
+    uint64_t old_ms = k->expiring_ms == EXPIRING_NONE ? 0 : k->expiring_ms;
+    double time_ms = fmax(fmax(last_ms - k->within_ms, 0), (double)old_ms);
+    k->header.indexed_ms = (uint64_t)fmax(last_ms, 1);
+    if (k->gives_lonely[0] || k->gives_lonely[1]) {
+        set_time(k, loose);
+        time_ms = fmax(fmax(time_ms, last_ms), (double)k->header.indexed_ms);
+    }
+    if (!is_changed && k->expiring_ms == (uint64_t)time_ms) {
+        return true;
+    }
+    struct expiring_entry entry = {k->key, pack_header(k, true, closed_ms), (uint64_t)time_ms};
+    bool is_taken = expiring_takes(&k->expiring.entries, &entry, k->expiring_ms);
+    if (is_taken) {
+        expiring_put(&k->expiring.entries, &entry, changes(k));
+    }
+    return is_taken;
+}
+
+/* Write the key to STATE, or remove it. @param size  of the loose records, by side */
+static void keep_in_state(struct join_keep *k, const struct join_part loose[2],
+                          const size_t size[2], double closed_ms)
+{
+    expiring_remove(&k->expiring.entries, k->key, k->expiring_ms, changes(k));
+    bool has_loose = size[0] + size[1] <= LOOSE_MAX;
+    for (uint8_t side = 0; side < 2 && !has_loose; side++) {
+        if (size[side] > 0) {
+            add_part(k, side, size[side]);
+        }
+    }
+    bool is_removed = k->header.part_count == 0 && size[0] + size[1] == 0;
+    if (is_removed && k->exists) {
+        store_batch_remove(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key));
+    } else if (!is_removed) {
+        set_time(k, loose);
+        if (!k->exists || k->is_changed || size[0] + size[1] != k->header.loose.size) {
+            store_batch_put(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key),
+                            pack_header(k, has_loose, closed_ms));
+        }
+    }
 }
 
 /* When the input has ended, the watermark goes to the time at which the last key had something to
@@ -501,20 +589,8 @@ int join_keep_end(struct join_keep *k, struct error *e)
     for (uint8_t side = 0; side < 2; side++) {
         size[side] = collect(k, &loose[side], JOIN_LOOSE, JOIN_LOOSE, NULL);
     }
-    bool has_loose = size[0] + size[1] <= LOOSE_MAX;
-    for (uint8_t side = 0; side < 2 && !has_loose; side++) {
-        if (size[side] > 0) {
-            add_part(k, side, size[side]);
-        }
-    }
-    bool is_removed = k->header.part_count == 0 && size[0] + size[1] == 0;
-    if (is_removed && k->exists) {
-        store_batch_remove(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key));
-    } else if (!is_removed) {
-        set_time(k, loose);
-        if (k->is_changed || size[0] + size[1] != k->header.loose.size) {
-            write_header(k, has_loose, closed_ms);
-        }
+    if (size[0] + size[1] == 0 || !keep_expiring(k, loose, size[0] + size[1], closed_ms)) {
+        keep_in_state(k, loose, size, closed_ms);
     }
     return check_changes(k, e);
 }
@@ -523,5 +599,6 @@ int join_keep_finish(struct join_keep *k, struct error *e)
 {
     join_times_write(&k->times);
     store_batch_move(changes(k), k->parts);
-    return shard_check_changes(k->c->task, k->checked, e);
+    int rc = shard_check_changes(k->c->task, k->checked, e);
+    return rc == 0 ? shard_expiring_end(&k->expiring, k->c, e) : rc;
 }

@@ -31,6 +31,7 @@
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
 #include "pipeline/stage/state_lookup.h"
+#include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 
 #define DUE_BYTES_MAX (4 * MIB)   /* keys whose time has come, in memory; more go to disk */
@@ -39,7 +40,6 @@
 #define COPIED_MAX    (8 * MIB)   /* bytes of the parts read for these keys */
 #define SORTED_MAX    (8 * MIB)   /* records of a large key, in memory; more go to disk */
 #define FEW           16          /* records of a side, for which an index is not worth making */
-#define TIME_MAX      ((double)((uint64_t)1 << 52)) /* the year 144000; later times never come */
 
 /* A key of the batch, with its new records: left ones first, each side in order of position. */
 struct join_key {
@@ -322,11 +322,12 @@ static void forget_large(struct large_key *l)
 
 /* --- running keys --- */
 
-static int run_key(struct joins *w, const struct join_key *k, struct slice stored, struct error *e)
+static int run_key(struct joins *w, uint32_t i, struct error *e)
 {
+    const struct join_key *k = &w->keys[i];
     bool is_large = w->large.count > 0 && k == &w->keys[w->key_count - 1];
     struct join_coming coming = is_large ? w->large.coming : coming_of(w, k);
-    int rc = join_keep_begin(&w->keep, k->key, stored, e);
+    int rc = join_keep_begin(&w->keep, k->key, w->lookup.found[i], w->keep.expiring.times[i], e);
     if (rc != 0 || (k->count == 0 && !is_large && !join_keep_is_due(&w->keep))) {
         return rc; /* the key was only in an outdated list */
     }
@@ -365,9 +366,9 @@ static int flush(struct joins *w, struct error *e)
         memcpy(full + sizeof header, key.data, key.size);
         w->lookup.keys[i] = (struct slice){full, sizeof header + key.size};
     }
-    int rc = state_lookup_run(&w->lookup, c->task->store, w->key_count, e);
+    int rc = shard_expiring_lookup(&w->keep.expiring, &w->lookup, w->key_count, e);
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
-        rc = run_key(w, &w->keys[i], w->lookup.found[i], e);
+        rc = run_key(w, i, e);
         rc = rc == 0 && w->keep.arena.bytes > COPIED_MAX ? run_pairs(w, e) : rc;
     }
     rc = rc == 0 ? run_pairs(w, e) : rc;
@@ -434,20 +435,45 @@ static int run_entries(void *context, struct merge *m, struct error *e)
 
 /* --- the stage --- */
 
-static int64_t due_of(const struct stage_task *t)
+static int mark_entry(void *context, const struct expiring_entry *entry, struct error *e)
 {
-    return t->watermark_ms == WATERMARK_END ? (int64_t)TIME_MAX
-           : t->watermark_ms < 0            ? -1
-                                            : t->watermark_ms;
+    return shard_mark(context, entry->key, 0, "a key of a join", e);
+}
+
+/*
+ * At the end of the input, each key says how far the watermark must go (join_keep_end). The
+ * expiring entries of an inner join are in no list, so they are marked here: first those that are
+ * ahead of the watermark. The others are needed only if none of these has moved it far enough.
+ * Their keys may have run already, but then give the same time again, since no new record is
+ * earlier.
+ */
+static int run_at_end(struct joins *w, struct mill_shuffle *due, struct error *e)
+{
+    const struct stage_task *t = w->c->task;
+    struct expiring_place place = shard_expiring_place(t);
+    uint64_t from_ms = t->before_ms < 0 ? 0 : (uint64_t)t->before_ms + 1;
+    int rc = expiring_each_written(&place, (uint64_t[]){from_ms, UINT64_MAX}, mark_entry, due, e);
+    rc = rc == 0 ? shard_read(t, due, run_entries, w, e) : rc;
+    double end_ms = (double)w->c->h->stages[t->stage].window_end;
+    if (rc != 0 || end_ms >= (double)from_ms + w->keep.within_ms) {
+        return rc;
+    }
+    shuffle_clear(due);
+    rc = expiring_each_written(&place, (uint64_t[]){0, from_ms}, mark_entry, due, e);
+    return rc == 0 ? shard_read_own(t, due, run_entries, w, e) : rc;
 }
 
 static int run_shard(struct joins *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
+    bool is_inner = !w->keep.gives_lonely[0] && !w->keep.gives_lonely[1];
     struct mill_shuffle due;
     shuffle_init(&due, w->c->h->options.spill_folder, DUE_BYTES_MAX);
     int rc = join_times_mark(&w->keep.times, &due, e);
-    rc = rc == 0 ? shard_read(t, &due, run_entries, w, e) : rc;
+    if (rc == 0) {
+        rc = w->keep.is_end && is_inner ? run_at_end(w, &due, e)
+                                        : shard_read(t, &due, run_entries, w, e);
+    }
     rc = rc == 0 ? join_keep_finish(&w->keep, e) : rc;
     shuffle_deinit(&due);
     return rc;
@@ -462,12 +488,12 @@ static int run(struct stage_chunk *c, struct error *e)
         .c = c,
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };
-    join_keep_init(&w.keep, c, due_of(c->task));
     state_lookup_init(&w.lookup, KEYS_MAX);
     arena_init(&w.arena);
     arena_init(&w.large.values);
     shuffle_init(&w.large.sorted, c->h->options.spill_folder, SORTED_MAX);
-    int rc = run_shard(&w, e);
+    int rc = join_keep_init(&w.keep, c, &w.lookup, e);
+    rc = rc == 0 ? run_shard(&w, e) : rc;
     join_keep_deinit(&w.keep);
     state_lookup_deinit(&w.lookup);
     join_index_deinit(&w.index);
@@ -481,8 +507,8 @@ static int run(struct stage_chunk *c, struct error *e)
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    (void)stage;
-    return !t->is_due || !shard_has_due(t, (uint64_t)(due_of(t) + 1));
+    return !t->is_due || !(shard_has_due(t, (uint64_t)(join_keep_due(t) + 1)) ||
+                           shard_expiring_has_due(t, join_keep_closing(stage, t)));
 }
 
 const struct stage_ops stage_joins = {

@@ -1,7 +1,8 @@
 /*
  * map_with_state: the function is called for each record, and for timers and timeouts that are due.
  * Other keys of the store are not read. in_time_order is the same without a function or a state.
- * join_latest has latest.h in place of the calls. with_state.h lets other rooms run this stage.
+ * In place of the calls, join_latest has latest.h, and drop_duplicates has duplicates.h. The keys
+ * of drop_duplicates may be expiring entries. with_state.h lets other rooms run this stage.
  *
  *     shuffles of all workers ─► held.h, in the order of time ─┐
  *     keys with a due timer ───────────────────────────────────┴─by key─► calls.h ─► state delta
@@ -25,12 +26,14 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "operators/state/call_forms.h"
+#include "operators/state/duplicates.h"
 #include "operators/state/latest.h"
 #include "operators/state/snapshots.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
+#include "pipeline/stage/shard_expiring.h"
 #include "pipeline/stage/state_lookup.h"
 #include "pipeline/stage/state_scan.h"
 #include "pipeline/state/keys.h"
@@ -50,6 +53,7 @@ struct stored_key {
     bool exists;     /* in the store */
     bool is_changed; /* its state differs from the stored state */
     uint64_t indexed_ms;
+    uint64_t expiring_ms;   /* its time among the expiring entries; or EXPIRING_NONE */
     struct slice handed_on; /* in the second pass: its value */
 };
 
@@ -57,7 +61,10 @@ struct with_state {
     struct stage_chunk *c;
     struct calls calls;
     struct latest latest;
+    struct duplicates duplicates;
+    struct shard_expiring expiring;
     bool joins_latest;
+    bool drops_duplicates;
     bool has_values;     /* else the stage only sorts */
     bool is_sorted;      /* records come through held.h */
     bool hands_on;       /* this is the first of two passes */
@@ -85,6 +92,11 @@ struct with_state {
 static bool is_by_time(const struct graph_stage *stage)
 {
     return settings_flag(&stage->settings, "is_by_time");
+}
+
+static bool drops_duplicates(const struct graph_stage *stage)
+{
+    return settings_flag(&stage->settings, "drops_duplicates");
 }
 
 static uint64_t not_negative(int64_t time_ms)
@@ -184,10 +196,13 @@ static int load(struct with_state *w, struct error *e)
     for (uint32_t i = 0; i < count; i++) {
         w->lookup.keys[i] = stage_chunk_state_key(w->c, w->keys[first + i].key);
     }
-    int rc = state_lookup_run(&w->lookup, w->c->task->store, count, e);
+    int rc = w->drops_duplicates ? shard_expiring_lookup(&w->expiring, &w->lookup, count, e)
+                                 : state_lookup_run(&w->lookup, w->c->task->store, count, e);
     for (uint32_t i = first; i < w->key_count && rc == 0; i++) {
         struct slice value = count > 0 ? w->lookup.found[i - first] : w->stored[i].handed_on;
         w->stored[i].is_loaded = true;
+        w->stored[i].expiring_ms =
+            w->drops_duplicates ? w->expiring.times[i - first] : EXPIRING_NONE;
         if (value.data != NULL) {
             rc = read_value(w, i, value, e);
         } else {
@@ -199,15 +214,20 @@ static int load(struct with_state *w, struct error *e)
 
 /* --- writing states --- */
 
-static void put(struct with_state *w, const struct call_key *k, uint64_t indexed_ms)
+static struct slice pack_value(struct with_state *w, const struct call_key *k, uint64_t indexed_ms)
 {
     buffer_clear(&w->value);
     state_value_begin(&k->times, indexed_ms, &w->value);
     stage_chunk_add_version(w->c, &w->value, k->old_version);
     bool is_value = cell_add_msgpack(&k->state, &w->value);
     check(is_value && !w->value.failed);
+    return buffer_slice(&w->value);
+}
+
+static void put(struct with_state *w, const struct call_key *k, uint64_t indexed_ms)
+{
     store_batch_put(shard_changes(w->c->task), STORE_STATE, stage_chunk_state_key(w->c, k->key),
-                    buffer_slice(&w->value));
+                    pack_value(w, k, indexed_ms));
 }
 
 /* Give the key an entry at or before its first timer. @return the entry's time; 0: no timer */
@@ -351,6 +371,49 @@ static int run_latest(struct with_state *w, struct error *e)
     return rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
 }
 
+/* A new key that its timer will remove is an expiring entry, and needs no entry by time. One that
+ * comes again goes to STATE, or each of its times would stay for as long as records may be late. */
+static int write_duplicate(struct with_state *w, const struct call_key *k, struct stored_key *s,
+                           struct error *e)
+{
+    struct expiring *x = &w->expiring.entries;
+    if (s->expiring_ms != EXPIRING_NONE) {
+        if (!s->is_changed) {
+            return 0;
+        }
+        expiring_remove(x, k->key, s->expiring_ms, shard_changes(w->c->task));
+        *s = (struct stored_key){.is_changed = true};
+    } else if (!s->exists && k->earliest_ms != 0) {
+        struct expiring_entry entry = {k->key, pack_value(w, k, k->earliest_ms), k->earliest_ms};
+        if (expiring_takes(x, &entry, EXPIRING_NONE)) {
+            expiring_put(x, &entry, shard_changes(w->c->task));
+            return 0;
+        }
+    }
+    return write_key(w, k, s, e);
+}
+
+static int run_duplicates(struct with_state *w, struct error *e)
+{
+    size_t before = store_batch_bytes(shard_changes(w->c->task));
+    int rc = 0;
+    for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
+        struct call_key *k = &w->keys[i];
+        rc = duplicates_run(&w->duplicates, k, w->records, e);
+        w->stored[i].is_changed = w->stored[i].is_changed || k->has_new_state;
+        rc = rc == 0 && k->is_complete ? write_duplicate(w, k, &w->stored[i], e) : rc;
+    }
+    rc = rc == 0 ? stage_chunk_flush(w->c, e) : rc;
+    return rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
+}
+
+static int run_keys(struct with_state *w, struct error *e)
+{
+    return w->joins_latest       ? run_latest(w, e)
+           : w->drops_duplicates ? run_duplicates(w, e)
+                                 : run_calls(w, e);
+}
+
 /* --- collecting --- */
 
 static struct call_key *add_key(struct with_state *w, struct slice key)
@@ -376,7 +439,7 @@ static int flush(struct with_state *w, bool goes_on, struct error *e)
     uint32_t last = w->key_count - 1;
     w->keys[last].is_complete = !goes_on;
     int rc = load(w, e);
-    rc = rc == 0 ? (w->joins_latest ? run_latest : run_calls)(w, e) : rc;
+    rc = rc == 0 ? run_keys(w, e) : rc;
     struct call_key k = w->keys[last];
     struct stored_key stored = w->stored[last];
     buffer_clear(&w->last_key);
@@ -529,6 +592,9 @@ static int run_first_pass(struct with_state *w, struct error *e)
     w->scanned_ms = w->hands_on ? UINT64_MAX : uses_time(w->c->stage) ? w->calls.rules.due_ms : 0;
     struct migration migration;
     int rc = migration_begin(&migration, w->c, add_migrating, w, e);
+    if (rc == 0 && w->drops_duplicates) {
+        rc = shard_expiring_begin(&w->expiring, w->c, &w->lookup, w->scanned_ms, e);
+    }
     if (rc == 0 && w->scanned_ms > 0) {
         rc = shard_mark_due(t, w->scanned_ms, &w->own, STORED_KEY, e);
     }
@@ -536,6 +602,7 @@ static int run_first_pass(struct with_state *w, struct error *e)
         rc = w->is_sorted ? release(w, e) : shard_read(t, &w->own, run_entries, w, e);
     }
     rc = rc == 0 ? keep_initials(w, e) : rc;
+    rc = rc == 0 && w->drops_duplicates ? shard_expiring_end(&w->expiring, w->c, e) : rc;
     migration_end(&migration);
     return rc;
 }
@@ -545,7 +612,9 @@ static void report(const struct with_state *w)
     struct host *h = w->c->h;
     int64_t *end_ms = &h->stages[w->c->task->stage].window_end;
     const struct stage_task *t = w->c->task;
-    uint64_t own_ms = w->joins_latest ? w->latest.reached_ms : w->calls.reached_ms;
+    uint64_t own_ms = w->joins_latest       ? w->latest.reached_ms
+                      : w->drops_duplicates ? w->duplicates.reached_ms
+                                            : w->calls.reached_ms;
     int64_t reached_ms = t->is_second_pass ? t->watermark_ms : (int64_t)own_ms;
     *end_ms = reached_ms > 0 && reached_ms > *end_ms ? reached_ms : *end_ms;
     h->counts.heads[w->c->task->stage].out_of_order += w->calls.cursor.out_of_order;
@@ -570,6 +639,7 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     struct with_state w = {
         .c = c,
         .joins_latest = settings_flag(&c->stage->settings, "joins_latest"),
+        .drops_duplicates = drops_duplicates(c->stage),
         .has_values = stage_ops_of(c->stage)->has_values,
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
         .stored = memory_alloc(KEYS_MAX * sizeof *w.stored),
@@ -583,6 +653,7 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     };
     calls_init(&w.calls, c, &rules, machine);
     latest_init(&w.latest, c, &rules);
+    duplicates_init(&w.duplicates, c, &rules);
     arena_init(&w.arena);
     state_lookup_init(&w.lookup, KEYS_MAX);
     shuffle_init(&w.own, c->h->options.spill_folder, OWN_BYTES_MAX);
@@ -592,6 +663,7 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     shuffle_deinit(&w.own);
     state_lookup_deinit(&w.lookup);
     arena_deinit(&w.arena);
+    shard_expiring_deinit(&w.expiring);
     latest_deinit(&w.latest);
     calls_deinit(&w.calls);
     buffer_deinit(&w.last_key);
@@ -611,6 +683,13 @@ static int run(struct stage_chunk *c, struct error *e)
 
 /* --- without records --- */
 
+static bool has_due_timers(const struct graph_stage *stage, const struct stage_task *t,
+                           uint64_t due_ms)
+{
+    return uses_time(stage) && (shard_has_due(t, due_ms) ||
+                                (drops_duplicates(stage) && shard_expiring_has_due(t, due_ms)));
+}
+
 bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     if (!t->is_due) {
@@ -619,7 +698,7 @@ bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task
     uint64_t due_ms = due_of(stage, t);
     bool has_held =
         is_by_time(stage) ? held_has_due(t, due_ms) : held_has_note(t, ~t->ignored_shards);
-    return !has_held && !(uses_time(stage) && shard_has_due(t, with_state_timers_due(stage, t)));
+    return !has_held && !has_due_timers(stage, t, with_state_timers_due(stage, t));
 }
 
 bool with_state_waits_for_end(const struct stage_task *t)
@@ -631,7 +710,7 @@ static bool has_expired(const struct graph_stage *stage, const struct stage_task
 {
     bool is_by_event = is_by_time(stage) ||
                        (stage->event_count > 0 && settings_flag(&stage->settings, "has_timers"));
-    return !is_by_event && uses_time(stage) && shard_has_due(t, due_of(stage, t));
+    return !is_by_event && has_due_timers(stage, t, due_of(stage, t));
 }
 
 const struct stage_ops stage_with_state = {

@@ -6,6 +6,7 @@
 #include "pipeline/data/key.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/held.h"
+#include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 
 #define GROUPS_OF_SHARD (KEY_GROUP_COUNT / SHARD_COUNT)
@@ -348,6 +349,20 @@ static int add_held(void *context, const struct held_record *record, struct erro
     return add_item(context, &p, e);
 }
 
+static int add_expiring(void *context, const struct expiring_entry *entry, struct error *e)
+{
+    struct key_item p = {entry->key, 0, AREA_VALUE, 0, {"", 0}, entry->value};
+    return add_item(context, &p, e);
+}
+
+static int read_values(struct key_reader *r, uint32_t shard, struct error *e)
+{
+    struct expiring_place place = {r->store, r->operator_number, shard};
+    struct expiring_keys keys = {r->from, r->to, r->only};
+    int rc = read_area(r, AREA_VALUE, 0, e);
+    return rc == 0 ? expiring_each_value(&place, &keys, add_expiring, r, e) : rc;
+}
+
 static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struct error *e)
 {
     uint32_t shard = shard_of_group(from);
@@ -366,6 +381,7 @@ static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struc
             continue;
         }
         rc = area == AREA_PANE    ? read_panes(r, e)
+             : area == AREA_VALUE ? read_values(r, shard, e)
              : area == AREA_GROUP ? read_changing_groups(r, e)
              : area == AREA_HELD  ? held_each(r->store, r->operator_number, shard, add_held, r, e)
                                   : read_area(r, area, 0, e);

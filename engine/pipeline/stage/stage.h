@@ -45,6 +45,7 @@ struct stage_migration {
     uint64_t script; /**< hash of the script's text */
 };
 
+struct expiring_cache;
 struct stage_server;
 struct stage_server_options;
 
@@ -73,6 +74,7 @@ struct stage_task {
     struct stage_migration migration;
     struct store *store;
     struct delta *delta;
+    struct expiring_cache *expiring;     /**< the shard's, kept between epochs; or NULL */
     const struct stage_initial *initial; /**< of an operator that is new, by key group and key */
     uint32_t initial_count;
     uint16_t initial_version; /**< of their format, if it is not the script's; else 0 */

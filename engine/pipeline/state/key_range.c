@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/data/key.h"
+#include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 
 static bool is_before(struct slice a, struct slice b)
@@ -21,13 +22,17 @@ static bool is_wanted(const struct key_range *r, struct slice key)
 
 static void insert(struct key_range *r, struct slice key)
 {
+    uint32_t at = r->count;
+    while (at > 0 && is_before(key, buffer_slice(&r->keys[at - 1]))) {
+        at--;
+    }
+    if (at > 0 && slice_equal(key, buffer_slice(&r->keys[at - 1]))) {
+        return;
+    }
     if (r->count == r->limit) {
         buffer_deinit(&r->keys[--r->count]);
     }
-    uint32_t at = r->count++;
-    for (; at > 0 && is_before(key, buffer_slice(&r->keys[at - 1])); at--) {
-        r->keys[at] = r->keys[at - 1];
-    }
+    memmove(&r->keys[at + 1], &r->keys[at], (r->count++ - at) * sizeof *r->keys);
     buffer_init(&r->keys[at], key.size);
     (void)!buffer_append(&r->keys[at], key.data, key.size);
 }
@@ -66,6 +71,13 @@ static int read_group(struct key_range *r, struct store *store, uint16_t group, 
     return rc < 0 ? rc : KEY_GROUP_COUNT;
 }
 
+static int offer_entry(void *context, const struct expiring_entry *entry, struct error *e)
+{
+    (void)e;
+    key_range_offer(context, entry->key);
+    return 0;
+}
+
 int key_range_find(struct key_range *r, struct store *store, struct error *e)
 {
     r->keys = memory_zero(r->limit, sizeof *r->keys);
@@ -75,7 +87,14 @@ int key_range_find(struct key_range *r, struct store *store, struct error *e)
         bool is_skipped = (r->skipped_shards >> shard_of_group((uint32_t)next) & 1) != 0;
         next = is_skipped ? next + 1 : read_group(r, store, (uint16_t)next, e);
     }
-    return next < 0 ? next : 0;
+    int rc = next < 0 ? next : 0;
+    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
+        struct expiring_place place = {store, r->operator_number, shard};
+        if ((r->skipped_shards >> shard & 1) == 0) {
+            rc = expiring_each_written(&place, (uint64_t[]){0, UINT64_MAX}, offer_entry, r, e);
+        }
+    }
+    return rc;
 }
 
 void key_range_offer(struct key_range *r, struct slice key)

@@ -2,7 +2,8 @@
  * Finds the first keys of an operator's state within a range, in the order of the keys.
  *
  * The store sorts keys only within each key group, so this seeks once in each group that has keys.
- * Its time does not grow with the number of keys. @thread any
+ * Its time does not grow with the number of keys. Only expiring entries have no order, and are all
+ * read; a key of these may have been removed since. @thread any
  */
 #pragma once
 

@@ -64,6 +64,8 @@
  *             what that row has given the operator (stage/changes/ledger.h)
  *         operator u16, shard u16 + 0x7b00: the note of a producer (stage/changes/ledger_note.h)
  *         operator u16, shard u16 + 0x7c00: the note of groups of rows (changes/group_note.h)
+ *         operator u16, shard u16 + 0x7d00: the note of expiring entries; and with time u64 and
+ *             number u64, the directory of a slice (state/expiring/expiring_format.h)
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
  *             join looks at that time (joins/join_times.h)
  *         operator u16 + 0x8000, shard u16, time u64, key group u16, encoded key: map_with_state
@@ -77,6 +79,7 @@
  * REDO    epoch u64, fragment u32
  * PARTS   operator u16, number u64, key group u16, encoded key: records of a join
  *             (operators/joins/join_kept.h). Numbers ascend with the epochs
+ *         the same with 0xff and a number u64 in place of the key: a block of expiring entries
  */
 #pragma once
 
@@ -91,7 +94,8 @@
  *     (windows/element_old.h), and entries of top may lack a field (data/aggregate/ranked.h)
  * 5   0.2.0. A store that began in format 1 may still have such values
  * 6   0.3.0. It adds held records, named timers, and windows that stay for corrections
- * 7   0.4.0. It adds ledgers, and states of changing rows under the kinds of states of events */
+ * 7   0.4.0. It adds ledgers, states of changing rows under the kinds of states of events, and
+ *     expiring entries */
 #define STORE_FORMAT_VERSION 7
 
 /** Room for any key of META, OUTBOX or REDO but "t". */
@@ -155,6 +159,8 @@ void store_idle_header(char header[IDLE_KEY_HEADER_BYTES], uint16_t operator_id,
 #define STORE_LEDGER_GROUP   0x7a00u
 #define STORE_PRODUCER_GROUP 0x7b00u
 #define STORE_CHANGES_GROUP  0x7c00u
+
+#define STORE_EXPIRING_GROUP 0x7d00u /**< plus the shard */
 
 #define PART_KEY_HEADER_BYTES 12
 /** Write the header of a part's key; the encoded key follows. */

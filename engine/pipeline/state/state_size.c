@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "pipeline/data/key.h"
+#include "pipeline/state/expiring/expiring_format.h"
 #include "pipeline/state/keys.h"
 
 #define COUNTED_MAX       2048 /* entries */
@@ -121,6 +122,7 @@ static int add_parts(struct store *s, enum store_family family, uint16_t operato
     struct slice value;
     uint64_t bytes = 0;
     uint32_t count = 0;
+    bool is_block = false; /* of expiring entries, which add_expiring counts */
     int rc = 1;
     store_state_header(bounds[0], operator_id, is_of_sessions ? STORE_GROWING_GROUP : 0);
     store_state_header(bounds[1], operator_id,
@@ -130,11 +132,29 @@ static int add_parts(struct store *s, enum store_family family, uint16_t operato
     while (count < COUNTED_MAX && bytes < BYTES_MAX && (rc = store_next(i, &key, &value, e)) == 1) {
         count++;
         bytes += key.size + value.size;
-        size->bytes +=
-            is_part_of(key, is_of_sessions, shards) ? (double)(key.size + value.size) : 0;
+        is_block = !is_of_sessions && expiring_is_block_key(key);
+        bool counts = !is_block && is_part_of(key, is_of_sessions, shards);
+        size->bytes += counts ? (double)(key.size + value.size) : 0;
     }
-    size->kind = rc == 1 ? SIZE_AT_LEAST : size->kind;
+    size->kind = rc == 1 && !is_block ? SIZE_AT_LEAST : size->kind;
     return rc < 0 ? rc : 0;
+}
+
+/* Add the expiring entries. Some of them are gone, or hidden by later ones. */
+static int add_expiring(struct store *s, uint16_t operator_id, uint32_t shards,
+                        struct state_size *size, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
+        struct expiring_note n = {0};
+        if ((shards >> shard & 1) != 0) {
+            rc = expiring_note_read(&(struct expiring_place){s, operator_id, shard}, &n, e);
+        }
+        size->entries += (double)n.entries;
+        size->bytes += (double)n.bytes;
+        size->kind = n.blocks > 0 && size->kind == SIZE_EXACT ? SIZE_ESTIMATED : size->kind;
+    }
+    return rc;
 }
 
 /* Add the sessions that are kept for late records. They are in order of shards. */
@@ -168,6 +188,7 @@ static int measure_keys(struct store *s, uint16_t operator_id, struct state_size
     if (rc == 0) {
         add(result, &t, KEY_GROUP_COUNT);
         rc = add_kept(s, operator_id, result, e);
+        rc = rc == 0 ? add_expiring(s, operator_id, UINT32_MAX, result, e) : rc;
         rc = rc == 0 ? add_parts(s, STORE_PARTS, operator_id, UINT32_MAX, result, e) : rc;
         rc = rc == 0 ? add_parts(s, STORE_STATE, operator_id, UINT32_MAX, result, e) : rc;
     }
@@ -294,6 +315,7 @@ int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layou
             result->kind = one.kind > result->kind ? one.kind : result->kind;
         }
     }
+    rc = rc == 0 && !has_panes ? add_expiring(s, operator_id, shards, result, e) : rc;
     rc = rc == 0 && !has_panes ? add_parts(s, STORE_PARTS, operator_id, shards, result, e) : rc;
     return rc == 0 && !has_panes ? add_parts(s, STORE_STATE, operator_id, shards, result, e) : rc;
 }

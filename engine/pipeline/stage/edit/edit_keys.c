@@ -9,6 +9,7 @@
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/edit/state_lines.h"
 #include "pipeline/stage/held.h"
+#include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 
 struct changing {
@@ -23,6 +24,7 @@ struct changing {
     /* Of the shard. */
     struct key_items changed; /* keys whose held records are replaced */
     struct key_items held;
+    struct key_items erased;       /* keys whose value is replaced; a slice may have it */
     struct producer_note producer; /* of the export; all zero: none */
 };
 
@@ -139,6 +141,10 @@ static int replace(struct changing *c, const struct key_state *old, const struct
         struct key_item mark = key_state_item(old, AREA_HELD, 0, (struct slice){"", 0});
         key_items_add(&c->changed, &mark);
     }
+    if (key_state_in(old, AREA_VALUE).count > 0) {
+        struct key_item mark = key_state_item(old, AREA_VALUE, 0, (struct slice){"", 0});
+        key_items_add(&c->erased, &mark);
+    }
     c->of->set_count += new->count > 0;
     c->of->deleted_count += new->count == 0 && old->count > 0;
     return 0;
@@ -184,6 +190,17 @@ static int change_held(struct changing *c, bool wants_note, struct error *e)
     }
     struct held_edit edit = {is_changed, &c->changed, added, c->held.count, wants_note};
     return held_edit(s->store, s->number, c->change.shard, &edit, c->lines->batch, e);
+}
+
+static int erase_expiring(struct changing *c, struct error *e)
+{
+    const struct state_subject *s = &c->of->subject;
+    struct expiring_place place = {s->store, s->number, c->change.shard};
+    OWNED struct slice *keys = memory_zero((size_t)c->erased.count + 1, sizeof *keys);
+    for (uint32_t i = 0; i < c->erased.count; i++) {
+        keys[i] = c->erased.items[i].key;
+    }
+    return expiring_erase(&place, c->change.epoch, keys, c->erased.count, c->lines->batch, e);
 }
 
 /* Notes of windows are taken only together with the watermark. Other notes are taken if the store
@@ -242,6 +259,8 @@ static int end_shard(struct changing *c, bool has_keys, struct error *e)
     }
     rc = rc == 0 && holds ? change_held(c, wants_note, e) : rc;
     rc = rc == 0 ? note_edit(c, has_keys, e) : rc;
+    rc = rc == 0 ? erase_expiring(c, e) : rc;
+    key_items_clear(&c->erased);
     key_items_clear(&c->changed);
     key_items_clear(&c->held);
     return rc == 0 && has_keys && form->finish != NULL ? form->finish(&c->change, e) : rc;
@@ -350,5 +369,6 @@ int edit_keys_change(struct edit_lines *l, uint16_t operator_index, int64_t *lat
     key_items_deinit(&c.made);
     key_items_deinit(&c.changed);
     key_items_deinit(&c.held);
+    key_items_deinit(&c.erased);
     return rc;
 }

@@ -1,6 +1,7 @@
 --- join_latest and drop_duplicates. They run in the stage of map_with_state, whose timers free
---- their state when the watermark has passed it. C finds the pairs of join_latest
---- (engine/operators/state/latest.h). Other joins in event time are in the room operators/joins.
+--- their state when the watermark has passed it. C does their work (latest.h and duplicates.h
+--- of engine/operators/state). Other joins in event time are in the room operators/joins.
+local duplicates = require "tidemill.operators.state.duplicates"
 local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
@@ -9,26 +10,6 @@ local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
 
 local M = {}
-
---- The first of equal records, and the next one that is more than `within` later. The state is the
---- time of the last one that was given. The function only says whether a record goes on.
----@param within number? ms; nil: for ever
-local function first_of(within)
-   if not within then
-      return function(_, _, state)
-         if state:exists() then return nil end
-         state:update(true)
-         return true
-      end
-   end
-   return function(_, _, state)
-      if state.woke_at then return state:remove() end
-      if state:exists() and state.time <= state:get() + within then return nil end
-      state:update(state.time)
-      state:wake_at(state.time + within + 1)
-      return true
-   end
-end
 
 local DUPLICATES = rooms.options("Stream", "drop_duplicates")
 
@@ -87,9 +68,9 @@ function M.METHODS.drop_duplicates(stream, f, given)
    local before = stream:key_by(field_names.check("drop_duplicates", by,
       { is_key = true, may_be_empty = true }))
    local node = {
-      fn = first_of(within), within = within, has_timers = within ~= nil, version = 1,
-      refuses_late = within and stream.node.event and true, only_frees = true, chooses = true,
-      takes_late = checked.take_late,
+      variant = duplicates, within = within, has_timers = within ~= nil, version = 1,
+      refuses_late = within and stream.node.event and true, only_frees = true,
+      takes_late = checked.take_late, keeps_time = stream.node.event ~= nil,
    }
    time_order.add_order("drop_duplicates", node, before.node, checked.order)
    --- A window after it takes records that are `ms` behind the watermark; nil: all.

@@ -1,0 +1,75 @@
+#include "operators/state/duplicates.h"
+
+#include "pipeline/data/cell.h"
+#include "pipeline/data/msgpack_short.h"
+
+void duplicates_init(struct duplicates *d, struct stage_chunk *c, const struct call_rules *rules)
+{
+    *d = (struct duplicates){c, rules, settings_count_or_zero(&c->stage->settings, "within_ms"), 0};
+}
+
+static void forget_before(const struct duplicates *d, struct call_key *k, uint64_t time_ms)
+{
+    if (d->rules->has_timers && k->times.deadline_ms != 0 && k->times.deadline_ms < time_ms) {
+        k->state = (struct mill_cell){.kind = MILL_EMPTY};
+        k->times.deadline_ms = 0;
+        k->has_new_state = true;
+    }
+}
+
+static bool is_duplicate(const struct duplicates *d, const struct call_key *k, double shown_ms)
+{
+    if (k->state.kind != MILL_NUMBER || !d->rules->has_timers) {
+        return k->state.kind != MILL_EMPTY;
+    }
+    return shown_ms <= k->state.num + (double)d->within_ms;
+}
+
+static int give(struct duplicates *d, struct call_key *k, const struct call_record *r,
+                double shown_ms, struct error *e)
+{
+    bool expires = d->rules->has_timers;
+    k->state = expires ? cell_number(shown_ms) : cell_bytes(MILL_PACKED, MSGPACK_TRUE_VALUE);
+    k->times = (struct key_times){.deadline_ms = expires ? r->time_ms + d->within_ms + 1 : 0,
+                                  .kind = DEADLINE_OF_TIMER};
+    k->has_new_state = true;
+    int rc = stage_chunk_is_full(d->c) ? stage_chunk_flush(d->c, e) : 0;
+    if (rc == 0) {
+        struct mill_group *g = stage_chunk_add_group(d->c, k->key.data, (uint32_t)k->key.size);
+        stage_chunk_add_cell(d->c, &r->value, false);
+        g->count = 1;
+        g->start_ms = shown_ms;
+        g->end_ms = shown_ms + 1;
+    }
+    return rc;
+}
+
+int duplicates_run(struct duplicates *d, struct call_key *k, const struct call_record *records,
+                   struct error *e)
+{
+    const struct call_rules *rules = d->rules;
+    struct mill_counter *counts = &d->c->h->counts.heads[d->c->task->stage];
+    int rc = 0;
+    if (k->state.kind != MILL_NUMBER && k->state.kind != MILL_EMPTY) {
+        k->state = cell_bytes(MILL_PACKED, MSGPACK_TRUE_VALUE);
+    }
+    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
+        const struct call_record *r = &records[k->first + i];
+        double shown_ms = (double)((int64_t)r->time_ms + rules->offset_ms);
+        if (rules->is_by_time) {
+            forget_before(d, k, r->time_ms);
+            d->reached_ms = r->time_ms >= d->reached_ms ? r->time_ms + 1 : d->reached_ms;
+        }
+        if (is_duplicate(d, k, shown_ms)) {
+            counts->out++;
+            counts->filtered++;
+        } else {
+            rc = give(d, k, r, shown_ms, e);
+        }
+    }
+    if (k->is_complete) {
+        forget_before(d, k, rules->due_ms);
+    }
+    k->earliest_ms = rules->has_timers ? k->times.deadline_ms : 0;
+    return rc;
+}

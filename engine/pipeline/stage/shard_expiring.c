@@ -1,0 +1,78 @@
+#include "pipeline/stage/shard_expiring.h"
+
+#include "base/log.h"
+#include "base/text.h"
+#include "pipeline/script/dead_letter.h"
+#include "pipeline/stage/shard.h"
+
+#define INDEX_CACHES 4 /* an operator's indexes may have so many times the option state_cache */
+
+static uint64_t count_records(const struct stage_task *t)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < t->worker_count; i++) {
+        count += t->shuffles[i]->count + (t->shuffles[i]->run_count > 0 ? UINT16_MAX : 0);
+    }
+    return count;
+}
+
+int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
+                         const struct state_lookup *l, uint64_t closing_ms, struct error *e)
+{
+    const struct stage_task *t = c->task;
+    uint64_t cache_bytes = c->h->graph->options.state_cache;
+    *x = (struct shard_expiring){.times = memory_alloc((l->keys_max + 1) * sizeof *x->times)};
+    struct expiring_options options = {
+        .place = shard_expiring_place(t),
+        .cache = t->expiring != NULL ? t->expiring : &x->own,
+        .cache_bytes_max =
+            (cache_bytes > 0 ? cache_bytes : LIMIT_BLOCK_CACHE_BYTES) / SHARD_COUNT * INDEX_CACHES,
+        .epoch = c->h->epoch.number,
+        .records = count_records(t),
+        .closing_ms = closing_ms,
+    };
+    return expiring_begin(&x->entries, &options, e);
+}
+
+void shard_expiring_deinit(struct shard_expiring *x)
+{
+    expiring_deinit(&x->entries);
+    expiring_cache_deinit(&x->own);
+    memory_free(x->times);
+}
+
+int shard_expiring_lookup(struct shard_expiring *x, struct state_lookup *l, uint32_t count,
+                          struct error *e)
+{
+    int rc = state_lookup_run(l, x->entries.writer.place.store, count, e);
+    struct expiring_lookup rest = {l->keys, count, l->found, x->times};
+    return rc == 0 ? expiring_find(&x->entries, &rest, e) : rc;
+}
+
+int shard_expiring_end(struct shard_expiring *x, const struct stage_chunk *c, struct error *e)
+{
+    if (x->entries.is_full) {
+        const char *label = dead_letter_label(c->h, c->stage->operator_id);
+        OWNED char *topic = text_format("index of %s", label);
+        log_warn_once(topic,
+                      "%s: has more keys than its index in memory may have, so the further ones "
+                      "take several times as long; nothing is lost. To give the index more memory, "
+                      "raise the job's option state_cache",
+                      label);
+    }
+    size_t before = store_batch_bytes(shard_changes(c->task));
+    int rc = expiring_end(&x->entries, shard_changes(c->task), e);
+    return rc == 0 ? shard_check_changes(c->task, before, e) : rc;
+}
+
+bool shard_expiring_has_due(const struct stage_task *t, uint64_t closing_ms)
+{
+    struct expiring_place place = shard_expiring_place(t);
+    FOR_EACH_SHARD (shard, ~t->ignored_shards) {
+        place.shard = shard;
+        if (expiring_has_due(&place, closing_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
