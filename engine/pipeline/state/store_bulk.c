@@ -113,6 +113,22 @@ static bool take_first(void *context, struct sorted_change *next)
     return true;
 }
 
+/* Removals of PARTS are of its oldest keys, and puts of its newest. A file with both would overlap
+ * all others, and each compaction would write them all again. So removals go to the log.
+ * @return their bytes */
+static size_t leave_removals(struct sorted_changes *c)
+{
+    uint32_t count = 0;
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < c->count; i++) {
+        c->items[count] = c->items[i];
+        bytes += c->items[i].is_removal ? c->items[i].key_size : 0;
+        count += !c->items[i].is_removal;
+    }
+    c->count = count;
+    return bytes;
+}
+
 int store_bulk_write(struct store_bulk *bulk, struct rocksdb_store *s, const struct store_batch *b,
                      bool is_state_recent, struct error *e)
 {
@@ -125,10 +141,15 @@ int store_bulk_write(struct store_bulk *bulk, struct rocksdb_store *s, const str
         if (f == STORE_STATE && is_state_recent) {
             bulk->rest_bytes -= bytes;
         } else if (store_bulk_is_worth_a_file(s, f, bytes) && sorted_changes_init(&changes, b, f)) {
+            if (f == STORE_PARTS) {
+                bytes -= leave_removals(&changes);
+            }
             struct sorted_changes left = changes;
-            rc = store_bulk_write_file(bulk, s, f, take_first, &left, e);
+            if (changes.count > 0) {
+                rc = store_bulk_write_file(bulk, s, f, take_first, &left, e);
+                bulk->rest_bytes -= bytes;
+            }
             sorted_changes_deinit(&changes);
-            bulk->rest_bytes -= bytes;
         }
     }
     if (rc == 0 && bulk->count > 0 && !store_bulk_is_all(bulk)) {
@@ -166,7 +187,7 @@ static int ingest_file(struct rocksdb_store *s, enum store_family f, uint64_t nu
     OWNED char *path = path_of(s, number);
     char *text = NULL;
     rocksdb_flush_cf(s->db, s->flush, store_handle(s, f), &text);
-    text = text == NULL ? store_ingest(s->db, store_handle(s, f), path) : text;
+    text = text == NULL ? store_ingest(s->db, store_handle(s, f), path, f == STORE_STATE) : text;
     int rc = store_result_of_write(s, text, e);
     return rc == 0 ? FAILPOINT_RESULT(bulk_after_ingest, e) : rc;
 }

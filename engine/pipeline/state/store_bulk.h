@@ -12,6 +12,8 @@
  *
  *     default family:  "bulk"  ->  for each file: u8 family, u64 number
  *
+ * The file of PARTS has only its puts; its removals are with the rest.
+ *
  * No other write comes between the note and its removal. So opening a store that has a note takes
  * the files in, perhaps a second time, which does no harm. A batch that is one file needs no note.
  *

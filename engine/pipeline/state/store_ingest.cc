@@ -72,17 +72,20 @@ rocksdb_sstfilewriter_t *store_ingest_writer(const rocksdb_options_t *family)
         new rocksdb::SstFileWriter(rocksdb::EnvOptions(), options, nullptr, invalidate_page_cache)};
 }
 
-char *store_ingest(rocksdb_t *db, rocksdb_column_family_handle_t *family, const char *path)
+char *store_ingest(rocksdb_t *db, rocksdb_column_family_handle_t *family, const char *path,
+                   bool is_numbered)
 {
     rocksdb_ingestexternalfileoptions_t options;
     options.rep.move_files = true;
     options.rep.write_global_seqno = false; /* RocksDB would not ingest a changed file again */
     char *text = nullptr;
     /* With a snapshot the file gets the next sequence number, also where it overlaps nothing. */
-    const rocksdb_snapshot_t *snapshot = rocksdb_create_snapshot(db);
+    const rocksdb_snapshot_t *snapshot = is_numbered ? rocksdb_create_snapshot(db) : nullptr;
     is_ingesting = true;
     rocksdb_ingest_external_file_cf(db, family, &path, 1, &options, &text);
     is_ingesting = false;
-    rocksdb_release_snapshot(db, snapshot);
+    if (is_numbered) {
+        rocksdb_release_snapshot(db, snapshot);
+    }
     return text;
 }

@@ -171,7 +171,8 @@ static void add_change(void *context, enum store_change change, enum store_famil
 {
     const struct writing *w = context;
     struct rocksdb_store *s = w->store;
-    if (w->bulk.numbers[f] != 0 || (f == STORE_STATE && w->bulk.is_state_recent)) {
+    bool is_in_file = w->bulk.numbers[f] != 0 && !(f == STORE_PARTS && change == STORE_REMOVE);
+    if (is_in_file || (f == STORE_STATE && w->bulk.is_state_recent)) {
         return;
     }
     rocksdb_column_family_handle_t *handle = store_handle(s, f);

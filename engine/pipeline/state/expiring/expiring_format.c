@@ -6,8 +6,6 @@
 #define BLOCK_MARK           '\xff'
 #define ZSTD_LEVEL           1
 
-enum { BLOCK_PLAIN, BLOCK_PACKED };
-
 int expiring_damaged(struct error *e)
 {
     return error_set(e, MILL_ECORRUPT, "entries of a state that expires are damaged or missing");
@@ -206,33 +204,27 @@ static void make_room(struct expiring_codec *c, size_t size)
     check(rc == 0);
 }
 
-struct slice expiring_codec_write(struct expiring_codec *c, struct slice entries, bool packs)
+struct slice expiring_codec_pack(struct expiring_codec *c, struct slice plain)
 {
-    make_room(c, entries.size + 1);
-    char *into = c->result.data;
-    if (packs) {
-        c->packer = c->packer != NULL ? c->packer : ZSTD_createCCtx();
-        check(c->packer != NULL);
-        size_t size = ZSTD_compressCCtx(c->packer, into + 1, entries.size, entries.data,
-                                        entries.size, ZSTD_LEVEL);
-        if (!ZSTD_isError(size)) { /* else it would be larger */
-            into[0] = BLOCK_PACKED;
-            return (struct slice){into, size + 1};
-        }
-    }
-    into[0] = BLOCK_PLAIN;
-    memcpy(into + 1, entries.data, entries.size);
-    return (struct slice){into, entries.size + 1};
+    check(plain.size > 1 && plain.data[0] == EXPIRING_BLOCK_PLAIN);
+    make_room(c, plain.size);
+    c->packer = c->packer != NULL ? c->packer : ZSTD_createCCtx();
+    check(c->packer != NULL);
+    c->result.data[0] = EXPIRING_BLOCK_PACKED;
+    size_t size = ZSTD_compressCCtx(c->packer, c->result.data + 1, plain.size - 1, plain.data + 1,
+                                    plain.size - 1, ZSTD_LEVEL);
+    return ZSTD_isError(size) ? plain /* it would be larger */
+                              : (struct slice){c->result.data, size + 1};
 }
 
 int expiring_codec_read(struct expiring_codec *c, struct slice block, struct slice *entries,
                         struct error *e)
 {
-    if (block.size < 2 || (uint8_t)block.data[0] > BLOCK_PACKED) {
+    if (block.size < 2 || (uint8_t)block.data[0] > EXPIRING_BLOCK_PACKED) {
         return expiring_damaged(e);
     }
     *entries = (struct slice){block.data + 1, block.size - 1};
-    if (block.data[0] == BLOCK_PLAIN) {
+    if (block.data[0] == EXPIRING_BLOCK_PLAIN) {
         return 0;
     }
     unsigned long long size = ZSTD_getFrameContentSize(entries->data, entries->size);

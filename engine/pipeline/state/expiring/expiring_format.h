@@ -130,7 +130,10 @@ static inline bool expiring_entry_take(struct slice *entries, struct expiring_en
     return true;
 }
 
-/** Makes blocks of entries, and entries of blocks. All zero: ready. */
+/** The first byte of a block. */
+enum { EXPIRING_BLOCK_PLAIN, EXPIRING_BLOCK_PACKED };
+
+/** Packs blocks, and reads them. All zero: ready. */
 struct expiring_codec {
     ZSTD_CCtx *packer; /**< made when it is first needed, like the next */
     ZSTD_DCtx *unpacker;
@@ -138,8 +141,8 @@ struct expiring_codec {
 };
 
 void expiring_codec_deinit(struct expiring_codec *c);
-/** @return the block; borrowed until the codec is used again */
-struct slice expiring_codec_write(struct expiring_codec *c, struct slice entries, bool packs);
+/** @return the smaller of a plain block and its packed form; borrowed until the next call */
+struct slice expiring_codec_pack(struct expiring_codec *c, struct slice plain);
 /** @param entries  out: borrowed from the block, or as above. @return 0, MILL_ECORRUPT */
 int expiring_codec_read(struct expiring_codec *c, struct slice block, struct slice *entries,
                         struct error *e);

@@ -11,12 +11,12 @@
 #define SLICE_BLOCKS_MAX   (SLICE_BYTES / PLAIN_BLOCK_BYTES + 1)
 
 struct expiring_open {
-    struct buffer entries;
+    struct buffer blocks; /* plain ones */
     struct buffer hashes;
     uint64_t first_ms;
     uint64_t last_ms;
     uint32_t block_count;                /* of those that have ended */
-    size_t starts[SLICE_BLOCKS_MAX + 1]; /* in `entries` */
+    size_t starts[SLICE_BLOCKS_MAX + 1]; /* in `blocks` */
     uint16_t counts[SLICE_BLOCKS_MAX + 1];
 };
 
@@ -24,7 +24,7 @@ void expiring_writer_deinit(struct expiring_writer *w)
 {
     for (size_t i = 0; i < EXPIRING_OPEN_MAX; i++) {
         if (w->open[i] != NULL) {
-            buffer_deinit(&w->open[i]->entries);
+            buffer_deinit(&w->open[i]->blocks);
             buffer_deinit(&w->open[i]->hashes);
             memory_free(w->open[i]);
         }
@@ -35,7 +35,7 @@ void expiring_writer_deinit(struct expiring_writer *w)
 static void end_block(struct expiring_open *s)
 {
     check(s->block_count < SLICE_BLOCKS_MAX);
-    s->starts[++s->block_count] = s->entries.size;
+    s->starts[++s->block_count] = s->blocks.size;
     s->counts[s->block_count] = 0;
 }
 
@@ -51,22 +51,22 @@ static void write_slice(struct expiring_writer *w, struct expiring_open *s,
         .first = {part_number(w->epoch, 0), w->note.last_block + 1},
         .first_ms = s->first_ms,
         .last_ms = s->last_ms,
-        .bytes = (uint32_t)s->entries.size,
+        .bytes = (uint32_t)s->blocks.size,
         .counts = {counts, s->block_count * sizeof(uint16_t)},
         .hashes = buffer_slice(&s->hashes),
     };
     for (uint32_t i = 0; i < s->block_count; i++) {
-        struct slice entries = {s->entries.data + s->starts[i], s->starts[i + 1] - s->starts[i]};
+        struct slice plain = {s->blocks.data + s->starts[i], s->starts[i + 1] - s->starts[i]};
         struct expiring_block block = {d.first.part, d.first.number + i};
         store_batch_put(batch, STORE_PARTS, expiring_block_key(&w->place, block, key),
-                        expiring_codec_write(&w->codec, entries, w->packs));
+                        w->packs ? expiring_codec_pack(&w->codec, plain) : plain);
         bytes_put_u16(counts + i * sizeof(uint16_t), s->counts[i]);
     }
     expiring_directory_put(&w->place, &d, &w->note, batch);
     if (w->index != NULL && !expiring_index_add(w->index, &d)) {
         w->index = NULL;
     }
-    buffer_clear(&s->entries);
+    buffer_clear(&s->blocks);
     buffer_clear(&s->hashes);
     s->block_count = 0;
     s->counts[0] = 0;
@@ -78,7 +78,8 @@ static struct expiring_open *slice_for(struct expiring_writer *w, uint64_t time_
     struct expiring_open **s = &w->open[(63 - __builtin_clzll((time_ms - w->now_ms) | 1)) / 2];
     if (*s == NULL) {
         *s = memory_zero(1, sizeof **s);
-        (*s)->entries.max = (*s)->hashes.max = SLICE_BYTES + EXPIRING_BLOCK_BYTES_MAX;
+        (*s)->blocks.max = (*s)->hashes.max = SLICE_BYTES + EXPIRING_BLOCK_BYTES_MAX;
+        (void)!buffer_reserve(&(*s)->blocks, w->packs ? PACKED_BLOCK_BYTES : (*s)->blocks.max);
     }
     return *s;
 }
@@ -87,18 +88,21 @@ void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry 
                          struct store_batch *batch)
 {
     struct expiring_open *s = slice_for(w, entry->time_ms);
-    bool is_first = s->entries.size == 0;
+    bool is_first = s->blocks.size == 0;
     s->first_ms = is_first || entry->time_ms < s->first_ms ? entry->time_ms : s->first_ms;
     s->last_ms = is_first || entry->time_ms > s->last_ms ? entry->time_ms : s->last_ms;
-    expiring_entry_add(&s->entries, entry);
+    if (s->counts[s->block_count] == 0) {
+        (void)!buffer_append_byte(&s->blocks, EXPIRING_BLOCK_PLAIN);
+    }
+    expiring_entry_add(&s->blocks, entry);
     int rc = bytes_add_u32(&s->hashes, expiring_hash(entry->key));
     check(rc == 0);
     s->counts[s->block_count]++;
     size_t block_bytes = w->packs ? PACKED_BLOCK_BYTES : PLAIN_BLOCK_BYTES;
-    if (s->entries.size - s->starts[s->block_count] >= block_bytes) {
+    if (s->blocks.size - s->starts[s->block_count] >= block_bytes) {
         end_block(s);
     }
-    if (s->entries.size >= SLICE_BYTES) {
+    if (s->blocks.size >= SLICE_BYTES) {
         write_slice(w, s, batch);
     }
 }
@@ -106,7 +110,7 @@ void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry 
 void expiring_writer_flush(struct expiring_writer *w, struct store_batch *batch)
 {
     for (size_t i = 0; i < EXPIRING_OPEN_MAX; i++) {
-        if (w->open[i] != NULL && w->open[i]->entries.size > 0) {
+        if (w->open[i] != NULL && w->open[i]->blocks.size > 0) {
             write_slice(w, w->open[i], batch);
         }
     }

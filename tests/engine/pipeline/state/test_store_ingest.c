@@ -98,10 +98,10 @@ static void a_file_can_be_taken_in_again(void **state)
     struct fixture *x = *state;
     OWNED char *first = write_file(x, "first");
     OWNED char *second = write_file(x, "second");
-    assert_null(store_ingest(x->db, x->family, first));
-    assert_null(store_ingest(x->db, x->family, second));
+    assert_null(store_ingest(x->db, x->family, first, true));
+    assert_null(store_ingest(x->db, x->family, second, true));
     assert_value(x, "second");
-    assert_null(store_ingest(x->db, x->family, first));
+    assert_null(store_ingest(x->db, x->family, first, true));
     assert_value(x, "first");
     assert_int_equal(rocksdb_get_latest_sequence_number(x->db), 3);
 }
@@ -111,14 +111,14 @@ static void a_database_opens_after_the_sync_of_its_manifest_failed(void **state)
     struct fixture *x = *state;
     OWNED char *first = write_file(x, "first");
     OWNED char *second = write_file(x, "second");
-    assert_null(store_ingest(x->db, x->family, first));
+    assert_null(store_ingest(x->db, x->family, first, true));
     syncs_left = 2; /* the first reserves a number for the file */
-    char *text = store_ingest(x->db, x->family, second);
+    char *text = store_ingest(x->db, x->family, second, true);
     close_database(x);
     assert_non_null(text);
     rocksdb_free(text);
     open_database(x);
-    assert_null(store_ingest(x->db, x->family, second));
+    assert_null(store_ingest(x->db, x->family, second, true));
     assert_value(x, "second");
 }
 
