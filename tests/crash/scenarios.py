@@ -567,8 +567,9 @@ class Patterns(Ordered):
 
 
 class BulkJoins(Joins):
-    """The same, with redo parts and parts that go into the store as files."""
-    environment = {**Joins.environment, "TIDEMILL_TEST_BULK_BYTES": "256"}
+    """The same, with redo parts, parts and slices that go into the store as files."""
+    environment = {**Joins.environment, "TIDEMILL_TEST_BULK_BYTES": "256",
+                   "TIDEMILL_TEST_SLICE_RECORDS": "0"}
 
 
 class Migrating(Scenario):

@@ -15,6 +15,7 @@ import model
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 RELEASE = str((REPOSITORY / os.environ.get("TIDEMILL", "build/tidemill")).resolve())
+SLICES = {"TIDEMILL_TEST_SLICE_RECORDS": "0"}  # the debug program makes them of small batches too
 DEBUG = str((REPOSITORY / os.environ.get("TIDEMILL_DEBUG", "build/debug/tidemill")).resolve())
 TIMEOUT_S = 120
 # Each epoch reaches the first two; the others if it has rows.
@@ -42,7 +43,7 @@ def in_disorder(events, disorder, seed):
 
 def start(program, folder, options, failpoint=""):
     return subprocess.run([program, "run", "--once", *options, "job.lua"],
-                          cwd=folder, env={**os.environ, "TIDEMILL_FAILPOINT": failpoint},
+                          cwd=folder, env={**os.environ, **SLICES, "TIDEMILL_FAILPOINT": failpoint},
                           capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
 
 

@@ -34,12 +34,13 @@
 #include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 
-#define DUE_BYTES_MAX (4 * MIB)   /* keys whose time has come, in memory; more go to disk */
-#define KEYS_MAX      4096        /* looked up at a time */
-#define BYTES_WANTED  (128 * KIB) /* of their records, which then stay in the processor's cache */
-#define COPIED_MAX    (8 * MIB)   /* bytes of the parts read for these keys */
-#define SORTED_MAX    (8 * MIB)   /* records of a large key, in memory; more go to disk */
-#define FEW           16          /* records of a side, for which an index is not worth making */
+#define DUE_BYTES_MAX (4 * MIB)    /* keys whose time has come, in memory; more go to disk */
+#define KEYS_MAX      4096         /* looked up at a time */
+#define BYTES_WANTED  (128 * KIB)  /* of their records, which then stay in the processor's cache */
+#define COPIED_MAX    (8 * MIB)    /* bytes of the parts read for these keys */
+#define SORTED_MAX    (8 * MIB)    /* records of a large key, in memory; more go to disk */
+#define LINE_BYTES    ((size_t)64) /* of the processor's cache */
+#define FEW           16           /* records of a side, for which an index is not worth making */
 
 /* A key of the batch, with its new records: left ones first, each side in order of position. */
 struct join_key {
@@ -398,6 +399,9 @@ static int add_record(struct joins *w, const struct shuffle_entry *entry, bool i
     }
     if (!is_in_memory) {
         r.value.data = arena_copy(&w->arena, r.value.data, r.value.size);
+    }
+    for (size_t at = LINE_BYTES; at < r.value.size && at <= 4 * LINE_BYTES; at += LINE_BYTES) {
+        __builtin_prefetch(r.value.data + at); /* it is copied when its key runs */
     }
     w->bytes += join_record_size(&r);
     collect(w, &r);

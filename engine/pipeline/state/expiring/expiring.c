@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/failpoint.h"
+#include "base/profile/activity.h"
 
 /* With fewer records in an epoch, a slice has so few entries that it costs more than they would. */
 #define RECORDS_MIN 64
@@ -49,6 +50,7 @@ static uint64_t room_of(const struct expiring_note *n, size_t bytes_max)
 
 int expiring_begin(struct expiring *x, const struct expiring_options *o, struct error *e)
 {
+    WORKING_ON(WORK_STORE);
     struct expiring_cache *c = o->cache;
     *x = (struct expiring){
         .cache = c,
@@ -204,6 +206,7 @@ static int search(struct expiring *x, const struct expiring_lookup *l, struct er
 
 int expiring_find(struct expiring *x, const struct expiring_lookup *l, struct error *e)
 {
+    WORKING_ON(WORK_STORE);
     arena_reset(&x->values);
     for (uint32_t i = 0; i < l->count; i++) {
         l->times[i] = EXPIRING_NONE;
@@ -266,6 +269,7 @@ static int remove_gone(struct expiring *x, struct store_batch *batch, struct err
 
 int expiring_end(struct expiring *x, struct store_batch *batch, struct error *e)
 {
+    WORKING_ON(WORK_STORE);
     struct expiring_writer *w = &x->writer;
     expiring_writer_flush(w, batch);
     bool closes = x->stored.blocks > 0 && w->now_ms > x->stored.closed_ms;

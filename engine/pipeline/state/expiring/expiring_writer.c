@@ -1,6 +1,7 @@
 #include "pipeline/state/expiring/expiring_writer.h"
 
 #include "base/memory.h"
+#include "base/profile/activity.h"
 #include "pipeline/state/parts.h"
 
 /* A block ends with the entry that reaches this size. It is read whole for one key, but a small one
@@ -42,6 +43,7 @@ static void end_block(struct expiring_open *s)
 static void write_slice(struct expiring_writer *w, struct expiring_open *s,
                         struct store_batch *batch)
 {
+    WORKING_ON(WORK_STORE);
     char counts[SLICE_BLOCKS_MAX * sizeof(uint16_t)];
     char key[EXPIRING_BLOCK_KEY_BYTES];
     if (s->counts[s->block_count] > 0) {

@@ -20,15 +20,17 @@
 
 #define FILE_PREFIX "changes-"
 /* A file costs two more syncs. A value in RocksDB is copied three times, and written twice. */
-#define FILE_BYTES_MIN (1 * MIB)
-#define WRITE_BYTES    (128 * KIB) /* of a file, written at a time */
+#define FILE_BYTES_MIN   (1 * MIB)
+#define WRITE_BYTES      (128 * KIB) /* of a file, written at a time */
+#define PACKED_BYTES_MIN (2 * KIB)
+#define ZSTD_LEVEL       1
 
 #define IS_REMOVAL   0x80000000u
 #define HEADER_BYTES (2 * sizeof(uint32_t))
 
 #define KEY_BYTES (CHANGE_LOG_PREFIX_BYTES + sizeof(uint64_t))
 
-enum record_kind { RECORD_HAS_CHANGES, RECORD_NAMES_FILE };
+enum record_kind { RECORD_HAS_CHANGES, RECORD_NAMES_FILE, RECORD_IS_PACKED };
 
 static char *path_of(const char *folder, uint64_t number)
 {
@@ -106,6 +108,22 @@ static int write_file(const char *folder, uint64_t number, const struct sorted_c
     return store_status_tell(path, rc == MILL_ENOENT ? MILL_EIO : rc, why.message, e);
 }
 
+/* Replace a record that has changes by its packed form, if that is smaller. */
+static void pack_record(struct change_log *l, struct buffer *record)
+{
+    OWNED_BUFFER packed = {.max = record->size};
+    l->packer = l->packer != NULL ? l->packer : ZSTD_createCCtx();
+    int rc = buffer_reserve(&packed, record->size);
+    check(rc == 0 && l->packer != NULL);
+    size_t size = ZSTD_compressCCtx(l->packer, packed.data, record->size - 1, record->data + 1,
+                                    record->size - 1, ZSTD_LEVEL);
+    if (!ZSTD_isError(size)) {
+        record->data[0] = RECORD_IS_PACKED;
+        memcpy(record->data + 1, packed.data, size);
+        record->size = size + 1;
+    }
+}
+
 int change_log_add(struct change_log *l, struct rocksdb_store *s,
                    const struct sorted_changes *changes, struct error *e)
 {
@@ -126,6 +144,8 @@ int change_log_add(struct change_log *l, struct rocksdb_store *s,
     }
     if (is_file) {
         note_file(l, l->next);
+    } else if (size >= PACKED_BYTES_MIN) {
+        pack_record(l, &record);
     }
     char key[KEY_BYTES];
     write_key(key, l->next++);
@@ -206,6 +226,18 @@ static int read_file(const struct rocksdb_store *s, uint64_t number, struct read
     return is_whole || (rc != 0 && rc != MILL_ELIMIT) ? rc : report_damage(path, "damaged", e);
 }
 
+static int unpack_record(const struct rocksdb_store *s, struct reader *in, struct buffer *bytes,
+                         struct error *e)
+{
+    struct slice frame = reader_bytes(in, reader_left(in));
+    size_t size = ZSTD_getFrameContentSize(frame.data, frame.size); /* errors are too large */
+    buffer_clear(bytes);
+    bool is_whole = buffer_reserve(bytes, size) == 0 &&
+                    ZSTD_decompress(bytes->data, size, frame.data, frame.size) == size;
+    bytes->size = is_whole ? size : 0;
+    return is_whole ? 0 : report_damage(s->path, "damaged", e);
+}
+
 static bool decode_changes(struct reader *in, struct sorted_changes *changes)
 {
     uint32_t capacity = 0;
@@ -229,8 +261,8 @@ struct opening {
     struct change_log *log;
     struct rocksdb_store *store;
     change_log_fn fn;
-    struct buffer file;
-    bool is_safe; /* RocksDB's log was synced */
+    struct buffer bytes; /* of a file, or of a packed record */
+    bool is_safe;        /* RocksDB's log was synced */
     struct error *error;
 };
 
@@ -239,17 +271,20 @@ static int read_record(struct opening *o, struct slice key, struct slice record,
     struct reader in;
     reader_init(&in, record.data, record.size);
     uint8_t kind = reader_u8(&in);
-    if (key.size != KEY_BYTES || kind > RECORD_NAMES_FILE) {
+    if (key.size != KEY_BYTES || kind > RECORD_IS_PACKED) {
         return report_damage(o->store->path, "damaged", e);
     }
     uint64_t number = bytes_get_u64(key.data + CHANGE_LOG_PREFIX_BYTES);
-    if (kind == RECORD_NAMES_FILE) {
-        int rc = read_file(o->store, number, &in, &o->file, e);
+    if (kind != RECORD_HAS_CHANGES) {
+        int rc = kind == RECORD_IS_PACKED ? unpack_record(o->store, &in, &o->bytes, e)
+                                          : read_file(o->store, number, &in, &o->bytes, e);
         if (rc != 0) {
             return rc;
         }
+        reader_init(&in, o->bytes.data, o->bytes.size);
+    }
+    if (kind == RECORD_NAMES_FILE) {
         note_file(o->log, number);
-        reader_init(&in, o->file.data, o->file.size);
     }
     o->log->next = number + 1;
     o->log->bytes += reader_left(&in);
@@ -315,13 +350,14 @@ int change_log_open(struct change_log *l, struct rocksdb_store *s, change_log_fn
                     struct error *e)
 {
     *l = (struct change_log){.next = 1};
-    struct opening o = {.log = l, .store = s, .fn = fn, .file = {.max = GIB}, .error = e};
+    struct opening o = {.log = l, .store = s, .fn = fn, .bytes = {.max = GIB}, .error = e};
     int rc = read_records(&o, e);
-    buffer_deinit(&o.file);
+    buffer_deinit(&o.bytes);
     return rc == 0 ? disk_list(&disk_real, s->path, remove_stale, &o, e) : rc;
 }
 
 void change_log_close(struct change_log *l)
 {
     memory_free(l->files);
+    ZSTD_freeCCtx(l->packer);
 }

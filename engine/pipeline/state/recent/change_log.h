@@ -3,6 +3,7 @@
  *
  *     REDO:  nine bytes 0xff, number u64  ->  0 u8, the changes
  *                                         or  1 u8, size u64, checksum u64 of changes-NUMBER
+ *                                         or  2 u8, a zstd frame of the changes
  *
  *     a change:  key size u32 (+ 0x80000000: a removal), value size u32, key, value
  *
@@ -11,13 +12,15 @@
  * then refuse its format by its number.
  *
  * A large record is a file, because RocksDB would copy it three times, write it twice, and checksum
- * it slowly. A small record is not, because a file costs two more syncs in each commit.
+ * it slowly. A small record is not, because a file costs two more syncs in each commit. It
+ * is packed instead: such records are most of what a quiet job writes.
  *
  * @thread any, with s->writing held
  */
 #pragma once
 
 #include <stdint.h>
+#include <zstd.h>
 
 #include "base/error.h"
 #include "pipeline/state/sorted_changes.h"
@@ -29,10 +32,11 @@
 struct change_log {
     uint64_t next;      /**< the number of the next record; a failed write's number is not reused */
     uint64_t older_end; /**< earlier records were set aside; 0: no record was */
-    uint64_t bytes;     /**< of the records that were not set aside */
+    uint64_t bytes;     /**< of the records that were not set aside, before packing */
     uint64_t *files;    /**< numbers of the records' files, ascending */
     uint32_t file_count;
     uint32_t file_capacity;
+    ZSTD_CCtx *packer; /**< made when it is first needed */
 };
 
 struct rocksdb_store;

@@ -86,13 +86,16 @@ static uint64_t log_size(const struct fixture *x)
 static void write_records(struct fixture *x, size_t first, size_t second, size_t third)
 {
     const size_t sizes[] = {first, second, third};
+    struct chance chance = {1};
     struct store *s = NULL;
     struct store_batch *b = store_batch_create();
     assert_int_equal(store_open_rocksdb(x->path, true, &s, NULL), 0);
     find_log(x);
     for (int i = 0; i < 3; i++) {
         char *value = memory_alloc(sizes[i]);
-        memset(value, 'a' + i, sizes[i]);
+        for (size_t at = 0; at < sizes[i]; at++) {
+            value[at] = (char)(1 + chance_below(&chance, UINT8_MAX)); /* so it is not packed */
+        }
         store_batch_clear(b);
         store_batch_put(b, STORE_STATE, (struct slice){&"123"[i], 1},
                         (struct slice){value, sizes[i]});
