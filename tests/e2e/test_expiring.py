@@ -4,7 +4,7 @@ import json
 import random
 
 import jobs
-from harness import DEBUG, check, check_equal, test
+from harness import check, check_equal, test
 from past_jobs import SteppedJob, lines_of
 
 TIMED = 'local timed = events:event_time("t", {{ max_delay = "200ms" }})\n'
@@ -16,7 +16,6 @@ end
 side(0):{}(side(1), {{ within = "{}ms" }}):named("s"):map(function(_, v)
    return {{ v.left and v.left.n or -1, v.right and v.right.n or -1 }}
 end):to_files("out")"""
-NO_SLICES = {"TIDEMILL_TEST_SLICE_RECORDS": "1000000"}
 
 
 class Job(SteppedJob):
@@ -72,13 +71,13 @@ def states(job):
     return {line["key"]: line["value"] for line in lines if "value" in line}
 
 
-def feed(job, pieces, kill_after=(), **more):
-    job.start(**more)
+def feed(job, pieces, kill_after=()):
+    job.start()
     for n, piece in enumerate(pieces):
         job.feed(piece)
         if n in kill_after:
             job.running.kill()
-            job.start(**more)
+            job.start()
     job.stop()
 
 
@@ -146,19 +145,14 @@ def a_deleted_key_counts_as_new(place):
 
 
 @test(each=[0, 5000])
-def the_end_of_input_leaves_the_same_watermark(place, gap):
-    """After a gap, only keys behind the watermark wait; else those ahead of it decide."""
-    pieces, marks = batches(3), []
-    for name, env in (("sliced", {}), ("plain", NO_SLICES)):
-        job = Job(place, JOIN.format("join", 9000).replace('"out"', f'"{name}-out"'),
-                         name=name)
-        if not marks:
-            for piece in pieces + [[{"k": "none", "side": 2, "t": 13_000 + gap}]]:
-                job.write(piece)
-        job.start("--option", "batch_bytes=16KiB", program=DEBUG, env=env).running.drain()
-        job.stop()
-        place.run("run", "--once", "job.lua", program=DEBUG, env=env).exits(0)
-        said = job.ask("state", "--export", "-").exits(0).out.splitlines()[1]
-        marks.append(json.loads(said)["watermark"])
-    check(marks[0] > 21_000, "the watermark is {}", marks[0])
-    check_equal(marks[0], marks[1], "the watermark")
+def the_end_of_input_waits_for_the_last_key(place, gap):
+    """After a gap all keys are behind the watermark; else those ahead of it decide."""
+    job, pieces = Job(place, JOIN.format("join", 9000)), batches(3)
+    other = {"k": "of no side", "side": 2, "t": 13_000 + gap}
+    feed(job, pieces + [[other]])
+    job.once([other])
+    earliest = {}
+    for e in sum(pieces, []):
+        earliest[e["k"]] = min(e["t"], earliest.get(e["k"], e["t"]))
+    said = job.ask("state", "--export", "-").exits(0).out.splitlines()[1]
+    check_equal(json.loads(said)["watermark"], max(earliest.values()) + 9001, "the watermark")
