@@ -110,6 +110,18 @@ def a_longer_within_applies_to_what_is_kept(place, kind):
     check_equal(rows(place), pairs(sum(pieces, []), kind, 4500), "the rows")
 
 
+@test
+def until_time_takes_over_what_within_has_kept(place):
+    job, (first,) = Job(place, JOIN.format("join", 3000)), batches(1)
+    lefts = [{**e, "side": 0, "k": e["n"]} for e in first]
+    feed(job, [lefts])
+    job.save(JOIN.format("join", 3000).replace(
+        'within = "3000ms"', "until_time = function(e) return e.t + 3000 end"))
+    rights = [{**e, "side": 1, "t": 12_000, "n": 1000 + e["n"]} for e in lefts]
+    feed(job, [rights[:1], rights[1:]])
+    check_equal(rows(place), pairs(lefts + rights, "join", 3000), "the rows")
+
+
 @test(each=["duplicates", "join", "left_outer_join"])
 def an_export_moves_the_state(place, kind):
     body = DUPLICATES.format("arrival") if kind == "duplicates" else JOIN.format(kind, 3000)

@@ -39,12 +39,13 @@ static bool is_outer(const struct settings *s)
     return settings_flag(s, "keeps_left") || settings_flag(s, "keeps_right");
 }
 
-uint64_t join_keep_closing(const struct graph_stage *stage, const struct stage_task *t)
+/* A join with until_time makes no expiring entries, but may have those of an earlier script. */
+struct expiring_time join_keep_time(const struct graph_stage *stage, const struct stage_task *t)
 {
     const struct settings *s = &stage->settings;
-    int64_t closing_ms =
-        sure_of(t) + 1 - (is_outer(s) ? 0 : (int64_t)settings_count(s, "within_ms"));
-    return closing_ms < 0 ? 0 : (uint64_t)closing_ms;
+    uint64_t life_ms = is_outer(s) ? 0 : settings_count(s, "within_ms");
+    return (struct expiring_time){(uint64_t)(sure_of(t) + 1),
+                                  settings_flag(s, "is_by_time") ? EXPIRING_SAME_LIFE : life_ms};
 }
 
 int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct state_lookup *l,
@@ -66,7 +67,7 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct stat
     join_times_init(&k->times, c->task, c->h->epoch.number, due_ms);
     arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
-    return shard_expiring_begin(&k->expiring, c, l, join_keep_closing(c->stage, c->task), e);
+    return shard_expiring_begin(&k->expiring, c, l, join_keep_time(c->stage, c->task), e);
 }
 
 void join_keep_deinit(struct join_keep *k)

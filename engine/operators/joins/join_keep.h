@@ -87,8 +87,8 @@ struct join_keep {
 
 /** Return the watermark up to which keys are due. */
 int64_t join_keep_due(const struct stage_task *t);
-/** Return the time before which expiring entries are gone after the epoch. */
-uint64_t join_keep_closing(const struct graph_stage *stage, const struct stage_task *t);
+/** Return which expiring entries are gone after the epoch. */
+struct expiring_time join_keep_time(const struct graph_stage *stage, const struct stage_task *t);
 
 /** join_keep_deinit is needed in any case. @return as expiring_begin */
 int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct state_lookup *l,

@@ -458,8 +458,8 @@ static int run_at_end(struct joins *w, struct mill_shuffle *due, struct error *e
     uint64_t from_ms = t->before_ms < 0 ? 0 : (uint64_t)t->before_ms + 1;
     int rc = expiring_each_written(&place, (uint64_t[]){from_ms, UINT64_MAX}, mark_entry, due, e);
     rc = rc == 0 ? shard_read(t, due, run_entries, w, e) : rc;
-    double end_ms = (double)w->c->h->stages[t->stage].window_end;
-    if (rc != 0 || end_ms >= (double)from_ms + w->keep.within_ms) {
+    uint64_t enough_ms = from_ms + w->keep.expiring.entries.writer.note.life_ms;
+    if (rc != 0 || w->c->h->stages[t->stage].window_end >= (int64_t)enough_ms) {
         return rc;
     }
     shuffle_clear(due);
@@ -512,7 +512,7 @@ static int run(struct stage_chunk *c, struct error *e)
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     return !t->is_due || !(shard_has_due(t, (uint64_t)(join_keep_due(t) + 1)) ||
-                           shard_expiring_has_due(t, join_keep_closing(stage, t)));
+                           shard_expiring_has_due(t, join_keep_time(stage, t)));
 }
 
 const struct stage_ops stage_joins = {

@@ -593,7 +593,8 @@ static int run_first_pass(struct with_state *w, struct error *e)
     struct migration migration;
     int rc = migration_begin(&migration, w->c, add_migrating, w, e);
     if (rc == 0 && w->drops_duplicates) {
-        rc = shard_expiring_begin(&w->expiring, w->c, &w->lookup, w->scanned_ms, e);
+        rc = shard_expiring_begin(&w->expiring, w->c, &w->lookup,
+                                  (struct expiring_time){w->scanned_ms, 0}, e);
     }
     if (rc == 0 && w->scanned_ms > 0) {
         rc = shard_mark_due(t, w->scanned_ms, &w->own, STORED_KEY, e);
@@ -687,7 +688,8 @@ static bool has_due_timers(const struct graph_stage *stage, const struct stage_t
                            uint64_t due_ms)
 {
     return uses_time(stage) && (shard_has_due(t, due_ms) ||
-                                (drops_duplicates(stage) && shard_expiring_has_due(t, due_ms)));
+                                (drops_duplicates(stage) &&
+                                 shard_expiring_has_due(t, (struct expiring_time){due_ms, 0})));
 }
 
 bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task *t)

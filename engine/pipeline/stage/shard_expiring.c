@@ -17,7 +17,7 @@ static uint64_t count_records(const struct stage_task *t)
 }
 
 int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
-                         const struct state_lookup *l, uint64_t closing_ms, struct error *e)
+                         const struct state_lookup *l, struct expiring_time time, struct error *e)
 {
     const struct stage_task *t = c->task;
     uint64_t cache_bytes = c->h->graph->options.state_cache;
@@ -29,7 +29,7 @@ int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
             (cache_bytes > 0 ? cache_bytes : LIMIT_BLOCK_CACHE_BYTES) / SHARD_COUNT * INDEX_CACHES,
         .epoch = c->h->epoch.number,
         .records = count_records(t),
-        .closing_ms = closing_ms,
+        .time = time,
     };
     return expiring_begin(&x->entries, &options, e);
 }
@@ -65,12 +65,12 @@ int shard_expiring_end(struct shard_expiring *x, const struct stage_chunk *c, st
     return rc == 0 ? shard_check_changes(c->task, before, e) : rc;
 }
 
-bool shard_expiring_has_due(const struct stage_task *t, uint64_t closing_ms)
+bool shard_expiring_has_due(const struct stage_task *t, struct expiring_time time)
 {
     struct expiring_place place = shard_expiring_place(t);
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         place.shard = shard;
-        if (expiring_has_due(&place, closing_ms)) {
+        if (expiring_has_due(&place, time)) {
             return true;
         }
     }

@@ -22,10 +22,10 @@ static inline struct expiring_place shard_expiring_place(const struct stage_task
 }
 
 /** shard_expiring_deinit is needed in any case. All zero is fine for it too.
- *  @param closing_ms  entries before this time are gone after the epoch. @return as expiring_begin
+ *  @return as expiring_begin
  */
 int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
-                         const struct state_lookup *l, uint64_t closing_ms, struct error *e);
+                         const struct state_lookup *l, struct expiring_time time, struct error *e);
 void shard_expiring_deinit(struct shard_expiring *x);
 
 /** Like state_lookup_run, but it also finds the values that are in slices. */
@@ -36,4 +36,4 @@ int shard_expiring_lookup(struct shard_expiring *x, struct state_lookup *l, uint
 int shard_expiring_end(struct shard_expiring *x, const struct stage_chunk *c, struct error *e);
 
 /** Like expiring_has_due, for all shards that are not ignored. */
-bool shard_expiring_has_due(const struct stage_task *t, uint64_t closing_ms);
+bool shard_expiring_has_due(const struct stage_task *t, struct expiring_time time);

@@ -10,11 +10,8 @@
 /* Up to here, an epoch has time to pack its blocks. That halves what a quiet job writes. */
 #define PACKED_RECORDS_MAX 16384
 
-/* While more than three in four keys have a value, STATE is the better place: it has those that are
- * used often in memory. The counts are halved when they have reached so many keys. */
-#define ASKED_MAX 4096
-
-#define BLOCKS_AT_ONCE 32
+#define BLOCKS_AT_ONCE  32
+#define DIRECTORIES_MAX 64 /* that expiring_has_due reads */
 
 void expiring_cache_deinit(struct expiring_cache *c)
 {
@@ -48,6 +45,14 @@ static uint64_t room_of(const struct expiring_note *n, size_t bytes_max)
     return bytes < bytes_max ? (bytes_max - bytes) * MANY / of_many : 0;
 }
 
+/* Give the note the epoch's life. @return the time before which entries are gone after the epoch */
+static uint64_t take_time(struct expiring_note *n, struct expiring_time time)
+{
+    n->life_ms = time.life_ms == EXPIRING_SAME_LIFE ? n->life_ms : time.life_ms;
+    uint64_t closing_ms = time.due_ms > n->life_ms ? time.due_ms - n->life_ms : 0;
+    return closing_ms > n->closed_ms ? closing_ms : n->closed_ms;
+}
+
 int expiring_begin(struct expiring *x, const struct expiring_options *o, struct error *e)
 {
     WORKING_ON(WORK_STORE);
@@ -60,18 +65,15 @@ int expiring_begin(struct expiring *x, const struct expiring_options *o, struct 
     arena_init(&x->values);
     int rc = expiring_note_read(&o->place, &x->stored, e);
     x->writer.note = x->stored;
-    x->writer.now_ms = o->closing_ms > x->stored.closed_ms ? o->closing_ms : x->stored.closed_ms;
+    x->writer.now_ms = take_time(&x->writer.note, o->time);
     x->room = room_of(&x->stored, o->cache_bytes_max);
-    uint64_t least = failpoint_limit("TIDEMILL_TEST_SLICE_RECORDS", RECORDS_MIN);
-    x->is_wanted = least == 0 || (o->records >= least && 4 * c->found <= 3 * c->asked);
-    for (; c->asked >= ASKED_MAX; c->asked /= 2) {
-        c->found /= 2;
-    }
+    x->least_records = failpoint_limit("TIDEMILL_TEST_SLICE_RECORDS", RECORDS_MIN);
+    x->has_enough = o->records >= x->least_records;
     bool matches = c->is_valid && c->history == x->stored.history;
     if (x->stored.blocks == 0) {
         expiring_index_deinit(&c->index);
     } else if (rc == 0 && (!matches || expiring_index_is_too_large(&c->index))) {
-        uint64_t coming = x->is_wanted ? o->records / SHARD_COUNT : 0;
+        uint64_t coming = x->has_enough ? o->records / SHARD_COUNT : 0;
         rc = make_index(x, coming < x->room ? coming : x->room, e);
     }
     c->is_valid = false; /* until the epoch has ended */
@@ -138,7 +140,6 @@ static int search_block(struct search *s, struct slice entries, struct candidate
             entry.value.data = arena_copy(&s->x->values, entry.value.data, entry.value.size);
             s->lookup->found[c.place] = entry.value;
             s->lookup->times[c.place] = entry.time_ms;
-            s->x->has_found = true;
         }
         return 0;
     }
@@ -212,22 +213,30 @@ int expiring_find(struct expiring *x, const struct expiring_lookup *l, struct er
         l->times[i] = EXPIRING_NONE;
     }
     int rc = x->stored.blocks > 0 && l->count > 0 ? search(x, l, e) : 0;
-    x->cache->asked += l->count;
+    x->asked += l->count;
     for (uint32_t i = 0; i < l->count; i++) {
-        x->cache->found += l->found[i].data != NULL;
+        x->found += l->found[i].data != NULL;
     }
     return rc;
 }
 
 /* --- changing --- */
 
+/* If more than three in four keys have a value, STATE is the better place: it has those that are
+ * used often in memory. */
+static bool is_worth_slices(const struct expiring *x)
+{
+    return x->least_records == 0 || (x->has_enough && 4 * x->found <= 3 * x->asked);
+}
+
 bool expiring_takes(struct expiring *x, const struct expiring_entry *entry, uint64_t old_ms)
 {
     bool fits = entry->key.size + entry->value.size <= EXPIRING_ENTRY_BYTES_MAX &&
                 entry->time_ms >= x->writer.now_ms && entry->time_ms != EXPIRING_NONE &&
                 (old_ms == EXPIRING_NONE || entry->time_ms >= old_ms);
-    x->is_full = x->is_full || (x->is_wanted && fits && x->room == 0);
-    return x->is_wanted && fits && x->room > 0;
+    bool is_wanted = fits && is_worth_slices(x);
+    x->is_full = x->is_full || (is_wanted && x->room == 0);
+    return is_wanted && x->room > 0;
 }
 
 void expiring_put(struct expiring *x, const struct expiring_entry *entry, struct store_batch *batch)
@@ -267,6 +276,27 @@ static int remove_gone(struct expiring *x, struct store_batch *batch, struct err
     return rc;
 }
 
+/* Whether a slice has a time in the range that is to be closed. In doubt it has. */
+static bool has_before(const struct expiring_place *p, const struct expiring_note *n,
+                       uint64_t closing_ms)
+{
+    struct expiring_directory d;
+    if (n->blocks == 0 || closing_ms <= n->closed_ms) {
+        return false;
+    }
+    bool is_bounded = n->spread_ms < UINT64_MAX - closing_ms;
+    OWNED_ITERATOR *i =
+        expiring_directories(p, n->closed_ms, is_bounded ? closing_ms + n->spread_ms : UINT64_MAX);
+    int rc = 1;
+    for (int count = 0; count < DIRECTORIES_MAX && rc == 1; count++) {
+        rc = expiring_directory_next(i, &d, NULL);
+        if (rc == 1 && d.first_ms < closing_ms) {
+            return true;
+        }
+    }
+    return rc != 0;
+}
+
 int expiring_end(struct expiring *x, struct store_batch *batch, struct error *e)
 {
     WORKING_ON(WORK_STORE);
@@ -274,8 +304,9 @@ int expiring_end(struct expiring *x, struct store_batch *batch, struct error *e)
     expiring_writer_flush(w, batch);
     bool closes = x->stored.blocks > 0 && w->now_ms > x->stored.closed_ms;
     int rc = closes ? remove_gone(x, batch, e) : 0;
-    bool is_changed = w->note.history != x->stored.history;
-    is_changed = is_changed || (closes && (x->has_found || expiring_has_due(&w->place, w->now_ms)));
+    bool is_changed = w->note.history != x->stored.history ||
+                      (w->note.blocks > 0 && w->note.life_ms != x->stored.life_ms) ||
+                      has_before(&w->place, &x->stored, w->now_ms);
     if (rc == 0 && is_changed) {
         w->note.closed_ms = w->now_ms;
         expiring_note_write(&w->place, &w->note, batch);
@@ -288,15 +319,8 @@ int expiring_end(struct expiring *x, struct store_batch *batch, struct error *e)
     return rc;
 }
 
-bool expiring_has_due(const struct expiring_place *p, uint64_t closing_ms)
+bool expiring_has_due(const struct expiring_place *p, struct expiring_time time)
 {
     struct expiring_note n;
-    struct expiring_directory d;
-    int rc = expiring_note_read(p, &n, NULL);
-    if (rc != 0 || n.blocks == 0 || closing_ms <= n.closed_ms) {
-        return rc != 0;
-    }
-    OWNED_ITERATOR *i = expiring_directories(p, n.closed_ms, UINT64_MAX);
-    rc = expiring_directory_next(i, &d, NULL);
-    return rc < 0 || (rc == 1 && d.first_ms < closing_ms);
+    return expiring_note_read(p, &n, NULL) != 0 || has_before(p, &n, take_time(&n, time));
 }

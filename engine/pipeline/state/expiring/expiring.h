@@ -14,6 +14,8 @@
  * A slice never changes: a later entry of a key, or its removal, hides the earlier ones. It has no
  * earlier time than they have, so it is not gone before them.
  *
+ * Where a value goes depends only on the store and the epoch, so an epoch that runs again agrees.
+ *
  * The index outlives the epoch, and takes the epoch's slices before they are committed. It is used
  * only if the shard's note is as it left it. After a start, a failed epoch or an edit, it is made
  * again from the directories.
@@ -30,29 +32,37 @@ struct expiring_cache {
     struct expiring_index index;
     uint64_t history; /**< of the note that the index matches */
     bool is_valid;
-    uint64_t asked; /**< keys of the latest epochs... */
-    uint64_t found; /**< ...and those of them that had a value */
 };
 
 void expiring_cache_deinit(struct expiring_cache *c);
+
+/** After an epoch, an entry is gone if its time plus life_ms is before due_ms. */
+struct expiring_time {
+    uint64_t due_ms;
+    uint64_t life_ms; /**< or EXPIRING_SAME_LIFE: as in the epochs before */
+};
+
+#define EXPIRING_SAME_LIFE UINT64_MAX
 
 struct expiring_options {
     struct expiring_place place;
     struct expiring_cache *cache; /**< borrowed */
     size_t cache_bytes_max;       /**< no value is taken for which the index would need more */
     uint64_t epoch;
-    uint64_t records;    /**< about how many the epoch has for all shards */
-    uint64_t closing_ms; /**< entries before this time are gone after the epoch */
+    uint64_t records; /**< about how many the epoch has for all shards */
+    struct expiring_time time;
 };
 
 struct expiring {
     struct expiring_cache *cache;
     struct expiring_note stored;
     struct expiring_writer writer;
-    uint64_t room;  /**< for so many more entries */
-    bool is_wanted; /**< the epoch's values are worth a slice */
-    bool is_full;   /**< a value was refused for lack of room */
-    bool has_found; /**< the stage has got a value, and may rely on its being gone */
+    uint64_t room;          /**< for so many more entries */
+    uint64_t least_records; /**< of an epoch that makes slices */
+    bool has_enough;        /**< of records */
+    uint64_t asked;         /**< keys that were looked up... */
+    uint64_t found;         /**< ...and those of them that had a value */
+    bool is_full;           /**< a value was refused for lack of room */
     struct expiring_codec codec;
     struct buffer blocks;
     struct arena values;
@@ -90,5 +100,5 @@ void expiring_remove(struct expiring *x, struct slice key, uint64_t old_ms,
 /** Write what is left, and remove the slices that are gone. @return 0, MILL_ECORRUPT, MILL_EIO */
 int expiring_end(struct expiring *x, struct store_batch *batch, struct error *e);
 
-/** Whether an entry would be gone with this closing time, or the store cannot be read. */
-bool expiring_has_due(const struct expiring_place *p, uint64_t closing_ms);
+/** Whether an entry would be gone after an epoch, or the store cannot be read. */
+bool expiring_has_due(const struct expiring_place *p, struct expiring_time time);

@@ -1,6 +1,6 @@
 #include "pipeline/state/expiring/expiring_format.h"
 
-#define NOTE_FIELDS          7
+#define NOTE_FIELDS          9
 #define DIRECTORY_KEY_BYTES  (STATE_KEY_HEADER_BYTES + 16)
 #define DIRECTORY_HEAD_BYTES 22
 #define BLOCK_MARK           '\xff'
@@ -30,7 +30,8 @@ int expiring_note_read(const struct expiring_place *p, struct expiring_note *n, 
     if (rc != 0) {
         return rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", cause.message);
     }
-    uint64_t *fields[NOTE_FIELDS] = {&n->last_block, &n->closed_ms, &n->last_ms, &n->entries,
+    uint64_t *fields[NOTE_FIELDS] = {&n->last_block, &n->closed_ms, &n->last_ms,
+                                     &n->spread_ms,  &n->life_ms,   &n->entries,
                                      &n->blocks,     &n->bytes,     &n->history};
     reader_init(&in, value.data, value.size);
     for (size_t i = 0; i < NOTE_FIELDS; i++) {
@@ -43,7 +44,8 @@ void expiring_note_write(const struct expiring_place *p, const struct expiring_n
                          struct store_batch *batch)
 {
     char key[STATE_KEY_HEADER_BYTES];
-    const uint64_t fields[NOTE_FIELDS] = {n->last_block, n->closed_ms, n->last_ms, n->entries,
+    const uint64_t fields[NOTE_FIELDS] = {n->last_block, n->closed_ms, n->last_ms,
+                                          n->spread_ms,  n->life_ms,   n->entries,
                                           n->blocks,     n->bytes,     n->history};
     char value[sizeof fields];
     for (size_t i = 0; i < NOTE_FIELDS; i++) {
@@ -115,6 +117,8 @@ void expiring_directory_put(const struct expiring_place *p, const struct expirin
                     buffer_slice(&value));
     n->last_block += expiring_block_count(d);
     n->last_ms = d->last_ms > n->last_ms ? d->last_ms : n->last_ms;
+    uint64_t spread_ms = d->last_ms - d->first_ms;
+    n->spread_ms = spread_ms > n->spread_ms ? spread_ms : n->spread_ms;
     n->entries += d->hashes.size / sizeof(uint32_t);
     n->blocks += expiring_block_count(d);
     n->bytes += d->bytes;

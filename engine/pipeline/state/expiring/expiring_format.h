@@ -38,6 +38,8 @@ struct expiring_note {
     uint64_t last_block; /**< the number of the newest */
     uint64_t closed_ms;  /**< entries before this time are gone, though a slice may have them */
     uint64_t last_ms;    /**< no entry is later */
+    uint64_t spread_ms;  /**< the times of a slice are no further apart */
+    uint64_t life_ms;    /**< as the latest epoch had it: struct expiring_time */
     uint64_t entries;    /**< of all slices, like the next two; also those that are gone */
     uint64_t blocks;
     uint64_t bytes;   /**< before they are packed */

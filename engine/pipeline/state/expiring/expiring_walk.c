@@ -12,6 +12,7 @@ struct walk {
     expiring_entry_fn fn;
     void *context;
 
+    struct expiring_note note;
     struct expiring_block *blocks; /* to read */
     uint32_t count;
     uint32_t capacity;
@@ -84,6 +85,14 @@ static int compare_newest_first(const void *left, const void *right)
     return (a->number < b->number) - (a->number > b->number);
 }
 
+/* A block is missing. That is no damage if a job has committed since the walk began. */
+static int check_gone(const struct walk *w, struct error *e)
+{
+    struct expiring_note now;
+    int rc = expiring_note_read(w->place, &now, e);
+    return rc == 0 && now.history == w->note.history ? expiring_damaged(e) : rc;
+}
+
 static int visit_blocks(struct walk *w, struct error *e)
 {
     OWNED_BUFFER block = {.max = EXPIRING_BLOCK_BYTES_MAX + 1};
@@ -98,7 +107,9 @@ static int visit_blocks(struct walk *w, struct error *e)
         struct store_lookup one = {STORE_PARTS, &key, 1, &block, &found};
         buffer_clear(&block);
         rc = store_get_many(w->place->store, &one, e);
-        if (rc == 0 && found.data != NULL) {
+        if (rc == 0 && found.data == NULL) {
+            rc = check_gone(w, e);
+        } else if (rc == 0) {
             rc = expiring_codec_read(&codec, found, &entries, e);
             rc = rc == 0 ? visit_entries(w, entries, e) : rc;
         }
@@ -109,12 +120,11 @@ static int visit_blocks(struct walk *w, struct error *e)
 
 static int walk(struct walk *w, struct error *e)
 {
-    struct expiring_note n;
-    int rc = expiring_note_read(w->place, &n, e);
-    if (rc != 0 || n.blocks == 0) {
+    int rc = expiring_note_read(w->place, &w->note, e);
+    if (rc != 0 || w->note.blocks == 0) {
         return rc;
     }
-    w->times[0] = n.closed_ms > w->times[0] ? n.closed_ms : w->times[0];
+    w->times[0] = w->note.closed_ms > w->times[0] ? w->note.closed_ms : w->times[0];
     keyset_init(&w->seen, INT32_MAX, SIZE_MAX / 2);
     rc = list_blocks(w, e);
     rc = rc == 0 && w->count > 0 ? visit_blocks(w, e) : rc;

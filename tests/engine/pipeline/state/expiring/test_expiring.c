@@ -5,6 +5,7 @@
 
 #include "pipeline/state/expiring/expiring.h"
 #include "pipeline/state/expiring/expiring_walk.h"
+#include "pipeline/state/parts.h"
 #include "testing.h"
 
 #define KEYS      3000
@@ -94,7 +95,8 @@ static void run_epoch(struct world *w, uint64_t closing_ms, uint32_t share, size
     OWNED_BATCH *batch = store_batch_create();
     struct expiring x;
     uint64_t records = chance_below(&w->chance, 2) == 0 ? 1000 : 100000;
-    struct expiring_options o = {w->place, &w->cache, bytes_max, w->epoch + 1, records, closing_ms};
+    struct expiring_options o = {w->place,     &w->cache, bytes_max,
+                                 w->epoch + 1, records,   {closing_ms, 0}};
     assert_int_equal(expiring_begin(&x, &o, NULL), 0);
     for (uint32_t i = 0; i < KEYS && share > 0; i += 1 + chance_below(&w->chance, 2 * share - 1)) {
         struct slice key = {w->keys[i], KEY_BYTES};
@@ -106,7 +108,6 @@ static void run_epoch(struct world *w, uint64_t closing_ms, uint32_t share, size
         change_key(w, &x, i, &values[i], batch);
     }
     assert_int_equal(expiring_end(&x, batch, NULL), 0);
-    uint64_t closed_ms = x.writer.note.closed_ms;
     expiring_deinit(&x);
     if (share > 0 && chance_below(&w->chance, 8) == 0) {
         return; /* the epoch fails */
@@ -114,7 +115,7 @@ static void run_epoch(struct world *w, uint64_t closing_ms, uint32_t share, size
     assert_int_equal(store_write(w->place.store, batch, true, NULL), 0);
     w->epoch++;
     for (uint32_t i = 0; i < KEYS; i++) {
-        w->values[i] = values[i].time_ms < closed_ms ? (struct value){0, 0} : values[i];
+        w->values[i] = values[i].time_ms < closing_ms ? (struct value){0, 0} : values[i];
     }
 }
 
@@ -176,7 +177,7 @@ static void erase_some(struct world *w)
 static void assert_all_gone(struct world *w)
 {
     run_epoch(w, UINT64_MAX / 2, 0, MIB);
-    assert_false(expiring_has_due(&w->place, UINT64_MAX));
+    assert_false(expiring_has_due(&w->place, (struct expiring_time){UINT64_MAX, 0}));
     for (enum store_family f = 0; f < STORE_FAMILY_COUNT; f++) {
         struct slice all = {"", 0};
         assert_int_equal(store_has_any(w->place.store, f, all, all, NULL), 0);
@@ -192,6 +193,10 @@ static void entries_are_a_map_that_expires(void **state)
             w->now_ms += chance_below(&w->chance, 60);
             uint64_t back_ms = n % 7 == 6 ? w->now_ms / 2 : 0; /* as when `within` grows */
             run_epoch(w, w->now_ms - back_ms, 1 + chance_below(&w->chance, 12), MIB);
+            for (uint32_t idle = chance_below(&w->chance, 4); idle > 0; idle--) {
+                w->now_ms += chance_below(&w->chance, 10);
+                run_epoch(w, w->now_ms, 0, MIB);
+            }
             if (chance_below(&w->chance, 10) == 0) {
                 erase_some(w);
             }
@@ -229,13 +234,30 @@ static void an_epoch_without_work_writes_nothing(void **state)
     for (w->now_ms = 1000; w->epoch == 0;) {
         run_epoch(w, 0, 1, MIB);
     }
-    assert_false(expiring_has_due(&w->place, 1000));
-    assert_true(expiring_has_due(&w->place, 1100));
-    struct expiring_options o = {w->place, &w->cache, MIB, 2, 0, 1000};
+    assert_false(expiring_has_due(&w->place, (struct expiring_time){1100, 100}));
+    assert_true(expiring_has_due(&w->place, (struct expiring_time){1100, 0}));
+    struct expiring_options o = {w->place, &w->cache, MIB, 2, 0, {1000, 0}};
     assert_int_equal(expiring_begin(&x, &o, NULL), 0);
     assert_int_equal(expiring_end(&x, batch, NULL), 0);
     assert_int_equal(store_batch_bytes(batch), 0);
     expiring_deinit(&x);
+    world_destroy(w);
+}
+
+static void a_missing_block_is_damage(void **state)
+{
+    (void)state;
+    struct world *w = world_create(1);
+    OWNED_BATCH *batch = store_batch_create();
+    char key[EXPIRING_BLOCK_KEY_BYTES];
+    while (w->epoch == 0) {
+        run_epoch(w, 0, 1, MIB);
+    }
+    struct expiring_block first = {part_number(1, 0), 1};
+    store_batch_remove(batch, STORE_PARTS, expiring_block_key(&w->place, first, key));
+    assert_int_equal(store_write(w->place.store, batch, true, NULL), 0);
+    struct expiring_keys all = {0, KEY_GROUP_COUNT, {0}};
+    assert_int_equal(expiring_each_value(&w->place, &all, see_value, w, NULL), MILL_ECORRUPT);
     world_destroy(w);
 }
 
@@ -244,6 +266,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_are_a_map_that_expires),
         cmocka_unit_test(the_index_stays_within_its_memory),
+        cmocka_unit_test(a_missing_block_is_damage),
         cmocka_unit_test(an_epoch_without_work_writes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
