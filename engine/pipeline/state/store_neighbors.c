@@ -14,15 +14,24 @@
 #define MISS_COST   256 /* of a search that only asks filters */
 #define TRIAL_COST  8192
 
+/* Returns how many entries the thread's iterators have passed, with the versions and removals that
+ * they do not show. */
+static uint64_t count_passed(rocksdb_perfcontext_t *counters)
+{
+    return rocksdb_perfcontext_metric(counters, rocksdb_internal_key_skipped_count) +
+           rocksdb_perfcontext_metric(counters, rocksdb_internal_delete_skipped_count);
+}
+
 /* @return how many keys are answered */
-static uint32_t walk(rocksdb_iterator_t *at, struct store_lookup *l, const struct store_asked *a,
-                     struct arena *values)
+static uint32_t walk(rocksdb_iterator_t *at, rocksdb_perfcontext_t *counters,
+                     struct store_lookup *l, const struct store_asked *a, struct arena *values)
 {
     size_t saved = TRIAL_COST;
     size_t spent = 0;
     bool is_used = false; /* whether the walk's current entry was wanted */
     uint32_t i = 0;
     rocksdb_iter_seek(at, a->keys[0], a->sizes[0]);
+    uint64_t passed = count_passed(counters);
     while (i < a->count && spent <= saved && rocksdb_iter_valid(at)) {
         struct slice key;
         struct slice value;
@@ -30,9 +39,13 @@ static uint32_t walk(rocksdb_iterator_t *at, struct store_lookup *l, const struc
         value.data = rocksdb_iter_value(at, &value.size);
         int order = key_compare(key.data, key.size, a->keys[i], a->sizes[i]);
         if (order < 0) {
-            spent += STEP_COST + (is_used ? 0 : key.size + value.size);
-            is_used = false;
+            size_t bytes = key.size + value.size;
+            uint64_t before = passed;
             rocksdb_iter_next(at);
+            passed = count_passed(counters);
+            size_t versions = passed > before ? (size_t)(passed - before) : 1;
+            spent += versions * (STEP_COST + bytes) - (is_used ? bytes : 0);
+            is_used = false;
         } else if (order > 0) {
             saved += MISS_COST;
             i++;
@@ -79,7 +92,10 @@ uint32_t store_neighbors_find(struct rocksdb_store *s, struct store_lookup *l,
     rocksdb_readoptions_set_max_skippable_internal_keys(options, REMOVALS_MAX);
     rocksdb_readoptions_set_background_purge_on_iterator_cleanup(options, 1);
     rocksdb_iterator_t *at = rocksdb_create_iterator_cf(s->db, options, store_handle(s, l->family));
-    uint32_t answered = walk(at, l, a, values);
+    rocksdb_set_perf_level(rocksdb_enable_count);
+    rocksdb_perfcontext_t *counters = rocksdb_perfcontext_create();
+    uint32_t answered = walk(at, counters, l, a, values);
+    rocksdb_perfcontext_destroy(counters);
     rocksdb_iter_destroy(at);
     rocksdb_readoptions_destroy(options);
     uint32_t found = 0;

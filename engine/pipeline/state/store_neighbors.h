@@ -3,7 +3,8 @@
  *
  * A search for one key asks the filter and the index of each sorted run. A step from one key to the
  * next costs a tenth of that. So a lookup of many keys begins as a walk, which ends as soon as it
- * passes too many unwanted entries. The other keys are then searched one by one.
+ * passes too many unwanted entries. Older versions in other runs count too. The other keys are then
+ * searched one by one.
  *
  * @thread any
  */

@@ -191,6 +191,17 @@ static void it_walks_over_neighbors_and_pauses_after_others(void **state)
     assert_int_equal(count_paused(x), 1);
 }
 
+static void older_versions_end_the_walk(void **state)
+{
+    struct fixture *x = *state;
+    for (uint32_t run = 0; run < 3; run++) {
+        fill(x, KEYS, 80);
+    }
+    choose_keys(x, 5, 19);
+    assert_in_range(count_walked(x), 1, ASKED / 4);
+    assert_same_values(x);
+}
+
 static void large_values_end_the_walk(void **state)
 {
     struct fixture *x = *state;
@@ -207,6 +218,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(lookups_find_what_they_find_in_memory),
         TEST(it_walks_over_neighbors_and_pauses_after_others),
+        TEST(older_versions_end_the_walk),
         TEST(large_values_end_the_walk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
