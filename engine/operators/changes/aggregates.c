@@ -10,14 +10,16 @@
 #include "operators/changes/parts.h"
 #include "pipeline/stage/changes/ledger.h"
 
-static int give_result(struct parts *p, struct group *g, bool is_again, struct error *e)
+static int give_result(struct parts *p, struct group *g, bool was_given, bool is_again,
+                       struct error *e)
 {
     int rc = parts_make_result(p, g->key, e);
     struct group_row row = {.window = g->window,
                             .time_ms = parts_time(p),
                             .cells = p->cells,
                             .cell_count = p->cell_count,
-                            .is_again = is_again};
+                            .is_again = is_again,
+                            .is_first = !was_given};
     return rc == 1   ? group_give(g, &row, e)
            : rc == 0 ? ledgers_keep(g->c, g->key, row.window, e)
                      : rc;
@@ -44,7 +46,8 @@ static int run_group(void *context, struct group *g, struct error *e)
     }
     g->is_given = was_given || has_closed || !settings_flag(&g->c->stage->settings, "waits");
     bool is_new = !was_given || is_changed;
-    return g->is_given && (is_new || g->c->gives_all) ? give_result(p, g, !is_new, e) : 0;
+    return g->is_given && (is_new || g->c->gives_all) ? give_result(p, g, was_given, !is_new, e)
+                                                      : 0;
 }
 
 static int run(struct stage_chunk *c, struct error *e)

@@ -16,8 +16,9 @@
 
 struct queued {
     struct row_change change;
-    uint32_t lookup; /* of the group that it begins; else NO_LOOKUP */
-    bool is_void;    /* a mark, or changes that cancel out */
+    struct slice group; /* the store's key of the group that it begins; else empty */
+    uint32_t lookup;    /* of that group, or NO_LOOKUP */
+    bool is_void;       /* a mark, or changes that cancel out */
 };
 
 /* Changes that were read ahead, so that their groups are looked up together. */
@@ -28,6 +29,7 @@ struct group_queue {
     uint32_t count;
     uint32_t at;
     uint32_t group_count;
+    uint32_t lookup_count;
     struct arena arena;
     struct state_lookup lookup;
     struct buffer last; /* the address of the last change that was read */
@@ -106,8 +108,12 @@ static int queue_group(struct group *g, struct queued *item, struct error *e)
     store_state_header(key, (uint16_t)(g->c->task->operator_number | STORE_DEADLINE_OPERATOR),
                        (uint16_t)g->c->task->shard);
     memcpy(key + STATE_KEY_HEADER_BYTES, q->entry->key, size);
-    item->lookup = q->group_count++;
-    q->lookup.keys[item->lookup] = (struct slice){key, STATE_KEY_HEADER_BYTES + size};
+    item->group = (struct slice){key, STATE_KEY_HEADER_BYTES + size};
+    q->group_count++;
+    if (!g->needs_no_lookups || shard_is_mark(q->entry)) {
+        item->lookup = q->lookup_count++;
+        q->lookup.keys[item->lookup] = item->group;
+    }
     return 0;
 }
 
@@ -138,13 +144,13 @@ static int refill(struct group *g, struct error *e)
 {
     struct group_queue *q = g->queue;
     int rc = 0;
-    q->count = q->at = q->group_count = 0;
+    q->count = q->at = q->group_count = q->lookup_count = 0;
     arena_reset(&q->arena);
     while (rc == 0 && q->entry != NULL && q->count < QUEUED_MAX &&
            q->group_count < q->lookup.wanted && q->arena.bytes < QUEUED_BYTES) {
         rc = queue_change(g, e);
     }
-    return rc == 0 ? state_lookup_run(&q->lookup, g->c->task->store, q->group_count, e) : rc;
+    return rc == 0 ? state_lookup_run(&q->lookup, g->c->task->store, q->lookup_count, e) : rc;
 }
 
 static int step(struct change_reader *r, struct error *e)
@@ -155,7 +161,7 @@ static int step(struct change_reader *r, struct error *e)
     r->at = NULL;
     while (rc == 0 && r->at == NULL) {
         rc = q->at == q->count ? refill(g, e) : 0;
-        if (rc != 0 || q->count == 0 || q->items[q->at].lookup != NO_LOOKUP) {
+        if (rc != 0 || q->count == 0 || q->items[q->at].group.size > 0) {
             break;
         }
         r->at = q->items[q->at].is_void ? NULL : &q->items[q->at].change;
@@ -186,11 +192,12 @@ static int begin_group(struct group *g, struct error *e)
 {
     struct group_queue *q = g->queue;
     struct queued *first = &q->items[q->at];
-    struct slice key = q->lookup.keys[first->lookup];
-    struct slice found = q->lookup.found[first->lookup];
+    struct slice key = first->group;
+    g->is_unread = first->lookup == NO_LOOKUP;
+    struct slice found = g->is_unread ? (struct slice){NULL, 0} : q->lookup.found[first->lookup];
     struct slice address = {key.data + STATE_KEY_HEADER_BYTES, key.size - STATE_KEY_HEADER_BYTES};
     uint8_t flags = 0;
-    first->lookup = NO_LOOKUP;
+    first->group.size = 0;
     buffer_clear(&q->store_key);
     buffer_clear(&q->key);
     buffer_clear(&q->stored);
@@ -249,7 +256,7 @@ static int write_group(struct group *g, struct error *e)
         }
         (void)!buffer_append(&q->value, g->next.data, g->next.size);
     }
-    if (slice_equal(buffer_slice(&q->value), buffer_slice(&q->stored))) {
+    if (!g->is_unread && slice_equal(buffer_slice(&q->value), buffer_slice(&q->stored))) {
         return 0;
     }
     if (q->value.size > 0) {
@@ -359,7 +366,8 @@ int group_give(struct group *g, const struct group_row *row, struct error *e)
     to->left = row->left;
     to->ordinal = (uint32_t)g->window.end_ms * 1021 + g->row_count++;
     to->changed = row->is_filled ? GROUP_FILLED : 0;
-    to->row = (row->is_again ? MILL_ROW_AGAIN : 0u) | (row->id.size > 0 ? MILL_ROW_HAS_ID : 0u);
+    to->row = (row->is_again ? MILL_ROW_AGAIN : 0u) | (row->id.size > 0 ? MILL_ROW_HAS_ID : 0u) |
+              (row->is_first ? MILL_ROW_FIRST : 0u);
     to->start_ms = (double)(int64_t)row->window.start_ms;
     to->end_ms = (double)row->window.end_ms;
     to->state = cell_number((double)row->time_ms);

@@ -33,6 +33,10 @@ struct group {
     uint64_t deadline_ms;   /**< out: when it must run again, perhaps plus GROUP_EXPIRY; 0: never */
     bool is_given;          /**< in and out: it has a result */
     uint32_t row_count;     /**< that it has given in this epoch */
+    /** Out, and it stays: a change replaces all that a group keeps. So groups with changes need not
+     * be looked up from now on. */
+    bool needs_no_lookups;
+    bool is_unread; /**< it was not looked up: it may be in the store although `stored` is empty */
     struct group_queue *queue;
 };
 
@@ -64,6 +68,7 @@ struct group_row {
     uint32_t cell_count;
     uint32_t left; /**< mill_group.left */
     bool is_again; /**< it has not changed */
+    bool is_first; /**< its id had no row before this epoch */
     bool is_filled;
 };
 

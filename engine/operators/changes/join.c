@@ -111,8 +111,9 @@ static struct mill_cell cell_of(const struct change_version *v)
     return v->value.size == 0 ? (struct mill_cell){.kind = MILL_EMPTY} : cell_of_msgpack(v->value);
 }
 
-static int give(struct join *j, const struct side_row *left, const struct side_row *right,
-                bool is_again, struct error *e)
+/* @param was  whether the pair existed before the epoch */
+static int give(struct join *j, const struct side_row *left, const struct side_row *right, bool was,
+                struct error *e)
 {
     const struct mill_cell cells[] = {cell_of(&left->is), cell_of(&right->is)};
     struct group_row row = {
@@ -121,7 +122,8 @@ static int give(struct join *j, const struct side_row *left, const struct side_r
         .time_ms = left->is.time_ms > right->is.time_ms ? left->is.time_ms : right->is.time_ms,
         .cells = cells,
         .cell_count = 2,
-        .is_again = is_again,
+        .is_again = was && !left->is_changed && !right->is_changed,
+        .is_first = !was,
     };
     return group_give(j->g, &row, e);
 }
@@ -135,7 +137,7 @@ static int follow(struct join *j, const struct side_row *left, const struct side
     bool has_moved = old.end_ms != new.end_ms || old.start_ms != new.start_ms;
     bool is_new = !was || left->is_changed || right->is_changed;
     int rc = was && (!is || has_moved) ? group_withdraw(j->g, old, id_of(j, left, right), e) : 0;
-    return rc == 0 && is && (is_new || j->g->c->gives_all) ? give(j, left, right, !is_new, e) : rc;
+    return rc == 0 && is && (is_new || j->g->c->gives_all) ? give(j, left, right, was, e) : rc;
 }
 
 static bool was_there(const struct side_row *row)

@@ -9,18 +9,25 @@
  *
  * A version from a database's snapshot is marked as filled. Its time is when it was read, which may
  * be after that of the next change. So it gives way to any record.
+ *
+ * Without times, the old version only tells whether a record repeats it. If the first records of a
+ * shard repeat nothing, the others are written without a lookup, unless a repeat could be seen.
  */
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack_short.h"
+#include "pipeline/stage/changes/ledger.h"
 
-#define SEEN_BYTES sizeof(uint64_t)
+#define SEEN_BYTES    sizeof(uint64_t)
+#define SAMPLE_GROUPS 12
 
 struct latest {
     uint64_t ttl_ms; /* 0: none */
     bool is_by_time;
     bool skips_repeats;
+    bool may_overwrite; /* nothing that follows can tell whether the old version was read */
+    uint64_t sampled;
 };
 
 static struct slice version_in(struct slice kept)
@@ -102,9 +109,17 @@ static bool stays(const struct latest *l, struct group *g, const struct change_v
     return !is_due;
 }
 
+/* A new shape is that of a ttl that was removed, whose deadlines must go. */
+static void sample(struct latest *l, struct group *g)
+{
+    l->may_overwrite =
+        l->may_overwrite && g->times.note.shape == g->times.stored.shape && group_has_changed(g);
+    g->needs_no_lookups = l->may_overwrite && ++l->sampled >= SAMPLE_GROUPS;
+}
+
 static int run_group(void *context, struct group *g, struct error *e)
 {
-    const struct latest *l = context;
+    struct latest *l = context;
     struct change_version old = {.value = MSGPACK_NIL_VALUE};
     struct change_version v;
     if (g->stored.size > 0 && !read_kept(g->stored, &old)) {
@@ -114,6 +129,8 @@ static int run_group(void *context, struct group *g, struct error *e)
     bool has_record = g->next.size > 0;
     if (!has_record) {
         (void)!buffer_append(&g->next, g->stored.data, g->stored.size);
+    } else if (!g->is_unread) {
+        sample(l, g);
     }
     if (rc != 0 || !read_kept(buffer_slice(&g->next), &v)) {
         return rc;
@@ -121,7 +138,9 @@ static int run_group(void *context, struct group *g, struct error *e)
     bool is_kept = stays(l, g, &v);
     if (!is_kept || is_null(&v)) {
         g->next.size = is_kept ? g->next.size : 0;
-        return is_null(&old) ? 0 : group_withdraw(g, g->window, (struct slice){"", 0}, e);
+        return is_null(&old) && !g->is_unread
+                   ? 0
+                   : group_withdraw(g, g->window, (struct slice){"", 0}, e);
     }
     bool is_new = has_record && !(l->skips_repeats && old.time_ms == v.time_ms &&
                                   slice_equal(old.value, v.value));
@@ -131,6 +150,7 @@ static int run_group(void *context, struct group *g, struct error *e)
                             .cells = &cell,
                             .cell_count = 1,
                             .is_again = !is_new,
+                            .is_first = is_null(&old) && !g->is_unread,
                             .is_filled = v.is_filled && !l->is_by_time};
     return is_new || g->c->gives_all ? group_give(g, &row, e) : 0;
 }
@@ -138,8 +158,12 @@ static int run_group(void *context, struct group *g, struct error *e)
 static int run(struct stage_chunk *c, struct error *e)
 {
     const struct settings *s = &c->stage->settings;
-    struct latest l = {settings_count_or_zero(s, "ttl_ms"), settings_flag(s, "is_by_time"),
-                       settings_flag(s, "skips_repeats")};
+    struct latest l = {.ttl_ms = settings_count_or_zero(s, "ttl_ms"),
+                       .is_by_time = settings_flag(s, "is_by_time"),
+                       .skips_repeats = settings_flag(s, "skips_repeats")};
+    l.may_overwrite = settings_flag(s, "has_no_times") && !c->gives_all &&
+                      (!l.skips_repeats ||
+                       (settings_flag(s, "repeats_end_at_ledgers") && ledgers_absorb_repeats(c)));
     return groups_run(c, run_group, &l, e);
 }
 

@@ -74,11 +74,18 @@ void mill_change_begin(struct buffer *row, const struct buffer *key, double star
 {
     check(count > 0 && count <= UINT16_MAX);
     buffer_clear(row);
-    (void)!bytes_add_u32(row, 0);
-    change_add_address(row, buffer_slice(key),
-                       (struct change_window){time_of(start_ms), time_of(end_ms)});
-    bytes_put_u32(row->data, (uint32_t)(row->size - sizeof(uint32_t)));
-    (void)!bytes_add_u16(row, (uint16_t)count);
+    struct change_window window = {time_of(start_ms), time_of(end_ms)};
+    bool has_windows = window.end_ms != 0 || count > 1;
+    change_add_address(row, buffer_slice(key), window);
+    size_t size = row->size - sizeof window.end_ms;
+    buffer_clear(row); /* the size takes the place of the end, which is longer */
+    change_add_size(row, size);
+    memmove(row->data + row->size, row->data + sizeof window.end_ms, size);
+    row->size += size;
+    change_add_size(row, has_windows ? count : 0);
+    if (has_windows) {
+        (void)!bytes_add_u64(row, window.end_ms);
+    }
     if (count > 1) {
         (void)!bytes_add_u64(row, time_of(step_ms));
     }
@@ -87,11 +94,9 @@ void mill_change_begin(struct buffer *row, const struct buffer *key, double star
 void mill_change_item(struct buffer *row, const struct buffer *suffix, uint32_t id,
                       const struct buffer *value)
 {
-    char head[1 + sizeof(uint16_t)] = {(char)id};
-    bytes_put_u16(head + 1, (uint16_t)suffix->size);
-    (void)!buffer_append(row, head, sizeof head);
-    (void)!buffer_append(row, suffix->data, suffix->size);
-    (void)!bytes_add_string(row, value->data, value->size);
+    (void)!buffer_append_byte(row, (uint8_t)id);
+    change_add_string(row, buffer_slice(suffix));
+    change_add_string(row, buffer_slice(value));
     row->failed =
         row->failed || suffix->failed || value->failed || suffix->size > CHANGE_NAME_BYTES_MAX;
 }
@@ -105,35 +110,47 @@ void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_
     }
 }
 
+/* A tag is followed by how many bytes of a double are not left out as zeros at its end, or by this.
+ */
+#define MSGPACK_FOLLOWS 9
+
 void mill_change_number(struct buffer *value, const char *tag, size_t size, double v)
 {
     uint64_t bits = 0;
     memcpy(&bits, &v, sizeof bits);
-    (void)!buffer_append(value, tag, size);
-    (void)!bytes_add_u64(value, bits);
+    size_t zeros = size == 0 ? 0 : bits == 0 ? sizeof bits : (size_t)__builtin_ctzll(bits) / 8;
+    if (size > 0) {
+        (void)!buffer_append(value, tag, size);
+        (void)!buffer_append_byte(value, (uint8_t)(sizeof bits - zeros));
+    }
+    if (bytes_add_u64(value, bits) == 0) {
+        value->size -= zeros;
+    }
 }
-
-/* In place of the bits of a double: msgpack follows. No NaN of a script has these bits. */
-#define MSGPACK_FOLLOWS 0x7ff4000000000001u
 
 void mill_change_exact(struct buffer *value, const char *tag, size_t size,
                        const struct mill_cell *number)
 {
     (void)!buffer_append(value, tag, size);
-    (void)!bytes_add_u64(value, MSGPACK_FOLLOWS);
+    (void)!buffer_append_byte(value, MSGPACK_FOLLOWS);
     (void)cell_add_msgpack(number, value);
 }
 
 struct mill_cell change_read_number(struct reader *in)
 {
-    uint64_t bits = reader_u64(in);
-    if (bits != MSGPACK_FOLLOWS) {
+    uint8_t count = reader_u8(in);
+    if (count < MSGPACK_FOLLOWS) {
+        struct slice bytes = reader_bytes(in, count);
+        uint64_t bits = 0;
+        for (size_t i = 0; i < bytes.size; i++) {
+            bits |= (uint64_t)(uint8_t)bytes.data[i] << (56 - 8 * i);
+        }
         return (struct mill_cell){.kind = MILL_NUMBER, .len = 1, .u64 = bits};
     }
     size_t size = 0;
     (void)msgpack_next((struct slice){(const char *)in->at, reader_left(in)}, &size);
     struct mill_cell number = number_of_msgpack(reader_bytes(in, size));
-    in->failed = in->failed || number.kind == MILL_EMPTY;
+    in->failed = in->failed || count > MSGPACK_FOLLOWS || number.kind == MILL_EMPTY;
     return number;
 }
 
@@ -152,7 +169,7 @@ void mill_change_version(struct buffer *value, double time_ms, double start_ms, 
         (void)!bytes_add_u64(value, time_of(end_ms));
     }
     if (key != NULL) {
-        (void)!bytes_add_string(value, key->data, key->size);
+        change_add_string(value, buffer_slice(key));
     }
 }
 
@@ -169,7 +186,7 @@ bool change_read_version(struct slice bytes, struct change_version *v)
         v->window.start_ms = reader_u64(&in);
         v->window.end_ms = reader_u64(&in);
     }
-    v->key = (flags & HAS_KEY) != 0 ? reader_string(&in) : (struct slice){"", 0};
+    v->key = (flags & HAS_KEY) != 0 ? change_read_string(&in) : (struct slice){"", 0};
     v->value = reader_bytes(&in, reader_left(&in));
     return v->value.size > 0;
 }
@@ -180,8 +197,8 @@ bool change_next_item(struct reader *in, struct change_item *item)
         return false;
     }
     item->id = (enum mill_item_id)reader_u8(in);
-    item->suffix = reader_bytes(in, reader_u16(in));
-    item->value = reader_string(in);
+    item->suffix = change_read_string(in);
+    item->value = change_read_string(in);
     in->failed = in->failed || item->id > MILL_ITEM_ID_HASHED;
     return !in->failed;
 }
@@ -238,16 +255,17 @@ int change_send(struct mill_shuffle *to, struct slice row, const struct change *
 {
     struct reader in;
     reader_init(&in, row.data, row.size);
-    struct slice address = reader_string(&in);
-    uint16_t count = reader_u16(&in);
+    struct slice place = change_read_string(&in);
+    uint32_t count = change_read_size(&in);
+    uint64_t end_ms = count > 0 ? reader_u64(&in) : 0;
     uint64_t step_ms = count > 1 ? reader_u64(&in) : 0;
-    bool is_sound =
-        !in.failed && address.size > CHANGE_ADDRESS_HEAD_BYTES &&
-        bytes_get_u16(address.data + sizeof(uint64_t)) - STORE_ELEMENT_GROUP < KEY_GROUP_COUNT;
+    bool is_sound = !in.failed && place.size > sizeof(uint16_t) && count <= UINT16_MAX &&
+                    bytes_get_u16(place.data) - STORE_ELEMENT_GROUP < KEY_GROUP_COUNT;
     int rc = 0;
     buffer_clear(scratch);
-    (void)!buffer_append(scratch, address.data, address.size);
-    for (uint16_t left = count; left > 0 && is_sound && rc == 0; left--) {
+    (void)!bytes_add_u64(scratch, end_ms);
+    (void)!buffer_append(scratch, place.data, place.size);
+    for (uint32_t left = count > 0 ? count : 1; left > 0 && is_sound && rc == 0; left--) {
         struct reader items = in;
         struct change_item item;
         unsigned sign = change->sign | (left > 1 ? CHANGE_HAS_LATER : 0);

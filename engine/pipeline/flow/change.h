@@ -6,10 +6,13 @@
  * items mean, and sends the same entries with another sign to take a row back.
  *
  *     address   end u64, key group u16, key as in a list, start u64 unless the end is 0
- *     row       address as a string, windows u16, [step u64 if there are several], items
- *     item      enum mill_item_id u8, suffix size u16, suffix, value as a string
+ *     row       address without its end as a string, number of windows as a size,
+ *               [end u64 if there is one], [step u64 if there are several], items
+ *     item      enum mill_item_id u8, suffix and value as strings
  *     entry     key: address, suffix, id     value: sign u8, the item's value
  *     version   flags u8, [time u64], [start u64, end u64], [key as a string], msgpack
+ *
+ * A size is a u8, or 255 and a u32. A string is its size and its bytes.
  *
  * Addresses sort as the store's keys by time do, and none begins with another.
  *
@@ -41,6 +44,33 @@ struct change_window {
     uint64_t start_ms;
     uint64_t end_ms; /**< 0: there is no window */
 };
+
+#define CHANGE_LONG_SIZE UINT8_MAX
+
+static inline void change_add_size(struct buffer *into, size_t size)
+{
+    (void)!buffer_append_byte(into, size < CHANGE_LONG_SIZE ? (uint8_t)size : CHANGE_LONG_SIZE);
+    if (size >= CHANGE_LONG_SIZE) {
+        (void)!bytes_add_u32(into, (uint32_t)size);
+    }
+}
+
+static inline uint32_t change_read_size(struct reader *in)
+{
+    uint8_t size = reader_u8(in);
+    return size < CHANGE_LONG_SIZE ? size : reader_u32(in);
+}
+
+static inline void change_add_string(struct buffer *into, struct slice bytes)
+{
+    change_add_size(into, bytes.size);
+    (void)!buffer_append(into, bytes.data, bytes.size);
+}
+
+static inline struct slice change_read_string(struct reader *in)
+{
+    return reader_bytes(in, change_read_size(in));
+}
 
 void change_add_address(struct buffer *into, struct slice key, struct change_window window);
 /** Returns the size of the address at the start of `bytes`, or 0 if they are damaged. */

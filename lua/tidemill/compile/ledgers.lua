@@ -3,7 +3,9 @@
 ---
 --- A node has `changes` if its rows change, and a stage has `reads_changes` if it takes rows back.
 --- `computes` lists the values and functions, beside `fn`, on which a node's rows depend.
+local bytecode = require "tidemill.compile.bytecode"
 local computed = require "tidemill.compile.computed"
+local field_names = require "tidemill.api.field_names"
 
 local M = {}
 
@@ -99,6 +101,55 @@ function M.mark_skips(plan)
    end
 end
 
+--- Whether each function in a value, or in lists of values, can reach only its arguments.
+---@param value any
+---@return boolean
+local function is_closed(value)
+   if type(value) == "table" then
+      for i = 1, table.maxn(value) do
+         if not is_closed(value[i]) then return false end
+      end
+      return true
+   end
+   if type(value) ~= "function" or field_names.of(value)[1] then return true end
+   local info = debug.getinfo(value, "Su")
+   if info.what == "C" or info.nups > 0 then return false end
+   local has_globals = false
+   bytecode.each_function(value, function(list)
+      for _, ins in ipairs(list) do
+         has_globals = has_globals or ins.op == "GGET" or ins.op == "GSET"
+      end
+   end)
+   return not has_globals
+end
+
+---@param ledger table
+---@return table[] lists with the functions on its way
+local function functions_of(ledger)
+   local lists = {}
+   for i, node in ipairs(ledger.nodes) do
+      lists[i] = { node.fn or false, node.computes or false, node.key_of or false }
+   end
+   return lists
+end
+
+--- Set `repeats_end_at_ledgers` of the producers whose rows go only to ledgers, and become the same
+--- each time. So nobody sees if they give an unchanged row.
+---@param plan table
+local function mark_repeats(plan)
+   local is_seen = {}
+   for _, ledger in ipairs(plan.ledgers) do
+      is_seen[ledger.producer] = is_seen[ledger.producer] or not is_closed(functions_of(ledger))
+   end
+   for _, segment in ipairs(plan.ledgers[1] and plan.segments or {}) do
+      local path = not segment.ledger and segment.terminal.kind ~= "tee" and path_to(plan, segment)
+      if path then is_seen[path[1].input.from] = true end
+   end
+   for producer, is in pairs(is_seen) do
+      plan.stages[producer].node.repeats_end_at_ledgers = not is
+   end
+end
+
 --- Add `ledgers` to a plan. A segment gets `ledger` if it ends at one.
 ---@param plan table
 function M.plan(plan)
@@ -114,6 +165,7 @@ function M.plan(plan)
       end
    end
    M.mark_skips(plan)
+   mark_repeats(plan)
 end
 
 --- The percents of a node's aggregates, which decide its results but not its state.

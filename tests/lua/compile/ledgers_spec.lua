@@ -48,3 +48,14 @@ it("the hash follows the percents that a producer of events gives", function()
    assert.not_equal(hash_of "percentile(50)", hash_of "percentile(99)")
    assert.not_equal(hash_of "percentile(50)", hash_of "percentiles(nil, { 50 })")
 end)
+
+it("repeats end at ledgers if all ways lead there, and no function reaches outside", function()
+   local function ends(text)
+      local plan = changing.plan(text .. ":running():sum():updates():print()")
+      return plan.stages[plan.ledgers[1].producer].node.repeats_end_at_ledgers
+   end
+   assert.is_true(ends "rows():map_keys('k'):map_values(function(v) return v.n + 1 end)")
+   assert.is_false(ends "rows():map_values(function() return math.random() end)")
+   assert.is_false(ends "local n = 0 rows():filter(function() n = n + 1 return n < 9 end)")
+   assert.is_false(ends "local r = rows() r:updates():print() r")
+end)

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "pipeline/data/key.h"
 #include "pipeline/script/dead_letter.h"
+#include "pipeline/stage/changes/ledger_entry.h"
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/state_lookup.h"
@@ -22,6 +23,7 @@ struct ledger {
     char prefix[LEDGER_PREFIX_BYTES];
     struct ledger_note stored;
     struct ledger_note note;
+    bool is_stale;
     bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
     uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
     size_t checked;        /* bytes of the reader's changes when they were last checked */
@@ -47,6 +49,7 @@ struct ledgers {
     struct id_list ids; /* those that are gone wait for the next chunk, whose ids are near them */
     bool notes_seen;    /* `seen` gets all ids: some rows will be withdrawn unless they are there */
     struct mill_shuffle seen;
+    uint32_t collected; /* where the last search in the given rows has ended */
     struct state_lookup lookup;
     struct arena keys; /* of a lookup */
     struct buffer bytes;
@@ -83,53 +86,6 @@ static void begin_changes(const struct ledgers *all, struct ledger *l)
 
 /* --- sending --- */
 
-/* Reads the rows of an entry, which ascend by their branch, their address and their number. */
-struct entry_reader {
-    struct reader in;
-    struct slice row; /* empty at the end */
-    uint8_t branch;
-    uint32_t number; /* among the rows with its branch and address */
-};
-
-static struct slice address_in(struct slice row)
-{
-    struct reader in;
-    reader_init(&in, row.data, row.size);
-    return row.size == 0 ? row : reader_string(&in);
-}
-
-static int compare_places(uint8_t branch, struct slice row, uint8_t other, struct slice other_row)
-{
-    if (branch != other) {
-        return branch < other ? -1 : 1;
-    }
-    struct slice a = address_in(row);
-    struct slice b = address_in(other_row);
-    return key_compare(a.data, a.size, b.data, b.size);
-}
-
-static void next_row(struct entry_reader *r)
-{
-    struct entry_reader last = *r;
-    r->row = (struct slice){"", 0};
-    if (reader_left(&r->in) == 0) {
-        return;
-    }
-    r->branch = reader_u8(&r->in);
-    r->row = reader_string(&r->in);
-    bool is_same =
-        last.row.size > 0 && compare_places(last.branch, last.row, r->branch, r->row) == 0;
-    r->number = is_same ? last.number + 1 : 0;
-}
-
-static struct entry_reader first_row(struct slice entry)
-{
-    struct entry_reader r = {.row = {"", 0}};
-    reader_init(&r.in, entry.data, entry.size);
-    next_row(&r);
-    return r;
-}
-
 /* The reader's id of a row: the slot, the producer's id without its key group, the row's branch,
  * and its number. So it stays while rows of other branches or groups come and go. */
 static int send(struct ledgers *all, const struct ledger *l, struct slice key,
@@ -160,14 +116,14 @@ static int compare_rows(const struct entry_reader *old, const struct entry_reade
     if (old->row.size == 0 || new->row.size == 0) {
         return old->row.size == 0 ? 1 : -1;
     }
-    return compare_places(old->branch, old->row, new->branch, new->row);
+    return entry_compare_places(old->branch, old->row, new->branch, new->row);
 }
 
 static int send_difference(struct ledgers *all, const struct ledger *l, struct slice key,
                            const struct slice entries[2], bool repeats, struct error *e)
 {
-    struct entry_reader old = first_row(entries[0]);
-    struct entry_reader new = first_row(entries[1]);
+    struct entry_reader old = entry_first_row(entries[0]);
+    struct entry_reader new = entry_first_row(entries[1]);
     int rc = 0;
     while (rc == 0 && !old.in.failed && old.row.size + new.row.size > 0) {
         int order = compare_rows(&old, &new);
@@ -178,10 +134,10 @@ static int send_difference(struct ledgers *all, const struct ledger *l, struct s
             rc = rc == 0 && order >= 0 ? send(all, l, key, &new, CHANGE_ADDED, e) : rc;
         }
         if (order <= 0) {
-            next_row(&old);
+            entry_next_row(&old);
         }
         if (order >= 0) {
-            next_row(&new);
+            entry_next_row(&new);
         }
     }
     return rc == 0 && old.in.failed ? damaged(e) : rc;
@@ -217,10 +173,10 @@ static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, str
 static int settle(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
                   struct error *e)
 {
-    struct entry_reader r = first_row(entry);
+    struct entry_reader r = entry_first_row(entry);
     int rc = 0;
     write_entry(all, l, key, entry, (struct slice){"", 0});
-    for (; l->plan->wants_settled && rc == 0 && r.row.size > 0; next_row(&r)) {
+    for (; l->plan->wants_settled && rc == 0 && r.row.size > 0; entry_next_row(&r)) {
         rc = send(all, l, key, &r, CHANGE_SETTLED, e);
     }
     return rc == 0 && r.in.failed ? damaged(e) : rc;
@@ -238,7 +194,7 @@ static int compare_given(const void *left, const void *right)
     if (a->origin != b->origin) {
         return a->origin < b->origin ? -1 : 1;
     }
-    int order = compare_places(a->branch, a->row, b->branch, b->row);
+    int order = entry_compare_places(a->branch, a->row, b->branch, b->row);
     return order != 0 ? order : (a->number > b->number) - (a->number < b->number);
 }
 
@@ -261,21 +217,50 @@ static void sort(void *items, uint32_t count, size_t size,
     }
 }
 
-/* Put the rows that a group has given to a ledger into all->bytes.
- * @return false: it gave none, because a function failed */
-static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
+/* Merge the ids from `middle` on with those before it. Both parts are sorted. */
+static void merge_ids(struct id_list *list, uint32_t middle)
+{
+    struct row_id first[IDS_MAX];
+    check(middle <= IDS_MAX);
+    memcpy(first, list->items, middle * sizeof *first);
+    for (uint32_t a = 0, b = middle, to = 0; a < middle; to++) {
+        bool is_second = b < list->count && compare_ids(&list->items[b], &first[a]) < 0;
+        list->items[to] = is_second ? list->items[b++] : first[a++];
+    }
+}
+
+static bool is_before(const struct given_row *row, uint32_t ledger, uint32_t group)
+{
+    return row->ledger != ledger ? row->ledger < ledger : row->origin < group;
+}
+
+/* The rows of a group mostly follow those that were collected last. */
+static uint32_t find_given(const struct ledgers *all, uint32_t ledger, uint32_t group)
 {
     const struct given_rows *given = &all->c->h->given;
-    const struct given_row wanted = {.ledger = l->index, .origin = group, .row = {"", 0}};
-    uint32_t low = 0;
+    uint32_t low = all->collected;
+    if (low < given->count && !is_before(&given->items[low], ledger, group) &&
+        (low == 0 || is_before(&given->items[low - 1], ledger, group))) {
+        return low;
+    }
+    low = 0;
     for (uint32_t high = given->count; low < high;) {
         uint32_t middle = low + (high - low) / 2;
-        if (compare_given(&given->items[middle], &wanted) < 0) {
+        if (is_before(&given->items[middle], ledger, group)) {
             low = middle + 1;
         } else {
             high = middle;
         }
     }
+    return low;
+}
+
+/* Put the rows that a group has given to a ledger into all->bytes.
+ * @return false: it gave none, because a function failed */
+static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
+{
+    const struct given_rows *given = &all->c->h->given;
+    uint32_t low = find_given(all, l->index, group);
     bool has_failed = false;
     for (; low < given->count && given->items[low].ledger == l->index &&
            given->items[low].origin == group;
@@ -284,18 +269,19 @@ static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
         has_failed = has_failed || row.size == 0;
         if (row.size > 0) {
             (void)!buffer_append_byte(&all->bytes, given->items[low].branch);
-            (void)!bytes_add_string(&all->bytes, row.data, row.size);
+            change_add_string(&all->bytes, row);
         }
     }
+    all->collected = low;
     l->note.has_failures = l->note.has_failures || has_failed;
     return !has_failed || all->bytes.size > 0;
 }
 
-static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *id, uint32_t found,
-                    struct error *e)
+/* @param old  its entry; data NULL: it has none */
+static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *id,
+                    struct slice key, struct slice old, struct error *e)
 {
     struct stage_chunk *c = all->c;
-    struct slice old = all->lookup.found[found];
     buffer_clear(&all->bytes);
     /* What a replaced version gave must go, even if a function fails for the new one. */
     bool may_stand = (id->flags & MILL_ROW_AGAIN) != 0 || l->plan->keeps_forgotten;
@@ -313,9 +299,9 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     bool repeats = l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0;
     const struct slice entries[] = {old.data == NULL ? (struct slice){"", 0} : old, new};
     if (!slice_equal(entries[0], new)) {
-        write_entry(all, l, all->lookup.keys[found], entries[0], new);
+        write_entry(all, l, key, entries[0], new);
     }
-    return send_difference(all, l, all->lookup.keys[found], entries, repeats, e);
+    return send_difference(all, l, key, entries, repeats, e);
 }
 
 static struct slice key_of(struct ledgers *all, const struct ledger *l, struct slice id)
@@ -326,6 +312,13 @@ static struct slice key_of(struct ledgers *all, const struct ledger *l, struct s
     return (struct slice){key, LEDGER_PREFIX_BYTES + id.size};
 }
 
+/* The entries of a stale ledger may be of rows that its producer does not know, and those of a
+ * window may outlive it. */
+static bool may_have_entry(const struct ledger *l, const struct row_id *id)
+{
+    return (id->flags & MILL_ROW_FIRST) == 0 || l->is_stale || l->plan->has_windows;
+}
+
 static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list *list,
                     struct error *e)
 {
@@ -334,15 +327,26 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
     for (uint32_t at = 0; at < list->count && rc == 0;) {
         const struct row_id *taken[IDS_MAX];
         uint32_t count = 0;
+        uint32_t asked = 0;
         for (; at < list->count && count < all->lookup.wanted; at++) {
-            if (l->is_refreshed || (list->items[at].flags & MILL_ROW_AGAIN) == 0) {
-                taken[count] = &list->items[at];
-                all->lookup.keys[count++] = key_of(all, l, list->items[at].bytes);
+            const struct row_id *id = &list->items[at];
+            if (l->is_refreshed || (id->flags & MILL_ROW_AGAIN) == 0) {
+                taken[count++] = id;
+                if (may_have_entry(l, id)) {
+                    all->lookup.keys[asked++] = key_of(all, l, id->bytes);
+                }
             }
         }
-        rc = state_lookup_run(&all->lookup, all->c->task->store, count, e);
-        for (uint32_t i = 0; i < count && rc == 0; i++) {
-            rc = take_row(all, l, taken[i], i, e);
+        rc = state_lookup_run(&all->lookup, all->c->task->store, asked, e);
+        for (uint32_t i = 0, found = 0; i < count && rc == 0; i++) {
+            if (may_have_entry(l, taken[i])) {
+                rc = take_row(all, l, taken[i], all->lookup.keys[found], all->lookup.found[found],
+                              e);
+                found++;
+            } else {
+                rc = take_row(all, l, taken[i], key_of(all, l, taken[i]->bytes),
+                              (struct slice){NULL, 0}, e);
+            }
         }
         arena_reset(&all->keys);
     }
@@ -365,10 +369,14 @@ static int note_seen(struct ledgers *all, struct slice id, uint16_t input, struc
     return rc;
 }
 
-static int take_list(struct ledgers *all, struct id_list *list, struct error *e)
+/* @param given  how many ids at the end are of a chunk */
+static int take_list(struct ledgers *all, struct id_list *list, uint32_t given, struct error *e)
 {
     int rc = 0;
-    sort(list->items, list->count, sizeof *list->items, compare_ids);
+    uint32_t gone = list->count - given;
+    sort(list->items, gone, sizeof *list->items, compare_ids);
+    sort(list->items + gone, given, sizeof *list->items, compare_ids);
+    merge_ids(list, gone);
     for (uint32_t i = 0; i < list->count && all->notes_seen && rc == 0; i++) {
         rc = note_seen(all, list->items[i].bytes, SEEN_GIVEN, e);
     }
@@ -413,7 +421,7 @@ static int take_chunk(struct stage_chunk *c, struct error *e)
         }
         add_id(&all->ids, id_of(all, stage_group_key(g), window, rest), i, g->row);
     }
-    int rc = take_list(all, &all->ids, e);
+    int rc = take_list(all, &all->ids, c->group_count, e);
     given_rows_clear(given);
     return rc;
 }
@@ -427,7 +435,7 @@ int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_wind
     }
     add_id(&all->ids, id_of(all, key, window, rest), NO_GROUP, MILL_ROW_GONE);
     bool is_full = all->ids.count == IDS_MAX || all->ids.arena.bytes >= MIB;
-    return is_full ? take_list(all, &all->ids, e) : 0;
+    return is_full ? take_list(all, &all->ids, 0, e) : 0;
 }
 
 int ledgers_keep(struct stage_chunk *c, struct slice key, struct change_window window,
@@ -653,9 +661,9 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
     ledger_prefix(l->prefix, t->operator_numbers[l->plan->reader], t->shard, l->plan->slot);
     int rc = ledger_note_read(t->store, l->prefix, &l->stored, e);
     l->note = l->stored;
-    bool is_stale = ledger_is_stale(l->plan, &l->stored, of) ||
-                    (c->h->epoch.is_retry && l->stored.has_failures);
-    if (rc != 0 || !is_stale || !t->may_refresh) {
+    l->is_stale = ledger_is_stale(l->plan, &l->stored, of) ||
+                  (c->h->epoch.is_retry && l->stored.has_failures);
+    if (rc != 0 || !l->is_stale || !t->may_refresh) {
         return rc;
     }
     /* A producer that cannot give its rows again leaves them as they are, unless it is new. */
@@ -711,13 +719,24 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
+bool ledgers_absorb_repeats(const struct stage_chunk *c)
+{
+    const struct ledgers *all = c->ledgers;
+    bool absorbs = all != NULL;
+    for (uint32_t i = 0; absorbs && i < all->count; i++) {
+        const struct ledger *l = &all->items[i];
+        absorbs = !l->is_stale && !l->stored.has_failures && !l->plan->wants_repeats;
+    }
+    return absorbs;
+}
+
 int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
 {
     struct ledgers *all = c->ledgers;
     if (all == NULL) {
         return rc;
     }
-    rc = rc == 0 ? take_list(all, &all->ids, e) : rc;
+    rc = rc == 0 ? take_list(all, &all->ids, 0, e) : rc;
     shuffle_seal(&all->seen);
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
         rc = finish(all, &all->items[i], e);

@@ -14,7 +14,7 @@
  * state:
  *
  *     reader, shard + 0x7a00, slot u8, address, the producer's part of the id
- *         -> for each row: its branch u8, the row as a string
+ *         -> for each row: its branch u8, the row as a string of flow/change.h
  *
  * A *refresh* has the producer give all its rows again, and withdraws what it has not given.
  * ledger_note.h says when one is due.
@@ -26,11 +26,18 @@
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/stage_chunk.h"
 
+/** A bit of mill_group.row, beside enum mill_row_flag: its id had no row before this epoch. */
+#define MILL_ROW_FIRST 8u
+
 /** Open the ledgers of the chunk's stage, and set c->ledgers and c->gives_all. ledgers_close must
  * follow, also after a failure. @return 0, MILL_ECORRUPT, MILL_EIO */
 int ledgers_open(struct stage_chunk *c, struct error *e);
 /** @param rc  of the stage so far; an error is returned as it is */
 int ledgers_close(struct stage_chunk *c, int rc, struct error *e);
+
+/** Whether a row that comes as it came before would reach no reader, and make no dead letter. The
+ * caller knows that the functions on the way give the same again. */
+bool ledgers_absorb_repeats(const struct stage_chunk *c);
 
 /* The next three do nothing if the stage has no ledgers. */
 

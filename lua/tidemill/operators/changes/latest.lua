@@ -58,6 +58,8 @@ function M.describe(node)
          ttl_ms = node.ttl, shape = node.ttl, is_by_time = node.orders_by_time,
          skips_repeats = node.skips_repeats, expires = node.expires,
          has_deadlines = not node.windowed,
+         has_no_times = not (node.ttl or node.event or node.windowed),
+         repeats_end_at_ledgers = node.repeats_end_at_ledgers,
       },
    }
 end

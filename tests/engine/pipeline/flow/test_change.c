@@ -101,7 +101,7 @@ static void a_row_becomes_an_entry_for_each_item_and_window(void **unused)
 static void a_row_that_is_cut_is_damage(void **unused)
 {
     (void)unused;
-    enum { ITEM_BYTES = 9 };
+    enum { ITEM_BYTES = 5 };
     OWNED_BUFFER row = {.max = KIB};
     OWNED_BUFFER scratch = {.max = SIZE_MAX / 2};
     struct mill_shuffle shuffle;
@@ -116,6 +116,26 @@ static void a_row_that_is_cut_is_damage(void **unused)
     shuffle_deinit(&shuffle);
 }
 
+static void strings_and_numbers_are_read_as_they_were_written(void **unused)
+{
+    (void)unused;
+    static const char text[300] = "text";
+    static const double numbers[] = {0, -0.0, 1, -65628, 0.1, 5e-324, 1e308};
+    OWNED_BUFFER bytes = {.max = KIB};
+    struct reader in;
+    for (size_t size = 0; size < sizeof text; size++) {
+        double number = numbers[size % (sizeof numbers / sizeof *numbers)];
+        buffer_clear(&bytes);
+        mill_change_number(&bytes, "t", 1, number);
+        change_add_string(&bytes, (struct slice){text, size});
+        reader_init(&in, bytes.data + 1, bytes.size - 1);
+        struct mill_cell read = change_read_number(&in);
+        assert_memory_equal(&read.num, &number, sizeof number);
+        assert_true(slice_equal(change_read_string(&in), (struct slice){text, size}));
+        assert_true(!in.failed && reader_left(&in) == 0);
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +143,7 @@ TEST_SUITE()
         cmocka_unit_test(a_version_is_read_as_it_was_written),
         cmocka_unit_test(a_row_becomes_an_entry_for_each_item_and_window),
         cmocka_unit_test(a_row_that_is_cut_is_damage),
+        cmocka_unit_test(strings_and_numbers_are_read_as_they_were_written),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

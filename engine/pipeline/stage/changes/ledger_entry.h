@@ -1,0 +1,57 @@
+/*
+ * Reads an entry of a ledger (ledger.h): the rows that one row of a producer has become.
+ *
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "pipeline/data/key.h"
+#include "pipeline/flow/change.h"
+
+/** Reads the rows of an entry, which ascend by their branch, their address and their number. */
+struct entry_reader {
+    struct reader in;
+    struct slice row; /**< empty at the end */
+    uint8_t branch;
+    uint32_t number; /**< among the rows with its branch and address */
+};
+
+static inline struct slice entry_address_in(struct slice row)
+{
+    struct reader in;
+    reader_init(&in, row.data, row.size);
+    return row.size == 0 ? row : change_read_string(&in);
+}
+
+static inline int entry_compare_places(uint8_t branch, struct slice row, uint8_t other,
+                                       struct slice other_row)
+{
+    if (branch != other) {
+        return branch < other ? -1 : 1;
+    }
+    struct slice a = entry_address_in(row);
+    struct slice b = entry_address_in(other_row);
+    return key_compare(a.data, a.size, b.data, b.size);
+}
+
+static inline void entry_next_row(struct entry_reader *r)
+{
+    struct entry_reader last = *r;
+    r->row = (struct slice){"", 0};
+    if (reader_left(&r->in) == 0) {
+        return;
+    }
+    r->branch = reader_u8(&r->in);
+    r->row = change_read_string(&r->in);
+    bool is_same =
+        last.row.size > 0 && entry_compare_places(last.branch, last.row, r->branch, r->row) == 0;
+    r->number = is_same ? last.number + 1 : 0;
+}
+
+static inline struct entry_reader entry_first_row(struct slice entry)
+{
+    struct entry_reader r = {.row = {"", 0}};
+    reader_init(&r.in, entry.data, entry.size);
+    entry_next_row(&r);
+    return r;
+}
