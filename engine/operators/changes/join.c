@@ -43,6 +43,7 @@ struct join {
     struct group *g;
     bool keeps_left;
     bool keeps_right;
+    bool may_come_again; /* a row that comes as new may have the id of one that is kept */
     struct row_writer writer;
     struct buffer id;
     struct buffer right;
@@ -123,7 +124,7 @@ static int give(struct join *j, const struct side_row *left, const struct side_r
         .cells = cells,
         .cell_count = 2,
         .is_again = was && !left->is_changed && !right->is_changed,
-        .is_first = !was,
+        .is_first = !was && !j->may_come_again,
     };
     return group_give(j->g, &row, e);
 }
@@ -336,11 +337,24 @@ static int run_group(void *context, struct group *g, struct error *e)
     return rc == 0 && g->changes.at != NULL ? row_set_damaged(e) : rc;
 }
 
+/* The rows of expired windows stay here, though their ledger has forgotten them. After
+ * --reset-time, such a window can come again. */
+static bool reads_windows(const struct stage_chunk *c)
+{
+    const struct graph *g = c->h->graph;
+    bool reads = false;
+    for (uint32_t i = 0; i < g->ledger_count && !reads; i++) {
+        reads = g->ledgers[i].reader == c->task->stage && g->ledgers[i].has_windows;
+    }
+    return reads;
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
     struct join j = {
         .keeps_left = settings_flag(&c->stage->settings, "keeps_left"),
         .keeps_right = settings_flag(&c->stage->settings, "keeps_right"),
+        .may_come_again = reads_windows(c),
         .id.max = SIZE_MAX / 2,
         .right.max = SIZE_MAX / 2,
     };

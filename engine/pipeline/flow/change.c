@@ -110,8 +110,7 @@ void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_
     }
 }
 
-/* A tag is followed by how many bytes of a double are not left out as zeros at its end, or by this.
- */
+/* A tag is followed by the size of a double without the zeros at its end, or by this. */
 #define MSGPACK_FOLLOWS 9
 
 void mill_change_number(struct buffer *value, const char *tag, size_t size, double v)

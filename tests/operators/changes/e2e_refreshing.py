@@ -81,3 +81,18 @@ def many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
     place.write("job.lua", SCRIPT.replace("BODY", body(2)))
     place.write("in/later.json", '{"s": "a", "k": -1, "x": 1}\n' * 200 + "{\n" * 200)
     place.run("run", "--once", "job.lua").exits(1).says("200 of 400 records")
+
+
+@test
+def a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
+    """The join still has the window's first result, which nothing takes back."""
+    body = ('records:filter(function(r) return r.s == "a" end)'
+            ':event_time("k", { max_delay = "0s" }):named("time")'
+            ':map_to_pair(function(r) return 1, r.x end):tumbling("1s", { emit = "update" }):sum()'
+            ':map_to_pair(function(k, x) return k, x end)'
+            ':join(rows("b")):map_values(function(v) return v.left * v.right end)')
+    check_equal(total_after(place, body, [("b", 1, 1), ("a", 500, 1)]), 1, "the total")
+    check_equal(total_after(place, body, [("a", 5000, 20)]), 21, "the total")
+    check_equal(total_after(place, body, [("a", 9000, 300)]), 321, "the total")
+    check_equal(total_after(place, body, [("a", 600, 4000)], "--reset-time", "time"), 4320,
+                "the total")
