@@ -96,3 +96,11 @@ def a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
     check_equal(total_after(place, body, [("a", 9000, 300)]), 321, "the total")
     check_equal(total_after(place, body, [("a", 600, 4000)], "--reset-time", "time"), 4320,
                 "the total")
+
+
+@test
+def a_row_that_an_edit_deleted_comes_back_in_the_refresh(place):
+    """It is new to its producer, but not to the ledger."""
+    check_equal(total_after(place, 'rows("a")', [("a", "x", 1), ("a", "y", 20)]), 21, "the total")
+    place.run("state", "job", "a", "x", "--delete").exits(0)
+    check_equal(total_after(place, 'rows("a")', [("a", "x", 300)]), 320, "the total")

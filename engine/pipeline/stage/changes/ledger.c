@@ -330,11 +330,12 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
         uint32_t asked = 0;
         for (; at < list->count && count < all->lookup.wanted; at++) {
             const struct row_id *id = &list->items[at];
-            if (l->is_refreshed || (id->flags & MILL_ROW_AGAIN) == 0) {
-                taken[count++] = id;
-                if (may_have_entry(l, id)) {
-                    all->lookup.keys[asked++] = key_of(all, l, id->bytes);
-                }
+            if (!l->is_refreshed && (id->flags & MILL_ROW_AGAIN) != 0) {
+                continue;
+            }
+            taken[count++] = id;
+            if (may_have_entry(l, id)) {
+                all->lookup.keys[asked++] = key_of(all, l, id->bytes);
             }
         }
         rc = state_lookup_run(&all->lookup, all->c->task->store, asked, e);
