@@ -9,9 +9,10 @@ struct mill_control;
 
 /* Bits of mill_group.row. */
 enum mill_row_flag {
-    MILL_ROW_AGAIN = 1, /* it has not changed, and is given only for a refresh */
-    MILL_ROW_GONE = 2,  /* it is withdrawn */
-    MILL_ROW_HAS_ID = 4 /* `after` has the part of its id that follows the key and the window */
+    MILL_ROW_AGAIN = 1,  /* it has not changed, and is given only for a refresh */
+    MILL_ROW_GONE = 2,   /* it is withdrawn */
+    MILL_ROW_HAS_ID = 4, /* `after` has the part of its id that follows the key and the window */
+    MILL_ROW_FIRST = 8   /* its id had no row before this epoch */
 };
 
 /* What follows the suffix of an item: the id of its row, in one of three orders. */
@@ -31,7 +32,7 @@ void mill_change_item(struct buffer *row, const struct buffer *suffix, uint32_t 
                       const struct buffer *value);
 /* Append an encoded key to a suffix, so that items sort by it. */
 void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_descending);
-/* Append a tag and the eight bytes of a number. */
+/* Append a tag and a number, for change_read_number. Without a tag: its eight bytes. */
 void mill_change_number(struct buffer *value, const char *tag, size_t size, double v);
 /* The same for a number that is not a double: data/numbers.h. */
 void mill_change_exact(struct buffer *value, const char *tag, size_t size,

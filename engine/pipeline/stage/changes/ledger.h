@@ -26,9 +26,6 @@
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/stage_chunk.h"
 
-/** A bit of mill_group.row, beside enum mill_row_flag: its id had no row before this epoch. */
-#define MILL_ROW_FIRST 8u
-
 /** Open the ledgers of the chunk's stage, and set c->ledgers and c->gives_all. ledgers_close must
  * follow, also after a failure. @return 0, MILL_ECORRUPT, MILL_EIO */
 int ledgers_open(struct stage_chunk *c, struct error *e);
