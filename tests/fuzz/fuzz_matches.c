@@ -27,6 +27,32 @@ static struct pattern pattern_of(uint8_t options)
     };
 }
 
+/* Part n is the input from byte n on, so that any bytes are read as a part too. */
+struct fake_store {
+    struct match_store store;
+    struct slice part;
+};
+
+static struct slice get_part(struct match_store *s, uint32_t number)
+{
+    struct slice part = ((struct fake_store *)s)->part;
+    size_t skipped = number < part.size ? number : part.size;
+    return (struct slice){part.data + skipped, part.size - skipped};
+}
+
+static void put_part(struct match_store *s, uint32_t number, struct slice part)
+{
+    (void)s;
+    (void)number;
+    check(part.size > 0);
+}
+
+static void remove_part(struct match_store *s, uint32_t number)
+{
+    (void)s;
+    (void)number;
+}
+
 static void read_step(struct mill_match *m, uint32_t step)
 {
     for (uint32_t i = 0; i < mill_match_count(m, step); i++) {
@@ -83,12 +109,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)!buffer_append(&stored, data + 2, size - 2);
     OWNED char *exact = memory_copy(stored.data, stored.size);
     struct mill_match m;
-    matcher_init(&m, &pattern);
+    struct fake_store fake = {{get_part, put_part, remove_part}, {(const char *)data, size}};
+    matcher_init(&m, &pattern, &fake.store);
     if (matcher_open(&m, (struct slice){exact, stored.size})) {
         give_record(&m, data[1] & 15);
         give_record(&m, data[1] >> 4);
         buffer_clear(&stored);
-        matcher_write(&m, &stored);
+        matcher_close(&m, true, &stored);
         check(matcher_open(&m, buffer_slice(&stored)));
         time_out(&m);
     }

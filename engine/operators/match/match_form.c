@@ -1,5 +1,7 @@
 #include "operators/match/match_form.h"
 
+#include <stdlib.h>
+
 #include "base/text.h"
 #include "operators/match/matcher.h"
 #include "operators/state/call_forms.h"
@@ -43,12 +45,12 @@ static void pack_more(struct buffer *into, uint32_t count)
 static void pack_list(const struct legend *l, const struct matches *m,
                       const struct match_span *span, struct buffer *into)
 {
-    OWNED uint32_t *list = memory_zero(span->count, sizeof *list);
+    OWNED struct match_place *list = memory_zero(span->count, sizeof *list);
     uint32_t count = span->count < RECORDS_SHOWN || !l->is_brief ? span->count : RECORDS_SHOWN;
     matches_list_records(m, span, list);
     mill_pack_array(into, count + (count < span->count));
     for (uint32_t i = 0; i < count; i++) {
-        (void)cell_add_msgpack(&m->records[list[i]].value, into);
+        (void)cell_add_msgpack(&m->records[list[i].record].value, into);
     }
     if (count < span->count) {
         pack_more(into, span->count - count);
@@ -112,40 +114,82 @@ static void pack_matches(const struct legend *l, const struct matches *m, struct
     }
 }
 
-/* Append a list with a map for each open match. @return false: the state is damaged */
-static bool pack_state(struct slice stored, bool is_brief, struct buffer *into)
+/* The open matches of a key, with the records of its parts. */
+struct whole {
+    struct match_store store; /* first, so that its address is that of this struct */
+    struct key_state parts;   /* by number */
+    struct legend legend;
+    struct matches matches;
+    struct arena arena;
+};
+
+static void whole_deinit(struct whole *w)
 {
+    matches_deinit(&w->matches);
+    arena_deinit(&w->arena);
+}
+
+static int compare_part(const void *number, const void *item)
+{
+    struct slice rest = ((const struct key_item *)item)->rest;
+    return rest.size == sizeof(uint32_t) ? memcmp(number, rest.data, rest.size) : 1;
+}
+
+static struct slice get_item(struct match_store *store, uint32_t number)
+{
+    const struct key_state *parts = &((struct whole *)store)->parts;
+    char bytes[sizeof number];
+    bytes_put_u32(bytes, number);
+    const struct key_item *item =
+        bsearch(bytes, parts->items, parts->count, sizeof *item, compare_part);
+    return item == NULL ? (struct slice){"", 0} : item->value;
+}
+
+/* @param w  out, also after a failure  @return false: the state is damaged */
+static bool read_whole(const struct key_state *k, struct whole *w)
+{
+    *w = (struct whole){.store.get = get_item, .parts = key_state_in(k, AREA_GROWING)};
+    arena_init(&w->arena);
     struct state_value value;
     struct mill_cell cell = {.kind = MILL_EMPTY};
-    if (state_value_read(stored, &value, NULL) == 0) {
+    if (k->items[0].area == AREA_VALUE && state_value_read(k->items[0].value, &value, NULL) == 0) {
         cell = cell_of_msgpack(value.state);
     }
     if (cell.kind != MILL_STRING) {
         return false;
     }
     struct reader in;
-    struct legend legend = {.is_brief = is_brief};
-    struct matches m = {0};
+    struct match_parts parts = {.store = &w->store};
     reader_init(&in, cell.ptr, cell.len);
-    read_legend(reader_string(&in), &legend);
-    bool is_read = matches_read(&m, reader_bytes(&in, reader_left(&in)), legend.count);
-    if (is_read) {
-        pack_matches(&legend, &m, into);
+    read_legend(reader_string(&in), &w->legend);
+    if (!matches_read(&w->matches, reader_bytes(&in, reader_left(&in)), w->legend.count)) {
+        return false;
     }
-    matches_deinit(&m);
-    return is_read;
+    uint32_t part_count = 0;
+    for (uint32_t i = 0; i < w->matches.bundle_count; i++) {
+        part_count += w->matches.records[w->matches.bundles[i]].bundle.part_count;
+    }
+    return part_count == w->parts.count && match_parts_unbundle(&parts, &w->matches, &w->arena);
 }
 
+/* The value is a list with a map for each open match. */
 static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
                 struct error *e)
 {
-    return pack_state(k->items[0].value, s->is_brief, &into->value) ? 0 : state_form_damaged(s, e);
+    struct whole w;
+    bool is_read = read_whole(k, &w);
+    if (is_read) {
+        w.legend.is_brief = s->is_brief;
+        pack_matches(&w.legend, &w.matches, &into->value);
+    }
+    whole_deinit(&w);
+    return is_read ? 0 : state_form_damaged(s, e);
 }
 
 const struct state_form *match_form_of(const char *kind)
 {
     static const struct state_form form = {
-        .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_HELD),
+        .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_GROWING) | AREA_BIT(AREA_HELD),
         .has_values = true,
         .show = show,
         .follow = call_forms_follow,

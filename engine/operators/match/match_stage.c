@@ -1,6 +1,10 @@
 /*
  * The stage of match. It runs as map_with_state does in the order of time, with a matcher as the
  * machine of the calls (operators/state/calls.h). A key's deadline is the end of its oldest match.
+ *
+ * The parts of a key (match_parts.h) are in the store under:
+ *
+ *     operator, shard + 0x7000, key as an element (pipeline/data/key.h), number u32
  */
 #include <stdio.h>
 
@@ -12,16 +16,25 @@
 #include "operators/state/with_state.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/key.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
+#include "pipeline/stage/shard.h"
+#include "pipeline/state/keys.h"
 
-#define KEY_SHOWN 100 /* bytes of a key in a message */
+#define KEY_SHOWN        100        /* bytes of a key in a message */
+#define LOADED_BYTES_MAX (16 * MIB) /* of the parts of earlier keys */
 
 struct matching {
     struct call_machine machine; /* first, so that its address is that of this struct */
     struct stage_chunk *chunk;
     struct mill_match match;
+    struct match_store store;
+    const struct call_key *closed; /* the key whose last call is over; or NULL */
+    struct buffer part_key;
+    struct buffer part;
+    struct error error; /* of the first part that could not be read */
 };
 
 /* --- the pattern --- */
@@ -61,6 +74,60 @@ static void read_pattern(const struct graph_stage *stage, struct pattern *patter
         pattern->least[step] = (uint32_t)settings_count(s, name_of("least", step).text);
         pattern->most[step] = (uint32_t)settings_count(s, name_of("most", step).text);
     }
+}
+
+/* --- parts --- */
+
+static struct matching *owner_of(struct match_store *store)
+{
+    return (struct matching *)(void *)((char *)store - offsetof(struct matching, store));
+}
+
+/* During a call, the key is that of the chunk's last group. */
+static struct slice key_of_part(struct matching *m, uint32_t number)
+{
+    const struct stage_chunk *c = m->chunk;
+    char header[STATE_KEY_HEADER_BYTES];
+    store_state_header(header, c->task->operator_number,
+                       (uint16_t)(STORE_GROWING_GROUP + c->task->shard));
+    buffer_clear(&m->part_key);
+    int rc = buffer_append(&m->part_key, header, sizeof header);
+    key_add_as_element(
+        &m->part_key, m->closed != NULL ? m->closed->key
+                                        : stage_group_key(&c->h->chunk.groups[c->group_count - 1]));
+    rc = rc == 0 ? bytes_add_u32(&m->part_key, number) : rc;
+    check(rc == 0);
+    return buffer_slice(&m->part_key);
+}
+
+static struct slice get_part(struct match_store *store, uint32_t number)
+{
+    struct matching *m = owner_of(store);
+    buffer_clear(&m->part);
+    int rc =
+        store_get(m->chunk->task->store, STORE_STATE, key_of_part(m, number), &m->part, &m->error);
+    return rc == 0 ? buffer_slice(&m->part) : (struct slice){"", 0};
+}
+
+static void put_part(struct match_store *store, uint32_t number, struct slice part)
+{
+    struct matching *m = owner_of(store);
+    store_batch_put(shard_changes(m->chunk->task), STORE_STATE, key_of_part(m, number), part);
+}
+
+static void remove_part(struct match_store *store, uint32_t number)
+{
+    struct matching *m = owner_of(store);
+    store_batch_remove(shard_changes(m->chunk->task), STORE_STATE, key_of_part(m, number));
+}
+
+static int tell_damage(const struct matching *m, struct error *e)
+{
+    if (m->error.code == 0 || m->error.code == MILL_ENOENT) {
+        return error_set(e, MILL_ECORRUPT, "the open matches of a key are damaged");
+    }
+    *e = m->error;
+    return m->error.code;
 }
 
 /* --- the machine --- */
@@ -112,6 +179,10 @@ static void update_machine(struct matching *m)
 static bool open_matches(struct call_machine *machine, const struct mill_cell *state)
 {
     struct matching *m = matching_of(machine);
+    if (m->match.arena.bytes > LOADED_BYTES_MAX) {
+        host_end_life(m->chunk->h, MILL_OF_CHUNK); /* a function may have kept a record's view */
+        arena_reset(&m->match.arena);
+    }
     bool is_text = state->kind == MILL_STRING;
     bool is_sound = matcher_open(&m->match, (struct slice){state->ptr, is_text ? state->len : 0});
     m->chunk->h->input.call.match = &m->match;
@@ -154,11 +225,17 @@ static void close_matches(struct call_machine *machine, struct call_key *k)
     }
     report(m->chunk, &m->match, k->key);
     k->has_new_state = m->match.is_changed;
+    if (k->has_new_state) {
+        /* The second pass at the end of the input could not read what the first one has written. */
+        const struct stage_task *t = m->chunk->task;
+        buffer_clear(&h->value);
+        m->closed = k;
+        matcher_close(&m->match, t->watermark_ms != WATERMARK_END, &h->value);
+        m->closed = NULL;
+    }
     if (m->match.kept.open.count == 0) {
         k->state = (struct mill_cell){.kind = MILL_EMPTY};
     } else if (k->has_new_state) {
-        buffer_clear(&h->value);
-        matcher_write(&m->match, &h->value);
         check(!h->value.failed);
         struct slice bytes = {arena_copy(&h->arena, h->value.data, h->value.size), h->value.size};
         k->state = cell_bytes(MILL_STRING, bytes);
@@ -178,13 +255,22 @@ static const struct call_machine_ops match_machine = {
 
 static int run(struct stage_chunk *c, struct error *e)
 {
-    struct matching m = {.machine.ops = &match_machine, .chunk = c};
+    struct matching m = {
+        .machine.ops = &match_machine,
+        .chunk = c,
+        .store = {get_part, put_part, remove_part},
+        .part_key.max = ELEMENT_KEY_BYTES_MAX + KIB,
+        .part.max = LIMIT_STATE_VALUE_BYTES_MAX,
+    };
     struct pattern pattern;
     read_pattern(c->stage, &pattern);
-    matcher_init(&m.match, &pattern);
+    matcher_init(&m.match, &pattern, &m.store);
     int rc = with_state_run(c, &m.machine, e);
+    rc = m.match.parts.is_damaged ? tell_damage(&m, e) : rc;
     c->h->input.call.match = NULL;
     matcher_deinit(&m.match);
+    buffer_deinit(&m.part_key);
+    buffer_deinit(&m.part);
     return rc;
 }
 

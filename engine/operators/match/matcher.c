@@ -25,9 +25,10 @@ static uint32_t steps_from(const struct pattern *p, uint32_t step)
     return (steps & p->never & ~p->next) != 0 ? steps | MATCH_END : steps;
 }
 
-void matcher_init(struct mill_match *m, const struct pattern *pattern)
+void matcher_init(struct mill_match *m, const struct pattern *pattern, struct match_store *store)
 {
-    *m = (struct mill_match){.pattern = *pattern, .first_steps = steps_from(pattern, 0)};
+    *m = (struct mill_match){
+        .parts.store = store, .pattern = *pattern, .first_steps = steps_from(pattern, 0)};
     uint32_t required = (bit(pattern->step_count) - 1) & ~pattern->optional;
     for (uint32_t step = 0; step < pattern->step_count; step++) {
         m->follows[step] = steps_from(pattern, step + 1);
@@ -40,6 +41,7 @@ void matcher_init(struct mill_match *m, const struct pattern *pattern)
 void matcher_deinit(struct mill_match *m)
 {
     matches_deinit(&m->kept);
+    match_parts_deinit(&m->parts);
     buffer_deinit(&m->own);
     arena_deinit(&m->arena);
     memory_free(m->after.items);
@@ -85,6 +87,7 @@ bool matcher_open(struct mill_match *m, struct slice stored)
 {
     matches_clear(&m->kept);
     bool is_sound = stored.size == 0 || read_stored(m, stored);
+    match_parts_open(&m->parts, &m->kept);
     index_records(m);
     find_waits(m);
     m->own_count = 0;
@@ -101,11 +104,24 @@ static void compact(struct mill_match *m)
     m->own_count = 0;
 }
 
-void matcher_write(struct mill_match *m, struct buffer *into)
+static void write_stored(const struct mill_match *m, struct buffer *into)
 {
-    compact(m);
     (void)!bytes_add_string(into, m->pattern.legend.data, m->pattern.legend.size);
     matches_write(&m->kept, into);
+}
+
+void matcher_close(struct mill_match *m, bool may_add, struct buffer *into)
+{
+    bool is_open = m->kept.open.count > 0;
+    if (is_open) {
+        matches_compact(&m->kept);
+    } else {
+        matches_clear(&m->kept);
+    }
+    match_parts_close(&m->parts, &m->kept, may_add);
+    if (is_open) {
+        write_stored(m, into);
+    }
 }
 
 /*
@@ -115,7 +131,7 @@ void matcher_write(struct mill_match *m, struct buffer *into)
 void matcher_own(struct mill_match *m)
 {
     struct matches *kept = &m->kept;
-    if (m->own_count > 0 && kept->record_bytes < 2 * m->own.size) {
+    if (m->own_count > 0 && kept->record_bytes - kept->bundled_bytes < 2 * m->own_bytes) {
         for (uint32_t i = m->own_count; i < kept->record_count; i++) {
             struct mill_cell *value = &kept->records[i].value;
             if (cell_has_bytes(value)) {
@@ -124,12 +140,14 @@ void matcher_own(struct mill_match *m)
         }
     } else {
         struct buffer written = {.max = m->own.max};
-        matcher_write(m, &written);
+        compact(m);
+        write_stored(m, &written);
         buffer_deinit(&m->own);
         arena_reset(&m->arena);
         m->own = written;
         bool is_sound = read_stored(m, buffer_slice(&written));
         check(is_sound);
+        m->own_bytes = kept->record_bytes - kept->bundled_bytes;
     }
     m->own_count = kept->record_count;
 }
@@ -577,11 +595,9 @@ const struct mill_cell *mill_match_record(struct mill_match *m, uint32_t step, u
     if (span == NULL || index >= span->count) {
         return NULL;
     }
-    if (index + 1 == span->count) {
-        return &m->kept.records[span->last].value;
-    }
-    if (span->before == 0 && (index == 0 || span->last - span->first + 1 == span->count)) {
-        return &m->kept.records[span->first + index].value;
+    struct match_place place;
+    if (matches_find_record(&m->kept, span, index, &place)) {
+        return match_parts_value(&m->parts, &m->kept, place, &m->arena);
     }
     if (m->listed != span) {
         if (m->list_capacity < span->count) {
@@ -591,5 +607,5 @@ const struct mill_cell *mill_match_record(struct mill_match *m, uint32_t step, u
         matches_list_records(&m->kept, span, m->list);
         m->listed = span;
     }
-    return &m->kept.records[m->list[index]].value;
+    return match_parts_value(&m->parts, &m->kept, m->list[index], &m->arena);
 }

@@ -21,7 +21,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "operators/match/matches.h"
+#include "operators/match/match_parts.h"
 
 /**
  * Limits for the open matches of a key, so that they fit into a state. Beyond either limit, the
@@ -66,6 +66,7 @@ struct mill_match {
 
     /* The key. */
     struct matches kept;
+    struct match_parts parts;
     uint32_t waits;                   /**< of all open matches */
     uint32_t newest[MATCH_STEPS_MAX]; /**< the last record that each step took, for any match */
     bool is_changed;                  /**< since the key was opened */
@@ -73,7 +74,8 @@ struct mill_match {
     /** Matches that were dropped for the size of their records. */
     uint64_t too_large;
     struct buffer own;  /**< a stored form, whose bytes the records borrow */
-    struct arena arena; /**< the bytes of later records */
+    struct arena arena; /**< the bytes of later records, and what was read of bundles */
+    size_t own_bytes;   /**< of the records in `own`, as matches_bytes_of counts */
     uint32_t own_count; /**< records whose bytes are in `own` or `arena` */
 
     /* The call. */
@@ -95,11 +97,12 @@ struct mill_match {
     struct match *current; /**< NULL: nothing */
     /** The span of `current` whose step has its records in `list`. */
     const struct match_span *listed;
-    uint32_t *list;
+    struct match_place *list;
     uint32_t list_capacity;
 };
 
-void matcher_init(struct mill_match *m, const struct pattern *pattern);
+/** @param store  borrowed */
+void matcher_init(struct mill_match *m, const struct pattern *pattern, struct match_store *store);
 void matcher_deinit(struct mill_match *m);
 
 /**
@@ -111,8 +114,12 @@ void matcher_deinit(struct mill_match *m);
 bool matcher_open(struct mill_match *m, struct slice stored);
 /** Copy all borrowed bytes. Call this between two calls of the operator. */
 void matcher_own(struct mill_match *m);
-/** Append the stored form of the key's open matches. */
-void matcher_write(struct mill_match *m, struct buffer *into);
+/**
+ * End a key that has changed: bring its parts up to date, and append the stored form of its open
+ * matches, if it has any.
+ * @param may_add  whether new parts can be read when the key is opened again
+ */
+void matcher_close(struct mill_match *m, bool may_add, struct buffer *into);
 
 /** @return the steps that the loop must test */
 uint32_t matcher_begin_record(struct mill_match *m, const struct mill_cell *record,

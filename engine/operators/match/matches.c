@@ -1,9 +1,13 @@
 #include "operators/match/matches.h"
 
+#include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/varint.h"
 
-#define RECORD_HEAD_BYTES 24 /* at most, with the head of its msgpack */
+#define HAS_VARINTS      1          /* the first byte of the stored form; 0 in release 0.3.0 */
+#define BUNDLES_WALKED   4          /* with more, a list finds records faster */
+#define RECORD_BYTES_MAX (64 * MIB) /* a state with more is damaged */
 
 void matches_deinit(struct matches *m)
 {
@@ -11,6 +15,7 @@ void matches_deinit(struct matches *m)
     memory_free(m->records);
     memory_free(m->spans);
     memory_free(m->marks);
+    memory_free(m->bundles);
 }
 
 void matches_clear(struct matches *m)
@@ -18,7 +23,7 @@ void matches_clear(struct matches *m)
     m->open.count = 0;
     m->record_count = 0;
     m->span_count = 0;
-    m->record_bytes = 0;
+    matches_count_records(m);
 }
 
 void match_list_add(struct match_list *list, const struct match *match)
@@ -29,22 +34,34 @@ void match_list_add(struct match_list *list, const struct match *match)
     list->items[list->count++] = *match;
 }
 
-static size_t bytes_of(const struct match_record *r)
+void matches_count_records(struct matches *m)
 {
-    return RECORD_HEAD_BYTES + (size_t)r->value.len;
+    m->record_bytes = m->bundled_bytes = 0;
+    m->bundle_count = m->bundled_more = 0;
+    for (uint32_t i = 0; i < m->record_count; i++) {
+        const struct match_record *r = &m->records[i];
+        m->record_bytes += matches_bytes_of(r);
+        if (r->bundle.count > 0) {
+            m->bundles =
+                memory_room(m->bundles, m->bundle_count, &m->bundle_capacity, sizeof *m->bundles);
+            m->bundles[m->bundle_count++] = i;
+            m->bundled_more += r->bundle.count - 1;
+            m->bundled_bytes += r->bundle.bytes;
+        }
+    }
 }
 
 uint32_t matches_add_record(struct matches *m, const struct mill_cell *value, uint64_t time_ms)
 {
     m->records = memory_room(m->records, m->record_count, &m->record_capacity, sizeof *m->records);
     m->records[m->record_count] = (struct match_record){.value = *value, .time_ms = time_ms};
-    m->record_bytes += bytes_of(&m->records[m->record_count]);
+    m->record_bytes += matches_bytes_of(&m->records[m->record_count]);
     return m->record_count++;
 }
 
 void matches_drop_record(struct matches *m)
 {
-    m->record_bytes -= bytes_of(&m->records[--m->record_count]);
+    m->record_bytes -= matches_bytes_of(&m->records[--m->record_count]);
 }
 
 uint32_t matches_add_span(struct matches *m, const struct match_span *span)
@@ -71,19 +88,48 @@ const struct match_span *matches_find_span(const struct matches *m, const struct
     return span != NULL && span->step == step ? span : NULL;
 }
 
-void matches_list_records(const struct matches *m, const struct match_span *span, uint32_t *into)
+void matches_list_records(const struct matches *m, const struct match_span *span,
+                          struct match_place *into)
 {
     uint32_t left = span->count;
     for (const struct match_span *s = span; s != NULL; s = span_at(m, s->before)) {
         for (uint32_t i = s->last + 1; i > s->first && left > 0; i--) {
-            if ((m->records[i - 1].steps >> s->step & 1) != 0) {
-                into[--left] = i - 1;
+            const struct match_record *r = &m->records[i - 1];
+            uint32_t count = r->bundle.count > 0 ? r->bundle.count : 1;
+            while ((r->steps >> s->step & 1) != 0 && count > 0 && left > 0) {
+                into[--left] = (struct match_place){i - 1, --count};
             }
         }
     }
     while (left > 0) { /* of a damaged state */
-        into[--left] = span->first;
+        into[--left] = (struct match_place){span->first, 0};
     }
+}
+
+/* If the step has all records between its first and its last one, their number tells the place. */
+bool matches_find_record(const struct matches *m, const struct match_span *span, uint32_t index,
+                         struct match_place *place)
+{
+    bool is_last = index + 1 == span->count;
+    *place = (struct match_place){is_last ? span->last : span->first + index, 0};
+    if (is_last || (index == 0 && span->before == 0)) {
+        return true;
+    }
+    if (span->before != 0 || m->bundle_count > BUNDLES_WALKED) {
+        return false;
+    }
+    uint32_t count = span->last - span->first + 1;
+    for (uint32_t i = 0; i < m->bundle_count; i++) {
+        uint32_t at = m->bundles[i];
+        uint32_t more = at > span->first && at < span->last ? m->records[at].bundle.count - 1 : 0;
+        count += more;
+        if (place->record > at + more) {
+            place->record -= more;
+        } else if (place->record > at) {
+            *place = (struct match_place){at, place->record - at};
+        }
+    }
+    return count == span->count;
 }
 
 int matches_compare(const struct matches *m, const struct match *a, const struct match *b)
@@ -152,17 +198,11 @@ static void compact_spans(struct matches *m)
     }
 }
 
-/* Returns span `i`, counting first the shared spans, then the spans of the matches. */
-static struct match_span *any_span(const struct matches *m, uint32_t i)
-{
-    return i < m->span_count ? &m->spans[i] : &m->open.items[i - m->span_count].span;
-}
-
 /* Clear a step's bit in the records outside that step's spans. Marks are 0 before and after. */
 static void release_step(struct matches *m, uint32_t step)
 {
     for (uint32_t i = 0; i < m->span_count + m->open.count; i++) {
-        const struct match_span *span = any_span(m, i);
+        const struct match_span *span = matches_any_span(m, i);
         if (span->step == step && m->records[span->first].mark <= span->last) {
             m->records[span->first].mark = span->last + 1;
         }
@@ -173,6 +213,18 @@ static void release_step(struct matches *m, uint32_t step)
         end = r->mark > end ? r->mark : end;
         r->steps &= i < end ? UINT32_MAX : ~(1u << step);
         r->mark = 0;
+    }
+}
+
+void matches_follow_marks(struct matches *m)
+{
+    for (uint32_t i = 0; i < m->span_count + m->open.count; i++) {
+        struct match_span *span = matches_any_span(m, i);
+        span->first = m->records[span->first].mark;
+        span->last = m->records[span->last].mark;
+    }
+    for (uint32_t i = 0; i < m->open.count; i++) {
+        m->open.items[i].start = m->records[m->open.items[i].start].mark;
     }
 }
 
@@ -195,22 +247,14 @@ void matches_compact(struct matches *m)
     if (kept == m->record_count) {
         return;
     }
-    for (uint32_t i = 0; i < m->span_count + m->open.count; i++) {
-        struct match_span *span = any_span(m, i);
-        span->first = m->records[span->first].mark;
-        span->last = m->records[span->last].mark;
-    }
-    for (uint32_t i = 0; i < m->open.count; i++) {
-        m->open.items[i].start = m->records[m->open.items[i].start].mark;
-    }
-    m->record_bytes = 0;
+    matches_follow_marks(m);
     for (uint32_t i = 0; i < m->record_count; i++) {
         if (m->records[i].steps != 0) {
-            m->record_bytes += bytes_of(&m->records[i]);
             m->records[m->records[i].mark] = m->records[i];
         }
     }
     m->record_count = kept;
+    matches_count_records(m);
 }
 
 /* --- the stored form --- */
@@ -218,76 +262,125 @@ void matches_compact(struct matches *m)
 /* The count of a damaged state may be beyond the records that compacting has left. */
 static void write_span(const struct matches *m, const struct match_span *s, struct buffer *into)
 {
-    char bytes[21] = {(char)s->step};
-    bytes_put_u32(bytes + 1, s->first);
-    bytes_put_u32(bytes + 5, s->last);
-    bytes_put_u32(bytes + 9, s->count < m->record_count ? s->count : m->record_count);
-    bytes_put_u32(bytes + 13, s->before);
-    bytes_put_u32(bytes + 17, s->earlier);
-    (void)!buffer_append(into, bytes, sizeof bytes);
+    uint32_t most = m->record_count + m->bundled_more;
+    const uint64_t numbers[] = {s->step,   s->first,  s->last, s->count < most ? s->count : most,
+                                s->before, s->earlier};
+    varint_add(into, numbers, sizeof numbers / sizeof *numbers);
 }
 
-static void write_record(const struct match_record *r, struct buffer *into)
+/* Append a value after its size, for which one byte is left at first. */
+static void write_value(const struct mill_cell *value, struct buffer *into)
 {
-    char head[16] = {0};
-    bytes_put_u64(head, r->time_ms);
-    bytes_put_u32(head + 8, r->steps);
-    (void)!buffer_append(into, head, sizeof head);
     size_t at = into->size;
-    if (cell_add_msgpack(&r->value, into) && !into->failed) {
-        bytes_put_u32(into->data + at - 4, (uint32_t)(into->size - at));
+    (void)!buffer_append_byte(into, 0);
+    if (!cell_add_msgpack(value, into) || into->failed) {
+        return;
+    }
+    char head[VARINT_BYTES_MAX];
+    size_t size = into->size - at - 1;
+    size_t head_size = (size_t)(varint_put(head, size) - head);
+    if (head_size == 1) {
+        into->data[at] = head[0];
+    } else if (buffer_append(into, head, head_size - 1) == 0) {
+        memmove(into->data + at + head_size, into->data + at + 1, size);
+        memcpy(into->data + at, head, head_size);
+    }
+}
+
+void matches_write_records(const struct match_record *records, uint32_t count, struct buffer *into)
+{
+    uint64_t time_ms = 0;
+    for (const struct match_record *r = records; r < records + count; r++) {
+        const struct match_bundle *b = &r->bundle;
+        uint64_t steps = (uint64_t)r->steps << 1;
+        if (b->count > 0) {
+            varint_add(
+                into, (uint64_t[]){steps | 1, b->first_part, b->part_count, b->count, b->bytes}, 5);
+        } else {
+            varint_add(into, (uint64_t[]){steps, r->time_ms - time_ms}, 2);
+            write_value(&r->value, into);
+            time_ms = r->time_ms;
+        }
     }
 }
 
 void matches_write(const struct matches *m, struct buffer *into)
 {
-    char head[12];
-    bytes_put_u32(head, m->record_count);
-    bytes_put_u32(head + 4, m->span_count);
-    bytes_put_u32(head + 8, m->open.count);
-    (void)!buffer_append(into, head, sizeof head);
-    for (uint32_t i = 0; i < m->record_count; i++) {
-        write_record(&m->records[i], into);
-    }
+    varint_add(into, (uint64_t[]){HAS_VARINTS, m->record_count, m->span_count, m->open.count}, 4);
+    matches_write_records(m->records, m->record_count, into);
     for (uint32_t i = 0; i < m->span_count; i++) {
         write_span(m, &m->spans[i], into);
     }
     for (uint32_t i = 0; i < m->open.count; i++) {
         const struct match *match = &m->open.items[i];
-        char rest[9] = {[8] = (char)match->was_given};
-        bytes_put_u32(rest, match->start);
-        bytes_put_u32(rest + 4, match->waits);
         write_span(m, &match->span, into);
-        (void)!buffer_append(into, rest, sizeof rest);
+        varint_add(into, (uint64_t[]){match->start, match->waits, match->was_given}, 3);
     }
+}
+
+struct match_record matches_read_record(struct reader *in, uint64_t time_ms)
+{
+    uint32_t steps = varint_read_u32(in);
+    struct match_record r = {.steps = steps >> 1, .time_ms = time_ms};
+    struct match_bundle *b = &r.bundle;
+    if ((steps & 1) == 0) {
+        r.time_ms += varint_read(in);
+        r.value = cell_of_msgpack(reader_bytes(in, varint_read_u32(in)));
+        in->failed = in->failed || r.value.kind == MILL_EMPTY;
+        return r;
+    }
+    b->first_part = varint_read_u32(in);
+    b->part_count = varint_read_u32(in);
+    b->count = varint_read_u32(in);
+    b->bytes = varint_read_u32(in);
+    in->failed = in->failed || b->part_count == 0 || b->part_count > b->count ||
+                 b->count > b->bytes / MATCH_RECORD_HEAD_BYTES || b->first_part > INT32_MAX;
+    return r;
+}
+
+static struct match_record read_old_record(struct reader *in)
+{
+    struct match_record r = {.time_ms = reader_u64(in)};
+    r.steps = reader_u32(in);
+    r.value = cell_of_msgpack(reader_string(in));
+    in->failed = in->failed || r.value.kind == MILL_EMPTY || r.steps >= MATCH_END;
+    return r;
+}
+
+static uint32_t read_number(struct reader *in, bool is_old)
+{
+    return is_old ? reader_u32(in) : varint_read_u32(in);
 }
 
 static bool has_step(const struct matches *m, uint32_t record, uint32_t step)
 {
-    return record < m->record_count && (m->records[record].steps >> step & 1) != 0;
+    return record < m->record_count && m->records[record].bundle.count == 0 &&
+           (m->records[record].steps >> step & 1) != 0;
 }
 
 /* Read a span, which may link only to the spans that were read before it. */
-static struct match_span read_span(const struct matches *m, struct reader *in, uint32_t step_count)
+static struct match_span read_span(const struct matches *m, struct reader *in, uint32_t step_count,
+                                   bool is_old)
 {
     struct match_span s = {.step = reader_u8(in)};
-    s.first = reader_u32(in);
-    s.last = reader_u32(in);
-    s.count = reader_u32(in);
-    s.before = reader_u32(in);
-    s.earlier = reader_u32(in);
+    s.first = read_number(in, is_old);
+    s.last = read_number(in, is_old);
+    s.count = read_number(in, is_old);
+    s.before = read_number(in, is_old);
+    s.earlier = read_number(in, is_old);
     bool is_sound = s.step < step_count && s.first <= s.last && has_step(m, s.first, s.step) &&
-                    has_step(m, s.last, s.step) && s.count > 0 && s.count <= m->record_count &&
-                    s.before <= m->span_count && s.earlier <= m->span_count;
+                    has_step(m, s.last, s.step) && s.count > 0 &&
+                    s.count <= m->record_count + m->bundled_more && s.before <= m->span_count &&
+                    s.earlier <= m->span_count;
     in->failed = in->failed || !is_sound;
     return s;
 }
 
-static void read_match(struct matches *m, struct reader *in, uint32_t step_count)
+static void read_match(struct matches *m, struct reader *in, uint32_t step_count, bool is_old)
 {
-    struct match match = {.span = read_span(m, in, step_count)};
-    match.start = reader_u32(in);
-    match.waits = reader_u32(in);
+    struct match match = {.span = read_span(m, in, step_count, is_old)};
+    match.start = read_number(in, is_old);
+    match.waits = read_number(in, is_old);
     match.was_given = reader_u8(in) != 0;
     if (in->failed) {
         return;
@@ -305,23 +398,26 @@ bool matches_read(struct matches *m, struct slice bytes, uint32_t step_count)
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
     matches_clear(m);
-    uint32_t record_count = reader_u32(&in);
-    uint32_t span_count = reader_u32(&in);
-    uint32_t open_count = reader_u32(&in);
-    for (uint32_t i = 0; i < record_count && !in.failed; i++) {
-        uint64_t time_ms = reader_u64(&in);
-        uint32_t steps = reader_u32(&in);
-        struct mill_cell value = cell_of_msgpack(reader_string(&in));
-        in.failed = in.failed || value.kind == MILL_EMPTY;
-        (void)matches_add_record(m, &value, time_ms);
-        m->records[i].steps = steps;
+    bool is_old = bytes.size == 0 || bytes.data[0] != HAS_VARINTS;
+    (void)reader_bytes(&in, is_old ? 0 : 1);
+    uint32_t record_count = read_number(&in, is_old);
+    uint32_t span_count = read_number(&in, is_old);
+    uint32_t open_count = read_number(&in, is_old);
+    for (uint64_t time_ms = 0; m->record_count < record_count && !in.failed;) {
+        m->records =
+            memory_room(m->records, m->record_count, &m->record_capacity, sizeof *m->records);
+        m->records[m->record_count] =
+            is_old ? read_old_record(&in) : matches_read_record(&in, time_ms);
+        time_ms = m->records[m->record_count++].time_ms;
     }
+    matches_count_records(m);
+    in.failed = in.failed || m->record_bytes > RECORD_BYTES_MAX;
     for (uint32_t i = 0; i < span_count && !in.failed; i++) {
-        struct match_span span = read_span(m, &in, step_count);
+        struct match_span span = read_span(m, &in, step_count, is_old);
         (void)matches_add_span(m, &span);
     }
     for (uint32_t i = 0; i < open_count && !in.failed; i++) {
-        read_match(m, &in, step_count);
+        read_match(m, &in, step_count, is_old);
     }
     if (in.failed || reader_left(&in) > 0) {
         matches_clear(m);

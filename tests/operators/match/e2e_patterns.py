@@ -81,6 +81,29 @@ def a_long_step_is_one_open_match(place, option):
     check_equal(rows(place), [[20000, 20000]], "rows")
 
 
+@test
+def long_steps_go_through_runs_and_an_export(place):
+    """Their records are in parts of the store meanwhile."""
+    write_job(place, f"{A}}}, {B}, times = {{1, math.huge}}}}, {C}}}", "within = '1h', partial = true",
+              "(function() for i, e in ipairs(r.b) do r.b[i] = e.t end return {r.key, r.b} end)()",
+              batch="max_records_per_batch = 300")
+    add(place, (1, "a", 0), (2, "a", 0))
+    for first in (1, 1001):
+        add(place, *[(k, "b", t) for t in range(first, first + 1000) for k in (1, 2)])
+        once(place, "--keep-open")
+    add(place, (1, "c", 2001), (2, "x", 2002))
+    export = place.run("state", "job", "--export", "-").exits(0).out
+    shown = [json.loads(line) for line in export.splitlines()]
+    lists = [[e["t"] for e in line["value"][0]["records"]["b"]] for line in shown if "key" in line]
+    check_equal(lists, [list(range(1, 2000))] * 2, "the records that are shown")
+    place.write("all.json", export)
+    place.run("state", "job", "--import", "all.json").exits(0)
+    once(place)
+    check_equal(rows(place), [[k, list(range(1, 2001))] for k in (1, 2)], "rows")
+    left = place.run("state", "job", "--export", "-").exits(0).out
+    check(b'"key"' not in left, "a state is left: {}", left[:300])
+
+
 # --- limits ---
 
 @test(sample=0)

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "pipeline/data/varint.h"
+
 #define BITS_MIN            2
 #define BIN_BYTES_MAX       15 /* two varints */
 #define SORTED_BY_INSERTION 16
@@ -42,15 +44,6 @@ struct bin_writer {
     uint32_t carry_at;
 };
 
-static char *put_varint(char *at, uint64_t v)
-{
-    for (; v >= 0x80; v >>= 7) {
-        *at++ = (char)(v | 0x80);
-    }
-    *at = (char)v;
-    return at + 1;
-}
-
 static void put(struct bin_writer *w, uint32_t index, uint64_t value)
 {
     struct buffer *b = w->into;
@@ -58,7 +51,7 @@ static void put(struct bin_writer *w, uint32_t index, uint64_t value)
         b->failed = true;
         return;
     }
-    b->size = (size_t)(put_varint(put_varint(b->data + b->size, index - w->next), value) - b->data);
+    b->size = (size_t)(varint_put(varint_put(b->data + b->size, index - w->next), value) - b->data);
     w->next = index + 1;
     w->count++;
 }
@@ -133,20 +126,6 @@ void bins_write(struct bins *b, enum bins_rule rule, struct buffer *into)
 
 /* --- reading --- */
 
-static uint64_t read_varint(struct reader *in)
-{
-    uint64_t v = 0;
-    for (int shift = 0; shift < 64 && in->at < in->end; shift += 7) {
-        uint8_t byte = *in->at++;
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return v;
-        }
-    }
-    in->failed = true;
-    return 0;
-}
-
 struct bin_reader bins_read(struct slice list)
 {
     struct bin_reader r = {.next = 0};
@@ -159,8 +138,8 @@ bool bins_next(struct bin_reader *r, struct bin *bin)
     if (r->in.failed || r->in.at == r->in.end) {
         return false;
     }
-    uint64_t gap = read_varint(&r->in);
-    bin->value = read_varint(&r->in);
+    uint64_t gap = varint_read(&r->in);
+    bin->value = varint_read(&r->in);
     bin->index = (uint32_t)(r->next + gap);
     r->in.failed = r->in.failed || gap > INT32_MAX || r->next + gap > INT32_MAX || bin->value == 0;
     r->next += gap + 1;
