@@ -49,7 +49,13 @@ enum known_kind known_keys_meet(struct known_keys *k, const struct answer_cache 
         }
         k->items[*number] = (struct known_key){.run = 0};
     }
-    struct known_key *item = &k->items[*number];
+    return known_keys_meet_found(k, cache, *number);
+}
+
+enum known_kind known_keys_meet_found(struct known_keys *k, const struct answer_cache *cache,
+                                      uint32_t number)
+{
+    struct known_key *item = &k->items[number];
     if (item->run == k->run) {
         return KNOWN_AGAIN;
     }
@@ -57,6 +63,21 @@ enum known_kind known_keys_meet(struct known_keys *k, const struct answer_cache 
     item->has_outcome = item->has_outcome && item->outcome.is_stored &&
                         answer_cache_is_fresh(cache, item->outcome.asked_ms);
     return item->has_outcome ? KNOWN_FRESH : KNOWN_MISSING;
+}
+
+void known_keys_search(const struct known_keys *k, const struct slice *keys, uint32_t count,
+                       uint64_t *hashes, uint32_t *numbers)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        hashes[i] = keys[i].size > 0 ? hash_key(keys[i].data, keys[i].size) : 0;
+    }
+    keyset_prefetch(&k->set, hashes, count, numbers);
+    for (uint32_t i = 0; i < count; i++) {
+        numbers[i] = keys[i].size == 0 || numbers[i] == 0
+                         ? 0
+                         : keyset_find(&k->set, hashes[i], (uint8_t)keys[i].data[0],
+                                       keys[i].data + 1, keys[i].size - 1);
+    }
 }
 
 static uint32_t find(const struct known_keys *k, struct slice key)

@@ -46,23 +46,29 @@ bool known_keys_get(const struct known_keys *k, struct slice key, struct outcome
 /** @param outcome  borrowed until the next run begins */
 void known_keys_set(struct known_keys *k, struct slice key, struct outcome outcome);
 
-/** A key takes three reads that each wait for memory. Prefetch one of them for each of three keys
- * that are met soon. @param far, middle, near  the lower halves of their hashes
- * Unless it is inlined at once, gcc drops a function that only prefetches. */
-__attribute__((always_inline)) static inline void
-known_keys_expect(const struct known_keys *k, uint32_t far, uint32_t middle, uint32_t near)
+/** As known_keys_meet, for a key that known_keys_search has found since the keys were cleared. */
+enum known_kind known_keys_meet_found(struct known_keys *k, const struct answer_cache *cache,
+                                      uint32_t number);
+
+#define KNOWN_SEARCHED_MAX 64
+/**
+ * Look for some keys at once, so that they share the waits for memory.
+ * @param keys  encoded, or empty
+ * @param hashes, numbers  out; the number is 0 if the key is not there
+ */
+void known_keys_search(const struct known_keys *k, const struct slice *keys, uint32_t count,
+                       uint64_t *hashes, uint32_t *numbers);
+
+/**
+ * Prefetch for a key that is met soon. Unless it is inlined at once, gcc drops a function that only
+ * prefetches.
+ * @param key  its number if it was found; else the lower half of its hash
+ */
+__attribute__((always_inline)) static inline void known_keys_expect(const struct known_keys *k,
+                                                                    bool is_found, uint32_t key)
 {
-    const struct keyset *s = &k->set;
-    uint32_t number = s->buckets[middle & s->mask].number;
-    __builtin_prefetch(&s->buckets[far & s->mask]);
-    if (number != 0) {
-        __builtin_prefetch(&s->keys[number]);
-        __builtin_prefetch(&k->items[number]);
-    }
-    number = s->buckets[near & s->mask].number;
-    if (number != 0) {
-        __builtin_prefetch(s->keys[number].bytes);
-    }
+    __builtin_prefetch(is_found ? (const void *)&k->items[key]
+                                : &k->set.buckets[key & k->set.mask]);
 }
 
 /** Prefetch for known_keys_outcome. @param far, near  numbers of keys, or 0 */

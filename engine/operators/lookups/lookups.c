@@ -9,9 +9,11 @@
  * numbers are sorted by key, and with the outcomes by number again.
  *
  * The records go on in *portions*, which are cut by their numbers alone, and whose positions keep
- * them in order. If all is in memory, each portion is a task of a second pass, so that all workers
- * share the portions. Else the first task gives the portions one after the other, with the same
- * results.
+ * them in order. With several workers, the portions are the tasks of a second pass. Else the first
+ * task gives them one after the other, with the same results.
+ *
+ *     in memory   all tasks search their records' keys ─► the last finds outcomes ─► all give
+ *     on disk     the first pass finds outcomes ─► each task reads a portion in turn, and gives it
  *
  * A shuffled record is a sequence of msgpack values: the encoded key to look up, the encoded key of
  * its pair (either may be empty), its time or its window's start, its window's end, and its value.
@@ -22,6 +24,7 @@
 #include <string.h>
 
 #include "base/failpoint.h"
+#include "base/lock.h"
 #include "base/log.h"
 #include "operators/lookups/answer_cache.h"
 #include "operators/lookups/answer_field.h"
@@ -38,14 +41,18 @@
 
 #define PORTION_RECORDS_MIN 2048
 #define AHEAD               ((size_t)6) /* records between two steps of prefetching */
+#define TAKEN_BYTES_MAX     (16 * MIB)  /* of a portion that was on disk */
 
 /* A bit of mill_group.left, which the loop reads. The other bit is GROUP_LACKS_KEY. */
 #define HAS_FAILED 1u /* `state` has the reason */
 
 struct listed_record {
     const char *bytes; /* in a worker's shuffle */
-    uint32_t size;
-    uint32_t key; /* the key's number among the known keys; 0: the record has no key */
+    uint32_t size : 31;
+    uint32_t is_found : 1; /* its key was known before this run */
+    /* The key's number among the known keys; 0: the record has no key. Until a key that was not
+     * found is collected: the lower half of its hash. */
+    uint32_t key;
 };
 
 struct lookup {
@@ -57,13 +64,27 @@ struct lookup {
     struct mill_shuffle by_key;
     struct mill_shuffle by_number;
 
-    /* The current run. Its second pass reads only the following fields and `known`. */
-    uint32_t shard; /* of its first task */
+    /* The current run. */
+    struct stage_task first; /* its first task */
+    struct mill_shuffle *shuffles[LIMIT_WORKERS_MAX];
     uint64_t count; /* of records */
     bool is_listed; /* no shuffle has spilled, so `records` has all records */
+    bool fits;      /* `known` has all outcomes */
     struct listed_record *records;
     uint32_t record_capacity;
     uint64_t portion_size;
+
+    /* What the tasks of its second pass change, under the lock. */
+    pthread_mutex_t lock;
+    pthread_cond_t found;
+    uint64_t claimed;   /* records that some task searches, or has searched */
+    uint64_t searched;  /* records */
+    bool has_outcomes;  /* or `error` */
+    struct error error; /* its code is 0 if nothing has failed */
+    struct mill_shuffle *sorted_shuffle;
+    struct walk unread; /* the records, unless they are given from `records` */
+    struct walk sorted; /* the outcomes of the keys that `known` lacks, one for each record */
+    uint64_t read;      /* records of `unread` */
 };
 
 /* A task that passes records on. */
@@ -80,6 +101,8 @@ static int open_lookup(const struct graph_stage *stage, const struct stage_serve
 {
     struct lookup *l = memory_zero(1, sizeof *l);
     *result = &l->server;
+    pthread_mutex_init(&l->lock, NULL);
+    pthread_cond_init(&l->found, NULL);
     return asking_open(&l->asking, &l->server, &stage->settings, options, e);
 }
 
@@ -94,10 +117,19 @@ static void make_room(struct lookup *l, const struct host *h)
     l->has_room = true;
 }
 
+static void end_reading(struct lookup *l)
+{
+    walk_close(&l->unread);
+    walk_close(&l->sorted);
+    shuffle_clear(&l->by_key);
+    shuffle_clear(&l->by_number);
+}
+
 static void close_lookup(struct stage_server *server)
 {
     struct lookup *l = (struct lookup *)server;
     if (l->has_room) {
+        end_reading(l);
         outcomes_deinit(&l->outcomes);
         known_keys_deinit(&l->known);
         shuffle_deinit(&l->by_key);
@@ -105,6 +137,8 @@ static void close_lookup(struct stage_server *server)
     }
     memory_free(l->records);
     asking_close(&l->asking);
+    pthread_mutex_destroy(&l->lock);
+    pthread_cond_destroy(&l->found);
     memory_free(l);
 }
 
@@ -159,44 +193,82 @@ static struct slice key_of(const struct walk *records)
 
 static const struct mill_cell no_value = {.kind = MILL_NUMBER};
 
+static int list_records(struct lookup *l, struct error *e)
+{
+    OWNED_WALK records = walk_records(&l->first);
+    int rc = 0;
+    for (l->count = 0; (rc = walk_next(&records, e)) == 1; l->count++) {
+        uint32_t i = (uint32_t)l->count;
+        struct slice bytes = bytes_of(&records);
+        l->records = memory_room(l->records, i, &l->record_capacity, sizeof *l->records);
+        l->records[i] = (struct listed_record){.bytes = bytes.data, .size = bytes.size & INT32_MAX};
+    }
+    return rc;
+}
+
+/* Look for the keys of some listed records among the known keys. */
+static void search_listed(const struct lookup *l, uint64_t from, uint64_t end)
+{
+    struct slice keys[KNOWN_SEARCHED_MAX];
+    uint64_t hashes[KNOWN_SEARCHED_MAX];
+    uint32_t numbers[KNOWN_SEARCHED_MAX];
+    for (; from < end; from += KNOWN_SEARCHED_MAX) {
+        struct listed_record *r = &l->records[from];
+        uint32_t count =
+            end - from < KNOWN_SEARCHED_MAX ? (uint32_t)(end - from) : KNOWN_SEARCHED_MAX;
+        for (uint32_t i = 0; i < count; i++) {
+            __builtin_prefetch(r[i].bytes);
+        }
+        for (uint32_t i = 0; i < count; i++) {
+            keys[i] = next_key((struct slice){r[i].bytes, r[i].size}, &(size_t){0});
+        }
+        known_keys_search(&l->known, keys, count, hashes, numbers);
+        for (uint32_t i = 0; i < count; i++) {
+            r[i].is_found = numbers[i] != 0;
+            r[i].key = numbers[i] != 0 ? numbers[i] : (uint32_t)hashes[i];
+        }
+    }
+}
+
+/* --- their different keys --- */
+
 /* The result of collecting the records' keys. */
 struct collected {
     struct answer_cache cache;
-    bool fits;      /* `known` has all keys */
-    uint64_t count; /* of different keys, if `fits` */
-    uint64_t hits;  /* keys whose answers `known` has */
+    bool is_cleared; /* the known keys are no longer those that were searched */
+    bool fits;       /* `known` has all keys */
+    uint64_t count;  /* of different keys, if `fits` */
+    uint64_t hits;   /* keys whose answers `known` has */
 };
 
-/* Put a key whose answer is not known into by_key, at least once.
- * @param number  out: among the known keys; 0: the record has no key */
-static int collect_key(struct lookup *l, struct collected *found, struct slice bytes,
-                       uint32_t *number, struct error *e)
+/* Count a record's key. If its answer is not known, put it into by_key, at least once. */
+static int note_key(struct lookup *l, struct collected *found, struct slice bytes,
+                    enum known_kind kind, struct error *e)
 {
-    size_t at = 0;
-    struct slice key = next_key(bytes, &at);
-    *number = 0;
-    enum known_kind kind =
-        key.size == 0 ? KNOWN_AGAIN : known_keys_meet(&l->known, &found->cache, key, number);
     found->count += kind != KNOWN_AGAIN;
-    if (kind == KNOWN_FRESH && found->hits++ < ASKING_WITNESSES) {
+    if (kind == KNOWN_AGAIN || (kind == KNOWN_FRESH && found->hits++ >= ASKING_WITNESSES)) {
+        return 0;
+    }
+    struct slice key = next_key(bytes, &(size_t){0});
+    if (kind == KNOWN_FRESH) {
         asking_note_answered(&l->asking, key);
-    } else if (kind == KNOWN_FULL) {
+        return 0;
+    }
+    if (kind == KNOWN_FULL) {
         found->fits = false;
+        found->is_cleared = true;
         known_keys_clear(&l->known);
     }
-    bool is_wanted = kind == KNOWN_MISSING || kind == KNOWN_FULL;
-    return is_wanted ? outcomes_add_entry(&l->by_key, key, found->count, &no_value, e) : 0;
+    return outcomes_add_entry(&l->by_key, key, found->count, &no_value, e);
 }
 
-/* Until its key is collected, a listed record has the key's hash in place of its number. */
-static void list_record(struct lookup *l, const struct walk *records)
+/* @param number  out: among the known keys; 0: the record has no key */
+static enum known_kind meet_key(struct lookup *l, const struct collected *found, struct slice bytes,
+                                uint32_t *number)
 {
-    uint32_t i = (uint32_t)l->count;
-    struct slice bytes = bytes_of(records);
-    struct slice key = key_of(records);
-    uint32_t hash = key.size > 0 ? (uint32_t)hash_key(key.data, key.size) : 0;
-    l->records = memory_room(l->records, i, &l->record_capacity, sizeof *l->records);
-    l->records[i] = (struct listed_record){bytes.data, (uint32_t)bytes.size, hash};
+    struct slice key = next_key(bytes, &(size_t){0});
+    *number = 0;
+    return key.size == 0 ? KNOWN_AGAIN : known_keys_meet(&l->known, &found->cache, key, number);
 }
 
 static int collect_listed(struct lookup *l, struct collected *found, struct error *e)
@@ -204,11 +276,16 @@ static int collect_listed(struct lookup *l, struct collected *found, struct erro
     int rc = 0;
     for (uint64_t i = 0; i < l->count && rc == 0; i++) {
         struct listed_record *r = &l->records[i];
-        if (i + 3 * AHEAD < l->count) {
-            __builtin_prefetch(r[2 * AHEAD].bytes);
-            known_keys_expect(&l->known, r[3 * AHEAD].key, r[2 * AHEAD].key, r[AHEAD].key);
+        struct slice bytes = {r->bytes, r->size};
+        if (i + 2 * AHEAD < l->count) {
+            bool is_found = r[2 * AHEAD].is_found && !found->is_cleared;
+            __builtin_prefetch(is_found ? NULL : r[2 * AHEAD].bytes);
+            known_keys_expect(&l->known, is_found, r[2 * AHEAD].key);
         }
-        rc = collect_key(l, found, (struct slice){r->bytes, r->size}, &r->key, e);
+        enum known_kind kind = r->is_found && !found->is_cleared
+                                   ? known_keys_meet_found(&l->known, &found->cache, r->key)
+                                   : meet_key(l, found, bytes, &r->key);
+        rc = note_key(l, found, bytes, kind, e);
     }
     return rc;
 }
@@ -216,29 +293,25 @@ static int collect_listed(struct lookup *l, struct collected *found, struct erro
 static int collect_keys(struct lookup *l, const struct stage_chunk *c, struct collected *found,
                         struct error *e)
 {
-    OWNED_WALK records = walk_records(c->task);
-    int rc = 0;
-    *found = (struct collected){.cache = answer_cache_of(c->stage, c->task), .fits = true};
-    for (l->count = 0; rc >= 0 && (rc = walk_next(&records, e)) == 1; l->count++) {
-        uint32_t number = 0;
-        if (l->is_listed) {
-            list_record(l, &records);
-        } else {
-            rc = collect_key(l, found, bytes_of(&records), &number, e);
-        }
+    *found = (struct collected){
+        .cache = answer_cache_of(c->stage, c->task), .is_cleared = found->is_cleared, .fits = true};
+    if (l->is_listed) {
+        return collect_listed(l, found, e);
     }
-    return rc == 0 && l->is_listed ? collect_listed(l, found, e) : rc;
+    OWNED_WALK records = walk_records(&l->first);
+    int rc = 0;
+    for (l->count = 0; rc >= 0 && (rc = walk_next(&records, e)) == 1; l->count++) {
+        struct slice bytes = bytes_of(&records);
+        rc = note_key(l, found, bytes, meet_key(l, found, bytes, &(uint32_t){0}), e);
+    }
+    return rc;
 }
 
-/*
- * Find the outcomes.
- * @param fits  out: `known` has all outcomes; else the rest are in l->outcomes.found
- */
-static int find_outcomes(struct lookup *l, const struct stage_chunk *c, bool *fits, struct error *e)
+/* Find the outcomes. Unless they fit into `known`, the rest are in l->outcomes.found. */
+static int find_outcomes(struct lookup *l, const struct stage_chunk *c, struct error *e)
 {
     bool is_repeated = outcomes_are_repeated(&l->outcomes, &c->h->epoch);
-    struct collected found;
-    known_keys_begin(&l->known);
+    struct collected found = {.is_cleared = false};
     bool had_keys = l->known.set.count > 0;
     int rc = collect_keys(l, c, &found, e);
     if (rc == 0 && !found.fits && had_keys) {
@@ -250,8 +323,8 @@ static int find_outcomes(struct lookup *l, const struct stage_chunk *c, bool *fi
     l->server.hits += is_repeated ? 0 : found.hits;
     rc = rc == 0 ? outcomes_find(&l->outcomes, &l->by_key, &l->asking, c, e) : rc;
     const struct mill_shuffle *outcomes = l->outcomes.found;
-    *fits = found.fits && outcomes->run_count == 0;
-    for (uint32_t i = 0; rc == 0 && *fits && i < outcomes->count; i++) {
+    l->fits = found.fits && outcomes->run_count == 0;
+    for (uint32_t i = 0; rc == 0 && l->fits && i < outcomes->count; i++) {
         const struct shuffle_entry *entry = &outcomes->entries[i];
         known_keys_set(&l->known, (struct slice){entry->key, entry->key_size},
                        outcome_of(&entry->cell));
@@ -261,9 +334,9 @@ static int find_outcomes(struct lookup *l, const struct stage_chunk *c, bool *fi
 
 /* --- more keys than fit --- */
 
-static int sort_by_key(struct lookup *l, const struct stage_task *t, struct error *e)
+static int sort_by_key(struct lookup *l, struct error *e)
 {
-    OWNED_WALK records = walk_records(t);
+    OWNED_WALK records = walk_records(&l->first);
     int rc = 0;
     shuffle_clear(&l->by_key);
     for (uint64_t number = 0; rc >= 0 && (rc = walk_next(&records, e)) == 1; number++) {
@@ -409,20 +482,105 @@ static int give_listed(struct giving *to, uint64_t end, struct error *e)
     return rc;
 }
 
-/* @param sorted  the outcomes of the keys that `known` lacks, one for each record */
-static int give_walking(struct giving *to, struct walk *sorted, struct error *e)
+/* Read the next record of l->unread. Both results are borrowed until the next one. */
+static int read_next(struct lookup *l, struct slice *bytes, struct outcome *outcome,
+                     struct error *e)
 {
-    const struct known_keys *known = &to->l->known;
-    OWNED_WALK records = walk_records(to->c->task);
-    int rc = 0;
-    while (rc >= 0 && (rc = walk_next(&records, e)) == 1) {
-        struct slice key = key_of(&records);
-        struct outcome outcome = no_outcome;
-        if (key.size > 0 && !known_keys_get(known, key, &outcome)) {
-            rc = next_outcome(sorted, &outcome, e);
-        }
-        rc = rc == 1 ? give(to, bytes_of(&records), outcome, e) : rc;
+    int rc = walk_next(&l->unread, e);
+    check(rc != 0);
+    if (rc < 0) {
+        return rc;
     }
+    struct slice key = key_of(&l->unread);
+    *bytes = bytes_of(&l->unread);
+    *outcome = no_outcome;
+    l->read++;
+    if (key.size > 0 && !known_keys_get(&l->known, key, outcome)) {
+        rc = next_outcome(&l->sorted, outcome, e);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+/* Give the records of l->unread up to a number, as they are read. */
+static int give_unread(struct lookup *l, struct giving *to, uint64_t end, struct error *e)
+{
+    int rc = 0;
+    while (rc == 0 && l->read < end) {
+        struct slice bytes;
+        struct outcome outcome;
+        rc = read_next(l, &bytes, &outcome, e);
+        rc = rc == 0 ? give(to, bytes, outcome, e) : rc;
+    }
+    return rc;
+}
+
+/* Copies of records from l->unread. */
+struct taken {
+    struct taken_record {
+        struct slice bytes;
+        struct outcome outcome;
+    } * items;
+    uint32_t count;
+    uint32_t capacity;
+    struct arena arena;
+};
+
+static int take_unread(struct lookup *l, uint64_t end, struct taken *t, struct error *e)
+{
+    while (l->read < end && t->arena.bytes + t->count * sizeof *t->items < TAKEN_BYTES_MAX) {
+        struct taken_record r;
+        int rc = read_next(l, &r.bytes, &r.outcome, e);
+        if (rc != 0) {
+            return rc;
+        }
+        r.bytes.data = arena_copy(&t->arena, r.bytes.data, r.bytes.size);
+        if (!l->fits) {
+            r.outcome.bytes.data =
+                arena_copy(&t->arena, r.outcome.bytes.data, r.outcome.bytes.size);
+        }
+        t->items = memory_room(t->items, t->count, &t->capacity, sizeof *t->items);
+        t->items[t->count++] = r;
+    }
+    return 0;
+}
+
+static int give_taken(struct giving *to, struct taken *t, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < t->count && rc == 0; i++) {
+        rc = give(to, t->items[i].bytes, t->items[i].outcome, e);
+    }
+    t->count = 0;
+    arena_reset(&t->arena);
+    return rc;
+}
+
+static uint64_t end_of_portion(const struct lookup *l, uint64_t first)
+{
+    return first + l->portion_size < l->count ? first + l->portion_size : l->count;
+}
+
+/* Give the next portion of l->unread. While its last records go on, another task can read. */
+static int give_next_portion(struct lookup *l, struct giving *to, struct error *e)
+{
+    struct taken t = {.items = NULL};
+    arena_init(&t.arena);
+    pthread_mutex_lock(&l->lock);
+    to->number = l->read;
+    uint64_t end = end_of_portion(l, l->read);
+    int rc = 0;
+    while (rc == 0 && l->read < end) {
+        rc = give_taken(to, &t, e);
+        rc = rc == 0 ? take_unread(l, end, &t, e) : rc;
+    }
+    l->read = rc == 0 ? l->read : l->count;
+    if (l->read == l->count) {
+        end_reading(l);
+    }
+    pthread_mutex_unlock(&l->lock);
+    rc = rc == 0 ? give_taken(to, &t, e) : rc;
+    arena_deinit(&t.arena);
+    memory_free(t.items);
     return rc;
 }
 
@@ -433,50 +591,113 @@ static void begin_run(struct lookup *l, const struct stage_chunk *c)
     if (!l->has_room) {
         make_room(l, c->h);
     }
-    l->shard = c->task->shard;
+    end_reading(l); /* an epoch may have been given up before its second pass */
+    l->first = *c->task;
+    for (uint32_t i = 0; i < c->task->worker_count; i++) {
+        l->shuffles[i] = c->task->shuffles[i];
+    }
+    l->first.shuffles = l->shuffles;
     l->is_listed = !shard_has_spilled(c->task);
+    l->claimed = l->searched = l->read = 0;
+    l->has_outcomes = false;
+    error_clear(&l->error);
+    known_keys_begin(&l->known);
+}
+
+static bool gives_listed(const struct lookup *l)
+{
+    return l->is_listed && l->fits;
+}
+
+/* Find the outcomes, and get ready to give the records. */
+static int prepare(struct lookup *l, const struct stage_chunk *c, struct error *e)
+{
+    int rc = find_outcomes(l, c, e);
+    rc = rc == 0 && !l->fits ? sort_by_key(l, e) : rc;
+    rc = rc == 0 && !l->fits ? sort_by_number(l, e) : rc;
+    l->sorted_shuffle = &l->by_number;
+    l->sorted = (struct walk){.shuffles = &l->sorted_shuffle, .count = 1, .shards = SHARDS_ALL};
+    l->unread = walk_records(&l->first);
+    if (rc != 0 || l->fits) {
+        shuffle_clear(&l->by_key);
+    }
+    return rc;
 }
 
 static int run_first_pass(struct lookup *l, struct giving *to, struct error *e)
 {
     struct stage_chunk *c = to->c;
-    bool fits = false;
     begin_run(l, c);
-    int rc = find_outcomes(l, c, &fits, e);
+    int rc = l->is_listed ? list_records(l, e) : prepare(l, c, e);
     uint64_t even = (l->count + SHARD_COUNT - 1) / SHARD_COUNT;
     bool has_portions = c->stage->is_global && !asking_is_limited(&l->asking);
     l->portion_size = !has_portions                ? UINT64_MAX
                       : even > PORTION_RECORDS_MIN ? even
                                                    : PORTION_RECORDS_MIN;
-    if (rc == 0 && fits && l->is_listed) {
-        bool is_shared = c->task->worker_count > 1 && l->portion_size < l->count;
-        c->h->stages[c->task->stage].second_pass.until_ms = is_shared ? 0 : WATERMARK_NONE;
-        rc = is_shared ? 0 : give_listed(to, l->count, e);
-    } else if (rc == 0) {
-        struct mill_shuffle *by_number = &l->by_number;
-        OWNED_WALK sorted = {.shuffles = &by_number, .count = 1, .shards = SHARDS_ALL};
-        rc = fits ? 0 : sort_by_key(l, c->task, e);
-        rc = rc == 0 && !fits ? sort_by_number(l, e) : rc;
-        rc = rc == 0 ? give_walking(to, &sorted, e) : rc;
+    l->has_outcomes = !l->is_listed;
+    if (rc == 0 && c->task->worker_count > 1 && l->portion_size < l->count) {
+        c->h->stages[c->task->stage].second_pass.until_ms = 0;
+        return 0;
     }
-    shuffle_clear(&l->by_key);
-    shuffle_clear(&l->by_number);
+    if (rc == 0 && l->is_listed) {
+        search_listed(l, 0, l->count);
+        rc = prepare(l, c, e);
+    }
+    if (rc == 0) {
+        rc = gives_listed(l) ? give_listed(to, l->count, e) : give_unread(l, to, l->count, e);
+    }
+    end_reading(l);
     return rc;
 }
 
 /*
- * The task's shard is the number of its portion. The portion runs under the first task's shard,
- * which seeds math.random.
+ * Search portions of the records until none is left. The task that ends the search finds the
+ * outcomes. The others wait only for tasks that run, so any number of workers gets through.
  */
-static int run_second_pass(const struct lookup *l, struct giving *to, struct error *e)
+static int prepare_together(struct lookup *l, const struct stage_chunk *c, struct error *e)
+{
+    pthread_mutex_lock(&l->lock);
+    while (!l->has_outcomes && l->claimed < l->count) {
+        uint64_t from = l->claimed;
+        uint64_t end = l->claimed = end_of_portion(l, from);
+        pthread_mutex_unlock(&l->lock);
+        search_listed(l, from, end);
+        pthread_mutex_lock(&l->lock);
+        l->searched += end - from;
+        if (l->searched == l->count) {
+            l->error.code = prepare(l, c, &l->error);
+            l->has_outcomes = true;
+            pthread_cond_broadcast(&l->found);
+        }
+    }
+    while (!l->has_outcomes) {
+        pthread_cond_wait(&l->found, &l->lock);
+    }
+    pthread_mutex_unlock(&l->lock);
+    if (l->error.code != 0) {
+        *e = l->error;
+    }
+    return l->error.code;
+}
+
+/*
+ * The task's shard is the number of a listed portion. The portion runs under the first task's
+ * shard, which seeds math.random.
+ */
+static int run_second_pass(struct lookup *l, struct giving *to, struct error *e)
 {
     const struct stage_task *task = to->c->task;
-    struct stage_task first = *task;
-    first.shard = l->shard;
+    struct stage_task first = l->first;
+    first.delta = task->delta;
+    first.is_second_pass = true;
     to->c->task = &first;
-    to->number = task->shard * l->portion_size;
-    uint64_t end = to->number + l->portion_size;
-    int rc = give_listed(to, end < l->count ? end : l->count, e);
+    int rc = prepare_together(l, to->c, e);
+    if (rc == 0 && gives_listed(l)) {
+        to->number = task->shard * l->portion_size;
+        rc = give_listed(to, end_of_portion(l, to->number), e);
+    } else if (rc == 0) {
+        rc = give_next_portion(l, to, e);
+    }
     to->c->task = task;
     return rc;
 }

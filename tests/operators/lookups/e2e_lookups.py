@@ -193,6 +193,19 @@ def workers_share_the_records_after_a_lookup(place):
     check(seen[0] == seen[1] == seen[2], "math.random depends on the workers")
 
 
+@test(each=[("64MiB", "100"), ("64MiB", "30"), ("1MiB", "100"), ("1MiB", "30")], sample=0)
+def workers_share_batches_of_known_and_new_keys(place, case):
+    """Records are in memory or on disk, and from the third batch on the keys may be too many."""
+    with squares() as server:
+        write_job(place, body(server).replace("format =", "max_records_per_batch = 12000, format ="),
+                  f'workers = 3, shuffle_memory = "{case[0]}"')
+        chance = random.Random(3)
+        given = Input(place).add(chance.randrange(20 + n // 3000) for n in range(48000))
+        once(place, program=DEBUG, env={"TIDEMILL_TEST_LOOKUP_KEYS": case[1]}).exits(0)
+        check(given.rows() == given.wanted(), "the rows are others, or out of order")
+        check_equal(set(asked(server).values()), {1}, "requests for each key")
+
+
 @test(each=(1, 2), sample=0)
 def repartition_deals_evenly_after_a_lookup(place, workers):
     with squares() as server:
