@@ -178,10 +178,10 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
                    struct error *e)
 {
     const struct summary_schema *form = c->stage->summary;
-    struct summary s = {0};
     if (form == NULL || kept->kind != MILL_PACKED || kept->len <= SET_BYTES) {
         return 0;
     }
+    struct summary s = {0};
     bool is_read = summary_read(form, (struct slice){kept->ptr, kept->len}, &s);
     check(is_read);
     if (s.set.size <= SET_BYTES) {

@@ -134,6 +134,9 @@ static int contribute(struct window_run *w, const struct pane_part *p, struct wi
                       struct error *e)
 {
     const struct window_shape *s = w->shape;
+    if (!w->slides && p->pane_ms + s->pane_ms > ends.until_ms) {
+        return 0;
+    }
     struct shuffle_entry part = {
         .key = p->key.data,
         .key_size = (uint32_t)p->key.size,
@@ -175,6 +178,13 @@ static bool has_set_parts(const struct window_run *w)
 
 /* --- panes with records --- */
 
+/* The key of such a group is the end of its key in the store. */
+static struct slice stored_key_of(const struct mill_group *g)
+{
+    return (struct slice){g->key - DEADLINE_KEY_HEADER_BYTES,
+                          DEADLINE_KEY_HEADER_BYTES + g->key_len};
+}
+
 static bool may_be_stored(const struct window_run *w, const struct mill_group *g)
 {
     return (int64_t)g->start_ms <= w->c->task->stored_until_ms;
@@ -191,8 +201,7 @@ static int load(struct window_run *w, struct error *e)
     for (uint32_t i = 0; i < w->c->group_count; i++) {
         const struct mill_group *g = &h->chunk.groups[i];
         if (may_be_stored(w, g)) {
-            w->lookup.keys[count++] =
-                stage_chunk_due_key(w->c, stage_group_key(g), (uint64_t)g->start_ms);
+            w->lookup.keys[count++] = stored_key_of(g);
         }
         if (w->idle.is_on) {
             w->idle.lookup.keys[i] = stage_chunk_state_key(w->c, stage_group_key(g));
@@ -232,9 +241,7 @@ static int put(struct window_run *w, const struct mill_group *g, struct error *e
         return error_set(e, MILL_ELIMIT, "%s: a window's value is larger than 16 MiB",
                          dead_letter_label(w->c->h, w->c->stage->operator_id));
     }
-    store_batch_put(shard_changes(w->c->task), STORE_STATE,
-                    stage_chunk_due_key(w->c, stage_group_key(g), (uint64_t)g->start_ms),
-                    buffer_slice(value));
+    store_batch_put(shard_changes(w->c->task), STORE_STATE, stored_key_of(g), buffer_slice(value));
     return 0;
 }
 
@@ -328,6 +335,17 @@ static struct mill_group *begin_group(struct window_run *w, const struct shuffle
     return g;
 }
 
+static struct mill_group *begin_touched(struct window_run *w, const struct shuffle_entry *entry)
+{
+    struct mill_group *g = begin_group(w, entry);
+    char head[DEADLINE_KEY_HEADER_BYTES];
+    store_deadline_header(head, w->c->task->operator_number, pane_header_group(entry->key),
+                          (uint64_t)g->start_ms);
+    g->key = stage_chunk_key(w->c, (struct slice){head, sizeof head}, stage_group_key(g)).data +
+             sizeof head;
+    return g;
+}
+
 static bool is_of(const struct mill_group *g, const struct shuffle_entry *entry)
 {
     return g->start_ms == (double)pane_header_time(entry->key) &&
@@ -369,7 +387,7 @@ static int read_touched(void *context, struct merge *m, struct error *e)
     size_t chunk_bytes = 0;
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
-        struct mill_group *g = begin_group(w, entry);
+        struct mill_group *g = begin_touched(w, entry);
         size_t bytes = 0;
         stage_chunk_add_cell(w->c, &stored, false);
         while (rc == 1 && is_of(g, entry)) {

@@ -11,6 +11,8 @@
 
 #define TABLE_KEYS_MAX  ((uint32_t)1 << 30)
 #define TABLE_SLOTS_MIN 512
+#define GOLDEN_RATIO    UINT64_C(0x9e3779b97f4a7c15)
+#define STALE_KEYS_MIN  16384 /* fewer stay in the processor's cache */
 #define WAITING_MAX     64
 #define WAITING_BYTES   (16 * KIB) /* and one more element */
 
@@ -128,13 +130,6 @@ uint16_t pane_header_group(const char *header)
     return bytes_get_u16(header + 6);
 }
 
-static uint32_t slot_of_pane_key(struct table *t)
-{
-    const struct buffer *key = &t->pane_key;
-    return add_slot(t, hash_key(key->data, key->size), (uint8_t)key->data[0], key->data + 1,
-                    key->size - 1);
-}
-
 static uint32_t pane_slot(struct table *t, double pane_ms, uint8_t tag, const void *payload,
                           size_t size)
 {
@@ -142,16 +137,17 @@ static uint32_t pane_slot(struct table *t, double pane_ms, uint8_t tag, const vo
     if (size + 1 > LIMIT_KEY_BYTES_MAX) {
         return 0;
     }
-    char header[PANE_HEADER_BYTES];
-    uint32_t group = key_group_of(hash_tagged(tag, payload, size));
-    pane_header_put(header, (uint64_t)pane_ms, (uint16_t)group);
-    struct buffer *key = &t->pane_key;
-    buffer_clear(key);
-    int rc = buffer_append(key, header, sizeof header);
-    rc = rc == 0 ? bytes_add_u8(key, tag) : rc;
-    rc = rc == 0 ? buffer_append(key, payload, size) : rc;
+    uint64_t hash = hash_tagged(tag, payload, size);
+    t->pane_key.size = 0;
+    int rc = buffer_reserve(&t->pane_key, PANE_HEADER_BYTES + 1 + size);
     check(rc == 0);
-    return slot_of_pane_key(t);
+    char *key = t->pane_key.data;
+    pane_header_put(key, (uint64_t)pane_ms, key_group_of(hash));
+    key[PANE_HEADER_BYTES] = (char)tag;
+    memcpy(key + PANE_HEADER_BYTES + 1, payload, size);
+    uint64_t of_pane = (uint64_t)pane_ms * GOLDEN_RATIO;
+    return add_slot(t, hash + (of_pane ^ of_pane >> 32), (uint8_t)key[0], key + 1,
+                    PANE_HEADER_BYTES + size);
 }
 
 void table_begin_element(struct table *t, double pane_ms, struct slice key)
@@ -343,7 +339,9 @@ uint32_t mill_set_slot(struct mill_table *shared, double pane_ms, const struct b
     }
     t->remembers = remembers;
     table_begin_element(t, pane_ms, buffer_slice(key));
-    return slot_of_pane_key(t);
+    struct slice set = buffer_slice(&t->pane_key);
+    return add_slot(t, hash_key(set.data, set.size), (uint8_t)set.data[0], set.data + 1,
+                    set.size - 1);
 }
 
 /* The first element of a set in each round is sent even if the store has it: the stage must see
@@ -437,8 +435,18 @@ void table_forget_keys(struct table *t)
     t->generation++;
 }
 
+/* Keys of windows come and go. Those that this epoch has not used make each lookup, and the sorting
+ * of the others, wait for memory. */
+static bool has_stale_keys(const struct table *t)
+{
+    uint32_t stale = t->keys.count > t->touched_count ? t->keys.count - t->touched_count : 0;
+    return t->panes != TABLE_KEYS && t->waiting == NULL && t->touched_count > 0 &&
+           stale >= STALE_KEYS_MIN && stale > t->touched_count / 2;
+}
+
 void table_clear(struct table *t)
 {
+    bool is_stale = has_stale_keys(t);
     t->round++;
     if (t->waiting != NULL) {
         t->waiting->count = 0;
@@ -455,6 +463,9 @@ void table_clear(struct table *t)
     t->shared.full = 0;
     if (table_memory(t) > t->bytes_max) {
         table_forget_keys(t);
+    } else if (is_stale) {
+        keyset_clear(&t->keys);
+        t->generation++;
     }
 }
 

@@ -105,7 +105,8 @@ void table_lose(struct table *t, uint32_t slot);
 /** The value of a touched slot; borrowed until the next table_clear. */
 struct mill_cell table_cell(const struct table *t, uint32_t slot);
 
-/** Begin an epoch: no slot is touched. Forgets all keys if they alone exceed the budget. */
+/** Begin an epoch: no slot is touched. Forgets all keys if they alone exceed the budget, and
+ * those of windows if many had no value. */
 void table_clear(struct table *t);
 /** Forget all keys of a table that was just cleared, so that slots begin at the first again. */
 void table_forget_keys(struct table *t);

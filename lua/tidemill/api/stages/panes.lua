@@ -1,6 +1,7 @@
 --- Writes the code that all windows share. A record goes to the slot of its pane and key
 --- (flow/window.h), `caches[pane][key]`, which costs one more lookup than in reduce_by_key.
 local abi = require "tidemill.abi"
+local encoded = require "tidemill.values.encoded"
 local field_names = require "tidemill.api.field_names"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
@@ -9,13 +10,15 @@ local text_field = require("tidemill.values.views").text_field
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
-local type, error = type, error
+local type, error, istype, encoded_text = type, error, ffi.istype, encoded.text
 
 local M = {}
 
 -- Lua remembers the slots of so many keys, in so many panes. Then it forgets all of them, because
 -- old panes cost more than they save: with 1,000 panes, a record takes 150 ns longer.
 local CACHE_MAX, PANES_MAX = 65536, 64
+-- With more keys than that, most are forgotten before they come again. So the next ones go to C.
+local UNCACHED = 4 * CACHE_MAX
 
 --- Whether the results of running() have the time of their key's last record.
 ---@param node table
@@ -47,7 +50,7 @@ function M.make_slots(linker, node)
    -- A value that comes again also moves the time of its key.
    local remembers = has_sets
       and not (node.ttl or keeps_time(node) or node.window.correct_for or linker.plan.cluster)
-   local caches, cached, pane_count = {}, 0, 0
+   local caches, cached, pane_count, uncached = {}, 0, 0, 0
    local made = { caches = caches }
 
    local function forget()
@@ -76,11 +79,28 @@ function M.make_slots(linker, node)
          q = C.mill_pane_key(t, p, key_buffer)
       end
       if q == 0 then error("the key is longer than 64 KiB", 0) end
-      if type(k) == "string" or type(k) == "number" or k == true then
-         if cached >= CACHE_MAX then forget() end
+      if uncached > 0 then
+         uncached = uncached - 1
+      elseif type(k) == "string" or type(k) == "number" or k == true then
          cache[k] = q
          cached = cached + 1
+         if cached >= CACHE_MAX then
+            forget()
+            uncached = UNCACHED
+         end
       end
+      return q
+   end
+
+   function made.slot_of_bytes(p, k)
+      local q
+      if istype(encoded_text, k) then
+         q = C.mill_pane_string(t, p, k.text, k.len)
+      else
+         write_key(key_buffer, k)
+         q = C.mill_pane_key(t, p, key_buffer)
+      end
+      if q == 0 then error("the key is longer than 64 KiB", 0) end
       return q
    end
 
@@ -200,14 +220,38 @@ local function open_cache(w, node, t)
    w:add("local cache = %s[p] or %s(p)", slots(w, node, t, "caches"), slots(w, node, t, "open"))
 end
 
+--- Whether a function, which gets the key as its n-th argument, may look at it.
+local function may_read_key(f, n)
+   if not f then return false end
+   local info = type(f) == "function" and debug.getinfo(f, "u")
+   return not info or info.isvararg or info.nparams >= n
+end
+
+--- As `takes_bytes` of a kind of stage: a field that is the key need not become a Lua string,
+--- unless a function gets it.
+---@param node table
+---@return "keys"|false
+function M.takes_bytes(node)
+   local acc, window = node.acc or {}, node.window
+   local reads = may_read_key(acc.init, 1) or may_read_key(acc.add, 3)
+      or (node.combine ~= "lua" or node.gathers) and may_read_key(node.fn, 2)
+   for _, part in ipairs(node.parts or {}) do reads = reads or may_read_key(part.fn, 2) end
+   return node.input.kind == "key_by" and not (reads or node.make_acc or window.is_by_batch)
+      and type(window.place) ~= "function" and "keys"
+end
+
 --- Find the slot of the key in its pane: s, whose number is q.
 function M.find_slot(w, node, t)
    if w.key == w.key_of_two then
       w:add("local q = %s(p, %s)", slots(w, node, t, "slot_of_two"), w.key)
    else
+      if w.after.takes_bytes then
+         w:add("local q if type(%s) == 'cdata' then q = %s(p, %s) else", w.key,
+            slots(w, node, t, "slot_of_bytes"), w.key)
+      end
       open_cache(w, node, t)
-      w:add("local q = cache[%s] or %s(cache, p, %s)", w.key, slots(w, node, t, "pane_slot"),
-         w.key)
+      w:add(w.after.takes_bytes and "q = %s end" or "local q = %s",
+         ("cache[%s] or %s(cache, p, %s)"):format(w.key, slots(w, node, t, "pane_slot"), w.key))
    end
    w:add("local s = %s.slots[q]", w:table(t, "pointer"))
 end

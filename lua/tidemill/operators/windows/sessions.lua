@@ -25,6 +25,7 @@ return {
    describe = windows.describe,
    lineage = windows.lineage,
    gives_changes = true,
+   takes_bytes = panes.takes_bytes,
 
    gather = function(w, node, t)
       panes.enter(w, node, t, w.time)

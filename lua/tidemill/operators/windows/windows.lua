@@ -104,6 +104,8 @@ end
 
 function M.gives_changes(node) return node.window.is_endless end
 
+M.takes_bytes = panes.takes_bytes
+
 function M.gather(w, node, t)
    panes.enter(w, node, t)
    local key = w.key

@@ -385,6 +385,25 @@ static void slots_of_sessions_have_spans_that_grow_with_them(void **state)
     table_deinit(&t);
 }
 
+static void a_table_of_windows_forgets_keys_if_many_had_no_value(void **state)
+{
+    (void)state;
+    struct table t;
+    table_init(&t, SIZE_MAX);
+    table_use_panes(&t, TABLE_PANES);
+    for (int epoch = 0; epoch < 3; epoch++) {
+        assert_int_equal(t.generation, 1);
+        for (int i = 0; i < 20000; i++) {
+            add_number(&t, pane_of(&t, epoch < 2 ? i : 20000 + i, "key"), 1);
+        }
+        table_clear(&t);
+    }
+    assert_int_equal(t.generation, 2);
+    assert_int_equal(pane_of(&t, 20007, "key"), 1);
+    assert_int_equal(t.shared.slots[1].kind, MILL_EMPTY);
+    table_deinit(&t);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +423,7 @@ TEST_SUITE()
         cmocka_unit_test(a_key_has_a_slot_for_each_pane),
         cmocka_unit_test(a_pane_stands_before_its_key_and_sorts_by_time),
         cmocka_unit_test(slots_of_sessions_have_spans_that_grow_with_them),
+        cmocka_unit_test(a_table_of_windows_forgets_keys_if_many_had_no_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

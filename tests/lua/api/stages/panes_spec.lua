@@ -19,6 +19,20 @@ it("a record goes into its pane", function()
       "local q = cache[k3] or t1_pane_slot(cache, p, k3)")
 end)
 
+it("a key stays bytes unless a function gets it", function()
+   local function is_bytes(rest)
+      local plan = half.plan("values:event_time(print):key_by('k')" .. rest .. ":print()")
+      return plan.stages[1].takes_bytes == "keys"
+   end
+   assert.is_true(is_bytes(":tumbling('1s'):sum('n')"))
+   assert.is_true(is_bytes(":session('1s'):reduce(function(a, b) return a + b end)"))
+   assert.is_false(is_bytes(":tumbling('1s'):sum(function(v, k) return k end)"))
+   assert.is_false(is_bytes(":session('1s'):top(2, function(...) return select(2, ...) end)"))
+   assert.is_false(is_bytes(":running():aggregate { init = function(k) return k end, "
+      .. "add = function() end, merge = function() end }"))
+   assert.is_false(is_bytes(":tumbling('1d', { zone = function(k) return k end }):count()"))
+end)
+
 it("a day of a place is looked up once", function()
    has(half.loop(KEYED .. "keyed:tumbling('1d', {zone = 'UTC'}):count():print()"),
       "local p = period1.place_ms",
@@ -54,6 +68,9 @@ it("a table of panes remembers slots until there are many", function()
    assert.equal("the key is longer than 64 KiB", half.failure(part.pane_slot, cache, 5, "long"))
    for i = 1, 70000 do part.pane_slot(cache, 5, "k" .. i) end
    assert.is_nil(part.caches[5]) -- it was full, and began anew
+   cache = part.open(5)
+   part.pane_slot(cache, 5, "b")
+   assert.is_nil(cache.b) -- but not at once
    for p = 1, 200 do part.open(p) end
    local panes = 0
    for _ in pairs(part.caches) do panes = panes + 1 end
