@@ -227,17 +227,21 @@ local function may_read_key(f, n)
    return not info or info.isvararg or info.nparams >= n
 end
 
+local function aggregate_reads_key(node)
+   local acc = node.acc or {}
+   local reads = may_read_key(acc.init, 1) or may_read_key(acc.add, 3)
+      or (node.combine ~= "lua" or node.gathers) and may_read_key(node.fn, 2)
+   for _, part in ipairs(node.parts or {}) do reads = reads or may_read_key(part.fn, 2) end
+   return reads or node.make_acc ~= nil
+end
+
 --- As `takes_bytes` of a kind of stage: a field that is the key need not become a Lua string,
 --- unless a function gets it.
 ---@param node table
 ---@return "keys"|false
 function M.takes_bytes(node)
-   local acc, window = node.acc or {}, node.window
-   local reads = may_read_key(acc.init, 1) or may_read_key(acc.add, 3)
-      or (node.combine ~= "lua" or node.gathers) and may_read_key(node.fn, 2)
-   for _, part in ipairs(node.parts or {}) do reads = reads or may_read_key(part.fn, 2) end
-   return node.input.kind == "key_by" and not (reads or node.make_acc or window.is_by_batch)
-      and type(window.place) ~= "function" and "keys"
+   return node.input.kind == "key_by" and not node.window.is_by_batch
+      and type(node.window.place) ~= "function" and not aggregate_reads_key(node) and "keys"
 end
 
 --- Find the slot of the key in its pane: s, whose number is q.
