@@ -3,6 +3,7 @@
 local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
 local jutil = require "jit.util"
+local marshal = require "tidemill.values.marshal"
 local views = require "tidemill.values.views"
 
 local M = {}
@@ -31,7 +32,7 @@ for _, word in ipairs { "false", "0", "off", "no" } do add_spellings("", word) e
 local function field_with(record, value)
    if views.is_view(record) then record = views.to_table(record, false) end
    local found
-   for name, other in pairs(type(record) == "table" and record or {}) do
+   for name, other in pairs(type(record) == "table" and marshal.all_members(record) or {}) do
       if rawequal(other, value) and type(name) == "string" then
          if found then return nil end
          found = name

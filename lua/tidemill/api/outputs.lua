@@ -12,6 +12,8 @@
 ---     any_order  two outputs with one target may change places in the script
 ---     fn         the script's function that gets the rows, and gets_batches
 ---     make_writer  makes the function that writes a row, if its format is its own
+---     row_readers  the functions and names of fields with which that function reads a row, if it
+---                only writes it besides (compile/edits.lua). Other entries are passed over
 ---     needs_pairs  the option that does not work with records, for the message
 ---     follow     is called with the node whose rows the output gets, and the job's nodes
 ---     takes_slices  the function of make_writer can take the bytes of a source instead of strings

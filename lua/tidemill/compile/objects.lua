@@ -8,6 +8,7 @@
 local abi = require "tidemill.abi"
 local conditions = require "tidemill.api.conditions"
 local constructors = require "tidemill.compile.constructors"
+local edits = require "tidemill.compile.edits"
 local encoded = require "tidemill.values.encoded"
 local records = require "tidemill.values.records"
 local row_writers = require "tidemill.compile.row_writers"
@@ -282,6 +283,7 @@ end
 ---@return boolean whether it has written the operator
 function M.write_operator(w, segment, i)
    local node = segment.operators[i].node
+   edits.prepare(w, i)
    if w.object then
       write_filter(w, node)
       return true

@@ -19,7 +19,9 @@ M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS = 1, 2, 4 -- bits of a writer's result
 
 local TAKE, FAIL, TEXTS, RECORDS, SAY = 0, 1, 2, 3, 4 -- enum marshal_request
 local NULLS_DROPPED, NULLS_SHOWN = 0, 3
-local HAS_TEXTS, SLOT_COUNT = 7, 11 + 512 -- enum marshal_slot
+local HAS_TEXTS, SLOT_COUNT = 7, 13 + 512 -- enum marshal_slot
+
+local NAMES_MAX = 1024 -- of a shape, for the marks of parts
 
 local BOX = { false, false }
 
@@ -30,6 +32,8 @@ context[1], context[2], context[3], context[4] = marks.null, marks.OBJECT, spell
 context[5], context[6] = new_buffer(), new_buffer()
 context[9], context[10] = decimals.MODEL, longs.MODEL
 context[11] = setmetatable({}, { __mode = "v" })
+local outlines = new_buffer()
+context[12], context[13] = outlines, 0
 
 local function direct(name, makes_table)
    ffi.cdef(("void %s(void);"):format(name)) -- only for its address
@@ -50,6 +54,8 @@ local unpack = direct("mill_marshal_unpack", true)
 local unpack_cell = direct("mill_marshal_unpack_cell", true)
 local read_key = direct("mill_marshal_read_key", true)
 local read_json = direct("mill_marshal_read_json", true)
+local read_partial = direct("mill_marshal_read_partial", true)
+local all_members = direct("mill_marshal_all_members", true)
 local read_list = direct("mill_marshal_read_list", true)
 local read_names = direct("mill_marshal_read_names", true)
 local copy = direct("mill_marshal_copy", true)
@@ -121,6 +127,50 @@ function M.read_json(text, size, nulls, is_list)
       t = M.read_json(text, size, nulls, is_list)
    end
    return t
+end
+
+--- What C takes as the shape of partial tables (engine/pipeline/script/marshal/partial.h).
+---@param members table<string, boolean|table> false: it is not read; true: all of it may be; or its
+---   shape
+---@param sets_any boolean whether any other member may be set
+---@return table
+function M.shape(members, sets_any)
+   local names = {}
+   for name in next, members do names[#names + 1] = name end
+   table.sort(names)
+   local shape = new_table(4 + 2 * #names, 0) -- enum shape_slot
+   shape[1], shape[2], shape[3], shape[4] = #names, sets_any or #names > NAMES_MAX, false, -1
+   for i, name in ipairs(names) do shape[2 * i + 3], shape[2 * i + 4] = name, members[name] end
+   return shape
+end
+
+--- Like M.read_json for an object, but the table may be partial.
+---@param text ffi.cdata*|string
+---@param size integer
+---@param shape table
+---@return table
+function M.read_partial(text, size, shape)
+   local t = read_partial(text, size, spelling.nulls(), shape)
+   if rawequal(t, BOX) then
+      open(t)
+      t = M.read_json(text, size)
+   end
+   return t
+end
+
+--- Free the rest of all partial tables so far. They must not be used again.
+function M.drop_partials() C.mill_buffer_clear(outlines) end
+
+--- For messages about the members of a table that may be partial.
+---@param t table
+---@return table a new one with all its members; those in them may still be partial
+function M.all_members(t)
+   local all = all_members(t)
+   if rawequal(all, BOX) then
+      open(all)
+      all = all_members(t)
+   end
+   return all
 end
 
 --- A JSON array as a list, in which objects are views. @param document ffi.cdata* of its text

@@ -40,18 +40,52 @@ function M.copy(v) return copy(v) end
 --- A copy to compare with others: it has only what a script sees.
 function M.plain(v) return spelling.plain(copy(v, false)) end
 
---- A copy of a record with some fields set. A field that is set to mill.null is removed.
-function M.with(e, fields)
-   check_record("with", e)
+local function check_fields(fields)
    if type(fields) ~= "table" then
-      error(("mill.with: the fields must be a table, not %s"):format(type(fields)), 2)
+      error(("mill.with: the fields must be a table, not %s"):format(type(fields)), 3)
    end
-   local result = copy(e)
+end
+
+local function set_fields(result, fields)
    for name, value in pairs(fields) do
       if value == marks.null then result[name] = nil else result[name] = copy(value) end
    end
    spelling.replace(result, fields)
+end
+
+--- A copy of a record with some fields set. A field that is set to mill.null is removed.
+function M.with(e, fields)
+   check_record("with", e)
+   check_fields(fields)
+   local result = copy(e)
+   set_fields(result, fields)
    return result
+end
+
+local function copy_partly(v, shape)
+   if not is_view(v) then return (copy(v)) end
+   local text, size = views.text_of(v)
+   return (marshal.read_partial(text, size, shape))
+end
+
+--- Makes a mill.copy that gives partial tables of views (compile/edits.lua).
+---@param shape table of marshal.shape
+---@return function
+function M.partial_copy(shape)
+   return function(v) return (copy_partly(v, shape)) end
+end
+
+--- The same for mill.with.
+---@param shape table
+---@return function
+function M.partial_with(shape)
+   return function(e, fields)
+      check_record("with", e)
+      check_fields(fields)
+      local result = copy_partly(e, shape)
+      set_fields(result, fields)
+      return result
+   end
 end
 
 local function spelling_of(e, name)
@@ -97,6 +131,7 @@ end
 function M.fields(e)
    check_record("fields", e)
    if is_view(e) then return views.fields(e) end
+   if type(rawget(e, 0)) == "userdata" then e = marshal.all_members(e) end -- a partial table
    local names = {}
    for name in pairs(e) do names[#names + 1] = name end
    table.sort(names, function(a, b) return tostring(a) < tostring(b) end)

@@ -7,6 +7,8 @@
  * The text is that of a record that was read: its structure was checked, but not how its values are
  * spelled (data/json/json_read.h).
  */
+#include "pipeline/data/json/json_sorted.h"
+
 #include <string.h>
 
 #include "base/ffi.h"
@@ -256,7 +258,7 @@ static bool add_list(struct buffer *b, struct slice text, uint32_t depth, uint32
     return depth <= DEPTH_MAX;
 }
 
-static bool add_string(struct buffer *b, struct slice value)
+bool json_sorted_add_string(struct buffer *b, struct slice value)
 {
     if (memchr(value.data, '\\', value.size) == NULL) {
         mill_json_raw(b, value.data, value.size);
@@ -283,7 +285,7 @@ static bool add_value(struct buffer *b, struct slice value, uint32_t depth, uint
     case '[':
         return add_list(b, value, depth, nulls);
     case '"':
-        return add_string(b, value);
+        return json_sorted_add_string(b, value);
     default:
         break;
     }
@@ -383,6 +385,11 @@ static bool pack_value(struct buffer *b, struct slice value, uint32_t depth, uin
     }
     return (cell.known != 0 && mill_pack_spelled(b, cell.num, value.data, value.size)) ||
            cell_add_msgpack(&cell, b);
+}
+
+bool json_sorted_pack_scalar(struct buffer *b, struct slice value)
+{
+    return pack_value(b, value, 1, MILL_NULLS_KEPT);
 }
 
 /* --- whole records --- */

@@ -5,6 +5,7 @@
 #include "base/profile/activity.h"
 #include "pipeline/script/marshal/maker.h"
 #include "pipeline/script/marshal/numbers.h"
+#include "pipeline/script/marshal/partial.h"
 
 /* One call copies at most this many tables, and leaves the rest to Lua. Copying a table that
  * contains the same tables many times can take almost for ever, and only Lua code can be
@@ -83,7 +84,7 @@ static bool copy_table(struct copier *c, TValue *v, const GCtab *from, uint32_t 
         return fail(&c->m, "a table nested deeper than 32 (or one that holds itself)");
     }
     uint32_t elements = leading_elements(from);
-    bool is_same_layout = is_compact(from, elements);
+    bool is_same_layout = partial_has_rest(from) || is_compact(from, elements);
     GCtab *t = is_same_layout ? lj_tab_dup(L, from) : lj_tab_new(L, grown_size(elements), 0);
     setgcrefr(t->metatable, from->metatable);
     settabV(L, v, t);

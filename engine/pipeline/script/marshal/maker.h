@@ -186,6 +186,11 @@ static inline bool end_object(struct maker *m, GCtab *t, GCtab *texts, bool is_e
     return true;
 }
 
+/* Make a member's value of its JSON text (read_json.c). @param nulls  enum mill_nulls
+ * @param text  in its object  @param texts  of the member's table */
+bool marshal_read_member(struct maker *m, size_t nulls, TValue *v, struct slice text,
+                         const TValue *name, GCtab **texts);
+
 /* The size of the array that a list gets by appending. Where `#` finds the end of a list with holes
  * depends on it. */
 static inline uint32_t grown_size(uint32_t count)

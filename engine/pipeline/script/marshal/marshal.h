@@ -41,6 +41,8 @@ enum marshal_slot {
     MARSHAL_DECIMAL,   /**< a decimal */
     MARSHAL_LONG,      /**< a long integer */
     MARSHAL_LONGS,     /**< all long integers by their texts, as weak values */
+    MARSHAL_OUTLINES,  /**< struct buffer *, with the rest of partial tables (partial.h) */
+    MARSHAL_ROUND,     /**< counts how often that was emptied */
     MARSHAL_NAMES      /**< the first of MARSHAL_NAME_COUNT member names that were read lately */
 };
 
@@ -94,6 +96,11 @@ GCtab *mill_marshal_read_key(lua_State *L, GCtab *context, const char *bytes, si
 /** @param text  a JSON object or array  @param nulls  enum mill_nulls, or MARSHAL_NULLS_SHOWN */
 GCtab *mill_marshal_read_json(lua_State *L, GCtab *context, const char *text, size_t size,
                               size_t nulls, size_t is_list);
+/** A partial table (partial.h) of a JSON object. The box has false if there can be none. */
+GCtab *mill_marshal_read_partial(lua_State *L, GCtab *context, const char *text, size_t size,
+                                 size_t nulls, GCtab *shape);
+/** A new table with the members that a partial one stands for. Those in them may be partial. */
+GCtab *mill_marshal_all_members(lua_State *L, GCtab *context, GCtab *partial);
 /** A list of a JSON array, in which objects are views.
  * @param document  of values/views.lua, with the array's text; the objects' views copy it */
 GCtab *mill_marshal_read_list(lua_State *L, GCtab *context, const char *document);

@@ -201,6 +201,19 @@ static bool read_list(struct json_reader *r, TValue *v, struct slice text, uint3
     return texts == NULL || attach_texts(&r->m, t, texts, false);
 }
 
+bool marshal_read_member(struct maker *m, size_t nulls, TValue *v, struct slice text,
+                         const TValue *name, GCtab **texts)
+{
+    struct json_reader r = {
+        .m = *m, .nulls = nulls, .scratch = marshal_buffer(m->context, MARSHAL_SCRATCH)};
+    struct mill_cursor c = {.at = text.data, .end = text.data + text.size};
+    mill_json_next(&c, r.scratch);
+    bool is_read = c.value.kind == MILL_EMPTY ? read_null(&r, v, name, texts)
+                                              : read_member(&r, v, &c, name, texts, 1);
+    *m = r.m;
+    return is_read;
+}
+
 GCtab *mill_marshal_read_json(lua_State *L, GCtab *context, const char *text, size_t size,
                               size_t nulls, size_t is_list)
 {

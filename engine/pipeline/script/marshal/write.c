@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/script/marshal/partial.h"
 #include "pipeline/script/marshal/writer.h"
 
 #define FEW_NAMES  16   /* this many are sorted by insertion, even in a state */
@@ -206,6 +207,15 @@ static inline struct member member_at(const struct writer *w, size_t first, uint
     return all[i];
 }
 
+/* The value of a name in a partial table; NULL if that member is not written. */
+static inline const TValue *named_value(const struct writer *w, const GCtab *t, GCtab *texts,
+                                        const TValue *name)
+{
+    const TValue *v = partial_place(t, strV(name));
+    bool is_there = !tvisnil(v) || (texts != NULL && is_null_text(lj_tab_get(w->L, texts, name)));
+    return is_there ? v : NULL;
+}
+
 /* --- msgpack --- */
 
 /* Returns the end of a buffer if `size` bytes fit there, else NULL. The short forms below are
@@ -301,6 +311,9 @@ static void pack_other(struct writer *w, const TValue *v, size_t depth)
     } else if (marshal_long(w->context, v) != NULL) {
         const struct marshal_long *integer = marshal_long(w->context, v);
         msgpack_add_spelled(w->b, integer->near, (struct slice){integer->text, integer->size});
+    } else if (tvislightud(v)) {
+        const struct buffer *outlines = partial_outlines(w->context);
+        json_outline_pack_value(w->b, outlines, partial_part(outlines, v));
     } else {
         leave_hole(w, v, depth);
     }
@@ -401,6 +414,35 @@ static void pack_object(struct writer *w, GCtab *t, GCtab *texts, size_t depth)
     w->members->size = first;
 }
 
+static void pack_partial(struct writer *w, GCtab *t, struct texts texts, size_t depth)
+{
+    struct partial_walk walk = partial_begin(w->context, t);
+    uint32_t count = 0;
+    for (uint32_t at = walk.next; at != 0; at = json_part_at(walk.outlines, at)->next) {
+        count += json_part_at(walk.outlines, at)->mark % 2 == 0;
+    }
+    for (uint32_t i = 0; i < walk.count; i++) {
+        count += named_value(w, t, texts.of, shape_name(walk.shape, i)) != NULL;
+    }
+    pack_head(w->b, count > 0 || texts.is_object, count);
+    while (!w->has_stopped) {
+        for (const struct json_part *p; (p = partial_next_part(&walk)) != NULL;) {
+            json_outline_pack_member(w->b, walk.outlines, p);
+        }
+        const TValue *name = partial_next_name(&walk);
+        if (name == NULL) {
+            return;
+        }
+        const TValue *v = named_value(w, t, texts.of, name);
+        if (v != NULL) {
+            pack_string(w->b, strV(name));
+        }
+        if (v != NULL && (texts.of == NULL || !pack_spelled(w, texts.of, name, v))) {
+            pack_value(w, v, depth + 1);
+        }
+    }
+}
+
 static void pack_table(struct writer *w, GCtab *t, size_t depth)
 {
     if (t == w->null) {
@@ -416,6 +458,10 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
         return;
     }
     struct texts texts = texts_of(w->context, t);
+    if (partial_has_rest(t)) {
+        pack_partial(w, t, texts, depth);
+        return;
+    }
     if (w->captured != NULL && !w->changes) {
         look_at(w, t, texts);
     }
@@ -546,7 +592,13 @@ int32_t mill_marshal_pack(lua_State *L, GCtab *context, struct buffer *b, GCtab 
 
 static inline void add_byte(struct buffer *b, char c)
 {
-    (void)!buffer_append_byte(b, (uint8_t)c); /* a failure sticks in b->failed */
+    char *at = room_for(b, 1);
+    if (at == NULL) {
+        mill_json_raw(b, &c, 1);
+        return;
+    }
+    b->size++;
+    *at = c;
 }
 
 static void json_table(struct writer *w, GCtab *t, size_t depth);
@@ -557,6 +609,9 @@ static void json_value(struct writer *w, const TValue *v, size_t depth)
         mill_json_string(w->b, strVdata(v), strV(v)->len);
     } else if (tvistab(v)) {
         json_table(w, tabV(v), depth);
+    } else if (tvislightud(v)) {
+        const struct buffer *outlines = partial_outlines(w->context);
+        json_outline_add_value(w->b, outlines, partial_part(outlines, v));
     } else if (tvisbool(v)) {
         mill_json_boolean(w->b, tvistrue(v));
     } else if (tvisnil(v)) {
@@ -619,6 +674,33 @@ static void json_object(struct writer *w, GCtab *t, GCtab *texts, size_t depth)
     w->members->size = first;
 }
 
+static void json_partial(struct writer *w, GCtab *t, struct texts texts, size_t depth)
+{
+    struct partial_walk walk = partial_begin(w->context, t);
+    char sign = '{';
+    while (!w->has_stopped) {
+        for (const struct json_part *p; (p = partial_next_part(&walk)) != NULL; sign = ',') {
+            json_outline_add_member(w->b, walk.outlines, p, sign);
+        }
+        const TValue *name = partial_next_name(&walk);
+        if (name == NULL) {
+            break;
+        }
+        const TValue *v = named_value(w, t, texts.of, name);
+        if (v != NULL) {
+            add_byte(w->b, sign);
+            sign = ',';
+            json_name(w, name);
+            json_member(w, texts.of, name, v, depth + 1);
+        }
+    }
+    if (sign == '{') {
+        mill_json_raw(w->b, texts.is_object ? "{}" : "[]", 2);
+    } else {
+        add_byte(w->b, '}');
+    }
+}
+
 static void json_table(struct writer *w, GCtab *t, size_t depth)
 {
     if (t == w->null) {
@@ -633,6 +715,10 @@ static void json_table(struct writer *w, GCtab *t, size_t depth)
         return;
     }
     struct texts texts = texts_of(w->context, t);
+    if (partial_has_rest(t)) {
+        json_partial(w, t, texts, depth);
+        return;
+    }
     int32_t length = length_of(t, texts.is_object);
     if (length < 0) {
         json_object(w, t, texts.of, depth);

@@ -156,7 +156,7 @@ function M.apply(what, node, checked, always)
       })
    end
    if by or checked.columns then
-      node.make_writer = make
+      node.make_writer, node.row_readers = make, partitions.readers(by)
       node.target_of = function() return target_keys.appending(by) end
    end
    return node

@@ -170,6 +170,14 @@ function M.target(form, input)
    return target
 end
 
+--- The options that read a row (api/outputs.lua).
+---@param form table
+---@return any[]
+function M.readers(form)
+   return { key_maker(form) or false, form.topic or false, form.headers or false,
+      form.timestamp or false }
+end
+
 --- Whether a message is just the key and the value, with their bytes unchanged.
 function M.is_verbatim(form)
    local has_more = form.topic or form.headers or form.timestamp or form.is_json

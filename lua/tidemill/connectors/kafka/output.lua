@@ -76,6 +76,7 @@ return function(given)
       owns = target, if_shared = "write to %s; give one of them an id",
       takes_slices = messages.is_verbatim(form), refuse_cluster = cluster.refuse_output,
       make_writer = function(tools) return messages.writer(form, tools) end,
+      row_readers = messages.readers(form),
       target_of = function(input) return messages.target(form, input) end,
       way_to_key = "give the messages a key",
    }

@@ -125,6 +125,7 @@ return function(given)
       target = target, format = "message", detail = checked.format, settings = settings,
       owns = target, if_shared = "write to %s; give one of them an id",
       make_writer = function(tools) return make_writer(checked, tools) end,
+      row_readers = { type(checked.topic) == "function" and checked.topic },
       target_of = function(input) return rows_of(checked, input) end,
       refuse_cluster = refuse_cluster,
       follow = function(node, nodes)

@@ -185,6 +185,15 @@ function M.writer(by, tools)
    end
 end
 
+--- The functions and the names of fields that choose a row's folder.
+---@param by Partitions?
+---@return (function|string)[]
+function M.readers(by)
+   local readers = { by and by.fn }
+   for i, level in ipairs(by and by.levels or {}) do readers[i] = level.fn or level.name end
+   return readers
+end
+
 ---@param given any
 ---@return any[]
 local function as_list(given) return type(given) == "table" and given[1] and given or { given } end
