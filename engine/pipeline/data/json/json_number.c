@@ -135,18 +135,20 @@ static struct mill_cell whole_number(const struct decimal *d)
     return (struct mill_cell){.kind = MILL_INT64, .i64 = (int64_t)(0 - d->digits)};
 }
 
+static const double exact_powers[EXACT_POWER_MAX + 1] = {
+    1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
+    1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
+
 /* Both factors are exact, so one operation rounds once: to the nearest. */
 static bool exact_number(const struct decimal *d, double *v)
 {
-    static const double powers[EXACT_POWER_MAX + 1] = {
-        1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
-        1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
     if (d->is_inexact || d->digits > EXACT_INTEGER_MAX || d->exponent < -EXACT_POWER_MAX ||
         d->exponent > EXACT_POWER_MAX) {
         return false;
     }
     double digits = (double)d->digits;
-    digits = d->exponent < 0 ? digits / powers[-d->exponent] : digits * powers[d->exponent];
+    digits =
+        d->exponent < 0 ? digits / exact_powers[-d->exponent] : digits * exact_powers[d->exponent];
     *v = d->is_negative ? -digits : digits;
     return true;
 }
@@ -165,62 +167,27 @@ static int64_t eight_digits(const char *at)
     return (int64_t)((word & 0x0000ffff0000ffffu) * (10000ull << 32 | 1) >> 32);
 }
 
-/* Most numbers are ids, counts and times: digits only, and too few to overflow. */
-static bool plain_number(struct slice token, double *v)
+static inline const char *add_digits(const char *at, const char *end, int64_t *number)
 {
-    if (token.size == 0 || token.size > EXACT_DIGITS_MAX || token.data[0] == '0') {
-        return false;
+    for (unsigned digit = 0; at < end && (digit = (unsigned)(*at - '0')) <= 9; at++) {
+        *number = *number * 10 + digit;
     }
-    size_t i = token.size < 8 ? 0 : 8;
-    int64_t number = i == 0 ? 0 : eight_digits(token.data);
-    if (number < 0) {
-        return false;
-    }
-    for (; i < token.size; i++) {
-        unsigned digit = (unsigned)(token.data[i] - '0');
-        if (digit > 9) {
-            return false;
-        }
-        number = number * 10 + digit;
-    }
-    *v = (double)number;
-    return true;
+    return at;
 }
 
-/* Most other numbers are prices and measures: a few digits on both sides of a point. */
-static bool short_decimal(struct slice token, struct decimal *d)
+/* Only a zero at the end, or very many after the point, set a short fraction apart from its text.
+ */
+static inline uint16_t known_of_fraction(struct slice token, double v, int32_t places)
 {
-    size_t first = token.size > 0 && token.data[0] == '-';
-    size_t point = 0;
-    uint64_t digits = 0;
-    if (token.size > EXACT_DIGITS_MAX) {
-        return false;
-    }
-    for (size_t i = first; i < token.size; i++) {
-        unsigned digit = (unsigned)(token.data[i] - '0');
-        if (digit <= 9) {
-            digits = digits * 10 + digit;
-        } else if (token.data[i] == '.' && point == 0 && i > first) {
-            point = i;
-        } else {
-            return false;
-        }
-    }
-    *d = (struct decimal){.digits = digits,
-                          .exponent = (int32_t)point + 1 - (int32_t)token.size,
-                          .is_negative = first > 0};
-    return point > 0 && point + 1 < token.size && (token.data[first] != '0' || point == first + 1);
+    bool is_usual = token.data[token.size - 1] != '0' && fabs(v) >= PLAIN_MIN;
+    return is_usual ? 0 : (uint16_t)(MILL_MAY_NEED_TEXT + MILL_PLACE * places);
 }
 
-struct mill_cell json_number_cell(struct slice token)
+__attribute__((noinline)) static struct mill_cell any_number(struct slice token)
 {
     struct decimal d;
     double v = 0;
-    if (plain_number(token, &v)) {
-        return cell_number(v);
-    }
-    if (token.size == 0 ||
-        (!short_decimal(token, &d) && read_decimal(token, &d) != token.data + token.size)) {
+    if (token.size == 0 || read_decimal(token, &d) != token.data + token.size) {
         return cell_bad("no JSON value");
     }
     bool fits = !d.is_inexact && (!d.is_negative || d.digits <= (uint64_t)1 << 63);
@@ -234,8 +201,37 @@ struct mill_cell json_number_cell(struct slice token)
     }
     if (d.has_exponent || token.size > EXACT_DIGITS_MAX + 1) {
         cell.known = MILL_MAY_NEED_TEXT | (long_integer_is(token) ? MILL_IS_LONG : 0);
-    } else if (token.data[token.size - 1] == '0' || fabs(cell.num) < PLAIN_MIN) {
-        cell.known = (uint16_t)(MILL_MAY_NEED_TEXT + MILL_PLACE * -d.exponent);
+    } else {
+        cell.known = known_of_fraction(token, cell.num, -d.exponent);
     }
+    return cell;
+}
+
+/* Most numbers are ids, times, prices and measures: no exponent, and too few digits to overflow. */
+struct mill_cell json_number_cell(struct slice token)
+{
+    if (token.size == 0 || token.size > EXACT_DIGITS_MAX) {
+        return any_number(token);
+    }
+    const char *end = token.data + token.size;
+    bool is_negative = token.data[0] == '-';
+    const char *first = token.data + is_negative;
+    int64_t digits = end - first >= 8 ? eight_digits(first) : -1;
+    const char *point = digits < 0 ? first : first + 8;
+    digits = digits < 0 ? 0 : digits;
+    point = add_digits(point, end, &digits);
+    if (point == first || (*first == '0' && point > first + 1)) {
+        return any_number(token);
+    }
+    if (point == end) {
+        return cell_number(is_negative ? -(double)digits : (double)digits);
+    }
+    if (*point != '.' || point + 1 == end || add_digits(point + 1, end, &digits) != end) {
+        return any_number(token);
+    }
+    int32_t places = (int32_t)(end - point - 1);
+    double v = (double)digits / exact_powers[places];
+    struct mill_cell cell = cell_number(is_negative ? -v : v);
+    cell.known = known_of_fraction(token, v, places);
     return cell;
 }
