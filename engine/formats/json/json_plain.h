@@ -1,6 +1,7 @@
 /*
- * Where a *plain* value of JSON ends: a scalar of ASCII without a backslash. LIMIT_TEXT_PADDING
- * bytes after `end` must be readable.
+ * Where a *plain* value of JSON ends: a scalar of ASCII without a backslash, or an object or an
+ * array of plain values, with no blanks but one after a comma or a colon. LIMIT_TEXT_PADDING bytes
+ * after `end` must be readable.
  */
 #pragma once
 
@@ -78,6 +79,9 @@ static inline const char *plain_end_of_digits(const char *at, const char *end)
     return is_number && after < end && (*after == ',' || *after == '}') ? after : NULL;
 }
 
+/** @param at  its opening bracket, before `end`. @return after it, or NULL if it is not plain */
+const char *plain_end_of_container(const char *at, const char *end);
+
 /* @param is_sure  cleared if the value may be spelled wrong
  * @return after the value, or NULL if it is not plain */
 static inline const char *plain_end_of_value(const char *at, const char *end, bool *is_sure)
@@ -93,6 +97,9 @@ static inline const char *plain_end_of_value(const char *at, const char *end, bo
         return after;
     }
     *is_sure = false;
+    if ((*at | 0x20) == '{') {
+        return plain_end_of_container(at, end);
+    }
     return plain_begins_scalar(*at) && !json_may_be_non_finite(at) ? plain_end_of_scalar(at, end)
                                                                    : NULL;
 }

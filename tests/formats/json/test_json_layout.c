@@ -63,6 +63,23 @@ static void values_of_lines_that_fit_are_found(void **state)
     assert_true(fits(&r, "{\"a\":1,\"b\":2,\"c\":3}")); /* both are known now */
 }
 
+static void objects_and_arrays_are_values_too(void **state)
+{
+    (void)state;
+    struct reading r = {0};
+    learn(&r, "{\"a\":[1],\"b\":2}", "[", "2");
+    assert_true(fits(&r, "{\"a\":{\"b\": [{}, [], \"]\"],\"c\":null},\"b\":[[-1.5]]}"));
+    has(&r, 0, "{\"b\": [{}, [], \"]\"],\"c\":null}");
+    has(&r, 1, "[[-1.5]]");
+    for (size_t depth = 32; depth <= 33; depth++) {
+        char line[100] = "{\"a\":1,\"b\":";
+        memset(line + strlen(line), '[', depth);
+        memset(line + strlen(line), ']', depth);
+        line[strlen(line)] = '}';
+        assert_int_equal(fits(&r, line), depth == 32);
+    }
+}
+
 static void other_lines_do_not_fit(void **state)
 {
     (void)state;
@@ -76,8 +93,19 @@ static void other_lines_do_not_fit(void **state)
         "{\"a\":1, \"b\":\"x\"}",
         "{\"a\":1,\"b\":\"x",
         "{\"a\":1,\"b\":\"\\n\"}",
-        "{\"a\":1,\"b\":[]}",
-        "{\"a\":{},\"b\":\"x\"}",
+        "{\"a\":1,\"b\":[1,]}",
+        "{\"a\":1,\"b\":[,1]}",
+        "{\"a\":1,\"b\":[1}}",
+        "{\"a\":1,\"b\":[[]}",
+        "{\"a\":1,\"b\":{1}}",
+        "{\"a\":1,\"b\":{\"c\"}}",
+        "{\"a\":1,\"b\":{\"c\":1,}}",
+        "{\"a\":1,\"b\":[\"c\":1]}",
+        "{\"a\":1,\"b\":[\"\\n\"]}",
+        "{\"a\":1,\"b\":[NaN]}",
+        "{\"a\":1,\"b\":[1 ]}",
+        "{\"a\":1,\"b\":[1,  2]}",
+        "{\"a\":1,\"b\":[]]}",
         "{\"a\":1,\"b\":\"\xc3\xa9\"}",
         "{\"a\":1,\"b\":\"\t\"}",
         "{\"a\":1 2,\"b\":\"x\"}",
@@ -99,7 +127,7 @@ static void what_is_not_plain_is_not_learned(void **state)
     (void)state;
     const char *lines[] = {"{\"a\":0\x01!}",
                            "{}",
-                           "{\"a\":[1]}",
+                           "{\"a\":[ 1]}",
                            "{\"a\":\"\\n\"}",
                            "{\"\\u0061\":1}",
                            "{\"a key that is longer than what a place remembers of it\":1}",
@@ -157,6 +185,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_of_lines_that_fit_are_found),
+        cmocka_unit_test(objects_and_arrays_are_values_too),
         cmocka_unit_test(other_lines_do_not_fit),
         cmocka_unit_test(what_is_not_plain_is_not_learned),
         cmocka_unit_test(the_oldest_of_many_layouts_goes),

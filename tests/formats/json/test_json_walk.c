@@ -329,6 +329,29 @@ static void lines_like_those_before_are_judged_alone(void **state)
 
 /* --- lines of one text --- */
 
+/* Each line comes after one that teaches its layout, so its nested values are tried as plain. */
+static void nested_values_are_judged_alike_after_a_layout(void **state)
+{
+    struct walking *w = *state;
+    struct chance c = {54};
+    const char good[] = "{\"a\":[{\"k\":\"v\",\"n\": -1.5}, [],{},true],\"name\":{\"o\":[1,2]}}";
+    for (uint32_t i = 0; i < rounds(25000); i++) {
+        char text[sizeof good];
+        memcpy(text, good, sizeof good);
+        size_t size = sizeof good - 1;
+        for (uint32_t n = 1 + chance_below(&c, 2); n > 0; n--) {
+            size_t at = chance_below(&c, (uint32_t)size);
+            text[at] = chance_of(&c, "{}[]:,\"\\ 1nN-\t\x01\xc3");
+            if (chance_below(&c, 3) == 0) {
+                memmove(text + at, text + at + 1, --size - at);
+            }
+        }
+        json_walk_want(w->walk, wanted, WANTED); /* forgets the layouts, and their pause */
+        agrees(w, good, sizeof good - 1);
+        agrees(w, text, size);
+    }
+}
+
 static void same_in_text(struct walking *w, const char *text, size_t size)
 {
     struct json_walk *alone = json_walk_create();
@@ -627,6 +650,7 @@ TEST_SUITE()
         cmocka_unit_test_setup_teardown(a_long_line_is_read_and_its_memory_goes, begin, end),
         cmocka_unit_test_setup_teardown(what_is_json_passes_and_what_fails_is_none, begin, end),
         cmocka_unit_test_setup_teardown(lines_like_those_before_are_judged_alone, begin, end),
+        cmocka_unit_test_setup_teardown(nested_values_are_judged_alike_after_a_layout, begin, end),
         cmocka_unit_test_setup_teardown(lines_of_a_text_are_judged_alone, begin, end),
         cmocka_unit_test_setup_teardown(texts_by_chance_are_judged_line_by_line, begin, end),
         cmocka_unit_test_setup_teardown(a_long_line_in_a_text, begin, end),

@@ -1,0 +1,52 @@
+#include "formats/json/json_plain.h"
+
+#define PLAIN_DEPTH_MAX 32 /* deeper values are for the walk */
+
+_Static_assert(PLAIN_DEPTH_MAX < LIMIT_JSON_DEPTH_MAX, "the record is one more level");
+
+/* @return where the member's value begins, or NULL */
+static inline const char *plain_pass_name(const char *at, const char *end)
+{
+    at = at < end && *at == '"' ? plain_end_of_string(at + 1, end) : NULL;
+    if (at == NULL || *at != ':') {
+        return NULL;
+    }
+    return __builtin_expect_with_probability(at[1] == ' ', 0, 0.999) ? at + 2 : at + 1;
+}
+
+/* A closing bracket is its opening bracket plus 2. */
+const char *plain_end_of_container(const char *at, const char *end)
+{
+    char outer[PLAIN_DEPTH_MAX]; /* the closing brackets of the containers around this one */
+    size_t depth = 0;
+    char closing = '\0';
+    while (at != NULL && at < end) {
+        if (*at == '"') {
+            at = plain_end_of_string(at + 1, end);
+        } else if ((*at | 0x20) != '{') {
+            bool is_plain = plain_begins_scalar(*at) && !json_may_be_non_finite(at);
+            at = is_plain ? plain_end_of_scalar(at, end) : NULL;
+        } else if (depth == PLAIN_DEPTH_MAX) {
+            return NULL;
+        } else {
+            outer[depth++] = closing;
+            closing = (char)(*at++ + 2);
+            if (*at != closing) {
+                at = closing == '}' ? plain_pass_name(at, end) : at;
+                continue;
+            }
+        }
+        for (; at != NULL && at < end && *at == closing && depth > 0; at++) {
+            closing = outer[--depth];
+        }
+        if (at == NULL || depth == 0) {
+            return at;
+        }
+        if (*at != ',') {
+            return NULL;
+        }
+        at = __builtin_expect_with_probability(at[1] == ' ', 0, 0.999) ? at + 2 : at + 1;
+        at = closing == '}' ? plain_pass_name(at, end) : at;
+    }
+    return NULL;
+}
