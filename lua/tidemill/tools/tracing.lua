@@ -1,5 +1,6 @@
 --- Reports what LuaJIT compiled of a job: which loops, and which functions of the script kept a
 --- loop from being compiled. `explain` prints the report, and tests check it.
+local inner_loops = require "tidemill.compile.inner_loops"
 local jutil = require "jit.util"
 local segment_code = require "tidemill.tools.segment_code"
 local vmdef = require "jit.vmdef"
@@ -72,7 +73,7 @@ end
 --- Begin to note what LuaJIT does. @param plan table the plan of this Lua state
 function M.start(plan)
    state = { plan = plan, traces = {}, roots = {}, aborts = {} }
-   jit.attach(on_trace, "trace")
+   inner_loops.listen(on_trace)
 end
 
 local function count_traces(name)
@@ -139,7 +140,7 @@ end
 
 --- The report: a line for each segment, the fields that are read, and what could not be compiled.
 function M.report()
-   jit.attach(on_trace)
+   inner_loops.listen(nil)
    local lines = {}
    for _, segment in ipairs(state.plan.segments) do lines[#lines + 1] = segment_line(segment) end
    add_fields(lines)

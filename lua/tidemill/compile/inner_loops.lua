@@ -1,0 +1,50 @@
+--- Has LuaJIT record a loop again if it met `return` in the turn that it recorded.
+---
+--- Such a trace is no loop, and goes back to the interpreter without an exit. So no side trace
+--- leads from it to the next record, and the loop over the records stays interpreted. For a
+--- function that searches a short list, this would happen in every second or third run.
+local jutil = require "jit.util"
+
+local jit = jit
+
+local M = {}
+
+local TRIES_MAX = 16 -- of a function; some loops hardly ever go round twice
+
+local tries = setmetatable({}, { __mode = "k" })
+local recorded = nil -- the function whose loop is being recorded
+local listener = nil
+
+---@param trace integer that has just been compiled
+---@param f function with the loop at which it starts
+---@return boolean whether it was dropped
+local function drops(trace, f)
+   if jutil.traceinfo(trace).linktype ~= "return" or tries[f] == TRIES_MAX then return false end
+   tries[f] = (tries[f] or 0) + 1
+   jit.flush(trace)
+   return true
+end
+
+---@param event string
+---@param trace integer
+---@param f function?
+---@param pc integer? where the trace starts; 0 at the beginning of a function
+---@param parent integer? of a side trace
+local function on_trace(event, trace, f, pc, parent, ...)
+   local of_loop = recorded
+   recorded = event == "start" and pc > 0 and not parent and f or nil
+   if event == "stop" and of_loop and drops(trace, of_loop) then return end
+   if listener then listener(event, trace, f, pc, parent, ...) end
+end
+
+--- Watch the traces of this Lua state from now on.
+function M.watch() jit.attach(on_trace, "trace") end
+
+--- Pass the events on, since LuaJIT calls only one function.
+---@param f function? as for jit.attach; nil: to nobody
+function M.listen(f)
+   listener = f
+   M.watch()
+end
+
+return M

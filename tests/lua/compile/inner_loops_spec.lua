@@ -1,0 +1,36 @@
+-- Goal: a loop that searches a list becomes a looping trace, whichever turn is recorded first.
+-- Method: the same search, made hot after each of several numbers of turns.
+local bytecode = require "tidemill.compile.bytecode"
+local inner_loops = require "tidemill.compile.inner_loops"
+local jutil = require "jit.util"
+
+local SEARCH = [[return function(list, wanted)
+   for i = 1, #list do
+      if list[i] == wanted then return i end
+   end
+end]]
+
+---@param f function
+---@return string? how the trace of its loop ends
+local function link_of(f)
+   for _, ins in ipairs(bytecode.instructions(f)) do
+      if ins.op == "JFORL" then return jutil.traceinfo(ins.d).linktype end
+   end
+end
+
+it("a search is compiled as a loop", function()
+   inner_loops.watch()
+   for round = 1, 12 do
+      local search = assert(loadstring(SEARCH))()
+      local function run()
+         local list, seed = { 1, 2, 3, 4, 5, 6 }, round
+         for _ = 1, 5000 do
+            seed = seed * 75 % 65537
+            search(list, 3 + seed % 4)
+         end
+      end
+      jit.off(run)
+      run()
+      assert.is_not.equal("return", link_of(search))
+   end
+end)
