@@ -112,7 +112,7 @@ add_custom_command(OUTPUT ${EMBEDDED}
    COMMAND ${LUAJIT} ${CMAKE_CURRENT_SOURCE_DIR}/tools/embed.lua ${CMAKE_CURRENT_SOURCE_DIR}
            ${LUAJIT_FOLDER} ${TIDEMILL_ARGPARSE} ${EMBEDDED} ${LUA_MODULES} ${EXAMPLES}
    DEPENDS tools/embed.lua engine/base/key_ffi.h engine/base/members_ffi.h engine/base/message_ffi.h
-           engine/base/number_ffi.h
+           engine/base/number_ffi.h engine/base/document_ffi.h
            engine/base/summary_ffi.h engine/base/text_ffi.h engine/base/tidemill_ffi.h
            engine/base/changes_ffi.h ${LUA_MODULES} ${EXAMPLES} ${DASHBOARD}
    COMMENT "Embedding the Lua half" VERBATIM)

@@ -101,7 +101,7 @@ add("tidemill.examples", ("return {%s}"):format(table.concat(examples)))
 local base = source_dir .. "/engine/base/"
 add("tidemill.header",
    ("return %q"):format(read(base .. "tidemill_ffi.h") .. read(base .. "summary_ffi.h")
-      .. read(base .. "key_ffi.h") .. read(base .. "text_ffi.h")
+      .. read(base .. "key_ffi.h") .. read(base .. "text_ffi.h") .. read(base .. "document_ffi.h")
       .. read(base .. "members_ffi.h") .. read(base .. "message_ffi.h")
       .. read(base .. "changes_ffi.h") .. read(base .. "number_ffi.h")))
 

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/document_ffi.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/json/json_check.h"
@@ -191,6 +192,22 @@ static bool finds_the_same(struct slice line, struct slice name, struct slice to
            is_same(&cell, &c.value);
 }
 
+/* The second reading knows the texts between the values. */
+static bool wants_the_same(struct slice line, struct slice name, struct slice token,
+                           struct arena *arena)
+{
+    struct mill_fields *f = mill_fields_create();
+    const struct mill_cell *read = mill_fields_want(f, name.data, name.size);
+    struct mill_cell cell = token.data != NULL ? json_cell(token, arena) : (struct mill_cell){0};
+    bool is_so = true;
+    for (int i = 0; i < 2; i++) {
+        mill_fields_read(f, line.data, line.size);
+        is_so = is_so && (read->kind == MILL_BOXED || is_same(&cell, read));
+    }
+    mill_fields_destroy(f);
+    return is_so;
+}
+
 static const char *found_differs(struct slice line, const struct slice *names, uint32_t count,
                                  const struct slice *tokens)
 {
@@ -199,7 +216,8 @@ static const char *found_differs(struct slice line, const struct slice *names, u
     struct arena arena;
     arena_init(&arena);
     for (uint32_t i = 0; i < count; i++) {
-        if (!finds_the_same(line, names[i], tokens[i], scratch, &arena)) {
+        if (!finds_the_same(line, names[i], tokens[i], scratch, &arena) ||
+            !wants_the_same(line, names[i], tokens[i], &arena)) {
             differs = "the walk finds another value than the reader";
         }
     }

@@ -177,8 +177,11 @@ static const struct call_record *next_record(const struct calls *c, const struct
 }
 
 /* The timer that comes before the key's next record, or TIMER_NONE. */
-static uint32_t next_timer(const struct calls *c, const struct call_key *k)
+static inline uint32_t next_timer(const struct calls *c, const struct call_key *k)
 {
+    if (c->timers.count == 0 && c->machine == NULL) {
+        return TIMER_NONE;
+    }
     const struct call_record *record = next_record(c, k);
     if (record != NULL && c->machine != NULL) {
         return c->machine->deadline_ms < record->time_ms ? TIMER_UNNAMED : TIMER_NONE;
@@ -250,7 +253,7 @@ static void begin_timer(struct calls *c, uint32_t number)
     c->shared->key_len = (uint32_t)name.size;
 }
 
-static void show_timers(struct calls *c, const struct call_key *k)
+static inline void show_timers(struct calls *c, const struct call_key *k)
 {
     bool has_timeout = timers_get(&c->timers, TIMER_TIMEOUT).time_ms != 0;
     c->shared->timer_count = c->timers.count - has_timeout;

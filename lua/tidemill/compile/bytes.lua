@@ -53,10 +53,13 @@ local function kept_key_reader(w, node, name)
       local key, found = encoded.text(), ffi.new("struct mill_cursor")
       local scratch = ffi.gc(C.mill_buffer_create(KEY_MAX), C.mill_buffer_destroy)
       local function read(v)
-         if not views.is_view(v) or ffi.istype(views.view, v) then return nil end
-         local text, size = views.text_of(v)
-         if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
-         local c = found.value
+         local c = views.cell_of(v, name)
+         if not c then
+            if not views.is_view(v) or ffi.istype(views.view, v) then return nil end
+            local text, size = views.text_of(v)
+            if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
+            c = found.value
+         end
          if c.kind == NUMBER and band(c.known, IS_EXACT) == 0 then return c.num end
          if c.kind ~= STRING then return nil end
          key.text, key.len = c.ptr, c.len

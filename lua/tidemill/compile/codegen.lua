@@ -65,7 +65,7 @@ end
 
 function input.cells(w)
    w:upvalue("inp", { kind = "input" })
-   w:upvalue("value_of", { kind = "runtime" })
+   w:upvalue("value_of", { kind = "reader" })
    w.before_loop = "local cells = inp.cells"
    w:add("local c = cells[i]")
    w:add("local r = c.num if c.kind ~= 1 then r = value_of(c) end")
@@ -120,7 +120,7 @@ end
 function input.groups(w, segment)
    local node, head = segment.input.node, segment.input.head
    w:upvalue("inp", { kind = "input" })
-   w:upvalue("value_of", { kind = "runtime" })
+   w:upvalue("value_of", { kind = "reader" })
    w.before_loop = "local groups, cells = inp.groups, inp.cells"
    if head.next_group then head.next_group(w, node) end
    if not head.reads_group then w:add("local g = groups[i]") end

@@ -20,20 +20,25 @@ function M.refuse_slot(host, stage)
    return function(path) host.refuse_view(path, stage) end
 end
 
-local function make_value_of()
-   local str, of_chunk = ffi.string, views.of_chunk
+--- @param of_chunk function(text, size): makes the view of a record
+local function make_value_of(of_chunk)
+   local str = ffi.string
    local unpack_cell, from_c = marshal.unpack_cell, views.from_c
    return function(c)
       if c.kind == PACKED then return (unpack_cell(c, from_c)) end
-      if c.kind == STRING then return str(c.ptr, c.len) end
+      if c.kind == STRING then return (str(c.ptr, c.len)) end
       if c.kind == NUMBER then return c.num end
       if c.kind == 0 then return nil end
-      if c.kind == RECORD then return of_chunk(c.ptr, c.len) end
+      if c.kind == RECORD then return (of_chunk(c.ptr, c.len)) end
       if c.kind == INT64 then return c.i64 end
       if c.kind == UINT64 then return c.u64 end
       return (unpack_cell(c, from_c))
    end
 end
+
+--- Make a function like `value_of`, for a loop that takes one record after the other.
+---@return fun(c: ffi.cdata*): any
+local function make_reader() return make_value_of(views.reader()) end
 
 --- Add the functions that read a group's values and state, and write its new state.
 local function add_groups(rt, host, linker)
@@ -69,7 +74,7 @@ local function add_groups(rt, host, linker)
       local s = g.state
       if s.kind == 0 then return nil end
       if s.kind == NUMBER then return s.num end
-      return value_of(s)
+      return (value_of(s))
    end
 
    local value, arena, pack = linker.value, linker.arena, values.pack_kept
@@ -107,7 +112,7 @@ end
 ---@param linker table control, value and arena of the worker
 function M.make(rt, host, linker)
    local ctl, read_key = linker.control, marshal.read_key
-   rt.value_of = make_value_of()
+   rt.value_of, rt.make_reader = make_value_of(views.of_chunk), make_reader
 
    function rt.key_of(g)
       local key, size = g.key, g.key_len

@@ -5,6 +5,7 @@
 local abi = require "tidemill.abi"
 local values = require "tidemill.values.values"
 local codegen = require "tidemill.compile.codegen"
+local inner_loops = require "tidemill.compile.inner_loops"
 local ledgers = require "tidemill.compile.ledgers"
 local letters = require "tidemill.compile.letters"
 local objects = require "tidemill.compile.objects"
@@ -93,8 +94,17 @@ end
 
 local function make_shuffle(self, stage)
    local key_buffer, write_key = self.key, values.key
-   local put = self:value_shuffler(self.plan.stages[stage].node)
+   local node = self.plan.stages[stage].node
+   local s, put = self:shuffle_of(node), self:value_shuffler(node)
    return function(k, v, origin)
+      if is_view(v) then
+         local text, size = text_of(v) -- after a call of C, LuaJIT would have to allocate the view
+         write_key(key_buffer, k)
+         if C.mill_shuffle_record(s, key_buffer, text, size, origin) ~= 0 then
+            error("the record is larger than 16 MiB", 0)
+         end
+         return
+      end
       write_key(key_buffer, k)
       put(key_buffer, v, origin)
    end
@@ -132,6 +142,8 @@ end
 link["function"] = function(_, what) return what.node.fn end
 
 function link.runtime(self, _, name) return self.runtime[name] end
+
+function link.reader(self) return self.runtime.make_reader() end
 
 function link.constant(_, what) return what.value end
 
@@ -296,6 +308,7 @@ local function needs_loop(plan, segment) return plan.story or not segment.native
 function M.link(plan, host)
    if plan.is_tested then rules.watch(plan) end
    spelling.set_nulls(plan.options.nulls)
+   inner_loops.watch()
    set_meanings(plan, host)
    plan.rows_from = host.rows_from
    local linker = new_linker(plan, host)

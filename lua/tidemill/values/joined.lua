@@ -16,14 +16,17 @@ local INT64, UINT64, IS_EXACT, band = abi.INT64, abi.UINT64, abi.IS_EXACT, bit.b
 
 local M = {}
 
-local SCRATCH_MAX = 32 * 2 ^ 20
-
 -- Fields of records have no such names.
 local joined_type = ffi.typeof [[
-   struct { const char *const tidemill_text_; const uint32_t tidemill_size_; }
+   struct {
+      const char *const tidemill_text_;
+      const uint32_t tidemill_size_;
+      const double tidemill_stamp_; /* base/document_ffi.h */
+   }
 ]]
 local found = ffi.typeof("struct mill_cursor")()
-local scratch = ffi.gc(C.mill_buffer_create(SCRATCH_MAX), C.mill_buffer_destroy)
+local documents = ffi.gc(C.mill_documents_create(), C.mill_documents_destroy)
+local new_stamp = views.new_stamp
 
 -- The tables that were made for sides, and whether any side ever got a table.
 local tables, has_tables = setmetatable({}, { __mode = "k" }), false
@@ -51,15 +54,17 @@ end
 local function read(side, name)
    local t = has_tables and tables[side]
    if t then return t[name] end
-   local text, size = side.tidemill_text_, side.tidemill_size_
-   if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
+   local text, size, stamp = side.tidemill_text_, side.tidemill_size_, side.tidemill_stamp_
+   if not C.mill_documents_find(documents, found, text, size, stamp, name, #name) then
+      return nil
+   end
    local c = found.value
    local kind = c.kind
    if kind == NUMBER then
       if band(c.known, IS_EXACT) == 0 then return c.num end
       return (numbers.at(found))
    end
-   if kind == STRING then return str(c.ptr, c.len) end
+   if kind == STRING then return (str(c.ptr, c.len)) end
    if kind == EMPTY then return nil end
    if kind == BOOLEAN then return c.len ~= 0 end
    if kind == INT64 then return c.i64 end
@@ -71,7 +76,7 @@ end
 ffi.metatype(joined_type, { __index = read, __newindex = write })
 
 --- @param text ffi.cdata*|string of a record whose fields can all be read; it stays the caller's
-function M.of(text, size) return joined_type(text, size) end
+function M.of(text, size) return (joined_type(text, size, new_stamp())) end
 
 function M.is_one(v) return istype(joined_type, v) end
 

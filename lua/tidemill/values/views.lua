@@ -20,7 +20,8 @@ local type, error, tostring, rawequal = type, error, tostring, rawequal
 local istype, str = ffi.istype, ffi.string
 local STRING, NUMBER, EMPTY, BOOLEAN = abi.STRING, abi.NUMBER, abi.EMPTY, abi.BOOLEAN
 local INT64, UINT64, RECORD, LIST = abi.INT64, abi.UINT64, abi.RECORD, abi.LIST
-local DECIMAL, IS_EXACT, band = abi.DECIMAL, abi.IS_EXACT, bit.band
+local DECIMAL, IS_EXACT, band, abs = abi.DECIMAL, abi.IS_EXACT, bit.band, math.abs
+local NOT_READ = abi.BOXED -- a cell of mill_fields_read
 local null = marks.null
 local of_null = spelling.of_null
 
@@ -40,10 +41,11 @@ local document_type = ffi.typeof [[
       const char *const tidemill_text_; /* NULL: it is a row of a side table */
       const uint32_t tidemill_size_;
       const uint32_t tidemill_generation_;
-      const uint32_t tidemill_life_; /* enum mill_life */
+      const double tidemill_stamp_;  /* base/document_ffi.h; below 0: M.reader has made it */
       const uint32_t tidemill_row_;  /* of a side table; 0: it is not one */
-      const uint32_t tidemill_side_; /* that table */
-      const uint32_t tidemill_is_owned_; /* its text is in a Lua string */
+      const uint16_t tidemill_side_; /* that table */
+      const uint8_t tidemill_life_;  /* enum mill_life */
+      const uint8_t tidemill_is_owned_; /* its text is in a Lua string */
    }
 ]]
 local cursor_type = ffi.typeof("struct mill_cursor")
@@ -54,7 +56,9 @@ M.view = view_type
 -- `hot` for each field they read, so it is a struct: its address is a constant in a trace, while a
 -- table would need tests.
 local own_lives = ffi.new("struct mill_lives")
-local hot = ffi.new("struct { uint32_t *lives; }", ffi.cast("uint32_t *", own_lives))
+local hot = ffi.new([[
+   struct { uint32_t *lives; double newest_stamp, last_stamp, chunk_stamp, sides_stamp; }
+]], ffi.cast("uint32_t *", own_lives), -1)
 local columns = {}
 local strings = {} -- the source's frequent strings, by their numbers (data/common_strings.h)
 local current = { host = own_lives }
@@ -67,6 +71,7 @@ local last = ffi.new("struct { const char *ptr; uint32_t len; }")
 local last_text = ""
 
 local scratch = ffi.gc(C.mill_buffer_create(SCRATCH_MAX), C.mill_buffer_destroy)
+local documents = ffi.gc(C.mill_documents_create(), C.mill_documents_destroy)
 local found, text_slice = cursor_type(), ffi.new("struct mill_slice")
 
 -- Side tables by their numbers: {rows=, count=, fields=, field_count=, is_marked=}.
@@ -95,8 +100,16 @@ local function is_view(v)
 end
 M.is_view = is_view
 
-local function make_document(text, size, generation, life, owner)
-   local document = document_type(text, size, generation, life, 0, 0, owner and 1 or 0)
+--- A stamp for a text that may lie where another one lay before.
+local function new_stamp()
+   local stamp = hot.last_stamp + 1
+   hot.last_stamp = stamp
+   return stamp
+end
+M.new_stamp = new_stamp
+
+local function make_document(text, size, generation, life, stamp, owner)
+   local document = document_type(text, size, generation, stamp, 0, 0, life, owner and 1 or 0)
    if owner then owners[document] = owner end
    return document
 end
@@ -113,20 +126,22 @@ local function give_owner(list, owner)
 end
 
 --- An array as a list. In it, null is mill.null, and objects are views.
-local function read_list(text, size, generation, life, owner)
-   local whole = document_type(text, size, generation, life, 0, 0, owner and 1 or 0)
+local function read_list(text, size, generation, life, stamp, owner)
+   local whole = document_type(text, size, generation, stamp, 0, 0, life, owner and 1 or 0)
    local list = marshal.read_list(whole)
    if owner then give_owner(list, owner) end
    return list
 end
 
 --- The value of a cell that is neither a string nor a number.
-local function other_value(c, name, generation, life, owner)
+local function other_value(c, name, generation, life, stamp, owner)
    local kind = c.kind
    if kind == EMPTY then return nil end
    if kind == BOOLEAN then return c.len ~= 0 end
-   if kind == RECORD then return make_document(c.ptr, c.len, generation, life, owner) end
-   if kind == LIST then return read_list(c.ptr, c.len, generation, life, owner) end
+   if kind == RECORD or kind == LIST then
+      local make = kind == RECORD and make_document or read_list
+      return (make(c.ptr, c.len, generation, life, abs(stamp), owner))
+   end
    if kind == INT64 then return c.i64 end
    if kind == UINT64 then return c.u64 end
    if kind == DECIMAL then return (decimals.of_cell(c)) end
@@ -134,14 +149,14 @@ local function other_value(c, name, generation, life, owner)
 end
 
 --- The value that a cursor has just read.
-local function value_at(cursor, name, generation, life, owner)
+local function value_at(cursor, name, generation, life, stamp, owner)
    local c = cursor.value
-   if c.kind == STRING then return str(c.ptr, c.len) end
+   if c.kind == STRING then return (str(c.ptr, c.len)) end
    if c.kind == NUMBER then
       if band(c.known, IS_EXACT) == 0 then return c.num end
       return (numbers.at(cursor))
    end
-   return other_value(c, name, generation, life, owner)
+   return (other_value(c, name, generation, life, stamp, owner))
 end
 
 --- The text of the number that a cursor has just read; nil if the number needs no text.
@@ -160,9 +175,11 @@ local function column_of(name)
 end
 M.column_of = column_of
 
-local function find(text, size, name, generation, life, owner)
-   if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
-   local value = value_at(found, name, generation, life, owner)
+local function find(text, size, name, generation, life, stamp, owner)
+   if not C.mill_documents_find(documents, found, text, size, stamp, name, #name) then
+      return nil
+   end
+   local value = value_at(found, name, generation, life, stamp, owner)
    return value
 end
 
@@ -190,11 +207,13 @@ local function places_in(text, size)
    return places
 end
 
-local function find_in_wide(name, life, owner)
+local function find_in_wide(name, life, stamp, owner)
    local text, size = wide.text, wide.size
    wide.searches = wide.searches + 1
    if wide.searches <= SEARCHES_MAX then
-      if not C.mill_json_find(found, text, size, name, #name, scratch) then return nil end
+      if not C.mill_documents_find(documents, found, text, size, stamp, name, #name) then
+         return nil
+      end
    else
       wide.places = wide.places or places_in(text, size)
       local at = wide.places[name]
@@ -203,7 +222,7 @@ local function find_in_wide(name, life, owner)
       found.at = text + at
       C.mill_json_next(found, scratch)
    end
-   local value = value_at(found, name, wide.generation, life, owner)
+   local value = value_at(found, name, wide.generation, life, stamp, owner)
    return value
 end
 
@@ -213,14 +232,14 @@ local function find_in_row(row, generation, name)
       C.mill_records_text(current.records, row, text_slice)
       begin_wide(row, generation, text_slice.ptr, text_slice.len)
    end
-   local value = find_in_wide(name, OF_CHUNK)
+   local value = find_in_wide(name, OF_CHUNK, hot.chunk_stamp)
    return value
 end
 
 --- A field in a column that is neither a string nor a Lua number.
 local function rare_field(c, row, generation, name)
    if c.kind == NUMBER then return (find_in_row(row, generation, name)) end -- the text has it all
-   return (other_value(c, name, generation, OF_CHUNK))
+   return (other_value(c, name, generation, OF_CHUNK, hot.chunk_stamp))
 end
 
 local view = {}
@@ -288,22 +307,48 @@ local function find_in_document(v, name, generation, life)
    if type(name) ~= "string" then bad_name(name) end
    local owner = v.tidemill_is_owned_ ~= 0 and owners[v] or nil
    local text, size = text_of_document(v)
-   local value
+   local stamp, value = v.tidemill_stamp_
    if size <= WIDE_BYTES then
-      value = find(text, size, name, generation, life, owner)
+      value = find(text, size, name, generation, life, stamp, owner)
    else
       if not rawequal(wide.of, v) then begin_wide(v, generation, text, size) end
-      value = find_in_wide(name, life, owner)
+      value = find_in_wide(name, life, stamp, owner)
    end
    return value
 end
 
 local document = {}
 
+-- The newest document of a reader (M.reader) has its fields in that reader's cells. So reading them
+-- calls no function of C, after which LuaJIT would have to allocate the document.
+local newest_cells, newest_reader = {}, nil
+
+local function want(name)
+   local reader = newest_reader
+   if type(name) ~= "string" or reader.is_full then return nil end
+   local c = C.mill_fields_want(reader.fields, name, #name)
+   if c == nil then reader.is_full = true else reader.cells[name] = c end
+   return reader.cells[name]
+end
+
+--- The cell of a document's field; nil if the field must be searched.
+local function cell_of(v, name)
+   if v.tidemill_stamp_ ~= hot.newest_stamp then return nil end
+   local c = newest_cells[name] or want(name)
+   return c and c.kind ~= NOT_READ and c or nil
+end
+
+--- Like cell_of, for any value.
+---@return ffi.cdata*? struct mill_cell *
+function M.cell_of(v, name)
+   local is_valid = type(v) == "cdata" and istype(document_type, v)
+      and v.tidemill_generation_ == hot.lives[OF_CHUNK]
+   return is_valid and cell_of(v, name) or nil
+end
+
 --- The first read of a field in a side table reads it from all rows, so that later reads need no
 --- texts and no new strings. Nested, missing and wrong values are searched in the text each time.
 local function gather(side, name)
-   if type(name) ~= "string" then bad_name(name) end
    local values, c = {}, found.value
    for row = 1, side.count do
       local text, value = side.rows[row], NOT_GATHERED
@@ -327,21 +372,38 @@ local function check_column(side, name)
    side.checks_left = side.checks_left - (is_column and 1 or GATHERED_MAX / 4)
 end
 
+--- A field of a side table's row; NOT_GATHERED if it must be searched.
+local function gathered(v, row, name)
+   local side = sides[v.tidemill_side_]
+   local values = side.fields[name]
+   if type(name) ~= "string" then return NOT_GATHERED end -- the search raises the error
+   if not values and row <= side.count and side.field_count < GATHERED_MAX then
+      values = gather(side, name)
+   end
+   if values then
+      local value = values[row]
+      if not rawequal(value, NOT_GATHERED) then return value end
+   end
+   if not side.checked[name] then check_column(side, name) end
+   return NOT_GATHERED
+end
+
 function document.__index(self, name)
    local life, generation = self.tidemill_life_, self.tidemill_generation_
    if generation ~= hot.lives[life] then stale() end
    local row = self.tidemill_row_
    if row ~= 0 then
-      local side = sides[self.tidemill_side_]
-      local values = side.fields[name]
-      if not values and row <= side.count and side.field_count < GATHERED_MAX then
-         values = gather(side, name)
+      local value = gathered(self, row, name)
+      if not rawequal(value, NOT_GATHERED) then return value end
+   end
+   local c = cell_of(self, name)
+   if c then
+      local kind = c.kind
+      if kind == STRING then return (str(c.ptr, c.len)) end
+      if kind ~= NUMBER then
+         return (other_value(c, name, generation, life, self.tidemill_stamp_))
       end
-      if values then
-         local value = values[row]
-         if not rawequal(value, NOT_GATHERED) then return value end
-      end
-      if not side.checked[name] then check_column(side, name) end
+      if band(c.known, IS_EXACT) == 0 then return c.num end
    end
    local value = find_in_document(self, name, generation, life)
    return value
@@ -380,7 +442,7 @@ function M.spelling(v, name)
    elseif v.tidemill_row_ ~= 0 then
       local side = sides[v.tidemill_side_]
       if side.fields[name] and not side.is_marked[name] then return nil end
-   elseif found.value.known == 0 then
+   elseif (cell_of(v, name) or found.value).known == 0 then
       return nil
    end
    local text, size = text_of(v)
@@ -422,7 +484,7 @@ for _, meta in ipairs { view, document } do
       C.mill_buffer_clear(scratch)
       C.mill_json_raw(scratch, text, size)
       C.mill_json_end(scratch)
-      return str(C.mill_buffer_data(scratch), C.mill_buffer_size(scratch))
+      return (str(C.mill_buffer_data(scratch), C.mill_buffer_size(scratch)))
    end
 end
 ffi.metatype(view_type, view)
@@ -430,19 +492,34 @@ ffi.metatype(document_type, document)
 
 --- A view of a record whose text is valid as long as the running chunk.
 function M.of_chunk(text, size)
-   return document_type(text, size, hot.lives[OF_CHUNK], OF_CHUNK)
+   return (document_type(text, size, hot.lives[OF_CHUNK], new_stamp(), 0, 0, OF_CHUNK, 0))
+end
+
+--- Make a function like M.of_chunk, for records that come one after the other to the same
+--- functions. It reads in one pass all fields that were read of the earlier records.
+---@return fun(text: ffi.cdata*, size: integer): ffi.cdata*
+function M.reader()
+   local fields, cells = ffi.gc(C.mill_fields_create(), C.mill_fields_destroy), {}
+   local reader = { fields = fields, cells = cells, is_full = false }
+   return function(text, size)
+      local stamp = -new_stamp()
+      hot.newest_stamp = stamp -- first, since this call may be stopped halfway
+      newest_cells, newest_reader = cells, reader
+      C.mill_fields_read(fields, text, size)
+      return (document_type(text, size, hot.lives[OF_CHUNK], stamp, 0, 0, OF_CHUNK, 0))
+   end
 end
 
 --- A view of a row of a side table, valid as long as the running chunk.
 ---@param row integer its number
 ---@param side integer the table's number
 function M.of_side(row, side)
-   return document_type(nil, 0, hot.lives[OF_CHUNK], OF_CHUNK, row, side)
+   return (document_type(nil, 0, hot.lives[OF_CHUNK], hot.sides_stamp, row, side, OF_CHUNK, 0))
 end
 
 --- A view of a row of a side table, valid as long as the rows of for_each_batch.
 function M.of_side_rows(row, side)
-   return document_type(nil, 0, hot.lives[OF_ROWS], OF_ROWS, row, side)
+   return (document_type(nil, 0, hot.lives[OF_ROWS], hot.sides_stamp, row, side, OF_ROWS, 0))
 end
 
 --- Give a side table its rows, or new rows.
@@ -450,6 +527,7 @@ end
 ---@param count integer of rows whose fields may be gathered: all or 0
 ---@param handle ffi.cdata* struct mill_side *
 function M.set_side(side, rows, count, handle)
+   hot.sides_stamp = new_stamp()
    sides[side] = {
       rows = rows, count = count, fields = {}, field_count = 0, is_marked = {}, handle = handle,
       checked = {}, checks_left = GATHERED_MAX,
@@ -458,17 +536,17 @@ end
 
 --- A view of a running value in a table.
 function M.of_table(text, size)
-   return document_type(text, size, hot.lives[OF_TABLE], OF_TABLE)
+   return (document_type(text, size, hot.lives[OF_TABLE], new_stamp(), 0, 0, OF_TABLE, 0))
 end
 
 --- A view of a record in a Lua string, valid as long as the rows of for_each_batch.
 function M.of_string(text)
-   return make_document(text, #text, hot.lives[OF_ROWS], OF_ROWS, text)
+   return (make_document(text, #text, hot.lives[OF_ROWS], OF_ROWS, new_stamp(), text))
 end
 
 --- A view of a record in a Lua string, valid as long as the running chunk.
 function M.of_kept(text)
-   return make_document(text, #text, hot.lives[OF_CHUNK], OF_CHUNK, text)
+   return (make_document(text, #text, hot.lives[OF_CHUNK], OF_CHUNK, new_stamp(), text))
 end
 
 --- The value of a record that C finds while it unpacks msgpack: a view, unless copy_from_c() says
@@ -505,6 +583,7 @@ function M.bind(host)
    return function(source)
       local s = sources[source]
       last.ptr = nil -- the memory may have other bytes now
+      hot.chunk_stamp = new_stamp()
       wide.of, wide.places = false, false
       current.records, columns, strings = s.records, s.columns, s.strings
       return hot.lives[OF_CHUNK]

@@ -258,3 +258,60 @@ describe("a wide record", function()
       assert.is_true(os.clock() - began < 5) -- a search for each field takes half a minute
    end)
 end)
+
+describe("a reader", function()
+   local TEXTS = {
+      '{"n":1.50,"s":"plain","o":{"n":2,"s":"inner"},"l":[{"n":3}],"null":null}',
+      '{"n":2,"s":"a\\nb","o":{"n":3,"s":"other"},"l":[{"n":4}]}',
+      '{ "s" : "blanks", "n":123456789012345678901234567890, "o":{}, "l":[{}], "n":0 }',
+      '{"o":{},"l":[{}]}',
+   }
+
+   local function fields_of(e)
+      return {
+         tostring(e.n), views.spelling(e, "n"), e.s, e.o.n, e.o.s, e.l[1].n, e.missing,
+         tostring(e.null), views.spelling(e, "null"),
+      }
+   end
+
+   it("gives the fields that any view gives, also of its earlier records", function()
+      local read, other = views.reader(), views.reader()
+      local before, before_text = nil, nil
+      for i = 0, 99 do
+         local text = TEXTS[math.floor(i / 3) % #TEXTS + 1]
+         local e = (i % 7 == 0 and other or read)(text, #text)
+         assert.same(fields_of(of(text)), fields_of(e))
+         if before then assert.same(fields_of(of(before_text)), fields_of(before)) end
+         before, before_text = e, text
+      end
+   end)
+
+   it("has a cell for a field that was read of an earlier record", function()
+      local read, text = views.reader(), TEXTS[1]
+      local first = read(text, #text)
+      assert.is_nil(views.cell_of(first, "n"))
+      local second = read(text, #text)
+      assert.equal(1.5, views.cell_of(second, "n").num)
+      assert.is_nil(views.cell_of(first, "n"))
+      assert.is_nil(views.cell_of(second.o, "n"))
+   end)
+
+   it("reads more fields than it has cells", function()
+      local read, members = views.reader(), {}
+      for i = 1, 50 do members[i] = ('"k%d":%d'):format(i, i) end
+      local text = "{" .. table.concat(members, ",") .. "}"
+      for _ = 1, 2 do
+         local e = read(text, #text)
+         for i = 50, 1, -1 do assert.equal(i, e["k" .. i]) end
+      end
+   end)
+end)
+
+it("another text in the same memory has its own fields", function()
+   local bytes = ffi.new("char[200]")
+   for i = 1, 9 do
+      local text = ('{"pad":"%s","n":%d,"rest":"%s"}'):format(("x"):rep(i), i, ("y"):rep(90 - i))
+      ffi.copy(bytes, text)
+      assert.equal(i, views.of_chunk(bytes, #text).n)
+   end
+end)

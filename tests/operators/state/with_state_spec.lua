@@ -13,7 +13,7 @@ local STREAM = "values:map_to_pair(print):map_with_state(print%s):print()"
 it("the function gets key, value and state, and gives a record", function()
    local text = half.loop(STREAM:format(""), 2)
    has(text, "local s = with_state(groups, i, last) ctl.op = 4 begin_results() ",
-      "begin_results() local v, v2, extra = f4(k, r, s)",
+      "begin_results() local r = record_of(i) local v, v2, extra = f4(k, r, s)",
       "v = keep_result(v) end if save_state(i) then last = i end", "tee1_a[c] = v")
    assert.falsy(text:find("k, v = v, v2", 1, true))
 end)

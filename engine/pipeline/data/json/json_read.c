@@ -134,7 +134,7 @@ static const char *skip_string(const char *at, const char *end)
     return at < end && *at == '"' ? at + 1 : end;
 }
 
-static const char *skip_container(const char *at, const char *end)
+static const char *skip_short_container(const char *at, const char *end)
 {
     size_t depth = 0;
     while (at < end) {
@@ -146,6 +146,51 @@ static const char *skip_container(const char *at, const char *end)
         } else if ((c == '}' || c == ']') && --depth == 0) {
             return at;
         }
+    }
+    return end;
+}
+
+/* A bit for each of [ \ ] { | }. They are neighbours, and the halves differ only in the bit 0x20.
+ */
+static inline uint32_t signs_of(bytes16 bytes)
+{
+    bytes16 folded = bytes | 0x20;
+    return scan_bits((folded >= '{') & (folded <= '}'));
+}
+
+/*
+ * Looks only at brackets and backslashes: they are in a string if an odd number of quotes is before
+ * them. The last step overlaps the one before it, so that nothing is read after the end.
+ */
+static const char *skip_container(const char *at, const char *end)
+{
+    if (end - at < (ptrdiff_t)sizeof(bytes16)) {
+        return skip_short_container(at, end);
+    }
+    const char *last = end - sizeof(bytes16);
+    size_t depth = 0;
+    for (uint32_t in_string = 0; at < end;) {
+        const char *from = at < last ? at : last;
+        bytes16 bytes = scan_load(from);
+        uint32_t quotes = (scan_bits(bytes == '"') >> (at - from)) ^ in_string;
+        uint32_t signs = signs_of(bytes) >> (at - from);
+        const char *next = from + sizeof bytes;
+        for (; signs != 0; signs &= signs - 1) {
+            const char *sign = at + __builtin_ctz(signs);
+            char folded = (char)(*sign | 0x20);
+            if (!__builtin_parity((uint16_t)(quotes & (signs ^ (signs - 1))))) {
+                depth += folded == '{';
+                if (folded == '}' && --depth == 0) {
+                    return sign + 1;
+                }
+            } else if (*sign == '\\') {
+                next = skip_string(sign, end);
+                quotes = 0;
+                break;
+            }
+        }
+        in_string = (uint32_t)__builtin_parity((uint16_t)quotes);
+        at = next;
     }
     return end;
 }
@@ -207,22 +252,67 @@ static struct slice take_name(struct mill_cursor *c)
     return name;
 }
 
-bool mill_json_next(struct mill_cursor *c, struct buffer *scratch)
+/* A value that needs no scratch buffer. @return false: it is a string with escapes */
+static inline bool take_plain(struct mill_cursor *c, struct mill_cell *cell)
 {
-    buffer_clear(scratch);
-    if (!advance(c)) {
+    const char *start = c->at;
+    if (start < c->end && *start != '"') {
+        *cell = other_cell(take_token(c));
+        return true;
+    }
+    const char *quote = start < c->end ? scan_to_quote(start + 1, c->end) : c->end;
+    if (quote == c->end || *quote != '"') {
         return false;
     }
+    *cell = cell_bytes(MILL_STRING, (struct slice){start + 1, (size_t)(quote - start - 1)});
+    c->at = quote + 1;
+    return true;
+}
+
+/* The usual member or element: no escapes, no blank before the colon, no mark of a decimal. */
+static inline bool next_plain(struct mill_cursor *c, size_t size_max)
+{
+    const char *start = c->at;
+    struct mill_cell key = cell_bytes(MILL_STRING, (struct slice){"", 0});
+    if (c->key.reserved != 0) {
+        if (*start != '"' || !take_plain(c, &key) || c->end - c->at < 2 || *c->at != ':') {
+            return false;
+        }
+        c->at += c->at[1] == ' ' ? 2 : 1;
+    }
+    if (c->at == c->end || is_blank(*c->at) || json_is_marked(c->at) || !take_plain(c, &c->value)) {
+        return false;
+    }
+    c->key.ptr = c->key.reserved != 0 ? key.ptr : NULL;
+    c->key.len = key.len;
+    return (size_t)(c->at - start) <= size_max;
+}
+
+__attribute__((noinline)) static void next_any(struct mill_cursor *c, struct buffer *scratch)
+{
+    buffer_clear(scratch);
     struct slice name = c->key.reserved != 0 ? take_name(c) : (struct slice){"", 0};
     struct slice token = take_token(c);
     if (buffer_reserve(scratch, name.size + token.size) != 0) {
         c->value = cell_bad("larger than 16 MiB");
-        return true;
+        return;
     }
     struct mill_cell key = cell_in(name, scratch);
     c->key.ptr = key.kind == MILL_STRING ? key.ptr : NULL;
     c->key.len = key.kind == MILL_STRING ? key.len : 0;
     c->value = value_in(token, scratch);
+}
+
+bool mill_json_next(struct mill_cursor *c, struct buffer *scratch)
+{
+    if (!advance(c)) {
+        return false;
+    }
+    const char *start = c->at;
+    if (!next_plain(c, scratch->max)) {
+        c->at = start;
+        next_any(c, scratch);
+    }
     return true;
 }
 
@@ -235,200 +325,32 @@ static bool is_named(struct slice token, struct slice name)
 
 /* --- finding a member --- */
 
-/*
- * A function reads several fields of a record, one after the other. So a thread keeps the members
- * that it has passed in its last two texts. A text is known by a copy of its bytes, because its
- * memory may hold another text by then.
- */
-#define KNOWN_BYTES_MAX   1024
-#define KNOWN_MEMBERS_MAX 32
-
-struct known_member {
-    uint64_t name_head; /* as head_of gives it */
-    uint16_t name_at;   /* without its quotes; it has no escape */
-    uint16_t name_size;
-    uint16_t value_at;
-    uint16_t value_end;
-    struct mill_cell last; /* its value as it was read last; only a number stays valid */
-};
-
-struct known_text {
-    size_t size;
-    uint32_t count;
-    uint32_t end; /* of the last known member, or after the brace */
-    struct known_member members[KNOWN_MEMBERS_MAX];    /* the text's first members */
-    char bytes[KNOWN_BYTES_MAX + 2 * sizeof(bytes16)]; /* then a backslash, to stop searches */
-};
-
-/* @return NULL: it is too long, or does not begin with a brace */
-static inline struct known_text *know(const char *text, size_t size)
-{
-    static _Thread_local struct known_text texts[2];
-    static _Thread_local uint32_t last;
-    if (size > KNOWN_BYTES_MAX || size == 0 || text[0] != '{') {
-        return NULL;
-    }
-    for (uint32_t i = 0; i < 2; i++, last ^= 1) {
-        if (texts[last].size == size && memcmp(texts[last].bytes, text, size) == 0) {
-            return &texts[last];
-        }
-    }
-    last ^= 1;
-    struct known_text *k = &texts[last];
-    k->size = size;
-    k->count = 0;
-    k->end = 1;
-    memcpy(k->bytes, text, size);
-    k->bytes[size] = '\\';
-    return k;
-}
-
-/* to_quote and to_value_end read the copy. Returns the first quote or backslash. */
-static inline const char *to_quote(const char *at)
-{
-    for (;; at += sizeof(bytes16)) {
-        bytes16 bytes = scan_load(at);
-        uint32_t found = scan_bits((bytes == '"') | (bytes == '\\'));
-        if (found != 0) {
-            return at + __builtin_ctz(found);
-        }
-    }
-}
-
-/* The end of a value, as json_skip finds it. */
-static inline const char *to_value_end(const char *at, const char *end)
-{
-    if (*at == '"') {
-        const char *quote = to_quote(at + 1);
-        return *quote == '"' ? quote + 1 : json_skip(at, end);
-    }
-    bytes16 bytes = scan_load(at);
-    uint32_t found = scan_bits((bytes == ',') | (bytes == '}') | (bytes == ']') | (bytes <= ' '));
-    const char *stop = at + __builtin_ctz(found | 1u << sizeof(bytes16));
-    bool is_sure = *at != '{' && *at != '[' && stop < end && (*stop == ',' || *stop == '}');
-    return is_sure ? stop : json_skip(at, end);
-}
-
-/*
- * Packs a name's first bytes into a number. For names of one size, equal numbers mean that the
- * first eight bytes are equal.
- */
-static inline uint64_t head_of(struct slice name)
-{
-    const uint8_t *b = (const uint8_t *)name.data;
-    size_t size = name.size;
-    if (size >= sizeof(uint64_t)) {
-        return bytes_get_u64(b);
-    }
-    if (size >= sizeof(uint32_t)) {
-        return (uint64_t)bytes_get_u32(b) << 32 | bytes_get_u32(b + size - sizeof(uint32_t));
-    }
-    return size == 0 ? 0 : (uint64_t)b[0] << 16 | (uint64_t)b[size / 2] << 8 | b[size - 1];
-}
-
-/* Remembers the next member. @return false at the end, at the limit, or for an unusual form */
-static inline bool learn_member(struct known_text *k)
-{
-    const char *end = k->bytes + k->size;
-    const char *at = k->bytes + k->end;
-    at += *at == ',';
-    at += *at == ' ';
-    if (*at != '"' || k->count == KNOWN_MEMBERS_MAX) {
-        return false;
-    }
-    const char *quote = to_quote(at + 1);
-    if (*quote != '"' || quote[1] != ':') {
-        return false;
-    }
-    const char *value = quote + 2 + (quote[2] == ' ');
-    if (value < end && is_blank(*value)) {
-        value = skip_blanks(value, end); /* such as the mark of a decimal */
-    }
-    if (value >= end) {
-        return false;
-    }
-    k->end = (uint32_t)(to_value_end(value, end) - k->bytes);
-    k->members[k->count++] = (struct known_member){
-        .name_head = head_of((struct slice){at + 1, (size_t)(quote - at - 1)}),
-        .name_at = (uint16_t)(at + 1 - k->bytes),
-        .name_size = (uint16_t)(quote - at - 1),
-        .value_at = (uint16_t)(value - k->bytes),
-        .value_end = (uint16_t)k->end,
-    };
-    return true;
-}
-
-static inline bool has_name(const struct known_text *k, const struct known_member *m,
-                            struct slice name, uint64_t head)
-{
-    return m->name_head == head && m->name_size == name.size &&
-           (name.size <= sizeof head || memcmp(k->bytes + m->name_at, name.data, name.size) == 0);
-}
-
-static inline struct known_member *find_known(struct known_text *k, struct slice name)
-{
-    uint64_t head = head_of(name);
-    struct known_member *m = k->members;
-    for (const struct known_member *end = m + k->count; m < end; m++) {
-        if (has_name(k, m, name, head)) {
-            return m;
-        }
-    }
-    for (; learn_member(k); m++) {
-        if (has_name(k, m, name, head)) {
-            return m;
-        }
-    }
-    return NULL;
-}
-
-/* Moves the cursor past the member `name`. @return its value; data is NULL if it is missing */
-static struct slice find_token(struct mill_cursor *c, struct slice name)
-{
-    while (advance(c)) {
-        struct slice own = take_name(c);
-        struct slice token = take_token(c);
-        if (is_named(own, name)) {
-            return token;
-        }
-    }
-    return (struct slice){NULL, 0};
-}
-
-static struct mill_cell read_token(struct slice token, struct buffer *scratch)
+struct mill_cell json_value_cell(struct slice token, struct buffer *scratch)
 {
     buffer_clear(scratch);
     return buffer_reserve(scratch, token.size) == 0 ? value_in(token, scratch)
                                                     : cell_bad("larger than 16 MiB");
 }
 
-bool mill_json_find(struct mill_cursor *c, const char *text, size_t size, const char *name,
-                    size_t name_size, struct buffer *scratch)
+bool json_find_from(struct mill_cursor *c, struct slice text, const char *at, struct slice name,
+                    struct buffer *scratch)
 {
-    struct slice wanted = {name, name_size};
-    struct known_text *k = know(text, size);
-    struct known_member *m = k != NULL ? find_known(k, wanted) : NULL;
-    if (m != NULL) {
-        *c = (struct mill_cursor){
-            .at = text + m->value_end, .end = text + size, .key.reserved = 1, .value = m->last};
-        if (m->last.kind != MILL_NUMBER) {
-            struct slice token = {text + m->value_at, (size_t)(m->value_end - m->value_at)};
-            struct mill_cell value = read_token(token, scratch);
-            c->value = value;
-            m->last = value;
-        }
-        return true;
-    }
-    if (!mill_json_begin(c, text, size) || c->key.reserved == 0) {
+    if (!mill_json_begin(c, text.data, text.size) || c->key.reserved == 0) {
         return false;
     }
-    c->at = k != NULL ? text + k->end : c->at;
-    struct slice token = find_token(c, wanted);
-    if (token.data != NULL) {
-        c->value = read_token(token, scratch);
+    c->at = at > c->at ? at : c->at;
+    while (advance(c)) {
+        struct slice own = take_name(c);
+        struct slice token = take_token(c);
+        if (is_named(own, name)) {
+            c->value = json_value_cell(token, scratch);
+            return true;
+        }
     }
-    return token.data != NULL;
+    return false;
 }
+
+/* --- whole values --- */
 
 struct mill_cell json_member(struct slice object, const char *name, struct buffer *scratch)
 {

@@ -27,6 +27,15 @@ struct mill_cell json_cell(struct slice token, struct arena *arena);
 /** Like json_cell, for a value that is known to have no backslash. */
 struct mill_cell json_plain_cell(struct slice token);
 
+/** Like json_cell, for a value in a container, where it may have the mark of a decimal.
+ *  @param scratch  holds a string that had escapes, until the next call */
+struct mill_cell json_value_cell(struct slice token, struct buffer *scratch);
+
+/** Like mill_json_find (json_find.c), but slow, and for members of any form.
+ *  @param at  where the search begins: the text's beginning, or the end of a member's value */
+bool json_find_from(struct mill_cursor *c, struct slice text, const char *at, struct slice name,
+                    struct buffer *scratch);
+
 /** A member of an object; EMPTY if it is null or missing, or if the text is not an object.
  *  @param scratch  holds a string that had escapes, until the next call */
 struct mill_cell json_member(struct slice object, const char *name, struct buffer *scratch);

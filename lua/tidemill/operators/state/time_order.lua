@@ -11,7 +11,7 @@ local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
 local C = abi.C
-local type, error = type, error
+local type, error, is_view, text_of = type, error, views.is_view, views.text_of
 
 local M = {}
 
@@ -61,13 +61,15 @@ local function make_put(linker, node)
    local copy, joins = records.copy, node.joins_latest
    local made = {}
    function made.put(k, v, time, input, origin)
+      local text, size -- after a call of C, LuaJIT would have to allocate the view
+      if not joins and is_view(v) then text, size = text_of(v) end
       write_key(key_buffer, k)
       -- A side of a pair has no views in it. A record that cannot be read fails here, not there.
-      if joins and (type(v) == "table" or views.is_view(v) and not views.is_readable(v)) then
+      if joins and (type(v) == "table" or is_view(v) and not views.is_readable(v)) then
          v = copy(v)
       end
       C.mill_timed_begin(value, time, input)
-      pack(value, v)
+      if size then C.mill_pack_record(value, text, size) else pack(value, v) end
       if C.mill_shuffle_packed(s, key_buffer, value, origin) ~= 0 then
          error("the record is larger than 16 MiB", 0)
       end

@@ -63,11 +63,10 @@ end
 --- function, it still compiles these, and in the interpreter the FFI is slow.
 local function make_steps(linker, node)
    local input, ctl, rt = linker.input, linker.control, linker.runtime
-   local call, value_of, key_of = input.call, rt.value_of, rt.key_of
+   local call, value_of, key_of = input.call, rt.make_reader(), rt.key_of
    local head = linker.heads[linker.plan.stage_of[node] - 1]
    local key_use = node.migration and "any" or reading.use_of(node.fn, 0)
    local reads_key, shares_key = key_use ~= "none", key_use == "fields"
-   local reads_record = reading.use_of(node.fn, 1) ~= "none"
    local made, key = {}, nil
 
    --- The calls of a key share it, unless it has a list that the function may change or keep.
@@ -92,7 +91,7 @@ local function make_steps(linker, node)
    made.record_of = record_of
 
    --- Have C make group i. @return number? time of its call; nil: there are no more
-   --- @return any key, any record; each only if the function reads it
+   --- @return any key, only if the function reads it
    function made.next_call(i)
       local last = key
       key = nil -- this call may be stopped halfway
@@ -101,9 +100,7 @@ local function make_steps(linker, node)
          return nil
       end
       if reads_key then read_key(input.groups[i], i, last) end
-      local record
-      if reads_record then record = record_of(i) end
-      return call.time_ms, key, record
+      return call.time_ms, key
    end
 
    function made.count_filtered() head.filtered = head.filtered + 1 end
@@ -131,6 +128,11 @@ local function call(w, node)
       local name = "emit" .. node.id
       emit = ", " .. w:made(name, node, make_emitter, "emit")
       w:add("%s()", w:made(name .. "_take", node, make_emitter, "take")) -- of a call that failed
+   end
+   if reading.use_of(node.fn, 1) == "none" then
+      w:add("local r")
+   else -- last, since LuaJIT allocates a view that is read after a call of C
+      w:add("local r = %s(i)", w:made("record_of", node, make_steps, "record_of"))
    end
    w:add("local v, v2, extra = %s(k, r, s%s)", w:function_of(node), emit)
    check_result(w, node)
@@ -160,7 +162,7 @@ local HEAD = {
       w:made("with_state", node, make_state, "begin")
       w:made("save_state", node, make_state, "save")
       w.before_loop = w.before_loop .. " local last = -1"
-      w:add("local tm, k, r = %s(i) if not tm then return end",
+      w:add("local tm, k = %s(i) if not tm then return end",
          w:made("next_call", node, make_steps, "next_call"))
       if w.story then w.story.write_call_begin(w) end
       if node.migration then

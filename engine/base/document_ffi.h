@@ -1,0 +1,40 @@
+/*
+ * What C and Lua share for reading the fields of JSON objects: data/json/json_find.c. It follows
+ * the rules of tidemill_ffi.h. Only that file includes it; LuaJIT skips the pragmas.
+ *
+ * Each object belongs to one Lua state. @thread owner only
+ */
+#pragma once
+#pragma GCC visibility push(default)
+
+struct mill_cell;
+struct mill_cursor;
+struct mill_documents;
+struct mill_fields;
+
+/* --- any field of any text. The members that a search has passed are remembered, for a few texts
+ * --- */
+
+/* @owns the caller, until mill_documents_destroy */
+struct mill_documents *mill_documents_create(void);
+void mill_documents_destroy(struct mill_documents *d);
+/* Like mill_json_find, but it sets only c->value and c->at. A string that had escapes is borrowed
+ * until the next call.
+ * @param stamp  tells texts apart that had the same place in memory at different times. Texts with
+ *               the same place and stamp must be equal */
+bool mill_documents_find(struct mill_documents *d, struct mill_cursor *c, const char *text,
+                         size_t size, double stamp, const char *name, size_t name_size);
+
+/* --- the same fields of one record after the other, in one pass for each --- */
+
+/* @owns the caller, until mill_fields_destroy */
+struct mill_fields *mill_fields_create(void);
+void mill_fields_destroy(struct mill_fields *f);
+/* Add a field that is not wanted yet. @return its cell, which never moves; NULL: there are too many
+ */
+const struct mill_cell *mill_fields_want(struct mill_fields *f, const char *name, size_t size);
+/* Set the cells, which borrow from the text. A cell is BOXED if its field must be searched: it is
+ * new, or the record has escapes or something unusual there. */
+void mill_fields_read(struct mill_fields *f, const char *text, size_t size);
+
+#pragma GCC visibility pop
