@@ -1,10 +1,33 @@
 -- One stateful operator over generated records, with one hot key or with a key for each record.
+-- With the shape `random`, those keys come in no order, and expire after `kept` records.
 -- Each row becomes a number, and each batch prints their sum: harness/growth.py knows the total.
 local mill = require "tidemill"
 local job = mill.job("growth")
 
 local START_MS, STEP_MS = 20000 * 24 * 3600 * 1000, 10
 local name, is_hot = mill.arg("job"), mill.arg("shape") == "hot"
+local is_random = mill.arg("shape") == "random"
+local kept_ms = tonumber(mill.arg("kept", "0")) * STEP_MS
+
+--- How long an operator keeps a key.
+local function kept(usual) return is_random and ("%dms"):format(kept_ms) or usual end
+
+--- Different numbers below 2^32 give different results.
+local function mix(n)
+   for _ = 1, 3 do
+      n = (n % 2 ^ 32 * 1664525 + 1013904223) % 2 ^ 32
+      n = bit.bxor(n, bit.rshift(n, 15))
+   end
+   return n
+end
+
+--- A random key is as long as a UUID without its dashes.
+local function key_of(n)
+   if is_hot then return 0 end
+   if not is_random then return n end
+   local a = mix(n)
+   return bit.tohex(a) .. bit.tohex(mix(a)) .. bit.tohex(mix(a + 1)) .. bit.tohex(mix(a + 2))
+end
 
 --- The records are the numbers from 0 on, one every STEP_MS.
 local function numbers(max_delay)
@@ -17,7 +40,7 @@ end
 --- Unless the key is hot, so many records in a row have one key.
 local function keyed(each, max_delay)
    return numbers(max_delay):map_to_pair(function(e)
-      return is_hot and 0 or math.floor(e.value / each), e.value
+      return key_of(math.floor(e.value / each)), e.value
    end)
 end
 
@@ -31,10 +54,10 @@ local function is_negative(v) return v < 0 end
 local function is_odd(v) return v % 2 == 1 end
 
 local WINDOWS = {
-   tumbling = function(s) return s:tumbling("100d") end,
+   tumbling = function(s) return s:tumbling(kept "100d") end,
    update = function(s) return s:tumbling("100d", { emit = "update" }) end,
    sliding = function(s) return s:sliding("30s", "10s") end,
-   session = function(s) return s:session("100d") end,
+   session = function(s) return s:session(kept "100d") end,
    running = function(s) return s:running() end,
 }
 
@@ -68,18 +91,18 @@ end
 
 --- It gives 1 for a record that finds the state which the records before it have left.
 local function with_state(order, has_timers)
+   local wait_ms = is_random and kept_ms or 60000
    return keyed(1, "10s"):map_with_state(function(_, v, state)
       if state.woke_at then return state:remove() end
       local count = state:get() or 0
       state:update(count + 1)
-      if has_timers then state:wake_at(state.time + 60000) end
+      if has_timers then state:wake_at(state.time + wait_ms) end
       return count == (is_hot and v or 0) and 1 or 0
    end, { order = order })
 end
 
 local function duplicates(options)
-   return numbers():drop_duplicates(function(e) return is_hot and 0 or e.value end, options)
-      :map(one)
+   return numbers():drop_duplicates(function(e) return key_of(e.value) end, options):map(one)
 end
 
 local function over_batches(...)
@@ -93,16 +116,16 @@ local JOBS = {
       return keyed(1):tumbling("1s", { fill = 0, fill_for = "2s" }):count():map(value)
    end,
    corrections = function()
-      return keyed(1):tumbling("1s", { correct_for = "100d" }):count():map(value)
+      return keyed(1):tumbling("1s", { correct_for = kept "100d" }):count():map(value)
    end,
    top_keys = function() return keyed(1):tumbling("100d"):count():top_keys(1):map(one) end,
    batch_window = function() return keyed(1):window("1d", "1d"):map(one) end,
    batch_reduce = function() return over_batches("1d", "1d") end,
    batch_inverse = function() return over_batches(function(a, b) return a - b end, "1d", "1d") end,
-   running_ttl = function() return keyed(1):running { ttl = "1m" }:count():map(value) end,
-   join = function() return join("join", { within = "10ms" }) end,
+   running_ttl = function() return keyed(1):running { ttl = kept "1m" }:count():map(value) end,
+   join = function() return join("join", { within = kept "10ms" }) end,
    join_waiting = function() return join("join", { within = "10ms" }, "100d") end,
-   outer_join = function() return join("full_outer_join", { within = "10ms" }, "1m") end,
+   outer_join = function() return join("full_outer_join", { within = kept "10ms" }, "1m") end,
    join_until = function()
       return join("join", { within = "forever",
          until_time = function(v) return START_MS + (v + 1) * STEP_MS end })
@@ -113,21 +136,21 @@ local JOBS = {
    timers = function() return with_state("arrival", true) end,
    timers_by_time = function() return with_state("time", true) end,
    drop_duplicates = function() return duplicates() end,
-   drop_duplicates_within = function() return duplicates { within = "1m" } end,
-   in_time_order = function() return keyed(1, "1m"):in_time_order():map(one) end,
+   drop_duplicates_within = function() return duplicates { within = kept "1m" } end,
+   in_time_order = function() return keyed(1, kept "1m"):in_time_order():map(one) end,
    held = function() return keyed(1, "100d"):in_time_order():map(one) end,
    over = function()
       return keyed(1):over("100d"):summarize { n = mill.distinct(), sum = mill.sum(),
          low = mill.min() }:map(one)
    end,
-   over_leaving = function() return keyed(1):over("10m"):count_distinct():map(one) end,
+   over_leaving = function() return keyed(1):over(kept "10m"):count_distinct():map(one) end,
    ewma = function() return keyed(1):ewma("1m"):map(one) end,
    match = function()
       return keyed(2):match({ { "a", is_even }, { "b", is_odd } }, { within = "1m" }):map(one)
    end,
    match_open = function()
       return keyed(1):match({ { "a", one }, { "b", is_negative } },
-         { within = "200ms", partial = true }):map(one)
+         { within = kept "200ms", partial = true }):map(one)
    end,
    match_long = function()
       return keyed(2):match({ { "a", one, times = { 1, math.huge } }, { "b", is_negative } },

@@ -5,7 +5,8 @@
  *
  * The program's standard output goes into the file OUTPUT. One line of JSON: seconds from its start
  * to its end, and to its first byte on standard output (null: it wrote none); CPU seconds of it and
- * of the processes that it waited for; most resident memory; how it ended.
+ * of the processes that it waited for; most resident memory; bytes that it sent to disks; how it
+ * ended.
  *
  * Why not the driver itself: to Linux the most memory of a process includes that of the process
  * which became it, and Python is larger than some of the programs that are measured.
@@ -22,7 +23,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define COPY_BYTES 65536
+#define COPY_BYTES  65536
+#define BLOCK_BYTES 512 /* of getrusage */
 
 static void die(const char *what)
 {
@@ -107,9 +109,9 @@ int main(int argc, char **argv)
         snprintf(first, sizeof first, "%.6f", first_s - begin_s);
     }
     printf("{\"wall_s\": %.6f, \"first_byte_s\": %s, \"cpu_s\": %.6f, \"rss_mib\": %.1f, "
-           "\"exit\": %d}\n",
+           "\"written_bytes\": %lld, \"exit\": %d}\n",
            end_s - begin_s, first, seconds(used.ru_utime) + seconds(used.ru_stime),
-           (double)used.ru_maxrss / 1024,
+           (double)used.ru_maxrss / 1024, (long long)used.ru_oublock * BLOCK_BYTES,
            WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
     return 0;
 }

@@ -19,7 +19,8 @@ from .ysb import Ysb
 
 WORKLOADS: dict[str, type[Workload]] = {w.name: w for w in (
     WordCount, Ysb, JsonPassthrough, Percentile, Parquet, Nexmark, Rules, Growth, SizingKeys)}
-NOT_COUNTED = r"c-1|hand-1|.*-(2|duckdb|tenth|small|wide|backlog)"  # other programs or settings
+# Other programs or settings.
+NOT_COUNTED = r"c-1|hand-1|.*-(2|cc|duckdb|random|tenth|small|wide|backlog)"
 FOLDER = BUILD / "count"
 
 # A job is slower under Valgrind, so it gets a longer deadline, and longer batches if cut by time.

@@ -35,13 +35,16 @@ AVERAGES = {("q4", "value"), ("q17", "avg_price")}  # Flink rounds an average of
 TIMES = {"stime", "starttime", "endtime", "start_ms"}  # Flink writes them as text
 
 
-def published_lines(folder: Path) -> Iterator[str]:
+def published_files(folder: Path) -> list[Path]:
     """Names that begin with a dot or an underscore are unfinished files and metadata."""
-    for path in sorted(folder.rglob("*")):
-        is_hidden = any(name[0] in "._" for name in path.relative_to(folder).parts)
-        if path.is_file() and not is_hidden:
-            with open(path, encoding="utf-8") as file:
-                yield from file
+    return [path for path in sorted(folder.rglob("*")) if path.is_file()
+            and not any(name[0] in "._" for name in path.relative_to(folder).parts)]
+
+
+def published_lines(folder: Path) -> Iterator[str]:
+    for path in published_files(folder):
+        with open(path, encoding="utf-8") as file:
+            yield from file
 
 
 def _check_csv(folder: Path, wanted: Counter[Any], allowed: Counter[Any]) -> str | None:

@@ -72,10 +72,11 @@ class Build:
     def generate_nexmark(self):
         return self.compiled("generate_nexmark")
 
-    def ysb_by_hand(self):
+    def with_simdjson(self, name: str) -> Path:
+        """A C++ program of bench/."""
         flags = call(["pkg-config", "--cflags", "--libs", "simdjson"]).split()
-        return self.compiled("ysb_by_hand", [*flags, "-pthread"], suffix="cc",
-                             compiler=("c++", "-std=c++17"))
+        return Path(self.compiled(name, [*flags, "-pthread"], suffix="cc",
+                                  compiler=("c++", "-std=c++17")))
 
     def generate(self):
         return self.compiled("generate")
@@ -119,8 +120,9 @@ def scratch(name):
 def run(measure, folder, command, timeout_s=TIMEOUT_S):
     """Run a program and measure it (see measure.c); its outputs go into files of the folder.
 
-    @return a dict for the results: wall_s, first_byte_s, cpu_s, rss_mib, exit, load_before and
-            others_cpu_s (what other programs took meanwhile), and `note` when it failed
+    @return a dict for the results: wall_s, first_byte_s, cpu_s, rss_mib, written_bytes, exit,
+            load_before and others_cpu_s (what other programs took meanwhile), and `note` when
+            it failed
     """
     result = {"load_before": machine.load()}
     busy = machine.busy_s()

@@ -23,7 +23,8 @@ from .peer_rows import published_lines
 
 Answer = dict[str, Any]
 Row = dict[str, Any]
-Form = Literal["hand", "script", "flink"]  # bench/by_hand, scripts, bench/peers/flink
+# The job's script, bench/by_hand, bench/shapes_by_hand.cc, bench/peers/flink
+Form = Literal["script", "hand", "cc", "flink"]
 
 MINUTE, HOUR = 60_000, 3_600_000
 QUIET, WITHIN, GAP = 10 * MINUTE, 30 * MINUTE, 15 * MINUTE
@@ -35,7 +36,7 @@ def _rows(folder: Path) -> Iterator[Any]:
     return map(json.loads, published_lines(folder))
 
 
-def _by_time(rows: Iterable[Row], *names: str) -> dict[Any, list[Row]]:
+def by_time(rows: Iterable[Row], *names: str) -> dict[Any, list[Row]]:
     """The rows of each key. Those with equal times stay in the order of the input."""
     keys = defaultdict(list)
     for row in sorted(rows, key=lambda row: row["ts"]):
@@ -43,15 +44,15 @@ def _by_time(rows: Iterable[Row], *names: str) -> dict[Any, list[Row]]:
     return keys
 
 
-def _differs(output: str, came: Iterable[Any], wanted: Iterable[Any],
-             allowed: Iterable[Any] = ()) -> str | None:
+def differs(output: str, came: Iterable[Any], wanted: Iterable[Any],
+            allowed: Iterable[Any] = ()) -> str | None:
     """Each row of `allowed` may come once."""
     wrong = difference(Counter(map(tuple, came)) - Counter(map(tuple, allowed)),
                        Counter(map(tuple, wanted)))
     return wrong and f"{output}: {wrong}"
 
 
-def _km(a: Row, b: Row) -> float:
+def km(a: Row, b: Row) -> float:
     lat_a, lat_b, lon = map(math.radians, (a["lat"], b["lat"], b["lon"] - a["lon"]))
     return 12742 * math.asin(math.sqrt(math.sin((lat_b - lat_a) / 2) ** 2
                                        + math.cos(lat_a) * math.cos(lat_b)
@@ -65,11 +66,11 @@ def fraud(folder: Path) -> Answer:
     with contextlib.closing(sqlite3.connect(folder / "cards.db")) as database:
         risks = dict(database.execute("SELECT card, risk FROM cards"))
     hits, back = [], limits["velocity"] - 1
-    for (card,), payments in _by_time(_rows(folder / "tx"), "card").items():
+    for (card,), payments in by_time(_rows(folder / "tx"), "card").items():
         for i, e in enumerate(payments):
             last = payments[max(i - 1, 0)]
             broken = {"velocity": i >= back and e["ts"] - payments[i - back]["ts"] < MINUTE,
-                      "travel": _km(last, e) > limits["travel"] * (e["ts"] - last["ts"]) / HOUR,
+                      "travel": km(last, e) > limits["travel"] * (e["ts"] - last["ts"]) / HOUR,
                       "amount": e["amount"] > limits[f"amount_{risks[card]}"]}
             hits += [(card, rule, e["id"], e["ts"]) for rule in broken if broken[rule]]
     return {"hits": hits}
@@ -83,8 +84,8 @@ def check_fraud(answer: Answer, out: Path, form: Form) -> str | None:
         if ts - told.get((card, rule), -quiet) >= quiet:
             told[card, rule] = ts
             wanted.append((card, rule, tx, ts))
-    return _differs("alerts", ((r["card"], r["rule"], r["tx"], r["ts"])
-                               for r in _rows(out / "alerts")), wanted)
+    return differs("alerts", ((r["card"], r["rule"], r["tx"], r["ts"])
+                              for r in _rows(out / "alerts")), wanted)
 
 
 def _funnels(clicks: list[Row]) -> Iterator[tuple[Row, Row, str]]:
@@ -106,15 +107,15 @@ def _funnels(clicks: list[Row]) -> Iterator[tuple[Row, Row, str]]:
 
 def funnel(folder: Path) -> Answer:
     clicks = list(_rows(folder / "clicks"))
-    prices = _by_time(_rows(folder / "products"), "product")
+    prices = by_time(_rows(folder / "products"), "product")
     funnels = []
-    for (user, product), own in _by_time(clicks, "user", "product").items():
+    for (user, product), own in by_time(clicks, "user", "product").items():
         for view, last, outcome in _funnels(own):
             changes = prices[product,]
             price = changes[bisect.bisect(changes, last["ts"], key=lambda p: p["ts"]) - 1]["price"]
             funnels.append((user, product, view["ts"], price, outcome))
     sessions: list[list[Any]] = []
-    for (user,), own in _by_time(clicks, "user").items():
+    for (user,), own in by_time(clicks, "user").items():
         for i, click in enumerate(own):
             if i == 0 or click["ts"] - own[i - 1]["ts"] > GAP:
                 sessions.append([user, 0, click["ts"], 0])
@@ -134,8 +135,8 @@ def check_funnel(answer: Answer, out: Path, form: Form) -> str | None:
     funnels = ((r["user"], r["product"], r["start"], r["price"], r["outcome"])
                for r in _rows(out / "funnel"))
     sessions = ((user, n, w["start_ms"], w["end_ms"]) for user, n, w in _rows(out / "sessions"))
-    return (_differs("funnel", funnels, wanted, allowed)
-            or _differs("sessions", sessions, answer["sessions"]))
+    return (differs("funnel", funnels, wanted, allowed)
+            or differs("sessions", sessions, answer["sessions"]))
 
 
 @functools.cache
@@ -184,7 +185,7 @@ def _check_latency(answer: Answer, out: Path, error: float) -> str | None:
     for route, row, window in _rows(out / "latency"):
         key = route, window["start_ms"]
         came.append((*key, *_near([row[f"p{p}"] for p in PERCENTILES], exact.get(key), error)))
-    return _differs("latency", came, ((*key, *values) for key, values in exact.items()))
+    return differs("latency", came, ((*key, *values) for key, values in exact.items()))
 
 
 def _check_top(answer: Answer, out: Path) -> str | None:
@@ -195,15 +196,15 @@ def _check_top(answer: Answer, out: Path) -> str | None:
         if not urls.items() <= counts.get(hour, {}).items():
             return f"top: wrong counts in {urls}"
         came.append((hour, *urls.values()))
-    return _differs("top", came, ((hour, *sorted(urls.values(), reverse=True)[:10])
-                                  for hour, urls in counts.items()))
+    return differs("top", came, ((hour, *sorted(urls.values(), reverse=True)[:10])
+                                 for hour, urls in counts.items()))
 
 
 def _check_burn(answer: Answer, out: Path) -> str | None:
     exact = {end: rates for end, *rates in answer["burn"]}
     came = ((r["at"], *_near([r["short"], r["long"]], exact.get(r["at"]), 1e-9), r["page"])
             for r in _rows(out / "burn"))
-    return _differs("burn", came, ((at, *rates, min(rates) > 14.4) for at, rates in exact.items()))
+    return differs("burn", came, ((at, *rates, min(rates) > 14.4) for at, rates in exact.items()))
 
 
 def check_slo(answer: Answer, out: Path, form: Form) -> str | None:
@@ -211,5 +212,5 @@ def check_slo(answer: Answer, out: Path, form: Form) -> str | None:
     for _, n, window in _rows(out / "users"):
         users[window["start_ms"]] = max(n, users.get(window["start_ms"], 0))
     return (_check_latency(answer, out, PERCENTILE_ERROR if form == "script" else 0)
-            or _differs("users", users.items(), answer["users"])
+            or differs("users", users.items(), answer["users"])
             or _check_top(answer, out) or _check_burn(answer, out))

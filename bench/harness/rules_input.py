@@ -1,4 +1,4 @@
-"""The input of the jobs fraud, funnel and slo: seeded, so the same on every machine.
+"""The input of the jobs of rules.py: seeded, so the same on every machine.
 
 Each function writes the files of a job into a folder, with `count` records in its main input."""
 import contextlib
@@ -6,8 +6,11 @@ import functools
 import json
 import random
 import sqlite3
+import subprocess
 import time
 from pathlib import Path
+
+from .programs import Build
 
 SEED = 7
 FIRST_MS = 1_750_000_000_000
@@ -24,7 +27,15 @@ def _new_file(path: Path) -> Path:
     return path
 
 
-def fraud(folder: Path, count: int) -> None:
+def generated(streams: tuple[str, ...], build: Build, folder: Path, count: int) -> None:
+    """Streams of generate_shapes.c."""
+    for stream in streams:
+        with open(_new_file(folder / stream / "1.json"), "wb") as file:
+            subprocess.run([build.compiled("generate_shapes"), stream, str(count)], stdout=file,
+                           check=True)
+
+
+def fraud(_build: Build, folder: Path, count: int) -> None:
     """1,000 payments a second. One in 500 is not in the city of its card."""
     chance = random.Random(SEED)
     with open(_new_file(folder / "tx" / "1.json"), "w", encoding="ascii") as file:
@@ -42,7 +53,7 @@ def fraud(folder: Path, count: int) -> None:
                              [(f"c{n}", "low" if n % 7 else "high") for n in range(CARDS)])
 
 
-def funnel(folder: Path, count: int) -> None:
+def funnel(_build: Build, folder: Path, count: int) -> None:
     """200 clicks a second. A user has about 20, on four products. A price changes each second."""
     chance = random.Random(SEED)
     with open(_new_file(folder / "clicks" / "1.json"), "w", encoding="ascii") as file:
@@ -63,7 +74,7 @@ def _log_time(second: int) -> str:
     return time.strftime("%d/%b/%Y:%H:%M:%S +0000", time.gmtime(second))
 
 
-def slo(folder: Path, count: int) -> None:
+def slo(_build: Build, folder: Path, count: int) -> None:
     """1,000 requests a second in nginx's log, with their duration. One in 1,000 fails."""
     chance = random.Random(SEED)
     with open(_new_file(folder / "logs" / "access.log"), "w", encoding="ascii") as file:

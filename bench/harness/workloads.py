@@ -42,7 +42,8 @@ class Workload:
     def keep_only(self, names: list[str]) -> str | None:
         """Drop the variants that --only does not name. @return why it is left out, or None"""
         known = self.variants
-        self.variants = [v for v in known if v in names or v.partition("-")[0] in names]
+        self.variants = [v for v in known if v in names or v.partition("-")[0] in names
+                         or any(name[:1] == "-" and v.endswith(name) for name in names)]
         return None if self.variants else f"--only names none of {', '.join(known)}"
 
     def prepare(self):

@@ -124,7 +124,7 @@ class Ysb(Workload):
 
     def prepare(self):
         self.measure = self.build.measure()
-        self.by_hand = self.build.ysb_by_hand()
+        self.by_hand = self.build.with_simdjson("ysb_by_hand")
         self.events = generated(self.build, self.sizes.events)
 
     def run(self, variant):

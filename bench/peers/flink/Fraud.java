@@ -22,13 +22,13 @@ public class Fraud extends KeyedProcessFunction<String, Rules.Event, String> {
         public Rules.Event last;
     }
 
-    private transient Rules.Held held;
+    private transient Rules.Held<Rules.Event> held;
     private transient ValueState<Card> state;
     private transient Map<String, Double> limits;
 
     @Override
     public void open(OpenContext context) {
-        held = new Rules.Held(getRuntimeContext(), "held");
+        held = new Rules.Held<>(getRuntimeContext(), "held", Rules.Event.class);
         state = getRuntimeContext().getState(new ValueStateDescriptor<>("card", Card.class));
         limits = new HashMap<>();
         for (int card = 0; card < CARDS; card++) {
@@ -58,9 +58,11 @@ public class Fraud extends KeyedProcessFunction<String, Rules.Event, String> {
         }
         card.times = Arrays.copyOfRange(card.times, old, card.times.length + 1);
         card.times[card.times.length - 1] = e.ts;
+        Rules.Event last = card.last;
         boolean[] broken = {
             card.times.length >= 8,
-            card.last != null && km(card.last, e) > 900 * (e.ts - card.last.ts) / 3.6e6,
+            last != null
+                && Rules.km(last.lat, last.lon, e.lat, e.lon) > 900 * (e.ts - last.ts) / 3.6e6,
             e.amount > limits.get(e.key)};
         for (int rule = 0; rule < RULES.length; rule++) {
             if (broken[rule] && e.ts - card.told[rule] >= 600_000) {
@@ -70,13 +72,6 @@ public class Fraud extends KeyedProcessFunction<String, Rules.Event, String> {
             }
         }
         card.last = e;
-    }
-
-    private static double km(Rules.Event a, Rules.Event b) {
-        double y = Math.sin(Math.toRadians(b.lat - a.lat) / 2);
-        double x = Math.sin(Math.toRadians(b.lon - a.lon) / 2);
-        double narrowing = Math.cos(Math.toRadians(a.lat)) * Math.cos(Math.toRadians(b.lat));
-        return 12742 * Math.asin(Math.sqrt(y * y + narrowing * x * x));
     }
 
     static void build(StreamExecutionEnvironment flink, String input, String output) {

@@ -20,13 +20,13 @@ public class Funnel {
     /** Gives the clicks on a product in the order of time, each with the price of its time. */
     static class Priced
         extends KeyedCoProcessFunction<String, Rules.Event, Rules.Event, Rules.Event> {
-        private transient Rules.Held clicks, prices;
+        private transient Rules.Held<Rules.Event> clicks, prices;
         private transient ValueState<Double> price;
 
         @Override
         public void open(OpenContext context) {
-            clicks = new Rules.Held(getRuntimeContext(), "clicks");
-            prices = new Rules.Held(getRuntimeContext(), "prices");
+            clicks = new Rules.Held<>(getRuntimeContext(), "clicks", Rules.Event.class);
+            prices = new Rules.Held<>(getRuntimeContext(), "prices", Rules.Event.class);
             price = getRuntimeContext().getState(new ValueStateDescriptor<>("price", Types.DOUBLE));
         }
 

@@ -1,6 +1,6 @@
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadFeature;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,49 +12,83 @@ import org.apache.flink.api.common.functions.RichMapFunction;
 import org.apache.flink.api.common.functions.RuntimeContext;
 import org.apache.flink.api.common.state.ListState;
 import org.apache.flink.api.common.state.ListStateDescriptor;
+import org.apache.flink.api.common.typeinfo.Types;
 import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.util.function.SerializableSupplier;
 
 /**
- * Runs Fraud, Funnel or Slo as often as it is asked to (Jobs.serve), and has what they share.
+ * Runs one of the ordinary jobs as often as it is asked to (Jobs.serve), and has what they share.
  * Their rows have the form of tidemill's.
  *
  * <p>Rules JOB INPUT DATA
  */
 public class Rules {
-    /** A payment, a click or a price. It is a POJO, so Flink's own serializer carries it. */
-    public static class Event {
-        public long id, ts;
-        public String key, kind, product;
-        public double amount, lat, lon;
+    /** What a line of JSON becomes. Its subclasses are POJOs, which Flink's serializer carries. */
+    public abstract static class Timed {
+        public long ts;
+
+        /** Takes a field other than the time. The parser is at its value. */
+        abstract void read(String field, JsonParser parser) throws IOException;
     }
 
-    static class Parse extends RichMapFunction<String, Event> {
-        private transient JsonFactory json;
+    /** A payment, a click or a price. */
+    public static class Event extends Timed {
+        public long id;
+        public String key, kind, product;
+        public double amount, lat, lon;
 
         @Override
-        public void open(OpenContext context) {
-            json = new JsonFactory();
+        void read(String field, JsonParser parser) throws IOException {
+            switch (field) {
+                case "id" -> id = parser.getLongValue();
+                case "card", "user" -> key = parser.getText();
+                case "kind" -> kind = parser.getText();
+                case "product" -> product = parser.getText();
+                case "amount", "price" -> amount = parser.getDoubleValue();
+                case "lat" -> lat = parser.getDoubleValue();
+                case "lon" -> lon = parser.getDoubleValue();
+                default -> parser.skipChildren();
+            }
+        }
+    }
+
+    /** Moves the parser to the value of an object's next field. Returns its name, or null. */
+    static String nextField(JsonParser parser) throws IOException {
+        String field = parser.nextFieldName();
+        if (field != null) {
+            parser.nextToken();
+        }
+        return field;
+    }
+
+    static JsonFactory json() {
+        return JsonFactory.builder().enable(StreamReadFeature.USE_FAST_DOUBLE_PARSER).build();
+    }
+
+    static class Parse<T extends Timed> extends RichMapFunction<String, T> {
+        private final SerializableSupplier<T> empty;
+        private transient JsonFactory json;
+
+        Parse(SerializableSupplier<T> empty) {
+            this.empty = empty;
         }
 
         @Override
-        public Event map(String line) throws IOException {
-            var e = new Event();
+        public void open(OpenContext context) {
+            json = json();
+        }
+
+        @Override
+        public T map(String line) throws IOException {
+            T e = empty.get();
             try (JsonParser parser = json.createParser(line)) {
                 parser.nextToken();
-                while (parser.nextToken() == JsonToken.FIELD_NAME) {
-                    String field = parser.currentName();
-                    parser.nextToken();
-                    switch (field) {
-                        case "id" -> e.id = parser.getLongValue();
-                        case "ts" -> e.ts = parser.getLongValue();
-                        case "card", "user" -> e.key = parser.getText();
-                        case "kind" -> e.kind = parser.getText();
-                        case "product" -> e.product = parser.getText();
-                        case "amount", "price" -> e.amount = parser.getDoubleValue();
-                        case "lat" -> e.lat = parser.getDoubleValue();
-                        case "lon" -> e.lon = parser.getDoubleValue();
-                        default -> parser.skipChildren();
+                for (String field; (field = nextField(parser)) != null;) {
+                    if (field.equals("ts")) {
+                        e.ts = parser.getLongValue();
+                    } else {
+                        e.read(field, parser);
                     }
                 }
             }
@@ -63,24 +97,24 @@ public class Rules {
     }
 
     /** The records of a key that wait for the watermark. Those of 5 s share a timer. */
-    static class Held {
+    static class Held<T extends Timed> {
         static final long STEP_MS = 5_000;
-        private final ListState<Event> state;
+        private final ListState<T> state;
 
-        Held(RuntimeContext context, String name) {
-            state = context.getListState(new ListStateDescriptor<>(name, Event.class));
+        Held(RuntimeContext context, String name, Class<T> type) {
+            state = context.getListState(new ListStateDescriptor<>(name, type));
         }
 
         /** Returns the time of the record's timer. */
-        long add(Event e) throws Exception {
+        long add(T e) throws Exception {
             state.add(e);
             return e.ts - e.ts % STEP_MS + STEP_MS - 1;
         }
 
         /** Takes the records up to a time, in their order. */
-        List<Event> takeUntil(long time) throws Exception {
-            List<Event> due = new ArrayList<>(), rest = new ArrayList<>();
-            for (Event e : state.get()) {
+        List<T> takeUntil(long time) throws Exception {
+            List<T> due = new ArrayList<>(), rest = new ArrayList<>();
+            for (T e : state.get()) {
                 (e.ts <= time ? due : rest).add(e);
             }
             if (!due.isEmpty()) {
@@ -96,11 +130,23 @@ public class Rules {
         return Jobs.lines(flink, folder).setParallelism(1);
     }
 
-    static DataStream<Event> events(StreamExecutionEnvironment flink, String folder, int delayS) {
-        return lines(flink, folder).map(new Parse()).setParallelism(1)
+    static <T extends Timed> DataStream<T> records(StreamExecutionEnvironment flink, String folder,
+        int delayS, Class<T> type, SerializableSupplier<T> empty) {
+        return lines(flink, folder).map(new Parse<>(empty), Types.POJO(type)).setParallelism(1)
             .assignTimestampsAndWatermarks(WatermarkStrategy
-                .<Event>forBoundedOutOfOrderness(Duration.ofSeconds(delayS))
+                .<T>forBoundedOutOfOrderness(Duration.ofSeconds(delayS))
                 .withTimestampAssigner((e, previous) -> e.ts));
+    }
+
+    static DataStream<Event> events(StreamExecutionEnvironment flink, String folder, int delayS) {
+        return records(flink, folder, delayS, Event.class, Event::new);
+    }
+
+    static double km(double latA, double lonA, double latB, double lonB) {
+        double y = Math.sin(Math.toRadians(latB - latA) / 2);
+        double x = Math.sin(Math.toRadians(lonB - lonA) / 2);
+        double narrowing = Math.cos(Math.toRadians(latA)) * Math.cos(Math.toRadians(latB));
+        return 12742 * Math.asin(Math.sqrt(y * y + narrowing * x * x));
     }
 
     /** The row of a window's result. `value` is JSON. */
@@ -117,6 +163,11 @@ public class Rules {
                 case "fraud" -> Fraud.build(flink, input, output);
                 case "funnel" -> Funnel.build(flink, input, output);
                 case "slo" -> Slo.build(flink, input, output);
+                case "traces" -> Traces.build(flink, input, output);
+                case "trips" -> Trips.build(flink, input, output);
+                case "totals" -> Totals.build(flink, input, output);
+                case "scrub" -> Scrub.build(flink, input, output);
+                case "clicks" -> Clicks.build(flink, input, output);
                 default -> throw new IllegalArgumentException("unknown job: " + job);
             }
             flink.execute(job);

@@ -1,0 +1,78 @@
+import com.fasterxml.jackson.core.JsonParser;
+import java.io.IOException;
+import org.apache.flink.api.common.functions.OpenContext;
+import org.apache.flink.api.common.state.ValueState;
+import org.apache.flink.api.common.state.ValueStateDescriptor;
+import org.apache.flink.api.common.typeinfo.Types;
+import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
+import org.apache.flink.streaming.api.functions.KeyedProcessFunction;
+import org.apache.flink.util.Collector;
+
+/** shapes/trips.lua with the DataStream API. */
+public class Trips extends KeyedProcessFunction<String, Trips.Position, String> {
+    public static class Position extends Rules.Timed {
+        public String vehicle;
+        public double lat, lon;
+        public int speed;
+
+        @Override
+        void read(String field, JsonParser parser) throws IOException {
+            switch (field) {
+                case "vehicle" -> vehicle = parser.getText();
+                case "lat" -> lat = parser.getDoubleValue();
+                case "lon" -> lon = parser.getDoubleValue();
+                case "speed" -> speed = parser.getIntValue();
+                default -> parser.skipChildren();
+            }
+        }
+    }
+
+    public static class Trip {
+        public long start;
+        public double km, lat, lon;
+        public int top;
+    }
+
+    private transient Rules.Held<Position> held;
+    private transient ValueState<Trip> state;
+
+    @Override
+    public void open(OpenContext context) {
+        held = new Rules.Held<>(getRuntimeContext(), "held", Position.class);
+        state = getRuntimeContext().getState(new ValueStateDescriptor<>("trip", Trip.class));
+    }
+
+    @Override
+    public void processElement(Position e, Context context, Collector<String> out)
+        throws Exception {
+        context.timerService().registerEventTimeTimer(held.add(e));
+    }
+
+    @Override
+    public void onTimer(long time, OnTimerContext context, Collector<String> out) throws Exception {
+        Trip trip = state.value();
+        for (Position e : held.takeUntil(time)) {
+            if (e.speed > 0) {
+                if (trip == null) {
+                    trip = new Trip();
+                    trip.start = e.ts;
+                } else {
+                    trip.km += Rules.km(trip.lat, trip.lon, e.lat, e.lon);
+                }
+                trip.lat = e.lat;
+                trip.lon = e.lon;
+                trip.top = Math.max(trip.top, e.speed);
+            } else if (trip != null) {
+                out.collect("{\"km\":" + trip.km + ",\"start\":" + trip.start + ",\"stop\":" + e.ts
+                    + ",\"top\":" + trip.top + ",\"vehicle\":\"" + e.vehicle + "\"}");
+                trip = null;
+            }
+        }
+        state.update(trip);
+    }
+
+    static void build(StreamExecutionEnvironment flink, String input, String output) {
+        Rules.records(flink, input + "/vehicles", 10, Position.class, Position::new)
+            .keyBy(e -> e.vehicle, Types.STRING).process(new Trips()).sinkTo(Jobs.files(output));
+    }
+}
