@@ -180,3 +180,17 @@ def stats_knows_what_is_compiled_when_the_job_is_idle_again(place):
     wait_until(is_idle, "a batch without records")
     wait_until(lambda: any(o["name"] == "heavy" and o["code"] in ("compiled", "in pieces")
                            for o in stats()["operators"]), "the code of the operator")
+
+
+@test(sample=0)
+def a_trial_has_small_batches_unless_it_is_told_otherwise(place):
+    place.write("job.lua", """local job = require("tidemill").job("job", {max_error_ratio = 1})
+job:text_file_stream("in"):count():filter(function(n) return n > 0 end)
+   :map(function() error("once a batch") end):to_files("out")
+return job
+""")
+    place.write("in/1", ("x" * 1023 + "\n") * 12 * 1024)
+    for batches, options in ((2, ()), (1, ("--option", "batch_bytes=1GiB"))):
+        end = place.run("profile", "--once", "--json", *options, "job.lua").exits(0)
+        notes = json.loads(end.out)["notes"]
+        check(notes[0].startswith(f"{batches} of the records failed"), "{}", notes)

@@ -10,6 +10,8 @@ local M = {}
 
 local JOB_SECONDS, ASK_EVERY_MS = 10, 1000
 local ROWS_MAX, SHARE_MIN, TEXT_MAX = 12, 0.005, 60
+-- In one large batch, most entries of a state would come and go without reaching the store.
+local ONCE_BATCH_BYTES = "8MiB"
 local ENOUGH_SECONDS = 0.2 -- of processor time: about 50 samples
 
 local WORK = {
@@ -156,6 +158,9 @@ local function of_script(options, make_spec)
    options.script = options.job
    local spec, err = make_spec(options)
    if not spec then return 2, err end
+   if not spec.text:find("batch_bytes", 1, true) then
+      spec.overrides.batch_bytes = spec.overrides.batch_bytes or ONCE_BATCH_BYTES
+   end
    local ok, launch, plan = pcall(require("tidemill.tools.launch").prepare, spec)
    if not ok then return 2, tostring(launch) end
    if spec.missing_secret then return 2, spec.missing_secret end
