@@ -113,8 +113,8 @@ struct Watermark {
 
 /* --- traces --- */
 
-class Traces
-{
+struct Traces {
+  private:
     static constexpr int64_t kGapMs = 30000;
 
     struct Session {
@@ -231,8 +231,8 @@ class Traces
 
 /* --- trips --- */
 
-class Trips
-{
+struct Trips {
+  private:
     struct Trip {
         bool is_open = false;
         int64_t start = 0, top = 0;
@@ -317,8 +317,8 @@ class Trips
 /* --- scrub --- */
 
 /* What is not edited is copied from the line, in as few pieces as can be. */
-class Scrub
-{
+struct Scrub {
+  private:
     const char *copied = nullptr; /* the line is in the output up to here */
 
     void copy_until(const char *at)
