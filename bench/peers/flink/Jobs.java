@@ -1,8 +1,11 @@
 import com.sun.management.OperatingSystemMXBean;
+import java.io.BufferedOutputStream;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.util.ArrayList;
@@ -14,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
-import org.apache.flink.api.common.serialization.SimpleStringEncoder;
+import org.apache.flink.api.common.serialization.BulkWriter;
 import org.apache.flink.configuration.Configuration;
 import org.apache.flink.connector.file.sink.FileSink;
 import org.apache.flink.connector.file.src.FileSource;
@@ -24,7 +27,7 @@ import org.apache.flink.connector.file.src.reader.TextLineInputFormat;
 import org.apache.flink.core.fs.Path;
 import org.apache.flink.streaming.api.datastream.DataStreamSource;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
-import org.apache.flink.streaming.api.functions.sink.filesystem.rollingpolicies.*;
+import org.apache.flink.streaming.api.functions.sink.filesystem.bucketassigners.*;
 
 /** What the Flink jobs share: the settings, an ordered file source, an exactly-once file sink. */
 final class Jobs {
@@ -96,9 +99,35 @@ final class Jobs {
         return flink.fromSource(source, WatermarkStrategy.noWatermarks(), "lines");
     }
 
+    /** Flink's local files have no buffer, so forRowFormat makes two system calls for a row. */
+    static class Lines implements BulkWriter<String> {
+        private final OutputStream out;
+
+        Lines(OutputStream file) {
+            out = new BufferedOutputStream(file, 1 << 16);
+        }
+
+        @Override
+        public void addElement(String row) throws IOException {
+            out.write(row.getBytes(StandardCharsets.UTF_8));
+            out.write('\n');
+        }
+
+        @Override
+        public void flush() throws IOException {
+            out.flush();
+        }
+
+        @Override
+        public void finish() throws IOException {
+            flush();
+        }
+    }
+
+    /** Each checkpoint ends a file. The default assigner would format a date for each row. */
     static FileSink<String> files(String folder) {
-        return FileSink.forRowFormat(new Path(folder), new SimpleStringEncoder<String>())
-            .withRollingPolicy(OnCheckpointRollingPolicy.build())
+        return FileSink.<String>forBulkFormat(new Path(folder), Lines::new)
+            .withBucketAssigner(new BasePathBucketAssigner<>())
             .build();
     }
 

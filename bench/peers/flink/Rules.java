@@ -111,6 +111,10 @@ public class Rules {
             return e.ts - e.ts % STEP_MS + STEP_MS - 1;
         }
 
+        boolean isEmpty() throws Exception {
+            return !state.get().iterator().hasNext();
+        }
+
         /** Takes the records up to a time, in their order. */
         List<T> takeUntil(long time) throws Exception {
             List<T> due = new ArrayList<>(), rest = new ArrayList<>();

@@ -4,11 +4,15 @@ import org.apache.flink.api.common.functions.OpenContext;
 import org.apache.flink.api.common.state.ValueState;
 import org.apache.flink.api.common.state.ValueStateDescriptor;
 import org.apache.flink.api.common.typeinfo.Types;
+import org.apache.flink.streaming.api.TimerService;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 import org.apache.flink.streaming.api.functions.KeyedProcessFunction;
 import org.apache.flink.util.Collector;
 
-/** shapes/trips.lua with the DataStream API. */
+/**
+ * shapes/trips.lua with the DataStream API. A watermark frees many positions of a vehicle, so they
+ * share one timer, which is due at the next watermark.
+ */
 public class Trips extends KeyedProcessFunction<String, Trips.Position, String> {
     public static class Position extends Rules.Timed {
         public String vehicle;
@@ -45,13 +49,18 @@ public class Trips extends KeyedProcessFunction<String, Trips.Position, String> 
     @Override
     public void processElement(Position e, Context context, Collector<String> out)
         throws Exception {
-        context.timerService().registerEventTimeTimer(held.add(e));
+        held.add(e);
+        awaitWatermark(context.timerService());
+    }
+
+    private static void awaitWatermark(TimerService timers) {
+        timers.registerEventTimeTimer(timers.currentWatermark() + 1);
     }
 
     @Override
     public void onTimer(long time, OnTimerContext context, Collector<String> out) throws Exception {
         Trip trip = state.value();
-        for (Position e : held.takeUntil(time)) {
+        for (Position e : held.takeUntil(context.timerService().currentWatermark())) {
             if (e.speed > 0) {
                 if (trip == null) {
                     trip = new Trip();
@@ -69,6 +78,9 @@ public class Trips extends KeyedProcessFunction<String, Trips.Position, String> 
             }
         }
         state.update(trip);
+        if (!held.isEmpty()) {
+            awaitWatermark(context.timerService());
+        }
     }
 
     static void build(StreamExecutionEnvironment flink, String input, String output) {
