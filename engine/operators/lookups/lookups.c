@@ -487,10 +487,10 @@ static int read_next(struct lookup *l, struct slice *bytes, struct outcome *outc
                      struct error *e)
 {
     int rc = walk_next(&l->unread, e);
-    check(rc != 0);
     if (rc < 0) {
         return rc;
     }
+    check(rc == 1);
     struct slice key = key_of(&l->unread);
     *bytes = bytes_of(&l->unread);
     *outcome = no_outcome;
