@@ -167,7 +167,7 @@ static bool read_whole(const struct key_state *k, struct whole *w)
     }
     uint32_t part_count = 0;
     for (uint32_t i = 0; i < w->matches.bundle_count; i++) {
-        part_count += w->matches.records[w->matches.bundles[i]].bundle.part_count;
+        part_count += w->matches.records[w->matches.bundles[i].record].bundle.part_count;
     }
     return part_count == w->parts.count && match_parts_unbundle(&parts, &w->matches, &w->arena);
 }

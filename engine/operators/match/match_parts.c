@@ -15,7 +15,7 @@ void match_parts_open(struct match_parts *p, const struct matches *m)
 {
     for (p->stored_count = 0; p->stored_count < m->bundle_count; p->stored_count++) {
         p->stored = memory_room(p->stored, p->stored_count, &p->stored_capacity, sizeof *p->stored);
-        p->stored[p->stored_count] = m->records[m->bundles[p->stored_count]].bundle;
+        p->stored[p->stored_count] = m->records[m->bundles[p->stored_count].record].bundle;
     }
 }
 
@@ -30,7 +30,7 @@ static uint32_t remove_dropped(const struct match_parts *p, const struct matches
         const struct match_bundle *b = &p->stored[i];
         uint32_t end = b->first_part + b->part_count;
         bool is_kept = kept < m->bundle_count &&
-                       m->records[m->bundles[kept]].bundle.first_part == b->first_part;
+                       m->records[m->bundles[kept].record].bundle.first_part == b->first_part;
         for (uint32_t number = b->first_part; !is_kept && number < end; number++) {
             p->store->remove(p->store, number);
         }

@@ -6,7 +6,6 @@
 #include "pipeline/data/varint.h"
 
 #define HAS_VARINTS      1          /* the first byte of the stored form; 0 in release 0.3.0 */
-#define BUNDLES_WALKED   4          /* with more, a list finds records faster */
 #define RECORD_BYTES_MAX (64 * MIB) /* a state with more is damaged */
 
 void matches_deinit(struct matches *m)
@@ -44,7 +43,7 @@ void matches_count_records(struct matches *m)
         if (r->bundle.count > 0) {
             m->bundles =
                 memory_room(m->bundles, m->bundle_count, &m->bundle_capacity, sizeof *m->bundles);
-            m->bundles[m->bundle_count++] = i;
+            m->bundles[m->bundle_count++] = (struct match_bundle_place){i, i + m->bundled_more};
             m->bundled_more += r->bundle.count - 1;
             m->bundled_bytes += r->bundle.bytes;
         }
@@ -106,30 +105,58 @@ void matches_list_records(const struct matches *m, const struct match_span *span
     }
 }
 
+/* The last bundle whose position, or else whose index, is at most `most`; NULL if there is none. */
+static const struct match_bundle_place *bundle_up_to(const struct matches *m, uint32_t most,
+                                                     bool is_position)
+{
+    uint32_t low = 0;
+    for (uint32_t high = m->bundle_count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        const struct match_bundle_place *b = &m->bundles[middle];
+        if ((is_position ? b->position : b->record) <= most) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low == 0 ? NULL : &m->bundles[low - 1];
+}
+
+/* @param record  is no bundle */
+static uint32_t position_of(const struct matches *m, uint32_t record)
+{
+    const struct match_bundle_place *b = bundle_up_to(m, record, false);
+    return b == NULL ? record
+                     : b->position + m->records[b->record].bundle.count + record - b->record - 1;
+}
+
+static struct match_place place_at(const struct matches *m, uint32_t position)
+{
+    const struct match_bundle_place *b = bundle_up_to(m, position, true);
+    if (b == NULL) {
+        return (struct match_place){position, 0};
+    }
+    uint32_t offset = position - b->position;
+    uint32_t count = m->records[b->record].bundle.count;
+    return offset < count ? (struct match_place){b->record, offset}
+                          : (struct match_place){b->record + 1 + offset - count, 0};
+}
+
 /* If the step has all records between its first and its last one, their number tells the place. */
 bool matches_find_record(const struct matches *m, const struct match_span *span, uint32_t index,
                          struct match_place *place)
 {
     bool is_last = index + 1 == span->count;
-    *place = (struct match_place){is_last ? span->last : span->first + index, 0};
+    *place = (struct match_place){is_last ? span->last : span->first, 0};
     if (is_last || (index == 0 && span->before == 0)) {
         return true;
     }
-    if (span->before != 0 || m->bundle_count > BUNDLES_WALKED) {
+    uint32_t first = position_of(m, span->first);
+    if (span->before != 0 || position_of(m, span->last) - first + 1 != span->count) {
         return false;
     }
-    uint32_t count = span->last - span->first + 1;
-    for (uint32_t i = 0; i < m->bundle_count; i++) {
-        uint32_t at = m->bundles[i];
-        uint32_t more = at > span->first && at < span->last ? m->records[at].bundle.count - 1 : 0;
-        count += more;
-        if (place->record > at + more) {
-            place->record -= more;
-        } else if (place->record > at) {
-            *place = (struct match_place){at, place->record - at};
-        }
-    }
-    return count == span->count;
+    *place = place_at(m, first + index);
+    return true;
 }
 
 int matches_compare(const struct matches *m, const struct match *a, const struct match *b)

@@ -64,6 +64,12 @@ struct match_place {
     uint32_t offset; /**< within a bundle */
 };
 
+/** A position counts the records before it, also those in bundles. */
+struct match_bundle_place {
+    uint32_t record;   /**< the bundle's index */
+    uint32_t position; /**< of its first record */
+};
+
 struct match_span {
     uint32_t step;
     uint32_t first; /**< indexes of records */
@@ -104,8 +110,8 @@ struct matches {
     uint32_t span_capacity;
     uint32_t *marks; /**< by span, for matches_compact */
     uint32_t mark_capacity;
-    size_t record_bytes; /**< the sum of matches_bytes_of */
-    uint32_t *bundles;   /**< their indexes among the records */
+    size_t record_bytes;                /**< the sum of matches_bytes_of */
+    struct match_bundle_place *bundles; /**< ascending */
     uint32_t bundle_count;
     uint32_t bundle_capacity;
     uint32_t bundled_more; /**< records in bundles, minus the bundles */

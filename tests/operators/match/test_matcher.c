@@ -257,6 +257,41 @@ static void a_long_step_is_written_once_and_read_for_its_row(void **state)
     matcher_deinit(&m);
 }
 
+/* Each match that begins splits the step, so the oldest one has many bundles. A list would cost as
+ * much as the step is long, in each call of a function that reads one record. */
+static void a_record_among_many_bundles_is_found_without_a_list(void **state)
+{
+    (void)state;
+    struct pattern pattern = pattern_of(MATCH_NO_OVERLAP, 100000);
+    struct mill_match m;
+    OWNED_BUFFER stored = {.max = MIB};
+    pattern.optional = 0;
+    pattern.most[0] = 1;
+    pattern.most[1] = MANY;
+    pattern.unread = 15;
+    matcher_init(&m, &pattern, &store);
+    for (uint64_t i = 0; i < 2000; i++) {
+        take(&m, i, i == 0 ? 1 : i % 200 == 0 ? 3 : 2);
+    }
+    store_and_open(&m, &stored);
+    assert_int_equal(m.kept.bundle_count, 10);
+    struct mill_cell record = cell_number(2000);
+    (void)matcher_begin_record(&m, &record, 2000);
+    for (uint32_t first = 1; first < 2000; first += 200) {
+        assert_true(mill_match_next(&m, 1));
+        assert_int_equal(mill_match_count(&m, 1), 2000 - first);
+        for (uint32_t i = first; i < 2000; i++) {
+            assert_int_equal(mill_match_record(&m, 1, i - first)->num, i);
+        }
+    }
+    assert_int_equal(m.list_capacity, 0);
+    matcher_settle(&m);
+    (void)give(&m, 900000, 0);
+    store_and_open(&m, &stored);
+    assert_int_equal(shelf.count, 0);
+    matcher_deinit(&m);
+}
+
 static void the_form_without_varints_is_read(void **state)
 {
     (void)state;
@@ -308,6 +343,7 @@ TEST_SUITE()
         cmocka_unit_test(matches_share_the_records_of_a_long_step),
         cmocka_unit_test(rows_do_not_depend_on_parts),
         cmocka_unit_test(a_long_step_is_written_once_and_read_for_its_row),
+        cmocka_unit_test(a_record_among_many_bundles_is_found_without_a_list),
         cmocka_unit_test(the_form_without_varints_is_read),
         cmocka_unit_test(a_damaged_state_is_refused_or_harmless),
     };
