@@ -1,11 +1,11 @@
-"""Kills of a job whose sessions have parts, and whose sets are counted: each value counts once."""
+"""Kills of jobs whose sessions, sets or matches have parts: each value counts once."""
 import collections
 import itertools
 import json
 
 import oracle
-from harness import check_equal, test
-from scenarios import JOBS, Scenario
+from harness import check, check_equal, test
+from scenarios import JOBS, Patterns, Scenario
 
 
 class Growing(Scenario):
@@ -39,3 +39,24 @@ def a_kill_loses_and_doubles_no_value_of_a_large_set(place, failpoint):
         scenario.run_and_kill(f"{failpoint}:kill@3")
     scenario.finish()
     scenario.check()
+
+
+class LongSteps(Patterns):
+    """One key, whose middle step takes hundreds of records."""
+
+    def line(self):
+        _, time, number, _ = super().line().split()
+        value = self.random.choices((2, 9, 14), (3, 500, 1))[0]
+        return b"k %s %s %d" % (time, number, value)
+
+
+@test(each=["commit_before_write", "commit_after_write", "redo_after_part"], sample=0)
+def a_kill_loses_and_doubles_no_record_of_a_long_step(place, failpoint):
+    scenario = LongSteps(place, workers=2)
+    scenario.prepare()
+    for _ in range(2):
+        scenario.run_and_kill(f"{failpoint}:kill@4")
+    scenario.finish()
+    scenario.check()
+    check(any(len(numbers) > 300 for _, numbers in oracle.part_rows(scenario.out)),
+          "no step is longer than a batch")
