@@ -140,11 +140,7 @@ end
 
 --- Copy the result, so that it shares no table with the state.
 local function copy_result(w, node)
-   if node.chooses then
-      w:upvalue("null", { kind = "runtime" })
-      w:add("if v then v = %s(i) if v == nil then v = null end end",
-         w:made("record_of", node, make_steps, "record_of"))
-   elseif not node.emits then
+   if not node.emits then
       local value = node.keyed and "v2" or "v"
       if node.keyed then
          w:add("if type(v) == 'table' then v = %s(v) end", w:upvalue("copy", { kind = "runtime" }))
@@ -235,11 +231,6 @@ for name, method in pairs(timed_joins.METHODS) do methods[name] = method end
 local function lineage(t, node, row, other)
    if other then return traced.of_join(t, node, row, other) end
    t:keeps_key(row)
-   if node.chooses then
-      t:rule("within", node.within)
-      t:rule(t.result("first of", row.key))
-      return t.with(row, { key = t.terms.NIL })
-   end
    local effects = t.call(node.fn, row.key, row.value, t.terms.STATE, t.EMIT).effects
    t:keeps("fold", effects)
    t:rule("timeout", node.timeout)
@@ -260,8 +251,6 @@ return {
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
             checks_order = node.checks_order, only_frees = node.only_frees,
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
-            takes_late_ms = node.is_by_time and node.takes_late or nil,
-            memory_ms = node.within and 2 * node.within + 1,
          },
       }
    end,
