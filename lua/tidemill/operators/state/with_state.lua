@@ -249,7 +249,7 @@ return {
          settings = {
             timeout_ms = node.timeout or 0, has_timers = node.has_timers or false,
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
-            checks_order = node.checks_order, only_frees = node.only_frees,
+            checks_order = node.checks_order,
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
          },
       }
