@@ -268,6 +268,7 @@ static inline struct known_member *learn_until(struct known_text *k, size_t size
     return found;
 }
 
+/* NOLINTNEXTLINE(readability-function-size): a trace passes texts as pointer and size */
 bool mill_documents_find(struct mill_documents *d, struct mill_cursor *c, const char *text,
                          size_t size, double stamp, const char *name, size_t name_size)
 {
