@@ -232,3 +232,33 @@ def whatever_is_done_with_a_copy_it_is_like_a_whole_table(place: Place, case: tu
                 + " ".join(f"do {wild_edit(chance)} end" for _ in range(chance.randint(1, 3))),
                 chance.choice([":map(F)"] * 4 + list(CHAINS))) for _ in range(30)]
     check(sum(map(len, compare(place, streams, nulls, jit))) > 500, "few rows")
+
+
+# Each returns the field b, as another function sees it. The first record may bring that function in.
+HIDDEN_USES = (
+    "local t = lib.copy(e) lib = other return t",
+    "local n = own.kind(mill.copy(e)) own.kind = see return { n }",
+    "local n = kind(mill.copy(e)) kind = see return { n }",
+    "local l = {} own.add(l, mill.copy(e)) own.add = note return { l.seen }",
+    "local l = e.l setmetatable(l, SPY) l = mill.copy(l) l.x = mill.copy(e) return { l.seen }",
+    "local l = e.l l.s = setmetatable({}, SPY) l = mill.copy(l) l.s.x = mill.copy(e) return { l.s.seen }",
+)
+
+
+@test
+def functions_that_appear_while_the_job_runs_see_whole_tables(place: Place) -> None:
+    place.write("in/a.json", '{"b":7,"l":[1]}\n' * 2)
+    place.write("job.lua", """local mill = require "tidemill"
+local job = mill.job("job", { workers = 1 })
+local events = job:file_stream("in", { format = "json" })
+local function see(t) return t.b end
+local function note(l, t) l.seen = t.b end
+local other = { copy = function(e) return { e.b } end }
+local SPY = { __newindex = function(t, _, v) rawset(t, "seen", v.b) end }
+kind = type
+""" + "".join("do local lib, own = mill, { kind = type, add = table.insert }\n"
+              f'events:map(function(e) {body} end):to_files("out/{i}") end\n'
+              for i, body in enumerate(HIDDEN_USES)) + "return job\n")
+    jobs.run_once(place, "job.lua").exits(0)
+    last = [oracle.part_bytes(place / "out" / str(i)).split()[-1] for i in range(len(HIDDEN_USES))]
+    check_equal([body for body, row in zip(HIDDEN_USES, last) if row != b"[7]"], [], "wrong rows")

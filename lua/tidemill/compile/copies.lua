@@ -35,6 +35,7 @@ local GIVES_NO_TABLE = set_of "KPRI KNIL KSTR KNUM KSHORT NOT"
 local MOVES = set_of "MOV ISTC ISFC"
 local CALLS = set_of "CALL CALLM CALLT CALLMT"
 local CONSTRUCTORS = set_of "TNEW TDUP"
+local MAKES = set_of "TNEW TDUP TGETS"
 
 --- One call of a function. Its `results` is a usage with the members 1 to RESULTS_MAX.
 local Run = {}
@@ -53,9 +54,9 @@ function Run:written(pc, register)
       elseif CALLS[op] then
          self.usages[key] = self:result(pc, register - ins.a + 1)
       else
-         local is_known = GIVES_NO_TABLE[op] or MOVES[op] or CONSTRUCTORS[op] or op == "TGETS"
+         local is_known = GIVES_NO_TABLE[op] or MOVES[op] or MAKES[op]
          self.usages[key] = is_known and set:new() or set:foreign()
-         if CONSTRUCTORS[op] then set:mark(self.usages[key], "is_made") end
+         if MAKES[op] then set:mark(self.usages[key], "is_made") end
       end
    end
    return self.usages[key]
@@ -107,12 +108,18 @@ function Run:origin(pc, register)
    if #writers == 1 then return writers[1], register end
 end
 
---- A captured variable, as Run:constant gives it. A function that is assigned is unknown.
+--- A captured variable, as Run:constant gives it. One that is assigned is unknown.
 local function captured(f, number)
    local name, value = debug.getupvalue(f, number)
-   if type(value) ~= "function" then return value, name end
    local is_immutable = rewriting.is_immutable(f, number)
    return is_immutable ~= false and value or nil, name, is_immutable
+end
+
+--- Whether a member is at its place in the library. A script may change its own tables and globals.
+local function is_of_library(t, name, value)
+   if rawequal(value, type) then return name == "type" and rawequal(rawget(t, "_G"), t) end
+   if rawequal(value, lists.insert) then return rawequal(rawget(t, "sort"), lists.sort) end
+   return rawequal(rawget(t, "pick"), records.pick)
 end
 
 --- What is in a register, if that is a global or a captured variable, or a member of one.
@@ -124,8 +131,7 @@ function Run:constant(pc, register)
    local t = ins.op == "GGET" and getfenv(self.f) or ins.op == "TGETS" and self:constant(at, ins.b)
    if type(t) ~= "table" then return nil end
    local value = rawget(t, ins.constant)
-   local is_mill = rawequal(rawget(t, "pick"), records.pick) -- a script may change its own tables
-   if PARTIAL[value] and not is_mill then return nil end
+   if type(value) == "function" and not is_of_library(t, ins.constant, value) then return nil end
    return value, ins.constant
 end
 

@@ -4,7 +4,8 @@
 ---
 --- A usage *escapes* if its values go where nobody follows them. Then anything may be done with
 --- them, and with their members. It is *foreign* if its values come from such a place, and so may
---- have metamethods. So may the tables that a function has *made*, if they escape.
+--- have metamethods. So may the tables that a function has *made*, if they escape. Reading a member
+--- counts as making it, since the lists of a view are tables.
 local marshal = require "tidemill.values.marshal"
 
 local M = {}

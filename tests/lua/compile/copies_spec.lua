@@ -25,6 +25,7 @@ end
 it("members that are set or read are named", function()
    assert.equal("{a{b} c d=whole}", shape_of "t.a.b = nil if t.d > 1 then t.c = { 1 } end")
    assert.equal("{a{secret x}}", shape_of "local u = t.a u.x = 1 hide(u)")
+   assert.equal("{a{} b}", shape_of "t.b = type(t.a)")
    assert.equal("{a{*}}", shape_of "t.a[e.name] = nil")
    assert.equal("{a b}", shape_of "t = mill.with(t, { a = 1, b = e.b })")
 end)
