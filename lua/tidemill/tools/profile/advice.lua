@@ -61,15 +61,14 @@ local BY_WORK = {
    fields = { 0.15, advise_fields },
    compiler = { 0.15, "this ends when the loops are warm, so profile for longer. If it stays, "
       .. "`tidemill explain` shows where LuaJIT gives up" },
-   shuffle = { 0.2, "filter before the operator that goes by key, and give it only the fields that "
-      .. "it needs; sum, count and summarize combine records before they are sorted" },
-   store = { 0.15, "states are read from the data directory; raise the option state_cache, or let "
-      .. "old keys go with timeout or ttl" },
+   shuffle = { 0.2, "filter before the operator that goes by key; sum, count and summarize "
+      .. "combine records before they are sorted" },
+   store = { 0.15, "states are read from the data directory; raise the option state_cache" },
    commit = { 0.2, "each batch writes the states that it has changed; keep them small, or make "
       .. "batches longer with the options batch and batch_bytes" },
    rocksdb = { 0.15, "the store rewrites its files as states change; keep states small, or make "
       .. "batches longer with the options batch and batch_bytes" },
-   outputs = { 0.3, "give fewer rows, or fewer fields in each, with mill.pick" },
+   outputs = { 0.3, "give fewer rows, or put fewer fields into the rows that the script makes" },
 }
 
 -- Advice by a pattern in the text of a line. The match must contain `within`, and no text of the
@@ -79,7 +78,7 @@ local BY_TEXT = {
       .. "mill.percentiles and top need none" },
    { "table%.remove%b()", "removing the first of a list moves all others; if the list is long, "
       .. "keep the index of its first element", within = ",%s*1%s*%)$" },
-   { "mill%.copy", "mill.copy makes a table of all fields; mill.pick takes those that you name" },
+   { "mill%.copy", "if only a few of the fields are needed, mill.pick is faster than mill.copy" },
    { "json%.decode", 'let the source parse it, with format = "json": it reads only the fields that '
       .. "are used", unless = "format%s*=%s*[\"']json" },
    { "%^%%s%*%(%.%-%)%%s%*%$", "this pattern tries its end at each character; mill.trim does the "
