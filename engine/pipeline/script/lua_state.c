@@ -16,17 +16,35 @@
  * meanwhile, so at LuaJIT's 200 garbage piles up and counts against the limit. */
 #define GC_STEP_PERCENT 2000
 
+/* Most of what is allocated at the start stays, so the first collection waits for this size. It is
+ * half of the least memory_max. */
+#define GC_FIRST_BYTES ((size_t)4 << 20)
+
 static const char jit_settings[] = "jit.opt.start(" JIT_OPTIMIZATIONS ", " JIT_THRESHOLDS ")";
+
+/* require marks a module while it is loaded, and after an error it refuses the module for good. But
+ * a limit or Ctrl-C may stop a script at the very call that loads one. */
+static void forget_attempt(lua_State *L, const char *module)
+{
+    lua_getfield(L, LUA_REGISTRYINDEX, "_LOADED");
+    lua_pushnil(L);
+    lua_setfield(L, -2, module);
+    lua_pop(L, 1);
+}
 
 static int load_module(lua_State *L)
 {
     const struct embedded_module *module = lua_touserdata(L, lua_upvalueindex(1));
     lua_settop(L, 0);
+    forget_attempt(L, module->name);
     if (luaL_loadbuffer(L, module->code, module->size, module->name) != 0) {
         return lua_error(L);
     }
     lua_pushstring(L, module->name);
     lua_call(L, 1, 1);
+    if (lua_isnil(L, -1)) {
+        lua_pushboolean(L, true); /* as require does for a module that it has marked */
+    }
     return 1;
 }
 
@@ -67,9 +85,19 @@ static void report_finalizer_errors(lua_State *L)
     lua_pop(L, 1);
 }
 
+/* A restart with -1 sets the next collection to the heap's size times the pause, in percent. */
+static void put_off_collection(lua_State *L)
+{
+    size_t used = (size_t)lua_gc(L, LUA_GCCOUNT, 0) * 1024 + (size_t)lua_gc(L, LUA_GCCOUNTB, 0);
+    int pause = lua_gc(L, LUA_GCSETPAUSE, (int)(GC_FIRST_BYTES * 100 / used));
+    lua_gc(L, LUA_GCRESTART, -1);
+    lua_gc(L, LUA_GCSETPAUSE, pause);
+}
+
 static int set_up(lua_State *L)
 {
     const struct lua_options *options = lua_touserdata(L, 1);
+    put_off_collection(L);
     luaL_openlibs(L);
     report_finalizer_errors(L);
     preload(L, options->modules);

@@ -21,29 +21,24 @@ local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
---- M.BY_NAME is loaded at first use, because operators of rooms require this module.
-setmetatable(M, {
-   __index = function(_, name)
-      if name == "BY_NAME" then M.BY_NAME = rooms.methods_that_are "operator" end
-      return rawget(M, name)
-   end,
-})
+local DECLARED = rooms.methods_that_are "operator"
 
 --- The operator of a node; nil when the node is something else.
 function M.of(node)
    if node.stage then return nil end -- a join in time has the name of a batch's join
-   return M.BY_NAME[node.kind]
+   return DECLARED[node.kind] and rooms.code_of(DECLARED[node.kind])
 end
 
 --- Give streams a method for each operator.
 ---@param Stream table their class
 ---@param add function adds a node after a stream, and returns the node's stream
 function M.install(Stream, add)
-   for name, operator in pairs(M.BY_NAME) do
+   for name, declared in pairs(DECLARED) do
       local function method(self, ...)
          if type(self) ~= "table" or not self.node then
             options.fail("%s: is a method of streams; call it with a colon: stream:%s", name, name)
          end
+         local operator = rooms.code_of(declared)
          if operator.takes == "pairs" then inputs.check_pairs(name, self.node) end
          local node, before
          if operator.method then
@@ -56,7 +51,7 @@ function M.install(Stream, add)
          node.keyed = operator.gives == "pairs" or operator.gives == "same" and self.node.keyed
          return add(before or self, node)
       end
-      if not rooms.METHODS.Stream[name].is_hidden then Stream[name] = method end
+      if not declared.is_hidden then Stream[name] = method end
    end
 end
 

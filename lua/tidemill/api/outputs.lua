@@ -37,9 +37,9 @@ local M = {}
 ---@param Stream table their class
 ---@param add function adds a node after a stream, and returns the node's stream
 function M.install(Stream, add)
-   for name, describe in pairs(rooms.methods_that_are "output") do
+   for name, method in pairs(rooms.methods_that_are "output") do
       Stream[name] = function(self, ...)
-         local node = describe(...)
+         local node = rooms.code_of(method)(...)
          if node.needs_pairs and not self.node.keyed then
             options.fail("%s: %s needs pairs; make them with map_to_pair", name, node.needs_pairs)
          end

@@ -71,7 +71,7 @@ M.CAPABILITIES = {
 
 ---@type tidemill.Room[]
 M.ALL = {}
-local methods, groups, formats = {}, {}, {}
+local methods, groups, formats, stage_rooms = {}, {}, {}, {}
 
 ---@param room tidemill.Room
 local function add(room)
@@ -91,6 +91,7 @@ local function add(room)
       assert(not formats[name], "two rooms declare the format " .. name)
       formats[name] = can
    end
+   for name in pairs(room.stages or {}) do stage_rooms[name] = room end
 end
 
 for _, module in ipairs(require "tidemill.declarations") do
@@ -178,25 +179,46 @@ local function load_code(room, code)
    return field == "" and loaded or assert(loaded[field], code)
 end
 
---- The code of all sources, outputs or operators, by the names of their methods.
+--- The declarations of all sources, outputs or operators, by the names of their methods.
 ---@param is "source"|"output"|"operator"
----@return table<string, any>
+---@return table<string, table>
 function M.methods_that_are(is)
    local found = {}
    for name, method in pairs(methods[is == "source" and "Job" or "Stream"]) do
-      if method.is == is then found[name] = load_code(method.room, method.code) end
+      if method.is == is then found[name] = method end
    end
    return found
+end
+
+--- The code of a source, an output or an operator. Ask only when a script uses it: each Lua state
+--- loads it anew, and all code together would double the time of a start.
+---@param method table its declaration
+---@return any
+function M.code_of(method) return load_code(method.room, method.code) end
+
+--- The code of a kind of stage.
+---@param name string?
+---@return table? code nil if no room has that kind
+function M.stage(name)
+   local room = stage_rooms[name]
+   return room and load_code(room, room.stages[name])
 end
 
 --- The code of all kinds of stages, by their names.
 ---@return table<string, table>
 function M.stages()
    local found = {}
-   for _, room in ipairs(M.ALL) do
-      for name, code in pairs(room.stages or {}) do found[name] = load_code(room, code) end
-   end
+   for name in pairs(stage_rooms) do found[name] = M.stage(name) end
    return found
+end
+
+--- The code that one room has for a purpose.
+---@param room tidemill.Room
+---@param purpose string
+---@return any code nil if it has none
+function M.code_in(room, purpose)
+   local code = room.code and room.code[purpose]
+   return code and load_code(room, code)
 end
 
 --- The code that rooms have for a purpose, in the order of their paths.
@@ -204,10 +226,7 @@ end
 ---@return any[]
 function M.code(purpose)
    local found = {}
-   for _, room in ipairs(M.ALL) do
-      local code = room.code and room.code[purpose]
-      if code then found[#found + 1] = load_code(room, code) end
-   end
+   for _, room in ipairs(M.ALL) do found[#found + 1] = M.code_in(room, purpose) end
    return found
 end
 

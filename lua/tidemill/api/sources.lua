@@ -30,9 +30,9 @@ local M = {}
 
 --- Give jobs a method for each source.
 function M.install(Job)
-   for name, describe in pairs(rooms.methods_that_are "source") do
+   for name, method in pairs(rooms.methods_that_are "source") do
       Job[name] = function(self, ...)
-         local node = describe(self.nodes, ...)
+         local node = rooms.code_of(method)(self.nodes, ...)
          node.kind = name
          encodings.pass_on(name, node)
          return formats.follow(stream.new(self:add(node)), node.options)

@@ -61,7 +61,11 @@ local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
---- M.KINDS has the kinds by name. They are loaded at first use, because they require this module.
+--- Adds a node after a stream, and returns the node's stream. api/stream.lua sets it.
+---@type function
+M.add_node = nil
+
+--- M.KINDS has all kinds by name. Its first use loads them, so prefer M.of.
 setmetatable(M, {
    __index = function(_, name)
       if name == "KINDS" then M.KINDS = rooms.stages() end
@@ -72,7 +76,7 @@ setmetatable(M, {
 --- The kind of a node's stage. A node may bring a `variant` of it, for the same kind in C. That may
 --- hand the kind's own code an `inner` node with other fields, which has the same stage.
 function M.of(node)
-   return node.variant or M.KINDS[node.stage]
+   return node.variant or rooms.stage(node.stage)
 end
 
 --- Add a stage after a stream, with the fields that a method gives. If its function emits, add the
@@ -89,14 +93,13 @@ function M.add(stream, kind, name, method, ...)
    })
 end
 
---- Give streams the methods of all stages.
----@param Stream table their class
----@param add_node function adds a node after a stream, and returns the node's stream
-function M.install(Stream, add_node)
-   M.add_node = add_node
-   for kind, stage in pairs(M.KINDS) do
-      for name, method in pairs(stage.methods or {}) do
-         Stream[name] = function(self, ...) return M.add(self, kind, name, method, ...) end
+--- Give streams the methods of a room's stages.
+---@param methods table gets them by name
+---@param room tidemill.Room
+function M.install(methods, room)
+   for kind in pairs(room.stages or {}) do
+      for name, method in pairs(rooms.stage(kind).methods or {}) do
+         methods[name] = function(self, ...) return M.add(self, kind, name, method, ...) end
       end
    end
 end

@@ -16,8 +16,8 @@ local M = {}
 local Stream = {}
 Stream.__index = Stream
 
---- Rooms whose methods are no single stage. Each has install(Stream, add), and may have
---- inherit(node), which passes on to a new node what the room must know of the streams before it.
+--- Rooms that see each new node. Each has install(Stream, add), and inherit(node), which passes on
+--- to a new node what the room must know of the streams before it.
 local EXTENSIONS = rooms.code "streams"
 
 --- The stream of a node that was just added.
@@ -32,17 +32,35 @@ local function add(self, node)
       node.input = self.node
    end
    timing.inherit(node, operators.of(node))
-   for _, room in ipairs(EXTENSIONS) do
-      if room.inherit then room.inherit(node) end
-   end
+   for _, room in ipairs(EXTENSIONS) do room.inherit(node) end
    return M.new(self.job:add(node))
 end
 
-M.add = add
+M.add, stages.add_node = add, add
+
+local room_methods = {} ---@type table<tidemill.Room, table<string, function>>
+
+--- The methods of a room's stages, and those that its `stream_methods` add with install(methods,
+--- add). They are loaded when a script first calls one.
+---@param room tidemill.Room
+---@return table<string, function>
+local function methods_of(room)
+   if not room_methods[room] then
+      local methods, more = {}, rooms.code_in(room, "stream_methods")
+      stages.install(methods, room)
+      if more then more.install(methods, add) end
+      room_methods[room] = methods
+   end
+   return room_methods[room]
+end
 
 operators.install(Stream, add)
 outputs.install(Stream, add)
-stages.install(Stream, add)
+for name, method in pairs(rooms.METHODS.Stream) do
+   if method.room.path and not method.is then
+      Stream[name] = function(...) return methods_of(method.room)[name](...) end
+   end
+end
 for _, room in ipairs(EXTENSIONS) do room.install(Stream, add) end
 needless.install(Stream, needless.OF_STREAM, function(stream) return stream.job end)
 

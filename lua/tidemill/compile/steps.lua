@@ -73,7 +73,7 @@ local function show(node, id)
    if changes and not id and not changes.is_released then
       shown, name = shown:changes(), name .. M.CHANGES
    end
-   local output = rooms.methods_that_are("output").to_stdout()
+   local output = rooms.code_of(rooms.METHODS.Stream.to_stdout)()
    output.kind, output.output, output.shows_versions, output.is_step = "to_stdout", true, true, true
    stream.add(shown, output):named(M.PREFIX .. name)
 end

@@ -4,7 +4,6 @@
 --- An output with columns has `way_to_time`: function(name), which gives the advice for a column
 --- that it would write as a number, and nil for any other.
 local graph = require "tidemill.compile.graph"
-local lineage = require "tidemill.compile.lineage"
 local terms = require "tidemill.compile.terms"
 
 local M = {}
@@ -59,7 +58,7 @@ function M.check(plan)
    for _, source in ipairs(plan.sources) do
       for name, kind in pairs(source.node.options.types or {}) do
          if kind == "time" then
-            traced = traced or lineage.new(plan)
+            traced = traced or require("tidemill.compile.lineage").new(plan)
             times[terms.field(traced:trace(source.node).rows[1].value, name)] = name
          end
       end

@@ -1,12 +1,14 @@
 -- Goal: every operator of the table can be called and run. Method: the table itself, and streams.
 local half = require "half"
 local operators = require "tidemill.api.operators"
+local rooms = require "tidemill.api.rooms"
 
 local GIVES = { records = true, pairs = true, same = true }
 local ROLES = { flat = true, union = true }
 
 it("each operator says what it gives, and writes code unless it is a union", function()
-   for name, operator in pairs(operators.BY_NAME) do
+   for name, method in pairs(rooms.methods_that_are "operator") do
+      local operator = rooms.code_of(method)
       assert.is_true(GIVES[operator.gives], name)
       assert.is_true(operator.role == nil or ROLES[operator.role], name)
       assert.equal(operator.role ~= "union", operator.write ~= nil, name)
@@ -14,7 +16,8 @@ it("each operator says what it gives, and writes code unless it is a union", fun
 end)
 
 it("only nodes of operators have one", function()
-   assert.equal(operators.BY_NAME.map, operators.of(half.last_node("values:map(print)")))
+   local map = rooms.code_of(rooms.METHODS.Stream.map)
+   assert.equal(map, operators.of(half.last_node("values:map(print)")))
    assert.is_nil(operators.of(half.last_node("values:count()")))
    assert.is_nil(operators.of(half.last_node("")))
 end)

@@ -1,7 +1,6 @@
 --- Whether the rows of a window must come in one batch. A tumbling window can give each key's row
 --- as soon as it is complete, but what follows must not depend on the batch that it comes in.
 local options = require "tidemill.api.options"
-local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -15,7 +14,7 @@ local IN_ANY_ORDER = {
 local function stages_before(node)
    local found = {}
    for _, input in ipairs(node.inputs or { node.input }) do
-      time_order.stages_before(input, found)
+      require("tidemill.operators.state.time_order").stages_before(input, found)
    end
    return found
 end

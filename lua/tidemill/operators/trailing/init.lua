@@ -23,7 +23,7 @@ return {
    summary = "Gives each record with an aggregate of its key's latest records.",
    needs = { "operators/state" },
    stages = { trailing = "stage" },
-   code = { streams = "methods" },
+   code = { stream_methods = "methods" },
    classes = {
       Trailing = {
          summary = "The trailing windows of a stream of pairs. An aggregate turns them into a "

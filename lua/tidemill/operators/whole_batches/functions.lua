@@ -1,5 +1,4 @@
 --- Adds mill.transform to the table that scripts require.
-local batches = require "tidemill.operators.whole_batches.batches"
 local streams = require "tidemill.api.stream"
 
 local M = {}
@@ -7,6 +6,7 @@ local M = {}
 ---@param mill table
 function M.add(mill)
    function mill.transform(list, f, given)
+      local batches = require "tidemill.operators.whole_batches.batches" -- few scripts need it
       return streams.new(batches.transform_all(list, f, given))
    end
 end

@@ -263,7 +263,7 @@ return {
    summary = "Groups records into windows of event time.",
    needs = { "operators/changes" },
    stages = { elements = "elements", fill = "fill", sessions = "sessions", windows = "windows" },
-   code = { streams = "methods", window_kinds = "methods:KINDS" },
+   code = { stream_methods = "methods", window_kinds = "methods:KINDS" },
    groups = {
       corrections = {
          summary = "Lets late records correct the results of windows.",

@@ -104,6 +104,18 @@ static void memory_that_runs_out_is_told_apart(void **state)
     assert_int_equal(call(x, "return 1"), 0);
 }
 
+static void a_module_that_failed_to_load_is_tried_again(void **state)
+{
+    struct fixture *x = *state;
+    static const char text[] = "local name = 'tidemill.api.rooms'\n"
+                               "package.loaded['tidemill.declarations'] = {'absent'}\n"
+                               "assert(not pcall(require, name))\n"
+                               "package.loaded['tidemill.declarations'] = nil\n"
+                               "return require(name).METHODS";
+    assert_int_equal(call(x, text), 0);
+    assert_true(lua_istable(x->s.L, -1));
+}
+
 static void a_heap_that_is_too_small_is_no_state(void **state)
 {
     (void)state;
@@ -181,6 +193,7 @@ TEST_SUITE()
         TEST(an_error_has_the_user_s_frames_only),
         TEST(any_value_can_be_an_error),
         TEST(memory_that_runs_out_is_told_apart),
+        TEST(a_module_that_failed_to_load_is_tried_again),
         cmocka_unit_test(a_heap_that_is_too_small_is_no_state),
         TEST(the_error_of_a_finalizer_is_logged),
         TEST(compiling_can_be_turned_off),
