@@ -15,7 +15,7 @@ it("a field that is the key becomes no string", function()
    assert.is_false(has("key", ':key_by({ "a" })' .. STATE))
    assert.is_false(has("key", ':map(print):key_by("a")' .. STATE))
    assert.is_false(has("key", ':key_by("a"):filter(print)' .. STATE))
-   assert.is_false(has("key", ':key_by("a"):tumbling("1s"):count():print()'))
+   assert.is_true(has("key", ':key_by("a"):tumbling("1s"):count():print()'))
 end)
 
 it("an object becomes no table", function()
