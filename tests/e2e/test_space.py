@@ -267,7 +267,7 @@ def a_new_script_waits_for_space_too(place):
     with small_disk(place / "disk", 8) as disk:
         jobs.script(place, NEEDS_SPACE["state"])
         jobs.run_once(place, "job.lua", "--data", "disk/data").exits(0)
-        place.write("in/b", b"".join(b"%060d\n" % n for n in range(1000, 11_000)))
+        place.write("in/b", b"".join(b"%060d\n" % n for n in range(1000, 21_000)))
         jobs.script(place, "-- changed\n" + NEEDS_SPACE["state"])
         fill(disk, keep=300 * 1024)
         running = place.start("run", "--once", "--data", "disk/data", "job.lua")
