@@ -84,7 +84,7 @@ int expiring_begin(struct expiring *x, const struct expiring_options *o, struct 
 void expiring_deinit(struct expiring *x)
 {
     expiring_writer_deinit(&x->writer);
-    expiring_codec_deinit(&x->codec);
+    value_codec_deinit(&x->codec);
     buffer_deinit(&x->blocks);
     arena_deinit(&x->values);
 }
@@ -168,7 +168,7 @@ static int search_blocks(struct search *s, uint32_t *at, uint32_t count, struct 
     for (uint32_t i = 0; i < blocks.count && rc == 0; i++) {
         struct slice entries = {"", 0};
         bool has_gone = found[i].data == NULL && x->writer.place.store->viewed != NULL;
-        rc = has_gone ? 0 : expiring_codec_read(&x->codec, found[i], &entries, e);
+        rc = has_gone ? 0 : expiring_block_read(&x->codec, found[i], &entries, e);
         for (; *at < ends[i] && rc == 0; ++*at) {
             rc = search_block(s, entries, s->candidates[*at], e);
         }

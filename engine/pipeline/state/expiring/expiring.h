@@ -63,7 +63,7 @@ struct expiring {
     uint64_t asked;         /**< keys that were looked up... */
     uint64_t found;         /**< ...and those of them that had a value */
     bool is_full;           /**< a value was refused for lack of room */
-    struct expiring_codec codec;
+    struct value_codec codec;
     struct buffer blocks;
     struct arena values;
 };

@@ -4,7 +4,6 @@
 #define DIRECTORY_KEY_BYTES  (STATE_KEY_HEADER_BYTES + 16)
 #define DIRECTORY_HEAD_BYTES 22
 #define BLOCK_MARK           '\xff'
-#define ZSTD_LEVEL           1
 
 int expiring_damaged(struct error *e)
 {
@@ -193,53 +192,14 @@ void expiring_entry_add(struct buffer *entries, const struct expiring_entry *ent
     entries->size += EXPIRING_ENTRY_HEAD_BYTES + size;
 }
 
-void expiring_codec_deinit(struct expiring_codec *c)
-{
-    ZSTD_freeCCtx(c->packer);
-    ZSTD_freeDCtx(c->unpacker);
-    buffer_deinit(&c->result);
-}
-
-static void make_room(struct expiring_codec *c, size_t size)
-{
-    c->result.max = EXPIRING_BLOCK_BYTES_MAX + 1;
-    buffer_clear(&c->result);
-    int rc = buffer_reserve(&c->result, size);
-    check(rc == 0);
-}
-
-struct slice expiring_codec_pack(struct expiring_codec *c, struct slice plain)
-{
-    check(plain.size > 1 && plain.data[0] == EXPIRING_BLOCK_PLAIN);
-    make_room(c, plain.size);
-    c->packer = c->packer != NULL ? c->packer : ZSTD_createCCtx();
-    check(c->packer != NULL);
-    c->result.data[0] = EXPIRING_BLOCK_PACKED;
-    size_t size = ZSTD_compressCCtx(c->packer, c->result.data + 1, plain.size - 1, plain.data + 1,
-                                    plain.size - 1, ZSTD_LEVEL);
-    return ZSTD_isError(size) ? plain /* it would be larger */
-                              : (struct slice){c->result.data, size + 1};
-}
-
-int expiring_codec_read(struct expiring_codec *c, struct slice block, struct slice *entries,
+int expiring_block_read(struct value_codec *c, struct slice block, struct slice *entries,
                         struct error *e)
 {
     if (block.size < 2 || (uint8_t)block.data[0] > EXPIRING_BLOCK_PACKED) {
         return expiring_damaged(e);
     }
     *entries = (struct slice){block.data + 1, block.size - 1};
-    if (block.data[0] == EXPIRING_BLOCK_PLAIN) {
-        return 0;
-    }
-    unsigned long long size = ZSTD_getFrameContentSize(entries->data, entries->size);
-    if (size == 0 || size > EXPIRING_BLOCK_BYTES_MAX) { /* its errors are large numbers */
-        return expiring_damaged(e);
-    }
-    make_room(c, size);
-    c->unpacker = c->unpacker != NULL ? c->unpacker : ZSTD_createDCtx();
-    check(c->unpacker != NULL);
-    size_t got =
-        ZSTD_decompressDCtx(c->unpacker, c->result.data, size, entries->data, entries->size);
-    *entries = (struct slice){c->result.data, size};
-    return got == size ? 0 : expiring_damaged(e);
+    bool is_whole = block.data[0] == EXPIRING_BLOCK_PLAIN ||
+                    value_codec_unpack(c, entries, EXPIRING_BLOCK_BYTES_MAX);
+    return is_whole ? 0 : expiring_damaged(e);
 }

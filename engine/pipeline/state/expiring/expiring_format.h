@@ -18,10 +18,9 @@
  */
 #pragma once
 
-#include <zstd.h>
-
 #include "base/hash.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/value_codec.h"
 
 #define EXPIRING_ENTRY_BYTES_MAX (60 * KIB) /**< of a key and its value */
 #define EXPIRING_BLOCK_BYTES_MAX (128 * KIB)
@@ -135,18 +134,8 @@ static inline bool expiring_entry_take(struct slice *entries, struct expiring_en
 /** The first byte of a block. */
 enum { EXPIRING_BLOCK_PLAIN, EXPIRING_BLOCK_PACKED };
 
-/** Packs blocks, and reads them. All zero: ready. */
-struct expiring_codec {
-    ZSTD_CCtx *packer; /**< made when it is first needed, like the next */
-    ZSTD_DCtx *unpacker;
-    struct buffer result;
-};
-
-void expiring_codec_deinit(struct expiring_codec *c);
-/** @return the smaller of a plain block and its packed form; borrowed until the next call */
-struct slice expiring_codec_pack(struct expiring_codec *c, struct slice plain);
-/** @param entries  out: borrowed from the block, or as above. @return 0, MILL_ECORRUPT */
-int expiring_codec_read(struct expiring_codec *c, struct slice block, struct slice *entries,
+/** @param entries  out: borrowed from the block, or from the codec. @return 0, MILL_ECORRUPT */
+int expiring_block_read(struct value_codec *c, struct slice block, struct slice *entries,
                         struct error *e);
 
 /** @return MILL_ECORRUPT */

@@ -96,7 +96,7 @@ static int check_gone(const struct walk *w, struct error *e)
 static int visit_blocks(struct walk *w, struct error *e)
 {
     OWNED_BUFFER block = {.max = EXPIRING_BLOCK_BYTES_MAX + 1};
-    struct expiring_codec codec = {0};
+    struct value_codec codec = {0};
     int rc = 0;
     qsort(w->blocks, w->count, sizeof *w->blocks, compare_newest_first);
     for (uint32_t i = 0; i < w->count && rc == 0; i++) {
@@ -110,11 +110,11 @@ static int visit_blocks(struct walk *w, struct error *e)
         if (rc == 0 && found.data == NULL) {
             rc = check_gone(w, e);
         } else if (rc == 0) {
-            rc = expiring_codec_read(&codec, found, &entries, e);
+            rc = expiring_block_read(&codec, found, &entries, e);
             rc = rc == 0 ? visit_entries(w, entries, e) : rc;
         }
     }
-    expiring_codec_deinit(&codec);
+    value_codec_deinit(&codec);
     return rc;
 }
 

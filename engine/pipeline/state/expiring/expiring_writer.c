@@ -30,7 +30,7 @@ void expiring_writer_deinit(struct expiring_writer *w)
             memory_free(w->open[i]);
         }
     }
-    expiring_codec_deinit(&w->codec);
+    value_codec_deinit(&w->codec);
 }
 
 static void end_block(struct expiring_open *s)
@@ -61,7 +61,8 @@ static void write_slice(struct expiring_writer *w, struct expiring_open *s,
         struct slice plain = {s->blocks.data + s->starts[i], s->starts[i + 1] - s->starts[i]};
         struct expiring_block block = {d.first.part, d.first.number + i};
         store_batch_put(batch, STORE_PARTS, expiring_block_key(&w->place, block, key),
-                        w->packs ? expiring_codec_pack(&w->codec, plain) : plain);
+                        w->packs ? value_codec_pack(&w->codec, plain, EXPIRING_BLOCK_PACKED)
+                                 : plain);
         bytes_put_u16(counts + i * sizeof(uint16_t), s->counts[i]);
     }
     expiring_directory_put(&w->place, &d, &w->note, batch);

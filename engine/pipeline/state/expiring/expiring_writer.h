@@ -25,7 +25,7 @@ struct expiring_writer {
     struct expiring_index *index; /**< gets the slices; becomes NULL when it has no room */
 
     struct expiring_open *open[EXPIRING_OPEN_MAX];
-    struct expiring_codec codec;
+    struct value_codec codec;
 };
 
 void expiring_writer_deinit(struct expiring_writer *w);

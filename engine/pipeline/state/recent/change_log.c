@@ -23,7 +23,6 @@
 #define FILE_BYTES_MIN   (1 * MIB)
 #define WRITE_BYTES      (128 * KIB) /* of a file, written at a time */
 #define PACKED_BYTES_MIN (2 * KIB)
-#define ZSTD_LEVEL       1
 
 #define IS_REMOVAL   0x80000000u
 #define HEADER_BYTES (2 * sizeof(uint32_t))
@@ -108,22 +107,6 @@ static int write_file(const char *folder, uint64_t number, const struct sorted_c
     return store_status_tell(path, rc == MILL_ENOENT ? MILL_EIO : rc, why.message, e);
 }
 
-/* Replace a record that has changes by its packed form, if that is smaller. */
-static void pack_record(struct change_log *l, struct buffer *record)
-{
-    OWNED_BUFFER packed = {.max = record->size};
-    l->packer = l->packer != NULL ? l->packer : ZSTD_createCCtx();
-    int rc = buffer_reserve(&packed, record->size);
-    check(rc == 0 && l->packer != NULL);
-    size_t size = ZSTD_compressCCtx(l->packer, packed.data, record->size - 1, record->data + 1,
-                                    record->size - 1, ZSTD_LEVEL);
-    if (!ZSTD_isError(size)) {
-        record->data[0] = RECORD_IS_PACKED;
-        memcpy(record->data + 1, packed.data, size);
-        record->size = size + 1;
-    }
-}
-
 int change_log_add(struct change_log *l, struct rocksdb_store *s,
                    const struct sorted_changes *changes, struct error *e)
 {
@@ -144,13 +127,15 @@ int change_log_add(struct change_log *l, struct rocksdb_store *s,
     }
     if (is_file) {
         note_file(l, l->next);
-    } else if (size >= PACKED_BYTES_MIN) {
-        pack_record(l, &record);
+    }
+    struct slice value = buffer_slice(&record);
+    if (!is_file && size >= PACKED_BYTES_MIN) {
+        value = value_codec_pack(&l->codec, value, RECORD_IS_PACKED);
     }
     char key[KEY_BYTES];
     write_key(key, l->next++);
-    rocksdb_writebatch_put_cf(s->batch, store_handle(s, STORE_REDO), key, sizeof key, record.data,
-                              record.size);
+    rocksdb_writebatch_put_cf(s->batch, store_handle(s, STORE_REDO), key, sizeof key, value.data,
+                              value.size);
     l->bytes += size;
     return 0;
 }
@@ -226,18 +211,6 @@ static int read_file(const struct rocksdb_store *s, uint64_t number, struct read
     return is_whole || (rc != 0 && rc != MILL_ELIMIT) ? rc : report_damage(path, "damaged", e);
 }
 
-static int unpack_record(const struct rocksdb_store *s, struct reader *in, struct buffer *bytes,
-                         struct error *e)
-{
-    struct slice frame = reader_bytes(in, reader_left(in));
-    size_t size = ZSTD_getFrameContentSize(frame.data, frame.size); /* errors are too large */
-    buffer_clear(bytes);
-    bool is_whole = buffer_reserve(bytes, size) == 0 &&
-                    ZSTD_decompress(bytes->data, size, frame.data, frame.size) == size;
-    bytes->size = is_whole ? size : 0;
-    return is_whole ? 0 : report_damage(s->path, "damaged", e);
-}
-
 static bool decode_changes(struct reader *in, struct sorted_changes *changes)
 {
     uint32_t capacity = 0;
@@ -261,8 +234,8 @@ struct opening {
     struct change_log *log;
     struct rocksdb_store *store;
     change_log_fn fn;
-    struct buffer bytes; /* of a file, or of a packed record */
-    bool is_safe;        /* RocksDB's log was synced */
+    struct buffer file;
+    bool is_safe; /* RocksDB's log was synced */
     struct error *error;
 };
 
@@ -275,16 +248,19 @@ static int read_record(struct opening *o, struct slice key, struct slice record,
         return report_damage(o->store->path, "damaged", e);
     }
     uint64_t number = bytes_get_u64(key.data + CHANGE_LOG_PREFIX_BYTES);
-    if (kind != RECORD_HAS_CHANGES) {
-        int rc = kind == RECORD_IS_PACKED ? unpack_record(o->store, &in, &o->bytes, e)
-                                          : read_file(o->store, number, &in, &o->bytes, e);
+    if (kind == RECORD_NAMES_FILE) {
+        int rc = read_file(o->store, number, &in, &o->file, e);
         if (rc != 0) {
             return rc;
         }
-        reader_init(&in, o->bytes.data, o->bytes.size);
-    }
-    if (kind == RECORD_NAMES_FILE) {
         note_file(o->log, number);
+        reader_init(&in, o->file.data, o->file.size);
+    } else if (kind == RECORD_IS_PACKED) {
+        struct slice bytes = reader_bytes(&in, reader_left(&in));
+        if (!value_codec_unpack(&o->log->codec, &bytes, o->file.max)) {
+            return report_damage(o->store->path, "damaged", e);
+        }
+        reader_init(&in, bytes.data, bytes.size);
     }
     o->log->next = number + 1;
     o->log->bytes += reader_left(&in);
@@ -350,14 +326,14 @@ int change_log_open(struct change_log *l, struct rocksdb_store *s, change_log_fn
                     struct error *e)
 {
     *l = (struct change_log){.next = 1};
-    struct opening o = {.log = l, .store = s, .fn = fn, .bytes = {.max = GIB}, .error = e};
+    struct opening o = {.log = l, .store = s, .fn = fn, .file = {.max = GIB}, .error = e};
     int rc = read_records(&o, e);
-    buffer_deinit(&o.bytes);
+    buffer_deinit(&o.file);
     return rc == 0 ? disk_list(&disk_real, s->path, remove_stale, &o, e) : rc;
 }
 
 void change_log_close(struct change_log *l)
 {
     memory_free(l->files);
-    ZSTD_freeCCtx(l->packer);
+    value_codec_deinit(&l->codec);
 }

@@ -20,10 +20,10 @@
 #pragma once
 
 #include <stdint.h>
-#include <zstd.h>
 
 #include "base/error.h"
 #include "pipeline/state/sorted_changes.h"
+#include "pipeline/state/value_codec.h"
 
 /** The prefix of the log's keys. Walks over REDO end there. */
 #define CHANGE_LOG_PREFIX       "\xff\xff\xff\xff\xff\xff\xff\xff\xff"
@@ -36,7 +36,7 @@ struct change_log {
     uint64_t *files;    /**< numbers of the records' files, ascending */
     uint32_t file_count;
     uint32_t file_capacity;
-    ZSTD_CCtx *packer; /**< made when it is first needed */
+    struct value_codec codec;
 };
 
 struct rocksdb_store;
