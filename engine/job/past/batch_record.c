@@ -1,7 +1,8 @@
 #include "job/past/batch_record.h"
 
+#include "pipeline/data/varint.h"
+
 #define NUMBER_COUNT  11
-#define VARINT_BYTES  10
 #define SAME_SECTIONS (1U << 8)
 #define KIND_SHIFT    9
 #define KIND_COUNT    3
@@ -98,27 +99,8 @@ struct past_rows past_find_rows(const struct past_batch *b, uint32_t output)
 
 static int add_varint(struct buffer *into, uint64_t v)
 {
-    uint8_t bytes[VARINT_BYTES];
-    size_t size = 0;
-    for (; v >= 0x80; v >>= 7) {
-        bytes[size++] = (uint8_t)(v | 0x80);
-    }
-    bytes[size++] = (uint8_t)v;
-    return buffer_append(into, bytes, size);
-}
-
-static uint64_t read_varint(struct reader *in)
-{
-    uint64_t v = 0;
-    for (int i = 0; i < VARINT_BYTES; i++) {
-        uint8_t byte = reader_u8(in);
-        v |= (uint64_t)(byte & 0x7f) << (7 * i);
-        if (byte < 0x80) {
-            return v;
-        }
-    }
-    in->failed = true;
-    return 0;
+    char bytes[VARINT_BYTES_MAX];
+    return buffer_append(into, bytes, (size_t)(varint_put(bytes, v) - bytes));
 }
 
 static void get_numbers(const struct past_batch *b, uint64_t n[NUMBER_COUNT])
@@ -210,9 +192,9 @@ int past_batch_decode(struct reader *in, struct past_batch *b)
 {
     uint64_t numbers[NUMBER_COUNT];
     get_numbers(b, numbers);
-    uint64_t flags = read_varint(in);
+    uint64_t flags = varint_read(in);
     for (int i = 0; i < NUMBER_COUNT; i++) {
-        uint64_t v = read_varint(in);
+        uint64_t v = varint_read(in);
         numbers[i] += v >> 1 ^ (0 - (v & 1));
     }
     set_numbers(b, numbers);

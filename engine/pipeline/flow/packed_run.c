@@ -3,35 +3,13 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/data/varint.h"
 #include "pipeline/state/table.h"
 
 #define HEADER_BYTES_MAX 64
 #define KIND_MASK        0x0f
 #define HAS_TIMES        0x10
 #define INPUT_SHIFT      5
-
-static inline char *put_varint(char *at, uint64_t n)
-{
-    for (; n >= 0x80; n >>= 7) {
-        *at++ = (char)(n | 0x80);
-    }
-    *at = (char)n;
-    return at + 1;
-}
-
-static inline uint64_t take_varint(struct reader *r)
-{
-    uint64_t n = 0;
-    for (uint32_t shift = 0; shift < 64 && r->at < r->end; shift += 7) {
-        uint8_t byte = *r->at++;
-        n |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            return n;
-        }
-    }
-    r->failed = true;
-    return 0;
-}
 
 static size_t value_size(const struct mill_cell *cell)
 {
@@ -41,11 +19,11 @@ static size_t value_size(const struct mill_cell *cell)
 static char *put_header(char *at, const struct shuffle_entry *entry, bool has_times)
 {
     uint64_t tag = (uint64_t)entry->input << INPUT_SHIFT | entry->cell.kind;
-    at = put_varint(at, has_times ? tag | HAS_TIMES : tag);
-    at = put_varint(at, entry->key_group);
-    at = put_varint(at, entry->key_size);
-    at = put_varint(at, entry->cell.len);
-    return has_times ? put_varint(put_varint(at, entry->order), entry->origin) : at;
+    at = varint_put(at, has_times ? tag | HAS_TIMES : tag);
+    at = varint_put(at, entry->key_group);
+    at = varint_put(at, entry->key_size);
+    at = varint_put(at, entry->cell.len);
+    return has_times ? varint_put(varint_put(at, entry->order), entry->origin) : at;
 }
 
 void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool has_times)
@@ -66,13 +44,13 @@ void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool
 
 static void take_header(struct reader *r, struct shuffle_entry *entry)
 {
-    uint64_t tag = take_varint(r);
+    uint64_t tag = varint_read(r);
     entry->input = (uint16_t)(tag >> INPUT_SHIFT);
-    entry->key_group = (uint16_t)take_varint(r);
-    entry->key_size = (uint32_t)take_varint(r);
-    entry->cell = (struct mill_cell){.kind = tag & KIND_MASK, .len = (uint32_t)take_varint(r)};
-    entry->order = (tag & HAS_TIMES) != 0 ? take_varint(r) : 0;
-    entry->origin = (tag & HAS_TIMES) != 0 ? take_varint(r) : 0;
+    entry->key_group = (uint16_t)varint_read(r);
+    entry->key_size = (uint32_t)varint_read(r);
+    entry->cell = (struct mill_cell){.kind = tag & KIND_MASK, .len = (uint32_t)varint_read(r)};
+    entry->order = (tag & HAS_TIMES) != 0 ? varint_read(r) : 0;
+    entry->origin = (tag & HAS_TIMES) != 0 ? varint_read(r) : 0;
 }
 
 static bool is_valid(const struct shuffle_entry *entry, uint32_t shard)
