@@ -4,6 +4,12 @@
 
 _Static_assert(PLAIN_DEPTH_MAX < LIMIT_JSON_DEPTH_MAX, "the record is one more level");
 
+/* Pass a comma or a colon, and one blank after it. */
+static inline const char *plain_pass_sign(const char *at)
+{
+    return __builtin_expect_with_probability(at[1] == ' ', 0, 0.999) ? at + 2 : at + 1;
+}
+
 /* @return where the member's value begins, or NULL */
 static inline const char *plain_pass_name(const char *at, const char *end)
 {
@@ -11,7 +17,13 @@ static inline const char *plain_pass_name(const char *at, const char *end)
     if (at == NULL || *at != ':') {
         return NULL;
     }
-    return __builtin_expect_with_probability(at[1] == ' ', 0, 0.999) ? at + 2 : at + 1;
+    return plain_pass_sign(at);
+}
+
+/* @return where the value of a container's next member or element begins, or NULL */
+static inline const char *plain_begin_item(const char *at, const char *end, char closing)
+{
+    return closing == '}' ? plain_pass_name(at, end) : at;
 }
 
 /* A closing bracket is its opening bracket plus 2. */
@@ -32,7 +44,7 @@ const char *plain_end_of_container(const char *at, const char *end)
             outer[depth++] = closing;
             closing = (char)(*at++ + 2);
             if (*at != closing) {
-                at = closing == '}' ? plain_pass_name(at, end) : at;
+                at = plain_begin_item(at, end, closing);
                 continue;
             }
         }
@@ -45,8 +57,7 @@ const char *plain_end_of_container(const char *at, const char *end)
         if (*at != ',') {
             return NULL;
         }
-        at = __builtin_expect_with_probability(at[1] == ' ', 0, 0.999) ? at + 2 : at + 1;
-        at = closing == '}' ? plain_pass_name(at, end) : at;
+        at = plain_begin_item(plain_pass_sign(at), end, closing);
     }
     return NULL;
 }

@@ -178,15 +178,15 @@ static const char *skip_container(const char *at, const char *end)
         for (; signs != 0; signs &= signs - 1) {
             const char *sign = at + __builtin_ctz(signs);
             char folded = (char)(*sign | 0x20);
-            if (!__builtin_parity((uint16_t)(quotes & (signs ^ (signs - 1))))) {
-                depth += folded == '{';
-                if (folded == '}' && --depth == 0) {
-                    return sign + 1;
-                }
-            } else if (*sign == '\\') {
+            bool is_quoted = __builtin_parity((uint16_t)(quotes & (signs ^ (signs - 1))));
+            if (is_quoted && *sign == '\\') {
                 next = skip_string(sign, end);
                 quotes = 0;
                 break;
+            }
+            depth += !is_quoted && folded == '{';
+            if (!is_quoted && folded == '}' && --depth == 0) {
+                return sign + 1;
             }
         }
         in_string = (uint32_t)__builtin_parity((uint16_t)quotes);
