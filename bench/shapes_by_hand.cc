@@ -246,7 +246,7 @@ struct Trips {
         double lat = 0, lon = 0;
     };
 
-    static constexpr int64_t kHeldMs = 1 << 14; /* more than the watermark is ever behind */
+    static constexpr int64_t kHeldMs = 1 << 14; /* longer than any position waits */
 
     Vehicles vehicles;
     /* A ring with the positions of each millisecond, so nothing needs to be sorted. */

@@ -7,7 +7,7 @@
  *
  * The first and last records of each span stay, with their neighbours: functions often read them.
  *
- * Pure. Owner: a struct mill_match, or whoever shows a state.
+ * Pure. Owner: a struct mill_match, or the code that shows a state.
  */
 #pragma once
 

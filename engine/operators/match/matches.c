@@ -105,7 +105,7 @@ void matches_list_records(const struct matches *m, const struct match_span *span
     }
 }
 
-/* The last bundle whose position, or else whose index, is at most `most`; NULL if there is none. */
+/* Return the last bundle up to `most`, or NULL. `most` is a position or a record's index. */
 static const struct match_bundle_place *bundle_up_to(const struct matches *m, uint32_t most,
                                                      bool is_position)
 {

@@ -191,7 +191,7 @@ function M.methods_that_are(is)
 end
 
 --- The code of a source, an output or an operator. Ask only when a script uses it: each Lua state
---- loads it anew, and all code together would double the time of a start.
+--- loads it again. Loading the code of all rooms would double the time of a start.
 ---@param method table its declaration
 ---@return any
 function M.code_of(method) return load_code(method.room, method.code) end

@@ -23,7 +23,7 @@ static inline uint32_t string_stops(bytes16 bytes)
     return scan_bits((bytes == '"') | (bytes == '\\'));
 }
 
-/* @return the first quote or backslash; NULL: there is none */
+/* @return the first quote or backslash; NULL if the text has neither */
 static inline const char *to_quote(const char *at, const char *last)
 {
     for (; at < last; at += sizeof(bytes16)) {

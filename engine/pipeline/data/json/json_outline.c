@@ -133,7 +133,7 @@ read_value(struct outliner *o, const char *base, const char *from, struct json_p
     return at;
 }
 
-/* Move past the comma after a value. @return false: there is none */
+/* Move past the comma after a value. @return false if no comma follows */
 static inline bool take_comma(const char **at, uint32_t *known)
 {
     if (**at != ',' && *(*at = skip_blanks(*at, known)) != ',') {

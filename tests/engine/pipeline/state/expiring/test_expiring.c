@@ -1,6 +1,6 @@
 /* Goal: expiring entries are a map whose values vanish at their times, for a stage and for a walk,
- * and leave nothing behind. Method: epochs by chance against an array, with epochs that are not
- * committed, lost caches, edits, and an index that is too small. */
+ * and leave nothing behind. Method: random epochs are compared with an array; some are not
+ * committed. Also lost caches, edits, and an index that is too small. */
 #include <stdio.h>
 
 #include "pipeline/state/expiring/expiring.h"
