@@ -138,7 +138,8 @@ def size_of(folder):
 
 @test(sample=0)
 def over_a_day_the_past_stays_within_keep_max(place):
-    """A batch is four minutes, and 64 lines."""
+    """A batch is four minutes, and 64 lines. The log is not packed: with these sizes the past
+    reaches its limit, and both stores are in the same shape when a run ends."""
     jobs.script(place, TOTALS.replace("to_files('out', ", "to_stdout("),
                 "batch = '4m', batch_bytes = '4KiB', workers = 1, "
                 "keep = '24h', keep_max = '1536KiB'")
@@ -146,7 +147,8 @@ def over_a_day_the_past_stays_within_keep_max(place):
     for part in range(4):
         add_lines(place, str(part), 64 * 90)
         for more in (["--data", "with"], ["--data", "without", "--option", "keep=false"]):
-            said += jobs.run_once(place, "job.lua", "--clock", "virtual", *more).exits(0).err
+            said += jobs.run_once(place, "job.lua", "--clock", "virtual", *more, program=DEBUG,
+                                  env={"TIDEMILL_TEST_PACKED_BYTES": str(MIB)}).exits(0).err
         extra.append(size_of(place / "with") - size_of(place / "without"))
         check(len(kept_past.check_whole(place / "with")) >= 10, "hardly anything is kept")
     check(0.5 * MIB < max(extra) <= 1.5 * MIB, "the past took {} bytes", extra)
@@ -156,7 +158,7 @@ def over_a_day_the_past_stays_within_keep_max(place):
 @test(sample=0)
 def a_state_too_large_for_keep_max_is_said_once(place):
     jobs.script(place, TOTALS, "batch = '1m', batch_bytes = '64KiB', keep_max = '1MiB'")
-    add_lines(place, "a", 20_000)
+    add_lines(place, "a", 40_000)
     end = jobs.run_once(place, "job.lua", "--clock", "virtual").exits(0)
     check_equal(end.err.count("too large for keep_max"), 1, "warnings in " + end.err)
     check(not (jobs.data_of(place) / "past").exists(), "something is kept")

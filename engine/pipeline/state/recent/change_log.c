@@ -129,7 +129,7 @@ int change_log_add(struct change_log *l, struct rocksdb_store *s,
         note_file(l, l->next);
     }
     struct slice value = buffer_slice(&record);
-    if (!is_file && size >= PACKED_BYTES_MIN) {
+    if (!is_file && size >= failpoint_limit("TIDEMILL_TEST_PACKED_BYTES", PACKED_BYTES_MIN)) {
         value = value_codec_pack(&l->codec, value, RECORD_IS_PACKED);
     }
     char key[KEY_BYTES];
