@@ -151,8 +151,11 @@ static void start_threads(struct pool *p)
     pthread_mutex_unlock(&p->lock);
 }
 
-static uint32_t count_cores(void)
+uint32_t pool_worker_count(uint32_t option)
 {
+    if (option > 0) {
+        return option;
+    }
     uint32_t count = cores_count();
     return count > LIMIT_WORKERS_MAX ? LIMIT_WORKERS_MAX : count;
 }
@@ -160,7 +163,7 @@ static uint32_t count_cores(void)
 int pool_open(struct pool *p, const struct host_options *options, uint32_t worker_count,
               void (*notify)(void *context), void *context, struct error *e)
 {
-    worker_count = worker_count == 0 ? count_cores() : worker_count;
+    worker_count = pool_worker_count(worker_count);
     *p = (struct pool){.host_options = *options,
                        .worker_count = worker_count,
                        .creating = worker_count,

@@ -74,6 +74,9 @@ struct pool {
     void *context;
 };
 
+/** Return how many workers a pool gets. @param option  0: by the number of cores */
+uint32_t pool_worker_count(uint32_t option);
+
 /**
  * Start the workers, and wait until each has its host.
  * @param worker_count  0: one for each core

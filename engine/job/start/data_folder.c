@@ -111,16 +111,16 @@ static int open_store(struct data_folder *d, struct error *e)
     OWNED char *path = text_path(d->path, "store");
     int rc = FAILPOINT_RESULT(store_before_create, e);
     rc = rc == 0 ? store_open_rocksdb(path, true, &d->store, e) : rc;
-    if (rc == 0 && d->cache_bytes > 0) {
-        store_set_cache(d->store, d->cache_bytes);
+    if (rc == 0 && d->budget.threads > 0) {
+        store_set_budget(d->store, d->budget);
     }
     return rc == 0 ? data_folder_read_store(d, e) : rc;
 }
 
-void data_folder_set_cache(struct data_folder *d, size_t bytes)
+void data_folder_set_budget(struct data_folder *d, struct store_budget b)
 {
-    d->cache_bytes = bytes;
-    store_set_cache(d->store, bytes);
+    d->budget = b;
+    store_set_budget(d->store, b);
 }
 
 int data_folder_reopen(struct data_folder *d, struct error *e)

@@ -62,10 +62,10 @@ struct data_folder {
     bool in_memory;
     bool is_only_read; /**< keep an older format, so the older program can go on */
     struct store *store;
-    struct past *past;   /**< job/past/past.h; NULL: batches are not recorded */
-    size_t cache_bytes;  /**< of the store; 0: its own default */
-    uint32_t view_count; /**< other threads that read the store, which must stay open */
-    bool has_lookup;     /**< the thread that answers /state reads the store too */
+    struct past *past;          /**< job/past/past.h; NULL: batches are not recorded */
+    struct store_budget budget; /**< all zero: the store's own default */
+    uint32_t view_count;        /**< other threads that read the store, which must stay open */
+    bool has_lookup;            /**< the thread that answers /state reads the store too */
     uint64_t store_id;
     struct epoch_record last; /**< newest epoch, without its ranges; number 0: no epoch yet */
 };
@@ -85,8 +85,8 @@ int data_folder_write_version(struct data_folder *d, struct error *e);
 int data_folder_empty(struct data_folder *d, const char *folder, struct error *e);
 /** Open a store in memory, and a temporary folder to spill to. */
 int data_folder_open_memory(struct data_folder *d, struct error *e);
-/** Set the size of the store's read cache, for each time that the store is opened. */
-void data_folder_set_cache(struct data_folder *d, size_t bytes);
+/** Set what the store may use, for each time that it is opened. */
+void data_folder_set_budget(struct data_folder *d, struct store_budget b);
 /** Note a committed epoch: jobs that open later continue from it. */
 void data_folder_committed(struct data_folder *d, const struct epoch_record *record);
 /**

@@ -102,10 +102,12 @@ static void append(struct store_batch *b, const struct change *change, struct sl
     }
     int rc = buffer_reserve(&b->changes, is_full && size < BUFFER_BYTES ? BUFFER_BYTES : size);
     check(rc == 0);
-    rc = buffer_append(&b->changes, &header, sizeof header) +
-         buffer_append(&b->changes, key.data, key.size) +
-         buffer_append(&b->changes, value.data, value.size);
-    check(rc == 0);
+    char *at = mempcpy(b->changes.data + b->changes.size, &header, sizeof header);
+    at = key.size > 0 ? mempcpy(at, key.data, key.size) : at;
+    if (value.size > 0) {
+        memcpy(at, value.data, value.size);
+    }
+    b->changes.size += size;
 }
 
 void store_batch_put(struct store_batch *b, enum store_family f, struct slice key,
@@ -192,10 +194,10 @@ void store_close(struct store *s)
     }
 }
 
-void store_set_cache(struct store *s, size_t bytes)
+void store_set_budget(struct store *s, struct store_budget b)
 {
-    if (s->viewed == NULL && s->ops->set_cache != NULL) {
-        s->ops->set_cache(s, bytes);
+    if (s->viewed == NULL && s->ops->set_budget != NULL) {
+        s->ops->set_budget(s, b);
     }
 }
 

@@ -61,6 +61,13 @@ struct store_sorted {
 #define STORE_STEP_BYTES ((size_t)16 << 20) /**< of a batch that is a part of a larger change */
 
 /** One store's functions; use the store_ functions below instead. */
+/** What a store may use. */
+struct store_budget {
+    /** For data read from disk, with its indexes and filters: LIMIT_BLOCK_CACHE_BYTES at first. */
+    size_t cache_bytes;
+    uint32_t threads; /**< for a large write, with the caller's: 1 at first */
+};
+
 struct store_ops {
     int (*get)(struct store *s, enum store_family f, struct slice key, struct buffer *value,
                struct error *e);
@@ -73,7 +80,7 @@ struct store_ops {
     int (*next)(struct store_iterator *i, struct slice *key, struct slice *value, struct error *e);
     void (*iterate_end)(struct store_iterator *i);
     void (*close)(struct store *s);
-    void (*set_cache)(struct store *s, size_t bytes);                /* NULL: nothing is cached */
+    void (*set_budget)(struct store *s, struct store_budget b);      /* NULL: it needs none */
     int (*copy)(struct store *s, const char *path, struct error *e); /* NULL: no copies */
 };
 
@@ -114,9 +121,7 @@ void store_memory_fail(struct store *s, int after_writes, int code);
 
 void store_close(struct store *s);
 
-/** Sets the size of the cache for data read from disk: LIMIT_BLOCK_CACHE_BYTES at first. Indexes
- * and filters of large state are in that cache, too. */
-void store_set_cache(struct store *s, size_t bytes);
+void store_set_budget(struct store *s, struct store_budget b);
 
 /**
  * Copies the store as it is now. On the same file system the copy shares the large files, which

@@ -67,9 +67,11 @@ rocksdb_sstfilewriter_t *store_ingest_writer(const rocksdb_options_t *family)
     rocksdb::Options options = family->rep;
     options.compression = rocksdb::kNoCompression; /* as RocksDB's own new files */
     options.compression_per_level.clear();
+    rocksdb::EnvOptions file;
+    file.bytes_per_sync = 1 << 20; /* the disk writes meanwhile, so the last sync is short */
     const bool invalidate_page_cache = false;
     return new rocksdb_sstfilewriter_t{
-        new rocksdb::SstFileWriter(rocksdb::EnvOptions(), options, nullptr, invalidate_page_cache)};
+        new rocksdb::SstFileWriter(file, options, nullptr, invalidate_page_cache)};
 }
 
 char *store_ingest(rocksdb_t *db, rocksdb_column_family_handle_t *family, const char *path,

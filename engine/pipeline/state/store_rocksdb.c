@@ -325,9 +325,11 @@ static int rocksdb_store_write_sorted(struct store *base, const struct store_sor
     return rc == 0 ? 1 : rc;
 }
 
-static void rocksdb_store_set_cache(struct store *base, size_t bytes)
+static void rocksdb_store_set_budget(struct store *base, struct store_budget b)
 {
-    rocksdb_cache_set_capacity(((struct rocksdb_store *)base)->cache, bytes);
+    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    rocksdb_cache_set_capacity(s->cache, b.cache_bytes);
+    atomic_store(&s->threads, b.threads);
 }
 
 /* Removing a range first moves all recent changes into the tables. The range used here has no keys:
@@ -386,7 +388,7 @@ static int rocksdb_store_copy(struct store *base, const char *path, struct error
 
 static const struct store_ops rocksdb_store_ops = {
     .copy = rocksdb_store_copy,
-    .set_cache = rocksdb_store_set_cache,
+    .set_budget = rocksdb_store_set_budget,
     .get = store_read_get,
     .get_many = store_read_get_many,
     .write = rocksdb_store_write,

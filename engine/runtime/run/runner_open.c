@@ -35,7 +35,9 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
                  : data_folder_open(&r->data, options->data_folder, options->job.source->canonical,
                                     options->fresh, e);
     if (rc == 0) {
-        data_folder_set_cache(&r->data, (size_t)options->job.graph->options.state_cache);
+        const struct graph_options *o = &options->job.graph->options;
+        data_folder_set_budget(
+            &r->data, (struct store_budget){(size_t)o->state_cache, pool_worker_count(o->workers)});
     }
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;

@@ -23,6 +23,7 @@
 #define FILE_BYTES_MIN   (1 * MIB)
 #define WRITE_BYTES      (128 * KIB) /* of a file, written at a time */
 #define PACKED_BYTES_MIN (2 * KIB)
+#define PACKED_BYTES_MAX (256 * KIB) /* a job with larger changes has no time to spare */
 
 #define IS_REMOVAL   0x80000000u
 #define HEADER_BYTES (2 * sizeof(uint32_t))
@@ -129,7 +130,8 @@ int change_log_add(struct change_log *l, struct rocksdb_store *s,
         note_file(l, l->next);
     }
     struct slice value = buffer_slice(&record);
-    if (!is_file && size >= failpoint_limit("TIDEMILL_TEST_PACKED_BYTES", PACKED_BYTES_MIN)) {
+    if (!is_file && size <= PACKED_BYTES_MAX &&
+        size >= failpoint_limit("TIDEMILL_TEST_PACKED_BYTES", PACKED_BYTES_MIN)) {
         value = value_codec_pack(&l->codec, value, RECORD_IS_PACKED);
     }
     char key[KEY_BYTES];

@@ -4,6 +4,8 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/profile/activity.h"
+#include "base/thread.h"
 #include "pipeline/data/key.h"
 
 /* A page has less than twice this many bytes, or a single entry. */
@@ -184,7 +186,7 @@ void pages_release(struct pages *p)
 }
 
 /* Returns the same pages in a list that has no other user. */
-static struct pages *unshare(struct pages *p)
+static struct pages *own_list(struct pages *p)
 {
     if (p->users == 1) {
         return p;
@@ -205,12 +207,18 @@ static struct pages *unshare(struct pages *p)
  * two more. An entry has at least four bytes. */
 #define WAITING_MAX PAGE_BYTES
 
+/* Merges some of the changes into the range of pages that they belong to. */
 struct merging {
-    struct pages result;
-    uint32_t capacity; /* of result.items */
+    struct pages old;
+    const struct sorted_change *first;
+    const struct sorted_change *end;
+    const bool *is_kept; /* by change, from `first` on: false for a removal that hides nothing */
+    pthread_t thread;
+    bool has_thread;
+
+    struct pages result; /* `bytes` is the difference to the old ones, modulo 2^64 */
+    uint32_t capacity;   /* of result.items */
     size_t made_bytes;
-    pages_hides_fn hides;
-    void *context;
     bool leaves_room; /* in the next pages */
     uint32_t count;   /* of the entries that wait for their page */
     uint32_t starts[WAITING_MAX + 1];
@@ -294,7 +302,7 @@ static void write_entry(char *at, const struct sorted_change *c)
 
 static void add_change(struct merging *m, const struct sorted_change *c)
 {
-    if (c->is_removal && !m->hides(m->context, sorted_change_key(c))) {
+    if (!m->is_kept[c - m->first]) {
         return;
     }
     uint32_t size = (uint32_t)sizeof(uint32_t) + c->key_size + c->value_size;
@@ -370,7 +378,7 @@ static bool change_in_place(struct merging *m, struct listed_page *l, const stru
     struct slice key = sorted_change_key(c);
     uint32_t at = entry_of_key(p, 0, key);
     uint32_t gone = at < p->count && compare_entry(p, at, key) == 0;
-    uint32_t added = !c->is_removal || m->hides(m->context, key);
+    uint32_t added = m->is_kept[c - m->first];
     size_t size = added * (sizeof(uint32_t) + c->key_size + c->value_size);
     uint32_t from = p->starts[at];
     uint32_t rest = p->starts[p->count] - p->starts[at + gone];
@@ -419,16 +427,11 @@ static bool has_few(const struct pages *p, uint32_t page, const struct sorted_ch
     return has_begun(p, page + 1, key, prefix_of(key));
 }
 
-size_t pages_merge(struct pages **p, const struct sorted_changes *changes, pages_hides_fn hides,
-                   void *context)
+static void merge_range(struct merging *m)
 {
-    struct pages *old = *p = unshare(*p);
-    OWNED struct merging *m = memory_zero(1, sizeof *m);
-    m->result = (struct pages){.users = 1, .bytes = old->bytes};
-    m->hides = hides;
-    m->context = context;
-    const struct sorted_change *c = changes->items;
-    const struct sorted_change *end = c + changes->count;
+    struct pages *old = &m->old;
+    const struct sorted_change *c = m->first;
+    const struct sorted_change *end = m->end;
     uint32_t done = 0;
     for (uint32_t page = 0, ahead = 0, moves = 0; c < end && done < old->count;) {
         if (end - c > PAGES_AHEAD) { /* pages before `done` may be freed, and are not looked at */
@@ -456,9 +459,76 @@ size_t pages_merge(struct pages **p, const struct sorted_changes *changes, pages
     }
     cut(m, m->count);
     keep_pages(m, old, done, old->count);
+}
+
+static void *merge_in_thread(void *context)
+{
+    WORKING_FOR(WORK_COMMIT, NULL);
+    merge_range(context);
+    return NULL;
+}
+
+/* Move the end of a range to another one: the page of a change, and all that follows. */
+static void split_range(struct merging *m, const struct sorted_change *at, struct merging *rest)
+{
+    uint32_t page = at < m->end ? page_of_key(&m->old, 0, sorted_change_key(at)) : 0;
+    if (page == 0) {
+        return;
+    }
+    while (at > m->first &&
+           compare_entry(m->old.items[page].page, 0, sorted_change_key(at - 1)) <= 0) {
+        at--;
+    }
+    rest->old = (struct pages){.items = m->old.items + page, .count = m->old.count - page};
+    rest->first = at;
+    rest->end = m->end;
+    rest->is_kept = m->is_kept + (at - m->first);
+    m->old.count = page;
+    m->end = at;
+}
+
+/* Merge all ranges at once, and put the results together in the first. */
+static void merge_ranges(struct merging *all, uint32_t count)
+{
+    for (struct merging *m = all + 1; m < all + count; m++) {
+        m->has_thread = m->first != m->end && thread_try_start(&m->thread, merge_in_thread, m) == 0;
+    }
+    merge_range(all);
+    for (struct merging *m = all + 1; m < all + count; m++) {
+        if (m->has_thread) {
+            pthread_join(m->thread, NULL);
+        } else {
+            merge_range(m);
+        }
+        keep_pages(all, &m->result, 0, m->result.count);
+        all->result.bytes += m->result.bytes;
+        all->made_bytes += m->made_bytes;
+        memory_free(m->result.items);
+    }
+}
+
+size_t pages_merge(struct pages **p, const struct pages_merge *m)
+{
+    struct pages *old = *p = own_list(*p);
+    const struct sorted_change *changes = m->changes->items;
+    uint32_t count = m->changes->count;
+    OWNED bool *is_kept = memory_alloc(count * sizeof *is_kept);
+    for (uint32_t i = 0; i < count; i++) {
+        is_kept[i] = !changes[i].is_removal || m->hides(m->context, sorted_change_key(&changes[i]));
+    }
+    check(m->threads > 0 && m->threads <= PAGES_THREADS_MAX);
+    OWNED struct merging *all = memory_zero(m->threads, sizeof *all);
+    all->old = *old;
+    all->first = changes;
+    all->end = changes + count;
+    all->is_kept = is_kept;
+    for (uint32_t i = m->threads - 1; i > 0; i--) {
+        split_range(all, changes + (size_t)count * i / m->threads, &all[i]);
+    }
+    merge_ranges(all, m->threads);
     memory_free(old->items);
-    *old = m->result;
-    return m->made_bytes;
+    *old = (struct pages){all->result.items, all->result.count, 1, old->bytes + all->result.bytes};
+    return all->made_bytes;
 }
 
 /* --- reading --- */

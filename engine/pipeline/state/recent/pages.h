@@ -37,9 +37,17 @@ void pages_release(struct pages *p);
 /** Whether the removal of a key must be remembered, because it may hide an older value. */
 typedef bool (*pages_hides_fn)(void *context, struct slice key);
 
+#define PAGES_THREADS_MAX 8
+
+struct pages_merge {
+    const struct sorted_changes *changes;
+    pages_hides_fn hides; /**< is called only by the caller's thread */
+    void *context;
+    uint32_t threads; /**< so many may merge a range of the pages each, with the caller's */
+};
+
 /** Add changes. Other users still see the old pages. @return the bytes that were copied */
-size_t pages_merge(struct pages **p, const struct sorted_changes *changes, pages_hides_fn hides,
-                   void *context);
+size_t pages_merge(struct pages **p, const struct pages_merge *m);
 
 /** Initialize with {.pages = p} to start at the first change. */
 struct pages_cursor {

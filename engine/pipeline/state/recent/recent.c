@@ -33,6 +33,8 @@
 #define SEQUENCE_SKIPPED_MAX 1000
 #define GROUP_SKIPPED_MAX    100
 
+#define CHANGES_OF_THREAD 8192 /* at least; merging them takes about a millisecond */
+
 struct recent *recent_create(void)
 {
     struct recent *r = memory_alloc(sizeof *r);
@@ -230,7 +232,12 @@ void recent_merge(struct rocksdb_store *s, const struct sorted_changes *changes)
         }
     }
     struct below below = {s, {.pages = r->older}};
-    r->work_bytes += WORK_BYTES_OF_RECORD + pages_merge(&r->pages, changes, may_be_below, &below);
+    uint32_t wanted = changes->count / CHANGES_OF_THREAD;
+    uint32_t most = atomic_load(&s->threads);
+    most = most < PAGES_THREADS_MAX ? most : PAGES_THREADS_MAX;
+    struct pages_merge m = {changes, may_be_below, &below, wanted < most ? wanted : most};
+    m.threads = m.threads > 0 ? m.threads : 1;
+    r->work_bytes += WORK_BYTES_OF_RECORD + pages_merge(&r->pages, &m);
 }
 
 /* --- catching up --- */

@@ -49,7 +49,7 @@ static size_t merge(struct pages **p, struct model *m, struct chance *chance, ui
     }
     struct sorted_changes changes;
     assert_true(sorted_changes_init(&changes, batch, STORE_STATE));
-    size_t bytes = pages_merge(p, &changes, hides, NULL);
+    size_t bytes = pages_merge(p, &(struct pages_merge){&changes, hides, NULL, 1 + count % 4});
     sorted_changes_deinit(&changes);
     return bytes;
 }
