@@ -23,12 +23,6 @@ void buffer_deinit(struct buffer *b)
     *b = (struct buffer){0};
 }
 
-void buffer_clear(struct buffer *b)
-{
-    b->size = 0;
-    b->failed = false;
-}
-
 void buffer_drop(struct buffer *b, size_t size)
 {
     check(size <= b->size);

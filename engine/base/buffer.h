@@ -27,7 +27,12 @@ void buffer_deinit(struct buffer *b);
 /** A local buffer that is freed at the end of its block: OWNED_BUFFER text = {.max = 64}; */
 #define OWNED_BUFFER __attribute__((cleanup(buffer_deinit))) struct buffer
 /** Forget the bytes, keep the memory. */
-void buffer_clear(struct buffer *b);
+static inline void buffer_clear(struct buffer *b)
+{
+    b->size = 0;
+    b->failed = false;
+}
+
 /** Forget the first bytes. */
 void buffer_drop(struct buffer *b, size_t size);
 /** Forget the bytes, and give the memory back if it is more than kept_max bytes. */

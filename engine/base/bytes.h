@@ -61,6 +61,25 @@ static inline uint64_t bytes_get_u64(const void *p)
     return __builtin_bswap64(v);
 }
 
+/** Like memcmp. Keys are short, and comparing their words here takes less time than a call. */
+static inline int bytes_compare(const void *left, const void *right, size_t size)
+{
+    enum { WORD = sizeof(uint64_t), WORDS_MAX = 8 };
+    const char *a = (const char *)left;
+    const char *b = (const char *)right;
+    if (size < WORD || size > (size_t)WORD * WORDS_MAX) {
+        return size == 0 ? 0 : memcmp(a, b, size);
+    }
+    size_t at = 0;
+    while (at + WORD < size && memcmp(a + at, b + at, WORD) == 0) {
+        at += WORD;
+    }
+    at = at + WORD < size ? at : size - WORD;
+    uint64_t first = bytes_get_u64(a + at);
+    uint64_t second = bytes_get_u64(b + at);
+    return (first > second) - (first < second);
+}
+
 static inline void bytes_put_u16(void *p, uint16_t v)
 {
     uint16_t big = __builtin_bswap16(v);

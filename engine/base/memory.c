@@ -167,8 +167,11 @@ void arena_deinit(struct arena *a)
     arena_init(a);
 }
 
-static void *alloc_in_new_block(struct arena *a, size_t size)
+void *arena_grow(struct arena *a, size_t size)
 {
+    check(size < SIZE_MAX / 2);
+    size = arena_rounded(size);
+    a->bytes += size;
     size_t usable = size > ARENA_BLOCK_BYTES ? size : ARENA_BLOCK_BYTES;
     struct arena_block *block = memory_alloc(sizeof *block + usable);
     block->next = a->blocks;
@@ -177,28 +180,6 @@ static void *alloc_in_new_block(struct arena *a, size_t size)
     a->at = (char *)(block + 1) + size;
     a->end = (char *)(block + 1) + usable;
     return block + 1;
-}
-
-void *arena_alloc(struct arena *a, size_t size)
-{
-    check(size < SIZE_MAX / 2);
-    size_t rounded = (size + 7) & ~(size_t)7;
-    a->bytes += rounded;
-    if (a->at == NULL || rounded > (size_t)(a->end - a->at)) {
-        return alloc_in_new_block(a, rounded);
-    }
-    void *p = a->at;
-    a->at += rounded;
-    return p;
-}
-
-char *arena_copy(struct arena *a, const void *bytes, size_t size)
-{
-    char *p = arena_alloc(a, size);
-    if (size > 0) {
-        memcpy(p, bytes, size);
-    }
-    return p;
 }
 
 /* The newest block stays, unless it was made for one large allocation. */

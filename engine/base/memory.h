@@ -12,6 +12,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /**
  * Make large blocks go back to the system when they are freed. Call it at the start of a program,
@@ -72,9 +73,35 @@ struct arena {
 
 void arena_init(struct arena *a);
 void arena_deinit(struct arena *a);
-/** @return size bytes aligned to 8, valid until the next reset. */
-void *arena_alloc(struct arena *a, size_t size) __attribute__((returns_nonnull));
-char *arena_copy(struct arena *a, const void *bytes, size_t size) __attribute__((returns_nonnull));
+/** For arena_alloc: allocate in a new block. */
+void *arena_grow(struct arena *a, size_t size) __attribute__((returns_nonnull));
+
+static inline size_t arena_rounded(size_t size)
+{
+    return (size + 7) & ~(size_t)7;
+}
+
+/** @return size bytes aligned to 8, valid until the next reset; never NULL */
+static inline void *arena_alloc(struct arena *a, size_t size)
+{
+    if (a->at == NULL || size > (size_t)(a->end - a->at)) { /* the room is a multiple of 8 */
+        return arena_grow(a, size);
+    }
+    void *p = a->at;
+    a->at += arena_rounded(size);
+    a->bytes += arena_rounded(size);
+    return p;
+}
+
+static inline char *arena_copy(struct arena *a, const void *bytes, size_t size)
+{
+    char *p = (char *)arena_alloc(a, size);
+    if (size > 0) {
+        memcpy(p, bytes, size);
+    }
+    return p;
+}
+
 /**
  * Free all blocks but the newest, so that a steady load allocates nothing. The newest block is
  * freed too if it is larger than 1 MiB.

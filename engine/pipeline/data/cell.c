@@ -359,9 +359,3 @@ bool cell_equals(const struct mill_cell *a, const struct mill_cell *b)
     }
     return a->len == b->len && memcmp(a->ptr, b->ptr, a->len) == 0;
 }
-
-bool cell_has_bytes(const struct mill_cell *cell)
-{
-    return cell->kind == MILL_STRING || cell->kind == MILL_PACKED || cell->kind == MILL_RECORD ||
-           cell->kind == MILL_LIST || cell->kind == MILL_BAD;
-}

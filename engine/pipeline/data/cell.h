@@ -64,4 +64,8 @@ void cell_scanned_to_json(struct slice value, struct buffer *into);
 bool cell_equals(const struct mill_cell *a, const struct mill_cell *b);
 
 /** Whether a cell's value is the `len` bytes at `ptr`. */
-bool cell_has_bytes(const struct mill_cell *cell);
+static inline bool cell_has_bytes(const struct mill_cell *cell)
+{
+    return cell->kind == MILL_STRING || cell->kind == MILL_PACKED || cell->kind == MILL_RECORD ||
+           cell->kind == MILL_LIST || cell->kind == MILL_BAD;
+}

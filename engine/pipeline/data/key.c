@@ -414,13 +414,3 @@ bool key_add_cell(struct buffer *b, const struct mill_cell *cell, bool in_array)
     }
     return true;
 }
-
-int key_compare(const void *a, size_t a_size, const void *b, size_t b_size)
-{
-    size_t shorter = a_size < b_size ? a_size : b_size;
-    int order = shorter == 0 ? 0 : memcmp(a, b, shorter);
-    if (order != 0) {
-        return order;
-    }
-    return a_size < b_size ? -1 : a_size > b_size;
-}
