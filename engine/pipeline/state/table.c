@@ -12,7 +12,7 @@
 #define TABLE_KEYS_MAX  ((uint32_t)1 << 30)
 #define TABLE_SLOTS_MIN 512
 #define GOLDEN_RATIO    UINT64_C(0x9e3779b97f4a7c15)
-#define STALE_KEYS_MIN  16384 /* fewer stay in the processor's cache */
+#define STALE_KEYS_MIN  4096 /* fewer stay in the processor's cache */
 #define WAITING_MAX     64
 #define WAITING_BYTES   (16 * KIB) /* and one more element */
 

@@ -351,9 +351,13 @@ static bool pack_spelled(struct writer *w, GCtab *texts, const TValue *name, con
     return false;
 }
 
-/* lj_tab_get would call a function for each name that it compares. */
-static inline bool has_name(lua_State *L, const GCtab *set, GCtab *t)
+/* Most tables are young, and an old set has no young member (tools/luajit/young.patch). lj_tab_get
+ * would call a function for each name that it compares. */
+static inline bool has_name(lua_State *L, GCtab *set, GCtab *t)
 {
+    if (G(L)->gc.aged && isblack(obj2gco(set)) && iswhite(obj2gco(t))) {
+        return false;
+    }
     TValue name;
     settabV(L, &name, t);
     for (const Node *node = hashgcref(set, name.gcr); node != NULL; node = nextnode(node)) {

@@ -19,6 +19,8 @@ local M = {}
 local CACHE_MAX, PANES_MAX = 65536, 64
 -- With more keys than that, most are forgotten before they come again. So the next ones go to C.
 local UNCACHED = 4 * CACHE_MAX
+-- A string in a cache grows old, and slows the collector. Frequent keys are among the first ones.
+local STRINGS_MAX = 8192
 
 --- Whether the results of running() have the time of their key's last record.
 ---@param node table
@@ -81,7 +83,7 @@ function M.make_slots(linker, node)
       if q == 0 then error("the key is longer than 64 KiB", 0) end
       if uncached > 0 then
          uncached = uncached - 1
-      elseif type(k) == "string" or type(k) == "number" or k == true then
+      elseif type(k) == "string" and cached < STRINGS_MAX or type(k) == "number" or k == true then
          cache[k] = q
          cached = cached + 1
          if cached >= CACHE_MAX then
