@@ -28,21 +28,14 @@ struct samples {
 static void pack_sample(void *context, const struct sample *s, int64_t used_ns)
 {
     static const char *const names[WORK_COUNT] = {
-        [WORK_OTHER] = "other",
-        [WORK_SCRIPT] = "script",
-        [WORK_FIELDS] = "fields",
-        [WORK_PACKING] = "packing",
-        [WORK_COLLECTOR] = "collector",
-        [WORK_COMPILER] = "compiler",
-        [WORK_OPERATORS] = "operators",
-        [WORK_INPUT] = "input",
-        [WORK_SHUFFLE] = "shuffle",
-        [WORK_STORE] = "store",
-        [WORK_COMMIT] = "commit",
-        [WORK_OUTPUTS] = "outputs",
-        [WORK_COORDINATOR] = "coordinator",
-        [WORK_ROCKSDB] = "rocksdb",
-        [WORK_KAFKA] = "kafka",
+        [WORK_OTHER] = "other",         [WORK_SCRIPT] = "script",
+        [WORK_FIELDS] = "fields",       [WORK_PACKING] = "packing",
+        [WORK_COLLECTOR] = "collector", [WORK_COMPILER] = "compiler",
+        [WORK_OPERATORS] = "operators", [WORK_INPUT] = "input",
+        [WORK_SHUFFLE] = "shuffle",     [WORK_STORE] = "store",
+        [WORK_TABLES] = "tables",       [WORK_COMMIT] = "commit",
+        [WORK_OUTPUTS] = "outputs",     [WORK_COORDINATOR] = "coordinator",
+        [WORK_ROCKSDB] = "rocksdb",     [WORK_KAFKA] = "kafka",
     };
     struct samples *all = context;
     struct buffer *into = &all->packed;

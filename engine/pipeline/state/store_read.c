@@ -4,6 +4,7 @@
 
 #include "base/lock.h"
 #include "base/memory.h"
+#include "base/profile/activity.h"
 #include "pipeline/state/recent/recent.h"
 #include "pipeline/state/store_database.h"
 #include "pipeline/state/store_neighbors.h"
@@ -34,6 +35,7 @@ static struct slice value_of(const rocksdb_pinnableslice_t *pinned)
 static int get_from_tables(struct rocksdb_store *s, enum store_family f, struct slice key,
                            struct buffer *value, struct error *e)
 {
+    WORKING_ON(f == STORE_STATE ? WORK_TABLES : WORK_STORE);
     char *text = NULL;
     rocksdb_pinnableslice_t *found =
         rocksdb_get_pinned_cf(s->db, s->read, store_handle(s, f), key.data, key.size, &text);
@@ -106,6 +108,7 @@ static int find_in_tables(struct rocksdb_store *s, struct store_lookup *l,
                           const struct store_asked *a, rocksdb_pinnableslice_t **values,
                           struct error *e)
 {
+    WORKING_ON(l->family == STORE_STATE ? WORK_TABLES : WORK_STORE);
     OWNED char **errors = memory_zero(a->count, sizeof *errors);
     rocksdb_batched_multi_get_cf(s->db, s->read, store_handle(s, l->family), a->count, a->keys,
                                  a->sizes, values, errors, true);

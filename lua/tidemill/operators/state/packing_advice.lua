@@ -11,8 +11,9 @@ function M.map_with_state(script, label)
    local f = path and script:function_from(path, tonumber(line))
    local at = f and script:find(path, f, ":update%s*%(?%s*{")
    if at then
-      return ("%s:%d gives update a new table, so each record packs the whole state; change the "
-         .. "table that state:get() gives, and pass that one; %s"):format(path, at, LARGE)
+      return ("%s:%d gives update a new table, so each record packs the whole state. If that "
+         .. "has 1 KiB or more, change the table that state:get() gives, and pass that one; %s")
+         :format(path, at, LARGE)
    end
    return "keep less in the state and in the records that reach it. If states are large, " .. LARGE
 end

@@ -29,7 +29,7 @@ local function is_keeper(label)
    return false
 end
 
-local function advise_packing(script, _, operator)
+local function advise_packing(script, operator)
    if not operator or not is_keeper(operator) then return nil end
    for _, by_method in ipairs(rooms.code "packing_advice") do
       local advise = by_method[method_of(operator)]
@@ -39,31 +39,15 @@ local function advise_packing(script, _, operator)
       and "give it only the fields that are read again, with mill.pick" or nil
 end
 
---- Give advice for a function that spends time on fields, and reads one field several times.
-local function advise_fields(script, p)
-   for _, line in ipairs(p.lines) do
-      for _, part in ipairs(line.parts) do
-         local f = part.work == "fields" and part.share >= FINDING_SHARE
-            and script:function_of(line.path, line.line)
-         local field = f and script.repeated_field(f, line.line)
-         if field then
-            return ("the function of %s:%d reads the field %s several times; read it once, "
-               .. "into a local variable"):format(line.path, line.line, field)
-         end
-      end
-   end
-end
-
 -- By kind of work: the least share, and the advice or a function that returns the advice or nil.
 local BY_WORK = {
    collector = { 0.15, "make fewer tables and strings for each record" },
    packing = { 0.15, advise_packing },
-   fields = { 0.15, advise_fields },
    compiler = { 0.15, "this ends when the loops are warm, so profile for longer. If it stays, "
       .. "`tidemill explain` shows where LuaJIT gives up" },
    shuffle = { 0.2, "filter before the operator that goes by key; sum, count and summarize "
       .. "combine records before they are sorted" },
-   store = { 0.15, "states are read from the data directory; raise the option state_cache" },
+   tables = { 0.15, "states are read from the store's files; raise the option state_cache" },
    commit = { 0.2, "each batch writes the states that it has changed; keep them small, or make "
       .. "batches longer with the options batch and batch_bytes" },
    rocksdb = { 0.15, "the store rewrites its files as states change; keep states small, or make "
@@ -146,7 +130,7 @@ local function add_work(p, script, work, add)
    if not rule or work.share < rule[1] then return end
    local operator, share = main_operator(p, work)
    local text = rule[2]
-   if type(text) == "function" then text = text(script, p, operator) end
+   if type(text) == "function" then text = text(script, operator) end
    if not text then return end
    local where = operator and (", %s in %s"):format(percent(share), operator) or ""
    add(("%s takes %s%s"):format(work.work, percent(work.share), where), text)

@@ -62,17 +62,4 @@ function M:find(path, f, pattern)
    end
 end
 
---- The name of a field that a function reads of one parameter in a line, and in another place too.
-function M.repeated_field(f, line)
-   local params, counts, here = jutil.funcinfo(f).params, {}, {}
-   for _, ins in ipairs(bytecode.instructions(f)) do
-      if ins.op == "TGETS" and ins.b < params then
-         local key = ins.b .. "." .. ins.constant
-         counts[key] = (counts[key] or 0) + 1
-         here[key] = here[key] or ins.line == line
-         if counts[key] > 1 and here[key] then return ins.constant end
-      end
-   end
-end
-
 return M

@@ -16,8 +16,6 @@ local function build(stream)
    return stream:map(function(n) return n end)
 end
 local function unescape(s) return (s:gsub("%%(..)", function(h) return h end)) end
-events:filter(function(e) return e.kind == "ok" and e.ip end)
-   :filter(function(e) return e.kind == "ok" or e.kind == "fail" end)
 local parsed = mill.json.decode(s)
 local trimmed = s:match("^%s*(.-)%s*$")]]
 
@@ -33,9 +31,10 @@ end
 
 describe("the advice of a profile", function()
    it("names the operator that causes a large work", function()
-      assert.matches("^store takes 40 %%, 40 %% in running: .*state_cache",
-         advise(0.4, { work = "store", operator = "running" }))
-      assert.equal("", advise(0.1, { work = "store", operator = "running" }))
+      assert.matches("^tables takes 40 %%, 40 %% in running: .*state_cache",
+         advise(0.4, { work = "tables", operator = "running" }))
+      assert.equal("", advise(0.1, { work = "tables", operator = "running" }))
+      assert.equal("", advise(0.4, { work = "store", operator = "running" }))
    end)
 
    it("knows operators and lines that have a cheaper form", function()
@@ -63,11 +62,9 @@ describe("the advice of a profile", function()
    end)
 
    it("does not ask for what the script does already", function()
-      assert.equal("", advise(0.4, { work = "fields", line = 11 }))
-      assert.matches("field kind several times", advise(0.4, { work = "fields", line = 12 }))
-      assert.matches("let the source parse it", advise(0.4, { line = 13 }))
-      assert.equal("", advise(0.4, { line = 13 }, true, ' f { format = "json" }'))
-      assert.matches("mill.trim", advise(0.4, { line = 14 }))
+      assert.matches("let the source parse it", advise(0.4, { line = 11 }))
+      assert.equal("", advise(0.4, { line = 11 }, true, ' f { format = "json" }'))
+      assert.matches("mill.trim", advise(0.4, { line = 12 }))
    end)
 
    it("does not blame a function that only builds the job", function()

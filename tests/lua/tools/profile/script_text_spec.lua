@@ -1,4 +1,4 @@
--- Goal: a line leads to its function, and a function to the fields that it reads twice.
+-- Goal: a line leads to its function, and a search stays within it.
 -- Method: a small text.
 require "half"
 local script_text = require "tidemill.tools.profile.script_text"
@@ -16,10 +16,4 @@ it("a search stays within its function", function()
    assert.equal(f, script:function_of("a.lua", 2))
    assert.equal(3, script:find("a.lua", f, "kind"))
    assert.is_nil(script:find("a.lua", f, "z"))
-end)
-
-it("a field is repeated if it is of the same parameter", function()
-   local f = script:function_from("a.lua", 1)
-   assert.is_nil(script.repeated_field(f, 2))
-   assert.equal("kind", script.repeated_field(f, 3))
 end)
