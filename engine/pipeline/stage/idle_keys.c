@@ -12,6 +12,7 @@
 #define NOTE_BYTES        16         /* of a key: last record, indexed */
 #define CHECKED_EVERY     MIB        /* of changes */
 #define ENTRIES_BYTES_MAX (16 * MIB) /* in memory; then runs on disk */
+#define DUE_BYTES_MAX     (4 * MIB)  /* likewise */
 
 struct note {
     uint64_t last_ms;
@@ -136,19 +137,14 @@ static int forget(const struct idle_keys *k, struct slice key, struct error *e)
     return rc == 0 ? ledgers_forget(k->c, key, e) : rc;
 }
 
-static int check_entry(struct idle_keys *k, struct slice entry, struct error *e)
+/* @param i  its note's place in the lookup  @param time_ms  of its entry, which has come */
+static int check_key(struct idle_keys *k, uint32_t i, uint64_t time_ms, struct error *e)
 {
-    if (entry.size <= IDLE_KEY_HEADER_BYTES) {
-        return damaged(e);
-    }
-    uint64_t time_ms = bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES);
-    struct slice key = {entry.data + IDLE_KEY_HEADER_BYTES, entry.size - IDLE_KEY_HEADER_BYTES};
+    struct slice stored = k->lookup.keys[i];
+    struct slice key = {stored.data + STATE_KEY_HEADER_BYTES, stored.size - STATE_KEY_HEADER_BYTES};
     struct note n;
-    k->lookup.keys[0] = stage_chunk_state_key(k->c, key);
-    int rc = idle_keys_lookup(k, 1, e);
-    store_batch_remove(shard_changes(k->c->task), STORE_STATE, entry);
-    if (rc != 0 || !read_note(k, 0, &n) || n.indexed_ms != time_ms) {
-        return rc;
+    if (!read_note(k, i, &n) || n.indexed_ms != time_ms) {
+        return 0;
     }
     if (n.last_ms < k->since_ms) {
         return forget(k, key, e);
@@ -168,16 +164,57 @@ static struct store_iterator *iterate(const struct stage_task *t, uint32_t shard
                          (struct slice){to, sizeof to});
 }
 
+/* Keys are looked up many at a time, in the store's order. */
+static int check_keys(void *context, struct merge *m, struct error *e)
+{
+    struct idle_keys *k = context;
+    uint64_t times_ms[STAGE_CHUNK_GROUPS_MAX];
+    const struct shuffle_entry *entry = NULL;
+    int more = merge_next(m, &entry, e);
+    int rc = 0;
+    while (more == 1 && rc == 0) {
+        uint32_t count = 0;
+        for (; more == 1 && count < k->lookup.wanted; more = merge_next(m, &entry, e)) {
+            k->lookup.keys[count] =
+                stage_chunk_state_key(k->c, (struct slice){entry->key, entry->key_size});
+            times_ms[count++] = entry->order;
+        }
+        rc = more < 0 ? more : idle_keys_lookup(k, count, e);
+        for (uint32_t i = 0; i < count && rc == 0; i++) {
+            rc = check_key(k, i, times_ms[i], e);
+            rc = rc == 0 ? shard_check_after(k->c->task, &k->checked, CHECKED_EVERY, e) : rc;
+        }
+        arena_reset(&k->c->h->arena);
+    }
+    return more < 0 ? more : rc;
+}
+
+/* Remove an entry whose time has come, and mark its key. The mark's order is that time. */
+static int take_entry(struct idle_keys *k, struct slice entry, struct mill_shuffle *due,
+                      struct error *e)
+{
+    if (entry.size <= IDLE_KEY_HEADER_BYTES) {
+        return damaged(e);
+    }
+    store_batch_remove(shard_changes(k->c->task), STORE_STATE, entry);
+    due->order = bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES);
+    int rc = shard_mark(due, entry, IDLE_KEY_HEADER_BYTES, "a key of running()", e);
+    return rc == 0 ? check_changes(k, CHECKED_EVERY, e) : rc;
+}
+
 static int check_entries(struct idle_keys *k, struct error *e)
 {
     OWNED_ITERATOR *i = iterate(k->c->task, k->c->task->shard, k->since_ms);
+    struct mill_shuffle due;
     struct slice entry;
     struct slice value;
     int rc = 0;
+    shuffle_init(&due, k->c->h->options.spill_folder, DUE_BYTES_MAX);
     while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
-        rc = check_entry(k, entry, e);
-        rc = rc == 0 ? check_changes(k, CHECKED_EVERY, e) : rc;
+        rc = take_entry(k, entry, &due, e);
     }
+    rc = rc == 0 ? shard_read_own(k->c->task, &due, check_keys, k, e) : rc;
+    shuffle_deinit(&due);
     return rc;
 }
 
