@@ -64,7 +64,7 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct stat
     };
     k->parts = store_batch_create();
     k->checked = store_batch_bytes(shard_changes(c->task));
-    join_times_init(&k->times, c->task, c->h->epoch.number, due_ms);
+    due_lists_init(&k->times, c->task, c->h->epoch.number, due_ms);
     arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
     return shard_expiring_begin(&k->expiring, c, l, join_keep_time(c->stage, c->task), e);
@@ -73,7 +73,7 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct stat
 void join_keep_deinit(struct join_keep *k)
 {
     shard_expiring_deinit(&k->expiring);
-    join_times_deinit(&k->times);
+    due_lists_deinit(&k->times);
     arena_deinit(&k->arena);
     buffer_deinit(&k->value);
     store_batch_destroy(k->parts);
@@ -452,8 +452,8 @@ static void set_time(struct join_keep *k, const struct join_part loose[2])
         bool is_exact = lonely_ms <= last_ms;
         /* A key that only the clock has passed stays, and must not be due in each epoch. */
         last_ms = last_ms <= k->reach_ms ? k->reach_ms + fmax(k->within_ms, AGAIN_MS) : last_ms;
-        k->header.indexed_ms =
-            join_times_add(&k->times, k->key, is_exact ? lonely_ms : last_ms, is_exact);
+        k->header.indexed_ms = due_lists_time(&k->times, is_exact ? lonely_ms : last_ms, is_exact);
+        due_lists_add(&k->times, k->key, k->header.indexed_ms);
         k->is_changed = k->is_listed = true;
     }
 }
@@ -497,7 +497,7 @@ static bool keep_expiring(struct join_keep *k, const struct join_part loose[2], 
     struct expiring_entry entry = {k->key, pack_header(k, true, closed_ms), (uint64_t)time_ms};
     bool is_taken = expiring_takes(&k->expiring.entries, &entry, k->expiring_ms);
     if (is_taken) {
-        expiring_put(&k->expiring.entries, &entry, changes(k));
+        expiring_put(&k->expiring.entries, &entry, k->expiring_ms, changes(k));
     }
     return is_taken;
 }
@@ -598,7 +598,7 @@ int join_keep_end(struct join_keep *k, struct error *e)
 
 int join_keep_finish(struct join_keep *k, struct error *e)
 {
-    join_times_write(&k->times);
+    due_lists_write(&k->times);
     store_batch_move(changes(k), k->parts);
     int rc = shard_check_changes(k->c->task, k->checked, e);
     return rc == 0 ? shard_expiring_end(&k->expiring, k->c, e) : rc;

@@ -27,7 +27,7 @@
 #include "base/memory.h"
 #include "operators/joins/join_index.h"
 #include "operators/joins/join_kept.h"
-#include "operators/joins/join_times.h"
+#include "pipeline/stage/due_lists.h"
 #include "pipeline/stage/shard_expiring.h"
 #include "pipeline/stage/stage_chunk.h"
 
@@ -60,7 +60,7 @@ struct join_keep {
      */
     double reach_ms;
     bool is_end; /**< all records expire: the input has ended */
-    struct join_times times;
+    struct due_lists times;
     struct arena arena;        /**< parts that were read */
     struct buffer value;       /**< scratch for one value of the store */
     struct store_batch *parts; /**< new parts, until there are enough to write */

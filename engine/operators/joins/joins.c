@@ -25,13 +25,11 @@
 #include "operators/joins/join_index.h"
 #include "operators/joins/join_keep.h"
 #include "operators/joins/join_kept.h"
-#include "operators/joins/join_times.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
 #include "pipeline/stage/state_lookup.h"
-#include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 
 #define DUE_BYTES_MAX (4 * MIB)    /* keys whose time has come, in memory; more go to disk */
@@ -439,11 +437,6 @@ static int run_entries(void *context, struct merge *m, struct error *e)
 
 /* --- the stage --- */
 
-static int mark_entry(void *context, const struct expiring_entry *entry, struct error *e)
-{
-    return shard_mark(context, entry->key, 0, "a key of a join", e);
-}
-
 /*
  * At the end of the input, each key says how far the watermark must go (join_keep_end). The
  * expiring entries of an inner join are in no list, so they are marked here: first those that are
@@ -454,16 +447,15 @@ static int mark_entry(void *context, const struct expiring_entry *entry, struct 
 static int run_at_end(struct joins *w, struct mill_shuffle *due, struct error *e)
 {
     const struct stage_task *t = w->c->task;
-    struct expiring_place place = shard_expiring_place(t);
     uint64_t from_ms = t->before_ms < 0 ? 0 : (uint64_t)t->before_ms + 1;
-    int rc = expiring_each_written(&place, (uint64_t[]){from_ms, UINT64_MAX}, mark_entry, due, e);
+    int rc = shard_expiring_mark(t, (uint64_t[]){from_ms, UINT64_MAX}, due, e);
     rc = rc == 0 ? shard_read(t, due, run_entries, w, e) : rc;
     uint64_t enough_ms = from_ms + w->keep.expiring.entries.writer.note.life_ms;
     if (rc != 0 || w->c->h->stages[t->stage].window_end >= (int64_t)enough_ms) {
         return rc;
     }
     shuffle_clear(due);
-    rc = expiring_each_written(&place, (uint64_t[]){0, from_ms}, mark_entry, due, e);
+    rc = shard_expiring_mark(t, (uint64_t[]){0, from_ms}, due, e);
     return rc == 0 ? shard_read_own(t, due, run_entries, w, e) : rc;
 }
 
@@ -473,7 +465,8 @@ static int run_shard(struct joins *w, struct error *e)
     bool is_inner = !w->keep.gives_lonely[0] && !w->keep.gives_lonely[1];
     struct mill_shuffle due;
     shuffle_init(&due, w->c->h->options.spill_folder, DUE_BYTES_MAX);
-    int rc = join_times_mark(&w->keep.times, &due, e);
+    int rc = shard_mark_due(t, (uint64_t)(join_keep_due(t) + 1), &due, "a key of a join", e);
+    w->keep.checked = store_batch_bytes(shard_changes(t));
     if (rc == 0) {
         rc = w->keep.is_end && is_inner ? run_at_end(w, &due, e)
                                         : shard_read(t, &due, run_entries, w, e);

@@ -3,7 +3,8 @@
  * that epoch.
  *
  *     map_with_state ─► states that changed ─┐
- *     state of the store ────────────────────┴─by key─► a group for each key ─► segments
+ *     states in slices ──────────────────────┤
+ *     states in STATE ───────────────────────┴─by key─► a group for each key ─► segments
  *
  * The store has the states from before the epoch. So map_with_state sends its changes through this
  * stage's shuffle. The results of its function also arrive here, as with any stream, but are not
@@ -18,8 +19,12 @@
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/stage/shard.h"
+#include "pipeline/stage/shard_expiring.h"
 #include "pipeline/stage/stage_chunk.h"
 #include "pipeline/stage/state_scan.h"
+#include "pipeline/state/expiring/expiring_walk.h"
+
+#define SLICED_BYTES_MAX (8 * MIB) /* in memory; more goes to disk */
 
 static uint32_t state_owner(const struct graph_stage *stage)
 {
@@ -36,14 +41,15 @@ uint32_t snapshots_of(const struct graph *g, uint32_t stage)
     return SNAPSHOTS_NONE;
 }
 
-int snapshots_tell(struct host *h, uint32_t to, const struct snapshot_change *change,
-                   struct error *e)
+/* @param is_new  it is of this epoch, and so replaces what a slice has */
+static int add_change(struct mill_shuffle *s, const struct snapshot_change *change, bool is_new,
+                      struct error *e)
 {
-    struct mill_shuffle *s = &h->stages[to].shuffle;
     struct shuffle_entry entry = {
         .key = change->key.data,
         .key_size = (uint32_t)change->key.size,
         .key_group = key_group_of(hash_key(change->key.data, change->key.size)),
+        .order = is_new,
         .origin = change->number,
         .cell = change->state,
     };
@@ -56,6 +62,12 @@ int snapshots_tell(struct host *h, uint32_t to, const struct snapshot_change *ch
         *e = s->error;
     }
     return rc;
+}
+
+int snapshots_tell(struct host *h, uint32_t to, const struct snapshot_change *change,
+                   struct error *e)
+{
+    return add_change(&h->stages[to].shuffle, change, true, e);
 }
 
 /* Add the key's last reported state. @return as merge_next */
@@ -127,15 +139,45 @@ static int run_told(void *context, struct merge *m, struct error *e)
     return rc;
 }
 
+struct sliced {
+    struct stage_chunk *c;
+    struct mill_shuffle states;
+};
+
+static int add_sliced(void *context, const struct expiring_entry *entry, struct error *e)
+{
+    struct sliced *s = context;
+    struct state_value value;
+    struct snapshot_change change = {.key = entry->key};
+    int rc = state_value_read(entry->value, &value, e);
+    rc = rc == 0 ? stage_chunk_take_version(s->c, &value.state, &change.old_version, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    change.state = cell_of_msgpack(value.state);
+    return add_change(&s->states, &change, false, e);
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
-    return c->task->is_due ? shard_read(c->task, NULL, run_told, c, e) : 0;
+    if (!c->task->is_due) {
+        return 0;
+    }
+    struct sliced sliced = {.c = c};
+    struct expiring_place place = shard_expiring_place(c->task);
+    struct expiring_keys all = {.to_group = KEY_GROUP_COUNT};
+    shuffle_init(&sliced.states, c->h->options.spill_folder, SLICED_BYTES_MAX);
+    int rc = expiring_each_value(&place, &all, add_sliced, &sliced, e);
+    rc = rc == 0 ? shard_read(c->task, &sliced.states, run_told, c, e) : rc;
+    shuffle_deinit(&sliced.states);
+    return rc;
 }
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
-    return !t->is_due || !state_scan_finds_any(t);
+    struct expiring_time all = {UINT64_MAX, 0};
+    return !t->is_due || !(state_scan_finds_any(t) || shard_expiring_has_due(t, all));
 }
 
 const struct stage_ops stage_snapshots = {

@@ -30,6 +30,8 @@ struct key_times {
     struct slice named;  /**< borrowed */
 };
 
+#define STATE_VALUE_INDEXED_AT sizeof(uint64_t)
+
 struct state_value {
     struct key_times times;
     uint64_t indexed_ms; /**< of the key's entry by time (pipeline/state/keys.h); 0: no entry */

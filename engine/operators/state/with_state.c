@@ -1,8 +1,8 @@
 /*
  * map_with_state: the function is called for each record, and for timers and timeouts that are due.
  * Other keys of the store are not read. in_time_order is the same without a function or a state.
- * In place of the calls, join_latest has latest.h, and drop_duplicates has duplicates.h. The keys
- * of drop_duplicates may be expiring entries. with_state.h lets other rooms run this stage.
+ * In place of the calls, join_latest has latest.h, and drop_duplicates has duplicates.h. New keys
+ * may be in slices (pipeline/stage/timed_keys.h). with_state.h lets other rooms run this stage.
  *
  *     shuffles of all workers ─► held.h, in the order of time ─┐
  *     keys with a due timer ───────────────────────────────────┴─by key─► calls.h ─► state delta
@@ -33,16 +33,16 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/shard_expiring.h"
 #include "pipeline/stage/state_lookup.h"
 #include "pipeline/stage/state_scan.h"
+#include "pipeline/stage/timed_keys.h"
 #include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
 #define OWN_BYTES_MAX   (8 * MIB)               /* in memory; more goes to disk */
 #define RECORDS_MAX     LIMIT_CHUNK_RECORDS_MAX /* collected at once, like the next two */
 #define KEYS_MAX        STAGE_CHUNK_GROUPS_MAX
-#define BYTES_WANTED    MIB
+#define BYTES_WANTED    (256 * KIB) /* of records, which then stay in the processor's cache */
 #define VALUE_BYTES_MAX (LIMIT_STATE_VALUE_BYTES_MAX + TIMERS_NAMED_BYTES_MAX + KIB)
 #define SMALL_BYTES     KIB /* only a smaller state is written again just to note a later record */
 #define STORED_KEY      "a key of map_with_state"
@@ -53,7 +53,7 @@ struct stored_key {
     bool exists;     /* in the store */
     bool is_changed; /* its state differs from the stored state */
     uint64_t indexed_ms;
-    uint64_t expiring_ms;   /* its time among the expiring entries; or EXPIRING_NONE */
+    uint64_t slice_ms;      /* as pipeline/stage/timed_keys.h has it */
     struct slice handed_on; /* in the second pass: its value */
 };
 
@@ -62,11 +62,12 @@ struct with_state {
     struct calls calls;
     struct latest latest;
     struct duplicates duplicates;
-    struct shard_expiring expiring;
+    struct timed_keys timed;
     bool joins_latest;
     bool drops_duplicates;
     bool has_values;     /* else the stage only sorts */
     bool is_sorted;      /* records come through held.h */
+    bool has_spilled;    /* some new records are on disk */
     bool hands_on;       /* this is the first of two passes */
     uint64_t scanned_ms; /* the entries by time before this time were removed */
     struct mill_shuffle own;
@@ -77,6 +78,7 @@ struct with_state {
     uint32_t key_count;
     struct call_record *records;
     uint32_t record_count;
+    size_t borrowed_bytes; /* of the records that are not in the arena */
     struct arena arena;
     struct state_lookup lookup;
 
@@ -196,13 +198,11 @@ static int load(struct with_state *w, struct error *e)
     for (uint32_t i = 0; i < count; i++) {
         w->lookup.keys[i] = stage_chunk_state_key(w->c, w->keys[first + i].key);
     }
-    int rc = w->drops_duplicates ? shard_expiring_lookup(&w->expiring, &w->lookup, count, e)
-                                 : state_lookup_run(&w->lookup, w->c->task->store, count, e);
+    int rc = count > 0 ? shard_expiring_lookup(&w->timed.expiring, &w->lookup, count, e) : 0;
     for (uint32_t i = first; i < w->key_count && rc == 0; i++) {
         struct slice value = count > 0 ? w->lookup.found[i - first] : w->stored[i].handed_on;
         w->stored[i].is_loaded = true;
-        w->stored[i].expiring_ms =
-            w->drops_duplicates ? w->expiring.times[i - first] : EXPIRING_NONE;
+        w->stored[i].slice_ms = count > 0 ? w->timed.expiring.times[i - first] : EXPIRING_NONE;
         if (value.data != NULL) {
             rc = read_value(w, i, value, e);
         } else {
@@ -224,10 +224,10 @@ static struct slice pack_value(struct with_state *w, const struct call_key *k, u
     return buffer_slice(&w->value);
 }
 
-static void put(struct with_state *w, const struct call_key *k, uint64_t indexed_ms)
+static void put(struct with_state *w, const struct call_key *k, uint64_t indexed_ms,
+                uint64_t slice_ms)
 {
-    store_batch_put(shard_changes(w->c->task), STORE_STATE, stage_chunk_state_key(w->c, k->key),
-                    pack_value(w, k, indexed_ms));
+    timed_keys_put(&w->timed, k->key, pack_value(w, k, indexed_ms), slice_ms);
 }
 
 /* Give the key an entry at or before its first timer. @return the entry's time; 0: no timer */
@@ -246,14 +246,14 @@ static uint64_t keep_entry(struct with_state *w, const struct call_key *k, uint6
 static int hand_on(struct with_state *w, const struct call_key *k, struct error *e)
 {
     struct host_second_pass *second = &w->c->h->stages[w->c->task->stage].second_pass;
-    put(w, k, 0);
+    put(w, k, 0, EXPIRING_NONE); /* all slices go in this epoch */
     struct mill_cell value = cell_bytes(MILL_PACKED, buffer_slice(&w->value));
     int rc = shuffle_add(&second->shuffle, k->key, &value, 0);
     if (rc == MILL_ELIMIT) {
         log_warn("%s: a state and its timers are larger than 16 MiB, so these timers wait for the "
                  "next run; keep less for one key",
                  dead_letter_label(w->c->h, w->c->stage->operator_id));
-        put(w, k, keep_entry(w, k, 0));
+        put(w, k, keep_entry(w, k, 0), EXPIRING_NONE);
         return 0;
     }
     if (rc != 0) {
@@ -271,6 +271,29 @@ static int show(const struct with_state *w, const struct call_key *k, struct err
     return w->shown_by == SNAPSHOTS_NONE ? 0 : snapshots_tell(w->c->h, w->shown_by, &change, e);
 }
 
+static bool put_in_slice(struct with_state *w, const struct call_key *k, const struct stored_key *s)
+{
+    if (k->earliest_ms == 0 || w->drops_duplicates ||
+        !timed_keys_wants(&w->timed, s->exists, s->slice_ms, k->earliest_ms)) {
+        return false;
+    }
+    (void)pack_value(w, k, 0);
+    struct timed_key v = {k->key, &w->value, STATE_VALUE_INDEXED_AT, k->earliest_ms};
+    return timed_keys_offer(&w->timed, &v);
+}
+
+static void put_in_state(struct with_state *w, const struct call_key *k, const struct stored_key *s)
+{
+    /* Timers of an earlier script stay in the store until the state changes. */
+    bool has_timers = w->calls.rules.has_timers || w->calls.rules.timeout_ms > 0;
+    uint64_t indexed_ms = keep_entry(w, k, s->indexed_ms);
+    bool is_small = !cell_has_bytes(&k->state) || k->state.len < SMALL_BYTES;
+    if (s->is_changed || (has_timers && (k->has_new_timers || indexed_ms != s->indexed_ms)) ||
+        (k->has_later_record && is_small) || timed_keys_is_leaving(&w->timed, s->slice_ms)) {
+        put(w, k, indexed_ms, s->slice_ms);
+    }
+}
+
 /* Write or remove a key after its last call. */
 static int write_key(struct with_state *w, const struct call_key *k, const struct stored_key *s,
                      struct error *e)
@@ -278,20 +301,12 @@ static int write_key(struct with_state *w, const struct call_key *k, const struc
     int rc = 0;
     if (k->state.kind == MILL_EMPTY) {
         if (s->exists) {
-            store_batch_remove(shard_changes(w->c->task), STORE_STATE,
-                               stage_chunk_state_key(w->c, k->key));
+            timed_keys_remove(&w->timed, k->key, s->slice_ms);
         }
     } else if (w->hands_on && k->latest_ms > 0) {
         rc = hand_on(w, k, e);
-    } else {
-        /* Timers of an earlier script stay in the store until the state changes. */
-        bool has_timers = w->calls.rules.has_timers || w->calls.rules.timeout_ms > 0;
-        uint64_t indexed_ms = keep_entry(w, k, s->indexed_ms);
-        bool is_small = !cell_has_bytes(&k->state) || k->state.len < SMALL_BYTES;
-        if (s->is_changed || (has_timers && (k->has_new_timers || indexed_ms != s->indexed_ms)) ||
-            (k->has_later_record && is_small)) {
-            put(w, k, indexed_ms);
-        }
+    } else if (!put_in_slice(w, k, s)) {
+        put_in_state(w, k, s);
     }
     return rc == 0 && s->is_changed ? show(w, k, e) : rc;
 }
@@ -376,17 +391,17 @@ static int run_latest(struct with_state *w, struct error *e)
 static int write_duplicate(struct with_state *w, const struct call_key *k, struct stored_key *s,
                            struct error *e)
 {
-    struct expiring *x = &w->expiring.entries;
-    if (s->expiring_ms != EXPIRING_NONE) {
+    struct expiring *x = &w->timed.expiring.entries;
+    if (s->slice_ms != EXPIRING_NONE) {
         if (!s->is_changed) {
             return 0;
         }
-        expiring_remove(x, k->key, s->expiring_ms, shard_changes(w->c->task));
-        *s = (struct stored_key){.is_changed = true};
+        expiring_remove(x, k->key, s->slice_ms, shard_changes(w->c->task));
+        *s = (struct stored_key){.is_changed = true, .slice_ms = EXPIRING_NONE};
     } else if (!s->exists && k->earliest_ms != 0) {
         struct expiring_entry entry = {k->key, pack_value(w, k, k->earliest_ms), k->earliest_ms};
         if (expiring_takes(x, &entry, EXPIRING_NONE)) {
-            expiring_put(x, &entry, shard_changes(w->c->task));
+            expiring_put(x, &entry, EXPIRING_NONE, shard_changes(w->c->task));
             return 0;
         }
     }
@@ -448,6 +463,7 @@ static int flush(struct with_state *w, bool goes_on, struct error *e)
     arena_reset(&w->arena);
     w->key_count = 0;
     w->record_count = 0;
+    w->borrowed_bytes = 0;
     if (goes_on) {
         struct call_key *first = add_key(w, buffer_slice(&w->last_key));
         first->state = k.state;
@@ -469,8 +485,10 @@ static void add_record(struct with_state *w, const struct shuffle_entry *entry)
     } else if (rules->has_event_time) {
         r->value = held_take_time(entry, rules->earliest_ms, &r->time_ms);
     }
-    if (cell_has_bytes(&r->value)) {
+    if (cell_has_bytes(&r->value) && (w->has_spilled || w->own.run_count > 0)) {
         r->value.ptr = arena_copy(&w->arena, r->value.ptr, r->value.len);
+    } else if (cell_has_bytes(&r->value)) {
+        w->borrowed_bytes += r->value.len;
     }
     w->keys[w->key_count - 1].count++;
 }
@@ -483,7 +501,8 @@ static int add_entry(void *context, const struct shuffle_entry *entry, struct er
     if (is_same && shard_is_mark(entry)) {
         return 0;
     }
-    bool is_full = w->record_count == RECORDS_MAX || w->arena.bytes >= BYTES_WANTED ||
+    bool is_full = w->record_count == RECORDS_MAX ||
+                   w->arena.bytes + w->borrowed_bytes >= BYTES_WANTED ||
                    (!is_same && w->key_count >= w->lookup.wanted);
     int rc = is_full ? flush(w, is_same, e) : 0;
     if (!is_same) {
@@ -533,7 +552,8 @@ static int keep_initials(struct with_state *w, struct error *e)
             .times.kind = DEADLINE_OF_TIMEOUT,
             .earliest_ms = deadline_ms,
         };
-        rc = write_key(w, &k, &(struct stored_key){.is_changed = true}, e);
+        rc = write_key(w, &k, &(struct stored_key){.is_changed = true, .slice_ms = EXPIRING_NONE},
+                       e);
     }
     arena_reset(&w->c->h->arena);
     return rc == 0 ? shard_check_changes(t, before, e) : rc;
@@ -592,18 +612,14 @@ static int run_first_pass(struct with_state *w, struct error *e)
     w->scanned_ms = w->hands_on ? UINT64_MAX : uses_time(w->c->stage) ? w->calls.rules.due_ms : 0;
     struct migration migration;
     int rc = migration_begin(&migration, w->c, add_migrating, w, e);
-    if (rc == 0 && w->drops_duplicates) {
-        rc = shard_expiring_begin(&w->expiring, w->c, &w->lookup,
-                                  (struct expiring_time){w->scanned_ms, 0}, e);
-    }
-    if (rc == 0 && w->scanned_ms > 0) {
-        rc = shard_mark_due(t, w->scanned_ms, &w->own, STORED_KEY, e);
-    }
+    struct timed_keys_options timed = {&w->lookup, w->scanned_ms, (int64_t)w->calls.rules.due_ms,
+                                       &w->own, STORED_KEY};
+    rc = rc == 0 ? timed_keys_begin(&w->timed, w->c, &timed, e) : rc;
     if (rc == 0) {
         rc = w->is_sorted ? release(w, e) : shard_read(t, &w->own, run_entries, w, e);
     }
     rc = rc == 0 ? keep_initials(w, e) : rc;
-    rc = rc == 0 && w->drops_duplicates ? shard_expiring_end(&w->expiring, w->c, e) : rc;
+    rc = rc == 0 ? timed_keys_end(&w->timed, e) : rc;
     migration_end(&migration);
     return rc;
 }
@@ -639,8 +655,10 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     struct call_rules rules = rules_of(c);
     struct with_state w = {
         .c = c,
+        .timed.c = c,
         .joins_latest = settings_flag(&c->stage->settings, "joins_latest"),
         .drops_duplicates = drops_duplicates(c->stage),
+        .has_spilled = shard_has_spilled(c->task),
         .has_values = stage_ops_of(c->stage)->has_values,
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
         .stored = memory_alloc(KEYS_MAX * sizeof *w.stored),
@@ -664,7 +682,7 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     shuffle_deinit(&w.own);
     state_lookup_deinit(&w.lookup);
     arena_deinit(&w.arena);
-    shard_expiring_deinit(&w.expiring);
+    timed_keys_deinit(&w.timed);
     latest_deinit(&w.latest);
     calls_deinit(&w.calls);
     buffer_deinit(&w.last_key);

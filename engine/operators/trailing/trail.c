@@ -86,6 +86,7 @@ void trail_deinit(struct trail *t)
     }
     memory_free(t->parts);
     memory_free(t->tags);
+    timed_keys_deinit(&t->timed);
     arena_deinit(&t->arena);
     buffer_deinit(&t->store.entry);
     buffer_deinit(&t->value);
@@ -125,7 +126,8 @@ static int read_part(struct trail *t, struct slice tag, struct slice bytes, stru
     return t->has_entries ? part_store_remove_all(store_of(t, tag), e) : 0;
 }
 
-int trail_open(struct trail *t, struct slice key, struct slice stored, struct error *e)
+int trail_open(struct trail *t, struct slice key, struct slice stored, uint64_t slice_ms,
+               struct error *e)
 {
     struct trail_value v = {0};
     if (stored.data != NULL && !trail_value_read(stored, &v)) {
@@ -136,6 +138,7 @@ int trail_open(struct trail *t, struct slice key, struct slice stored, struct er
     t->store.key = buffer_slice(&t->key);
     t->step.time_ms = v.time_ms;
     t->indexed_ms = v.indexed_ms;
+    t->slice_ms = slice_ms;
     t->is_empty = stored.data == NULL;
     t->has_entries = v.has_entries;
     t->is_changed = false;
@@ -189,7 +192,7 @@ static int write_parts(struct trail *t, struct error *e)
     bool has_entries = false;
     int rc = 0;
     buffer_clear(into);
-    (void)!bytes_add_u64(into, t->indexed_ms);
+    (void)!bytes_add_u64(into, 0); /* keep_key sets the time of its entry */
     (void)!bytes_add_u64(into, t->step.time_ms);
     (void)!buffer_append_byte(into, 0);
     for (uint32_t i = 0; i < t->part_count && rc == 0; i++) {
@@ -205,16 +208,20 @@ static int write_parts(struct trail *t, struct error *e)
     return rc;
 }
 
+static bool has_entry(const struct trail *t)
+{
+    return t->indexed_ms > 0 && t->indexed_ms >= t->freed_ms;
+}
+
 /* Give the key an entry at or before a time. @param end_ms  0: it needs none */
 static void index_key(struct trail *t, uint64_t end_ms)
 {
     struct store_batch *changes = shard_changes(t->c->task);
     struct slice key = buffer_slice(&t->key);
-    bool has_entry = t->indexed_ms > 0 && t->indexed_ms >= t->freed_ms;
-    if (has_entry && t->indexed_ms <= end_ms) {
+    if (has_entry(t) && t->indexed_ms <= end_ms) {
         return;
     }
-    if (has_entry) {
+    if (has_entry(t)) {
         store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(t->c, key, t->indexed_ms));
     }
     if (end_ms > 0) {
@@ -222,25 +229,35 @@ static void index_key(struct trail *t, uint64_t end_ms)
                         (struct slice){"", 0});
     }
     t->indexed_ms = end_ms;
-    t->is_changed = true;
+}
+
+static int keep_key(struct trail *t, uint64_t end_ms, struct error *e)
+{
+    if (!t->is_changed && has_entry(t) && t->indexed_ms <= end_ms &&
+        !timed_keys_is_leaving(&t->timed, t->slice_ms)) {
+        return 0;
+    }
+    int rc = write_parts(t, e);
+    struct timed_key v = {buffer_slice(&t->key), &t->value, 0, end_ms};
+    if (!timed_keys_wants(&t->timed, t->indexed_ms > 0, t->slice_ms, end_ms) ||
+        !timed_keys_offer(&t->timed, &v)) {
+        index_key(t, end_ms);
+        bytes_put_u64(t->value.data, t->indexed_ms);
+        timed_keys_put(&t->timed, v.key, buffer_slice(&t->value), t->slice_ms);
+    }
+    return rc;
 }
 
 int trail_close(struct trail *t, struct error *e)
 {
     uint64_t end_ms = t->step.time_ms + t->size_ms; /* of the last window with its latest record */
-    bool stays = !t->is_empty && end_ms >= t->freed_ms;
-    bool was_stored = t->indexed_ms > 0;
     int rc = 0;
-    index_key(t, stays ? end_ms : 0);
-    if (stays && t->is_changed) {
-        rc = write_parts(t, e);
-        store_batch_put(shard_changes(t->c->task), STORE_STATE,
-                        stage_chunk_state_key(t->c, buffer_slice(&t->key)),
-                        buffer_slice(&t->value));
-    } else if (!stays && was_stored) {
+    if (!t->is_empty && end_ms >= t->freed_ms) {
+        rc = keep_key(t, end_ms, e);
+    } else if (t->indexed_ms > 0) {
+        index_key(t, 0);
         rc = remove_entries(t, e);
-        store_batch_remove(shard_changes(t->c->task), STORE_STATE,
-                           stage_chunk_state_key(t->c, buffer_slice(&t->key)));
+        timed_keys_remove(&t->timed, buffer_slice(&t->key), t->slice_ms);
     }
     return rc == 0 ? part_store_check(&t->store, e) : rc;
 }

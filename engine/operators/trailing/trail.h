@@ -13,6 +13,7 @@
 
 #include "operators/trailing/part.h"
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/timed_keys.h"
 
 /** A stored value. */
 struct trail_value {
@@ -38,11 +39,13 @@ struct trail {
     struct arena arena; /**< of the tags */
     struct part_store store;
     struct buffer value;
+    struct timed_keys timed; /**< the stage begins and ends it */
 
     /* Of the key. */
     struct buffer key;
     struct trail_step step; /**< to its latest record */
     uint64_t indexed_ms;    /**< 0: the store does not have the key */
+    uint64_t slice_ms;      /**< as pipeline/stage/timed_keys.h has it */
     bool is_empty;
     bool has_entries;
     bool is_changed;
@@ -57,7 +60,8 @@ void trail_begin_changes(struct trail *t);
 int trail_end_changes(struct trail *t, struct error *e);
 
 /** Key and value are copied. @param stored  data NULL: the key is new */
-int trail_open(struct trail *t, struct slice key, struct slice stored, struct error *e);
+int trail_open(struct trail *t, struct slice key, struct slice stored, uint64_t slice_ms,
+               struct error *e);
 /** Let the window end at a time. At an earlier one than before, it begins empty. */
 int trail_move(struct trail *t, uint64_t time_ms, struct error *e);
 /** Add a record of that time. @param values  msgpack, one for each part; nil does not count */

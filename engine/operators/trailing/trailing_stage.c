@@ -156,13 +156,14 @@ static int look_up_keys(struct trailing *t, struct error *e)
             t->lookup.keys[count++] = stage_chunk_state_key(t->c, t->arrivals[i].key);
         }
     }
-    return state_lookup_run(&t->lookup, t->c->task->store, count, e);
+    return shard_expiring_lookup(&t->trail.timed.expiring, &t->lookup, count, e);
 }
 
 /* @param is_last  else the last key may have more records */
 static int run_arrivals(struct trailing *t, bool is_last, struct error *e)
 {
     const struct slice *found = t->lookup.found;
+    const uint64_t *slice_ms = t->trail.timed.expiring.times;
     int rc = t->reads_values ? read_values(t, e) : 0;
     rc = rc == 0 ? look_up_keys(t, e) : rc;
     trail_begin_changes(&t->trail);
@@ -170,7 +171,7 @@ static int run_arrivals(struct trailing *t, bool is_last, struct error *e)
         const struct arrival *a = &t->arrivals[i];
         if (a->is_first) {
             rc = end_key(t, e);
-            rc = rc == 0 ? trail_open(&t->trail, a->key, *found++, e) : rc;
+            rc = rc == 0 ? trail_open(&t->trail, a->key, *found++, *slice_ms++, e) : rc;
             t->is_open = true;
         }
         rc = rc == 0 && a->values.size > 0 ? add_to_trail(t, a, e) : rc;
@@ -255,9 +256,11 @@ static int run_trailing(struct stage_chunk *c, struct error *e)
     shuffle_init(&marks, c->h->options.spill_folder, MARKS_BYTES_MAX);
     state_lookup_init(&t.lookup, ARRIVALS_MAX);
     trail_init(&t.trail, c, freed_ms);
-    int rc = freed_ms > 0 ? shard_mark_due(c->task, freed_ms, &marks, STORED_KEY, e) : 0;
+    struct timed_keys_options timed = {&t.lookup, freed_ms, (int64_t)freed_ms, &marks, STORED_KEY};
+    int rc = timed_keys_begin(&t.trail.timed, c, &timed, e);
     rc = rc == 0 ? held_release(c, &release, e) : rc;
     rc = rc == 0 ? run_arrivals(&t, true, e) : rc;
+    rc = rc == 0 ? timed_keys_end(&t.trail.timed, e) : rc;
     report_shard(&t);
     trail_deinit(&t.trail);
     state_lookup_deinit(&t.lookup);

@@ -4,6 +4,7 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/state_scan.h"
+#include "pipeline/state/expiring/expiring_walk.h"
 
 #define HAS_PARTS ((uint64_t)1 << 63)
 
@@ -15,6 +16,7 @@ void open_sessions_init(struct open_sessions *o, const struct stage_chunk *c)
 
 void open_sessions_deinit(struct open_sessions *o)
 {
+    timed_keys_deinit(&o->timed);
     buffer_deinit(&o->value);
 }
 
@@ -69,16 +71,25 @@ static uint64_t move_entry(const struct open_sessions *o, struct slice key, uint
     return wanted;
 }
 
-void open_sessions_write(struct open_sessions *o, struct slice key, uint64_t indexed)
+static bool put_in_slice(struct open_sessions *o, struct slice key, bool is_stored,
+                         uint64_t slice_ms)
 {
-    struct store_batch *changes = shard_changes(o->chunk->task);
-    uint64_t moved = move_entry(o, key, indexed);
-    if (o->value.size > 0) {
-        bytes_put_u64(o->value.data, moved);
-        store_batch_put(changes, STORE_STATE, stage_chunk_state_key(o->chunk, key),
-                        buffer_slice(&o->value));
-    } else if (indexed > 0) {
-        store_batch_remove(changes, STORE_STATE, stage_chunk_state_key(o->chunk, key));
+    struct timed_key v = {key, &o->value, 0, (uint64_t)o->end_ms};
+    return o->value.size > 0 && timed_keys_wants(&o->timed, is_stored, slice_ms, v.wake_ms) &&
+           timed_keys_offer(&o->timed, &v);
+}
+
+void open_sessions_write(struct open_sessions *o, struct slice key, uint64_t indexed,
+                         uint64_t slice_ms)
+{
+    if (!put_in_slice(o, key, indexed > 0, slice_ms)) {
+        uint64_t moved = move_entry(o, key, indexed);
+        if (o->value.size > 0) {
+            bytes_put_u64(o->value.data, moved);
+            timed_keys_put(&o->timed, key, buffer_slice(&o->value), slice_ms);
+        } else if (indexed > 0) {
+            timed_keys_remove(&o->timed, key, slice_ms);
+        }
     }
     buffer_clear(&o->value);
 }
@@ -117,6 +128,13 @@ static uint64_t count_sessions(struct slice value)
     return count;
 }
 
+static int count_sliced(void *context, const struct expiring_entry *entry, struct error *e)
+{
+    (void)e;
+    *(uint64_t *)context += count_sessions(entry->value);
+    return 0;
+}
+
 uint64_t open_sessions_count(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
@@ -130,6 +148,9 @@ uint64_t open_sessions_count(const struct graph_stage *stage, const struct stage
             count += count_sessions(scan.value);
         }
         state_scan_close(&scan);
+        struct expiring_place place = shard_expiring_place(&shard);
+        struct expiring_keys all = {.to_group = KEY_GROUP_COUNT};
+        (void)expiring_each_value(&place, &all, count_sliced, &count, NULL);
     }
     return count;
 }

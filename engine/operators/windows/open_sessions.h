@@ -16,10 +16,12 @@
 
 #include "operators/windows/session_parts.h"
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/timed_keys.h"
 
 /** The open sessions of one key, until they are written. */
 struct open_sessions {
     const struct stage_chunk *chunk;
+    struct timed_keys timed; /**< the stage begins and ends it */
     struct buffer value;
     int64_t end_ms; /**< of the first session */
 };
@@ -34,8 +36,10 @@ int open_sessions_add(struct open_sessions *o, const struct window_span *span,
 /**
  * Replace the key's stored sessions with the added sessions. Then another key can begin.
  * @param indexed  the stored `indexed`; 0 if the key is not stored
+ * @param slice_ms  as pipeline/stage/timed_keys.h has it
  */
-void open_sessions_write(struct open_sessions *o, struct slice key, uint64_t indexed);
+void open_sessions_write(struct open_sessions *o, struct slice key, uint64_t indexed,
+                         uint64_t slice_ms);
 
 /**
  * Read the next session of a value, after `indexed`.

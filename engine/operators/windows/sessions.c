@@ -57,7 +57,8 @@ struct session_key {
     struct slice key;
     uint32_t first; /* index of its first stretch with records; they are in order of time */
     uint32_t count;
-    uint64_t indexed; /* the stored `indexed`; 0: the key is not stored */
+    uint64_t indexed;  /* the stored `indexed`; 0: the key is not stored */
+    uint64_t slice_ms; /* as pipeline/stage/timed_keys.h has it */
 };
 
 /* The session of a group of the chunk. */
@@ -145,8 +146,9 @@ static uint64_t due_until(const struct stage_task *t)
 
 static int collect_due(struct session_run *w, struct error *e)
 {
-    uint64_t until = due_until(w->c->task);
-    return until == 0 ? 0 : shard_mark_due(w->c->task, until, &w->due, STORED_KEY, e);
+    struct timed_keys_options o = {&w->lookup, due_until(w->c->task), w->now_ms, &w->due,
+                                   STORED_KEY};
+    return timed_keys_begin(&w->open.timed, w->c, &o, e);
 }
 
 /* --- sessions in the store --- */
@@ -377,7 +379,7 @@ static int settle_all(struct session_run *w, struct error *e)
         const struct session *s = &w->sessions[i];
         rc = settle(w, s, &w->merged[i], null, e);
         if (s->ends_key && rc == 0) {
-            open_sessions_write(&w->open, s->key->key, s->key->indexed);
+            open_sessions_write(&w->open, s->key->key, s->key->indexed, s->key->slice_ms);
         }
     }
     return rc == 0 ? run_results(w, e) : rc;
@@ -459,8 +461,9 @@ static int run_keys(struct session_run *w, struct error *e)
     for (uint32_t i = 0; i < w->key_count; i++) {
         w->lookup.keys[i] = stage_chunk_state_key(w->c, w->keys[i].key);
     }
-    int rc = state_lookup_run(&w->lookup, w->c->task->store, w->key_count, e);
+    int rc = shard_expiring_lookup(&w->open.timed.expiring, &w->lookup, w->key_count, e);
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
+        w->keys[i].slice_ms = w->open.timed.expiring.times[i];
         rc = line_up(w, &w->keys[i], w->lookup.found[i], e);
         rc = rc == 0 ? run_key(w, &w->keys[i], e) : rc;
         if (rc == 0 && w->recalled.bytes >= MIB) {
@@ -597,6 +600,7 @@ static int run(struct stage_chunk *c, struct error *e)
     rc = rc == 0 ? corrections_read(&w.corrections, c->stage, c->task, e) : rc;
     rc = rc == 0 ? collect_due(&w, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.due, run_entries, &w, e) : rc;
+    rc = rc == 0 ? timed_keys_end(&w.open.timed, e) : rc;
     rc = rc == 0 ? kept_sessions_expire(&w.corrections, e) : rc;
     rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     if (rc == 0) {

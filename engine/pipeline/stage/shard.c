@@ -38,6 +38,15 @@ int shard_read_own(const struct stage_task *t, struct mill_shuffle *own, shard_r
     return read_merged(t, &own, 1, fn, context, e);
 }
 
+uint64_t shard_count_records(const struct stage_task *t)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < t->worker_count; i++) {
+        count += t->shuffles[i]->count + (t->shuffles[i]->run_count > 0 ? UINT16_MAX : 0);
+    }
+    return count;
+}
+
 struct store_batch *shard_changes(const struct stage_task *t)
 {
     return delta_batch(t->delta, t->stage, t->shard);
@@ -148,11 +157,24 @@ struct marking {
     size_t checked;
 };
 
+static int mark_list(const struct marking *m, struct slice keys, struct error *e)
+{
+    struct reader in;
+    reader_init(&in, keys.data, keys.size);
+    int rc = 0;
+    while (rc == 0 && reader_left(&in) > 0) {
+        rc = shard_mark(m->own, reader_string(&in), 0, m->what, e);
+    }
+    return rc;
+}
+
 static int mark_due(void *context, struct slice entry, struct slice value, struct error *e)
 {
     struct marking *m = context;
-    (void)value;
-    int rc = shard_mark(m->own, entry, DEADLINE_KEY_HEADER_BYTES, m->what, e);
+    bool is_list = entry.size == STORE_LIST_KEY_BYTES &&
+                   bytes_get_u16(entry.data + DEADLINE_TIME_END) == STORE_LIST_GROUP;
+    int rc = is_list ? mark_list(m, value, e)
+                     : shard_mark(m->own, entry, DEADLINE_KEY_HEADER_BYTES, m->what, e);
     if (rc == 0) {
         store_batch_remove(shard_changes(m->task), STORE_STATE, entry);
     }

@@ -33,6 +33,9 @@ static inline bool shard_has_spilled(const struct stage_task *t)
     return has;
 }
 
+/** About how many records the stage has for all shards. Those on disk count as many. */
+uint64_t shard_count_records(const struct stage_task *t);
+
 /** Where the shard's changes to the store are added, ascending within a family of keys. */
 struct store_batch *shard_changes(const struct stage_task *t);
 /** After some changes: write them to disk if there are too many.
@@ -70,7 +73,7 @@ bool shard_has_due(const struct stage_task *t, uint64_t end_ms);
  * @param what   names the key in a message. @return 0, MILL_ECORRUPT, as shuffle_add */
 int shard_mark(struct mill_shuffle *own, struct slice entry, size_t head_size, const char *what,
                struct error *e);
-/** Mark the keys of all entries with a time before `end_ms`, and remove these entries. */
+/** Mark the keys of all entries and lists (due_lists.h) before `end_ms`, and remove these. */
 int shard_mark_due(const struct stage_task *t, uint64_t end_ms, struct mill_shuffle *own,
                    const char *what, struct error *e);
 

@@ -4,17 +4,9 @@
 #include "base/text.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
+#include "pipeline/state/expiring/expiring_walk.h"
 
 #define INDEX_CACHES 4 /* an operator's indexes may have so many times the option state_cache */
-
-static uint64_t count_records(const struct stage_task *t)
-{
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < t->worker_count; i++) {
-        count += t->shuffles[i]->count + (t->shuffles[i]->run_count > 0 ? UINT16_MAX : 0);
-    }
-    return count;
-}
 
 int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
                          const struct state_lookup *l, struct expiring_time time, struct error *e)
@@ -28,7 +20,7 @@ int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
         .cache_bytes_max =
             (cache_bytes > 0 ? cache_bytes : LIMIT_BLOCK_CACHE_BYTES) / SHARD_COUNT * INDEX_CACHES,
         .epoch = c->h->epoch.number,
-        .records = count_records(t),
+        .records = shard_count_records(t),
         .time = time,
     };
     return expiring_begin(&x->entries, &options, e);
@@ -47,6 +39,18 @@ int shard_expiring_lookup(struct shard_expiring *x, struct state_lookup *l, uint
     int rc = state_lookup_run(l, x->entries.writer.place.store, count, e);
     struct expiring_lookup rest = {l->keys, count, l->found, x->times};
     return rc == 0 ? expiring_find(&x->entries, &rest, e) : rc;
+}
+
+static int mark_entry(void *context, const struct expiring_entry *entry, struct error *e)
+{
+    return shard_mark(context, entry->key, 0, "a key in a slice", e);
+}
+
+int shard_expiring_mark(const struct stage_task *t, const uint64_t times[2],
+                        struct mill_shuffle *own, struct error *e)
+{
+    struct expiring_place place = shard_expiring_place(t);
+    return expiring_each_written(&place, times, mark_entry, own, e);
 }
 
 int shard_expiring_end(struct shard_expiring *x, const struct stage_chunk *c, struct error *e)

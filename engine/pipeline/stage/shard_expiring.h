@@ -32,6 +32,10 @@ void shard_expiring_deinit(struct shard_expiring *x);
 int shard_expiring_lookup(struct shard_expiring *x, struct state_lookup *l, uint32_t count,
                           struct error *e);
 
+/** Mark the keys that expiring_each_written visits. @return as that, and as shard_mark */
+int shard_expiring_mark(const struct stage_task *t, const uint64_t times[2],
+                        struct mill_shuffle *own, struct error *e);
+
 /** After the shard's last key. @return as expiring_end and delta_check */
 int shard_expiring_end(struct shard_expiring *x, const struct stage_chunk *c, struct error *e);
 

@@ -67,7 +67,7 @@
  *         operator u16, shard u16 + 0x7d00: the note of expiring entries; and with time u64 and
  *             number u64, the directory of a slice (state/expiring/expiring_format.h)
  *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
- *             join looks at that time (joins/join_times.h)
+ *             join looks at that time (stage/due_lists.h)
  *         operator u16 + 0x8000, shard u16, time u64, key group u16, encoded key: map_with_state
  *             looks at the key at that time; sessions likewise; of other windows a pane's start,
  *             and the key's part of it

@@ -140,7 +140,7 @@ static int add_parts(struct store *s, enum store_family family, uint16_t operato
     return rc < 0 ? rc : 0;
 }
 
-/* Add the expiring entries. Some of them are gone, or hidden by later ones. */
+/* Add the expiring entries. Some of them are gone already. */
 static int add_expiring(struct store *s, uint16_t operator_id, uint32_t shards,
                         struct state_size *size, struct error *e)
 {
@@ -150,7 +150,7 @@ static int add_expiring(struct store *s, uint16_t operator_id, uint32_t shards,
         if ((shards >> shard & 1) != 0) {
             rc = expiring_note_read(&(struct expiring_place){s, operator_id, shard}, &n, e);
         }
-        size->entries += (double)n.entries;
+        size->entries += n.entries > n.surplus ? (double)(n.entries - n.surplus) : 0;
         size->bytes += (double)n.bytes;
         size->kind = n.blocks > 0 && size->kind == SIZE_EXACT ? SIZE_ESTIMATED : size->kind;
     }

@@ -239,18 +239,26 @@ bool expiring_takes(struct expiring *x, const struct expiring_entry *entry, uint
     return is_wanted && x->room > 0;
 }
 
-void expiring_put(struct expiring *x, const struct expiring_entry *entry, struct store_batch *batch)
+/* Whether a key's old value outlasts the epoch. */
+static bool is_left(const struct expiring *x, uint64_t old_ms)
+{
+    return old_ms != EXPIRING_NONE && old_ms >= x->writer.now_ms;
+}
+
+void expiring_put(struct expiring *x, const struct expiring_entry *entry, uint64_t old_ms,
+                  struct store_batch *batch)
 {
     check(x->room > 0 && entry->value.size > 0);
     x->room--;
-    expiring_writer_add(&x->writer, entry, batch);
+    expiring_writer_add(&x->writer, entry, is_left(x, old_ms), batch);
 }
 
 void expiring_remove(struct expiring *x, struct slice key, uint64_t old_ms,
                      struct store_batch *batch)
 {
-    if (old_ms != EXPIRING_NONE && old_ms >= x->writer.now_ms) {
-        expiring_writer_add(&x->writer, &(struct expiring_entry){key, {"", 0}, old_ms}, batch);
+    if (is_left(x, old_ms)) {
+        expiring_writer_add(&x->writer, &(struct expiring_entry){key, {"", 0}, old_ms}, true,
+                            batch);
     }
 }
 

@@ -92,7 +92,7 @@ int expiring_find(struct expiring *x, const struct expiring_lookup *l, struct er
 /** Whether expiring_put may be called. If not, call expiring_remove, and put the value into STATE.
  *  The key must have no value in STATE. */
 bool expiring_takes(struct expiring *x, const struct expiring_entry *entry, uint64_t old_ms);
-void expiring_put(struct expiring *x, const struct expiring_entry *entry,
+void expiring_put(struct expiring *x, const struct expiring_entry *entry, uint64_t old_ms,
                   struct store_batch *batch);
 void expiring_remove(struct expiring *x, struct slice key, uint64_t old_ms,
                      struct store_batch *batch);

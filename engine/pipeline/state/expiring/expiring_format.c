@@ -1,8 +1,8 @@
 #include "pipeline/state/expiring/expiring_format.h"
 
-#define NOTE_FIELDS          9
+#define NOTE_FIELDS          10
 #define DIRECTORY_KEY_BYTES  (STATE_KEY_HEADER_BYTES + 16)
-#define DIRECTORY_HEAD_BYTES 22
+#define DIRECTORY_HEAD_BYTES 26
 #define BLOCK_MARK           '\xff'
 
 int expiring_damaged(struct error *e)
@@ -29,9 +29,9 @@ int expiring_note_read(const struct expiring_place *p, struct expiring_note *n, 
     if (rc != 0) {
         return rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", cause.message);
     }
-    uint64_t *fields[NOTE_FIELDS] = {&n->last_block, &n->closed_ms, &n->last_ms,
-                                     &n->spread_ms,  &n->life_ms,   &n->entries,
-                                     &n->blocks,     &n->bytes,     &n->history};
+    uint64_t *fields[NOTE_FIELDS] = {&n->last_block, &n->closed_ms, &n->last_ms, &n->spread_ms,
+                                     &n->life_ms,    &n->entries,   &n->blocks,  &n->bytes,
+                                     &n->history,    &n->surplus};
     reader_init(&in, value.data, value.size);
     for (size_t i = 0; i < NOTE_FIELDS; i++) {
         *fields[i] = reader_u64(&in);
@@ -43,9 +43,9 @@ void expiring_note_write(const struct expiring_place *p, const struct expiring_n
                          struct store_batch *batch)
 {
     char key[STATE_KEY_HEADER_BYTES];
-    const uint64_t fields[NOTE_FIELDS] = {n->last_block, n->closed_ms, n->last_ms,
-                                          n->spread_ms,  n->life_ms,   n->entries,
-                                          n->blocks,     n->bytes,     n->history};
+    const uint64_t fields[NOTE_FIELDS] = {n->last_block, n->closed_ms, n->last_ms, n->spread_ms,
+                                          n->life_ms,    n->entries,   n->blocks,  n->bytes,
+                                          n->history,    n->surplus};
     char value[sizeof fields];
     for (size_t i = 0; i < NOTE_FIELDS; i++) {
         bytes_put_u64(value + i * sizeof *fields, fields[i]);
@@ -108,6 +108,7 @@ void expiring_directory_put(const struct expiring_place *p, const struct expirin
     (void)!bytes_add_u64(&value, d->first.part);
     (void)!bytes_add_u64(&value, d->first_ms);
     (void)!bytes_add_u32(&value, d->bytes);
+    (void)!bytes_add_u32(&value, d->surplus);
     (void)!bytes_add_u16(&value, (uint16_t)expiring_block_count(d));
     (void)!buffer_append(&value, d->counts.data, d->counts.size);
     (void)!buffer_append(&value, d->hashes.data, d->hashes.size);
@@ -121,6 +122,7 @@ void expiring_directory_put(const struct expiring_place *p, const struct expirin
     n->entries += d->hashes.size / sizeof(uint32_t);
     n->blocks += expiring_block_count(d);
     n->bytes += d->bytes;
+    n->surplus += d->surplus;
     n->history = hash_bytes_seeded(value.data, value.size, n->history);
 }
 
@@ -137,6 +139,7 @@ void expiring_directory_remove(const struct expiring_place *p, const struct expi
     n->entries -= d->hashes.size / sizeof(uint32_t);
     n->blocks -= expiring_block_count(d);
     n->bytes -= d->bytes;
+    n->surplus -= d->surplus;
     n->history = hash_bytes_seeded(key + STATE_KEY_HEADER_BYTES,
                                    sizeof key - STATE_KEY_HEADER_BYTES, n->history);
 }
@@ -167,6 +170,7 @@ int expiring_directory_next(struct store_iterator *i, struct expiring_directory 
     d->first.part = reader_u64(&in);
     d->first_ms = reader_u64(&in);
     d->bytes = reader_u32(&in);
+    d->surplus = reader_u32(&in);
     d->counts = reader_bytes(&in, reader_u16(&in) * sizeof(uint16_t));
     size_t entries = 0;
     for (size_t at = 0; at < d->counts.size; at += sizeof(uint16_t)) {

@@ -4,8 +4,8 @@
  *     note        STATE  operator, 0x7d00 + shard  ->  struct expiring_note. It is there as long as
  *                        the shard has a slice
  *     directory   STATE  the same, the last time of a slice u64, its first block u64
- *                        ->  part u64, first time u64, bytes u32, blocks u16; for each block its
- *                        entries u16; for each entry its hash u32
+ *                        ->  part u64, first time u64, bytes u32, surplus u32, blocks u16; for each
+ *                        block its entries u16; for each entry its hash u32
  *     block       PARTS  operator, part u64, the shard's first group, 0xff, number u64
  *                        ->  0 and the entries, or 1 and a zstd frame of them
  *     entry              time u64, size of the key u16, size of the value u16, key, value. Without
@@ -39,7 +39,8 @@ struct expiring_note {
     uint64_t last_ms;    /**< no entry is later */
     uint64_t spread_ms;  /**< the times of a slice are no further apart */
     uint64_t life_ms;    /**< as the latest epoch had it: struct expiring_time */
-    uint64_t entries;    /**< of all slices, like the next two; also those that are gone */
+    uint64_t entries;    /**< of all slices, like the next three; also those that are gone */
+    uint64_t surplus;    /**< as in a directory */
     uint64_t blocks;
     uint64_t bytes;   /**< before they are packed */
     uint64_t history; /**< a hash of all directories that were written and removed */
@@ -67,6 +68,7 @@ struct expiring_directory {
     uint64_t first_ms;
     uint64_t last_ms;
     uint32_t bytes;
+    uint32_t surplus;    /**< its removals, and the earlier entries that it hides */
     struct slice counts; /**< u16 for each block */
     struct slice hashes; /**< u32 for each entry */
 };

@@ -160,7 +160,7 @@ int expiring_erase(const struct expiring_place *p, uint64_t epoch, const struct 
     for (uint32_t i = 0; i < count; i++) {
         if (keys[i].size <= EXPIRING_ENTRY_BYTES_MAX) {
             expiring_writer_add(&w, &(struct expiring_entry){keys[i], {"", 0}, w.note.last_ms},
-                                batch);
+                                false, batch);
         }
     }
     expiring_writer_flush(&w, batch);

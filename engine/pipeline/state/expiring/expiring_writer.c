@@ -16,6 +16,7 @@ struct expiring_open {
     struct buffer hashes;
     uint64_t first_ms;
     uint64_t last_ms;
+    uint32_t surplus;
     uint32_t block_count;                /* of those that have ended */
     size_t starts[SLICE_BLOCKS_MAX + 1]; /* in `blocks` */
     uint16_t counts[SLICE_BLOCKS_MAX + 1];
@@ -54,6 +55,7 @@ static void write_slice(struct expiring_writer *w, struct expiring_open *s,
         .first_ms = s->first_ms,
         .last_ms = s->last_ms,
         .bytes = (uint32_t)s->blocks.size,
+        .surplus = s->surplus,
         .counts = {counts, s->block_count * sizeof(uint16_t)},
         .hashes = buffer_slice(&s->hashes),
     };
@@ -71,7 +73,7 @@ static void write_slice(struct expiring_writer *w, struct expiring_open *s,
     }
     buffer_clear(&s->blocks);
     buffer_clear(&s->hashes);
-    s->block_count = 0;
+    s->block_count = s->surplus = 0;
     s->counts[0] = 0;
 }
 
@@ -87,7 +89,7 @@ static struct expiring_open *slice_for(struct expiring_writer *w, uint64_t time_
     return *s;
 }
 
-void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry *entry,
+void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry *entry, bool hides,
                          struct store_batch *batch)
 {
     struct expiring_open *s = slice_for(w, entry->time_ms);
@@ -101,6 +103,7 @@ void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry 
     int rc = bytes_add_u32(&s->hashes, expiring_hash(entry->key));
     check(rc == 0);
     s->counts[s->block_count]++;
+    s->surplus += (uint32_t)hides + (entry->value.size == 0);
     size_t block_bytes = w->packs ? PACKED_BLOCK_BYTES : PLAIN_BLOCK_BYTES;
     if (s->blocks.size - s->starts[s->block_count] >= block_bytes) {
         end_block(s);

@@ -29,8 +29,9 @@ struct expiring_writer {
 };
 
 void expiring_writer_deinit(struct expiring_writer *w);
-/** @param entry  is copied; at most EXPIRING_ENTRY_BYTES_MAX, and one for each key */
-void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry *entry,
+/** @param entry  is copied; at most EXPIRING_ENTRY_BYTES_MAX, and one for each key
+ *  @param hides  a slice is known to have a value of the key */
+void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry *entry, bool hides,
                          struct store_batch *batch);
 /** Write the slices that are still open. */
 void expiring_writer_flush(struct expiring_writer *w, struct store_batch *batch);

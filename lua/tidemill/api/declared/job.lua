@@ -37,8 +37,8 @@ local JOB_OPTIONS = {
       help = "The memory of each worker for tables and shuffled records. The rest goes to disk." },
    state_cache = { type = "size", default = "16MiB", min = MIB,
       fixed = "a change takes effect at the next start",
-      help = "The memory for state that was read. Each `drop_duplicates` and join in time may "
-         .. "take four times as much for the index of its keys." },
+      help = "The memory for state that was read. Each operator whose keys expire may take four "
+         .. "times as much for their index." },
    rows_max = { type = "size", default = "256MiB", min = MIB,
       help = "The most that `rows:collect()` and other methods of [rows](outputs.md#rows) may "
          .. "return at once." },

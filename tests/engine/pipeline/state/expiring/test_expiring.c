@@ -79,7 +79,7 @@ static void change_key(struct world *w, struct expiring *x, uint32_t i, struct v
                         w->now_ms + chance_below(&w->chance, choice == 0 ? 1000000 : 300)};
     struct expiring_entry entry = {key_of(w, i), bytes_of(new.number, bytes), new.time_ms};
     if (choice < 12 && expiring_takes(x, &entry, old_ms)) {
-        expiring_put(x, &entry, batch);
+        expiring_put(x, &entry, old_ms, batch);
         *v = new;
         w->taken++;
     } else if (choice < 15) {

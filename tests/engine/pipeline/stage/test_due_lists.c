@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "operators/joins/join_times.h"
+#include "pipeline/stage/due_lists.h"
 #include "pipeline/stage/shard.h"
 #include "testing.h"
 
@@ -47,17 +47,14 @@ static void close_world(struct world *w)
 /* Note at which watermark each key comes up. */
 static void look(struct world *w, int64_t due_ms, int64_t came_ms[KEYS])
 {
-    struct join_times t;
     struct mill_shuffle own;
     begin(w);
     shuffle_init(&own, "/tmp", MIB);
-    join_times_init(&t, &w->task, w->epoch, due_ms);
-    assert_int_equal(join_times_mark(&t, &own, NULL), 0);
+    assert_int_equal(shard_mark_due(&w->task, (uint64_t)due_ms + 1, &own, "a key", NULL), 0);
     for (uint32_t i = 0; i < own.count; i++) {
         assert_true(shard_is_mark(&own.entries[i]));
         came_ms[bytes_get_u32(own.entries[i].key)] = due_ms;
     }
-    join_times_deinit(&t);
     shuffle_deinit(&own);
     commit(w);
 }
@@ -69,19 +66,20 @@ static void keys_come_up_at_their_time(void **state)
     struct chance chance = {1};
     double times[KEYS];
     int64_t came_ms[KEYS] = {0};
-    struct join_times t;
+    struct due_lists t;
     open_world(&w);
     begin(&w);
-    join_times_init(&t, &w.task, w.epoch, 1000);
+    due_lists_init(&t, &w.task, w.epoch, 1000);
     for (uint32_t i = 0; i < KEYS; i++) {
         char key[4];
         bytes_put_u32(key, i);
         times[i] = 1001 + chance_below(&chance, 3000);
-        uint64_t listed = join_times_add(&t, (struct slice){key, 4}, times[i], i % 2 == 0);
+        uint64_t listed = due_lists_time(&t, times[i], i % 2 == 0);
+        due_lists_add(&t, (struct slice){key, 4}, listed);
         assert_true(listed > 1000);
     }
-    join_times_write(&t);
-    join_times_deinit(&t);
+    due_lists_write(&t);
+    due_lists_deinit(&t);
     commit(&w);
     for (int64_t due_ms = 1100; due_ms <= 4500; due_ms += 100) {
         look(&w, due_ms, came_ms);
