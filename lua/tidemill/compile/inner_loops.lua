@@ -12,15 +12,16 @@ local M = {}
 local TRIES_MAX = 16 -- of a function; some loops hardly ever go round twice
 
 local tries = setmetatable({}, { __mode = "k" })
-local recorded = nil -- the function whose loop is being recorded
+local recorded = nil -- the prototype whose loop is being recorded: a function may have many closures
 local listener = nil
 
 ---@param trace integer that has just been compiled
----@param f function with the loop at which it starts
+---@param proto any of the function with the loop at which it starts
 ---@return boolean whether it was dropped
-local function drops(trace, f)
-   if jutil.traceinfo(trace).linktype ~= "return" or tries[f] == TRIES_MAX then return false end
-   tries[f] = (tries[f] or 0) + 1
+local function drops(trace, proto)
+   local returns = jutil.traceinfo(trace).linktype == "return"
+   if not returns or tries[proto] == TRIES_MAX then return false end
+   tries[proto] = (tries[proto] or 0) + 1
    jit.flush(trace)
    return true
 end
@@ -32,7 +33,7 @@ end
 ---@param parent integer? of a side trace
 local function on_trace(event, trace, f, pc, parent, ...)
    local of_loop = recorded
-   recorded = event == "start" and pc > 0 and not parent and f or nil
+   recorded = event == "start" and pc > 0 and not parent and jutil.funcinfo(f).proto or nil
    if event == "stop" and of_loop and drops(trace, of_loop) then return end
    if listener then listener(event, trace, f, pc, parent, ...) end
 end

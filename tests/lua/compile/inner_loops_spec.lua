@@ -34,3 +34,15 @@ it("a search is compiled as a loop", function()
       assert.is_not.equal("return", link_of(search))
    end
 end)
+
+it("a loop that always returns is given up, also if each call has a new closure", function()
+   local make, starts = assert(loadstring(SEARCH)), 0
+   local function run()
+      for _ = 1, 20000 do make()({ 1, 2 }, 2) end
+   end
+   jit.off(run)
+   inner_loops.listen(function(event) starts = starts + (event == "start" and 1 or 0) end)
+   run()
+   inner_loops.listen(nil)
+   assert.is_true(starts < 60, starts)
+end)
