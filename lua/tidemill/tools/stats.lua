@@ -236,7 +236,7 @@ local function describe_batch(answer)
    if answer.batches == 0 then return name .. " is the last; none has run since the start" end
    return ("%s: %s records, %s rows; began %s late, took %s"):format(
       name, count(batch.records), count(batch.rows),
-      duration(batch.scheduling_delay), duration(batch.processing_delay))
+      duration(math.max(batch.scheduling_delay, 0)), duration(batch.processing_delay))
 end
 
 local function print_past(past)

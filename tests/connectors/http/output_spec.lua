@@ -18,4 +18,5 @@ it("wrong options are refused", function()
    } do
       assert.matches(wanted, half.plan_refusal(call(text)))
    end
+   assert.matches("to_http.*url", half.plan_refusal("values:to_http()"))
 end)

@@ -20,6 +20,7 @@ local CONTENT_TYPES = {
 local BYTES_MAX = 64 * 2 ^ 20 -- LIMIT_POST_BYTES_MAX
 
 local function check(given)
+   given = given or {}
    local checked = options.check("to_http", OPTIONS, given)
    for name, formats in pairs(FORMAT_OF) do
       if checked[name] ~= nil and checked.format ~= formats[1] and checked.format ~= formats[2] then

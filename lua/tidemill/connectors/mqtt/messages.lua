@@ -23,8 +23,6 @@ local function add_origin(origin, topic, fields)
    origin.properties = fields.properties or setmetatable({}, values.OBJECT)
 end
 
-messages.claim_partition(PARTITION, add_origin)
-
 ---@param given table?
 ---@return table<string, string>? properties nil if there are none
 local function copy_properties(given)
@@ -71,5 +69,8 @@ function M.split(node, message)
    end
    return list
 end
+
+-- Last, since a module that a limit stops halfway is loaded again.
+messages.claim_partition(PARTITION, add_origin)
 
 return M
