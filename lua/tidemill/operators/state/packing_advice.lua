@@ -9,7 +9,8 @@ local LARGE = 'see "Large states" in operators/state.md'
 function M.map_with_state(script, label)
    local path, line = label:match(" at (.*):(%d+)$")
    local f = path and script:function_from(path, tonumber(line))
-   local at = f and script:find(path, f, ":update%s*%(?%s*{")
+   local makes_first = f and script:find(path, f, ":exists%s*%(")
+   local at = f and not makes_first and script:find(path, f, ":update%s*%(?%s*{")
    if at then
       return ("%s:%d gives update a new table, so each record packs the whole state. If that "
          .. "has 1 KiB or more, change the table that state:get() gives, and pass that one; %s")

@@ -47,7 +47,8 @@ local BY_WORK = {
       .. "`tidemill explain` shows where LuaJIT gives up" },
    shuffle = { 0.2, "filter before the operator that goes by key; sum, count and summarize "
       .. "combine records before they are sorted" },
-   tables = { 0.15, "states are read from the store's files; raise the option state_cache" },
+   tables = { 0.3, "states are read from the store's files; make batches longer with the options "
+      .. "batch and batch_bytes. A larger state_cache saves about a tenth" },
    commit = { 0.2, "each batch writes the states that it has changed; keep them small, or make "
       .. "batches longer with the options batch and batch_bytes" },
    rocksdb = { 0.15, "the store rewrites its files as states change; keep states small, or make "
