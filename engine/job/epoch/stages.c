@@ -236,8 +236,9 @@ static uint32_t shards_of(const struct stages *s, uint32_t stage)
     return s->exchange == NULL ? SHARDS_ALL : s->exchange->ops->shards(s->exchange, stage);
 }
 
-static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
+static uint32_t run(struct stages *s, uint32_t stage, const struct epoch *epoch)
 {
+    int64_t clock_ms = epoch->clock_ms;
     const struct graph_stage *g = &s->job->graph->stages[stage];
     struct host *hosts[LIMIT_WORKERS_MAX];
     struct stage_task common = task_of(s, stage, clock_ms);
@@ -249,6 +250,7 @@ static uint32_t run(struct stages *s, uint32_t stage, int64_t clock_ms)
     common.shuffles = s->shuffles;
     common.tops = s->tops;
     common.delta = s->delta;
+    common.elapsed_ms = epoch->elapsed_ms;
     common.migration = migration_of(s, &common);
     if (stage_ops_of(g)->follows_owner) {
         uint32_t owner = stage_state_owner(s->job->graph, stage);
@@ -338,7 +340,7 @@ void stages_post(struct stages *s, struct epoch *epoch)
     }
     if (epoch->stage % STAGES_STEPS < 2) {
         bool runs = !is_seal && !is_skipped(s, stage);
-        count = is_seal ? seal(s, stage, false) : runs ? run(s, stage, epoch->clock_ms) : 0;
+        count = is_seal ? seal(s, stage, false) : runs ? run(s, stage, epoch) : 0;
     } else if (second_pass_until(s, stage) != WATERMARK_NONE) {
         count = is_seal ? seal(s, stage, true) : run_second_pass(s, stage, epoch->clock_ms);
     }

@@ -64,7 +64,7 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct stat
     };
     k->parts = store_batch_create();
     k->checked = store_batch_bytes(shard_changes(c->task));
-    due_lists_init(&k->times, c->task, c->h->epoch.number, due_ms);
+    due_lists_init(&k->times, c->task, c->h->epoch.number, due_ms, c->h->graph->options.batch_ms);
     arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
     return shard_expiring_begin(&k->expiring, c, l, join_keep_time(c->stage, c->task), e);

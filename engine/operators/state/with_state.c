@@ -612,8 +612,9 @@ static int run_first_pass(struct with_state *w, struct error *e)
     w->scanned_ms = w->hands_on ? UINT64_MAX : uses_time(w->c->stage) ? w->calls.rules.due_ms : 0;
     struct migration migration;
     int rc = migration_begin(&migration, w->c, add_migrating, w, e);
-    struct timed_keys_options timed = {&w->lookup, w->scanned_ms, (int64_t)w->calls.rules.due_ms,
-                                       &w->own, STORED_KEY};
+    uint64_t due_ms = w->calls.rules.due_ms;
+    int64_t passed_ms = due_ms < WATERMARK_END ? (int64_t)due_ms : WATERMARK_END;
+    struct timed_keys_options timed = {&w->lookup, w->scanned_ms, passed_ms, &w->own, STORED_KEY};
     rc = rc == 0 ? timed_keys_begin(&w->timed, w->c, &timed, e) : rc;
     if (rc == 0) {
         rc = w->is_sorted ? release(w, e) : shard_read(t, &w->own, run_entries, w, e);

@@ -8,9 +8,9 @@
 
 #define HAS_PARTS ((uint64_t)1 << 63)
 
-void open_sessions_init(struct open_sessions *o, const struct stage_chunk *c)
+void open_sessions_init(struct open_sessions *o, struct stage_chunk *c)
 {
-    *o = (struct open_sessions){.chunk = c};
+    *o = (struct open_sessions){.chunk = c, .timed.c = c};
     buffer_init(&o->value, LIMIT_STATE_VALUE_BYTES_MAX);
 }
 

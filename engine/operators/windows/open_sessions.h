@@ -26,7 +26,7 @@ struct open_sessions {
     int64_t end_ms; /**< of the first session */
 };
 
-void open_sessions_init(struct open_sessions *o, const struct stage_chunk *c);
+void open_sessions_init(struct open_sessions *o, struct stage_chunk *c);
 void open_sessions_deinit(struct open_sessions *o);
 
 /** Add a session of the key. Sessions must be added in order of time. @return 0, MILL_ELIMIT */

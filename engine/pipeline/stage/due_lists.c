@@ -6,15 +6,21 @@
 #include "pipeline/stage/shard.h"
 #include "pipeline/state/keys.h"
 
-#define LIST_BYTES (256 * KIB) /* a longer list is written, and another one begins */
-#define FINENESS   16          /* a list's time may be off by 1/FINENESS of the time until then */
-#define STEP_FIRST 1024        /* ms, while there is no watermark */
-#define NEVER      0x1p53      /* ms; later than the end of the input */
+#define LIST_BYTES  (256 * KIB) /* a longer list is written, and another one begins */
+#define FINENESS    16          /* a list's time may be off by 1/FINENESS of the time until then */
+#define EXACT_LISTS 8      /* come in an epoch, at least; the last may be too early for its keys */
+#define STEP_FIRST  1024   /* ms, while there is no watermark */
+#define NEVER       0x1p53 /* ms; later than the end of the input */
 
 void due_lists_init(struct due_lists *t, const struct stage_task *task, uint64_t epoch,
-                    int64_t due_ms)
+                    int64_t due_ms, int64_t batch_ms)
 {
-    *t = (struct due_lists){.task = task, .epoch = epoch, .due_ms = due_ms, .step_max_ms = NEVER};
+    double moved_ms =
+        task->before_ms < 0 ? 0 : (double)task->watermark_ms - (double)task->before_ms;
+    *t = (struct due_lists){.task = task,
+                            .epoch = epoch,
+                            .due_ms = due_ms,
+                            .pace_ms = fmax(moved_ms, (double)batch_ms)};
 }
 
 void due_lists_deinit(struct due_lists *t)
@@ -28,17 +34,18 @@ void due_lists_deinit(struct due_lists *t)
  * Returns the step that a list's time is rounded to: a power of two, so that the lists of several
  * epochs have the same times.
  */
-static double step_of(const struct due_lists *t, double time_ms)
+static double step_of(const struct due_lists *t, double time_ms, bool is_exact)
 {
     double ahead = t->due_ms < 0 ? STEP_FIRST * FINENESS : time_ms - (double)t->due_ms;
-    uint64_t most = (uint64_t)fmax(fmin(ahead / FINENESS, t->step_max_ms), 1);
+    uint64_t most =
+        (uint64_t)fmax(fmin(ahead / FINENESS, is_exact ? t->pace_ms / EXACT_LISTS : NEVER), 1);
     return (double)((uint64_t)1 << (63 - __builtin_clzll(most)));
 }
 
 uint64_t due_lists_time(const struct due_lists *t, double time_ms, bool is_exact)
 {
     time_ms = fmin(time_ms, NEVER);
-    double step = step_of(t, time_ms);
+    double step = step_of(t, time_ms, is_exact);
     double at = (is_exact ? floor(time_ms / step) : ceil(time_ms / step)) * step;
     at = at <= (double)t->due_ms ? ceil(time_ms) : at;
     return at < 1 ? 1 : (uint64_t)at;

@@ -24,15 +24,16 @@ struct due_list {
 struct due_lists {
     const struct stage_task *task;
     uint64_t epoch;
-    int64_t due_ms;     /**< lists up to here have come; below 0: there is no watermark */
-    double step_max_ms; /**< between the times of two lists; the caller may lower it */
+    int64_t due_ms; /**< lists up to here have come; below 0: there is no watermark */
+    double pace_ms; /**< about how far that time goes in an epoch */
     uint32_t written;
     uint32_t count;
     struct due_list lists[DUE_LISTS_MAX];
 };
 
+/** @param batch_ms  the job's interval */
 void due_lists_init(struct due_lists *t, const struct stage_task *task, uint64_t epoch,
-                    int64_t due_ms);
+                    int64_t due_ms, int64_t batch_ms);
 void due_lists_deinit(struct due_lists *t);
 
 /**

@@ -359,8 +359,21 @@ static int read_values(struct key_reader *r, uint32_t shard, struct error *e)
 {
     struct expiring_place place = {r->store, r->operator_number, shard};
     struct expiring_keys keys = {r->from, r->to, r->only};
-    int rc = read_area(r, AREA_VALUE, 0, e);
-    return rc == 0 ? expiring_each_value(&place, &keys, add_expiring, r, e) : rc;
+    int rc = expiring_each_value(&place, &keys, add_expiring, r, e);
+    return rc == 0 ? read_area(r, AREA_VALUE, 0, e) : rc;
+}
+
+/* A key that has moved from a slice to STATE between the two reads has two values. Keep one. */
+static void drop_twins(struct key_items *sorted)
+{
+    uint32_t count = 0;
+    for (const struct key_item *p = sorted->items; p < sorted->items + sorted->count; p++) {
+        if (count == 0 || p->area != AREA_VALUE ||
+            compare_items(&sorted->items[count - 1], p) != 0) {
+            sorted->items[count++] = *p;
+        }
+    }
+    sorted->count = count;
 }
 
 static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struct error *e)
@@ -387,6 +400,9 @@ static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struc
                                   : read_area(r, area, 0, e);
     }
     sort(&r->read);
+    if (r->read.count > 1) {
+        drop_twins(&r->read);
+    }
     return rc;
 }
 

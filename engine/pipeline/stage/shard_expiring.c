@@ -7,11 +7,14 @@
 #include "pipeline/state/expiring/expiring_walk.h"
 
 #define INDEX_CACHES 4 /* an operator's indexes may have so many times the option state_cache */
+/* Records a second, up to which a job has time to pack its blocks. */
+#define QUIET_RATE_MAX 4000
 
 int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
                          const struct state_lookup *l, struct expiring_time time, struct error *e)
 {
     const struct stage_task *t = c->task;
+    uint64_t records = shard_count_records(t);
     uint64_t cache_bytes = c->h->graph->options.state_cache;
     *x = (struct shard_expiring){.times = memory_alloc((l->keys_max + 1) * sizeof *x->times)};
     struct expiring_options options = {
@@ -20,8 +23,9 @@ int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
         .cache_bytes_max =
             (cache_bytes > 0 ? cache_bytes : LIMIT_BLOCK_CACHE_BYTES) / SHARD_COUNT * INDEX_CACHES,
         .epoch = c->h->epoch.number,
-        .records = shard_count_records(t),
+        .records = records,
         .time = time,
+        .packs = (double)records * 1000 <= (double)t->elapsed_ms * QUIET_RATE_MAX,
     };
     return expiring_begin(&x->entries, &options, e);
 }

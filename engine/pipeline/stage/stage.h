@@ -59,6 +59,7 @@ struct stage_task {
     uint32_t worker_count;
     int64_t clock_ms;        /**< C(n) of the epoch: timeouts run on it. It never jumps */
     int64_t clock_offset_ms; /**< the machine's time, which scripts see, minus clock_ms */
+    int64_t elapsed_ms;      /**< since the previous epoch began; 0 with --once */
     bool is_due;             /**< input comes in this epoch: graph_stage.every_ms */
     bool is_partial; /**< the input comes again later, with additions: no state may change */
     struct batch_times batch;

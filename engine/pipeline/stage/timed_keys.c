@@ -9,24 +9,14 @@
 #define RECORDS_MIN 512
 /* So it is with fewer keys than RECORDS_MIN times this: they stay among the recent changes. */
 #define EPOCHS_MIN 400
-/* So many lists come in an epoch like this one. The last may be too early for its keys. */
-#define LISTS_OF_EPOCH 8
-
-/* About how far the stage's time goes in an epoch. */
-static double pace_of(const struct stage_chunk *c)
-{
-    const struct stage_task *t = c->task;
-    double moved_ms = t->before_ms < 0 ? 0 : (double)t->watermark_ms - (double)t->before_ms;
-    return fmax(moved_ms, (double)c->h->graph->options.batch_ms);
-}
 
 /* The time from which a key waits for so long that the state is large, if all are like it. */
-static double find_far(const struct stage_chunk *c, int64_t passed_ms)
+static double find_far(const struct due_lists *l)
 {
     double least = (double)failpoint_limit("TIDEMILL_TEST_SLICE_RECORDS", RECORDS_MIN);
-    double records = fmax((double)shard_count_records(c->task), 1);
+    double records = fmax((double)shard_count_records(l->task), 1);
     return records < least ? (double)INFINITY
-                           : (double)passed_ms + pace_of(c) * EPOCHS_MIN * least / records;
+                           : (double)l->due_ms + l->pace_ms * EPOCHS_MIN * least / records;
 }
 
 int timed_keys_begin(struct timed_keys *k, struct stage_chunk *c,
@@ -36,10 +26,9 @@ int timed_keys_begin(struct timed_keys *k, struct stage_chunk *c,
     bool migrates = t->migration.max > 0;
     struct expiring_time time = {migrates ? UINT64_MAX : o->due_ms, 0};
     k->c = c;
-    k->far_ms = find_far(c, o->passed_ms);
     k->is_begun = true;
-    due_lists_init(&k->lists, t, c->h->epoch.number, o->passed_ms);
-    k->lists.step_max_ms = pace_of(c) / LISTS_OF_EPOCH;
+    due_lists_init(&k->lists, t, c->h->epoch.number, o->passed_ms, c->h->graph->options.batch_ms);
+    k->far_ms = find_far(&k->lists);
     int rc = shard_expiring_begin(&k->expiring, c, o->lookup, time, e);
     if (rc == 0 && migrates) {
         rc = shard_expiring_mark(t, (uint64_t[]){0, UINT64_MAX}, o->marks, e);

@@ -82,19 +82,19 @@ int key_range_find(struct key_range *r, struct store *store, struct error *e)
 {
     r->keys = memory_zero(r->limit, sizeof *r->keys);
     r->count = 0;
-    int next = 0;
-    while (next >= 0 && next < KEY_GROUP_COUNT) {
-        bool is_skipped = (r->skipped_shards >> shard_of_group((uint32_t)next) & 1) != 0;
-        next = is_skipped ? next + 1 : read_group(r, store, (uint16_t)next, e);
-    }
-    int rc = next < 0 ? next : 0;
+    int rc = 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
         struct expiring_place place = {store, r->operator_number, shard};
         if ((r->skipped_shards >> shard & 1) == 0) {
             rc = expiring_each_written(&place, (uint64_t[]){0, UINT64_MAX}, offer_entry, r, e);
         }
     }
-    return rc;
+    int next = rc;
+    while (next >= 0 && next < KEY_GROUP_COUNT) {
+        bool is_skipped = (r->skipped_shards >> shard_of_group((uint32_t)next) & 1) != 0;
+        next = is_skipped ? next + 1 : read_group(r, store, (uint16_t)next, e);
+    }
+    return next < 0 ? next : 0;
 }
 
 void key_range_offer(struct key_range *r, struct slice key)

@@ -60,7 +60,6 @@ struct store_sorted {
 
 #define STORE_STEP_BYTES ((size_t)16 << 20) /**< of a batch that is a part of a larger change */
 
-/** One store's functions; use the store_ functions below instead. */
 /** What a store may use. */
 struct store_budget {
     /** For data read from disk, with its indexes and filters: LIMIT_BLOCK_CACHE_BYTES at first. */
@@ -68,6 +67,7 @@ struct store_budget {
     uint32_t threads; /**< for a large write, with the caller's: 1 at first */
 };
 
+/** One store's functions; use the store_ functions below instead. */
 struct store_ops {
     int (*get)(struct store *s, enum store_family f, struct slice key, struct buffer *value,
                struct error *e);

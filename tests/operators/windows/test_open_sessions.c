@@ -29,7 +29,7 @@ static uint64_t write_sessions(struct job_world *j, const int64_t *firsts, uint6
         struct window_span span = {*firsts, *firsts + 3};
         assert_int_equal(open_sessions_add(&o, &span, &one, &(struct session_parts){0}, NULL), 0);
     }
-    open_sessions_write(&o, key, indexed);
+    open_sessions_write(&o, key, indexed, EXPIRING_NONE);
     open_sessions_deinit(&o);
     job_commit(j);
     uint64_t time_ms = 1;

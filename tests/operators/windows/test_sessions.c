@@ -107,7 +107,7 @@ static void chunks_do_not_part_keys(void **state)
     assert_int_equal(buffer_append_text(&json, "[[\"a\",0]"), 0);
     for (int n = 1; n < 2500; n++) {
         assert_int_equal(buffer_printf(&json, ",[\"a\",%d]", n * 20), 0);
-        assert_int_equal(buffer_printf(&json, ",[\"k%d\",%d]", n, 50000), 0);
+        assert_int_equal(buffer_printf(&json, ",[\"k%d\",%d]", n, 30000), 0);
     }
     assert_int_equal(buffer_append_byte(&json, ']'), 0);
     assert_int_equal(buffer_append_byte(&json, 0), 0);

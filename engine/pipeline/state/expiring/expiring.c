@@ -7,8 +7,6 @@
 
 /* With fewer records in an epoch, a slice has so few entries that it costs more than they would. */
 #define RECORDS_MIN 64
-/* Up to here, an epoch has time to pack its blocks. That halves what a quiet job writes. */
-#define PACKED_RECORDS_MAX 16384
 
 #define BLOCKS_AT_ONCE  32
 #define DIRECTORIES_MAX 64 /* that expiring_has_due reads */
@@ -59,7 +57,7 @@ int expiring_begin(struct expiring *x, const struct expiring_options *o, struct 
     struct expiring_cache *c = o->cache;
     *x = (struct expiring){
         .cache = c,
-        .writer = {.place = o->place, .epoch = o->epoch, .packs = o->records <= PACKED_RECORDS_MAX},
+        .writer = {.place = o->place, .epoch = o->epoch, .packs = o->packs},
         .blocks.max = BLOCKS_AT_ONCE * (EXPIRING_BLOCK_BYTES_MAX + 1),
     };
     arena_init(&x->values);

@@ -51,6 +51,7 @@ struct expiring_options {
     uint64_t epoch;
     uint64_t records; /**< about how many the epoch has for all shards */
     struct expiring_time time;
+    bool packs; /**< its blocks: they take half the disk, and several times as long to read */
 };
 
 struct expiring {

@@ -103,7 +103,8 @@ void expiring_directory_put(const struct expiring_place *p, const struct expirin
                             struct expiring_note *n, struct store_batch *batch)
 {
     char key[DIRECTORY_KEY_BYTES];
-    OWNED_BUFFER value = {.max = DIRECTORY_HEAD_BYTES + d->counts.size + d->hashes.size};
+    OWNED_BUFFER value = {.max = DIRECTORY_HEAD_BYTES + d->counts.size + d->groups.size +
+                                 d->hashes.size};
     (void)!buffer_reserve(&value, value.max);
     (void)!bytes_add_u64(&value, d->first.part);
     (void)!bytes_add_u64(&value, d->first_ms);
@@ -111,6 +112,7 @@ void expiring_directory_put(const struct expiring_place *p, const struct expirin
     (void)!bytes_add_u32(&value, d->surplus);
     (void)!bytes_add_u16(&value, (uint16_t)expiring_block_count(d));
     (void)!buffer_append(&value, d->counts.data, d->counts.size);
+    (void)!buffer_append(&value, d->groups.data, d->groups.size);
     (void)!buffer_append(&value, d->hashes.data, d->hashes.size);
     check(!value.failed && d->first.number == n->last_block + 1 && d->first_ms >= n->closed_ms);
     store_batch_put(batch, STORE_STATE, directory_key(p, d->last_ms, d->first.number, key),
@@ -172,6 +174,7 @@ int expiring_directory_next(struct store_iterator *i, struct expiring_directory 
     d->bytes = reader_u32(&in);
     d->surplus = reader_u32(&in);
     d->counts = reader_bytes(&in, reader_u16(&in) * sizeof(uint16_t));
+    d->groups = reader_bytes(&in, expiring_block_count(d) * EXPIRING_GROUPS_BYTES);
     size_t entries = 0;
     for (size_t at = 0; at < d->counts.size; at += sizeof(uint16_t)) {
         entries += bytes_get_u16(d->counts.data + at);

@@ -5,8 +5,9 @@
  *                        the shard has a slice
  *     directory   STATE  the same, the last time of a slice u64, its first block u64
  *                        ->  part u64, first time u64, bytes u32, surplus u32, blocks u16; for each
- *                        block its entries u16; for each entry its hash u32
- *     block       PARTS  operator, part u64, the shard's first group, 0xff, number u64
+ *                        block its entries u16; for each block its least and greatest key group,
+ * u16 each; for each entry its hash u32 block       PARTS  operator, part u64, the shard's first
+ * group, 0xff, number u64
  *                        ->  0 and the entries, or 1 and a zstd frame of them
  *     entry              time u64, size of the key u16, size of the value u16, key, value. Without
  *                        a value it removes its key
@@ -62,6 +63,8 @@ struct slice expiring_block_key(const struct expiring_place *p, struct expiring_
 /** Whether a key of PARTS is that of a block. */
 bool expiring_is_block_key(struct slice key);
 
+#define EXPIRING_GROUPS_BYTES (2 * sizeof(uint16_t))
+
 /** Describes a slice. The bytes are borrowed. */
 struct expiring_directory {
     struct expiring_block first; /**< the others have the next numbers */
@@ -71,12 +74,19 @@ struct expiring_directory {
     uint32_t surplus;    /**< its removals, and the earlier entries that it hides */
     struct slice counts; /**< u16 for each block */
     struct slice hashes; /**< u32 for each entry */
+    struct slice
+        groups; /**< EXPIRING_GROUPS_BYTES for each block; expiring_directory_take leaves it */
 };
 
 /** The bits of a key's hash that have no part in its key group. */
+static inline uint32_t expiring_bits(uint64_t hash)
+{
+    return (uint32_t)(hash >> 32);
+}
+
 static inline uint32_t expiring_hash(struct slice key)
 {
-    return (uint32_t)(hash_key(key.data, key.size) >> 32);
+    return expiring_bits(hash_key(key.data, key.size));
 }
 
 static inline uint32_t expiring_block_count(const struct expiring_directory *d)

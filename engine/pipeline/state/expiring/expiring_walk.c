@@ -17,6 +17,8 @@ struct walk {
     uint32_t count;
     uint32_t capacity;
     struct keyset seen;
+    uint64_t next_part; /* blocks before this part were listed */
+    bool has_missed;    /* a block has gone since it was listed */
 };
 
 static bool may_have(struct slice hashes, struct slice key)
@@ -30,17 +32,31 @@ static bool may_have(struct slice hashes, struct slice key)
     return has;
 }
 
+static bool is_wanted(const struct walk *w, const char *groups, struct slice hashes)
+{
+    const struct expiring_keys *k = w->keys;
+    return k == NULL || (bytes_get_u16(groups) < k->to_group &&
+                         bytes_get_u16(groups + sizeof(uint16_t)) >= k->from_group &&
+                         (k->only.size == 0 || may_have(hashes, k->only)));
+}
+
+/* List the blocks that are newer than those of the last call. */
 static int list_blocks(struct walk *w, struct error *e)
 {
     OWNED_ITERATOR *i = expiring_directories(w->place, w->times[0], UINT64_MAX);
-    struct slice only = w->keys != NULL ? w->keys->only : (struct slice){0};
+    uint64_t from = w->next_part;
     struct expiring_directory d;
     struct expiring_block block;
     struct slice hashes;
     int rc = 0;
+    w->count = 0;
     while ((rc = expiring_directory_next(i, &d, e)) == 1) {
-        while (d.first_ms < w->times[1] && expiring_directory_take(&d, &block, &hashes)) {
-            if (only.size == 0 || may_have(hashes, only)) {
+        bool is_listed = d.first.part >= from && d.first_ms < w->times[1];
+        w->next_part = d.first.part >= w->next_part ? d.first.part + 1 : w->next_part;
+        for (const char *groups = d.groups.data;
+             is_listed && expiring_directory_take(&d, &block, &hashes);
+             groups += EXPIRING_GROUPS_BYTES) {
+            if (is_wanted(w, groups, hashes)) {
                 w->blocks = memory_room(w->blocks, w->count, &w->capacity, sizeof block);
                 w->blocks[w->count++] = block;
             }
@@ -108,6 +124,7 @@ static int visit_blocks(struct walk *w, struct error *e)
         buffer_clear(&block);
         rc = store_get_many(w->place->store, &one, e);
         if (rc == 0 && found.data == NULL) {
+            w->has_missed = true;
             rc = check_gone(w, e);
         } else if (rc == 0) {
             rc = expiring_block_read(&codec, found, &entries, e);
@@ -126,8 +143,11 @@ static int walk(struct walk *w, struct error *e)
     }
     w->times[0] = w->note.closed_ms > w->times[0] ? w->note.closed_ms : w->times[0];
     keyset_init(&w->seen, INT32_MAX, SIZE_MAX / 2);
-    rc = list_blocks(w, e);
-    rc = rc == 0 && w->count > 0 ? visit_blocks(w, e) : rc;
+    do { /* the keys of a block that has gone may be in a new one */
+        w->has_missed = false;
+        rc = list_blocks(w, e);
+        rc = rc == 0 && w->count > 0 ? visit_blocks(w, e) : rc;
+    } while (rc == 0 && w->has_missed);
     keyset_deinit(&w->seen);
     memory_free(w->blocks);
     return rc;

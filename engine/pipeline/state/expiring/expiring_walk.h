@@ -1,6 +1,7 @@
 /*
  * Reads and edits the expiring entries of a shard (expiring.h) without their index. A walk reads
- * all directories. It may run beside the job: a slice that is removed meanwhile is left out.
+ * all directories. It may run beside the job: it follows a key that moves to another slice. A
+ * key may also move to STATE, so read that afterwards.
  *
  * The functions return 0, MILL_ECORRUPT, MILL_EIO, or what `fn` has returned.
  *

@@ -20,6 +20,7 @@ struct expiring_open {
     uint32_t block_count;                /* of those that have ended */
     size_t starts[SLICE_BLOCKS_MAX + 1]; /* in `blocks` */
     uint16_t counts[SLICE_BLOCKS_MAX + 1];
+    char groups[SLICE_BLOCKS_MAX + 1][EXPIRING_GROUPS_BYTES];
 };
 
 void expiring_writer_deinit(struct expiring_writer *w)
@@ -58,6 +59,7 @@ static void write_slice(struct expiring_writer *w, struct expiring_open *s,
         .surplus = s->surplus,
         .counts = {counts, s->block_count * sizeof(uint16_t)},
         .hashes = buffer_slice(&s->hashes),
+        .groups = {(const char *)s->groups, s->block_count * EXPIRING_GROUPS_BYTES},
     };
     for (uint32_t i = 0; i < s->block_count; i++) {
         struct slice plain = {s->blocks.data + s->starts[i], s->starts[i + 1] - s->starts[i]};
@@ -89,6 +91,19 @@ static struct expiring_open *slice_for(struct expiring_writer *w, uint64_t time_
     return *s;
 }
 
+static void note_group(struct expiring_open *s, uint16_t group)
+{
+    char *least = s->groups[s->block_count];
+    char *greatest = least + sizeof group;
+    bool is_first = s->counts[s->block_count] == 0;
+    if (is_first || group < bytes_get_u16(least)) {
+        bytes_put_u16(least, group);
+    }
+    if (is_first || group > bytes_get_u16(greatest)) {
+        bytes_put_u16(greatest, group);
+    }
+}
+
 void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry *entry, bool hides,
                          struct store_batch *batch)
 {
@@ -100,8 +115,10 @@ void expiring_writer_add(struct expiring_writer *w, const struct expiring_entry 
         (void)!buffer_append_byte(&s->blocks, EXPIRING_BLOCK_PLAIN);
     }
     expiring_entry_add(&s->blocks, entry);
-    int rc = bytes_add_u32(&s->hashes, expiring_hash(entry->key));
+    uint64_t hash = hash_key(entry->key.data, entry->key.size);
+    int rc = bytes_add_u32(&s->hashes, expiring_bits(hash));
     check(rc == 0);
+    note_group(s, key_group_of(hash));
     s->counts[s->block_count]++;
     s->surplus += (uint32_t)hides + (entry->value.size == 0);
     size_t block_bytes = w->packs ? PACKED_BLOCK_BYTES : PLAIN_BLOCK_BYTES;

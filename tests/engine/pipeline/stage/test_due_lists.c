@@ -69,7 +69,7 @@ static void keys_come_up_at_their_time(void **state)
     struct due_lists t;
     open_world(&w);
     begin(&w);
-    due_lists_init(&t, &w.task, w.epoch, 1000);
+    due_lists_init(&t, &w.task, w.epoch, 1000, 1000);
     for (uint32_t i = 0; i < KEYS; i++) {
         char key[4];
         bytes_put_u32(key, i);

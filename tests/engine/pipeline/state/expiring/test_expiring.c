@@ -94,9 +94,9 @@ static void run_epoch(struct world *w, uint64_t closing_ms, uint32_t share, size
     OWNED struct value *values = (void *)memory_copy(w->values, sizeof w->values);
     OWNED_BATCH *batch = store_batch_create();
     struct expiring x;
-    uint64_t records = chance_below(&w->chance, 2) == 0 ? 1000 : 100000;
-    struct expiring_options o = {w->place,     &w->cache, bytes_max,
-                                 w->epoch + 1, records,   {closing_ms, 0}};
+    bool packs = chance_below(&w->chance, 2) == 0;
+    struct expiring_options o = {w->place, &w->cache,       bytes_max, w->epoch + 1,
+                                 1000,     {closing_ms, 0}, packs};
     assert_int_equal(expiring_begin(&x, &o, NULL), 0);
     for (uint32_t i = 0; i < KEYS && share > 0; i += 1 + chance_below(&w->chance, 2 * share - 1)) {
         struct slice key = {w->keys[i], KEY_BYTES};
@@ -184,6 +184,45 @@ static void assert_all_gone(struct world *w)
     }
 }
 
+/* Give all keys a time, in an epoch in which the earlier entries go. */
+static void move_all(struct world *w, uint64_t time_ms)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    struct expiring x;
+    char bytes[2 * KIB];
+    struct expiring_options o = {w->place, &w->cache, MIB, ++w->epoch, 1000, {time_ms, 0}, false};
+    assert_int_equal(expiring_begin(&x, &o, NULL), 0);
+    for (uint32_t i = 0; i < KEYS; i++) {
+        struct expiring_entry entry = {key_of(w, i), bytes_of(i + 1, bytes), time_ms};
+        expiring_put(&x, &entry, EXPIRING_NONE, batch);
+    }
+    assert_int_equal(expiring_end(&x, batch, NULL), 0);
+    expiring_deinit(&x);
+    assert_int_equal(store_write(w->place.store, batch, true, NULL), 0);
+}
+
+static int see_and_move(void *context, const struct expiring_entry *entry, struct error *e)
+{
+    struct world *w = context;
+    (void)entry;
+    (void)e;
+    if (++w->seen % (KEYS / 3) == 1) {
+        move_all(w, 1000 + w->seen);
+    }
+    return 0;
+}
+
+static void a_walk_follows_keys_that_move(void **state)
+{
+    (void)state;
+    struct world *w = world_create(1);
+    struct expiring_keys all = {.to_group = KEY_GROUP_COUNT};
+    move_all(w, 1000);
+    assert_int_equal(expiring_each_value(&w->place, &all, see_and_move, w, NULL), 0);
+    assert_int_equal(w->seen, KEYS);
+    world_destroy(w);
+}
+
 static void entries_are_a_map_that_expires(void **state)
 {
     (void)state;
@@ -236,7 +275,7 @@ static void an_epoch_without_work_writes_nothing(void **state)
     }
     assert_false(expiring_has_due(&w->place, (struct expiring_time){1100, 100}));
     assert_true(expiring_has_due(&w->place, (struct expiring_time){1100, 0}));
-    struct expiring_options o = {w->place, &w->cache, MIB, 2, 0, {1000, 0}};
+    struct expiring_options o = {w->place, &w->cache, MIB, 2, 0, {1000, 0}, false};
     assert_int_equal(expiring_begin(&x, &o, NULL), 0);
     assert_int_equal(expiring_end(&x, batch, NULL), 0);
     assert_int_equal(store_batch_bytes(batch), 0);
@@ -265,6 +304,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_are_a_map_that_expires),
+        cmocka_unit_test(a_walk_follows_keys_that_move),
         cmocka_unit_test(the_index_stays_within_its_memory),
         cmocka_unit_test(a_missing_block_is_damage),
         cmocka_unit_test(an_epoch_without_work_writes_nothing),
