@@ -12,7 +12,7 @@ local M = {}
 local TRIES_MAX = 16 -- of a function; some loops hardly ever go round twice
 
 local tries = setmetatable({}, { __mode = "k" })
-local recorded = nil -- the prototype whose loop is being recorded: a function may have many closures
+local recorded = nil -- the prototype, not the closure, whose loop is being recorded
 local listener = nil
 
 ---@param trace integer that has just been compiled

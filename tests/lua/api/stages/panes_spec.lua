@@ -54,6 +54,7 @@ it("a table of panes remembers slots until there are many", function()
          calls = calls + 1
          return k == "long" and 0 or p * 10 + #k
       end,
+      mill_pane_key = function() return 1 end,
    }, { __index = kept })
    local fresh = half.load_again("tidemill.api.stages.panes")
    abi.C = kept
@@ -67,6 +68,8 @@ it("a table of panes remembers slots until there are many", function()
    assert.equal(cache, part.caches[5])
    assert.equal("the key is longer than 64 KiB", half.failure(part.pane_slot, cache, 5, "long"))
    for i = 1, 70000 do part.pane_slot(cache, 5, "k" .. i) end
+   assert.is_true(cache.k8000 ~= nil and cache.k9000 == nil) -- only the first strings
+   for i = 1, 70000 do part.pane_slot(cache, 5, i) end
    assert.is_nil(part.caches[5]) -- it was full, and began anew
    cache = part.open(5)
    part.pane_slot(cache, 5, "b")
