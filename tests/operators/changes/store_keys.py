@@ -2,12 +2,14 @@
 import ctypes
 import ctypes.util
 import struct
+import subprocess
 
 from harness import check
 
 ROCKSDB = ctypes.CDLL(ctypes.util.find_library("rocksdb"))
 LOG_PREFIX = b"\xff" * 9  # engine/pipeline/state/recent/change_log.h
 REMOVAL = 0x80000000
+NAMES_FILE, IS_PACKED = 1, 2  # the first byte of a record
 
 
 def call(name, *arguments, result=ctypes.c_void_p):
@@ -48,11 +50,19 @@ def apply_changes(changes, keys):
         at += 8 + len(key) + value_size
 
 
+def changes_of(folder, key, record):
+    if record[0] == NAMES_FILE:
+        return (folder / f"changes-{int.from_bytes(key[len(LOG_PREFIX):], 'big')}").read_bytes()
+    if record[0] == IS_PACKED:
+        return subprocess.run(["zstd", "-d"], input=record[1:], stdout=subprocess.PIPE,
+                              check=True).stdout
+    return record[1:]
+
+
 def of_state(folder):
     """@return the keys of the tables, after the changes that they do not have yet"""
     keys = set(entries(folder, b"state"))
     for key, record in entries(folder, b"redo").items():
         if key.startswith(LOG_PREFIX):
-            file = folder / f"changes-{int.from_bytes(key[len(LOG_PREFIX):], 'big')}"
-            apply_changes(file.read_bytes() if record[0] else record[1:], keys)
+            apply_changes(changes_of(folder, key, record), keys)
     return sorted(keys)
