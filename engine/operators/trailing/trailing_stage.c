@@ -117,6 +117,14 @@ static int end_key(struct trailing *t, struct error *e)
 
 /* --- what was collected --- */
 
+static struct slice copy_values(struct trailing *t, const struct mill_cell *list)
+{
+    uint32_t count = 0;
+    size_t at = msgpack_array_header(list->ptr, list->len, &count);
+    check(count == t->trail.part_count);
+    return (struct slice){arena_copy(&t->arena, list->ptr + at, list->len - at), list->len - at};
+}
+
 /* Have the loop call the script's functions. It leaves a list of their values in each group. */
 static int read_values(struct trailing *t, struct error *e)
 {
@@ -136,12 +144,7 @@ static int read_values(struct trailing *t, struct error *e)
     const struct mill_group *g = c->h->chunk.groups;
     for (struct arrival *a = t->arrivals; a < end && rc == 0; a++) {
         if (a->record.kind != MILL_EMPTY && (g++->changed & GROUP_CHANGED) != 0) {
-            const struct mill_cell *list = &g[-1].after;
-            uint32_t count = 0;
-            size_t at = msgpack_array_header(list->ptr, list->len, &count);
-            check(count == t->trail.part_count);
-            a->values.size = list->len - at;
-            a->values.data = arena_copy(&t->arena, list->ptr + at, a->values.size);
+            a->values = copy_values(t, &g[-1].after);
         }
     }
     stage_chunk_clear(c);
