@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <uv.h>
 
 #include "base/memory.h"
 #include "base/text.h"
@@ -68,6 +67,19 @@ static void *change_files(void *context)
     return NULL;
 }
 
+/* ThreadSanitizer delays a signal, and loses it if the thread that got it ends first. */
+static pthread_t start_without_signals(void *(*body)(void *), void *context)
+{
+    sigset_t all;
+    sigset_t before;
+    pthread_t thread;
+    sigfillset(&all);
+    assert_int_equal(pthread_sigmask(SIG_BLOCK, &all, &before), 0);
+    assert_int_equal(pthread_create(&thread, NULL, body, context), 0);
+    assert_int_equal(pthread_sigmask(SIG_SETMASK, &before, NULL), 0);
+    return thread;
+}
+
 static int run(struct world *w)
 {
     char program[] = "cp";
@@ -98,7 +110,6 @@ static int end(void **state)
 static void scripts_are_started_when_they_come_or_are_saved(void **state)
 {
     struct world *w = *state;
-    pthread_t thread;
     put(w->jobs, "a.lua", "1");
     put(w->jobs, ".a.lua", "1");
     put(w->jobs, "#a.lua", "1");
@@ -107,10 +118,7 @@ static void scripts_are_started_when_they_come_or_are_saved(void **state)
     char *folder = text_path(w->jobs, "folder.lua");
     assert_int_equal(mkdir(folder, 0700), 0);
     memory_free(folder);
-    uv_loop_t first; /* libuv is ready for signals before there is a thread that gets one */
-    assert_int_equal(uv_loop_init(&first), 0);
-    uv_loop_close(&first);
-    assert_int_equal(pthread_create(&thread, NULL, change_files, w), 0);
+    pthread_t thread = start_without_signals(change_files, w);
     assert_int_equal(run(w), 0);
     assert_int_equal(pthread_join(thread, NULL), 0);
     assert_int_equal(folder_count(w->copies), 2);
