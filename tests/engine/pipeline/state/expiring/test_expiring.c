@@ -1,6 +1,6 @@
-/* Goal: expiring entries are a map whose values vanish at their times, for a stage and for a walk,
- * and leave nothing behind. Method: random epochs are compared with an array; some are not
- * committed. Also lost caches, edits, and an index that is too small. */
+/* Goal: expiring entries act as a map, for a stage and for a walk. Each value is removed from the
+ * store at its time. Method: the entries of random epochs are compared with an array. Some epochs
+ * are not committed. The tests also cover lost caches, edits, and an index that is too small. */
 #include <stdio.h>
 
 #include "pipeline/state/expiring/expiring.h"
