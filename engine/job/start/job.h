@@ -166,6 +166,7 @@ struct job {
 void job_init(struct job *job, struct data_folder *data, const struct job_options *options);
 /** Return the options for the hosts of the job's workers, without `dead_letters`. */
 struct host_options job_host_options(const struct job *job);
+struct job_script job_script_of(const struct job *job);
 /**
  * Whether a source is not in the store yet. If a new source cannot be reached, the script may be
  * wrong.

@@ -100,6 +100,7 @@ int outputs_find_env(struct job *job, struct error *e)
         .epoch = d->last.number,
         .overrides = job->options.overrides,
         .share = job->options.share,
+        .script = job_script_of(job),
         .is_once = job->options.once,
         .sinks = {job, write_stdout, call_function,
                   job->options.show_rows == NULL ? NULL : show_rows, shown_commit_into,

@@ -26,17 +26,28 @@
 #define RECENT_MS (INT64_C(24) * 3600 * 1000)
 
 static const char *const kind_names[TROUBLE_KINDS] = {
-    [TROUBLE_SOURCE_DOWN] = "source_down",           [TROUBLE_FILE_UNREADABLE] = "file_unreadable",
-    [TROUBLE_OUTPUT_DOWN] = "output_down",           [TROUBLE_OUTPUT_BEHIND] = "output_behind",
-    [TROUBLE_OUTPUT_REFUSING] = "output_refusing",   [TROUBLE_ROWS_REFUSED] = "rows_refused",
-    [TROUBLE_ROWS_DROPPED] = "rows_dropped",         [TROUBLE_TABLE_STALE] = "table_stale",
-    [TROUBLE_LOOKUP_DOWN] = "lookup_down",           [TROUBLE_RELOAD_REFUSED] = "reload_refused",
-    [TROUBLE_RELOAD_WITHDRAWN] = "reload_withdrawn", [TROUBLE_OTHER_SCRIPT] = "other_script",
-    [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",    [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
-    [TROUBLE_VALUES_DOUBTED] = "values_doubted",     [TROUBLE_LOG_LOST] = "log_lost",
-    [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out", [TROUBLE_CERTIFICATE] = "certificate",
-    [TROUBLE_CLUSTER_WAITING] = "cluster_waiting",   [TROUBLE_SURVEY_REFUSED] = "survey_refused",
+    [TROUBLE_SOURCE_DOWN] = "source_down",
+    [TROUBLE_FILE_UNREADABLE] = "file_unreadable",
+    [TROUBLE_OUTPUT_DOWN] = "output_down",
+    [TROUBLE_OUTPUT_BEHIND] = "output_behind",
+    [TROUBLE_OUTPUT_REFUSING] = "output_refusing",
+    [TROUBLE_ROWS_REFUSED] = "rows_refused",
+    [TROUBLE_ROWS_DROPPED] = "rows_dropped",
+    [TROUBLE_TABLE_STALE] = "table_stale",
+    [TROUBLE_LOOKUP_DOWN] = "lookup_down",
+    [TROUBLE_RELOAD_REFUSED] = "reload_refused",
+    [TROUBLE_RELOAD_WITHDRAWN] = "reload_withdrawn",
+    [TROUBLE_OTHER_SCRIPT] = "other_script",
+    [TROUBLE_DEAD_LETTERS] = "dead_letters_kept",
+    [TROUBLE_REFUSED_KEPT] = "refused_rows_kept",
+    [TROUBLE_VALUES_DOUBTED] = "values_doubted",
+    [TROUBLE_LOG_LOST] = "log_lost",
+    [TROUBLE_METRICS_LEFT_OUT] = "metrics_left_out",
+    [TROUBLE_CERTIFICATE] = "certificate",
+    [TROUBLE_CLUSTER_WAITING] = "cluster_waiting",
+    [TROUBLE_SURVEY_REFUSED] = "survey_refused",
     [TROUBLE_STATE_MIXED] = "state_mixed",
+    [TROUBLE_CONNECTOR_NOTICE] = "connector_notice",
 };
 
 /* --- finding them --- */
@@ -182,6 +193,33 @@ static void find_outputs(struct troubles *t, struct script_run *s)
             OWNED char *rows = describe_rows(f.backlog.dropped_rows, "was", "were");
             char *reason = text_format("%s dropped, because the backlog was full", rows);
             add(t, TROUBLE_ROWS_DROPPED, f.backlog.label, reason)->count = f.backlog.dropped_rows;
+        }
+    }
+}
+
+/* @param index  counts the sources, and then the outputs
+ * @return false: there are no more */
+static bool read_own_figures(const struct job *job, uint32_t index, struct figures *f,
+                             uint32_t *operator_id)
+{
+    const struct graph *g = job->graph;
+    if (index >= g->source_count + job->output_count) {
+        return false;
+    }
+    bool is_source = index < g->source_count;
+    uint32_t at = is_source ? index : index - g->source_count;
+    *f = figures_read(is_source ? &job->sources[at]->figures : &job->outputs[at]->figures);
+    *operator_id = is_source ? g->sources[at].operator_id : g->outputs[at].operator_id;
+    return true;
+}
+
+static void find_notices(struct troubles *t, const struct job *job)
+{
+    struct figures f;
+    for (uint32_t i = 0, id = 0; read_own_figures(job, i, &f, &id); i++) {
+        if (*f.notice != '\0') {
+            (void)add(t, TROUBLE_CONNECTOR_NOTICE, job->graph->operators[id].label,
+                      memory_text(f.notice));
         }
     }
 }
@@ -353,6 +391,7 @@ static void find_all(struct troubles *t, struct runner *r, bool has_past)
     find_sources(t, &r->now->job);
     find_lookups(t, &r->now->driver);
     find_outputs(t, r->now);
+    find_notices(t, &r->now->job);
     find_mixed(t, &r->now->driver);
     find_reload(t, &r->notes);
     find_other_script(t, r);
@@ -457,6 +496,24 @@ static void pack_metrics(struct runner *r, struct buffer *into)
     }
 }
 
+static void pack_own_figures(struct script_run *s, struct buffer *into)
+{
+    OWNED_BUFFER items = {.max = into->max};
+    uint32_t count = 0;
+    struct figures f;
+    for (uint32_t i = 0, id = 0; read_own_figures(&s->job, i, &f, &id); i++) {
+        for (const struct figure *one = f.items; one < f.items + f.count; one++, count++) {
+            pack_map(&items, 4);
+            pack_text(&items, "connector", s->job.graph->operators[id].label);
+            pack_text(&items, "id", stats_id(&s->stats, &s->job, id));
+            pack_text(&items, "figure", one->name);
+            pack_number(&items, one->is_gauge ? "value" : "count", one->value);
+        }
+    }
+    pack_array(into, count);
+    (void)!buffer_append(into, items.data, items.size);
+}
+
 static void pack_tls(struct buffer *into)
 {
     uint32_t count = 0;
@@ -487,6 +544,8 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     output_figures_pack(t->runner->now, into);
     pack_name(into, "metrics");
     pack_metrics(t->runner, into);
+    pack_name(into, "figures");
+    pack_own_figures(t->runner->now, into);
     pack_name(into, "tls");
     pack_tls(into);
     pack_kept("refused_rows", &notes->refused_rows, into);

@@ -35,6 +35,7 @@ enum trouble_kind {
     TROUBLE_CLUSTER_WAITING,
     TROUBLE_SURVEY_REFUSED,
     TROUBLE_STATE_MIXED,
+    TROUBLE_CONNECTOR_NOTICE,
     TROUBLE_KINDS
 };
 
@@ -74,6 +75,6 @@ void trouble_pack(const struct trouble *one, struct buffer *into);
 /** Append the troubles as a list. */
 void troubles_pack(const struct troubles *t, struct buffer *into);
 
-#define TROUBLES_STATS_FIELDS 14
+#define TROUBLES_STATS_FIELDS 15
 /** Append fields to the map of stats_pack: the list, and the figures that it was made from. */
 void troubles_pack_stats(const struct troubles *t, struct buffer *into);

@@ -23,7 +23,9 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/overrides.h"
+#include "pipeline/flow/figures.h"
 #include "pipeline/flow/graph.h"
+#include "pipeline/flow/job_script.h"
 #include "pipeline/flow/rows.h"
 #include "pipeline/flow/share.h"
 #include "pipeline/output/batch_ids.h"
@@ -71,6 +73,7 @@ struct output_env {
     const struct overrides *overrides; /**< options that resolve refusals; or NULL */
     const struct share *share;         /**< of a cluster; or NULL */
     struct output_sinks sinks;
+    struct job_script script;
     bool is_once; /**< the job ends with its input */
 };
 
@@ -180,6 +183,7 @@ struct output {
     bool has_hidden_rows;  /**< has committed rows that may stay hidden until an is_last epoch */
     uint64_t next_row;     /**< manifest.first_row of its next manifest, if the kind counts rows */
     struct row_form *form; /**< if not NULL, the kind gets a spool: output/forms/spool.h */
+    struct figures figures;
 };
 
 void output_close(struct output *o);

@@ -78,7 +78,8 @@ struct graph_output *remotes_describe(struct arena *arena, const struct manifest
 int remotes_provide(struct remotes *all, const struct output_env *env, const struct manifest *m,
                     struct error *e)
 {
-    if (remotes_find_kind(m) == NULL || remotes_find(all, m) != NULL) {
+    if (remotes_find_kind(m) == NULL || manifest_ops_of(m)->needs_output ||
+        remotes_find(all, m) != NULL) {
         return 0;
     }
     const struct graph_output *g = remotes_describe(&all->arena, m);

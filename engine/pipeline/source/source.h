@@ -23,6 +23,7 @@
 #include "base/bytes.h"
 #include "base/disk.h"
 #include "base/error.h"
+#include "pipeline/flow/figures.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/reasons.h"
 #include "pipeline/flow/share.h"
@@ -191,6 +192,7 @@ struct source {
     uint32_t index;       /**< in the job, from 0 */
     uint16_t store_id;    /**< its number in the store's keys */
     struct outage outage; /**< noted by source_poll, or by its receiver */
+    struct figures figures;
 
     /* For source_past.h. */
     bool is_noted; /**< the running batch may be recorded */

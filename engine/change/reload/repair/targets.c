@@ -52,6 +52,7 @@ int repair_targets_try(const struct repair_targets *t, const struct job *job, st
         .outbox = job->data->outbox,
         .store_id = t->store_id,
         .store = store_create_memory(),
+        .script = job_script_of(job),
     };
     int rc = 0;
     for (uint32_t i = 0; i < job->graph->output_count && rc == 0; i++) {

@@ -1,0 +1,14 @@
+/*
+ * What a source or an output needs to run the job's script in a Lua state of its own
+ * (script/guest.h). All is borrowed from the job.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+struct job_script {
+    const struct embedded_module *modules;
+    const struct source_text *source;
+    const struct graph *graph;
+    bool jit_off;
+};
