@@ -25,6 +25,7 @@
 #include "pipeline/receive/http_guard.h"
 #include "pipeline/receive/http_serve.h"
 #include "pipeline/receive/tls_relay.h"
+#include "pipeline/source/received/received_message.h"
 
 #define UNPACK_STEP_BYTES ((size_t)64 * KIB)
 
@@ -282,13 +283,29 @@ static bool split(struct receive_webhook *w, struct http_call *call, struct slic
     return wrong == NULL && !lines->failed;
 }
 
+static bool split_frames(struct receive_webhook *w, struct http_call *call, struct slice body,
+                         struct buffer *messages)
+{
+    struct framing framing = framing_of(settings_text(&w->base.settings, "frame"));
+    int rc = received_frames_add(messages, &framing, body.size > 0 ? body : (struct slice){"", 0});
+    if (rc != 0) {
+        refuse(w, call, 413, "the records have more than 16 MiB");
+    }
+    return rc == 0;
+}
+
 static bool read_body(struct receive_webhook *w, struct http_call *call, struct buffer *lines)
 {
     OWNED_BUFFER unpacked = {.max = LIMIT_REQUEST_BYTES_MAX + UNPACK_STEP_BYTES};
     OWNED_BUFFER converted = {.max = LIMIT_REQUEST_BYTES_MAX};
     struct slice body = http_body(call);
-    return check_signature(w, call, body) && unpack(w, call, &body, &unpacked) &&
-           pass_challenge(w, call, body) && convert(w, call, &body, &converted) &&
+    if (!check_signature(w, call, body) || !unpack(w, call, &body, &unpacked)) {
+        return false;
+    }
+    if (settings_text(&w->base.settings, "frame") != NULL) {
+        return split_frames(w, call, body, lines);
+    }
+    return pass_challenge(w, call, body) && convert(w, call, &body, &converted) &&
            split(w, call, body, lines);
 }
 

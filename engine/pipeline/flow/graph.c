@@ -93,7 +93,7 @@ struct decoder *graph_decoder_create(const struct graph_source *source)
 /* The records of a container's two streams overlap, so only some line ends are borders. */
 bool graph_is_stream(const struct graph_source *s, struct slice head)
 {
-    return s->format->read_container_line != NULL ||
+    return s->format->read_container_line != NULL || (graph_has_frames(s) && !s->has_messages) ||
            (s->format->is_stream != NULL && s->format->is_stream(&s->decoding, head));
 }
 

@@ -104,6 +104,12 @@ static inline bool graph_joins_lines(const struct graph_source *s)
     return s->record_begins != NULL || s->format->read_container_line != NULL;
 }
 
+/** Whether a source's records are the payloads of frames (format/framing.h). */
+static inline bool graph_has_frames(const struct graph_source *s)
+{
+    return s->decoding.framing.kind != FRAME_NONE;
+}
+
 /** Returns the name of a source for messages. */
 static inline const char *graph_source_name(const struct graph_source *s)
 {

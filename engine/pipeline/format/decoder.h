@@ -124,6 +124,8 @@ struct decoder {
     bool has_non_finite;
     /** Out of read(), for a good record: what it has read as null, and the way on. In: NULL. */
     const char *non_finite;
+    /** Out of read(), for a good record: which field it has left out, and the way on. In: NULL. */
+    const char *unknown;
     const char *reason; /**< after DECODER_BAD; valid until the next read */
     size_t head_size;   /**< out of head(): so many bytes at the beginning have no records */
     /**

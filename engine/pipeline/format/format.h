@@ -11,6 +11,7 @@
 #include "pipeline/format/csv_names.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/field.h"
+#include "pipeline/format/framing.h"
 
 /** The options for columns. Other formats than CSV use only the names and types. */
 struct csv_options {
@@ -38,6 +39,8 @@ struct format_options {
     const char *layout;
     struct field_format form; /**< how values are written */
     struct csv_options csv;
+    struct framing framing; /**< unless FRAME_NONE, each row of the decoder is a frame's payload */
+    struct slice prepared;  /**< by the format's Lua half, such as a schema (api/formats.lua) */
 };
 
 /** Whether a line without a line end is a whole record, only its beginning, or cannot be judged. */

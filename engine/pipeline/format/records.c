@@ -201,11 +201,11 @@ static struct mill_slice without_line_end(struct mill_slice row)
     return row;
 }
 
-uint32_t records_take(struct mill_records *r, struct slice text, const struct mill_slice *rows,
-                      uint32_t count)
+uint32_t records_take(struct mill_records *r, struct slice text, size_t padding,
+                      const struct mill_slice *rows, uint32_t count)
 {
     r->decoder->is_stream = r->decoder->is_whole = true;
-    records_begin(r, text, LIMIT_HEADER_BYTES, LIMIT_TEXT_PADDING); /* no row is a file's header */
+    records_begin(r, text, LIMIT_HEADER_BYTES, padding); /* no row is a file's header */
     arena_reset(&r->arena);
     r->count = r->fault_count = r->non_finite_count = 0;
     for (uint32_t i = 0; i < count; i++) {

@@ -73,7 +73,7 @@ size_t records_next(struct mill_records *r, struct slice text, uint64_t offset);
 
 /**
  * Reads a chunk whose rows are cut already, as messages are. Each row is one record, or a fault.
- *  @param text  has the rows, and LIMIT_TEXT_PADDING after it. @return r->count
+ *  @param text  has the rows, and `padding` readable bytes after it. @return r->count
  */
-uint32_t records_take(struct mill_records *r, struct slice text, const struct mill_slice *rows,
-                      uint32_t count);
+uint32_t records_take(struct mill_records *r, struct slice text, size_t padding,
+                      const struct mill_slice *rows, uint32_t count);

@@ -57,6 +57,7 @@ static struct receiver *create(struct receivers *all, const struct graph_source 
     x->log = receiver_source_log(source);
     receiver_source_begin_input(source);
     x->lines = line_receiver_create(x->log, LIMIT_UNFINISHED_BYTES, ops->has_end);
+    line_receiver_set_framing(x->lines, g->decoding.framing);
     const char *encoding = settings_text(&x->settings, "encoding");
     if (ops->has_protocol) {
         x->recoder = recoder_create(encoding);

@@ -327,7 +327,8 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
     }
     check(n < 0 || buffer != NULL);
     struct slice bytes = n < 0 ? (struct slice){NULL, 0} : (struct slice){buffer->base, (size_t)n};
-    bool is_hello = s->refuses_tls && !p->was_read && tls_is_hello(bytes);
+    bool is_hello = s->refuses_tls && !p->was_read && tls_is_hello(bytes) &&
+                    settings_text(&s->x->settings, "frame") == NULL; /* a frame has any bytes */
     p->was_read = true;
     if (p->tls != NULL) {
         take_encrypted(p, bytes);
@@ -340,6 +341,11 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
         receiver_received(s->x);
     } else {
         take_plain(p, bytes.data, bytes.size);
+    }
+    /* The peer's next connection begins with a frame again. */
+    if (!uv_is_closing(&p->uv.handle) && p->lines != NULL && s->waiting == NULL &&
+        line_receiver_is_lost(s->x->lines, p->lines)) {
+        stream_peer_end(p);
     }
 }
 

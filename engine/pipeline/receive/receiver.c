@@ -235,8 +235,10 @@ bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines
     if (lines.size == 0) {
         return true;
     }
-    struct received_record record = {
-        .kind = RECEIVED_LINES, .connection = connection, .note = request};
+    bool has_frames = settings_text(&x->settings, "frame") != NULL;
+    struct received_record record = {.kind = has_frames ? RECEIVED_MESSAGES : RECEIVED_LINES,
+                                     .connection = connection,
+                                     .note = request};
     struct error e = {0};
     int rc = receiver_log_append(x->log, &record, lines.data, lines.size, &e);
     if (rc == 0 || rc == MILL_ELIMIT || rc == MILL_ENOSPC) {

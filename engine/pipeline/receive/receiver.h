@@ -150,7 +150,8 @@ void receiver_blocked(struct receiver *x, const struct error *why);
 void receiver_unblock(struct receiver *x);
 /** Whether so much is unread that peers must wait. */
 bool receiver_is_full(const struct receiver *x);
-/** Append whole lines, up to RECEIVED_BYTES_MAX, as one record.
+/** Append whole lines, up to RECEIVED_BYTES_MAX, as one record. A source with frames gives
+ *  the result of received_frames_add instead.
  *  @param request  that brought the lines (pipeline/source/requests.h); may be empty
  *  @return false: nothing was appended, and the reason was reported */
 bool receiver_append(struct receiver *x, uint64_t connection, struct slice lines,

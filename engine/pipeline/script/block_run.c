@@ -21,6 +21,8 @@
 
 #define NULL_ADVICE "if it is a tombstone of Debezium, debezium() after the source skips it"
 
+#define RECENT_FRAMES_MAX 200
+
 /* --- chunks --- */
 
 static int run_chunk(struct host *h, uint32_t segment, uint32_t count, struct error *e)
@@ -367,15 +369,111 @@ static int run_values(struct host *h, const struct source_piece *piece, struct e
     return rc;
 }
 
-/* --- messages --- */
+/* --- frames and messages --- */
 
-/* Make a row of each message that may be a record. @return how many, or an error */
-static int list_messages(struct host *h, const struct messages *m, struct error *e)
+/* Rows of a text that are cut before a decoder sees them. They gather in h->chunk.lines. */
+struct listing {
+    struct slice text;
+    size_t padding;
+    uint32_t count;
+};
+
+static struct listing begin_listing(struct host *h, struct slice text, size_t padding,
+                                    uint64_t offset)
+{
+    const struct mill_records *r = h->chunk.records[h->position.source];
+    h->position.text = text.data;
+    h->position.text_offset = offset;
+    h->position.input = r == NULL ? INPUT_LINES : INPUT_RECORDS;
+    h->input.lines = r == NULL ? h->chunk.lines : r->rows;
+    host_end_life(h, MILL_OF_CHUNK);
+    return (struct listing){text, padding, 0};
+}
+
+static int run_listed(struct host *h, const struct listing *l, struct error *e)
+{
+    struct mill_records *r = h->chunk.records[h->position.source];
+    uint32_t count =
+        r == NULL ? l->count : records_take(r, l->text, l->padding, h->chunk.lines, l->count);
+    int rc = r == NULL ? 0 : refuse_faults(h, r, e);
+    rc = rc == 0 ? run_rows(h, l->text, count, e) : rc;
+    count_records(h, count);
+    if (r != NULL) {
+        count_non_finite(h, r);
+        print_notice(h, r->decoder);
+    }
+    return rc;
+}
+
+/* Add a row. A full chunk runs first. */
+static inline int list_row(struct host *h, struct listing *l, struct mill_slice row,
+                           struct error *e)
+{
+    int rc = 0;
+    if (l->count == LIMIT_CHUNK_RECORDS_MAX) {
+        rc = run_listed(h, l, e);
+        *l = begin_listing(h, l->text, l->padding, h->position.text_offset);
+    }
+    h->chunk.lines[l->count++] = row;
+    return rc;
+}
+
+/* @param piece  a part of l->text */
+static int list_frames(struct host *h, struct listing *l, struct source_piece *piece,
+                       struct error *e)
+{
+    const struct framing *f = &h->graph->sources[h->position.source].decoding.framing;
+    struct slice payload;
+    const char *fault = NULL;
+    int rc = 0;
+    while (rc == 0 && source_piece_next_frame(piece, f, &payload, &fault)) {
+        if (fault == NULL) {
+            rc = list_row(h, l, (struct mill_slice){payload.data, (uint32_t)payload.size, 0}, e);
+        } else {
+            uint64_t at = h->position.text_offset + (uint64_t)(payload.data - l->text.data);
+            rc = dead_letter_of_fault(h, at, payload, fault, e);
+            h->counts.records++;
+        }
+    }
+    return rc;
+}
+
+/* Trials and the prompt take frames as messages. */
+static void note_recent_frames(struct host *h, uint32_t count)
+{
+    struct messages last;
+    messages_init(&last);
+    last.topic = (struct slice){"", 0};
+    for (uint32_t i = count > RECENT_FRAMES_MAX ? count - RECENT_FRAMES_MAX : 0; i < count; i++) {
+        struct slice value = {h->chunk.lines[i].ptr, h->chunk.lines[i].len};
+        uint64_t offset = h->position.text_offset + (uint64_t)(value.data - h->position.text);
+        messages_add(&last, &(struct message){.offset = offset, .time_ms = -1, .value = value});
+    }
+    recent_records_note_messages(h->options.recent, h->position.source, &last);
+    messages_deinit(&last);
+}
+
+static int run_frames(struct host *h, struct source_piece *piece, struct error *e)
+{
+    struct listing l = begin_listing(h, piece->text, piece->padding, piece->offset);
+    host_seed(h, h->position.partition, piece->offset);
+    int rc = list_frames(h, &l, piece, e);
+    if (h->options.recent != NULL && l.count > 0) {
+        note_recent_frames(h, l.count);
+    }
+    return rc == 0 ? run_listed(h, &l, e) : rc;
+}
+
+/* Make rows of the messages that may have records. */
+static int list_messages(struct host *h, struct listing *l, const struct messages *m,
+                         struct error *e)
 {
     const struct graph_source *source = &h->graph->sources[h->position.source];
     const char *label = h->graph->operators[source->operator_id].label;
     bool has_tombstones = false;
-    int count = 0;
+    /* The messages of other sources, and of dead letters, are single payloads already. */
+    bool cuts = source->has_messages && source->decoding.framing.kind > FRAME_MESSAGE &&
+                h->feeding.letter == NULL;
     int rc = 0;
     for (uint32_t i = 0; i < m->count && rc == 0; i++) {
         const struct message_entry *entry = &m->entries[i];
@@ -387,9 +485,13 @@ static int list_messages(struct host *h, const struct messages *m, struct error 
         } else if (!entry->has_value && source->skips_nulls) {
             h->counts.operators[source->operator_id].filtered++;
             h->counts.records++;
+        } else if (entry->has_value && cuts) {
+            struct source_piece frames = {.text = messages_get(m, i).value, .is_whole = true};
+            rc = list_frames(h, l, &frames, e);
         } else if (entry->has_value || source->gives_pairs) {
-            h->chunk.lines[count++] = (struct mill_slice){m->text.data + entry->at, entry->size,
-                                                          entry->has_value ? 0 : ROW_IS_ABSENT};
+            struct mill_slice row = {m->text.data + entry->at, entry->size,
+                                     entry->has_value ? 0 : ROW_IS_ABSENT};
+            rc = list_row(h, l, row, e);
         } else {
             has_tombstones = true;
         }
@@ -400,7 +502,7 @@ static int list_messages(struct host *h, const struct messages *m, struct error 
                       "are pairs whose value is nil",
                       label, h->position.partition_name);
     }
-    return rc == 0 ? count : rc;
+    return rc;
 }
 
 /* Count the joined records that lack a first line: they are processed, but may not be the records
@@ -418,28 +520,17 @@ static void count_strays(struct host *h, const struct source_piece *piece)
 
 static int run_messages(struct host *h, const struct source_piece *piece, struct error *e)
 {
-    struct mill_records *r = h->chunk.records[h->position.source];
+    const struct graph_source *source = &h->graph->sources[h->position.source];
     struct slice text = buffer_slice(&piece->messages->text);
-    h->position.text = text.data;
-    h->position.text_offset = piece->offset;
-    h->position.input = r == NULL ? INPUT_LINES : INPUT_RECORDS;
-    h->input.lines = r == NULL ? h->chunk.lines : r->rows;
-    host_end_life(h, MILL_OF_CHUNK);
-    int rc = list_messages(h, piece->messages, e);
+    struct listing l = begin_listing(h, text, LIMIT_TEXT_PADDING, piece->offset);
+    int rc = list_messages(h, &l, piece->messages, e);
     if (rc < 0) {
         return rc;
     }
-    uint32_t count = r == NULL ? (uint32_t)rc : records_take(r, text, h->chunk.lines, (uint32_t)rc);
-    rc = r == NULL ? 0 : refuse_faults(h, r, e);
-    rc = rc == 0 ? run_rows(h, text, count, e) : rc;
-    count_records(h, count);
-    if (r != NULL) {
-        count_non_finite(h, r);
-        print_notice(h, r->decoder);
-    }
+    rc = run_listed(h, &l, e);
     count_strays(h, piece);
     record_location_check_text(h, text);
-    if (h->options.recent != NULL && !h->graph->sources[h->position.source].has_messages) {
+    if (h->options.recent != NULL && !source->has_messages && !graph_has_frames(source)) {
         recent_records_note(h->options.recent, h->position.source, piece->text);
     } else if (h->options.recent != NULL) {
         recent_records_note_messages(h->options.recent, h->position.source, piece->messages);
@@ -497,6 +588,9 @@ static int run_piece(struct host *h, struct source_piece *piece, struct error *e
     }
     if (piece->value_count > 0) {
         return run_values(h, piece, e);
+    }
+    if (piece->is_stream && graph_has_frames(&h->graph->sources[h->position.source])) {
+        return run_frames(h, piece, e);
     }
     int rc = run_text(h, piece, e);
     if (h->options.recent != NULL) {

@@ -71,7 +71,7 @@ static void create_chunk(struct host *h)
 
 /* With `capture`, each row is a line. Keyed rows keep their framing, because they are sorted
  * first. */
-static enum rows_framing framing_of(const struct host *h, const struct graph_output *o)
+static enum rows_framing rows_framing_of(const struct host *h, const struct graph_output *o)
 {
     enum rows_framing framing = output_ops_of(o)->framing;
     return h->options.capture && framing != ROWS_KEYED ? ROWS_LINES : framing;
@@ -84,7 +84,7 @@ static void create_outputs(struct host *h)
     size_t share = LIMIT_ROWS_BYTES / g->output_count;
     for (uint32_t i = 0; i < g->output_count; i++) {
         const struct graph_output *o = &g->outputs[i];
-        rows_init(&h->rows[i], framing_of(h, o), h->options.spill_folder, share);
+        rows_init(&h->rows[i], rows_framing_of(h, o), h->options.spill_folder, share);
         h->rows[i].is_json = h->options.capture || strcmp(o->format, "json") == 0;
         h->rows[i].has_marks = !h->options.capture &&
                                settings_text(&o->settings, "schema") != NULL &&

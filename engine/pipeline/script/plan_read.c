@@ -274,6 +274,11 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     o->is_strict = values_flag(L, -1, "strict");
     o->expands_repeats = values_flag(L, -1, "repeats");
     o->layout = get_text(L, "layout", arena);
+    o->framing = framing_of(get_text(L, "frame", arena));
+    o->prepared.data = get_text(L, "prepared", arena);
+    lua_getfield(L, -1, "prepared");
+    o->prepared.size = lua_objlen(L, -1);
+    lua_pop(L, 1);
     o->joins_lines = graph_joins_lines(s);
     s->record_wait_ms = o->joins_lines ? (int64_t)get_number(L, "record_wait") : 0;
     read_field_format(L, arena, &o->form);

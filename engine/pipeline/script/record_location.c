@@ -292,13 +292,15 @@ static uint64_t take_repaired(struct host *h)
 
 /* Whether a key or a binary record has text that is not UTF-8. Its encoded bytes differ from its
  * text, so it is converted to JSON first. */
-static bool shows_bytes(const struct record_location *place, struct buffer *json)
+static bool shows_bytes(const struct host *h, const struct record_location *place,
+                        struct buffer *json)
 {
     buffer_clear(json);
     if (place->key.size > 0) {
         (void)json_add_key(json, place->key.data, place->key.size);
     } else if (place->record.size > 0) {
-        cell_scanned_to_json(place->record, json);
+        struct decoder *d = h->chunk.records[h->position.source]->decoder;
+        d->ops->to_json(d, place->record, json);
     }
     return json->size > 0 && !json->failed && !utf8_is_valid(json->data, json->size);
 }
@@ -314,7 +316,7 @@ void record_location_count_bytes(struct host *h, uint32_t count)
     OWNED_BUFFER json = {.max = (size_t)8 * LIMIT_RECORD_BYTES_MAX};
     for (uint32_t i = 0; i < count; i++) {
         struct record_location place = record_location_find(h, i);
-        if (shows_bytes(&place, &json)) {
+        if (shows_bytes(h, &place, &json)) {
             record_location_count(h, REASON_BYTES, 0, "its text is not UTF-8", &place);
         }
     }

@@ -246,9 +246,9 @@ static int open_source(const struct source_options *o, struct source **result, s
     arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
     q->graph = o->graph;
-    q->reader = o->graph->has_messages        ? &message_reader
-                : graph_joins_lines(o->graph) ? &joined_queue_reader
-                                              : &queue_reader;
+    q->reader = o->graph->has_messages || graph_has_frames(o->graph) ? &message_reader
+                : graph_joins_lines(o->graph)                        ? &joined_queue_reader
+                                                                     : &queue_reader;
     q->count = o->batch_count;
     q->batches = memory_zero(q->count + 1, sizeof *q->batches);
     for (uint64_t i = 0; i < q->count; i++) {

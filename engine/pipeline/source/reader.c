@@ -38,6 +38,28 @@ void source_readers_destroy(struct source_reader *list)
     }
 }
 
+bool source_piece_next_frame(struct source_piece *piece, const struct framing *f,
+                             struct slice *payload, const char **fault)
+{
+    if (piece->used >= (piece->own > 0 ? piece->own : piece->text.size)) {
+        return false;
+    }
+    struct slice rest = {piece->text.data + piece->used, piece->text.size - piece->used};
+    enum frame_found found = framing_next(f, &rest, payload);
+    *fault = NULL;
+    piece->used = piece->text.size - rest.size;
+    if (found == FRAME_SHORT && (rest.size == 0 || !piece->is_whole || piece->is_cut_off)) {
+        return false;
+    }
+    if (found != FRAME_WHOLE) {
+        *payload = rest;
+        *fault = framing_fault(found, payload);
+        piece->used = piece->text.size;
+        piece->is_broken = true;
+    }
+    return true;
+}
+
 void source_explain_too_long(char *text, size_t size, uint64_t line_size)
 {
     snprintf(text, size, "a line of %" PRIu64 " bytes; a record has at most 16 MiB", line_size);

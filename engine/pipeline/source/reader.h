@@ -51,6 +51,14 @@ struct source_piece {
         *too_long; /**< not NULL: text begins with a record of CSV that is too long */
 };
 
+/**
+ * Takes the next frame of a stream's piece, from piece->used on.
+ * @param fault  out: NULL; or why the rest of the piece is a dead letter, which `payload` begins
+ * @return false: the piece has no more frames
+ */
+bool source_piece_next_frame(struct source_piece *piece, const struct framing *f,
+                             struct slice *payload, const char **fault);
+
 struct source_reader;
 
 struct source_reader_ops {

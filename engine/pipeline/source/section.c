@@ -29,6 +29,8 @@ uint64_t section_reading(const struct graph_source *graph)
     const char *begins = graph->record_begins == NULL ? "" : graph->record_begins;
     uint64_t seed = has_own_borders ? ((uint64_t)graph->format->number + 1) * 2 + is_stream : 0;
     seed ^= is_stream ? (uint64_t)graph->decoding.csv.dialect.separator << 32 : 0;
+    const struct framing *frames = &graph->decoding.framing;
+    seed ^= is_stream ? (uint64_t)frames->size << 40 | (uint64_t)frames->kind << 16 : 0;
     return hash_bytes_seeded(begins, strlen(begins), seed);
 }
 

@@ -6,6 +6,10 @@
 ---     order                      its place in lists of the formats
 ---     group                      the group of its own options, which sources then take
 ---     is_binary                  it has neither lines nor an encoding
+---     frame                      how its input is cut by default (api/frames.lua). A message is one
+---                                frame of a binary format, and the option `frame` applies to these
+---     gives_strings              it has no decoder: a script gets the bytes of each record
+---     is_hidden                  scripts cannot choose it by its name
 ---     has_types                  the option `types` applies, and all options of values
 ---     has_types_with             the same, but only together with this option
 ---     has_decimals               its fields have types, and `types` can only make them decimals

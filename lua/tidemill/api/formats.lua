@@ -7,10 +7,15 @@
 ---     describe(given, names)        returns the columns for C: typed_fields.describe
 ---     field_names(given)            returns the set of all fields, if the options decide them
 ---     follow(stream, given)         returns the source's stream with the operators of its options
+---     prepare(given)                returns any bytes for its decoder: format_options.prepared
+---     encode_input(given, record)   returns the line or payload for a table that a test gives
 ---
---- A source that converts its input to JSON may name the format that it came in as `sent_as`.
+--- A source that converts its input to JSON may name the format that it came in as `sent_as`. A
+--- received source that can have binary frames sets `takes_frames`: to "stream", or to "messages"
+--- if its input comes in pieces that end with a frame.
 local abi = require "tidemill.abi"
 local format_kinds = require "tidemill.api.format_kinds"
+local frames = require "tidemill.api.frames"
 local joining = require "tidemill.api.joining"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -38,8 +43,10 @@ end
 ---@param given table
 ---@param is_file boolean
 local function check_binary(what, given, is_file)
-   if given.are_messages then return end
-   if not is_file then
+   if given.are_messages or given.framing and given.takes_frames then return end
+   if given.framing and not is_file then
+      options.fail("%s: this source reads only formats of text", what)
+   elseif not is_file then
       options.fail('%s: format = "%s" is read from files only', what, given.format)
    elseif given.max_records_per_batch then
       options.fail("%s: max_records_per_batch counts lines, and %s has none; "
@@ -120,6 +127,28 @@ local function check_owners(what, given)
    end
 end
 
+--- Set given.framing, unless the source or the format finds the records itself.
+---@param what string
+---@param given table
+local function choose_framing(what, given)
+   local can = format_kinds.can(given.format)
+   if given.frame and not (can.frame and can.is_binary) then
+      options.fail("%s: frame is an option of binary formats whose records have no end of their "
+         .. "own, not of %s", what, options.show(given.format or "text"))
+   elseif given.frame == "line" then
+      options.fail('%s: a binary format cannot have frame = "line"', what)
+   end
+   local has_messages = given.are_messages or given.takes_frames == "messages"
+   local frame = given.frame or given.format_object and given.format_object.frame
+      or can.frame and (can.is_binary and has_messages and "message" or can.frame)
+   if frame == "message" and not has_messages then
+      options.fail('%s: this source has no messages, so frame = "message" cannot cut its input; '
+         .. "give it a frame such as { size = 8 } or { length = 4 }", what)
+   elseif frame and (frame ~= "line" or given.are_messages) then
+      given.framing = frames.check(what, frame)
+   end
+end
+
 --- Check the options of a source's format. For files, `files` is the pattern of their names, and so
 --- is `pattern`, unless the format has a pattern itself.
 ---@param what string the source, for messages
@@ -129,6 +158,7 @@ function M.check(what, given, is_file)
    check_owners(what, given)
    check_values(what, given)
    joining.check(what, given)
+   choose_framing(what, given)
    if format_kinds.can(given.format).is_binary then check_binary(what, given, is_file) end
    local check = CODE[given.format].check
    if check then check(what, given, is_file) end
@@ -147,12 +177,33 @@ function M.check_messages(what, given)
    return M.check(what, given, false)
 end
 
+--- Tell a receiver how to cut its input. As a setting, a changed frame starts a new receiver.
+---@param node table as api/sources.lua describes it
+function M.pass_on(node)
+   if node.options.framing and node.is_received and not node.messages then
+      node.settings = node.settings or {}
+      node.settings.frame = frames.text(node.options.framing)
+   end
+end
+
+--- The line or payload of a table that a test gives to a source.
+---@param given table the source's checked options
+---@param record table
+---@return string? nil if the format cannot write it
+function M.encode_input(given, record)
+   local encode = (given.format_object or CODE[given.format]).encode_input
+   local payload = encode and encode(given, record)
+   local is_cut = payload and given.are_messages and given.framing
+   return is_cut and frames.wrapper(given.framing)(payload) or payload
+end
+
 --- The stream that a script gets from a source.
 ---@param stream table
 ---@param given table? the source's checked options
 ---@return table stream
 function M.follow(stream, given)
-   local follow = given and CODE[given.sent_as or given.format or "text"].follow
+   local code = given and (given.format_object or CODE[given.sent_as or given.format or "text"])
+   local follow = code and code.follow
    return follow and follow(stream, given) or stream
 end
 
@@ -162,7 +213,9 @@ end
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
    source.padded, source.repeats = given.padded, given.repeats ~= nil or nil
-   source.layout = given.layout
+   local prepare = CODE[source.format].prepare
+   source.layout, source.frame = given.layout, frames.text(given.framing)
+   source.prepared = prepare and prepare(given)
    joining.describe(given, source)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end
    local describe = CODE[source.format].describe

@@ -216,6 +216,14 @@ function M.check_value(spec, value)
    return checks[spec.type](value, spec)
 end
 
+local choosers = setmetatable({}, { __mode = "k" })
+
+--- Let an object, such as a mill.format, stand for a choice in options that declare `objects`. The
+--- checked options then have the choice as NAME, and the object's code as NAME_object.
+---@param object table
+---@param choose fun(object: table, what: string, purpose: string): string, table
+function M.allow_object(object, choose) choosers[object] = choose end
+
 --- Check a table of options against a schema.
 ---@param what string whose options they are, for messages, e.g. "mill.job"
 ---@param schema table name -> {type=, default=, min=, max=, or the choices as a list}
@@ -233,7 +241,9 @@ function M.check(what, schema, given)
             next(schema) and "known are: " .. known_names(schema) or "it has none")
       end
       local converted, allowed = M.check_value(spec, value)
-      if converted == nil then
+      if spec.objects and choosers[value] then
+         converted, result[name .. "_object"] = choosers[value](value, what, spec.objects)
+      elseif converted == nil then
          M.fail("%s: %s = %s is not allowed; it must be %s", what, name,
             show(value, spec.type == "url"), allowed)
       end

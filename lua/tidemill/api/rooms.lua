@@ -46,6 +46,7 @@
 ---     otherwise   in place of `default`: what applies without it, in words
 ---     shape       its type for editors, where `type` is "any", "table" or "function"
 ---     fields      of a table of options: these, or the name of a group
+---     objects     a choice also takes objects that serve this purpose: options.allow_object
 ---     fixed       a reload may not change it, or the change drops state or input: what happens
 local M = {}
 
@@ -106,7 +107,7 @@ M.METHODS, M.GROUPS, M.FORMATS = methods, groups, formats
 
 local choices = groups.format.options.format
 for i = #choices, 1, -1 do choices[i] = nil end -- specs load this module again
-for name in pairs(formats) do choices[#choices + 1] = name end
+for name, can in pairs(formats) do choices[#choices + 1] = not can.is_hidden and name or nil end
 table.sort(choices, function(a, b) return formats[a].order < formats[b].order end)
 
 local format_groups, is_listed = groups.format.groups, {}

@@ -35,6 +35,7 @@ function M.install(Job)
          local node = rooms.code_of(method)(self.nodes, ...)
          node.kind = name
          encodings.pass_on(name, node)
+         formats.pass_on(node)
          return formats.follow(stream.new(self:add(node)), node.options)
       end
    end

@@ -41,7 +41,7 @@ end
 --- The kind of input that a source's segments have (codegen.lua).
 local function input_kind(source)
    if not M.is_text(source) then return "cells" end
-   return (source.node.options.format or "text") == "text" and "lines" or "records"
+   return format_kinds.can(source.node.options.format).gives_strings and "lines" or "records"
 end
 
 local Planner = {}

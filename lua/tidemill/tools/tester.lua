@@ -31,6 +31,8 @@ M.name_of, M.load_tests, M.write_head = steps_module.name_of, test_file.load, te
 local function pack_batch(b, source, batch, before)
    if source.node.messages then
       messages.pack(b, batch, source.node.messages.topic, before)
+   elseif source.node.options.framing then
+      messages.pack(b, batch, "", before)
    elseif source.node.has_requests and plans.is_lines(source) then
       messages.pack_requests(b, batch)
    elseif plans.is_text(source) then

@@ -193,7 +193,7 @@ static bool make_piece(struct feeder *f, const struct graph_source *source)
     f->piece.text = buffer_slice(&f->text);
     f->piece.text.size -= source->format->is_binary;
     f->piece.padding = LIMIT_TEXT_PADDING;
-    if (source->has_messages || graph_joins_lines(source)) {
+    if (source->has_messages || graph_joins_lines(source) || graph_has_frames(source)) {
         make_message(f);
     } else if (source->format->head_bytes > 0) { /* the head of its file is not at hand */
         f->piece.is_stream = memchr(l->record.data, '\n', l->record.size) != NULL;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "pipeline/format/coding/recoder.h"
+#include "pipeline/source/received/received_message.h"
 
 /* A partial line and the lines after it share a record if together they have at most this size. */
 #define JOINED_BYTES_MAX (2 * LIMIT_RECEIVE_BYTES)
@@ -16,7 +17,7 @@
 enum state {
     COLLECTS,
     PASSES_LONG, /* the line is too long: `partial` has its beginning */
-    PASSES,      /* the line was given up */
+    PASSES,      /* the line was given up; or a frame, and so all that follows */
 };
 
 struct line_connection {
@@ -42,6 +43,8 @@ struct line_receiver {
     uint64_t unfinished_max;
     bool ends_last_line;
     const char *encoding;
+    struct framing framing;
+    struct buffer frames; /* the record that is being made of frames */
 };
 
 struct line_receiver *line_receiver_create(struct receiver_log *log, uint64_t unfinished_max,
@@ -58,7 +61,20 @@ struct line_receiver *line_receiver_create(struct receiver_log *log, uint64_t un
 
 void line_receiver_set_encoding(struct line_receiver *r, const char *encoding)
 {
-    r->encoding = encoding;
+    r->encoding = r->framing.kind == FRAME_NONE ? encoding : NULL;
+}
+
+void line_receiver_set_framing(struct line_receiver *r, struct framing framing)
+{
+    check(r->connections == NULL);
+    r->framing = framing;
+    r->ends_last_line = r->ends_last_line && framing.kind == FRAME_NONE;
+    buffer_init(&r->frames, RECEIVED_BYTES_MAX);
+}
+
+bool line_receiver_is_lost(const struct line_receiver *r, const struct line_connection *c)
+{
+    return r->framing.kind != FRAME_NONE && c->state == PASSES;
 }
 
 struct line_connection *line_receiver_begin(struct line_receiver *r)
@@ -95,7 +111,10 @@ void line_receiver_destroy(struct line_receiver *r)
     while (r != NULL && r->connections != NULL) {
         forget(r, r->connections);
     }
-    check(r == NULL || r->unfinished == 0);
+    if (r != NULL) {
+        check(r->unfinished == 0);
+        buffer_deinit(&r->frames);
+    }
     memory_free(r);
 }
 
@@ -269,13 +288,47 @@ static int64_t take_some(struct line_receiver *r, struct line_connection *c, con
     return rc == 0 ? (int64_t)all : rc;
 }
 
+/* Like take_some, for frames. */
+static int64_t take_frames(struct line_receiver *r, struct line_connection *c, const char *bytes,
+                           size_t size, struct error *e)
+{
+    if (c->state == PASSES) {
+        return (int64_t)size;
+    }
+    size_t before = c->partial.size;
+    add_to_partial(r, c, bytes, size);
+    struct slice rest = buffer_slice(&c->partial);
+    struct slice payload;
+    enum frame_found found = FRAME_WHOLE;
+    while (rest.size > 0 && found == FRAME_WHOLE) {
+        found = framing_next(&r->framing, &rest, &payload);
+    }
+    size_t used = c->partial.size - (found == FRAME_SHORT ? rest.size : 0);
+    buffer_trim(&r->frames, JOINED_BYTES_MAX);
+    int rc = received_frames_add(&r->frames, &r->framing, (struct slice){c->partial.data, used});
+    check(rc == 0);
+    c->partial.size = before;
+    r->unfinished -= size;
+    if (used == 0) {
+        return keep(r, c, bytes, size, e);
+    }
+    rc = append(r, c, RECEIVED_MESSAGES, buffer_slice(&r->frames), e);
+    if (rc != 0) {
+        return rc;
+    }
+    clear_partial(r, c);
+    c->state = found == FRAME_TOO_LONG ? PASSES : COLLECTS;
+    return (int64_t)(used - before);
+}
+
 static int take_text(struct line_receiver *r, struct line_connection *c, const char *bytes,
                      size_t size, size_t *taken, struct error *e)
 {
     *taken = 0;
     while (*taken < size) {
         size_t step = size - *taken < LIMIT_RECEIVE_BYTES ? size - *taken : LIMIT_RECEIVE_BYTES;
-        int64_t n = take_some(r, c, bytes + *taken, step, e);
+        int64_t n = r->framing.kind == FRAME_NONE ? take_some(r, c, bytes + *taken, step, e)
+                                                  : take_frames(r, c, bytes + *taken, step, e);
         if (n < 0) {
             return (int)n;
         }

@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "pipeline/format/framing.h"
 #include "pipeline/source/received/receiver_log.h"
 
 struct line_receiver;
@@ -29,6 +30,11 @@ struct line_receiver *line_receiver_create(struct receiver_log *log, uint64_t un
                                            bool ends_last_line);
 /** Also destroys the receiver's connections. Their unfinished lines are lost. */
 void line_receiver_destroy(struct line_receiver *r);
+
+/** Cut frames in place of lines, and log them as messages. Call it before any connection begins. */
+void line_receiver_set_framing(struct line_receiver *r, struct framing framing);
+/** Whether the next frame of a connection cannot be found, so that all its bytes are dropped. */
+bool line_receiver_is_lost(const struct line_receiver *r, const struct line_connection *c);
 
 /** Connections that begin from now on have this encoding, and are converted to UTF-8 before their
  *  lines are cut. @param encoding  borrowed; iconv knows it. NULL: UTF-8 */

@@ -23,6 +23,21 @@ int received_message_add(struct buffer *into, const struct message *m)
     return buffer_append(into, m->value.data, m->value.size);
 }
 
+int received_frames_add(struct buffer *into, const struct framing *f, struct slice bytes)
+{
+    size_t before = into->size;
+    int rc = 0;
+    for (bool has_more = bytes.size > 0 || f->kind == FRAME_MESSAGE; has_more && rc == 0;) {
+        struct message m = {.value = bytes};
+        enum frame_found found = framing_next(f, &bytes, &m.value);
+        m.fault = found == FRAME_WHOLE ? NULL : framing_fault(found, &m.value);
+        rc = received_message_add(into, &m);
+        has_more = found == FRAME_WHOLE && bytes.size > 0;
+    }
+    into->size = rc == 0 ? into->size : before;
+    return rc;
+}
+
 bool received_message_next(struct slice *bytes, struct message *m)
 {
     struct reader in;

@@ -10,9 +10,15 @@
 #pragma once
 
 #include "pipeline/data/messages.h"
+#include "pipeline/format/framing.h"
 
 /** @return 0; MILL_ELIMIT: the buffer has no room, and stays as it was */
 int received_message_add(struct buffer *into, const struct message *m);
+/**
+ * Appends each frame of `bytes` as a message. A rest that is not a frame gets a fault.
+ * @return as received_message_add
+ */
+int received_frames_add(struct buffer *into, const struct framing *f, struct slice bytes);
 /**
  * Takes the first message off `bytes`.
  * @param m out: borrows; has no offset.

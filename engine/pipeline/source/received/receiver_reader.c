@@ -212,11 +212,19 @@ static uint64_t position(const struct receiver_reader *r)
     return r->left.size > 0 ? r->left_at : r->record.text + r->record.size;
 }
 
+/* Whether the messages of the log are frames that connections have sent. */
+static bool has_frames(const struct receiver_reader *r)
+{
+    const struct graph_source *graph = r->block.graph;
+    return graph != NULL && graph_has_frames(graph) && !graph->has_messages;
+}
+
 static const char *explain(struct receiver_reader *r)
 {
     switch (r->record.kind) {
     case RECEIVED_BROKEN:
-        return "the connection ended within the line";
+        return has_frames(r) ? "the connection ended within a frame"
+                             : "the connection ended within the line";
     case RECEIVED_CROWDED:
         return "the line was not ended, and the unfinished lines of all connections together were "
                "more than 64 MiB";
@@ -270,6 +278,9 @@ static int load(struct receiver_reader *r, struct error *e)
     } else if (r->record.kind == RECEIVED_MESSAGES) {
         r->left = bytes;
         r->left_at = r->record.text;
+        if (has_frames(r)) {
+            note_sender(r);
+        }
     } else if (r->record.text >= r->block.start) {
         r->has_special = true;
         r->special = (struct source_piece){
@@ -323,11 +334,14 @@ static int give_messages(struct receiver_reader *r, struct source_piece *piece, 
 {
     struct messages *chunk = &r->messages;
     int rc = 0;
+    if (r->sender_count > 0) {
+        forget_senders(r);
+    }
     messages_clear(chunk);
     chunk->topic = (struct slice){"", 0};
     chunk->partition = -1; /* each message has its topic as its key */
     while (rc == 0 && r->record.kind == RECEIVED_MESSAGES && position(r) < r->block.end &&
-           !messages_are_full(chunk)) {
+           !messages_are_full(chunk) && r->requests.size < REQUESTS_BYTES) {
         struct message m;
         if (r->left.size == 0) {
             rc = load(r, e);

@@ -4,7 +4,7 @@ local COLUMN_TYPE = '"string"|"integer"|"unsigned"|"number"|"decimal"|"boolean"|
 return {
    summary = "Options for the formats of input and of files, and tables beside a stream.",
    kinds = { format = { "text" }, table_format = {} },
-   formats = { text = { order = 0, takes_record_begins = true } },
+   formats = { text = { order = 0, gives_strings = true, takes_record_begins = true } },
    groups = {
       batch_size = {
          summary = "How much a batch takes from one source.",
@@ -39,9 +39,15 @@ return {
          groups = { "typed_fields", "record_begins" }, -- api/rooms.lua adds each format's `group`
          options = {
             format = { -- api/rooms.lua adds the choices: the `formats` of all declarations
-               type = "choice", default = "text",
+               type = "choice", default = "text", objects = "reading",
                help = '`"text"` gives each line as a string. The [other formats](formats.md) give '
                   .. "records with fields.",
+            },
+            frame = {
+               type = "any", otherwise = "the format decides",
+               shape = '"message"|table<string, integer|string>',
+               help = "How a binary format's input is cut into [frames](frames.md): "
+                  .. '`{ size = 8 }`, `{ length = 4 }`, `{ length = "varint" }` or `"message"`.',
             },
          },
       },

@@ -30,7 +30,8 @@ local function default_steps(checked)
       options.fail("mqtt: %s is an option of text formats, not of %s",
          checked.lines and "lines" or "trim_nul", checked.format)
    end
-   return { unpack = true, trim_nul = false, lines = false }
+   -- A frame may begin with any bytes, also with those of gzip or zlib.
+   return { unpack = not format_kinds.can(checked.format).frame, trim_nul = false, lines = false }
 end
 
 ---@param checked table the options of the source

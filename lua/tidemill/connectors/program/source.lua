@@ -39,6 +39,7 @@ end
 return function(_, given)
    local command, checked = divide(given)
    check_command(command)
+   checked.takes_frames = "stream"
    local shown, sized = {}, {}
    for i, text in ipairs(command) do
       shown[i], sized[i] = quote(text), ("%d:%s"):format(#text, text)

@@ -109,7 +109,10 @@ return {
             result = "tidemill.Stream",
             groups = { "batch_size", "encoding", "record_begins", "tls" },
             options = {
-               format = { type = "choice", default = "text", "text", help = "The only format." },
+               format = {
+                  type = "choice", default = "text", "text", objects = "reading",
+                  help = "Lines, or the records of a `mill.format`.",
+               },
             },
             example = 'job:socket_text_stream("127.0.0.1", 9998)',
             page = "connectors/sockets.md#socket_text_stream",

@@ -1,5 +1,5 @@
 --- Peers on the network. socket_text_stream connects to a server; listen waits for clients.
-local joining = require "tidemill.api.joining"
+local formats = require "tidemill.api.formats"
 local listener = require "tidemill.connectors.sockets.listener"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -19,7 +19,8 @@ function M.socket_text_stream(_, host, port, given)
    end
    port = listener.check_port("socket_text_stream", port, 1)
    local checked = options.check("socket_text_stream", SOCKET_OPTIONS, given)
-   joining.check("socket_text_stream", checked)
+   checked.takes_frames = "stream"
+   formats.check("socket_text_stream", checked, false)
    local settings = { host = host, port = port }
    tls.take("socket_text_stream", checked, settings, false)
    local shown = host:find(":", 1, true) and "[" .. host .. "]" or host
@@ -89,12 +90,14 @@ local PROTOCOLS = {
    tcp = {
       source = "listen", options = STREAM_OPTIONS,
       token_rule = "each client must send as its first line",
+      complete = function(checked) checked.takes_frames = "stream" end,
    },
    http = {
       source = "webhook", options = WEBHOOK_OPTIONS,
       token_rule = "each request must have", has_route = true,
       complete = function(checked, settings)
          settings.is_json, settings.has_requests = checked.format == "json", true
+         checked.takes_frames = "messages"
          take_signature(checked, settings)
       end,
    },

@@ -13,6 +13,7 @@ return function(nodes, given)
       end
    end
    local checked = options.check("stdin", OPTIONS, given)
+   checked.takes_frames = "stream"
    return {
       source = "stdin", target = "", is_received = true,
       options = formats.check("stdin", checked, false),

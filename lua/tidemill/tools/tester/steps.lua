@@ -10,6 +10,7 @@
 ---
 --- The last three have the `line` of the script, and may have a `tolerance`.
 local format_kinds = require "tidemill.api.format_kinds"
+local formats = require "tidemill.api.formats"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local output_table = require "tidemill.tools.tester.output_table"
@@ -82,6 +83,8 @@ local function line_of(node, record)
    if type(record) ~= "table" then
       options.fail("t:input: a line must be a string, not %s", options.show(record))
    end
+   local encoded = formats.encode_input(node.options, record)
+   if encoded then return encoded end
    options.fail("t:input: a line must be a string, not a table; %s", #record > 0
       and 'pass several lines as separate arguments: t:input("first", "second")'
       or "write it as the source has it")
@@ -153,7 +156,9 @@ end
 --- A line of a webhook, or {value =, headers =, query =}.
 local function request_of(node, record)
    if getmetatable(record) ~= Message then return line_of(node, record) end
-   if record.value == nil or record.key or record.timestamp or record.topic or record.partition then
+   if node.options.framing then
+      options.fail("t:input: a test cannot give headers with a binary format; give the bytes alone")
+   elseif record.value == nil or record.key or record.timestamp or record.topic or record.partition then
       options.fail("t:input: a webhook takes t:message { value =, headers =, query = }")
    end
    return {

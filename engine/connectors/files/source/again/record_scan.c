@@ -48,9 +48,21 @@ static void decode(struct record_scan *s, struct source_piece *piece)
     piece->too_long = d->too_long;
 }
 
-static void take_piece(struct record_scan *s, struct source_piece *piece)
+static void pass_frames(struct record_scan *s, const struct framing *f, struct source_piece *piece)
 {
-    if (piece->messages != NULL) {
+    struct slice payload;
+    const char *fault = NULL;
+    while (source_piece_next_frame(piece, f, &payload, &fault)) {
+        s->has_record = s->has_record || fault == NULL;
+    }
+}
+
+static void take_piece(struct record_scan *s, const struct graph_source *graph,
+                       struct source_piece *piece)
+{
+    if (graph_has_frames(graph)) {
+        pass_frames(s, &graph->decoding.framing, piece);
+    } else if (piece->messages != NULL) {
         s->has_record = s->has_record || piece->messages->count > piece->stray_count;
     } else if (piece->fault == NULL && s->records != NULL) {
         decode(s, piece);
@@ -72,7 +84,7 @@ int record_scan_read(struct record_scan *s, const struct source_block *block, ui
     reader->ops->begin(reader, block);
     int rc = s->records == NULL ? 0 : give_header(s->records->decoder, reader, e);
     while (rc >= 0 && !is_refused(s) && (rc = reader->ops->next(reader, &piece, e)) == 1) {
-        take_piece(s, &piece);
+        take_piece(s, graph, &piece);
     }
     uint64_t after = reader->ops->done(reader).next;
     *next = after > block->start && !is_refused(s) ? after : block->limit;
