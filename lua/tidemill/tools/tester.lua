@@ -12,10 +12,12 @@ local launch_module = require "tidemill.tools.launch"
 local long_literals = require "tidemill.api.long_literals"
 local messages = require "tidemill.values.messages"
 local plans = require "tidemill.compile.plan"
+local printing = require "tidemill.tools.printing"
 local reports_module = require "tidemill.tools.tester.reports"
 local json = require("tidemill.values.records").json
 local rows_module = require "tidemill.tools.tester.rows"
 local rules = require "tidemill.compile.rules"
+local script_module = require "tidemill.compile.script"
 local steps_module = require "tidemill.tools.tester.steps"
 local test_file = require "tidemill.tools.tester.test_file"
 local values = require "tidemill.values.values"
@@ -132,6 +134,27 @@ local function begin_test(spec, test)
    return launch, plan, t
 end
 
+--- Run the checks that methods of rooms have added to a test.
+---@param spec table
+---@param list { run: (fun(tools: tidemill.TestTools): string?), line: string }[]
+---@return string? err
+local function run_checks(spec, list)
+   ---@class tidemill.TestTools
+   local tools = { call = engine.call_loader, clock = engine.clock, allowed = spec.allowed,
+      unmatched = rows_module.unmatched }
+   function tools.note(text) printing.line("# " .. text) end
+   --- Run the script again, with new globals and modules. Returns its plan.
+   function tools.load()
+      return script_module.plan { path = spec.path, text = spec.text, modules = spec.modules,
+         args = spec.args, overrides = spec.overrides, allow = spec.allow, is_offline = true,
+         read_file = spec.read_file }
+   end
+   for _, one in ipairs(list) do
+      local err = one.run(tools)
+      if err then return ("%s: %s"):format(one.line, err) end
+   end
+end
+
 --- Run one test of a script.
 ---@param change_steps function? gets the steps before they run
 ---@return string? what went wrong
@@ -144,6 +167,10 @@ local function run_test(spec, test, run_options, change_steps)
       spec.is_tested = not t.breaks_rules
       spec.overrides.on_error = skips_errors and "dead_letter" or nil
       launch, plan, t = begin_test(spec, test)
+   end
+   if t.checks[1] then
+      local err = run_checks(spec, t.checks)
+      if err or not (t.steps[1] or t.unread_line) then return err end
    end
    if change_steps then change_steps(t.steps) end
    run_options.once = not t.is_live

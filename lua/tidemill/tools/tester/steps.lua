@@ -156,15 +156,16 @@ end
 --- A line of a webhook, or {value =, headers =, query =}.
 local function request_of(node, record)
    if getmetatable(record) ~= Message then return line_of(node, record) end
-   if node.options.framing then
-      options.fail("t:input: a test cannot give headers with a binary format; give the bytes alone")
-   elseif record.value == nil or record.key or record.timestamp or record.topic or record.partition then
+   if record.value == nil or record.key or record.timestamp or record.topic or record.partition then
       options.fail("t:input: a webhook takes t:message { value =, headers =, query = }")
    end
-   return {
-      value = line_of(node, record.value), query = texts_of("a query", record.query, tostring),
+   local value, request = line_of(node, record.value), {
+      query = texts_of("a query", record.query, tostring),
       headers = texts_of("headers", record.headers, string.lower), subject = record.subject,
    }
+   if node.options.framing then return { value = value, headers = request } end -- as a message
+   request.value = value
+   return request
 end
 
 --- A message in the form of its source's room.
@@ -416,6 +417,16 @@ function Test:expect_late(list)
    expect_letters(self, "expect_late", "late", list)
 end
 
+--- A room's method has a `code`: function(plan, ...), which checks the arguments and returns a
+--- check. That runs before the job, gets a tidemill.TestTools, and returns what is wrong, or nil.
+for name, method in pairs(rooms.METHODS.Test) do
+   if method.code then
+      Test[name] = function(self, ...)
+         table.insert(self.checks, { run = rooms.code_of(method)(self.plan, ...), line = here() })
+      end
+   end
+end
+
 local names = {}
 for name, method in pairs(Test) do
    names[#names + 1] = name
@@ -441,7 +452,7 @@ function M.new(plan, interval)
    return setmetatable({
       plan = plan, steps = {}, states = {}, interval = interval, waiting = new_batch(plan),
       unread_line = false, breaks_rules = false, given_answers = {}, is_live = false,
-      silent_ms = 0,
+      silent_ms = 0, checks = {},
    }, Test)
 end
 
