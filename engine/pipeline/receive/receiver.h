@@ -84,6 +84,7 @@ struct receivers_options {
     int64_t once_ms;                 /**< with --once: how long peers are heard; else 0 */
     void (*received)(void *context); /**< there may be new input */
     void (*failed)(void *context, const struct error *e); /**< a log cannot be written */
+    struct job_script (*find_script)(void *context);      /**< the running one: flow/job_script.h */
     void *context;
 };
 
