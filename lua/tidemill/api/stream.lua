@@ -73,7 +73,7 @@ function Stream:named(name, given)
       options.fail("named: %s is not allowed; a name must be %s", options.show(name),
          options.NAME_RULE)
    end
-   local own = self.node.stands_for or self.node
+   local own = self.node.stands_for or self.node.decodes or self.node
    for _, node in ipairs(self.job.nodes) do
       if node.name == name and node ~= own then
          options.fail("named: %q is already the name of the %s at %s", name, node.kind, node.line)

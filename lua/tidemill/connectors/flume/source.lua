@@ -13,7 +13,8 @@ return function(_, given)
    local shown = checked.host:find("^%x*:") and "[" .. checked.host .. "]" or checked.host
    local settings = {
       scheme = "flume", host = urls.address(shown),
-      port = listener.check_port("flume", checked.port, 0), body_format = given.format,
+      port = listener.check_port("flume", checked.port, 0),
+      body_format = given.format and checked.format,
    }
    if not settings.host then
       options.fail("flume: host must be an IP address, not %s", options.show(checked.host, true))
