@@ -4,6 +4,8 @@
  *
  *     body ──► signature ──► gzip ──► encoding, or form ──► lines
  */
+#include "connectors/sockets/receive_webhook.h"
+
 #include <stdlib.h>
 #include <strings.h>
 
@@ -12,8 +14,6 @@
 #include "base/text.h"
 #include "connectors/sockets/form.h"
 #include "connectors/sockets/receive_listen.h"
-#include "connectors/sockets/signature.h"
-#include "connectors/sockets/webhook_request.h"
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_lines.h"
 #include "pipeline/data/json/json_read.h"
@@ -21,7 +21,6 @@
 #include "pipeline/data/words.h"
 #include "pipeline/format/coding/encoding_check.h"
 #include "pipeline/format/coding/packed_stream.h"
-#include "pipeline/receive/acks.h"
 #include "pipeline/receive/http_guard.h"
 #include "pipeline/receive/http_serve.h"
 #include "pipeline/receive/tls_relay.h"
@@ -29,24 +28,14 @@
 
 #define UNPACK_STEP_BYTES ((size_t)64 * KIB)
 
-struct receive_webhook {
-    struct receiver base;
-    struct http_listener *listener;
-    struct tls_server *tls; /* NULL: plain text */
-    struct acks acks;
-    struct webhook_credentials credentials;
-    struct signature_rule signature; /* without a key, signatures are not checked */
-    uint64_t requests;
-};
-
 static struct receive_webhook *of(struct receiver *x)
 {
     return (struct receive_webhook *)x;
 }
 
 /* Many senders never show our answer to a person, so we report the refusal too. */
-static void refuse(struct receive_webhook *w, struct http_call *call, unsigned status,
-                   const char *why)
+void webhook_refuse(struct receive_webhook *w, struct http_call *call, unsigned status,
+                    const char *why)
 {
     receiver_refused(&w->base, why);
     http_answer_line(call, status, "%s", why);
@@ -60,12 +49,11 @@ static bool spells_token(const char *given, const char *token)
            (url_text(encoded, &text) && token_matches(token, text.data, text.size));
 }
 
-/* Many services let their users choose only the URL. */
-static bool has_token(const struct http_call *call, const char *token)
+bool webhook_argument_is(const struct http_call *call, const char *name, const char *token)
 {
-    const char *given = http_argument(call, "token");
+    const char *given = http_argument(call, name);
     if (given == NULL) {
-        return http_has_token(http_header(call, "Authorization"), token);
+        return false;
     }
     /* A + in a query arrives as a blank, but people paste base64 without escaping it. */
     OWNED char *pasted = memory_text(given);
@@ -73,6 +61,23 @@ static bool has_token(const struct http_call *call, const char *token)
         *at = '+';
     }
     return spells_token(given, token) || spells_token(pasted, token);
+}
+
+/* Many services let their users choose only the URL. */
+static bool has_token(const struct receive_webhook *w, const struct http_call *call,
+                      const char *token)
+{
+    if (http_argument(call, "token") != NULL) {
+        return webhook_argument_is(call, "token", token);
+    }
+    return http_has_token(http_header(call, "Authorization"), token) ||
+           (w->dialect != NULL && w->dialect->has_token(call, token));
+}
+
+static bool is_own_path(const struct receive_webhook *w, const struct http_call *call)
+{
+    return strcmp(http_path(call), settings_text(&w->base.settings, "route")) == 0 ||
+           (w->dialect != NULL && w->dialect->has_path(w, call));
 }
 
 static bool is_gzip(const struct http_call *call)
@@ -102,7 +107,7 @@ static void refuse_as_unsigned(struct receive_webhook *w, struct http_call *call
     OWNED char *why = text_format(
         "the request has no signature in the header %s%s%s", w->credentials.signature_header,
         a.advice != NULL ? "; in another header, " : "", a.advice != NULL ? a.advice : "");
-    refuse(w, call, 401, why);
+    webhook_refuse(w, call, 401, why);
 }
 
 static void admit(void *context, struct http_call *call)
@@ -112,24 +117,30 @@ static void admit(void *context, struct http_call *call)
     const char *length = http_header(call, "Content-Length");
     const char *token = w->credentials.token;
     bool needs_signature = w->signature.key != NULL;
-    if (token != NULL && !has_token(call, token)) {
+    if (w->dialect != NULL && w->dialect->answer_probe(w, call)) {
+        return;
+    }
+    if (token != NULL && !has_token(w, call, token)) {
         http_answer_header(call, "WWW-Authenticate", "Bearer");
-        refuse(w, call, 401,
-               "send the token as \"Authorization: Bearer TOKEN\", or as ?token=TOKEN");
+        webhook_refuse(
+            w, call, 401,
+            w->dialect != NULL
+                ? w->dialect->token_advice
+                : "send the token as \"Authorization: Bearer TOKEN\", or as ?token=TOKEN");
     } else if (needs_signature && http_header(call, w->credentials.signature_header) == NULL) {
         refuse_as_unsigned(w, call);
     } else if (token == NULL && !needs_signature && http_header(call, "Origin") != NULL) {
         /* Any web page can make a browser post to loopback. */
-        refuse(w, call, 403, "web pages may post only to a source that has a token");
-    } else if (strcmp(http_path(call), settings_text(&w->base.settings, "route")) != 0) {
-        refuse(w, call, 404, "the job does not listen on this path");
+        webhook_refuse(w, call, 403, "web pages may post only to a source that has a token");
+    } else if (!is_own_path(w, call)) {
+        webhook_refuse(w, call, 404, "the job does not listen on this path");
     } else if (strcmp(http_method(call), "POST") != 0 && strcmp(http_method(call), "PUT") != 0) {
         http_answer_header(call, "Allow", "POST, PUT");
-        refuse(w, call, 405, "send records with POST");
+        webhook_refuse(w, call, 405, "send records with POST");
     } else if (encoding != NULL && strcasecmp(encoding, "identity") != 0 && !is_gzip(call)) {
-        refuse(w, call, 415, "the body may be compressed only with gzip");
+        webhook_refuse(w, call, 415, "the body may be compressed only with gzip");
     } else if (length != NULL && strtoull(length, NULL, 10) > LIMIT_REQUEST_BYTES_MAX) {
-        refuse(w, call, 413, "the body has more than 16 MiB");
+        webhook_refuse(w, call, 413, "the body has more than 16 MiB");
     }
 }
 
@@ -172,7 +183,7 @@ static bool check_signature(struct receive_webhook *w, struct http_call *call, s
                                            header_of(w, call, "signature_id_header"), body};
     const char *why = signature_check(&w->signature, &request, clock_now_ms(&clock_machine));
     if (why != NULL) {
-        refuse(w, call, 401, why);
+        webhook_refuse(w, call, 401, why);
     }
     return why == NULL;
 }
@@ -214,9 +225,9 @@ static bool unpack(struct receive_webhook *w, struct http_call *call, struct sli
     packed_stream_deinit(&stream);
     *body = buffer_slice(into);
     if (body->size > LIMIT_REQUEST_BYTES_MAX) {
-        refuse(w, call, 413, "the body has more than 16 MiB when it is unpacked");
+        webhook_refuse(w, call, 413, "the body has more than 16 MiB when it is unpacked");
     } else if (!is_good) {
-        refuse(w, call, 400, "the body is not gzip, or is cut off");
+        webhook_refuse(w, call, 400, "the body is not gzip, or is cut off");
     }
     return is_good && body->size <= LIMIT_REQUEST_BYTES_MAX;
 }
@@ -228,7 +239,7 @@ static bool convert_form(struct receive_webhook *w, struct http_call *call, stru
     form_init(&form);
     const char *wrong = form_read(&form, http_header(call, "Content-Type"), body);
     if (wrong != NULL) {
-        refuse(w, call, 400, wrong);
+        webhook_refuse(w, call, 400, wrong);
     } else {
         form_to_json(&form, w->base.recoder, json);
     }
@@ -257,7 +268,7 @@ static bool convert(struct receive_webhook *w, struct http_call *call, struct sl
     }
     *body = text;
     if (into->failed) {
-        refuse(w, call, 413, "the body has more than 16 MiB as UTF-8");
+        webhook_refuse(w, call, 413, "the body has more than 16 MiB as UTF-8");
         return false;
     }
     return true;
@@ -278,7 +289,7 @@ static bool split(struct receive_webhook *w, struct http_call *call, struct slic
         refuse_as_no_json(w, body);
         http_answer_line(call, 400, "at byte %zu of the body: %s", at, wrong);
     } else if (lines->failed) {
-        refuse(w, call, 413, "the records have more than 16 MiB");
+        webhook_refuse(w, call, 413, "the records have more than 16 MiB");
     }
     return wrong == NULL && !lines->failed;
 }
@@ -289,7 +300,7 @@ static bool split_frames(struct receive_webhook *w, struct http_call *call, stru
     struct framing framing = framing_of(settings_text(&w->base.settings, "frame"));
     int rc = received_frames_add(messages, &framing, body.size > 0 ? body : (struct slice){"", 0});
     if (rc != 0) {
-        refuse(w, call, 413, "the records have more than 16 MiB");
+        webhook_refuse(w, call, 413, "the records have more than 16 MiB");
     }
     return rc == 0;
 }
@@ -301,6 +312,9 @@ static bool read_body(struct receive_webhook *w, struct http_call *call, struct 
     struct slice body = http_body(call);
     if (!check_signature(w, call, body) || !unpack(w, call, &body, &unpacked)) {
         return false;
+    }
+    if (w->dialect != NULL) {
+        return convert(w, call, &body, &converted) && w->dialect->split(w, call, body, lines);
     }
     if (settings_text(&w->base.settings, "frame") != NULL) {
         return split_frames(w, call, body, lines);
@@ -319,7 +333,7 @@ static void serve(void *context, struct http_call *call)
     }
     struct ack ack = {.peer = call, .client = ++w->requests, .request = buffer_slice(&request)};
     if (request.failed) {
-        refuse(w, call, 431, "the headers and the query have more than 64 KiB");
+        webhook_refuse(w, call, 431, "the headers and the query have more than 64 KiB");
     } else if (read_body(w, call, &lines) && !acks_store(&w->acks, buffer_slice(&lines), ack)) {
         http_answer_header(call, "Retry-After", "1");
         http_answer_line(call, 503, "the job cannot take records now; try again later");
@@ -347,6 +361,7 @@ static int open_credentials(struct receive_webhook *w, struct error *e)
 {
     const struct settings *settings = &w->base.settings;
     struct webhook_credentials *c = &w->credentials;
+    c->password_argument = w->dialect != NULL ? w->dialect->password_argument : NULL;
     c->signature_header = settings_text(settings, "signature_header");
     int rc = secret_resolve(settings_text(settings, "token"), &c->token, e);
     rc = rc != 0 ? rc : secret_resolve(settings_text(settings, "signature_secret"), &c->secret, e);
@@ -358,7 +373,7 @@ static int open_credentials(struct receive_webhook *w, struct error *e)
     return signature_open(&w->signature, c->secret, e);
 }
 
-static int start(struct receiver *base, struct error *e)
+int webhook_start(struct receiver *base, struct error *e)
 {
     struct receive_webhook *w = of(base);
     int rc = open_credentials(w, e);
@@ -377,7 +392,9 @@ static int start(struct receiver *base, struct error *e)
     };
     rc = rc != 0 ? rc : http_listen(&w->listener, &options, e);
     bool is_slack = w->signature.scheme == SIGNATURE_SLACK;
-    rc = rc != 0 ? rc : acks_start(&w->acks, base, is_slack ? give_empty_ack : give_ack, e);
+    void (*give)(const struct ack *) = is_slack ? give_empty_ack : give_ack;
+    rc = rc != 0 ? rc
+                 : acks_start(&w->acks, base, w->dialect != NULL ? w->dialect->give_ack : give, e);
     if (rc == 0) {
         listen_say_where(base, http_listener_port(w->listener),
                          settings_text(&base->settings, "route"));
@@ -385,17 +402,17 @@ static int start(struct receiver *base, struct error *e)
     return rc;
 }
 
-static void update(struct receiver *base)
+void webhook_update(struct receiver *base)
 {
     acks_update(&of(base)->acks);
 }
 
-static void heard(struct receiver *base)
+void webhook_heard(struct receiver *base)
 {
     acks_give(&of(base)->acks);
 }
 
-static void stop(struct receiver *base)
+void webhook_stop(struct receiver *base)
 {
     acks_stop(&of(base)->acks);
     http_listener_stop(of(base)->listener);
@@ -403,7 +420,7 @@ static void stop(struct receiver *base)
     of(base)->tls = NULL;
 }
 
-static void deinit(struct receiver *base)
+void webhook_deinit(struct receiver *base)
 {
     http_listener_destroy(of(base)->listener);
     memory_free(of(base)->credentials.token);
@@ -411,14 +428,4 @@ static void deinit(struct receiver *base)
     signature_close(&of(base)->signature);
 }
 
-const struct receiver_ops receiver_webhook = {
-    .name = "webhook",
-    .size = sizeof(struct receive_webhook),
-    .start = start,
-    .update = update,
-    .heard = heard,
-    .stop = stop,
-    .deinit = deinit,
-    .has_protocol = true,
-    .has_clients = true,
-};
+const struct receiver_ops receiver_webhook = {.name = "webhook", WEBHOOK_OPS};

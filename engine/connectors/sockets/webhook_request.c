@@ -70,8 +70,10 @@ static void add_argument(void *context, const char *name, const char *value)
 {
     struct collector *c = context;
     bool is_empty = *name == '\0' && *value == '\0';
-    if (!is_empty && strcasecmp(name, "token") != 0 && !has_credential(c->credentials, name) &&
-        !has_credential(c->credentials, value)) {
+    const char *password = c->credentials->password_argument;
+    bool is_password = password != NULL && strcmp(name, password) == 0;
+    if (!is_empty && !is_password && strcasecmp(name, "token") != 0 &&
+        !has_credential(c->credentials, name) && !has_credential(c->credentials, value)) {
         form_add_encoded(&c->form, slice_of(name), slice_of(value));
     }
 }

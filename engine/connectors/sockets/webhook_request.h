@@ -12,8 +12,9 @@
 /** The source's credentials, with secrets resolved. Each may be NULL. */
 struct webhook_credentials {
     char *token;
-    char *secret;                 /**< of signatures */
-    const char *signature_header; /**< the header's name */
+    char *secret;                  /**< of signatures */
+    const char *signature_header;  /**< the header's name */
+    const char *password_argument; /**< its name in the query */
 };
 
 /** Append a call's request. Sets the buffer's `failed` if the request does not fit. */

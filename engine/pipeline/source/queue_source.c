@@ -114,6 +114,28 @@ static int next_messages(struct source_reader *base, struct source_piece *piece,
     return has_more;
 }
 
+/* The frames of a webhook have their request in place of headers. */
+static struct slice request_of_frame(struct source_reader *base, uint64_t offset)
+{
+    const struct messages *all = &((struct message_reader *)base)->messages;
+    uint32_t low = 0;
+    for (uint32_t high = all->count; high - low > 1;) {
+        uint32_t middle = low + (high - low) / 2;
+        *(all->entries[middle].offset <= offset ? &low : &high) = middle;
+    }
+    return all->count > 0 ? messages_get(all, low).headers : (struct slice){NULL, 0};
+}
+
+static const struct source_reader_ops frame_reader = {
+    .size = sizeof(struct message_reader),
+    .init = init_messages,
+    .deinit = deinit_messages,
+    .begin = begin,
+    .next = next_messages,
+    .done = done,
+    .request = request_of_frame,
+};
+
 static const struct source_reader_ops message_reader = {
     .size = sizeof(struct message_reader),
     .init = init_messages,
@@ -246,9 +268,10 @@ static int open_source(const struct source_options *o, struct source **result, s
     arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
     q->graph = o->graph;
-    q->reader = o->graph->has_messages || graph_has_frames(o->graph) ? &message_reader
-                : graph_joins_lines(o->graph)                        ? &joined_queue_reader
-                                                                     : &queue_reader;
+    q->reader = o->graph->has_messages        ? &message_reader
+                : graph_has_frames(o->graph)  ? &frame_reader
+                : graph_joins_lines(o->graph) ? &joined_queue_reader
+                                              : &queue_reader;
     q->count = o->batch_count;
     q->batches = memory_zero(q->count + 1, sizeof *q->batches);
     for (uint64_t i = 0; i < q->count; i++) {

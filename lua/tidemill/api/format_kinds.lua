@@ -21,6 +21,8 @@
 ---     file_endings               mill.file chooses the format for files with these endings
 ---     has_fixed_fields           all records of a file have the same fields, so lint checks names
 ---     time_field                 the field that always has the type time
+---     time_units                 the units of the fields that are times, by name, for event_time
+---     http_receiver              the receiver of listen("http://..."), which logs messages
 ---     takes_pattern              the option `pattern` describes its lines
 ---     lines_are_json             a line is a record as JSON, so a test may give a table for it
 ---     table_endings              mill.table reads it, by default from files with these endings

@@ -139,7 +139,8 @@ local function choose_framing(what, given)
       options.fail('%s: a binary format cannot have frame = "line"', what)
    end
    local has_messages = given.are_messages or given.takes_frames == "messages"
-   local frame = given.frame or given.format_object and given.format_object.frame
+   local frame = given.has_own_receiver and "message" or given.frame
+      or given.format_object and given.format_object.frame
       or can.frame and (can.is_binary and has_messages and "message" or can.frame)
    if frame == "message" and not has_messages then
       options.fail('%s: this source has no messages, so frame = "message" cannot cut its input; '

@@ -351,6 +351,9 @@ static int give_messages(struct receiver_reader *r, struct source_piece *piece, 
             return fail(r, MILL_ECORRUPT, e);
         }
         m.offset = r->left_at;
+        if (has_frames(r) && !r->record.is_bookmark) { /* trials need the request too */
+            m.headers = r->record.note;
+        }
         r->left_at = r->record.text + r->record.size - r->left.size;
         if (m.offset >= r->block.start) {
             messages_add(chunk, &m);

@@ -1,6 +1,8 @@
 --- event_time: gives records their time, from a field or by a function. Windows use that time.
 local abi = require "tidemill.abi"
 local early_times = require "tidemill.api.early_times"
+local format_kinds = require "tidemill.api.format_kinds"
+local integers = require "tidemill.values.integers"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -17,12 +19,22 @@ local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
 
 local OPTIONS = rooms.options("Stream", "event_time")
 
+--- The unit that a source's format gives a field, if only filters come after the source.
+---@param node table
+---@param field string?
+---@return string?
+local function unit_in_format(node, field)
+   while node.kind == "filter" do node = node.input end
+   local units = node.source and format_kinds.can(node.options.format).time_units
+   return units and units[field]
+end
+
 --- How the times of a stream are written. The times of a rate_stream are milliseconds of the clock.
 --- A virtual clock begins in 1970, so their unit could not be guessed from their size.
-local function form_of(checked, before)
+local function form_of(checked, before, field)
    local first = before
    while first.input do first = first.input end
-   checked.unit = checked.unit or first.time_unit
+   checked.unit = checked.unit or first.time_unit or unit_in_format(before, field)
    return times.form("event_time", checked)
 end
 
@@ -65,7 +77,7 @@ local function method(stream, field, given)
       options = options.check("event_time", OPTIONS, given),
    }
    check_waiting(node.options)
-   node.form = form_of(node.options, before)
+   node.form = form_of(node.options, before, node.field)
    node.event = { node }
    return node
 end
@@ -82,6 +94,15 @@ local function of_number(x, form)
    return ms
 end
 
+--- As a Lua number, a time in nanoseconds may be rounded into the millisecond next to its own.
+---@param v ffi.cdata*
+---@param form ffi.cdata*
+---@return number ms
+local function of_integer(v, form)
+   local if_ns, ms = tonumber(v / 1000000), of_number(tonumber(v), form)
+   return math.abs(ms - if_ns) < 2 and ms > 2 ^ 32 and if_ns or ms
+end
+
 --- The time that a value stands for: a number, a text or a 64-bit integer.
 local function to_time(v, form)
    if type(v) == "number" then return of_number(v, form) end
@@ -90,6 +111,8 @@ local function to_time(v, form)
       doubt_early(ms, form, true)
       if ms == ms then return ms end
       no_known_time(v, form)
+   elseif integers.is_one(v) then
+      return of_integer(v, form)
    elseif numbers.is_exact(v) then
       return of_number(numbers.near(v), form)
    end

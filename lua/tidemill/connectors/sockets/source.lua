@@ -1,4 +1,5 @@
 --- Peers on the network. socket_text_stream connects to a server; listen waits for clients.
+local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local listener = require "tidemill.connectors.sockets.listener"
 local options = require "tidemill.api.options"
@@ -149,8 +150,10 @@ function M.listen(_, url, given)
    local is_https = settings.scheme == "https"
    if is_https and not checked.tls then tls.fail_without_files("listen") end
    settings.scheme = is_https and "http" or settings.scheme
+   local own = settings.scheme == "http" and format_kinds.can(checked.format).http_receiver
+   checked.has_own_receiver = own and true or nil
    local node = listener.make("listen", protocol, url:gsub("^https:", "http:"), checked, settings)
-   node.written = url
+   node.source, node.written = own or node.source, url
    return node
 end
 
