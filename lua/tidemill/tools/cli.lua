@@ -44,7 +44,7 @@ function commands.profile(options)
 end
 
 function commands.new(options)
-   local text, err = require("tidemill.tools.new").make(options.name, options.from)
+   local text, err = require("tidemill.tools.new").main(options)
    if not text then
       message(err)
       return 2

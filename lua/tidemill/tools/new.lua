@@ -1,7 +1,8 @@
 --- `tidemill new` makes a folder with a job that runs at once: an example of scripts/ with its
---- tests and its input.
+--- tests and its input. Rooms add templates of other things.
 local engine = require "tidemill.engine"
 local options = require "tidemill.api.options"
+local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
@@ -75,6 +76,16 @@ local function write(path, text, made)
    return true
 end
 
+---@param files table<string, string> texts by path
+---@return string? err
+local function write_all(files)
+   local made = {}
+   for path, text in pairs(files) do
+      local ok, err = write(path, text, made)
+      if not ok then return "new: " .. err end
+   end
+end
+
 --- Make the folder of a job. An existing folder is left as it is.
 ---@param example string one of M.names()
 ---@return string? text what to do next, string? err
@@ -83,11 +94,8 @@ function M.make(name, example)
       return nil, ("new: %s is not allowed; a name must be %s"):format(options.show(name),
          options.NAME_RULE)
    end
-   local made = {}
-   for path, text in pairs(M.files_of(name, example)) do
-      local ok, err = write(path, text, made)
-      if not ok then return nil, "new: " .. err end
-   end
+   local err = write_all(M.files_of(name, example))
+   if err then return nil, err end
    return (([[
 NAME/job.lua is the job, with its tests; NAME/input/ is a sample of its input.
 
@@ -95,6 +103,33 @@ NAME/job.lua is the job, with its tests; NAME/input/ is a sample of its input.
    tidemill run --once NAME/job.lua
    tidemill run --watch --test NAME/job.lua
 ]]):gsub("NAME", name))
+end
+
+--- What a room declares with `code = { template = MODULE }`.
+---@class tidemill.Template
+---@field flag string chooses it on the command line
+---@field help string
+---@field make fun(name: string): table?, string the files and what to do next; or nil, and why
+
+---@return tidemill.Template[]
+function M.templates() return rooms.code "template" end
+
+--- The command `tidemill new`.
+---@param given table its arguments
+---@return string? text what to do next, string? err
+function M.main(given)
+   for _, template in ipairs(M.templates()) do
+      if given[template.flag] then
+         if given.from then
+            return nil, ("new: give --from or --%s, not both"):format(template.flag)
+         end
+         local files, text = template.make(given.name)
+         if not files then return nil, "new: " .. text end
+         local err = write_all(files)
+         return not err and text or nil, err
+      end
+   end
+   return M.make(given.name, given.from or "wordcount")
 end
 
 return M

@@ -46,9 +46,9 @@ end
 local function add_script_options(command, count)
    command:argument("script", "The job's Lua script."):args(count or 1)
    add_values(command, "")
-   command:option("--allow", "Let the script use a restricted part of Lua: io, os, require, ffi.")
+   command:option("--allow", "Let the script use what is restricted: io, os, require, ffi, net.")
       :count("*")
-      :choices { "io", "os", "require", "ffi" }
+      :choices { "io", "os", "require", "ffi", "net" }
    command:option("--jit", "on, or off: interpret everything."):choices { "on", "off" }
       :default("on")
 end
@@ -289,8 +289,8 @@ function M.make(has_failpoints)
 
    local made = parser:command("new", "Make a folder with a job, its tests and a sample of input.")
    made:argument("name", "The name of the folder and the job.")
-   made:option("--from", "The example to start from.", "wordcount")
-      :choices(new.names())
+   made:option("--from", "The example to start from. (default: wordcount)"):choices(new.names())
+   for _, template in ipairs(new.templates()) do made:flag("--" .. template.flag, template.help) end
 
    local explain = parser:command("explain",
       "Show a job's graph, its generated code, and what was compiled.")
@@ -334,8 +334,9 @@ function M.make(has_failpoints)
       .. "10; with --once, the whole input)."):convert(seconds_of)
    profile:flag("--json", "Print the profile as JSON.")
    add_values(profile, " (with --once)")
-   profile:option("--allow", "With --once: let the script use io, os, require or ffi."):count("*")
-      :choices { "io", "os", "require", "ffi" }
+   profile:option("--allow", "With --once: let the script use io, os, require, ffi or net.")
+      :count("*")
+      :choices { "io", "os", "require", "ffi", "net" }
    profile:option("--jit", "With --once: on (default) or off."):choices { "on", "off" }
 
    local attach = add_job_command(parser, "attach",
@@ -444,9 +445,9 @@ function M.make(has_failpoints)
    test:option("--jit", "on, or off: interpret everything."):choices { "on", "off" }:default("on")
    test:option("--set", "Give the scripts an argument, NAME=VALUE."):count("*")
       :argname("NAME=VALUE")
-   test:option("--allow", "Let the scripts use a restricted part of Lua: io, os, require, ffi.")
+   test:option("--allow", "Let the scripts use what is restricted: io, os, require, ffi, net.")
       :count("*")
-      :choices { "io", "os", "require", "ffi" }
+      :choices { "io", "os", "require", "ffi", "net" }
    test:option("--filter", "Run only tests whose name has this text, or matches it as a Lua "
       .. "pattern."):count("*"):argname("PATTERN")
    test:flag("--tap", "Report each test in the Test Anything Protocol.")
