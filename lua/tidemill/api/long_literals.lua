@@ -1,5 +1,6 @@
 --- Finds whole numbers in a script's text that Lua cannot hold: 738529527931260001 is a double, and
 --- equals no id of a record.
+local attachments = require "tidemill.api.attachments"
 local script_text = require "tidemill.api.script_text"
 
 local M = {}
@@ -59,7 +60,7 @@ end
 --- Apply M.find to a script and its modules, for warnings. @return table list of texts
 function M.warnings(spec)
    local files, list = {}, {}
-   for _, module in pairs(spec.modules or {}) do files[#files + 1] = module end
+   for _, module in pairs(attachments.lua_modules(spec)) do files[#files + 1] = module end
    table.sort(files, function(a, b) return a.path < b.path end)
    table.insert(files, 1, spec)
    for _, file in ipairs(files) do

@@ -2,6 +2,7 @@
 --- with the same arguments, so all have the same plan.
 local abi = require "tidemill.abi"
 local api = require "tidemill"
+local attachments = require "tidemill.api.attachments"
 local beside = require "tidemill.api.beside"
 local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
@@ -43,7 +44,7 @@ end
 --- get the same text, even if the file was changed since.
 local function make_finder(spec)
    return function(name)
-      local known = spec.modules[name]
+      local known = not attachments.file_of(name) and spec.modules[name]
       if known then return known.text, known.path end
       if not spec.read_file or not name:match("^[%w_]+[%w_.]*$") then return nil end
       local text, path = read_module(spec, (name:gsub("%.", "/")))
@@ -123,7 +124,7 @@ end
 ---   overrides  table, from --option
 ---   allow      table {[name] = true}, from --allow
 ---   control    lightuserdata of the state's control block, or nil
----   read_file  function(path) -> text; or nil, why, is_unreadable
+---   read_file  function(path, is_binary) -> text; or nil, why, is_unreadable
 ---   files      table {[path beside the script] = text} of modules that were read already; or nil
 ---   call       function like xpcall that also stops an endless script, or nil
 ---   steps      string, operators whose records are to be seen, or nil
@@ -167,7 +168,9 @@ function M.load(spec)
    local ok, job = run_alike(spec, chunk)
    if not ok then error(explain_failure(spec, job), 0) end
    literals.check(spec.text, spec.path)
-   for _, module in pairs(spec.modules) do literals.check(module.text, module.path) end
+   for _, module in pairs(attachments.lua_modules(spec)) do
+      literals.check(module.text, module.path)
+   end
    if not job_module.is_job(job) then
       error(("%s: the script must end with `return job`; it returned %s"):format(spec.path,
          job == nil and "nothing" or "a " .. type(job)), 0)
@@ -190,7 +193,7 @@ end
 --- webhooks leave them out if no code of the script can have that name.
 local function ask_for_headers(made, spec)
    local may_read = spec.text:find("origin", 1, true) ~= nil or spec.allowed.require == true
-   for _, module in pairs(spec.modules) do
+   for _, module in pairs(attachments.lua_modules(spec)) do
       may_read = may_read or module.text:find("origin", 1, true) ~= nil
    end
    for _, source in ipairs(made.sources) do
@@ -222,7 +225,7 @@ function M.plan(spec)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    made.is_offline, made.answers = spec.is_offline, spec.answers
    made.texts = { spec.text }
-   for _, module in pairs(spec.modules) do table.insert(made.texts, module.text) end
+   for _, module in pairs(attachments.lua_modules(spec)) do table.insert(made.texts, module.text) end
    check_sources(made, spec.allowed)
    ask_for_headers(made, spec)
    tell_longest_idle(made)

@@ -1,6 +1,7 @@
 --- `tidemill history JOB` lists the versions of a job's script and what has happened in its past,
 --- shows what changed in the text, and checks that the past is repeatable.
 local engine = require "tidemill.engine"
+local attachments = require "tidemill.api.attachments"
 local finding = require "tidemill.tools.finding"
 local diff = require "tidemill.tools.diff"
 local printing = require "tidemill.tools.printing"
@@ -139,11 +140,20 @@ local function module_path(name, path)
    return path:sub(-#file) == file and file or file:gsub("%.lua$", "/init.lua")
 end
 
+--- A line that stands for a binary file in a difference.
+---@param bytes string
+---@return string
+local function summary_of(bytes)
+   local hash = require("tidemill.abi").C.mill_hash(bytes, #bytes)
+   return ("(%d bytes, with the hash %x)\n"):format(#bytes, hash)
+end
+
 --- The texts of a version by their paths from the script's folder.
 local function texts_of(version)
    local texts = { [version.path:match("[^/]*$")] = version.text }
    for name, module in pairs(version.modules) do
-      texts[module_path(name, module.path)] = module.text
+      local file, text = attachments.file_of(name), module.text
+      texts[file or module_path(name, module.path)] = file and text and summary_of(text) or text
    end
    return texts
 end

@@ -2,6 +2,7 @@
 --- and gives C what it needs to run the job.
 local engine = require "tidemill.engine"
 local abi = require "tidemill.abi"
+local attachments = require "tidemill.api.attachments"
 local beside = require "tidemill.api.beside"
 local long_literals = require "tidemill.api.long_literals"
 local mistakes = require "tidemill.tools.mistakes"
@@ -19,14 +20,15 @@ local M = {}
 local ENOENT, ENOTDIR = 2, 20
 
 --- Read a whole script.
+---@param is_binary boolean? its bytes stay as they are
 ---@return string? text, string? err, boolean? is_unreadable: the file may exist nevertheless
-function M.read_file(path)
+function M.read_file(path, is_binary)
    local file, err, code = io.open(path, "rb")
    if not file then return nil, err, code ~= ENOENT and code ~= ENOTDIR end
    local text, read_err = file:read("*a")
    file:close()
    if not text then return nil, ("%s: %s"):format(path, read_err or "cannot be read"), true end
-   return script_text.decode(text)
+   return is_binary and text or script_text.decode(text)
 end
 
 local function add_queue(launch, index, node)
@@ -130,7 +132,7 @@ function M.warnings(plan, spec)
       end
    end
    list[#list + 1] = script_text.full_width_message(spec.text, spec.path)
-   for _, module in pairs(spec.modules) do
+   for _, module in pairs(attachments.lua_modules(spec)) do
       list[#list + 1] = script_text.full_width_message(module.text, module.path)
    end
    for _, text in ipairs(plan.notes) do list[#list + 1] = text end

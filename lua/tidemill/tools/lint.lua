@@ -1,5 +1,6 @@
 --- `tidemill lint job.lua` tells what a script does that will surprise its author. The script is
 --- loaded, but its job does not run. docs/reference/lint.md has a paragraph for each code.
+local attachments = require "tidemill.api.attachments"
 local changes = require "tidemill.tools.lint.changes"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
@@ -37,7 +38,9 @@ local function describe(spec, job)
    local script, paths = { texts = { [spec.path] = spec.text }, chunks = {} }, {}
    script.env, script.job = spec.env, job
    script.functions = fields.functions_of(script.job)
-   for _, module in pairs(spec.modules) do script.texts[module.path] = module.text end
+   for _, module in pairs(attachments.lua_modules(spec)) do
+      script.texts[module.path] = module.text
+   end
    for path, text in pairs(script.texts) do
       script.chunks[path] = loadstring(text, "@" .. path)
       paths[shorten(path)] = path

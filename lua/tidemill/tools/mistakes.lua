@@ -1,5 +1,6 @@
 --- Finds options and patterns that a script has in the wrong place or language. They are allowed,
 --- but have no effect, so the job would silently give wrong results or no results.
+local attachments = require "tidemill.api.attachments"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
@@ -184,7 +185,7 @@ function M.warnings(plan, spec)
       check_loop(source.node, plan, list)
    end
    for _, output in ipairs(plan.outputs) do check_folder(output.node, list) end
-   for _, module in pairs(spec.modules or {}) do files[#files + 1] = module end
+   for _, module in pairs(attachments.lua_modules(spec)) do files[#files + 1] = module end
    table.sort(files, function(a, b) return a.path < b.path end)
    check_regexes(spec, list)
    for _, file in ipairs(files) do check_regexes(file, list) end
