@@ -90,6 +90,9 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
     case REASON_TIME:
         (void)!buffer_printf(b, "%s a time that was guessed", is_one ? "has" : "have");
         break;
+    case REASON_UNKNOWN_FIELD:
+        (void)!buffer_printf(b, "%s a field that the schema lacks", is_one ? "has" : "have");
+        break;
     case REASON_NON_FINITE:
         (void)!buffer_printf(b, "%s a number that is not finite", is_one ? "has" : "have");
         break;
@@ -141,9 +144,9 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
 
 /* --- for programs --- */
 
-static const char *const kind_names[] = {"dead_letter", "skipped", "late", "bytes",
-                                         "encoding",    "stray",   "time", "non_finite",
-                                         "file",        "source"};
+static const char *const kind_names[] = {"dead_letter",   "skipped", "late",  "bytes",
+                                         "encoding",      "stray",   "time",  "non_finite",
+                                         "unknown_field", "file",    "source"};
 
 static const char *kept_in(const struct job *job, const struct reason *reason)
 {

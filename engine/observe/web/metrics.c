@@ -106,6 +106,8 @@ static const struct metric of_source[] = {
      "Records that are not UTF-8, or do not fit the option encoding.", AS_IS},
     {"tidemill_source_non_finite_records_total", "non_finite",
      "Records in which NaN or an infinity was read as null.", AS_IS},
+    {"tidemill_source_unknown_field_records_total", "unknown_fields",
+     "Records with a field that their schema lacks.", AS_IS},
     {"tidemill_source_stray_records_total", "stray",
      "Records whose first line does not match record_begins.", AS_IS},
     {"tidemill_source_guessed_times_total", "guessed_times",

@@ -26,13 +26,14 @@ enum reason_kind {
     REASON_DEAD_LETTER,
     REASON_SKIPPED,
     REASON_LATE,
-    REASON_BYTES,      /**< they went on, but their text is not UTF-8 */
-    REASON_ENCODING,   /**< they went on, but their bytes do not fit the option `encoding` */
-    REASON_STRAY,      /**< they went on, but their first line does not match record_begins */
-    REASON_TIME,       /**< they went on, with a time that was guessed and may be wrong */
-    REASON_NON_FINITE, /**< they went on, with no value in place of NaN or an infinity */
-    REASON_FILE,       /**< a file was not read, or not to its end */
-    REASON_SOURCE      /**< a source could not be asked whether it has anything new */
+    REASON_BYTES,         /**< they went on, but their text is not UTF-8 */
+    REASON_ENCODING,      /**< they went on, but their bytes do not fit the option `encoding` */
+    REASON_STRAY,         /**< they went on, but their first line does not match record_begins */
+    REASON_TIME,          /**< they went on, with a time that was guessed and may be wrong */
+    REASON_NON_FINITE,    /**< they went on, with no value in place of NaN or an infinity */
+    REASON_UNKNOWN_FIELD, /**< they went on, without a field that their schema lacks */
+    REASON_FILE,          /**< a file was not read, or not to its end */
+    REASON_SOURCE         /**< a source could not be asked whether it has anything new */
 };
 
 #define REASON_NO_SOURCE  UINT32_MAX /* after a shuffle a record has no place in the input */

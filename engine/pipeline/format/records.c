@@ -38,6 +38,7 @@ void records_destroy(struct mill_records *r)
     memory_free(r->rows);
     memory_free(r->faults);
     memory_free(r->non_finite);
+    memory_free(r->unknown);
     memory_free(r);
 }
 
@@ -67,15 +68,27 @@ static void note_fault(struct mill_records *r, struct slice row)
     };
 }
 
+static void note_unknown(struct mill_records *r, const char *text)
+{
+    const char *last = r->unknown_count > 0 ? r->unknown[r->unknown_count - 1].text : "";
+    r->unknown =
+        memory_room(r->unknown, r->unknown_count, &r->unknown_capacity, sizeof *r->unknown);
+    r->unknown[r->unknown_count++] = (struct record_unknown){
+        r->count, strcmp(last, text) == 0 ? last : arena_copy(&r->arena, text, strlen(text) + 1)};
+}
+
 /* Reads a row into the next cells of the columns. */
 static inline enum decoder_result decode(struct mill_records *r, struct slice row)
 {
     struct decoder *d = r->decoder;
-    d->non_finite = NULL;
+    d->non_finite = d->unknown = NULL;
     enum decoder_result result = d->ops->read(d, row, r->columns, r->count, &r->arena);
     if (d->non_finite != NULL && result == DECODER_RECORD) {
         r->non_finite[r->non_finite_count++] = r->count;
         r->non_finite_text = d->non_finite;
+    }
+    if (d->unknown != NULL && result == DECODER_RECORD) {
+        note_unknown(r, d->unknown);
     }
     return result;
 }
@@ -128,7 +141,7 @@ static size_t read_usual_lines(struct mill_records *r, struct slice text)
         r->decoder->ops->read_usual(r->decoder, &usual);
     }
     r->count = usual.at;
-    r->fault_count = r->non_finite_count = 0;
+    r->fault_count = r->non_finite_count = r->unknown_count = 0;
     return (size_t)(usual.text.data - text.data);
 }
 
@@ -207,7 +220,7 @@ uint32_t records_take(struct mill_records *r, struct slice text, size_t padding,
     r->decoder->is_stream = r->decoder->is_whole = true;
     records_begin(r, text, LIMIT_HEADER_BYTES, padding); /* no row is a file's header */
     arena_reset(&r->arena);
-    r->count = r->fault_count = r->non_finite_count = 0;
+    r->count = r->fault_count = r->non_finite_count = r->unknown_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         r->cut[i] = r->decoder->is_binary ? rows[i] : without_line_end(rows[i]);
     }

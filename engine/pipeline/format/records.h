@@ -30,6 +30,12 @@ struct record_fault {
     const char *reason; /**< lives as long as the chunk */
 };
 
+/** A good row with a field that its schema lacks. */
+struct record_unknown {
+    uint32_t row;
+    const char *text; /**< decoder.unknown; lives as long as the chunk */
+};
+
 struct mill_records {
     struct decoder *decoder;     /**< owned */
     struct mill_slice *cut;      /**< as they were cut off the text */
@@ -40,6 +46,9 @@ struct mill_records {
     uint32_t *non_finite;        /**< indexes of the rows in which NaN or an infinity is null */
     uint32_t non_finite_count;
     const char *non_finite_text; /**< the decoder's last text about such a row; NULL: none ever */
+    struct record_unknown *unknown;
+    uint32_t unknown_count;
+    uint32_t unknown_capacity;
     struct slice names[LIMIT_FIELDS_MAX];        /**< of the fields, in the arena `kept` */
     struct mill_cell *columns[LIMIT_FIELDS_MAX]; /**< LIMIT_CHUNK_RECORDS_MAX cells each */
     struct common_strings common[LIMIT_FIELDS_MAX];

@@ -142,14 +142,23 @@ static int refuse_faults(struct host *h, const struct mill_records *r, struct er
     return rc;
 }
 
-static void count_non_finite(struct host *h, const struct mill_records *r)
+static void count_row(struct host *h, struct mill_slice row, enum reason_kind kind,
+                      const char *text)
+{
+    uint64_t byte = h->position.text_offset + (uint64_t)(row.ptr - h->position.text);
+    struct record_location place = {.offset = record_location_offset(h, byte),
+                                    .record = {row.ptr, row.len}};
+    record_location_count(h, kind, 0, text, &place);
+}
+
+/* Count the records that went on without one of their values. */
+static void count_incomplete(struct host *h, const struct mill_records *r)
 {
     for (uint32_t i = 0; i < r->non_finite_count; i++) {
-        struct mill_slice row = r->rows[r->non_finite[i]];
-        uint64_t byte = h->position.text_offset + (uint64_t)(row.ptr - h->position.text);
-        struct record_location place = {.offset = record_location_offset(h, byte),
-                                        .record = {row.ptr, row.len}};
-        record_location_count(h, REASON_NON_FINITE, 0, r->non_finite_text, &place);
+        count_row(h, r->rows[r->non_finite[i]], REASON_NON_FINITE, r->non_finite_text);
+    }
+    for (uint32_t i = 0; i < r->unknown_count; i++) {
+        count_row(h, r->rows[r->unknown[i].row], REASON_UNKNOWN_FIELD, r->unknown[i].text);
     }
 }
 
@@ -201,7 +210,7 @@ static int run_records(struct host *h, struct source_piece *piece, uint32_t *cou
         rc = check_refusal(h, left, e);
         rc = rc == 0 ? refuse_faults(h, r, e) : rc;
         rc = rc == 0 ? run_rows(h, piece->text, r->count, e) : rc;
-        count_non_finite(h, r);
+        count_incomplete(h, r);
         *count += r->count;
         left.data += used;
         left.size -= used;
@@ -399,7 +408,7 @@ static int run_listed(struct host *h, const struct listing *l, struct error *e)
     rc = rc == 0 ? run_rows(h, l->text, count, e) : rc;
     count_records(h, count);
     if (r != NULL) {
-        count_non_finite(h, r);
+        count_incomplete(h, r);
         print_notice(h, r->decoder);
     }
     return rc;

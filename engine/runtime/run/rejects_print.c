@@ -70,12 +70,13 @@ static void print_all(struct rejects *l, const struct reason **list, uint32_t co
     }
 }
 
-/* A wrong encoding and NaN are reported once. Keys that are not UTF-8 are not reported if a
- * source's text is not UTF-8 either. */
+/* A wrong encoding, NaN and unknown fields are reported once. Keys that are not UTF-8 are not
+ * reported if a source's text is not UTF-8 either. */
 static bool is_known(const struct rejects *l, const struct reason *whole)
 {
-    bool known =
-        (reason_is_of_encoding(whole) || whole->kind == REASON_NON_FINITE) && whole->printed > 0;
+    bool known = (reason_is_of_encoding(whole) || whole->kind == REASON_NON_FINITE ||
+                  whole->kind == REASON_UNKNOWN_FIELD) &&
+                 whole->printed > 0;
     bool is_of_keys = whole->kind == REASON_BYTES && whole->first.source == REASON_NO_SOURCE;
     for (uint32_t i = 0; i < l->run.count && is_of_keys; i++) {
         const struct reason *other = &l->run.items[i];
@@ -95,7 +96,7 @@ static bool is_due(const struct rejects *l, const struct reason *whole, int64_t 
     }
     if (l->job->options.capture) { /* the prompt shows what failed, but cannot see this */
         bool is_doubt = whole->kind == REASON_TIME || whole->kind == REASON_STRAY ||
-                        whole->kind == REASON_NON_FINITE;
+                        whole->kind == REASON_NON_FINITE || whole->kind == REASON_UNKNOWN_FIELD;
         return (reason_is_of_encoding(whole) || (is_doubt && whole->printed == 0)) &&
                !l->job->options.queues_only;
     }

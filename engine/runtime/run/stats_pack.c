@@ -270,7 +270,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     source_count(source, &left);
     struct outage down;
     bool has_session = g->sources[index].is_received && g->sources[index].has_messages;
-    pack_map(b, 14u + (left.has_messages ? 2 : 0) + (has_session ? 4 : 0));
+    pack_map(b, 15u + (left.has_messages ? 2 : 0) + (has_session ? 4 : 0));
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_text(b, "id", stats_id(s, d->job, g->sources[index].operator_id));
     pack_number(b, "up", !left.is_cut_off && !source_find_outage(source, &down));
@@ -284,6 +284,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
                 (double)(left.escaped + count_doubted(d, index, REASON_BYTES) +
                          count_doubted(d, index, REASON_ENCODING)));
     pack_number(b, "non_finite", (double)count_doubted(d, index, REASON_NON_FINITE));
+    pack_number(b, "unknown_fields", (double)count_doubted(d, index, REASON_UNKNOWN_FIELD));
     pack_number(b, "stray", (double)count_doubted(d, index, REASON_STRAY));
     pack_number(b, "guessed_times", (double)count_doubted(d, index, REASON_TIME));
     if (has_session) {

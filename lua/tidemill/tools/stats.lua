@@ -185,9 +185,13 @@ local function print_lost(s)
 end
 
 ---@param s table a source
-local function print_non_finite(s)
+local function print_left_out(s)
    if (s.non_finite or 0) > 0 then
       printing.line(("%s: records with NaN or Infinity: %s"):format(s.source, count(s.non_finite)))
+   end
+   if (s.unknown_fields or 0) > 0 then
+      printing.line(("%s: records with unknown fields: %s"):format(s.source,
+         count(s.unknown_fields)))
    end
 end
 
@@ -201,7 +205,7 @@ local function print_sources(sources)
       if (s.guessed_times or 0) > 0 then
          printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
       end
-      print_non_finite(s)
+      print_left_out(s)
       print_lost(s)
       if (s.refused or 0) > 0 then
          printing.line(("%s: times that input was refused: %s"):format(s.source, count(s.refused)))
