@@ -31,7 +31,8 @@ static char *form_of(const struct graph_output *g)
 {
     const char *extension = settings_text(&g->settings, "extension");
     const char *schema = settings_text(&g->settings, "schema");
-    return text_format("%c %s %s", settings_text(&g->settings, "partitions") != NULL ? 'p' : '-',
+    return text_format("%c%s %s %s", settings_text(&g->settings, "partitions") != NULL ? 'p' : '-',
+                       settings_flag(&g->settings, "is_base64") ? "b" : "",
                        extension != NULL ? extension : part_extension(g->format),
                        schema != NULL ? schema : "");
 }

@@ -94,6 +94,17 @@ local function shown_deleter(write, target)
    end
 end
 
+--- A row that an output cannot encode fails in tests and at the prompt too.
+---@param write function
+---@param encode function see api/outputs/encoders.lua
+---@return function
+local function with_encoding(write, encode)
+   return function(b, v, k, first, last, filled)
+      if type(v) ~= "nil" and not rawequal(v, values.null) then encode(v) end
+      write(b, v, k, first, last, filled)
+   end
+end
+
 --- Tests and the prompt have one format for all outputs.
 local function find_writer(linker, node, what, rows)
    local make = what.deletes and node.make_deleter or node.make_writer
@@ -108,6 +119,7 @@ local function find_writer(linker, node, what, rows)
    local format = linker.host.format or node.format
    if what.deletes then return shown_deleter(writers[format .. "_pair"], node.target_rows) end
    local write = writers[what.keyed and format .. "_pair" or format]
+   if node.encoder then return with_encoding(write, node.encoder.encode) end
    if not what.has_slices then return write end
    return function(b, v, k)
       write(b, v and ffi.string(v.ptr, v.len), k and ffi.string(k.ptr, k.len))

@@ -33,8 +33,6 @@ describe("schemas", function()
       refused("must be a URL", schemas.set_up_source, { key = "avro", registry = "127.0.0.1:1" })
       refused("not of avro", schemas.set_up_source, { format = "avro", encoding = "latin1" })
       refused('only format = "avro"', schemas.set_up_source, { format = "text", registry = URL })
-      assert.error_matches(function() schemas.refuse_missing("kafka", { format = "protobuf" }) end,
-         "Protobuf is not supported")
    end)
 
    it("name the mistakes of an output", function()

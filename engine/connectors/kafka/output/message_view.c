@@ -77,7 +77,7 @@ static void json(struct row_view *v, struct slice row, struct buffer *into)
     bool is_text = v->output.detail != NULL && strcmp(v->output.detail, "text") == 0;
     begin_object(&m, into);
     json_add_text(into, "\"value\":");
-    if (is_text || m.row.value.size == 0) {
+    if (is_text || settings_flag(&v->output.settings, "is_encoded") || m.row.value.size == 0) {
         row_view_add_text(m.row.value, into);
     } else {
         mill_json_raw(into, m.row.value.data, m.row.value.size);

@@ -29,6 +29,7 @@ struct conversion {
     struct buffer form;
     uint32_t number;
     char *extension;
+    bool is_base64;
     struct table_schema *schema; /* or NULL */
     struct table_writer *table;  /* likewise */
     struct packer *packer;       /* or NULL */
@@ -76,6 +77,8 @@ static int add_row(struct conversion *c, struct slice row, struct error *e)
     int rc = 0;
     if (c->table != NULL) {
         rc = table_writer_add(c->table, row, &c->plain, e);
+    } else if (c->is_base64) {
+        rc = spool_decode_row(row, &c->plain) ? 0 : damaged(c, e);
     } else {
         (void)!buffer_append(&c->plain, row.data, row.size);
         (void)!buffer_append_byte(&c->plain, '\n');
@@ -212,6 +215,7 @@ static int begin_form(struct conversion *c, struct slice text, struct error *e)
     }
     c->extension = memory_copy(form.extension.data, form.extension.size);
     c->table = form.schema.size > 0 ? table_writer_create(c->schema) : NULL;
+    c->is_base64 = form.is_base64;
     c->packer = packer_create(c->extension);
     if (!form.is_partitioned) {
         return begin_file(c, "", e);

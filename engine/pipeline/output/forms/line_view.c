@@ -46,6 +46,12 @@ static void line_json(struct row_view *v, struct slice row, struct buffer *into)
         json_add_text(into, "}");
     } else if (is_json) {
         mill_json_raw(into, row.data, row.size);
+    } else if (settings_flag(&v->output.settings, "is_base64")) {
+        OWNED_BUFFER bytes = {.max = ROW_VIEW_BYTES_MAX};
+        struct slice folder = spool_take_folder(&row);
+        mill_json_raw(&bytes, folder.data, folder.size > 0 ? folder.size + 1 : 0);
+        (void)spool_decode_row(row, &bytes);
+        mill_json_string(into, bytes.data, bytes.size);
     } else {
         mill_json_string(into, row.data, row.size);
     }
@@ -87,7 +93,7 @@ const struct row_view_ops row_view_of_lines = {
     .effect = ROW_APPENDS,
     .open = open_view,
     .close = close_view,
-    .of_meaning = (const char *const[]){"partitions", NULL},
+    .of_meaning = (const char *const[]){"partitions", "is_base64", NULL},
     .json = line_json,
     .content = line_content,
 };

@@ -196,6 +196,7 @@ int row_form_apply(struct row_form *f, struct rows_reader *rows, struct misfit_s
     const char *extension = settings_text(&f->output->settings, "extension");
     struct spool_form form = {
         .is_partitioned = f->is_partitioned,
+        .is_base64 = settings_flag(&f->output->settings, "is_base64"),
         .extension = {extension, strlen(extension)},
         .schema = buffer_slice(f->next_schema.size > 0 ? &f->next_schema : &f->schema),
     };

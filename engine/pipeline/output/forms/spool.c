@@ -2,15 +2,17 @@
 
 #include <inttypes.h>
 
+#include "pipeline/data/json/json.h"
+
 #define HEAD_WORD           "#rows"
 #define COUNT_DIGITS_MAX    19
 #define EXTENSION_BYTES_MAX 16
 
 int spool_add_head(const struct spool_form *form, uint64_t byte_count, struct buffer *into)
 {
-    return buffer_printf(into, HEAD_WORD " %" PRIu64 " %c %.*s %.*s\n", byte_count,
-                         form->is_partitioned ? 'p' : '-', (int)form->extension.size,
-                         form->extension.data, (int)form->schema.size,
+    return buffer_printf(into, HEAD_WORD " %" PRIu64 " %c%s %.*s %.*s\n", byte_count,
+                         form->is_partitioned ? 'p' : '-', form->is_base64 ? "b" : "",
+                         (int)form->extension.size, form->extension.data, (int)form->schema.size,
                          form->schema.size > 0 ? form->schema.data : "");
 }
 
@@ -41,12 +43,24 @@ bool spool_read_head(struct slice line, uint64_t *byte_count, struct slice *form
 
 bool spool_read_form(struct slice text, struct spool_form *form)
 {
-    form->is_partitioned = slice_is(take_until(&text, ' '), "p");
+    struct slice flags = take_until(&text, ' ');
+    form->is_partitioned = flags.size > 0 && flags.data[0] == 'p';
+    form->is_base64 = flags.size > 1 && flags.data[1] == 'b';
     form->extension = take_until(&text, ' ');
     form->schema = text;
     size_t size = form->extension.size; /* a blank follows it */
     return size > 0 && size <= EXTENSION_BYTES_MAX &&
            strspn(form->extension.data, ".abcdefghijklmnopqrstuvwxyz") == size;
+}
+
+bool spool_decode_row(struct slice row, struct buffer *into)
+{
+    if (buffer_reserve(into, row.size + 1) != 0) {
+        return false;
+    }
+    size_t size = json_read_base64(row.data, row.size, (uint8_t *)into->data + into->size);
+    into->size += size == SIZE_MAX ? 0 : size;
+    return size != SIZE_MAX;
 }
 
 struct slice spool_take_folder(struct slice *row)

@@ -6,6 +6,7 @@
  *     #rows 61 p csv.gz SCHEMA              the bytes of its rows, and their form
  *     day=2024-05-13/<tab>{"page":"/"}      a row; with "p" in place of "-", after its folder
  *
+ * With "-b" or "pb", a row is the base64 of its bytes in the file, where no line end follows it.
  * A spool says all that is needed to make its files, whatever has become of the script.
  *
  * Pure.
@@ -23,6 +24,7 @@
 
 struct spool_form {
     bool is_partitioned;
+    bool is_base64;
     struct slice extension; /**< of the files; it tells how they are compressed */
     struct slice schema;    /**< format/table/table_schema.h; empty: the rows stay as they are */
 };
@@ -36,6 +38,9 @@ int spool_add_head(const struct spool_form *form, uint64_t byte_count, struct bu
 bool spool_read_head(struct slice line, uint64_t *byte_count, struct slice *form);
 /** @param form  out: borrowed from the text. @return false: it is damaged */
 bool spool_read_form(struct slice text, struct spool_form *form);
+
+/** Append the bytes of a row in base64. @return false: it is damaged, or the buffer is full */
+bool spool_decode_row(struct slice row, struct buffer *into);
 
 /** Take the folder off a partitioned row. @return the folder; empty if the row has no folder */
 struct slice spool_take_folder(struct slice *row);

@@ -1,6 +1,7 @@
 --- CSV, Parquet, compress and partition_by. Workers write such rows as JSON or text too, and the
 --- engine converts them when it publishes them: engine/pipeline/output/forms.
 local abi = require "tidemill.abi"
+local encoders = require "tidemill.api.outputs.encoders"
 local format_kinds = require "tidemill.api.format_kinds"
 local local_times = require "tidemill.api.outputs.forms.local_times"
 local options = require "tidemill.api.options"
@@ -67,22 +68,25 @@ end
 ---@param tools table see compile/row_writers.lua
 ---@return RowWriter
 local function make_writer(node, by, tools)
-   local write = node.local_zone and local_times.pair_writer(node.local_zone, node.detail)
+   local write = node.encoder and encoders.line_writer(node.encoder, tools.scratch)
+      or node.local_zone and local_times.pair_writer(node.local_zone, node.detail)
       or tools[tools.keyed and node.format .. "_pair" or node.format]
    local check = node.settings.schema and table_format.make_check(node.settings.schema)
    if check then write = with_check(write, check) end
    if tools.deletes then write = without_value(write) end
-   return by and with_folder(write, partitions.writer(by, tools), node.format == "text") or write
+   local is_text = node.format == "text" and not node.encoder
+   return by and with_folder(write, partitions.writer(by, tools), is_text) or write
 end
 
 ---@param checked table the options
+---@param encoder tidemill.Encoder?
 ---@return string
-local function extension_of(checked)
+local function extension_of(checked, encoder)
    local own_compression = (format_kinds.TABLES[checked.format] or {}).own_compression
    if own_compression and checked.compress == "gzip" then
       options.fail("to_files: %s; remove the option compress", own_compression)
    end
-   local extension = EXTENSIONS[checked.format] or checked.format
+   local extension = encoder and encoder.extension or EXTENSIONS[checked.format] or checked.format
    return own_compression and extension or extension .. (PACKED[checked.compress] or "")
 end
 
@@ -126,13 +130,15 @@ end
 ---@param always boolean its target takes only converted rows
 ---@return table node
 function M.apply(what, node, checked, always)
-   local is_table = has_columns(what, checked.format)
+   local encoder = node.encoder
+   local is_table = not encoder and has_columns(what, checked.format)
    table_format.check(what, checked)
    local by = partitions.check(checked.partition_by, table_format.key_columns(checked), node.target)
-   if not (always or is_table or checked.compress or by) then return node end
+   if not (always or is_table or encoder or checked.compress or by) then return node end
    local settings = node.settings or {}
-   settings.extension, settings.partitions = extension_of(checked), by and by.text
+   settings.extension, settings.partitions = extension_of(checked, encoder), by and by.text
    node.settings, node.detail = settings, checked.format
+   if encoder then node.format, settings.is_base64 = "text", true end
    if is_table then
       node.format, settings.keeps_columns = "json", what == "to_files"
       node.needs_pairs = checked.key and "the option key"
@@ -145,6 +151,10 @@ function M.apply(what, node, checked, always)
    end
    local function make(tools) return make_writer(node, by, tools) end
    function node.follow(input)
+      if encoder and input.keyed then
+         options.fail("%s: %s has no place for the key of a pair; make records with map", what,
+            encoder.name)
+      end
       local zone = local_times.choose(what, input, checked.local_times,
          shows_bounds(checked, by, is_table))
       if by then by.zone = zone end
@@ -155,7 +165,7 @@ function M.apply(what, node, checked, always)
          leave_out = by and by.fields or {},
       })
    end
-   if by or checked.columns then
+   if by or encoder or checked.columns then
       node.make_writer, node.row_readers = make, partitions.readers(by)
       node.target_of = function() return target_keys.appending(by) end
    end

@@ -78,10 +78,13 @@ return {
             summary = "Writes the rows to JSON, text, CSV or Parquet files, in a folder or on S3.",
             parameters = { FOLDER, { "options?" } },
             result = "tidemill.Stream",
-            groups = { "table_output", "backlog", "s3_output" },
+            groups = {
+               "table_output", "backlog", "s3_output", "encoded_output", "protobuf_output",
+            },
             options = {
                format = {
                   type = "choice", default = "json", "json", "text", "csv", "parquet",
+                  objects = "writing",
                   help = "The files end in `.json`, `.txt`, `.csv` or `.parquet`. [CSV and "
                      .. "Parquet](csv-parquet.md) have more options.",
                },

@@ -1,5 +1,6 @@
 --- Outputs that write files: to_files, and save_as_text_files.
 local backlog = require "tidemill.api.outputs.backlog"
+local encoders = require "tidemill.api.outputs.encoders"
 local folders = require "tidemill.connectors.files.folders"
 local forms = require "tidemill.api.outputs.forms"
 local options = require "tidemill.api.options"
@@ -38,7 +39,7 @@ end
 --- directory.
 function M.to_files(dir, given)
    local is_s3 = folders.check("to_files", dir)
-   local checked = options.check("to_files", OPTIONS, given)
+   local checked, encoder = encoders.check("to_files", OPTIONS, given)
    if (checked.backlog or checked.when_full) and not (checked.remote or is_s3) then
       options.fail("to_files: backlog and when_full need remote = true; without it, rows are in "
          .. "the folder before their batch is committed")
@@ -46,6 +47,7 @@ function M.to_files(dir, given)
    local roll = checked.roll or {}
    local node = {
       target = target_of(dir, checked.remote), format = checked.format, owns = clean_path(dir),
+      encoder = encoder,
       settings = backlog.settings({
          roll_ms = roll.duration or 0, roll_bytes = roll.size or 0, bytes_max = 0,
          remote = checked.remote or nil,

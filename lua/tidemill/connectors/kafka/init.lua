@@ -61,7 +61,7 @@ local TO_KAFKA = {
       delivery_note = "Consumers must set `isolation.level=read_committed`. With "
          .. "`exactly_once = false`, at least once.",
    },
-   groups = { "kafka", "backlog", "avro_output" },
+   groups = { "kafka", "backlog", "avro_output", "encoded_output", "protobuf_output" },
    options = {
       topic = {
          type = "any", shape = "string|" .. of_row "string", required = true,
@@ -70,6 +70,7 @@ local TO_KAFKA = {
       },
       format = {
          type = "choice", default = "json", "json", "text",
+         objects = "writing",
          help = 'How the value is written. `"text"` writes strings as they are, and other values '
             .. "as JSON.",
       },

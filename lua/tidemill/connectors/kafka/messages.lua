@@ -3,6 +3,7 @@
 --- dead letter.
 local abi = require "tidemill.abi"
 local caller = require "tidemill.api.row_function"
+local encoders = require "tidemill.api.outputs.encoders"
 local kafka = require "tidemill.api.kafka"
 local spelling = require "tidemill.values.spelling"
 local target_keys = require "tidemill.api.outputs.target_keys"
@@ -61,6 +62,23 @@ local function checked_adder(tools, check)
    return check and function(b, v)
       add(b, v)
       return is_nothing(v) and 0 or check(tools.scratch)
+   end
+end
+
+--- The same for a value in a binary format.
+---@param tools table
+---@param encoder tidemill.Encoder?
+---@return function?
+local function encoded_adder(tools, encoder)
+   local rows, scratch, write = tools.rows, tools.scratch, encoder and encoders.writer(encoder)
+   return write and function(b, v)
+      if is_nothing(v) then
+         C.mill_pack_nil(b)
+      else
+         C.mill_buffer_clear(scratch)
+         write(scratch, v)
+         C.mill_row_add_text(rows, scratch, false)
+      end
    end
 end
 
@@ -199,7 +217,7 @@ local function verbatim_writer(form)
    end
 end
 
----@param form table {topic=, key=, headers=, timestamp=, is_json=, checkers=, bytes_max=}
+---@param form table {topic=, key=, headers=, timestamp=, is_json=, checkers=, encoder=, bytes_max=}
 ---@param tools table see compile/row_writers.lua
 ---@return function write(buffer, value, key, window's start, its end, whether it is filled,
 ---   the claim of a changing row)
@@ -210,7 +228,8 @@ function M.writer(form, tools)
    local headers_of, time_of = header_chooser(form, tools, names), time_chooser(form, tools)
    local add_text, checkers = text_adder(tools, false), form.checkers or {}
    local add_key = checked_adder(tools, checkers.key) or text_adder(tools, form.key == "json")
-   local add_value = checked_adder(tools, checkers.value) or text_adder(tools, form.is_json)
+   local add_value = encoded_adder(tools, form.encoder)
+      or checked_adder(tools, checkers.value) or text_adder(tools, form.is_json)
    local function add_header(b, name, value)
       add_text(b, name)
       add_text(b, value)

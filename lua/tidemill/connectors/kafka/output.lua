@@ -2,6 +2,7 @@
 local backlog = require "tidemill.api.outputs.backlog"
 local cluster = require "tidemill.connectors.kafka.cluster"
 local codecs = require "tidemill.connectors.kafka.codecs"
+local encoders = require "tidemill.api.outputs.encoders"
 local kafka = require "tidemill.api.kafka"
 local messages = require "tidemill.connectors.kafka.messages"
 local options = require "tidemill.api.options"
@@ -61,12 +62,13 @@ local function make_settings(checked)
 end
 
 return function(given)
-   local checked = codecs.check("to_kafka", OPTIONS, given)
+   local checked, encoder = encoders.check("to_kafka", OPTIONS, given, true)
    local settings = backlog.settings(make_settings(checked), checked)
+   settings.is_encoded = encoder and true
    local form = {
       topic = not settings.topic and checked.topic or nil, key = check_key(checked.key),
       headers = check_headers(checked.headers), is_json = checked.format ~= "text",
-      timestamp = checked.timestamp,
+      timestamp = checked.timestamp, encoder = encoder,
       checkers = codecs.set_up_output("to_kafka", settings, checked),
       bytes_max = tonumber(settings["kafka.message.max.bytes"]) or MESSAGE_BYTES_DEFAULT,
    }
@@ -76,7 +78,7 @@ return function(given)
       owns = target, if_shared = "write to %s; give one of them an id",
       takes_slices = messages.is_verbatim(form), refuse_cluster = cluster.refuse_output,
       make_writer = function(tools) return messages.writer(form, tools) end,
-      row_readers = messages.readers(form),
+      row_readers = messages.readers(form), encoder = encoder,
       target_of = function(input) return messages.target(form, input) end,
       way_to_key = "give the messages a key",
    }

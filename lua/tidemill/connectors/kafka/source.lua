@@ -91,7 +91,7 @@ end
 
 --- The source has no target: it keeps its offsets when its brokers or its topics change.
 return function(_, given)
-   local checked = codecs.check("kafka", OPTIONS, given)
+   local checked = options.check("kafka", OPTIONS, given)
    local settings = kafka.settings("kafka", "consumer", checked)
    settings.has_text_keys = checked.encoding and (checked.key == "text" or checked.key == "json")
    codecs.set_up_source("kafka", settings, checked)

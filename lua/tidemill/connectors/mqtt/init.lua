@@ -94,7 +94,7 @@ local TO_MQTT = {
       delivery_note = "This holds with `qos = 2` too, since a broker has no place for a mark. "
          .. "With `qos = 0`, the broker confirms no message.",
    },
-   groups = { "mqtt", "backlog" },
+   groups = { "mqtt", "backlog", "encoded_output", "protobuf_output" },
    options = {
       topic = {
          type = "any", required = true,
@@ -105,6 +105,7 @@ local TO_MQTT = {
       },
       format = {
          type = "choice", default = "json", "json", "text",
+         objects = "writing",
          help = 'How the payload is written. `"text"` writes strings as they are, and other values '
             .. "as JSON.",
       },

@@ -3,6 +3,7 @@
 local abi = require "tidemill.abi"
 local backlog = require "tidemill.api.outputs.backlog"
 local caller = require "tidemill.api.row_function"
+local encoders = require "tidemill.api.outputs.encoders"
 local feedback = require "tidemill.connectors.mqtt.feedback"
 local mqtt = require "tidemill.connectors.mqtt.connection"
 local options = require "tidemill.api.options"
@@ -43,14 +44,15 @@ end
 
 --- A message has no key. If the topic cannot show it, the payload is the whole pair.
 ---@param checked table the options
+---@param encoder tidemill.Encoder?
 ---@param tools table
 ---@return function write(buffer, value, key, window's start, its end, whether it is filled,
 ---   the claim of a changing row)
-local function make_writer(checked, tools)
+local function make_writer(checked, encoder, tools)
    local topic_of, rows, scratch = topic_chooser(checked.topic, tools), tools.rows, tools.scratch
    local is_whole = tools.keyed and type(checked.topic) == "string"
    local is_json, null_deletes = checked.format == "json", checked.retain and not is_whole
-   local write_value = is_json and tools.json or tools.text
+   local write_value = encoder and encoders.writer(encoder) or is_json and tools.json or tools.text
    local is_chosen = type(checked.topic) == "function"
    return function(b, v, k, first, last, filled, claim)
       local topic = is_chosen and claim and claim[1] or topic_of(v, k, first, last, filled)
@@ -113,7 +115,7 @@ end
 ---@param given table
 ---@return table
 return function(given)
-   local checked = options.check("to_mqtt", OPTIONS, given)
+   local checked, encoder = encoders.check("to_mqtt", OPTIONS, given, true)
    local settings = backlog.settings(mqtt.settings("to_mqtt", checked), checked)
    local target = target_of(checked)
    settings.retain, settings.is_json = checked.retain, checked.format == "json"
@@ -121,10 +123,10 @@ return function(given)
    settings.wait_max_ms = checked.max_wait
    local output = { settings = settings, mqtt_topic = checked.topic }
    return {
-      mqtt_topic = checked.topic,
+      mqtt_topic = checked.topic, encoder = encoder,
       target = target, format = "message", detail = checked.format, settings = settings,
       owns = target, if_shared = "write to %s; give one of them an id",
-      make_writer = function(tools) return make_writer(checked, tools) end,
+      make_writer = function(tools) return make_writer(checked, encoder, tools) end,
       row_readers = { type(checked.topic) == "function" and checked.topic },
       target_of = function(input) return rows_of(checked, input) end,
       refuse_cluster = refuse_cluster,
@@ -136,8 +138,9 @@ return function(given)
             end
          end
          if node.keyed and not settings.is_json and type(checked.topic) == "string" then
-            options.fail('to_mqtt: format = "text" has no place for the key of a pair; let a '
-               .. "function put it into the topic, or map the pairs to texts")
+            options.fail("to_mqtt: %s has no place for the key of a pair; let a function put it "
+               .. "into the topic, or map the pairs to %s",
+               encoder and encoder.name or 'format = "text"', encoder and "records" or "texts")
          end
       end,
    }

@@ -34,10 +34,11 @@ return {
             summary = "Writes all rows to standard output, one in each line.",
             parameters = { { "options?" } },
             result = "tidemill.Stream",
-            groups = { "table_output" },
+            groups = { "table_output", "encoded_output", "protobuf_output" },
             options = {
                format = {
                   type = "choice", default = "json", "json", "text", "csv",
+                  objects = "writing",
                   help = "[How a row is written](outputs.md#what-a-row-looks-like). "
                      .. "[CSV](csv-parquet.md) has more options.",
                },

@@ -1,4 +1,5 @@
 --- Outputs that write to standard output: print, and to_stdout.
+local encoders = require "tidemill.api.outputs.encoders"
 local forms = require "tidemill.api.outputs.forms"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -15,8 +16,8 @@ local OPTIONS = rooms.options("Stream", "to_stdout")
 
 --- Every row, on a line of its own.
 function M.to_stdout(given)
-   local checked = options.check("to_stdout", OPTIONS, given)
-   local node = { target = "stdout", format = checked.format, any_order = true }
+   local checked, encoder = encoders.check("to_stdout", OPTIONS, given)
+   local node = { target = "stdout", format = checked.format, any_order = true, encoder = encoder }
    return forms.apply("to_stdout", node, checked, false)
 end
 

@@ -25,14 +25,6 @@ local function add_registry(what, settings, given)
    for name, value in pairs(checked) do settings["registry." .. name] = value end
 end
 
---- Explain a format that users of Kafka may expect, before options.check refuses it.
-function M.refuse_missing(what, given)
-   if type(given) == "table" and (given.format == "protobuf" or given.key == "protobuf") then
-      options.fail('%s: Protobuf is not supported; "avro" and "json" are, and "text" passes the '
-         .. 'bytes to the script', what)
-   end
-end
-
 -- --- sources ---
 
 --- Add to a source's settings, and change "avro" in its checked options to "json".
@@ -84,10 +76,10 @@ local function add_schema(what, settings, field, given)
    return settings.is_avro and avro_checker(what, field, text) or header_only
 end
 
-local function check_together(what, checked)
+local function check_together(what, settings, checked)
    if checked.format == "avro" and not checked.schema then
       options.fail('%s: format = "avro" needs the schema of the values: schema = [[{...}]]', what)
-   elseif checked.schema and checked.format == "text" then
+   elseif checked.schema and (checked.format == "text" or settings.is_encoded) then
       options.fail('%s: schema is an option of format = "avro" and "json"', what)
    end
    for name in pairs(OUTPUT) do
@@ -102,7 +94,7 @@ end
 ---@return table checkers {value=, key=}, for the fields with a schema. Each takes a buffer with
 --- JSON, and returns by how many bytes the message is larger, or raises why the JSON does not fit.
 function M.set_up_output(what, settings, checked)
-   check_together(what, checked)
+   check_together(what, settings, checked)
    if not checked.schema then return {} end
    add_registry(what, settings, checked.registry)
    settings.is_avro, settings.register = checked.format == "avro", checked.register ~= false
