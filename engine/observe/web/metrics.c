@@ -183,6 +183,12 @@ static const struct metric of_tls[] = {
     {0},
 };
 
+static const struct metric of_figure[] = {
+    {"tidemill_connector_events_total", "count", "A count that a connector keeps.", AS_IS},
+    {"tidemill_connector_value", "value", "A gauge that a connector keeps.", AS_IS},
+    {0},
+};
+
 static const struct list {
     const char *path;
     const char *label; /* the field that names an item, and the label's name */
@@ -197,6 +203,7 @@ static const struct list {
     {"stats.lookups", "lookup", of_lookup},
     {"stats.event_times", "event_time", of_event_time},
     {"stats.tls", "listener", of_tls},
+    {"stats.figures", "connector", of_figure},
 };
 
 static struct slice follow(struct slice map, const char *path)
@@ -255,7 +262,13 @@ static void write_items(struct buffer *b, const struct metric *m, const char *la
                 (void)!buffer_append_byte(b, ',');
                 write_label(b, "id", cell_find(item, "id"));
             }
-            (void)!buffer_printf(b, ",number=\"%u\"} %.15g\n", number, value);
+            if (cell_find(item, "figure").size > 0) { /* its number changes with new figures */
+                (void)!buffer_append_byte(b, ',');
+                write_label(b, "figure", cell_find(item, "figure"));
+            } else {
+                (void)!buffer_printf(b, ",number=\"%u\"", number);
+            }
+            (void)!buffer_printf(b, "} %.15g\n", value);
         }
     }
 }

@@ -195,6 +195,15 @@ local function print_left_out(s)
    end
 end
 
+---@param figures table[]? those of single connectors
+local function print_figures(figures)
+   for _, f in ipairs(figures or {}) do
+      local n, name = f.count or f.value, f.figure:gsub("_", " ")
+      local shown = n % 1 == 0 and n >= 0 and count(n) or tostring(n)
+      printing.line(("%s: %s: %s"):format(f.connector, name, shown))
+   end
+end
+
 local function print_sources(sources)
    for _, s in ipairs(sources) do
       if s.lag then print_lag(s) else print_unread(s) end
@@ -295,6 +304,7 @@ local function print_stats(answer)
    print_past(answer.past)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)
+   print_figures(answer.figures)
    print_tls(answer.tls)
    print_tables(answer.tables)
    for _, e in ipairs(answer.event_times) do print_event_time(e) end
