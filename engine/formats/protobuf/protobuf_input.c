@@ -1,0 +1,116 @@
+/*
+ * format = "protobuf" of sources (pipeline/format/format.h). Each row is one payload. Scalars and
+ * times go from the wire straight into cells; other fields become JSON, if a script reads them.
+ */
+#include "base/check.h"
+#include "base/limits.h"
+#include "formats/protobuf/protobuf.h"
+#include "formats/protobuf/protobuf_scalar.h"
+#include "pipeline/data/json/json_read.h"
+#include "pipeline/format/format.h"
+
+struct protobuf_decoder {
+    struct decoder base; /* first */
+    struct mill_protobuf *type;
+    const struct pb_field *wanted[LIMIT_FIELDS_MAX]; /* NULL: the message has no such field */
+    uint32_t wanted_count;
+};
+
+static struct protobuf_decoder *of(struct decoder *d)
+{
+    return (struct protobuf_decoder *)d;
+}
+
+static void want(struct decoder *d, const struct slice *names, uint32_t count)
+{
+    const struct pb_type *root = of(d)->type->schema.root;
+    check(count <= LIMIT_FIELDS_MAX);
+    of(d)->wanted_count = count;
+    for (uint32_t i = 0; i < count; i++) {
+        of(d)->wanted[i] = pb_field_named(root, names[i]);
+        if (of(d)->wanted[i] == NULL) {
+            decoder_notice(d, strlen("the script reads \"\"") + names[i].size,
+                           "the script reads \"%.*s\", which is not a field of %s; spell it as in "
+                           "the .proto file",
+                           (int)names[i].size, names[i].data, root->name);
+        }
+    }
+}
+
+static struct mill_cell read_field(struct mill_protobuf *p, const struct pb_field *f,
+                                   struct slice message, struct arena *arena)
+{
+    const struct pb_seen *seen = pb_check_find(&p->check, f);
+    if (seen == NULL && !f->has_default && !f->is_repeated) {
+        return (struct mill_cell){.kind = MILL_EMPTY};
+    }
+    if (!f->is_repeated && !pb_is_message(f) && f->kind != PB_BYTES) {
+        return pb_scalar_cell(f, seen != NULL ? seen->value : f->absent);
+    }
+    const struct pb_type *t = p->schema.root;
+    if (seen != NULL && seen->previous != seen->serial && !f->is_repeated && pb_is_message(f)) {
+        if (f->type->form == PB_AS_TIMESTAMP || f->type->form == PB_AS_DURATION) {
+            return pb_time_cell(pb_bytes(seen->value));
+        }
+        t = f->type; /* it is in one piece, so the rest of the message need not be read again */
+        f = t->form == PB_AS_WRAPPED ? t->fields : NULL;
+        message = pb_bytes(seen->value);
+    }
+    buffer_clear(&p->text);
+    int rc = pb_json_message(&p->json, t, message, f, &p->text);
+    check(rc == 0);
+    return json_cell((struct slice){arena_copy(arena, p->text.data, p->text.size), p->text.size},
+                     arena);
+}
+
+static enum decoder_result read_row(struct decoder *d, struct slice row,
+                                    struct mill_cell *const *columns, uint32_t at,
+                                    struct arena *arena)
+{
+    struct mill_protobuf *p = of(d)->type;
+    if (protobuf_accept(p, &row) != 0) {
+        d->reason = mill_protobuf_error(p);
+        return DECODER_BAD;
+    }
+    d->unknown = mill_protobuf_unknown(p);
+    for (uint32_t i = 0; i < of(d)->wanted_count; i++) {
+        if (of(d)->wanted[i] != NULL) {
+            columns[i][at] = read_field(p, of(d)->wanted[i], row, arena);
+        }
+    }
+    return DECODER_RECORD;
+}
+
+static void to_json(struct decoder *d, struct slice row, struct buffer *into)
+{
+    const struct buffer *text = mill_protobuf_decode(of(d)->type, row.data, row.size);
+    if (text != NULL) { /* else the row is a tombstone, and the type has required fields */
+        mill_json_raw(into, text->data, text->size);
+    }
+}
+
+static void destroy(struct decoder *d)
+{
+    mill_protobuf_destroy(of(d)->type);
+    memory_free(d);
+}
+
+static struct decoder *create_decoder(const struct format_options *options)
+{
+    static const struct decoder_ops ops = {
+        .want = want, .read = read_row, .to_json = to_json, .destroy = destroy};
+    struct protobuf_decoder *d = memory_zero(1, sizeof *d);
+    d->base.ops = &ops;
+    d->base.is_binary = true;
+    d->base.decimals = (struct decimal_fields){options->csv.types, options->csv.type_count};
+    d->type = mill_protobuf_create(options->prepared.data, options->prepared.size);
+    check(d->type->error.code == 0); /* mill.protobuf has read the same bytes */
+    return &d->base;
+}
+
+const struct format_ops format_protobuf = {
+    .name = "protobuf",
+    .number = 12,
+    .is_binary = true,
+    .create_decoder = create_decoder,
+};

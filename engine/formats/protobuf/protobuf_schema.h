@@ -1,0 +1,138 @@
+/*
+ * The types of Protobuf, read from a descriptor set (protoc --descriptor_set_out). Only the chosen
+ * message and the types that it uses are built, so the rest of a set need not be complete.
+ *
+ * A schema borrows the bytes of its set, and does not change after pb_schema_read.
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "base/error.h"
+#include "base/memory.h"
+#include "formats/protobuf/protobuf_wire.h"
+
+/** As in descriptor.proto. */
+enum pb_kind {
+    PB_DOUBLE = 1,
+    PB_FLOAT,
+    PB_INT64,
+    PB_UINT64,
+    PB_INT32,
+    PB_FIXED64,
+    PB_FIXED32,
+    PB_BOOL,
+    PB_STRING,
+    PB_GROUP,
+    PB_MESSAGE,
+    PB_BYTES,
+    PB_UINT32,
+    PB_ENUM,
+    PB_SFIXED32,
+    PB_SFIXED64,
+    PB_SINT32,
+    PB_SINT64
+};
+
+/** What a script sees for a field of a message type. */
+enum pb_form {
+    PB_AS_RECORD,
+    PB_AS_MAP,       /**< the type is an entry, with a key and a value */
+    PB_AS_TIMESTAMP, /**< milliseconds, for its seconds and nanos */
+    PB_AS_DURATION,  /**< likewise */
+    PB_AS_WRAPPED    /**< its only field */
+};
+
+/** A field of a message; or a value of an enum, which has only a name and a number. */
+struct pb_field {
+    struct slice name;
+    uint32_t number;
+    enum pb_kind kind;
+    enum pb_wire wire; /**< of one value */
+    uint32_t oneof;    /**< from 1; 0: it is in no oneof */
+    bool is_repeated;
+    bool is_required;
+    bool is_packed;   /**< when it is written; readers take both forms */
+    bool is_implicit; /**< a scalar of proto3 without presence: zero is not written */
+    bool has_default; /**< if it is absent, a script sees `absent`, not nil */
+    bool needs_utf8;
+    struct pb_value absent;
+    const struct pb_type *type; /**< of a message, a group or an enum */
+};
+
+#define PB_LOW_NUMBERS 32
+
+/** A message or an enum. */
+struct pb_type {
+    const char *name; /**< with its package */
+    enum pb_form form;
+    struct pb_field *fields; /**< sorted by number */
+    uint32_t field_count;
+    uint32_t oneof_count;
+    uint32_t required_count;
+    const struct pb_field **by_name;
+    const struct pb_field *by_low_number[PB_LOW_NUMBERS];
+};
+
+struct pb_schema {
+    const struct pb_type *root;
+    /** The root's place in its file: an index at each level of nested declarations. */
+    uint32_t indexes[LIMIT_PROTOBUF_DEPTH_MAX];
+    uint32_t index_count;
+    size_t growth; /**< the JSON of a message of n bytes has at most (n + 1) * growth bytes */
+    struct arena arena;
+};
+
+/**
+ * @param name           of a message, with its package
+ * @param with_defaults  whether absent fields of proto2 get the default that they declare
+ * @return 0, MILL_EINVAL. In both cases, the caller calls pb_schema_deinit
+ */
+int pb_schema_read(struct pb_schema *s, struct slice set, const char *name, bool with_defaults,
+                   struct error *e);
+void pb_schema_deinit(struct pb_schema *s);
+
+/** Of several values of an enum with one number, this finds the first. @return or NULL */
+static inline const struct pb_field *pb_field_numbered(const struct pb_type *t, uint32_t number)
+{
+    if (number < PB_LOW_NUMBERS) {
+        return t->by_low_number[number];
+    }
+    uint32_t low = 0;
+    for (uint32_t high = t->field_count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (t->fields[middle].number < number) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low < t->field_count && t->fields[low].number == number ? &t->fields[low] : NULL;
+}
+
+/** @return or NULL */
+const struct pb_field *pb_field_named(const struct pb_type *t, struct slice name);
+
+/** The type of a field as a .proto file names it. */
+const char *pb_field_type_name(const struct pb_field *f);
+
+/** Order texts as strcmp does. */
+int pb_compare_texts(struct slice a, struct slice b);
+
+static inline bool pb_is_message(const struct pb_field *f)
+{
+    return f->kind == PB_MESSAGE || f->kind == PB_GROUP;
+}
+
+static inline bool pb_is_map(const struct pb_field *f)
+{
+    return f->is_repeated && f->kind == PB_MESSAGE && f->type->form == PB_AS_MAP;
+}
+
+static inline bool pb_is_packable(const struct pb_field *f)
+{
+    return f->is_repeated && f->wire != PB_LENGTH && f->wire != PB_GROUP_BEGIN;
+}
+
+/** Put a field's name before an error: "price: ..." becomes "items.price: ...". The innermost
+ * error begins with ": ". @return its code */
+int pb_blame(struct error *e, struct slice name);

@@ -1,0 +1,105 @@
+/*
+ * The wire format of Protobuf, without a schema. A message is a sequence of items, each with a tag
+ * (the field's number and a wire type) and a value.
+ *
+ * Functions that read take the position and the end of the bytes. They return the position after
+ * what they have read, or NULL if it is invalid or cut off. Pure. @thread any
+ */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/text.h"
+
+/* Of messages in messages; deeper: dead letter. With a list at each level, a record still fits
+ * LIMIT_JSON_DEPTH_MAX. */
+#define LIMIT_PROTOBUF_DEPTH_MAX 32
+
+#define PB_TOO_DEEP "messages are nested deeper than " TEXT_OF(LIMIT_PROTOBUF_DEPTH_MAX) " levels"
+
+#define PB_VARINT_BYTES_MAX 10
+#define PB_NUMBER_MAX       ((1u << 29) - 1)
+
+enum pb_wire { PB_VARINT, PB_EIGHT, PB_LENGTH, PB_GROUP_BEGIN, PB_GROUP_END, PB_FOUR };
+
+struct pb_value {
+    uint64_t bits;    /**< a number; or the size of `data` */
+    const char *data; /**< of PB_LENGTH; of a group, without its two tags */
+};
+
+struct pb_item {
+    uint32_t number;
+    enum pb_wire wire;
+    struct pb_value value;
+};
+
+static inline struct slice pb_bytes(struct pb_value v)
+{
+    return (struct slice){v.data, v.bits};
+}
+
+static inline const char *pb_read_varint(const char *at, const char *end, uint64_t *v)
+{
+    if (at < end && (uint8_t)*at < 0x80) {
+        *v = (uint8_t)*at;
+        return at + 1;
+    }
+    uint64_t sum = 0;
+    for (unsigned shift = 0; at < end && shift < 64; shift += 7) {
+        uint8_t byte = (uint8_t)*at++;
+        sum |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80) {
+            *v = sum;
+            return at;
+        }
+    }
+    return NULL;
+}
+
+/** Read any value but a group. Fixed numbers are little-endian, like the engine's machines. */
+__attribute__((always_inline)) static inline const char *
+pb_read_value(const char *at, const char *end, enum pb_wire wire, struct pb_value *v)
+{
+    *v = (struct pb_value){0, at};
+    if (wire == PB_LENGTH) {
+        v->data = at = pb_read_varint(at, end, &v->bits);
+        return at != NULL && v->bits <= (size_t)(end - at) ? at + v->bits : NULL;
+    }
+    if (wire == PB_VARINT) {
+        return pb_read_varint(at, end, &v->bits);
+    }
+    if (wire == PB_EIGHT && end - at >= 8) {
+        memcpy(&v->bits, at, 8);
+        return at + 8;
+    }
+    if (wire == PB_FOUR && end - at >= 4) {
+        uint32_t bits = 0;
+        memcpy(&bits, at, 4);
+        v->bits = bits;
+        return at + 4;
+    }
+    return NULL;
+}
+
+/** @param item  out; after a failure, its number is 0 unless the tag was read */
+const char *pb_read_item(const char *at, const char *end, struct pb_item *item);
+
+/** Take the first item off the bytes. @return false: they are empty, or begin with no item */
+bool pb_take_item(struct slice *rest, struct pb_item *item);
+
+/* A buffer that reaches its maximum sets its failed flag. */
+
+void pb_add_varint(struct buffer *b, uint64_t v);
+void pb_add_tag(struct buffer *b, uint32_t number, enum pb_wire wire);
+void pb_add_value(struct buffer *b, enum pb_wire wire, struct pb_value v);
+/** Insert the length of the buffer's bytes from an offset on before them. */
+void pb_insert_length(struct buffer *b, size_t from);
+
+static inline uint64_t pb_zigzag(int64_t v)
+{
+    return (uint64_t)v << 1 ^ (v < 0 ? UINT64_MAX : 0);
+}
+
+static inline int64_t pb_unzigzag(uint64_t v)
+{
+    return (int64_t)(v >> 1 ^ -(v & 1));
+}
