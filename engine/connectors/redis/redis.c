@@ -258,7 +258,7 @@ static int connect_to(struct redis *r, const struct redis_url *url, struct error
 static int begin_tls(struct redis *r, const struct tls_files *files, const char *host,
                      struct error *e)
 {
-    r->tls = (struct tls_socket){r->context->fd, &r->timeout, NULL, NULL};
+    r->tls = (struct tls_socket){.fd = r->context->fd, .timeout = &r->timeout};
     r->unsent.max = INT32_MAX;
     return check_tls(r, tls_socket_open(&r->tls, files, host, e), e);
 }

@@ -15,6 +15,7 @@
 #include "base/disk.h"
 #include "base/machine/library.h"
 #include "pipeline/client/lookup/query_ops.h"
+#include "pipeline/client/statement_ops.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 
@@ -397,3 +398,42 @@ int sqlite_read_rows(struct sqlite *s, sqlite3_stmt *query, int most, struct buf
     lite.reset(query);
     return rc < 0 ? rc : count;
 }
+
+/* --- statements of connectors in Lua --- */
+
+static int open_statements(void **self, const struct settings *settings,
+                           const atomic_bool *is_stopped, struct error *e)
+{
+    struct sqlite *s = NULL;
+    int rc = settings_flag(settings, "create") ? sqlite_open(&s, settings, is_stopped, e)
+                                               : sqlite_open_to_read(&s, settings, is_stopped, e);
+    *self = s;
+    return rc;
+}
+
+static void close_statements(void *self)
+{
+    sqlite_close(self);
+}
+
+static int run_own_statement(void *self, const struct own_statement *own, struct buffer *lines,
+                             struct error *e)
+{
+    sqlite3_stmt *prepared = NULL;
+    int rc = sqlite_prepare(self, own->text, &prepared, e);
+    if (rc == 0 && !sqlite_bind_all(prepared, own->values, own->count)) {
+        rc = error_set(e, MILL_EINVAL, "the statement does not take %u parameters", own->count);
+    }
+    while (rc == 0 && (rc = next_row(self, prepared, e)) == 1) {
+        rc = add_line(prepared, lines);
+    }
+    sqlite_forget(prepared);
+    return rc;
+}
+
+const struct statement_ops statement_sqlite = {
+    .address = "file",
+    .open = open_statements,
+    .close = close_statements,
+    .run = run_own_statement,
+};

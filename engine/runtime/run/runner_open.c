@@ -10,6 +10,12 @@
 
 /* --- opening --- */
 
+static struct job_script find_running_script(void *context)
+{
+    const struct runner *r = context;
+    return job_script_of(&r->now->job);
+}
+
 static void open_receivers(struct runner *r)
 {
     struct receivers_options options = {
@@ -17,6 +23,7 @@ static void open_receivers(struct runner *r)
         .once_ms = r->now->job.options.once ? r->now->job.graph->options.batch_ms : 0,
         .received = runner_on_news,
         .failed = runner_fail_job, /* received input cannot be saved */
+        .find_script = find_running_script,
         .context = r,
     };
     receivers_open(&r->receivers, &options, r->now->job.graph, r->now->job.sources);

@@ -6,6 +6,7 @@
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
 local lists = require "tidemill.values.lists"
+local packing = require "tidemill.values.packing"
 local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
 local tables = require "tidemill.api.tables"
@@ -69,6 +70,7 @@ end
 
 local function make_string()
    local lib = copy(string, { dump = true })
+   packing.install(lib)
    function lib.rep(s, n, separator)
       local size = (#tostring(s) + #tostring(separator or "")) * (tonumber(n) or 0)
       if size > REP_MAX then
@@ -155,15 +157,17 @@ local function require_unreadable(spec, name, why)
    error(("module %q cannot be read: %s"):format(name, why), 3)
 end
 
---- require. It finds "tidemill", modules beside the script, and with allow = {"require"} all
---- others.
+--- require. It finds "tidemill", modules beside the script, those of rocks.lua, and with
+--- allow = {"require"} all others.
 local function make_require(spec, env, mill)
-   local loaded = { tidemill = mill }
+   local loaded, is_in_rock = { tidemill = mill }, false
    return function(name)
       if type(name) ~= "string" then error("require: the name must be a string", 2) end
       if loaded[name] ~= nil then return loaded[name] end
       if name == "ffi" and spec.allowed.ffi then return ffi end
       local text, path = spec.find_module(name)
+      local was_in_rock, is_rock = is_in_rock, not text and not path
+      if is_rock then text, path = require("tidemill.api.rocks").find(spec, name, is_in_rock) end
       if not text then
          if path and name ~= "ffi" then return (require_unreadable(spec, name, path)) end
          if spec.allowed.require then return require(name) end
@@ -177,7 +181,9 @@ local function make_require(spec, env, mill)
       script_text.check(text, path)
       local chunk, err = load(text, "@" .. path, "t", env)
       if not chunk then error(err, 0) end
+      is_in_rock = is_rock
       local result = chunk(name)
+      is_in_rock = was_in_rock
       if result == nil then result = true end
       loaded[name] = result
       return result

@@ -6,6 +6,8 @@
 ---     format     how rows are written (compile/row_writers.lua)
 ---     settings   what only its C half reads (engine/pipeline/output), by name; numbers, texts and
 ---                booleans
+---     runs_as    its kind in C, if that is not the name of its method
+---     encoder    of a binary format (outputs/encoders.lua), with which tests check each row
 ---     owns       a folder, or names in one, that no other output of the job may write to
 ---     if_shared  the message if two outputs own one target that is not a folder; %s is the target
 ---     detail     what tells two outputs with one target apart; else its format does

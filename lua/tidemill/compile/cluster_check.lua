@@ -105,6 +105,7 @@ local function check_forwarded(node, notes)
 end
 
 local function check_output(node, cluster, notes)
+   if not rooms.can(node.kind).in_cluster then check_own_rules(node, cluster) end
    if is_forwarded(node) then
       check_forwarded(node, notes)
    elseif node.settings and node.settings.backlog_bytes then

@@ -119,7 +119,7 @@ local function describe_times(described, plan, node)
    described.ignores_clock = only_frees(node)
 end
 
---- A stage's `hashed` names settings that are hashes of the script's functions.
+--- `hashed` of a stage or source names settings that are hashes of the script's functions.
 ---@param described table
 local function add_hashes(described)
    for name, list in pairs(described.hashed or {}) do
@@ -188,8 +188,8 @@ local function describe_outputs(plan)
    for i, output in ipairs(plan.outputs) do
       local node = output.node
       list[i] = {
-         kind = node.kind, label = graph.label(node), operator = node.id, format = node.format,
-         target = node.target, detail = node.detail or node.format,
+         kind = node.runs_as or node.kind, label = graph.label(node), operator = node.id,
+         format = node.format, target = node.target, detail = node.detail or node.format,
          keyed = node.input.keyed or false, any_order = node.any_order or false,
          every = every_of(node),
          settings = node.settings,
@@ -211,6 +211,7 @@ local function describe_sources(plan, spelled)
    local list = {}
    for i, source in ipairs(plan.sources) do
       local node = source.node
+      add_hashes(node)
       list[i] = formats.describe(node.options, {
          kind = node.source, operator = node.id, target = node.target, detail = node.detail or "",
          received = node.is_received or false, values = node.gives_values or false,

@@ -178,10 +178,11 @@ function M.load(spec)
    return job
 end
 
-local function check_sources(made, allowed)
-   for _, source in ipairs(made.sources) do
-      local node = source.node
-      local needed = node.source and rooms.can(node.kind).allow
+local function check_allowed(made, allowed)
+   for _, operator in ipairs(made.operators) do
+      local node = operator.node
+      local needed = operator.needed and (node.source or node.output)
+         and rooms.can(node.kind).allow
       if needed and not allowed[needed] then
          error(('%s: %s is not allowed in scripts; allow it with allow = {"%s"} in mill.job or '
             .. '--allow %s'):format(node.line, node.kind, needed, needed), 0)
@@ -226,7 +227,7 @@ function M.plan(spec)
    made.is_offline, made.answers = spec.is_offline, spec.answers
    made.texts = { spec.text }
    for _, module in pairs(attachments.lua_modules(spec)) do table.insert(made.texts, module.text) end
-   check_sources(made, spec.allowed)
+   check_allowed(made, spec.allowed)
    ask_for_headers(made, spec)
    tell_longest_idle(made)
    beside.mark(spec, made)

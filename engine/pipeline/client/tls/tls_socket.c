@@ -88,8 +88,8 @@ int tls_socket_open(struct tls_socket *s, const struct tls_files *files, const c
     s->session = tls_session_create(s->context, host);
     rc = flush(s, e);
     while (rc == 0 && !tls_session_was_open(s->session)) {
-        OWNED_BUFFER unasked = {.max = TLS_SOCKET_READ_BYTES}; /* our servers never speak first */
-        rc = tls_socket_read(s, &unasked, e);
+        OWNED_BUFFER unasked = {.max = TLS_SOCKET_READ_BYTES};
+        rc = tls_socket_read(s, s->greeting != NULL ? s->greeting : &unasked, e);
         if (rc == MILL_EDOWN) {
             error_prefix(e, "no handshake of TLS; does the port have TLS? ");
         }

@@ -14,6 +14,8 @@
 struct tls_socket {
     int fd;                        /**< does not block; it may still be connecting. Borrowed */
     const struct timeout *timeout; /**< borrowed */
+    /** Gets the text that comes with the end of the handshake. NULL: the client speaks first. */
+    struct buffer *greeting;
     struct tls_context *context;
     struct tls_session *session;
 };

@@ -30,7 +30,7 @@ local JOB_OPTIONS = {
       help = "How many records of a batch may exceed `deadline`. One more stops the job." },
    memory_max = { type = "size", default = "256MiB", min = 8 * MIB,
       help = "The Lua memory of each worker." },
-   allow = { type = "set", default = {}, "io", "os", "require", "ffi",
+   allow = { type = "set", default = {}, "io", "os", "require", "ffi", "net",
       help = "Opens [parts of Lua](jobs.md#what-a-script-may-use) that are otherwise closed to "
          .. "scripts." },
    shuffle_memory = { type = "size", default = "64MiB", min = MIB,

@@ -7,7 +7,10 @@ local TIMEOUT = {
 
 return {
    summary = "Writes to a table of SQLite, and answers queries from it.",
-   kinds = { output = { "to_sqlite" }, asker = { "sqlite" }, query = { "sqlite" } },
+   kinds = {
+      output = { "to_sqlite" }, asker = { "sqlite" }, query = { "sqlite" },
+      statement = { "sqlite" },
+   },
    code = { lookup = "database:lookup", query = "database:query" },
    groups = {
       lookup_sqlite = {

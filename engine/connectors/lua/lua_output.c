@@ -1,0 +1,246 @@
+/*
+ * stream:to: the rows of an epoch go to the connector's `send`, in calls of up to rows_max rows.
+ * Where a call ends depends only on where it begins, so a repeated call has the same rows.
+ *
+ * Every failure counts as an outage, and the rows wait: a connector never ends a running job.
+ */
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/secret.h"
+#include "base/text.h"
+#include "connectors/lua/connector.h"
+#include "connectors/lua/lua_row.h"
+#include "pipeline/output/kept_rows.h"
+#include "pipeline/output/outbox_rows.h"
+
+#define CALL_BYTES (4 * MIB) /* a call ends with the row that reaches this size */
+
+struct lua_output {
+    struct remote remote;
+    struct connector connector;
+    struct mark progress; /* without marks: how far the last call has come */
+    struct error failure;
+    int64_t retry_us; /* until then each attempt fails with `failure` */
+
+    /* Of the running `send`. */
+    const struct manifest *manifest;
+    uint64_t first;
+    struct buffer rows;   /* a parcel */
+    struct buffer places; /* where each row begins in it, as u32 */
+    uint64_t refused;
+    struct kept_rows kept;
+};
+
+static int refuse_row(struct lua_output *o, struct slice given, struct error *e)
+{
+    size_t index = (size_t)parcel_take_number(&given) - 1;
+    check(o->manifest != NULL && index < o->places.size / 4);
+    size_t at = bytes_get_u32(o->places.data + 4 * index);
+    struct slice row = parcel_take(&(struct slice){o->rows.data + at, o->rows.size - at});
+    OWNED char *why = secret_hide(parcel_take(&given).data);
+    o->refused++;
+    return kept_rows_add(&o->kept, o->manifest, o->first + index, lua_row_bytes(row), why, e);
+}
+
+static int answer_output(void *context, const char *name, struct slice given, struct buffer *into,
+                         struct error *e)
+{
+    struct lua_output *o = context;
+    if (strcmp(name, "refuse") == 0) {
+        return refuse_row(o, given, e);
+    }
+    /* Any call may store the mark, and refused rows must be on disk before that. */
+    int rc = o->remote.has_marks ? kept_rows_finish(&o->kept, e) : 0;
+    return rc == 0 ? net_call(&o->connector.net, name, given, into, e) : rc;
+}
+
+static struct buffer *begin_request(struct lua_output *o, const char *name)
+{
+    struct buffer *request = connector_begin(&o->connector, name, o->remote.base.env->is_once);
+    parcel_add_text(request, o->remote.name);
+    return request;
+}
+
+static int run_request(struct lua_output *o, const char **result, struct error *e)
+{
+    o->connector.net.is_stopped = o->remote.is_stopped;
+    int rc = connector_run(&o->connector, result, e);
+    if (rc != MILL_EDOWN) {
+        return rc;
+    }
+    e->code = o->remote.base.env->is_once && o->connector.is_hopeless ? MILL_EREJECTED : rc;
+    o->failure = *e;
+    o->retry_us = clock_elapsed_us() + o->connector.pause_ms * 1000;
+    return e->code;
+}
+
+/* --- marks --- */
+
+static void add_mark(struct buffer *request, const struct mark *mark)
+{
+    OWNED char *line = mark_to_line(mark);
+    parcel_add_text(request, line);
+}
+
+static int connect_output(struct remote *r, struct mark *found, struct error *e)
+{
+    struct lua_output *o = (struct lua_output *)r;
+    if (clock_elapsed_us() < o->retry_us) {
+        *e = o->failure;
+        return e->code;
+    }
+    int rc = r->was_reached ? 0 : connector_check_secrets(&o->connector, e);
+    if (rc != 0 || !r->has_marks) {
+        return rc;
+    }
+    const char *line = "";
+    begin_request(o, "read_mark");
+    rc = run_request(o, &line, e);
+    if (rc == 0 && *line != '\0') {
+        mark_from_line(line, found);
+    }
+    return rc;
+}
+
+static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
+{
+    struct lua_output *o = (struct lua_output *)r;
+    const char *unused = NULL;
+    add_mark(begin_request(o, "put_mark"), mark);
+    return run_request(o, &unused, e);
+}
+
+/* A connector that fails has closed its connections already. */
+static void disconnect_output(struct remote *r)
+{
+    (void)r;
+}
+
+/* --- rows --- */
+
+/* Reads the rows of the next call. */
+static int collect_rows(struct lua_output *o, struct outbox_rows *all, struct error *e)
+{
+    uint64_t end = o->first + settings_count(o->connector.settings, "rows_max");
+    end = end < o->manifest->row_count ? end : o->manifest->row_count;
+    buffer_trim(&o->rows, MIB);
+    buffer_clear(&o->places);
+    while (all->count < end && o->rows.size < CALL_BYTES) {
+        struct slice row;
+        int rc = outbox_rows_next(all, &row, e);
+        if (rc != 1) {
+            return rc < 0 ? rc : error_set(e, MILL_ECORRUPT, "some waiting rows are missing");
+        }
+        if (all->count > o->first) {
+            (void)!bytes_add_u32(&o->places, (uint32_t)o->rows.size);
+            parcel_add(&o->rows, row);
+        }
+    }
+    return 0;
+}
+
+static int send_collected(struct lua_output *o, struct error *e)
+{
+    struct remote *r = &o->remote;
+    const struct manifest *m = o->manifest;
+    uint64_t count = o->places.size / 4;
+    struct mark after = remote_mark_after(r, m, o->first + count);
+    uint64_t unique = hash_bytes_seeded(r->name, strlen(r->name), after.store_id ^ m->id);
+    OWNED char *prefix = text_format("%016" PRIx64 "-%" PRIu64, unique, m->epoch);
+    struct buffer *request = begin_request(o, "send");
+    parcel_add_text(request, prefix);
+    parcel_add_number(request, (double)o->first);
+    parcel_add_number(request, (double)m->time_ms);
+    add_mark(request, &after);
+    add_mark(request, &r->mark);
+    parcel_add_number(request, (double)m->row_count);
+    (void)!buffer_append(request, o->rows.data, o->rows.size);
+    const char *unused = NULL;
+    o->refused = 0;
+    int rc = run_request(o, &unused, e);
+    int kept = kept_rows_finish(&o->kept, e);
+    if (rc != 0 || kept != 0) {
+        return e->code;
+    }
+    row_counts_add_sent(&r->counts, r->base.graph, count - o->refused);
+    r->mark = o->progress = after;
+    o->first += count;
+    o->connector.failures = 0;
+    return 0;
+}
+
+static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
+                     struct error *e)
+{
+    struct lua_output *o = (struct lua_output *)r;
+    const struct manifest *m = o->manifest = p->manifest;
+    bool goes_on = !r->has_marks && o->progress.epoch == m->epoch && o->progress.id == m->id;
+    o->first = goes_on ? mark_rows_of(&o->progress, m->epoch, m->row_count) : skipped;
+    struct outbox_rows all;
+    int rc = outbox_rows_open(&all, p, e);
+    while (rc == 0 && o->first < m->row_count) {
+        rc = collect_rows(o, &all, e);
+        rc = rc == 0 ? send_collected(o, e) : rc;
+    }
+    outbox_rows_close(&all);
+    o->manifest = NULL;
+    return rc;
+}
+
+/* --- the kind --- */
+
+static int open_output(struct output *base, struct error *e)
+{
+    struct lua_output *o = (struct lua_output *)base;
+    o->connector = (struct connector){
+        .label = base->graph->label,
+        .settings = &base->graph->settings,
+        .figures = &base->figures,
+        .answer = answer_output,
+        .context = o,
+    };
+    connector_init(&o->connector, &base->env->script);
+    buffer_init(&o->rows, INT32_MAX);
+    buffer_init(&o->places, INT32_MAX);
+    o->kept.remote = &o->remote;
+    int rc = remote_open(base, e);
+    o->remote.has_marks = settings_flag(&base->graph->settings, "has_marks");
+    return rc;
+}
+
+static void close_output(struct output *base)
+{
+    struct lua_output *o = (struct lua_output *)base;
+    remote_close(base);
+    connector_deinit(&o->connector);
+    buffer_deinit(&o->rows);
+    buffer_deinit(&o->places);
+}
+
+static const struct remote_ops connector_target = {
+    .connect = connect_output,
+    .put_mark = put_mark,
+    .send = send_rows,
+    .disconnect = disconnect_output,
+};
+
+static const struct manifest_ops connector_rows = {
+    .number = 19,
+    .framing = ROWS_FRAMED,
+    .needs_output = true,
+    .publish = remote_publish,
+};
+
+const struct output_ops output_to = {
+    .name = "to",
+    .size = sizeof(struct lua_output),
+    .framing = ROWS_FRAMED,
+    .manifests = {&connector_rows},
+    .remote = &connector_target,
+    .view = &row_view_of_connector,
+    .open = open_output,
+    .close = close_output,
+    .prepare = remote_prepare,
+    .is_idle = remote_is_idle,
+};

@@ -1,0 +1,176 @@
+/*
+ * job:from: a thread calls the connector's `read` again and again. Each `give` becomes one record
+ * of the log, with the position as its bookmark, so a crash keeps both or neither.
+ */
+#include "base/backoff.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "connectors/lua/connector.h"
+#include "pipeline/receive/receive_thread.h"
+#include "pipeline/source/received/received_message.h"
+
+#define WARNING_US INT64_C(60000000) /* between two warnings of one outage */
+
+/* While the thread runs, only the thread uses these fields. */
+struct receive_lua {
+    struct receive_thread thread;
+    struct connector connector;
+    bool is_once;
+    bool has_caught_up; /* with --once */
+    int64_t warned_us;  /* 0: the last call has worked */
+};
+
+static void note_progress(struct receive_lua *s)
+{
+    if (s->warned_us != 0) {
+        log_info("%s: works again", s->thread.base.name);
+    }
+    s->warned_us = 0;
+    s->connector.failures = 0;
+    outage_end(&s->thread.base.source->outage);
+}
+
+static int cut_frames(const char *frame, struct slice given, struct buffer *into)
+{
+    struct framing framing = framing_of(frame);
+    int rc = 0;
+    while (rc == 0 && given.size > 0) {
+        rc = received_frames_add(into, &framing, parcel_take(&given));
+    }
+    return rc;
+}
+
+static int give_records(struct receive_lua *s, struct slice given, struct error *e)
+{
+    const char *frame = settings_text(&s->thread.base.settings, "frame");
+    struct received_record record = {.kind = frame != NULL ? RECEIVED_MESSAGES : RECEIVED_LINES,
+                                     .connection = 1,
+                                     .note = parcel_take(&given)};
+    record.is_bookmark = record.note.size > 0;
+    OWNED_BUFFER frames = {.max = LIMIT_RECORD_BYTES_MAX};
+    int rc = frame != NULL ? cut_frames(frame, given, &frames) : 0;
+    struct slice bytes = frame != NULL ? buffer_slice(&frames) : parcel_take(&given);
+    if (rc != 0 || bytes.size > LIMIT_RECORD_BYTES_MAX) {
+        return error_set(e, MILL_ELIMIT, "one call takes at most 16 MiB; ask for smaller pages");
+    }
+    struct slice last = receiver_log_bookmark(s->thread.base.log);
+    if (record.is_bookmark ? !slice_equal(record.note, last) : last.size == 0 && !s->is_once) {
+        note_progress(s);
+    }
+    outage_end(&s->thread.base.source->outage);
+    do {
+        rc = receive_thread_offer(&s->thread, &record, bytes, BACKOFF_DISK_FULL_MS);
+    } while (rc == MILL_ELIMIT);
+    return rc;
+}
+
+static int sleep_on_thread(struct receive_lua *s, struct slice given)
+{
+    int64_t ms = (int64_t)parcel_take_number(&given);
+    if (parcel_take_flag(&given)) {
+        note_progress(s);
+        s->has_caught_up = s->is_once;
+    }
+    return !s->has_caught_up && receive_thread_sleep(&s->thread, ms) ? 0 : MILL_ESTOPPED;
+}
+
+static int answer_source(void *context, const char *name, struct slice given, struct buffer *into,
+                         struct error *e)
+{
+    struct receive_lua *s = context;
+    if (strcmp(name, "give") == 0) {
+        return give_records(s, given, e);
+    }
+    if (strcmp(name, "sleep") == 0) {
+        return sleep_on_thread(s, given);
+    }
+    if (strcmp(name, "position") == 0) {
+        parcel_add(into, receiver_log_bookmark(s->thread.base.log));
+        return 0;
+    }
+    if (strcmp(name, "sync") != 0) {
+        return net_call(&s->connector.net, name, given, into, e);
+    }
+    if (receiver_log_sync(s->thread.base.log, e) != 0) {
+        receive_thread_fail(&s->thread, e);
+        return MILL_ESTOPPED;
+    }
+    return 0;
+}
+
+/* @return false: stop */
+static bool bear_failure(struct receive_lua *s, struct error *e)
+{
+    struct receiver *x = &s->thread.base;
+    outage_note(&x->source->outage, "%s", e->message);
+    if (s->is_once && s->connector.is_hopeless) {
+        error_prefix(e, "%s: ", x->name);
+        receive_thread_end_input(&s->thread, e);
+        return false;
+    }
+    if (s->warned_us == 0 || clock_elapsed_us() - s->warned_us > WARNING_US) {
+        s->warned_us = clock_elapsed_us();
+        log_warn("%s: %s; trying again in %.1f s", x->name, e->message,
+                 (double)s->connector.pause_ms / 1000);
+    }
+    return receive_thread_sleep(&s->thread, s->connector.pause_ms);
+}
+
+static void *read_on_thread(void *context)
+{
+    struct receive_lua *s = context;
+    for (bool goes_on = true; goes_on && receive_thread_wait_for_room(&s->thread);) {
+        struct error e = {0};
+        const char *outcome = NULL;
+        connector_begin(&s->connector, "read", s->is_once);
+        int rc = connector_run(&s->connector, &outcome, &e);
+        if (rc == 0) {
+            note_progress(s);
+        }
+        goes_on = rc == 0 || (rc != MILL_ESTOPPED && bear_failure(s, &e));
+    }
+    if (s->has_caught_up) {
+        receive_thread_end_input(&s->thread, &(struct error){0});
+    }
+    return NULL;
+}
+
+static int start_source(struct receiver *x, struct error *e)
+{
+    struct receive_lua *s = (struct receive_lua *)x;
+    struct job_script script = x->all->options.find_script(x->all->options.context);
+    s->is_once = x->all->options.once_ms > 0;
+    s->connector = (struct connector){
+        .label = x->name,
+        .settings = &x->settings,
+        .figures = &x->source->figures,
+        .answer = answer_source,
+        .context = s,
+        .net.is_stopped = &s->thread.stop_wanted,
+    };
+    if (connector_check_secrets(&s->connector, e) != 0) {
+        return e->code;
+    }
+    connector_init(&s->connector, &script);
+    outage_expect(&x->source->outage);
+    return receive_thread_start(x, read_on_thread, e);
+}
+
+static void stop_source(struct receiver *x)
+{
+    receive_thread_stop(x);
+    connector_deinit(&((struct receive_lua *)x)->connector);
+}
+
+const struct receiver_ops receiver_from = {
+    .name = "from",
+    .size = sizeof(struct receive_lua),
+    .init = receive_thread_init,
+    .start = start_source,
+    .update = receive_thread_update,
+    .heard = receive_thread_heard,
+    .stop = stop_source,
+    .deinit = receive_thread_deinit,
+    .has_end = true,
+    .has_protocol = true,
+};

@@ -1,0 +1,81 @@
+--- The secrets in a connector's options. The script has references to them (api/secrets.lua); the
+--- connector's own Lua state gets their values, because protocols encode them in many ways.
+local secrets = require "tidemill.api.secrets"
+
+local M = {}
+
+local REFERENCE = "%${secret:[%w_]+}"
+local HIDDEN_BYTES_MIN = 8 -- a shorter value is in a position by chance
+
+--- A copy of options with each text changed. Objects are not copied.
+---@param value any
+---@param change fun(text: string): string
+---@param copies table<table, table>
+---@return any
+local function map_texts(value, change, copies)
+   value = secrets.text(value) or value
+   if type(value) == "string" then return (change(value)) end
+   if type(value) ~= "table" or getmetatable(value) ~= nil then return value end
+   if not copies[value] then
+      copies[value] = {}
+      for name, inner in pairs(value) do copies[value][name] = map_texts(inner, change, copies) end
+   end
+   return copies[value]
+end
+
+---@param o table
+---@return table copy with a text for each mill.secret
+function M.as_references(o) return map_texts(o, tostring, {}) end
+
+---@param o table
+---@return string[] references sorted
+function M.references(o)
+   local list, seen = {}, {}
+   map_texts(o, function(text)
+      for reference in text:gmatch(REFERENCE) do
+         if not seen[reference] then list[#list + 1], seen[reference] = reference, true end
+      end
+      return text
+   end, {})
+   table.sort(list)
+   return list
+end
+
+---@param o table
+---@param values table<string, string> by reference
+---@return table copy with the values
+function M.resolve(o, values)
+   return map_texts(o, function(text) return (text:gsub(REFERENCE, values)) end, {})
+end
+
+--- Take the secrets out of a position, such as the URL of the next page. JSON has no byte 1, so a
+--- server cannot name a secret.
+---@param json string
+---@param values table<string, string>
+---@return string
+function M.hide(json, values)
+   for reference, value in pairs(values) do
+      if #value >= HIDDEN_BYTES_MIN and json:find(value, 1, true) then
+         json = json:gsub(value:gsub("%p", "%%%0"), "\1" .. reference)
+      end
+   end
+   return json
+end
+
+--- The reverse of M.hide.
+---@param text string
+---@param value_of fun(reference: string): string
+---@return string json
+function M.restore(text, value_of) return (text:gsub("\1(" .. REFERENCE .. ")", value_of)) end
+
+--- Check a text for a client that resolves references: it may come from a server.
+---@param text string?
+---@return string? text
+function M.literal(text)
+   if text and text:find(REFERENCE) then
+      error("a connector can use only the secrets that are among its options", 0)
+   end
+   return text
+end
+
+return M

@@ -1,0 +1,101 @@
+--- net.http.
+local arguments = require "tidemill.connectors.lua.arguments"
+local codings = require "tidemill.api.text.codings"
+local credentials = require "tidemill.connectors.lua.credentials"
+local json = require("tidemill.values.records").json
+local options = require "tidemill.api.options"
+
+local TYPES = {
+   url = "string", method = "string", query = "table", headers = "table", body = "string",
+   json = "any", token = "string", user = "string", password = "string", ca_file = "string",
+   certificate_file = "string", key_file = "string", timeout = "string or number",
+   accept = "table or boolean",
+}
+local EXCERPT_BYTES = 300
+
+--- tostring would round a long id.
+---@param value any
+---@return string
+local function text_of(value) return type(value) == "string" and value or json.encode(value) end
+
+---@param given table
+---@return string
+local function url_of(given)
+   local url, parts = given.url or "", {}
+   if not url:lower():find("^https?://") or url:find("[%c ]") then
+      options.fail('net.http: url must begin with "http://" or "https://", and have no blanks')
+   end
+   for name, value in pairs(given.query or {}) do
+      parts[#parts + 1] = codings.url.encode(name) .. "=" .. codings.url.encode(text_of(value))
+   end
+   if #parts == 0 then return url end
+   table.sort(parts)
+   url = url:match("^[^#]*")
+   return url .. (url:find("?", 1, true) and "&" or "?") .. table.concat(parts, "&")
+end
+
+---@param given table
+---@return string[]
+local function headers_of(given)
+   local by_name, list = {}, {}
+   local function set(name, value)
+      if type(name) ~= "string" or not name:find("^[%w_.-]+$") or value:find("[%z\r\n]") then
+         options.fail("net.http: the header %s needs a plain name, and one line of text",
+            options.show(name))
+      end
+      by_name[name:lower()] = name .. ": " .. value
+   end
+   if given.body then set("Content-Type", "text/plain; charset=utf-8") end
+   if given.json ~= nil then set("Content-Type", "application/json") end
+   if given.token then set("Authorization", "Bearer " .. given.token) end
+   if given.user then
+      local login = given.user .. ":" .. (given.password or "")
+      set("Authorization", "Basic " .. codings.base64.encode(login))
+   end
+   for name, value in pairs(given.headers or {}) do set(name, text_of(value)) end
+   for _, line in pairs(by_name) do list[#list + 1] = line end
+   table.sort(list)
+   return list
+end
+
+---@param status integer
+---@param accept integer[]|boolean?
+---@return boolean
+local function is_accepted(status, accept)
+   if accept == true or status >= 200 and status < 300 then return true end
+   for _, other in ipairs(accept or {}) do
+      if other == status then return true end
+   end
+   return false
+end
+
+---@param given table
+---@return table request
+local function request_of(given)
+   arguments.check("net.http", TYPES, given)
+   if given.method and not given.method:find("^%u+$") then
+      options.fail('net.http: method must be a word such as "PUT"')
+   elseif given.body and given.json ~= nil then
+      options.fail("net.http: give body or json, not both")
+   end
+   local body = given.json ~= nil and json.encode(given.json) or given.body
+   local literal = credentials.literal
+   return {
+      url = url_of(given), method = given.method or body and "POST" or "GET", body = body,
+      headers = headers_of(given), timeout = arguments.timeout("net.http", given.timeout),
+      ca_file = literal(given.ca_file), certificate_file = literal(given.certificate_file),
+      key_file = literal(given.key_file),
+   }
+end
+
+---@param session tidemill.ConnectorSession
+---@param given table
+---@return table response
+return function(session, given)
+   local response = session:must("net.http", "http", request_of(given))
+   session.retry_after_ms = response.retry_after_ms
+   if is_accepted(response.status, given.accept) then return response end
+   local said = session:mask(response.body):sub(1, EXCERPT_BYTES):gsub("%c+", " "):gsub(" $", "")
+   if response.headers.location then said = "redirects are not followed; use the new URL" end
+   return (options.fail("HTTP status %d%s", response.status, said ~= "" and ": " .. said or ""))
+end

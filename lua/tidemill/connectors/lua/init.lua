@@ -1,0 +1,144 @@
+local CONNECTOR = {
+   summary = "Declares a source or an output that is written in Lua, for `job:from` and "
+      .. "`stream:to`.",
+   parameters = { { "options" } },
+   result = "tidemill.Connector",
+   options = {
+      name = { type = "string", required = true, help = "Its name in messages and in the store." },
+      version = {
+         type = "integer", default = 1,
+         help = "Raise it when old positions no longer fit. The source then begins without one.",
+      },
+      summary = { type = "string", help = "What it is for, in a sentence." },
+      options = {
+         type = "table", shape = "table<string, string|table>",
+         help = "[The options](connectors/lua.md#options-and-secrets) that a job can give it.",
+      },
+      check = {
+         type = "function", shape = "fun(o: table)",
+         help = "`check(o)` runs when the script is loaded. An error refuses the options.",
+      },
+      target = {
+         type = "function", shape = "fun(o: table): string?",
+         otherwise = "a source's `url`, without its login and query",
+         help = "`target(o)` returns what is read or written. Another target has a position or a "
+            .. "mark of its own.",
+      },
+      open = {
+         type = "function", shape = "fun(o: table, net: table)",
+         help = "`open(o, net)` runs before the first call, and again after each error.",
+      },
+      format = {
+         type = "any", shape = "string|table", default = "json",
+         help = "The [format](formats.md) of what a source gives, unless the job names another.",
+      },
+      read = {
+         type = "function",
+         shape = "fun(o: table, position: any, net: table, give: fun(records: any, position: any))",
+         help = "`read(o, position, net, give)` makes it [a source](connectors/lua.md#a-source).",
+      },
+      ack = {
+         type = "function", shape = "fun(o: table, position: any, net: table)",
+         help = "`ack(o, position, net)` runs when all that was given is on disk.",
+      },
+      send = {
+         type = "function", shape = "fun(o: table, rows: any[], batch: table, net: table)",
+         help = "`send(o, rows, batch, net)` makes it [an output](connectors/lua.md#an-output).",
+      },
+      encode = {
+         type = "function", shape = "fun(o: table, value: any, key: any, window: table?): any",
+         otherwise = "a line of JSON",
+         help = "`encode(o, value, key, window)` returns a row for `send`: a string or a table.",
+      },
+      key = {
+         type = "function", shape = "fun(o: table, value: any, key: any, window: table?): any",
+         help = "`key(o, value, key, window)` returns the string or number by which the target "
+            .. "[replaces rows](connectors/lua.md#changing-rows).",
+      },
+      effect = {
+         type = "choice", "appends", "replaces", "acts",
+         otherwise = '`"replaces"` with `key`, else `"appends"`',
+         help = 'What a row does to the target, for `diff` and `repair`. `"acts"` is for a row '
+            .. "that may wake somebody up.",
+      },
+      max_rows = {
+         type = "integer", min = 1, max = 1000000,
+         help = "The default of the output's option `max_rows`.",
+      },
+      read_mark = {
+         type = "function", shape = "fun(o: table, name: string, net: table): string?",
+         help = "`read_mark(o, name, net)` returns [the mark](connectors/lua.md#marks), or nil.",
+      },
+      put_mark = {
+         type = "function", shape = "fun(o: table, name: string, mark: string, net: table)",
+         help = "`put_mark(o, name, mark, net)` stores it.",
+      },
+   },
+   example = 'local quiet = mill.connector { name = "quiet", send = function() end }',
+   page = "connectors/lua.md#the-declaration",
+}
+
+local PARAMETERS = {
+   { "connector", "tidemill.Connector", "from `mill.connector`" },
+   { "settings?", "table", "the options of the connector, and those of this method" },
+}
+
+local FROM = {
+   is = "source", code = "nodes:from",
+   summary = 'Reads from a connector that is written in Lua. The job needs `allow = {"net"}`.',
+   parameters = PARAMETERS,
+   result = "tidemill.Stream",
+   groups = { "connector_source" },
+   example = 'job:from(mill.connector { name = "quiet", read = function() end })',
+   page = "connectors/lua.md#a-source",
+   can = {
+      delivery = "exactly once",
+      delivery_note = "If the server can go on from a position. With `ack` alone, at least once.",
+      allow = "net", needs_server = true,
+   },
+}
+
+local TO = {
+   is = "output", code = "nodes:to",
+   summary = 'Writes to a connector that is written in Lua. The job needs `allow = {"net"}`.',
+   parameters = PARAMETERS,
+   result = "tidemill.Stream",
+   groups = { "connector_output" },
+   example = 'events:to(mill.connector { name = "quiet", send = function() end })',
+   page = "connectors/lua.md#an-output",
+   can = {
+      delivery = "at least once",
+      delivery_note = "Exactly once if the connector stores a mark with the rows.",
+      allow = "net", needs_server = true,
+   },
+}
+
+local ID = { type = "string", help = "A name. It is needed if a job has two with the same target." }
+
+return {
+   summary = "Sources and outputs that you write in Lua.",
+   kinds = { receiver = { "from" }, output = { "to" }, statement = {} },
+   code = { mill = "functions" },
+   classes = { Connector = { summary = "A source or an output in Lua, from `mill.connector`." } },
+   groups = {
+      connector_source = {
+         summary = "What each source in Lua takes.",
+         page = "connectors/lua.md#options-of-the-job",
+         groups = { "format", "batch_size" },
+         options = { id = ID },
+      },
+      connector_output = {
+         summary = "What each output in Lua takes.",
+         page = "connectors/lua.md#options-of-the-job",
+         groups = { "backlog" },
+         options = {
+            id = ID,
+            max_rows = {
+               type = "integer", default = 1000, min = 1, max = 1000000,
+               help = "The most rows that are sent at a time.",
+            },
+         },
+      },
+   },
+   methods = { mill = { connector = CONNECTOR }, Job = { from = FROM }, Stream = { to = TO } },
+}

@@ -1,0 +1,86 @@
+--- The `net` that a connector's functions get.
+local arguments = require "tidemill.connectors.lua.arguments"
+local connect = require "tidemill.connectors.lua.socket"
+local credentials = require "tidemill.connectors.lua.credentials"
+local http = require "tidemill.connectors.lua.http"
+local json = require("tidemill.values.records").json
+local null = require("tidemill.values.marks").null
+local options = require "tidemill.api.options"
+
+local QUERY = { url = "string", password = "string", file = "string", write = "boolean",
+   sql = "string", params = "table", timeout = "string or number", raw = "boolean" }
+local FIGURE_BYTES_MAX = 47 -- FIGURE_NAME_BYTES
+local WARNING_MS = 60000
+
+---@param session tidemill.ConnectorSession
+---@param given table
+---@return any[] rows
+local function query(session, given)
+   arguments.check("net.query", QUERY, given)
+   if not given.sql or (given.url == nil) == (given.file == nil) then
+      options.fail("net.query: needs sql, and either a url of PostgreSQL or a file of SQLite")
+   end
+   local params, rows = {}, {}
+   for i = 1, table.maxn(given.params or params) do
+      params[i] = given.params[i] == nil and null or given.params[i]
+   end
+   local lines = session:must("net.query", "query", {
+      url = credentials.literal(given.url), password = credentials.literal(given.password),
+      file = given.file, write = given.write, sql = given.sql, params = json.encode(params),
+      timeout = arguments.timeout("net.query", given.timeout),
+   })
+   for line in lines:gmatch("[^\n]+") do
+      rows[#rows + 1] = given.raw and line or json.decode(line)
+   end
+   return rows
+end
+
+---@param session tidemill.ConnectorSession
+---@param what string
+---@param figure table
+local function report(session, what, figure)
+   local name, value = figure.name, figure.value
+   if type(name) ~= "string" or not name:find("^%l[%l%d_]*$") or #name > FIGURE_BYTES_MAX then
+      options.fail('%s: needs a short name such as "skipped_rows" first, not %s', what,
+         options.show(name))
+   elseif type(value) ~= "number" or value - value ~= 0 or value < 0 and not figure.is_gauge then
+      options.fail("%s: %s cannot take %s", what, name, options.show(value))
+   end
+   session:must(what, "figure", figure)
+end
+
+---@param session tidemill.ConnectorSession
+---@return table net
+return function(session)
+   local net, warned = { state = {}, once = session.once, job = session.job }, {}
+
+   function net.http(given) return (http(session, given)) end
+   function net.tcp(given) return (connect(session, given)) end
+   function net.query(given) return (query(session, given)) end
+   function net.now() return (session:must("net.now", "now", {})) end
+   function net.sleep(duration) session:sleep(arguments.duration("net.sleep", duration)) end
+   function net.count(name, n) report(session, "net.count", { name = name, value = n or 1 }) end
+
+   function net.pause(duration)
+      session:must("net.pause", "sleep", { ms = arguments.duration("net.pause", duration) })
+   end
+
+   function net.fail(message)
+      session.final = tostring(message)
+      error(session.final, 0)
+   end
+
+   function net.gauge(name, value)
+      report(session, "net.gauge", { name = name, value = value, is_gauge = true })
+   end
+
+   function net.warn(name, message, n)
+      local now = net.now()
+      local is_due = not warned[name] or math.abs(now - warned[name]) >= WARNING_MS
+      report(session, "net.warn",
+         { name = name, value = n or 1, message = is_due and tostring(message) or nil })
+      if is_due then warned[name] = now end
+   end
+
+   return net
+end

@@ -1,0 +1,87 @@
+--- job:from and stream:to (engine/connectors/lua).
+local abi = require "tidemill.abi"
+local backlog = require "tidemill.api.outputs.backlog"
+local credentials = require "tidemill.connectors.lua.credentials"
+local definition = require "tidemill.connectors.lua.definition"
+local options = require "tidemill.api.options"
+local rows = require "tidemill.connectors.lua.rows"
+
+local M = {}
+
+---@param text string
+---@return number
+local function hash(text) return abi.C.mill_hash(text, #text) % 2 ^ 52 end
+
+--- The names and values of nested tables, in the form that compile/computed.lua hashes.
+---@param value any
+---@param seen table<table, boolean>
+---@return any
+local function as_list(value, seen)
+   if type(value) ~= "table" then return type(value) ~= "userdata" and value end
+   if seen[value] then return false end
+   seen[value] = true
+   local list = {}
+   for name, inner in next, value do list[#list + 1] = { tostring(name), inner } end
+   table.sort(list, function(a, b) return a[1] < b[1] end)
+   for _, entry in ipairs(list) do entry[2] = as_list(entry[2], seen) end
+   return list
+end
+
+--- The connector's Lua state finds its node by the setting `connector`.
+---@param use tidemill.ConnectorUse
+---@return table
+local function settings_of(use)
+   return {
+      connector = hash(use.role .. use.target),
+      secrets = table.concat(credentials.references(use.options)),
+   }
+end
+
+---@param nodes table[]
+---@param connector table
+---@param given table?
+---@return table node
+function M.from(nodes, connector, given)
+   local use, common = definition.use(connector, "source", given)
+   local settings = settings_of(use)
+   for _, other in ipairs(nodes) do
+      if other.connector and other.settings.connector == settings.connector then
+         options.fail('the source at %s reads %s too; give one of them an id, such as id = "b"',
+            other.line, use.target)
+      end
+   end
+   return {
+      source = "from", target = use.target, is_received = true, options = common,
+      settings = settings, connector = use,
+      hashed = { code = as_list({ connector, use.options }, {}) },
+   }
+end
+
+---@return string
+local function refuse_cluster()
+   return "rows that wait for a connector in Lua would be lost with their instance; write to a "
+      .. "topic with to_kafka, and let a job without cluster send them on"
+end
+
+---@param connector table
+---@param given table?
+---@return table node
+function M.to(connector, given)
+   local use = definition.use(connector, "output", given)
+   local o, settings = use.options, settings_of(use)
+   settings.rows_max, settings.has_marks = o.max_rows, connector.put_mark ~= nil
+   settings.effect = connector.effect or connector.key and "replaces" or "appends"
+   local address = o.url or o.file or o.host -- for remote_address()
+   settings.url = type(address) == "string" and ("%.0f"):format(hash(address)) or nil
+   return {
+      runs_as = "to", target = use.target, connector = use, detail = "",
+      format = connector.encode and "message" or "json", -- rows of "json" are made UTF-8
+      settings = backlog.settings(settings, o), refuse_cluster = refuse_cluster,
+      owns = use.target, if_shared = 'write to %s; give one of them an id, such as id = "b"',
+      make_writer = function(tools) return rows.writer(use, tools) end,
+      target_of = function(input) return rows.target_of(use, input, as_list(o, {})) end,
+      way_to_key = not use.method and "give the connector a function key" or nil,
+   }
+end
+
+return M

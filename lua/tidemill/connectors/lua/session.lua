@@ -1,0 +1,236 @@
+--- Runs the functions of one source or output. It reaches the world only through `call` (host.lua),
+--- so the engine and a test run the same code.
+---
+--- read, send, read_mark and put_mark do not raise. After a failure they close all connections, and
+--- return nil, the message, whether waiting is useless, and the pause that a server asked for.
+local credentials = require "tidemill.connectors.lua.credentials"
+local json = require("tidemill.values.records").json
+local make_net = require "tidemill.connectors.lua.net"
+local null = require("tidemill.values.marks").null
+local options = require "tidemill.api.options"
+local records = require "tidemill.connectors.lua.records"
+local url = require("tidemill.api.text.codings").url
+
+local M = {}
+
+local POSITION_BYTES_MAX = 60 * 1024 -- with its heading, within RECEIVED_NOTE_BYTES_MAX
+local IDLE_MS = 1000
+local INPUT_ENDED = "the input has ended"
+
+---@class tidemill.ConnectorSession: table
+---@field o table? the options with their secrets; nil before `open`
+---@field secrets table<string, string> by reference
+---@field position string? as credentials.hide leaves it
+---@field resets integer sockets from before a reset are closed
+local Session = {}
+Session.__index = Session
+
+---@param use tidemill.ConnectorUse
+---@param call tidemill.ConnectorCall
+---@param start { once: boolean?, job: string?, position: string? }
+---@return tidemill.ConnectorSession
+function M.new(use, call, start)
+   local s = setmetatable({
+      use = use, connector = use.definition, call = call, once = start.once or false,
+      job = start.job, position = start.position, secrets = {}, resets = 0,
+   }, Session)
+   s.net = make_net(s)
+   function s.give(given, position) s:take(given, position) end
+   return s
+end
+
+--- Make a call, and raise its failure.
+---@param what string for the message
+---@param name string
+---@param request table
+---@return any
+function Session:must(what, name, request)
+   if self.has_ended then error(INPUT_ENDED, 0) end
+   local result, why = self.call(name, request)
+   if result == nil then options.fail("%s: %s", what, why) end
+   return result
+end
+
+---@param text string
+---@return string text without the secrets of the options
+function Session:mask(text)
+   for _, value in pairs(self.secrets) do
+      for _, form in ipairs { value, url.encode(value) } do
+         text = text:gsub(form:gsub("%p", "%%%0"), "***")
+      end
+   end
+   return text
+end
+
+---@param reference string
+---@return string
+function Session:secret(reference)
+   local value = self.secrets[reference] or self:must("options", "secret", { text = reference })
+   self.secrets[reference] = value
+   return value
+end
+
+function Session:open()
+   if self.o then return end
+   self.secrets = {}
+   for _, reference in ipairs(credentials.references(self.use.options)) do
+      self:secret(reference)
+   end
+   self.o = credentials.resolve(self.use.options, self.secrets)
+   if self.connector.open then self.connector.open(self.o, self.net) end
+   self.owes_ack = self.position ~= nil
+end
+
+---@param f fun(): any
+---@return any result, string? message, boolean? is_final, number? retry_after_ms
+function Session:attempt(f)
+   self.final, self.retry_after_ms, self.has_ended = nil, nil, false
+   local ok, result = pcall(self.open, self)
+   if ok then ok, result = pcall(f) end
+   self.is_reading, self.batch = false, nil
+   if self.has_ended then return "idle" end
+   if ok then return result end
+   self.o, self.net.state, self.resets = nil, {}, self.resets + 1
+   pcall(self.call, "reset", {})
+   local message = tostring(result)
+   local is_final = self.final ~= nil and message:find(self.final, 1, true) ~= nil
+   return nil, self:mask(message), is_final, self.retry_after_ms
+end
+
+-- --- a source ---
+
+--- A new copy each time: what a failed call has done to its copy must not count.
+---@return any
+function Session:last_position()
+   return self.position and json.decode(credentials.restore(self.position, function(reference)
+      return self:secret(reference)
+   end))
+end
+
+---@param position any
+---@return string?
+function Session:position_text(position)
+   if position == nil or rawequal(position, null) then return nil end
+   local text = json.encode(position)
+   if type(position) == "string" and json.decode(text) ~= position then
+      options.fail("give: a position must be UTF-8; use mill.base64.encode for other bytes")
+   end
+   text = credentials.hide(text, self.secrets)
+   if #text > POSITION_BYTES_MAX then
+      options.fail("give: the position has %d bytes as JSON; the limit is 60 KiB", #text)
+   end
+   return text
+end
+
+---@param given string|any[]
+---@param position any
+function Session:take(given, position)
+   if not self.is_reading then options.fail("give: can be called only while read runs") end
+   local request = { position = self:position_text(position) }
+   if self.use.has_frames then
+      request.frames = records.frames(given)
+   else
+      request.lines = records.lines(given, self.o.format == "json")
+   end
+   local after = request.position or self.position
+   if #(request.frames or request.lines) == 0 and after == self.position then return end
+   self:must("give", "give", request)
+   self.position, self.has_given, self.owes_ack = after, true, true
+end
+
+function Session:acknowledge()
+   if not (self.owes_ack and self.connector.ack) then return end
+   local was_reading = self.is_reading
+   self.is_reading = false
+   self:must("ack", "sync", {})
+   self.connector.ack(self.o, self:last_position(), self.net)
+   self.is_reading, self.owes_ack = was_reading, false
+end
+
+--- Within `read`, sleeping means that the source has caught up.
+---@param ms number
+function Session:sleep(ms)
+   if not self.is_reading then return self.net.pause(ms) end
+   self:acknowledge()
+   self:must("net.sleep", "sleep", { ms = self.once and 0 or ms, has_caught_up = true })
+   self.has_slept, self.has_ended = true, self.once
+   if self.once then error(INPUT_ENDED, 0) end
+end
+
+---@return "more"|"idle"|nil
+function Session:read()
+   return self:attempt(function()
+      self:acknowledge()
+      local began = self.net.now()
+      self.is_reading, self.has_given, self.has_slept = true, false, false
+      self.connector.read(self.o, self:last_position(), self.net, self.give)
+      self:acknowledge()
+      if not (self.has_given or self.has_slept) then
+         self:sleep(math.max(IDLE_MS - math.abs(self.net.now() - began), 0))
+      end
+      return self.has_slept and "idle" or "more"
+   end)
+end
+
+-- --- an output ---
+
+---@param count integer of the rows
+---@param about table
+---@return table batch
+function Session:make_batch(count, about)
+   local first, is_refused = about.first or 0, {}
+   local batch = {
+      id = ("%s-%d-%d"):format(about.prefix, first + 1, first + count), time_ms = about.time_ms,
+      job = self.job, name = about.name, mark = about.mark, previous_mark = about.previous_mark,
+      first = first, total = about.total or first + count,
+      keys = about.keys or {}, deleted = about.deleted or {},
+   }
+   function batch.row_id(_, i)
+      options.check_count("batch:row_id", "the index of a row", i, count)
+      return (("%s-%d"):format(about.prefix, first + i))
+   end
+   function batch.refuse(_, i, why)
+      options.check_count("batch:refuse", "the index of a row", i, count)
+      if self.batch ~= batch then options.fail("batch:refuse: that call of send has ended") end
+      if is_refused[i] then return end
+      self:must("batch:refuse", "refuse", { index = i, why = tostring(why or "it was refused") })
+      is_refused[i] = true
+   end
+   return batch
+end
+
+---@param rows any[]
+---@param about table prefix and first for the ids, and the other fields of the batch
+---@return true?
+function Session:send(rows, about)
+   return self:attempt(function()
+      self.batch = self:make_batch(#rows, about)
+      local result, why = self.connector.send(self.o, rows, self.batch, self.net)
+      -- Lua's other way to report a failure must not count as a success.
+      if not result and why ~= nil then error(why, 0) end
+      return true
+   end)
+end
+
+---@param name string
+---@return string|false|nil mark false: the target has none
+function Session:read_mark(name)
+   return self:attempt(function()
+      local mark = self.connector.read_mark(self.o, name, self.net)
+      if not mark or mark == "" or rawequal(mark, null) then return false end
+      if type(mark) ~= "string" then error("read_mark must return a string or nil", 0) end
+      return mark
+   end)
+end
+
+---@param name string
+---@param mark string
+---@return true?
+function Session:put_mark(name, mark)
+   return self:attempt(function()
+      self.connector.put_mark(self.o, name, mark, self.net)
+      return true
+   end)
+end
+
+return M
