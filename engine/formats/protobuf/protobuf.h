@@ -31,6 +31,13 @@ struct mill_protobuf {
     char unknown[256];
 };
 
+/** Check a payload, and fill p->check. After that, pb_json_message into p->text cannot fail.
+ *  @param payload  out: without its header. @return 0, MILL_EINVAL */
+int protobuf_accept(struct mill_protobuf *p, struct slice *payload);
+
+/* types.lua declares the rest too. */
+#pragma GCC visibility push(default)
+
 /**
  * @param definition  a byte of protobuf_flags, the message's name, a NUL, and a descriptor set
  * @return if mill_protobuf_error is not empty, it can only be destroyed. @owns the caller
@@ -40,10 +47,6 @@ void mill_protobuf_destroy(struct mill_protobuf *p);
 
 /** Why the last call has failed. */
 const char *mill_protobuf_error(const struct mill_protobuf *p);
-
-/** Check a payload, and fill p->check. After that, pb_json_message into p->text cannot fail.
- *  @param payload  out: without its header. @return 0, MILL_EINVAL */
-int protobuf_accept(struct mill_protobuf *p, struct slice *payload);
 
 /** @return the payload as JSON, borrowed until the next call; NULL if it is bad */
 const struct buffer *mill_protobuf_decode(struct mill_protobuf *p, const char *bytes, size_t size);
@@ -55,3 +58,5 @@ const char *mill_protobuf_unknown(struct mill_protobuf *p);
  *  @return the payload, borrowed until the next call; NULL if the row does not fit */
 const struct buffer *mill_protobuf_encode(struct mill_protobuf *p, const struct buffer *json,
                                           int32_t schema_id);
+
+#pragma GCC visibility pop

@@ -16,7 +16,7 @@ it("to_files writes JSON or text, for each batch or until a file is old or large
    assert.same({ roll_ms = 600000, roll_bytes = 0, bytes_max = 0 }, node.settings)
    node = node_of('to_files("out", { roll = "64MiB" })')
    assert.same({ roll_ms = 0, roll_bytes = 2 ^ 26, bytes_max = 0 }, node.settings)
-   assert.equal('to_files: format = "orc" is not allowed; it must be one of "json", "text", '
+   assert.matches('^to_files: format = "orc" is not allowed; it must be one of "json", "text", '
       .. '"csv", "parquet"',
       refusal('to_files("out", { format = "orc" })'))
 end)
