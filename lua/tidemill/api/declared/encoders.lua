@@ -7,7 +7,7 @@ return {
          options = {
             frame = {
                type = "any", shape = "string|table",
-               otherwise = "none in a message; else that of the format",
+               otherwise = "the one that a source would expect",
                help = "The [frame](frames.md) around each row, such as `{ length = 4 }`.",
             },
          },

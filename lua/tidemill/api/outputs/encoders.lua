@@ -52,7 +52,8 @@ function M.check(what, schema, given, are_messages)
       if checked.frame then options.fail("%s: frame is an option of binary formats", what) end
       return checked, nil
    end
-   local frame = checked.frame or are_messages and "message" or can.frame or "line"
+   local own = checked.format_object and can.frame ~= "line" and can.frame -- as sources read it
+   local frame = checked.frame or own or are_messages and "message" or can.frame or "line"
    if frame == "message" and not are_messages then
       options.fail("%s: a reader could not tell the rows apart; set a frame, such as "
          .. "frame = { length = 4 }", what)
