@@ -1,6 +1,6 @@
 #include "formats/protobuf/protobuf_check.h"
 
-#include "base/text.h"
+#include "pipeline/data/utf8.h"
 
 #define HIGH_BITS 0x8080808080808080u
 
@@ -98,7 +98,7 @@ __attribute__((always_inline)) static inline int check_fields(struct pb_check *c
         if (f == NULL) {
             continue;
         }
-        if (f->needs_utf8 && !is_ascii(pb_bytes(v)) && !text_is_utf8(v.data, v.bits)) {
+        if (f->needs_utf8 && !is_ascii(pb_bytes(v)) && !utf8_is_valid(v.data, v.bits)) {
             return refuse_field(c, f, "the string is not UTF-8");
         }
         if (pb_is_message(f) && check_inner(c, f, pb_bytes(v), depth + 1) != 0) {

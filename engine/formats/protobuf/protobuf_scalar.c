@@ -9,6 +9,7 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/number_text.h"
 #include "pipeline/data/time/timestamp.h"
+#include "pipeline/data/utf8.h"
 
 #define EXACT_MAX      ((int64_t)1 << 53)
 #define FLOAT_OVERFLOW 0x1.ffffffp127 /* the least double that rounds to an infinite float */
@@ -166,9 +167,9 @@ const char *pb_scalar_of_cell(const struct pb_field *f, struct mill_cell cell, s
     *v = (struct pb_value){0, ""};
     if (f->kind == PB_STRING) {
         *v = is_text ? (struct pb_value){cell.len, cell.ptr} : *v;
-        return !is_text                                           ? "a string"
-               : f->needs_utf8 && !text_is_utf8(v->data, v->bits) ? "UTF-8"
-                                                                  : NULL;
+        return !is_text                                            ? "a string"
+               : f->needs_utf8 && !utf8_is_valid(v->data, v->bits) ? "UTF-8"
+                                                                   : NULL;
     }
     if (f->kind == PB_BYTES) {
         void *bytes = is_text ? arena_alloc(arena, cell.len) : NULL;
