@@ -1,0 +1,139 @@
+--- job:poll_http. The position names the page to ask for, and the records that it may repeat.
+local json_text = require "tidemill.connectors.poll_http.json_text"
+local links = require "tidemill.connectors.poll_http.links"
+local shipped = require "tidemill.connectors.lua.shipped"
+
+local mill = shipped.mill
+
+---@class tidemill.PagePosition
+---@field page string? a cursor with the option `parameter`, else a path; nil for the first page
+---@field seen string[] digests of records that were given
+---@field paging string the options under which `page` has its meaning
+
+local DIGEST_DIGITS, SEEN_MAX = 14, 3000 -- a position has room for 60 KiB
+local EMPTY_PAGES_MAX = 10 -- some APIs never stop naming a next page
+local REDIRECTS = { 301, 302, 303, 307, 308 }
+
+---@param o table
+local function check(o)
+   if o.cursor and (o.next or o.next_header) or o.next and o.next_header then
+      error("give only one of cursor, next and next_header", 0)
+   elseif o.cursor and not o.parameter then
+      error('cursor needs the query parameter that takes it, such as parameter = "after"', 0)
+   elseif o.parameter and not (o.cursor or o.next or o.next_header) then
+      error("parameter needs cursor, next or next_header to say where its value comes from", 0)
+   end
+   o.paging = o.parameter and (o.cursor or "") or mill.sha256(o.url):sub(1, DIGEST_DIGITS)
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param url string
+---@return string[] records
+---@return string? page the next one
+local function fetch(o, net, url)
+   local answer = net.http {
+      url = url, headers = o.headers, token = o.token, user = o.user, password = o.password,
+      ca_file = o.ca_file, certificate_file = o.certificate_file, key_file = o.key_file,
+      timeout = o.timeout, accept = REDIRECTS,
+   }
+   if answer.status >= 300 then
+      net.fail(("the server redirects to %s; if you trust that address, make it the url")
+         :format((answer.headers.location or "nowhere"):match("^[^?]*")))
+   end
+   local body = answer.body:gsub("^\239\187\191", "")
+   local list = body
+   if o.records and body ~= "" then
+      list = json_text.field(body, o.records) or ""
+      if not list:find("^%[") and list ~= "null" then
+         error(("the answer has no list %q; check the option records"):format(o.records), 0)
+      end
+   end
+   local records = json_text.records(list:find("^null%s*$") and "" or list)
+   if o.cursor then
+      return records, records[1] and (json_text.scalar(records[#records], o.cursor) or net.fail(
+         ("the page's last record has no %q; check cursor and records"):format(o.cursor)))
+   end
+   local page = links.next(answer.headers.link or "")
+   if o.next then page = json_text.scalar(body, o.next) end
+   if o.next_header then page = (answer.headers[o.next_header:lower()] or ""):match(".+") end
+   if o.parameter or not page then return records, page end
+   return records, links.follow(url, page) or net.fail(("the next page, %s, has another scheme, "
+      .. "host or port; if you trust it, make it the url"):format(page:match("^[^?]*")))
+end
+
+--- Notice an API that a cursor cannot page through.
+---@param o table
+---@param net tidemill.Net
+---@param records string[]
+---@param sent string? the cursor of the request
+---@param last string that of the last record
+local function check_order(o, net, records, sent, last)
+   local function is_before(a, b)
+      a, b = mill.number(a) or mill.time(a), mill.number(b) or mill.time(b)
+      return a and b and a < b
+   end
+   local first = json_text.scalar(records[1], o.cursor) or last
+   if is_before(last, first) then
+      net.fail("the newest records come first; ask for ascending order in the url")
+   elseif sent and is_before(first, sent) then
+      net.fail(("with %s=%s, the page begins at %s; check parameter")
+         :format(o.parameter, sent, first))
+   end
+   net.state.largest = math.max(net.state.largest or 2, #records)
+   if first == sent and last == sent and #records == net.state.largest then
+      net.warn("stuck_pages", ("all %d records of the page have the cursor %s. If the page is "
+         .. "full, later records cannot be reached; ask for larger pages"):format(#records, sent))
+   end
+end
+
+---@param o table
+---@param records string[]
+---@param position tidemill.PagePosition
+---@param page string? the one that is read next
+---@return string[] new
+---@return string[] seen those that the next request may repeat
+local function sift(o, records, position, page)
+   local copies, new, seen = {}, {}, {}
+   for _, digest in ipairs(position.seen) do copies[digest] = (copies[digest] or 0) + 1 end
+   for _, record in ipairs(records) do
+      local cursor = o.cursor and json_text.scalar(record, o.cursor)
+      local key = o.key and json_text.field(record, o.key) or record
+      local digest = mill.sha256(key .. " " .. (cursor or "")):sub(1, DIGEST_DIGITS)
+      copies[digest] = (copies[digest] or 0) - 1
+      if copies[digest] < 0 then new[#new + 1] = record end
+      if page == position.page or cursor == page then seen[#seen + 1] = digest end
+   end
+   -- A cache may answer with an older, shorter page. That must not make us forget records.
+   return new, #new == 0 and page == position.page and position.seen or seen
+end
+
+---@param o table
+---@param position tidemill.PagePosition?
+---@param net tidemill.Net
+---@param give fun(records: string[], position: tidemill.PagePosition)
+local function read(o, position, net, give)
+   position = position or { seen = {} }
+   local server, path = links.split(o.url)
+   if position.page then
+      if position.paging ~= o.paging then
+         net.fail("the stored page belongs to another url or kind of cursor; undo that change, "
+            .. "or give the source a new id to read from the start")
+      end
+      path = o.parameter and links.with_parameter(path, o.parameter, position.page) or position.page
+   end
+   local records, page = fetch(o, net, server .. path)
+   if o.cursor and page then check_order(o, net, records, position.page, page) end
+   if not page or page == path then page = position.page end
+
+   local new, seen = sift(o, records, position, page)
+   if #seen > SEEN_MAX then
+      net.fail(("the last page has more than %d records; ask for smaller pages"):format(SEEN_MAX))
+   end
+   local is_last = page == position.page
+   if #new > 0 or not is_last then give(new, { page = page, seen = seen, paging = o.paging }) end
+   net.state.empty = #records == 0 and (net.state.empty or 0) + 1 or 0
+   if is_last or net.state.empty >= EMPTY_PAGES_MAX then net.sleep(o.every) end
+end
+
+return shipped.source("poll_http", { name = "poll_http", check = check, read = read })

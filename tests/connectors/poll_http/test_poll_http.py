@@ -1,0 +1,132 @@
+"""The rows must be the API's records, byte for byte, each once."""
+import collections
+import json
+import time
+
+from connected import Connected
+from harness import check, check_equal, test
+from paged_api import STYLES, answer_page, paged_api, record
+from web_server import serve
+
+
+def reader(place, url, options="", **env):
+    return Connected(place, f'job:poll_http {{ url = "{url}", {options} }}:to_files("out")', **env)
+
+
+@test(each=STYLES)
+def pages_grow_while_the_job_is_killed_and_the_server_is_down(place, style):
+    with paged_api(style) as api:
+        job = Connected(place, api.source + ':to_files("out")').start()
+        for number, count in enumerate((1, 2, 4, 5, 60, 62)):
+            before = len(api.records)
+            api.records += map(record, range(before, count))
+            job.wait_for_rows(before + 1)
+            if number in (1, 4):
+                job.kill_and_start(number)
+            elif number == 2:
+                api.is_down, asked = True, len(api.requests)
+                job.wait_until(lambda: len(api.requests) > asked + 1, "it asks in vain")
+                api.is_down = False
+        job.running.kill()
+        job.once().exits(0)
+        check_equal(job.lines(), api.records, "rows")
+
+
+@test(each=("link", "since"))
+def it_passes_the_kit(place, style):
+    counts = collections.defaultdict(lambda: 5)
+
+    def answer(request):
+        trial = request.headers["X-Trial"]
+        counts[trial] += request.command == "POST"
+        answer_page(request, style, [record(n) for n in range(counts[trial])])
+
+    with serve(answer) as api:
+        Connected(place, """job:poll_http { url = "%s", %s }:to_stdout()
+            job:test("kit", function(t) t:connector { reads = { %s }, server = function(net, trial)
+               local headers, left = { ["X-Trial"] = tostring(trial) }, 2
+               return { options = { headers = headers }, more = function()
+                  left = left - 1
+                  return left >= 0 and net.http { url = "%s", headers = headers, body = "+" } ~= nil
+               end }
+            end } end)""" % (api.url, STYLES[style], ", ".join(f"[[{record(n)}]]" for n in range(7)),
+                             api.url)).passes_the_kit()
+
+
+@test
+def it_waits_as_long_as_the_server_says(place):
+    times = []
+
+    def answer(request):
+        times.append(time.monotonic())
+        request.answer(429 if request.number == 1 else 200, '{"id":1}\n{"id":1}\n', Retry_After=2)
+
+    with serve(answer) as api:
+        job = reader(place, api.url)
+        job.once().exits(0)
+    check(times[1] - times[0] > 1.95, "it asked again after {} s", times[1] - times[0])
+    check_equal(job.rows(), [{"id": 1}] * 2, "rows")
+
+
+@test(each=(200, 302))
+def the_login_goes_to_no_other_origin(place, status):
+    with serve() as other, serve(lambda r: r.answer(
+            status, "[]", Location=other.url, Link=f"<{other.url}>; rel=next")) as api:
+        job = reader(place, api.url, 'token = mill.secret("T")', T="s3cret-token")
+        job.once().exits(1).says(other.url, "make it the url").says_not("s3cret")
+    check_equal(api.requests[0].headers["Authorization"], "Bearer s3cret-token", "the login")
+    check_equal(other.requests, [], "requests to the other server")
+
+
+@test
+def a_secret_in_a_link_stays_off_the_disk(place):
+    def answer(request):
+        request.answer(200, [f'[{{"n":{request.number}}}]', "[]"]["k=s3cret" not in request.path],
+                       Link="<?page=2&k=s3cret%2Bkey>; rel=next")
+
+    with serve(answer) as api:
+        job = reader(place, api.url + '?k=" .. mill.secret("K") .. "', K="s3cret%2Bkey")
+        job.once().exits(0)
+        job.once().exits(0)
+    check_equal(job.rows(), [{"n": 1}, {"n": 2}, {"n": 3}], "rows")
+    check_equal([p for p in place.folder.rglob("*") if p.is_file() and b"s3cret" in p.read_bytes()],
+                [], "files with the secret")
+
+
+MISTAKES = {
+    "newest records come first": (STYLES["after"], [{"id": 10}, {"id": 9}], 1),
+    "check parameter": (STYLES["after"], [{"id": 9}, {"id": 10}], 1),
+    "check cursor and records": (STYLES["after"], {"items": [{"id": 1}]}, 1),
+    "ask for larger pages": (STYLES["after"], [{"id": 1, "n": n} for n in range(3)], 0),
+    "ask for smaller pages": ("", [{"id": n} for n in range(3001)], 1),
+}
+
+
+@test(each=MISTAKES)
+def an_api_that_does_not_fit_is_named(place, words):
+    options, body, code = MISTAKES[words]
+    with serve(lambda request: request.answer(200, json.dumps(body))) as api:
+        reader(place, api.url, options).once().exits(code).says(words)
+
+
+@test
+def a_key_identifies_the_changed_records_of_the_largest_page(place):
+    def answer(request):
+        request.answer(200, json.dumps([{"id": n, "age": request.number}
+                                        for n in range((2999, 5, 3000)[request.number - 1])]))
+
+    with serve(answer) as api:
+        job = reader(place, api.url, 'key = "id"')
+        for _ in range(3):
+            job.once().exits(0)
+    check_equal([row["id"] for row in job.rows()], list(range(3000)), "ids")
+
+
+@test
+def empty_pages_are_passed_but_not_for_ever(place):
+    with serve(lambda r: r.answer(200, '[{"id":1}]' if r.number == 3 else "[]",
+                                  Link=f"<?page={r.number}>; rel=next")) as api:
+        job = reader(place, api.url)
+        job.once().exits(0)
+        check_equal((job.rows(), len(api.requests)), ([{"id": 1}], 13), "rows and requests")
+        reader(place, api.url + "?state=open").once().exits(1).says("belongs to another url")
