@@ -1,0 +1,194 @@
+--- job:poll_sql. A row may commit after one with a higher cursor, so recent rows are read again.
+---
+--- If the highest row at some moment is `top`, all lower rows have their cursors by then, and so
+--- are committed `overlap` later. One more pass up to `top` then settles them. Until that pass,
+--- rows are given as they appear and remembered, as far as there is room. The others wait for it.
+local shipped = require "tidemill.connectors.lua.shipped"
+local statements = require "tidemill.connectors.poll_sql.statements"
+
+local mill = shipped.mill
+
+---@class tidemill.SqlPosition
+---@field settled any[]? all rows up to this place were given
+---@field seen table<string, 1> the digests of later rows that were given
+---@field top any[]?
+---@field top_ms number? when `top` was the highest place
+
+local DIGEST_DIGITS, SEEN_MAX = 14, 3000 -- a position has room for 60 KiB
+local OVERLAP_MS = 10000
+
+---@param o table
+local function check(o)
+   if (o.url == nil) == (o.file == nil) then
+      error("needs either the url of PostgreSQL, or the file of SQLite", 0)
+   end
+   local url, password = o.url or "postgres://", o.password or "${secret:"
+   if not (url:find("^postgres%a*://") or url:find("^%${secret:")) then
+      error('the url must be such as "postgres://USER@HOST/DATABASE"', 0)
+   elseif url:find("://[^@]*:[^@]*[^@}]@") or url:find("password=[^$]")
+      or not password:find("${secret:", 1, true) then
+      error('the data directory would save this password; write password = mill.secret("NAME")', 0)
+   end
+   o.order = { o.cursor }
+   for _, name in ipairs(type(o.key) == "table" and o.key or { o.key }) do
+      if type(name) ~= "string" then error("key must be a column, or a list of columns", 0) end
+      if name ~= o.cursor then o.order[#o.order + 1] = name end
+   end
+   o.overlap = o.overlap or (o.file and not o.key and 0 or OVERLAP_MS) -- SQLite has one writer
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param sql string
+---@param parameters any[]?
+---@return string[] rows as JSON
+local function query(o, net, sql, parameters)
+   return net.query {
+      url = o.url, password = o.password, file = o.file, timeout = o.timeout,
+      sql = sql, params = parameters, raw = true,
+   }
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param text string a row
+---@return any[] place
+local function place_of(o, net, text)
+   local row, place = mill.json.decode(text), {}
+   for i, name in ipairs(o.order) do
+      place[i] = row[name]
+      if place[i] == nil then
+         net.fail(("the rows have no column %q; case matters"):format(name))
+      end
+      if o.url and type(place[i]) == "number" and place[i] % 1 ~= 0 then
+         place[i] = mill.json.encode(mill.pick(row, name)):match(":([^:]*)}$") -- all its digits
+      end
+   end
+   return place
+end
+
+--- The rows after the settled ones. One more is read, to see a tie at the page's border.
+---@param o table
+---@param net tidemill.Net
+---@param after any[]?
+---@param up_to any[]?
+---@return { text: string, place: any[], digest: string }[] rows
+---@return boolean has_more
+local function read_page(o, net, after, up_to)
+   local rows, range = {}, { after = after, up_to = up_to, limit = o.page_rows + 1 }
+   local previous = after and mill.json.encode(after)
+   for i, text in ipairs(query(o, net, statements.range(o, range))) do
+      local place = place_of(o, net, text)
+      local id = mill.json.encode(place)
+      if id == previous then
+         net.fail(('two rows have (%s) = %s; name a column that tells them apart: key = "id"')
+            :format(table.concat(o.order, ", "), id))
+      end
+      if i > o.page_rows then return rows, true end
+      rows[i] = { text = text, place = place, digest = mill.sha256(id):sub(1, DIGEST_DIGITS) }
+      previous = id
+   end
+   return rows, false
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param up_to any[]?
+---@return any[]? place of the highest row
+local function find_top(o, net, up_to)
+   local text = query(o, net, statements.range(o, { up_to = up_to, limit = 1, is_reversed = true }))
+   return text[1] and place_of(o, net, text[1])
+end
+
+--- Warn if the highest row is below the position: new rows may get cursors that we have passed.
+---@param o table
+---@param net tidemill.Net
+---@param settled any[]?
+local function check_top(o, net, settled)
+   local top = settled and find_top(o, net, settled)
+   local found = top and mill.json.encode(top)
+   if not top or found == mill.json.encode(settled) or found == net.state.low_top then return end
+   if read_page(o, net, settled)[1] then return end -- the row was just updated
+   net.state.low_top = found
+   net.warn("cursor_went_back", ("the last row is now %s, and only rows after %s are read. If the "
+      .. "table was emptied or restored, give the source a new id to read it from the start")
+      :format(found, mill.json.encode(settled)))
+end
+
+--- Read a page for the last time.
+---@param o table
+---@param at tidemill.SqlPosition
+---@param net tidemill.Net
+---@param give function
+---@return boolean has_more
+local function settle(o, at, net, give)
+   local rows, has_more = read_page(o, net, at.settled, at.top)
+   if #rows == 0 and not at.top then
+      check_top(o, net, at.settled)
+      return false
+   end
+   local new = {}
+   for _, row in ipairs(rows) do
+      if not at.seen[row.digest] then new[#new + 1] = row.text end
+      at.settled, at.seen[row.digest] = row.place, nil
+   end
+   local has_later = at.top ~= nil and not (net.once and net.state.has_found_top)
+   if not has_more then at.top, at.top_ms = nil, nil end
+   give(new, at)
+   return has_more or has_later
+end
+
+--- Give the new ones among the rows that are not settled.
+---@param o table
+---@param at tidemill.SqlPosition
+---@param net tidemill.Net
+---@param give function
+---@return boolean has_more
+local function look_ahead(o, at, net, give)
+   local rows, has_more = read_page(o, net, at.settled)
+   if #rows == 0 then
+      check_top(o, net, at.settled)
+      return false
+   end
+   local seen = has_more and at.seen or {} -- a whole result shows which rows are gone
+   local new, room = {}, SEEN_MAX - #mill.fields(seen)
+   for _, row in ipairs(rows) do
+      if not at.seen[row.digest] then
+         if #new >= room then break end
+         new[#new + 1] = row.text
+      end
+      seen[row.digest] = 1
+   end
+   if #new > 0 or not at.top then
+      at.seen, net.state.has_found_top = seen, net.state.has_found_top or not at.top
+      at.top = at.top or has_more and find_top(o, net) or rows[#rows].place
+      at.top_ms = at.top_ms or net.now()
+      give(new, at)
+   end
+   if has_more then net.pause(math.min(o.every, o.overlap)) end
+   return has_more
+end
+
+return shipped.source("poll_sql", {
+   name = "poll_sql",
+   check = check,
+   target = function(o) -- the columns and conditions of the query may change
+      local from = o.query:lower():match('%f[%w_]from%s+([%w_."]+)') or "rows"
+      return ("%s by %s"):format(from, table.concat(o.order, ", "))
+   end,
+   open = function(o, net)
+      if query(o, net, statements.nulls(o))[1] then
+         net.warn("null_cursors", ("rows whose %s is NULL are not read; use COALESCE in the query, "
+            .. "or leave them out there"):format(table.concat(o.order, " or ")))
+      end
+   end,
+   read = function(o, position, net, give)
+      local at = position or { seen = {} }
+      if at.top and at.top_ms > net.now() then at.top, at.top_ms = nil, nil end -- a clock set back
+      repeat
+         local is_due = o.overlap == 0 or at.top and net.now() >= at.top_ms + o.overlap
+         local has_more = (is_due and settle or look_ahead)(o, at, net, give)
+      until not has_more
+      net.sleep(o.every)
+   end,
+})

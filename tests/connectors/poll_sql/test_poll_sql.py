@@ -1,0 +1,150 @@
+"""The rows must be those that the database's own client reads at the end, each once."""
+import itertools
+import random
+import sqlite3
+
+import psycopg2
+import servers
+from connected import Connected
+from harness import check_equal, test
+
+NUMBERS = itertools.count()
+
+
+class Sqlite:
+    address = 'file = "shop.db"'
+
+    def __init__(self, place):
+        self.run = sqlite3.connect(place / "shop.db", isolation_level=None, timeout=120).execute
+
+
+class Postgres:
+    def __init__(self, place, server=None):
+        server, name = server or servers.shared(servers.Postgres), f"d{next(NUMBERS)}"
+        self.url = f"postgres://mill@{servers.HOST}:{server.port}/postgres"
+        self.run(f"CREATE DATABASE {name}")
+        self.url = self.url.removesuffix("postgres") + name
+        self.address = f'url = "{self.url}"'
+
+    def run(self, sql):
+        """Each statement has a connection of its own."""
+        connection = psycopg2.connect(self.url)
+        connection.autocommit = True
+        cursor = connection.cursor()
+        cursor.execute(sql)
+        return cursor
+
+
+def reader(place, database, options):
+    return Connected(place, f"""job:poll_sql {{ {database.address}, query = "SELECT * FROM t;",
+        every = "20ms", {options} }}:to_files("out")""")
+
+
+def ids(job):
+    return [row["id"] for row in job.rows()]
+
+
+@test
+def commits_out_of_order_with_kills_and_a_restart_of_the_server(place):
+    chance = random.Random(1)
+    with servers.Postgres() as server:
+        database = Postgres(place, server)
+        database.run(f"CREATE TABLE t (id bigint GENERATED ALWAYS AS IDENTITY (START {2**62}), "
+                     "at timestamptz DEFAULT now())")
+        job = Connected(place, """for folder, cursor in pairs { out = "id", by_time = "at" } do
+            job:poll_sql { %s, query = "SELECT * FROM t", cursor = cursor, key = "id",
+               overlap = "1h", every = "20ms" }:to_files(folder) end""" % database.address).start()
+        for number in range(4):
+            writers = [database.run("BEGIN; INSERT INTO t SELECT FROM generate_series(1, 5)")
+                       for _ in range(4)]
+            for i, writer in enumerate([writers.pop(), *chance.sample(writers, 2)]):
+                job.wait_for_rows(15 * number + 5 * i)
+                writer.execute("COMMIT")
+            if number == 1:
+                server.kill()
+                server.start()
+            else:
+                job.kill_and_start(number)
+        job.running.kill()
+        script = (place / "job.lua").read_text()
+        place.write("job.lua", script.replace('"1h"', '"1ms", page_rows = 7'))  # all settle
+        job.once().exits(0)
+        wanted = [n for n, in database.run("SELECT id FROM t ORDER BY id")]
+    for folder in ("out", "by_time"):
+        check_equal(sorted(row["id"] for row in job.rows(folder)), wanted, folder)
+
+
+CURSORS = {
+    "timestamptz": (Postgres, "'2024-05-13 10:00:00.00000{}+02'"),
+    "timestamp": (Postgres, "'2024-05-13 10:00:00.00000{}'"),
+    "numeric": (Postgres, "1.0000000000000000000{}"),
+    "varchar": (Postgres, "'it''s \\ {}'"),
+    "integer": (Sqlite, "900719925474099300{}"),
+    "real": (Sqlite, "0.1 * {}"),
+    "text": (Sqlite, "'00{}'"),
+}
+
+
+@test(each=CURSORS)
+def ties_cross_the_borders_of_pages(place, kind):
+    database, value = CURSORS[kind][0](place), CURSORS[kind][1].format
+    database.run(f'CREATE TABLE t (id integer, "A ""t" {kind})')
+    database.run("INSERT INTO t VALUES " + ", ".join(f"({n}, {value(n % 5)})" for n in range(25)))
+    job = reader(place, database, """cursor = 'A "t', key = "id", page_rows = 3, overlap = "50ms" """)
+    job.once().exits(0)
+    database.run(f'UPDATE t SET "A ""t" = {value(9)} WHERE id = 24')
+    job.once().exits(0).says_not("warning")
+    check_equal(ids(job), sorted(range(25), key=lambda n: n % 5) + [24], "ids")
+
+
+@test
+def more_recent_rows_than_a_position_can_remember(place):
+    database = Sqlite(place)
+    database.run("CREATE TABLE t (id INTEGER PRIMARY KEY)")
+    database.run("INSERT INTO t VALUES " + ", ".join(f"({n})" for n in range(0, 8000, 2)))
+    job = reader(place, database, 'cursor = "id", page_rows = 3000, overlap = "1h"').start()
+    job.wait_for_rows(3000)
+    database.run("INSERT INTO t SELECT id + 1 FROM t")
+    job.stop().says_not("warning")
+    reader(place, database, 'cursor = "id", page_rows = 3000, overlap = "1ms"').once().exits(0)
+    check_equal(sorted(ids(job)), list(range(8000)), "ids")
+
+
+@test
+def rows_that_a_cursor_cannot_reach_are_named(place):
+    database = Sqlite(place)
+    database.run("CREATE TABLE t (id)")
+    job = reader(place, database, 'cursor = "id", page_rows = 2')
+    job.once().exits(0).says_not("warning")
+    database.run("INSERT INTO t VALUES (NULL), (7)")
+    job.once().exits(0).says("rows whose id is NULL are not read")
+    database.run("UPDATE t SET id = rowid")
+    job.once().exits(0).says(r"the last row is now \[2\], and only rows after \[7\]")
+    database.run("INSERT INTO t VALUES (8), (9), (9)")
+    job.once().exits(1).says(r"two rows have \(id\) = \[9\]")
+    check_equal(ids(job), [7], "ids")
+
+
+KIT = {
+    "in order": (Sqlite, "page_rows = 2", "(1), (2), (3)", "(4)"),
+    "settling": (Sqlite, 'page_rows = 2, overlap = "1ms"', "(1), (2), (3)", "(4)"),
+    "out of order": (Postgres, 'overlap = "1h"', "(1), (3), (4)", "(2)"),
+}
+
+
+@test(each=KIT)
+def it_passes_the_kit(place, name):
+    kind, options, first, later = KIT[name]
+    database = kind(place)
+    database.run("CREATE TABLE t (id integer)")
+    Connected(place, """job:poll_sql { %s, query = "SELECT * FROM t", cursor = "id", %s }:to_stdout()
+        job:test("kit", function(t) t:connector {
+           reads = { { id = 1 }, { id = 2 }, { id = 3 }, { id = 4 } },
+           server = function(net)
+              local function run(sql) return net.query { %s, write = true, sql = sql } end
+              run "DELETE FROM t"
+              run "INSERT INTO t VALUES %s"
+              local later = { "INSERT INTO t VALUES %s" }
+              return { more = function() return later[1] and run(table.remove(later)) ~= nil end }
+           end } end)""" % (database.address, options, database.address, first, later)
+              ).passes_the_kit()
