@@ -1,0 +1,158 @@
+--- job:nats. Each connection makes a temporary consumer at the job's position. It acknowledges
+--- nothing, so the server keeps no position that could differ from ours.
+local client = require "tidemill.connectors.nats.client"
+local shipped = require "tidemill.connectors.lua.shipped"
+local subjects = require "tidemill.connectors.nats.subjects"
+
+local mill = shipped.mill
+
+---@class tidemill.NatsPosition
+---@field sequence integer the stream is read up to here
+---@field last integer? the sequence of the last message that passed the filter
+---@field last_ms integer? when the server stored that message
+
+local PULL_MESSAGES, PULL_BYTES, PULL_WAIT_MS = 2000, 2 * 2 ^ 20, 1000
+local CONSUMER_IDLE_MS = 60000 -- then the server removes it
+local NS_PER_MS = 1e6
+local NO_MESSAGE, NO_CONSUMER = 10037, 10014
+
+--- Whether the stream has reused sequences that we have read. Its `created` cannot tell: in 2.9,
+--- that changes when the server restarts after an edit of the stream.
+---@param o table
+---@param nats tidemill.NatsClient
+---@param state table of the stream
+---@param at tidemill.NatsPosition
+---@return boolean
+local function has_gone_back(o, nats, state, at)
+   if state.last_seq < at.sequence then return true end
+   if not at.last or at.last < state.first_seq then return false end
+   local found = nats:ask("STREAM.MSG.GET." .. o.stream, { seq = at.last }, NO_MESSAGE)
+   return mill.time(found and found.message.time or state.first_ts) > at.last_ms + 1
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param info table of the stream
+---@param at tidemill.NatsPosition?
+---@return tidemill.NatsPosition at where the consumer begins
+local function make_consumer(o, net, info, at)
+   if info.config.retention ~= "limits" then
+      net.fail(("the retention %q drops messages before the job has stored them; read a stream "
+         .. 'with the retention "limits"'):format(info.config.retention))
+   end
+   local nats, state = net.state.nats, info.state
+   local removed = math.max(state.first_seq - 1, 0)
+   at = at or { sequence = o.start == "latest" and state.last_seq or removed }
+   local config = {
+      ack_policy = "none", filter_subject = o.subject, mem_storage = true, num_replicas = 1,
+      inactive_threshold = CONSUMER_IDLE_MS * NS_PER_MS,
+   }
+   if has_gone_back(o, nats, state, at) then
+      config.deliver_policy = "by_start_time"
+      config.opt_start_time = mill.format_time((at.last_ms or 0) + 1)
+      net.warn("stream_resets", ("the stream was made again or restored since message %d. The job "
+         .. "reads the messages that are newer; unread ones of the old stream are lost")
+         :format(at.sequence))
+   else
+      config.deliver_policy, config.opt_start_seq = "by_start_sequence", at.sequence + 1
+   end
+   local made = nats:ask("CONSUMER.CREATE." .. o.stream,
+      { stream_name = o.stream, config = config })
+   net.state.consumer, net.state.delivered = o.stream .. "." .. made.name, 0
+   net.state.at_start = { pending = made.num_pending, sequence = state.last_seq }
+   if config.opt_start_seq then return at end
+   return { sequence = made.delivered.stream_seq, last_ms = at.last_ms }
+end
+
+---@param message tidemill.NatsMessage
+---@param at tidemill.NatsPosition at that message
+---@return string
+local function with_metadata(message, at)
+   local headers, value = mill.object(), message.payload
+   for name, text in message.headers:gmatch("\n([^:\r]+): *([^\r]*)") do headers[name] = text end
+   if not pcall(mill.json.decode, value) then value = mill.json.encode(value) end
+   return ('{"subject":%s,"sequence":%d,"time":%d,"headers":%s,"value":%s}'):format(
+      mill.json.encode(message.subject), at.last, at.last_ms, mill.json.encode(headers), value)
+end
+
+--- A message's numbers are in its reply subject, which newer servers begin with two more parts:
+--- $JS.ACK.STREAM.CONSUMER.deliveries.sequence.number.nanoseconds.pending
+local NUMBERS = "%d+%.(%d+)%.(%d+)%.(%d+)%d%d%d%d%d%d%.%d+"
+local SHORT_REPLY = "^" .. ("[^.]+%."):rep(4) .. NUMBERS .. "$"
+local LONG_REPLY = "^" .. ("[^.]+%."):rep(6) .. NUMBERS
+
+--- Fetch the messages that wait, or else the first ones that come.
+---@param o table
+---@param net tidemill.Net
+---@param at tidemill.NatsPosition moves on
+---@param may_wait boolean
+---@return string[] records
+local function pull(o, net, at, may_wait)
+   local state, records = net.state, {}
+   state.nats:request("CONSUMER.MSG.NEXT." .. state.consumer, {
+      batch = PULL_MESSAGES, max_bytes = PULL_BYTES + state.nats.max_payload, no_wait = true,
+      expires = may_wait and math.min(PULL_WAIT_MS, o.timeout / 2) * NS_PER_MS or nil,
+   }, "pull")
+   local room = PULL_BYTES + state.nats.max_payload -- a pull that is exactly full gets no notice
+   while #records < PULL_MESSAGES and room ~= 0 do
+      local message = state.nats:receive()
+      if message.status then break end
+      local sequence, number, ms = message.reply:match(SHORT_REPLY)
+      if not sequence then sequence, number, ms = message.reply:match(LONG_REPLY) end
+      state.delivered = state.delivered + 1
+      if tonumber(number) ~= state.delivered then error("a message was dropped on its way", 0) end
+      at.sequence, at.last, at.last_ms = tonumber(sequence), tonumber(sequence), tonumber(ms)
+      records[#records + 1] = o.metadata and with_metadata(message, at) or message.payload
+      room = room - #message.subject - #message.reply - #message.headers - #message.payload
+   end
+   return records
+end
+
+---@param o table
+---@param at tidemill.NatsPosition?
+---@param net tidemill.Net
+---@param give fun(records: string[], position: tidemill.NatsPosition)
+local function read(o, at, net, give)
+   local state, nats = net.state, net.state.nats
+   local info = nats:ask("STREAM.INFO." .. o.stream)
+   local consumer = state.consumer
+      and nats:ask("CONSUMER.INFO." .. state.consumer, nil, NO_CONSUMER)
+   if not consumer or consumer.delivered.consumer_seq ~= state.delivered then
+      at, consumer = make_consumer(o, net, info, at), nil
+      give({}, at)
+   end
+
+   -- The consumer passes over other subjects. Their removal later is no loss to us.
+   local before, removed = at.sequence, math.max(info.state.first_seq - 1, 0)
+   at.sequence = math.max(before, removed, consumer and consumer.delivered.stream_seq or 0)
+   local records = pull(o, net, at, state.is_idle)
+   if o.subject and state.delivered >= state.at_start.pending then
+      at.sequence = math.max(at.sequence, state.at_start.sequence)
+   end
+   local missed = o.subject and removed - before or at.sequence - before - #records
+   if missed > 0 then
+      net.warn("missed_messages", ("the stream removed %d messages after number %d before the job "
+         .. "read them%s; raise its limits"):format(missed, before,
+         o.subject and ", perhaps of other subjects" or ""), missed)
+   end
+   if #records > 0 or at.sequence ~= before then give(records, at) end
+
+   net.gauge("sequence", at.sequence)
+   net.gauge("messages_behind", math.max(info.state.last_seq - at.sequence, 0))
+   state.is_idle = #records == 0 or at.sequence >= info.state.last_seq
+   if state.is_idle or net.once and at.sequence >= state.at_start.sequence then net.sleep(0) end
+end
+
+return shipped.source("nats", {
+   name = "nats",
+   check = function(o)
+      client.check(o)
+      if o.subject then subjects.check(o.subject, true) end
+      if o.metadata and (o.format or "json") ~= "json" then
+         error('metadata needs format = "json"', 0)
+      end
+   end,
+   target = function(o) return o.stream end,
+   open = function(o, net) net.state.nats = client.connect(o, net) end,
+   read = read,
+})

@@ -1,0 +1,48 @@
+--- Subjects are words of the protocol, so one from data is checked before it is written.
+local M = {}
+
+local BYTES_MAX = 2048 -- half of what a server allows for a whole line, by default
+
+---@param subject any
+---@param is_filter boolean? it may have wildcards
+---@return string subject
+function M.check(subject, is_filter)
+   if type(subject) ~= "string" then
+      error(("the subject must be a string, not a %s"):format(type(subject)), 0)
+   end
+   local dotted = "." .. subject .. "."
+   local fault = #subject > BYTES_MAX and ("has more than %d bytes"):format(BYTES_MAX)
+      or subject:find("[%c ]") and "has a blank or a control character"
+      or dotted:find("..", 1, true) and "has an empty part"
+      or not is_filter and dotted:find("%.[*>]%.") and "has a wildcard"
+      or dotted:find("%.>%..") and "goes on after >"
+      or (subject:find("^%$JS%.") or subject:find("^%$SYS%.")) and not is_filter
+         and "is one of the server's own"
+   if fault then error(("the subject %q %s"):format(subject:sub(1, 80), fault), 0) end
+   return subject
+end
+
+---@param filter string
+---@param subject string
+---@return boolean
+local function matches(filter, subject)
+   local next_part = subject:gmatch("[^.]+")
+   for wanted in filter:gmatch("[^.]+") do
+      local part = next_part()
+      if not part or wanted == ">" then return part ~= nil end
+      if wanted ~= "*" and wanted ~= part then return false end
+   end
+   return next_part() == nil
+end
+
+---@param filters string[]
+---@param subject string
+---@return boolean
+function M.is_among(filters, subject)
+   for _, filter in ipairs(filters) do
+      if matches(filter, subject) then return true end
+   end
+   return false
+end
+
+return M

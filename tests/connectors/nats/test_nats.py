@@ -1,0 +1,223 @@
+"""What the job reads and writes is compared with what another client publishes and finds."""
+import json
+import re
+
+from certificates import Authority
+from connected import Connected
+from harness import SLOW, check_equal, test
+from jetstream import Nats
+
+
+def reader(place, nats, options=""):
+    return Connected(place, f'job:nats {{ url = "{nats.url}", stream = "IN", {options} }}'
+                     ':to_files("out")')
+
+
+def figure(job, name):
+    found = re.search(name + r'\D{1,20}(\d+)', job.place.run("stats", "job").out.decode())
+    return found and int(found[1])
+
+
+def numbered(*bounds):
+    return [{"n": n} for n in range(*bounds)]
+
+
+@test
+def a_stream_is_copied_through_kills_and_a_restart_of_the_server(place):
+    nats = Nats(place).create("IN").create("OUT", duplicate_window=3600 * 10**9)
+    job = Connected(place, f"""job:nats {{ url = "{nats.url}", stream = "IN" }}
+        :to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a", max_rows = 5 }}""").start()
+    sent = []
+    for number in range(30 if SLOW else 5):
+        more = numbered(2**63 + len(sent), 2**63 + len(sent) + 400)
+        nats.publish("in.a", more)
+        job.wait_until(lambda: nats.state("OUT")["messages"] > len(sent), "it is sending")
+        sent += more
+        if number % 5 == 2:
+            nats.stop()
+            nats.start()
+        else:
+            job.kill_and_start(number)
+    job.running.kill()
+    job.once().exits(0).says_not("warning")
+    check_equal([json.loads(data) for _, data in nats.messages("OUT")], sent, "messages")
+
+
+@test
+def removed_messages_are_counted(place):
+    nats = Nats(place).create("IN", max_msgs=5)
+    job = reader(place, nats)
+    nats.publish("in.a", numbered(7))
+    job.once().exits(0).says_not("warning")
+    nats.publish("in.a", numbered(7, 15))
+    nats.api("STREAM.MSG.DELETE.IN", seq=13)
+    job.once().exits(0).says("removed 4 messages after number 7")
+    nats.publish("in.a", numbered(2))
+    nats.api("STREAM.PURGE.IN")
+    job.once().exits(0).says("removed 2 messages after number 15")
+    job.once().exits(0).says_not("warning")
+    check_equal([row["n"] for row in job.rows()], [2, 3, 4, 5, 6, 10, 11, 13, 14], "rows")
+
+
+@test(each=(0, 2, 9))
+def a_stream_that_is_made_again_is_read_from_its_start(place, count):
+    nats = Nats(place).create("IN")
+    job = reader(place, nats)
+    nats.publish("in.a", numbered(5))
+    job.once().exits(0)
+    nats.api("STREAM.DELETE.IN")
+    nats.create("IN").publish("in.a", numbered(5, 5 + count))
+    job.start().running.wait_for_text("made again or restored since message 5")
+    nats.publish("in.a", numbered(5 + count, 20))
+    job.wait_for_rows(20)
+    nats.api("STREAM.DELETE.IN")
+    nats.create("IN").publish("in.a", numbered(20, 22))
+    job.wait_for_rows(22)
+    check_equal(job.rows(), numbered(22), "rows")
+
+
+@test
+def an_edited_stream_is_not_taken_for_a_new_one(place):
+    nats = Nats(place).create("IN")
+    job = reader(place, nats)
+    for number in range(3):
+        nats.publish("in.a", [{"n": number}])
+        job.once().exits(0).says_not("warning")
+        nats.api("STREAM.UPDATE.IN", name="IN", subjects=["in.>"], max_msgs=100 + number)
+        nats.stop()
+        nats.start()
+    check_equal(job.rows(), numbered(3), "rows")
+
+
+@test
+def a_filter_with_metadata_from_the_latest_message(place):
+    nats = Nats(place).create("IN", max_msgs=6)
+    job = reader(place, nats, 'subject = "in.*.a", start = "latest", metadata = true')
+    nats.publish("in.old.a", [0])
+    job.once().exits(0)
+    nats.publish("in.x.a", [b'{\r\n"a": 1}', b'1,"subject":"b"', b""])
+    for _ in range(4):
+        nats.publish("in.x.b", range(3))
+        job.once().exits(0).says_not("warning")
+    check_equal([(row["subject"], row["sequence"], row["value"]) for row in job.rows()],
+                [("in.x.a", 2, {"a": 1}), ("in.x.a", 3, '1,"subject":"b"'), ("in.x.a", 4, "")], "rows")
+    job.start()
+    for sequence in (21, 26):
+        nats.publish("in.x.b", range(5))
+        job.wait_until(lambda: figure(job, "sequence") == sequence, "it passes them")
+    job.stop().says_not("warning")
+
+
+@test
+def large_many_and_wrong_payloads(place):
+    nats = Nats(place).create("IN")
+    sent = numbered(2100) + [{"text": "x" * 1000000}] * 4
+    nats.publish("in.a", [b"MSG a 1 2\r\nPING\r\n", *sent])
+    job = reader(place, nats)
+    job.once().exits(0)
+    check_equal((job.rows(), len(job.dead_letters())), (sent, 1), "rows and dead letters")
+
+
+@test
+def a_work_queue_is_left_alone(place):
+    nats = Nats(place).create("IN", retention="workqueue")
+    reader(place, nats).once().exits(1).says('the retention "limits"')
+
+
+@test
+def rows_that_cannot_be_published_stop_no_others(place):
+    nats = Nats(place, """max_payload: 4096
+        authorization { timeout: 120, users = [{ user: mill, password: "pass-word",
+            permissions: { publish: { deny: "out.denied" } } }] }""",
+                {"user": "mill", "pass": "pass-word"}).create("OUT", max_msg_size=1000)
+    job = Connected(place, f"""events:key_by("s"):map_values("v"):to_nats {{ url = "{nats.url}",
+        user = "mill", password = mill.secret("P"), stream = "OUT", format = "text",
+        subject = function(s) return s end }}""", P="pass-word")
+    good = [("out.a", "a\r\nPUB out.b 0\r\n\r\n"), ("out.é", "")]
+    wrong = [(s, "x") for s in ("out.a 0\r\n\r\nPUB out.b", "out.*", "$JS.API.STREAM.DELETE.OUT")]
+    refused = [("other", "x"), ("out.denied", "x"), ("out.denied", "y"), ("out.a", "x" * 2000),
+               ("out.a", "x" * 5000)]
+    job.feed({"s": s, "v": v} for s, v in good[:1] + wrong + refused + good[1:]).once().exits(0)
+    check_equal(nats.messages("OUT"), [(s, v.encode()) for s, v in good], "messages")
+    check_equal((len(job.dead_letters()), len(job.refused())), (3, 5), "dead and refused rows")
+
+
+@test
+def a_full_stream_makes_pairs_wait_and_a_fresh_job_has_new_ids(place):
+    nats = Nats(place).create("OUT", max_msgs=1, discard="new")
+    job = Connected(place, f"""events:key_by("n"):map_values("n")
+        :to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a" }}""").feed(numbered(3))
+    job.start().running.wait_for_text("maximum messages")
+    job.running.kill()
+    nats.api("STREAM.UPDATE.OUT", name="OUT", subjects=["out.>"])
+    job.once().exits(0)
+    job.once("--fresh").exits(0)
+    check_equal([data for _, data in nats.messages("OUT")], [b"[0,0]", b"[1,1]", b"[2,2]"] * 2, "rows")
+
+
+@test
+def tls_and_a_token(place):
+    token, authority = 'a "s3cret" token', Authority(place)
+    nats = Nats(place, f"""authorization {{ token: '{token}', timeout: 120 }}
+        tls {{ cert_file: server.pem, key_file: server.key, ca_file: ca.pem, verify: true,
+               timeout: 120 }}""", {"auth_token": token}, authority.context("client")).create("IN")
+    nats.publish("in.a", numbered(2))
+    job = reader(place, nats, """token = mill.secret("T"), ca_file = "ca.pem",
+        certificate_file = "client.pem", key_file = "client.key" """)
+    job.env["T"] = "wrong s3cret"
+    job.once().exits(1).says("Authorization Violation").says_not("s3cret")
+    job.env["T"] = token
+    job.once().exits(0)
+    check_equal(job.rows(), numbered(2), "rows")
+    reader(place, nats).once().exits(1).says("certificate")
+
+
+@test
+def tls_is_not_given_up(place):
+    nats = Nats(place).create("IN")
+    nats.url = nats.url.replace("nats:", "tls:")
+    reader(place, nats).once().exits(1).says("has no TLS")
+
+
+KIT = """
+local function new_stream(net)
+   local socket = net.tcp { host = "127.0.0.1", port = PORT }
+   socket:write 'CONNECT {"verbose":false}\\r\\nSUB answer 1\\r\\n'
+   local function ask(subject, body)
+      socket:write(("PUB %s answer %d\\r\\n%s\\r\\n"):format(subject, #body, body))
+      repeat until socket:line():find("^MSG")
+      return mill.json.decode(socket:line())
+   end
+   ask("$JS.API.STREAM.DELETE.S", "")
+   ask("$JS.API.STREAM.CREATE.S", '{"name":"S","subjects":["s"],"storage":"memory"}')
+   return ask
+end
+local url, rows = "nats://127.0.0.1:PORT", { '{"n":1}', '{"n":2}', '{"n":3}' }
+"""
+ROLES = {
+    "source": """job:nats { url = url, stream = "S" }:to_stdout()
+        job:test("kit", function(t) t:connector { reads = rows, patience = "1m", server = function(net)
+           local ask, later = new_stream(net), { rows[3] }
+           ask("s", rows[1])
+           ask("s", rows[2])
+           return { more = function() return later[1] and ask("s", table.remove(later)) ~= nil end }
+        end } end)""",
+    "output": """events:to_nats { url = url, stream = "S", subject = "s", format = "text" }
+        job:test("kit", function(t) t:connector { sends = rows, stores = rows, server = function(net)
+           local ask = new_stream(net)
+           return { stored = function()
+              local found = {}
+              for i = 1, ask("$JS.API.STREAM.INFO.S", "").state.last_seq do
+                 local answer = ask("$JS.API.STREAM.MSG.GET.S", mill.json.encode { seq = i })
+                 found[i] = mill.base64.decode(answer.message.data)
+              end
+              return found
+           end }
+        end } end)""",
+}
+
+
+@test(each=ROLES)
+def it_passes_the_kit(place, role):
+    nats = Nats(place)
+    Connected(place, KIT.replace("PORT", str(nats.port)) + ROLES[role]).passes_the_kit()
