@@ -1,0 +1,73 @@
+local PAGE = "connectors/influxdb.md"
+
+local POINTS = {
+   summary = "How rows become points.",
+   page = PAGE .. "#rows-and-points",
+   options = {
+      measurement = {
+         type = "string", otherwise = "each record is a whole point",
+         help = "The measurement of all rows.",
+      },
+      key = {
+         type = "any", shape = "string|string[]", otherwise = '`"key"`',
+         help = "The tag for the key of a pair. Or a list of tags, which a key that is a list "
+            .. "fills in order.",
+      },
+      tags = { type = "any", shape = "string|string[]", help = "The fields that become tags." },
+      time = {
+         type = "string", otherwise = "the window's start, the field `time`, or the batch time",
+         help = "The field with the point's time, in any form that `mill.time` reads.",
+      },
+      types = {
+         type = "table", shape = 'table<string, "float"|"integer"|"unsigned">',
+         help = 'The [types](' .. PAGE .. '#types) of numbers, by field: `{ count = "integer" }`.',
+      },
+      timeout = { type = "duration", default = "30s", help = "How long a request may take." },
+   },
+}
+
+local TO_INFLUXDB = {
+   summary = "Writes each row as a point to InfluxDB.",
+   parameters = { { "options" } },
+   result = "tidemill.Stream",
+   example = 'events:to_influxdb { url = "http://127.0.0.1:8086", database = "a", '
+      .. 'measurement = "b" }',
+   page = PAGE,
+   is = "output", code = "output:to_influxdb",
+   can = {
+      delivery = "exactly once", needs_server = true,
+      delivery_note = "A point that is sent again has the same tags and time, and replaces itself.",
+   },
+   groups = { "connector_output", "http", "points" },
+   options = {
+      database = { type = "string", help = "The database, for the API of version 1." },
+      retention_policy = {
+         type = "string", otherwise = "the default of `database`", help = "Where points go in it.",
+      },
+      bucket = { type = "string", help = "The bucket, for the API of version 2." },
+      org = { type = "string", help = "The organization of `bucket`." },
+      token = { type = "secret", help = "Is sent as `Authorization: Token TOKEN`." },
+   },
+}
+
+local TO_VICTORIAMETRICS = {
+   summary = "Writes the numbers of each row as samples to VictoriaMetrics.",
+   parameters = { { "options" } },
+   result = "tidemill.Stream",
+   example = 'events:to_victoriametrics { url = "http://127.0.0.1:8428", measurement = "events" }',
+   page = PAGE .. "#victoriametrics",
+   is = "output", code = "output:to_victoriametrics",
+   can = {
+      delivery = "at least once", needs_server = true,
+      delivery_note = "Exactly once with `-dedup.minScrapeInterval=1ms`. The server confirms "
+         .. "samples before it stores them, so its own crash loses the last seconds.",
+   },
+   groups = { "connector_output", "http", "points" },
+}
+
+return {
+   summary = "Writes points to InfluxDB and VictoriaMetrics.",
+   needs = { "connectors/lua" },
+   groups = { points = POINTS },
+   methods = { Stream = { to_influxdb = TO_INFLUXDB, to_victoriametrics = TO_VICTORIAMETRICS } },
+}

@@ -1,0 +1,187 @@
+--- to_influxdb and to_victoriametrics. Each line has its time before it is committed, so writing it
+--- twice is the same as once.
+local lines = require "tidemill.connectors.influxdb.lines"
+local shipped = require "tidemill.connectors.lua.shipped"
+
+local mill = shipped.mill
+
+local WITHOUT_TEXTS = "#" -- begins a row whose texts were left out; no line begins so
+local PASSED_ON = { "user", "password", "ca_file", "certificate_file", "key_file", "timeout" }
+local ABOUT_POINTS = { "partial write", "unable to parse", "parsing failed", "field type conflict" }
+
+---@param o table
+---@param net tidemill.Net
+---@param path string
+---@param request table for net.http
+---@return table answer
+local function ask(o, net, path, request)
+   local server, query = o.url:match("^([^?]-)/*%f[?%z](.*)$")
+   request.url, request.headers = server .. path .. query, { ["Content-Type"] = "text/plain" }
+   request.headers.Authorization = o.token and (o.is_victoria and "Bearer " or "Token ") .. o.token
+   for name, value in pairs(o.headers or {}) do request.headers[name] = value end
+   for _, name in ipairs(PASSED_ON) do request[name] = o[name] end
+   return net.http(request)
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param body string
+---@param accept integer[]
+---@return table answer
+local function post(o, net, body, accept)
+   return ask(o, net, o.bucket and "/api/v2/write" or "/write", {
+      method = "POST", body = body, accept = accept,
+      query = { db = o.database, rp = o.retention_policy, bucket = o.bucket, org = o.org,
+         precision = (o.bucket or o.is_victoria) and "ns" or "n" },
+   })
+end
+
+---@param answer table
+---@return string
+local function describe(answer)
+   return ("the server answers %d: %s"):format(answer.status, mill.trim(answer.body:sub(1, 400)))
+end
+
+--- An empty write checks the login and the database. Version 2 answers it with 400.
+---@param o table
+---@param net tidemill.Net
+local function open(o, net)
+   local answer = post(o, net, "", { 400, 401, 403, 404 })
+   if answer.status > 400 then net.fail(describe(answer)) end
+   local is_influxdb = answer.headers["x-influxdb-build"] ~= nil
+   if not o.is_victoria and not is_influxdb and answer.headers["x-server-hostname"] then
+      net.fail("the server is VictoriaMetrics, which has other escapes; use to_victoriametrics")
+   end
+end
+
+--- The server does not say which points it has dropped, so halves are sent until each is alone.
+---@param o table
+---@param net tidemill.Net
+---@param rows string[]
+---@param first integer
+---@param last integer
+---@param refused table<integer, string> gets the reasons
+local function write(o, net, rows, first, last, refused)
+   if first > last then return end
+   local answer = post(o, net, table.concat(rows, "\n", first, last), { 400, 413, 422 })
+   if answer.status < 300 then return end
+   local is_about_points = answer.status ~= 400
+   for _, words in ipairs(ABOUT_POINTS) do
+      is_about_points = is_about_points or mill.contains(answer.body, words)
+   end
+   if not is_about_points then error(describe(answer), 0) end
+   if first == last then
+      refused[first] = describe(answer)
+   else
+      local middle = math.floor((first + last) / 2)
+      write(o, net, rows, first, middle, refused)
+      write(o, net, rows, middle + 1, last, refused)
+   end
+end
+
+---@param text string
+---@param mark string " for a name, ' for a value
+---@return string
+local function quote(text, mark) return mark .. text:gsub("[\\" .. mark .. "]", "\\%0") .. mark end
+
+---@param o table
+---@param net tidemill.Net
+---@param statement string InfluxQL
+---@return table? result
+---@return string? why not
+local function run(o, net, statement)
+   local answer = ask(o, net, "/query", {
+      method = "POST", body = "", query = { db = o.database or o.bucket, q = statement },
+      accept = { 400, 401, 403, 404, 405, 501 },
+   })
+   local result = answer.status == 200 and (mill.json.decode(answer.body).results or {})[1]
+   if result and not result.error then return result end
+   return nil, describe(answer)
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param series string
+---@param time string
+---@return string? why the point stays
+local function delete(o, net, series, time)
+   if o.is_victoria then return "VictoriaMetrics cannot delete a sample" end
+   local name, tags = lines.split_series(series)
+   local known, why = run(o, net, "SHOW TAG KEYS FROM " .. quote(name, '"'))
+   if not known then return why end
+   for _, row in ipairs(known.series and known.series[1].values or {}) do
+      tags[row[1]] = tags[row[1]] or "" -- else points with further tags would go too
+   end
+   local parts = { ("DELETE FROM %s WHERE time = %s"):format(quote(name, '"'), time) }
+   for tag, value in pairs(tags) do
+      parts[#parts + 1] = quote(tag, '"') .. " = " .. quote(value, "'")
+   end
+   return select(2, run(o, net, table.concat(parts, " AND ")))
+end
+
+---@param o table
+---@param rows string[]
+---@param batch table
+---@param net tidemill.Net
+local function send(o, rows, batch, net)
+   local points, refused, is_written, first, replaced, cut = {}, {}, {}, 1, 0, 0
+   for i, row in ipairs(rows) do
+      points[i] = mill.starts_with(row, WITHOUT_TEXTS) and row:sub(2) or row
+      local series, time = batch.keys[i]:match("^(.*) (.*)$")
+      if batch.deleted[i] or row == "" then
+         write(o, net, points, first, i - 1, refused)
+         local why = time ~= "" and delete(o, net, series, time)
+         first, refused[i] = i + 1, why and "the point is withdrawn, but " .. why or nil
+      else
+         local field = batch.keys[i] .. points[i]:match("^[^=]*", #series + 1)
+         replaced, cut = replaced + (is_written[field] and 1 or 0), cut + #row - #points[i]
+         is_written[field] = true
+      end
+   end
+   write(o, net, points, first, #rows, refused)
+   for i = 1, #rows do
+      if refused[i] then batch:refuse(i, refused[i]) end
+   end
+   if replaced > 0 then
+      net.warn("replaced_points", "rows have the same tags and time, so the server keeps only one "
+         .. "of them; name what tells them apart in tags or time", replaced)
+   end
+   if cut > 0 then
+      net.warn("rows_with_texts", "VictoriaMetrics stores only numbers, so fields with texts are "
+         .. "left out; name them in tags, or remove them", cut)
+   end
+end
+
+---@param name string
+---@param check fun(o: table)
+---@return function
+local function declare(name, check)
+   return shipped.output("to_" .. name, {
+      name = name, max_rows = 5000, open = open, send = send,
+      check = function(o)
+         check(o)
+         lines.check(o)
+      end,
+      target = function(o)
+         return (o.database or o.bucket or "") .. "/" .. (o.measurement or "")
+      end,
+      key = function(o, value, key, window)
+         return lines.series(o, value, key) .. " " .. (lines.time(o, value, window) or "")
+      end,
+      encode = function(o, value, key, window)
+         if key ~= nil and (value == nil or rawequal(value, mill.null)) then return "" end
+         local line, has_texts = lines.line(o, value, key, window)
+         return has_texts and WITHOUT_TEXTS .. line or line
+      end,
+   })
+end
+
+return {
+   to_victoriametrics = declare("victoriametrics", function(o) o.is_victoria = true end),
+   to_influxdb = declare("influxdb", function(o)
+      local is_mixed = (o.database or o.retention_policy) and (o.bucket or o.org)
+      if is_mixed or not (o.database or o.bucket) then
+         error("needs either a database (version 1), or a bucket and its org (version 2)", 0)
+      end
+   end),
+}
