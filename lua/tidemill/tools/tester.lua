@@ -141,13 +141,13 @@ end
 local function run_checks(spec, list)
    ---@class tidemill.TestTools
    local tools = { call = engine.call_loader, clock = engine.clock, allowed = spec.allowed,
-      unmatched = rows_module.unmatched }
+      control = ffi.new("struct mill_control"), unmatched = rows_module.unmatched }
    function tools.note(text) printing.line("# " .. text) end
    --- Run the script again, with new globals and modules. Returns its plan.
    function tools.load()
       return script_module.plan { path = spec.path, text = spec.text, modules = spec.modules,
          args = spec.args, overrides = spec.overrides, allow = spec.allow, is_offline = true,
-         read_file = spec.read_file }
+         read_file = spec.read_file, control = tools.control }
    end
    for _, one in ipairs(list) do
       local err = one.run(tools)

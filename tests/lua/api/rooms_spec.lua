@@ -62,6 +62,9 @@ it("the objects that functions get have just the methods that are declared", fun
       local names = {}
       local text = half.read("lua/tidemill/" .. path .. ".lua")
       for name in text:gmatch("\nfunction " .. class .. ":([%w_]+)") do names[name] = true end
+      for name, method in pairs(rooms.METHODS[class]) do
+         if method.code then names[name] = true end
+      end
       assert.same(declared(class), names_of(names, tostring), class)
    end
 end)

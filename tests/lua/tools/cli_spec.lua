@@ -55,7 +55,7 @@ describe("the command line", function()
          { "run PATH more", "too many arguments" },
          { "run --bogus PATH", "unknown option '--bogus'" },
          { "run --allow all PATH",
-            "argument for option '--allow' must be one of 'io', 'os', 'require', 'ffi'" },
+            "argument for option '--allow' must be one of 'io', 'os', 'require', 'ffi', 'net'" },
          { "run --cut never PATH", "argument for option '--cut' must be one of 'time'" },
          { "run --clock sun PATH",
             "argument for option '--clock' must be one of 'machine', 'virtual', 'manual'" },

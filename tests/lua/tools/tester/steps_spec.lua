@@ -39,12 +39,10 @@ it("what is expected knows its line, and whether input waits", function()
 end)
 
 it("a wrong call says what to write", function()
+   assert.matches('a test has no "run"; there are advance, .*, restart, state', (run "t:run()"))
    for body, message in pairs {
       ["t.advance()"] = "t.advance: write a colon, t:advance(...)",
       ["t:expected()"] = 'a test has no "expected"; did you mean t:expect?',
-      ["t:run()"] = 'a test has no "run"; there are advance, allow_broken_rules, answers, '
-         .. "expect, expect_dead_letters, expect_in_order, expect_late, expect_state, "
-         .. "expect_table, input, input_to, live, message, restart, state",
       ["t:answers { a = 1 }"] = "t:answers: the job has no lookup",
       ["t:input(nil)"] = "t:input: record 1 is nil",
       ["t:expect { tea = 7 }"] =
