@@ -1,0 +1,75 @@
+local TEXT = "string|fun(value: any, key: any, window: any): string"
+
+return {
+   summary = "Sends rows, such as alerts, as e-mail.",
+   needs = { "connectors/lua" },
+   methods = {
+      Stream = {
+         to_email = {
+            summary = "Sends the rows of each batch in a mail, through a server for SMTP.",
+            parameters = { { "options" } },
+            result = "tidemill.Stream",
+            groups = { "connector_output", "tls_files" },
+            options = {
+               url = {
+                  type = "string", required = true,
+                  help = "`smtp://HOST:PORT`, or `smtps://HOST:PORT` for TLS from the start. The "
+                     .. "default ports are 25 and 465. Most providers want 587 for `smtp://`.",
+               },
+               from = {
+                  type = "string", required = true,
+                  help = 'The sender: `"mill@example.org"` or `"Mill <mill@example.org>"`.',
+               },
+               to = {
+                  type = "any", shape = "string|string[]", required = true,
+                  help = "A recipient, or a list of up to 100.",
+               },
+               user = { type = "secret", help = "The user to log in as." },
+               password = {
+                  type = "secret", help = "The password of `user`. It must be a `mill.secret`.",
+               },
+               starttls = {
+                  type = "boolean", otherwise = "`true`, unless the host is this machine",
+                  help = "With `smtp://`: encrypt, and send nothing to a server that cannot.",
+               },
+               subject = {
+                  type = "any", shape = TEXT, otherwise = "the job, the key and the status",
+                  help = "A text, or `subject(value, key, window)`, which returns that of a row.",
+               },
+               body = {
+                  type = "any", shape = TEXT, otherwise = "the row's fields",
+                  help = "The same for a row's part of the mail, as plain text.",
+               },
+               zone = {
+                  type = "string", otherwise = "UTC",
+                  help = 'The time zone of the default body: `"Europe/Oslo"`.',
+               },
+               max_rows = {
+                  type = "integer", default = 500, min = 1, max = 10000,
+                  help = "The most rows in one mail. With 1, each row is a mail.",
+               },
+               max_mails = {
+                  type = "integer", default = 10, min = 1,
+                  help = "A batch sends at most this many times `max_rows` rows. "
+                     .. "[The others are refused](connectors/email.md#many-rows).",
+               },
+               hello = {
+                  type = "string", otherwise = "the domain of `from`",
+                  help = "The name with which the job greets the server.",
+               },
+               timeout = {
+                  type = "duration", default = "1m", help = "How long to wait for an answer.",
+               },
+            },
+            example = [[
+events:to_email { url = "smtp://127.0.0.1", from = "mill@example.org", to = "ops@example.org" }]],
+            page = "connectors/email.md#options",
+            is = "output", code = "output",
+            can = {
+               delivery = "at least once", needs_server = true,
+               delivery_note = "A mail that is sent again has the same `Message-ID`.",
+            },
+         },
+      },
+   },
+}
