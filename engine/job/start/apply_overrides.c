@@ -14,9 +14,23 @@
 #include "pipeline/output/give_up.h"
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/source/received/receiver_source.h"
 #include "pipeline/source/source_overrides.h"
 
 /* --- files and topics of sources --- */
+
+/* Whether a source's receiver can fetch this again. @param names  gets all that it can */
+static bool can_reread(const struct graph_source *g, const char *name, struct buffer *names)
+{
+    const char *lines = settings_text(&g->settings, "rereads");
+    OWNED char *copy = lines == NULL ? NULL : memory_text(lines);
+    bool can = false;
+    for (char *rest = copy, *line = NULL; (line = strsep(&rest, "\n")) != NULL;) {
+        override_add_name(names, line);
+        can = can || strcmp(line, name) == 0;
+    }
+    return can;
+}
 
 static int refuse_file(struct job *job, const struct override *c, struct error *e)
 {
@@ -39,12 +53,22 @@ static int refuse_file(struct job *job, const struct override *c, struct error *
 
 static int override_input(struct job *job, struct override *c, struct error *e)
 {
+    OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     bool is_known = false;
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        int rc = source_apply_override(job->sources[i], c);
+        struct source *s = job->sources[i];
+        bool is_received =
+            c->kind == OVERRIDE_REREAD && can_reread(&job->graph->sources[i], c->name, &names);
+        if (is_received && s->ops == &source_received) { /* a trial has a queue in its place */
+            texts_add(receiver_source_rereads(s), memory_text(c->name));
+        }
+        int rc = is_received ? 1 : source_apply_override(s, c);
         is_known = is_known || rc >= 0;
         c->is_taken = c->is_taken || rc == 1;
         job->changes.is_decided = job->changes.is_decided || rc == 1;
+    }
+    if (!is_known && names.size > 0) {
+        return override_refuse(c, "input that can be read again", &names, e);
     }
     return is_known || c->kind == OVERRIDE_ACCEPT_LOSS ? 0 : refuse_file(job, c, e);
 }

@@ -8,8 +8,9 @@
 enum { AT_SUM = 0, AT_SIZE = 8, AT_KIND = 12, AT_FLAGS = 13, AT_NOTE_SIZE = 14 };
 enum { AT_CONNECTION = 16, AT_TEXT = 24, AT_LINE_SIZE = 32 };
 
-#define FLAG_RESTARTS 1
-#define FLAG_BOOKMARK 2
+#define FLAG_RESTARTS  1
+#define FLAG_BOOKMARK  2
+#define FLAG_CONTINUES 4
 
 static uint64_t checksum(const char *head, const void *bytes, size_t size, uint64_t seed)
 {
@@ -24,7 +25,8 @@ void received_record_encode(const struct received_record *r, uint64_t seed, cons
     bytes_put_u32(head + AT_SIZE, r->size);
     head[AT_KIND] = (char)r->kind;
     head[AT_FLAGS] =
-        (char)((r->restarts ? FLAG_RESTARTS : 0) | (r->is_bookmark ? FLAG_BOOKMARK : 0));
+        (char)((r->restarts ? FLAG_RESTARTS : 0) | (r->is_bookmark ? FLAG_BOOKMARK : 0) |
+               (r->continues ? FLAG_CONTINUES : 0));
     bytes_put_u16(head + AT_NOTE_SIZE, (uint16_t)r->note.size);
     bytes_put_u64(head + AT_CONNECTION, r->connection);
     bytes_put_u64(head + AT_TEXT, r->text);
@@ -44,6 +46,7 @@ bool received_record_decode(const char head[RECEIVED_HEADER_BYTES], struct recei
         .size = bytes_get_u32(head + AT_SIZE),
         .note = {NULL, bytes_get_u16(head + AT_NOTE_SIZE)},
         .is_bookmark = (head[AT_FLAGS] & FLAG_BOOKMARK) != 0,
+        .continues = (head[AT_FLAGS] & FLAG_CONTINUES) != 0,
     };
     return kind >= RECEIVED_LINES && kind <= RECEIVED_MESSAGES && r->size <= RECEIVED_BYTES_MAX;
 }

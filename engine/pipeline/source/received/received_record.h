@@ -48,6 +48,7 @@ struct received_record {
     uint32_t size;
     struct slice note; /**< borrowed; may be empty. Decoding a header gives only its size */
     bool is_bookmark;  /**< the note is a bookmark, not a request */
+    bool continues;    /**< its transaction goes on in the next record (receiver_log.h) */
 };
 
 /** Bytes of the text that are in a record. */

@@ -24,6 +24,7 @@
 struct entry {
     uint64_t at;
     uint64_t text;
+    bool is_border; /* between two transactions */
 };
 
 struct receiver_log {
@@ -43,20 +44,22 @@ struct receiver_log {
     uint32_t index_capacity;
     uint64_t end;
     uint64_t text;
+    uint64_t whole_text; /* up to the open transaction */
     uint64_t synced;
     uint64_t keep;
     uint64_t bytes_max; /* on disk */
     bool has_new_names; /* the folder must be synced */
 };
 
-static void add_entry(void *context, uint64_t at, uint64_t text, bool is_first)
+static void add_entry(void *context, uint64_t at, uint64_t text, bool is_first, bool is_border)
 {
     struct receiver_log *l = context;
-    if (!is_first && at < l->index[l->index_count - 1].at + INDEX_STEP_BYTES) {
+    const struct entry *last = is_first ? NULL : &l->index[l->index_count - 1];
+    if (last != NULL && at < last->at + INDEX_STEP_BYTES && is_border == last->is_border) {
         return;
     }
     l->index = memory_room(l->index, l->index_count, &l->index_capacity, sizeof *l->index);
-    l->index[l->index_count++] = (struct entry){at, text};
+    l->index[l->index_count++] = (struct entry){at, text, is_border};
 }
 
 /* @locks lock */
@@ -124,6 +127,7 @@ int receiver_log_open(const struct receiver_log_options *o, struct receiver_log 
         scan.bookmark = (struct buffer){0};
         l->end = scan.end;
         l->text = scan.text;
+        l->whole_text = scan.text - scan.open_bytes;
         l->synced = o->committed.end;
         l->has_new_names = true; /* the last run may have created files without a sync */
         for (uint32_t i = 0; i < l->files.count; i++) {
@@ -152,7 +156,7 @@ struct receiver_log *receiver_log_view(const struct receiver_log_options *o,
             receiver_files_add(&l->files, g->start, g->text)->end = g->end < end ? g->end : end;
         }
     }
-    add_entry(l, at, 0, true);
+    add_entry(l, at, 0, true, true);
     return l;
 }
 
@@ -160,7 +164,8 @@ int receiver_log_count(const struct receiver_log_options *o, uint64_t *bytes, st
 {
     struct receiver_scan scan = {.seen = NULL};
     int rc = receiver_scan_run(&scan, o, e);
-    *bytes = rc == 0 && scan.text > o->committed.text ? scan.text - o->committed.text : 0;
+    uint64_t text = scan.text - scan.open_bytes;
+    *bytes = rc == 0 && text > o->committed.text ? text - o->committed.text : 0;
     for (uint32_t i = 0; i < scan.partial_count && rc == 0; i++) {
         *bytes += scan.partials[i].bytes.size;
     }
@@ -272,9 +277,10 @@ static void note_appended(struct receiver_log *l, const struct received_record *
 {
     pthread_mutex_lock(&l->lock);
     struct receiver_file *g = last_file(l);
-    add_entry(l, l->end, l->text, l->end == g->start);
+    add_entry(l, l->end, l->text, l->end == g->start, l->text == l->whole_text);
     l->end += l->record.size;
     l->text += received_text_bytes(r);
+    l->whole_text = r->continues ? l->whole_text : l->text;
     g->end = l->end;
     if (r->note.size > 0) {
         buffer_clear(&l->bookmark);
@@ -498,7 +504,7 @@ uint64_t receiver_log_end(struct receiver_log *l)
 
 uint64_t receiver_log_text_end(struct receiver_log *l)
 {
-    return read_locked(l, &l->text);
+    return read_locked(l, &l->whole_text);
 }
 
 uint64_t receiver_log_file_start(struct receiver_log *l)
@@ -514,13 +520,12 @@ static struct receiver_position position_in(const struct receiver_file *g, uint6
     return (struct receiver_position){g->start, g->text, at, g->end};
 }
 
-struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text)
+/* Counts the entries at or before an offset. @locks lock */
+static uint32_t count_entries(const struct receiver_log *l, uint64_t text)
 {
-    struct receiver_position place = {0};
-    pthread_mutex_lock(&l->lock);
     uint32_t low = 0;
     uint32_t high = l->index_count;
-    while (low < high) { /* the last entry at or before text */
+    while (low < high) {
         uint32_t middle = low + (high - low) / 2;
         if (l->index[middle].text <= text) {
             low = middle + 1;
@@ -528,6 +533,25 @@ struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text
             high = middle;
         }
     }
+    return low;
+}
+
+uint64_t receiver_log_border(struct receiver_log *l, uint64_t text)
+{
+    check(text > 0);
+    LOCKED(&l->lock);
+    uint32_t i = count_entries(l, text - 1);
+    while (i < l->index_count && !l->index[i].is_border) {
+        i++;
+    }
+    return i < l->index_count ? l->index[i].text : l->whole_text;
+}
+
+struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text)
+{
+    struct receiver_position place = {0};
+    pthread_mutex_lock(&l->lock);
+    uint32_t low = count_entries(l, text);
     if (low > 0) {
         uint64_t at = l->index[low - 1].at;
         place = position_in(receiver_files_at(&l->files, at), at);

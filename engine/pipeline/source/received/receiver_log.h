@@ -20,6 +20,9 @@
  * A record may have a *bookmark*: where its peer can go on after it. The log never loses the last
  * bookmark: the first record of each file repeats it, and is synced before earlier files go.
  *
+ * A *transaction* is a record, together with those before it that have `continues`. Its text counts
+ * only when it has ended. An open one stays through a restart, and its receiver goes on with it.
+ *
  * @thread receiver_log_append: one thread at a time, the writer. All other functions: any.
  */
 #pragma once
@@ -88,9 +91,11 @@ void receiver_log_keep(struct receiver_log *l, uint64_t at);
 /** Sets how many bytes the log may have on disk from now on. */
 void receiver_log_limit(struct receiver_log *l, uint64_t bytes_max);
 
-/** The place of the next record in the log, and in the text. */
+/** The place of the next record in the log; the end of the text, without an open transaction. */
 uint64_t receiver_log_end(struct receiver_log *l);
 uint64_t receiver_log_text_end(struct receiver_log *l);
+/** Returns an offset between two transactions, at or soon after `text`; at most the text's end. */
+uint64_t receiver_log_border(struct receiver_log *l, uint64_t text);
 /** The start of the last file. */
 uint64_t receiver_log_file_start(struct receiver_log *l);
 

@@ -289,7 +289,7 @@ static int scan_file(struct receiver_scan *s, const struct receiver_log_options 
     rc = received_walk_next(w, &record, &bytes, e);
     while (rc == 1 && record.text == s->text) {
         if (s->seen != NULL) {
-            s->seen(s->context, s->end, s->text, s->end == g->start);
+            s->seen(s->context, s->end, s->text, s->end == g->start, s->open_bytes == 0);
         }
         note_partial(s, &record, bytes);
         if (record.note.size > 0) {
@@ -298,6 +298,7 @@ static int scan_file(struct receiver_scan *s, const struct receiver_log_options 
                                  record.is_bookmark ? record.note.size : 0);
         }
         s->text += received_text_bytes(&record);
+        s->open_bytes = record.continues ? s->open_bytes + received_text_bytes(&record) : 0;
         s->end = w->at;
         rc = received_walk_next(w, &record, &bytes, e);
     }
@@ -320,6 +321,7 @@ static bool pass_over(struct receiver_scan *s, const struct receiver_log_options
     }
     s->end = next->start;
     s->text = next->text;
+    s->open_bytes = 0;
     return true;
 }
 

@@ -77,14 +77,16 @@ struct receiver_partial {
 
 struct receiver_scan {
     struct receiver_files files;
-    uint64_t end;  /**< of the log */
-    uint64_t text; /**< the end of the log's text */
+    uint64_t end;        /**< of the log */
+    uint64_t text;       /**< the end of the log's text */
+    uint64_t open_bytes; /**< at the end of the text: of a transaction that has not ended */
     struct receiver_partial *partials;
     uint32_t partial_count;
     struct buffer bookmark; /**< the last bookmark; may be empty */
     bool has_bad_record;    /**< at `end`. A record torn by a kill is only short, not bad */
-    /** Called with each record; or NULL. @param is_first  of its file */
-    void (*seen)(void *context, uint64_t at, uint64_t text, bool is_first);
+    /** Called with each record; or NULL. @param is_first  of its file
+     *  @param is_border  no transaction is open before it */
+    void (*seen)(void *context, uint64_t at, uint64_t text, bool is_first, bool is_border);
     void *context;
 };
 

@@ -51,6 +51,7 @@ struct receiver_source {
     struct line_limit limit;
     const struct graph_source *graph;
     struct joining joining;
+    struct texts rereads; /* that the receiver has not taken yet */
 };
 
 static struct receiver_source *of(struct source *s)
@@ -162,6 +163,16 @@ static struct source_block block_of(struct receiver_source *s, uint64_t start, u
     };
 }
 
+/* An epoch may be cut after any block, so each must end between two transactions. */
+static uint64_t end_at_border(struct receiver_source *s, uint64_t end)
+{
+    end = receiver_log_border(s->log, end);
+    if (end > s->plan_end && !s->is_rerun) {
+        s->plan_end = end;
+    }
+    return least_offset(end, s->plan_end);
+}
+
 static int next_block(struct source *base, struct source_block *block, struct error *e)
 {
     struct receiver_source *s = of(base);
@@ -174,7 +185,11 @@ static int next_block(struct source *base, struct source_block *block, struct er
     if (may_grow && end < boundary) {
         return 0;
     }
-    *block = block_of(s, s->at, least_offset(end, boundary));
+    end = least_offset(end, boundary);
+    if (settings_flag(&s->graph->settings, "has_transactions")) {
+        end = end_at_border(s, end);
+    }
+    *block = block_of(s, s->at, end);
     int rc = graph_joins_lines(s->graph) ? end_at_record(s, block, e) : 1;
     if (rc != 1) {
         return rc;
@@ -293,6 +308,7 @@ static void close_source(struct source *base)
     line_limit_deinit(&s->limit);
     source_readers_destroy(s->joining.reader);
     receiver_log_close(s->log);
+    texts_clear(&s->rereads);
     memory_free(s->name);
     memory_free(s);
 }
@@ -414,6 +430,16 @@ int64_t receiver_source_idle_ms(const struct source *s)
 uint64_t receiver_source_handed(const struct source *s)
 {
     return of_const(s)->at;
+}
+
+uint64_t receiver_source_committed(const struct source *s)
+{
+    return of_const(s)->committed.text;
+}
+
+struct texts *receiver_source_rereads(struct source *s)
+{
+    return &of(s)->rereads;
 }
 
 /* --- queries --- */

@@ -12,10 +12,14 @@
  * nothing more can be received before a commit. Blocks are then cut at multiples of
  * LIMIT_BLOCK_BYTES.
  *
+ * With the setting `has_transactions`, no block ends within a transaction of the log, so an epoch
+ * may take more than its share.
+ *
  * A rerun reads the same range of the text again; the blocks may differ.
  */
 #pragma once
 
+#include "base/text.h"
 #include "pipeline/source/received/receiver_log.h"
 #include "pipeline/source/source.h"
 
@@ -56,6 +60,11 @@ void receiver_source_count_doubtful(struct source *s);
 int64_t receiver_source_idle_ms(const struct source *s);
 /** Returns the offset up to which the text was handed out. */
 uint64_t receiver_source_handed(const struct source *s);
+/** Returns the offset up to which committed epochs have read the text. */
+uint64_t receiver_source_committed(const struct source *s);
+/** The names that --reread has asked for, of those in the source's setting `rereads`, which has a
+ *  line for each. The receiver empties the list. */
+struct texts *receiver_source_rereads(struct source *s);
 /**
  * Count the lines that no epoch of this run has seen.
  * @param lacking in: count at most this many; out: reduced by the lines that were found.
