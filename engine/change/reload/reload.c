@@ -223,7 +223,8 @@ static int probe_sources(struct reload *x)
         struct source_options o = {.graph = &g->sources[i],
                                    .label = g->operators[g->sources[i].operator_id].label,
                                    .job_name = g->name};
-        rc = source_probe(&o, x->running[i], &x->error);
+        rc = o.graph->is_received ? receiver_probe(o.graph, x->running[i], &x->error)
+                                  : source_probe(&o, x->running[i], &x->error);
     }
     return rc;
 }

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "pipeline/receive/receiver.h"
 #include "pipeline/source/received/receiver_source.h"
 #include "pipeline/state/keys.h"
 
@@ -86,6 +87,7 @@ void removed_logs_find(struct data_folder *d, struct identity_set *set, struct r
         if (i->category != IDENTITY_SOURCE || i->is_present) {
             continue;
         }
+        receiver_report_removal(i->kind, i->target);
         int rc = check_log(d, i, &e);
         if (rc == 0) {
             g->numbers[g->count++] = i->number;

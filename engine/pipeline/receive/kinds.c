@@ -180,3 +180,20 @@ int receivers_follow(struct receivers *r, const struct graph *graph, struct sour
     receivers_update(r, r->epoch); /* pauses held receivers, and resumes the others */
     return rc;
 }
+
+int receiver_probe(const struct graph_source *g, const struct graph_source *running,
+                   struct error *e)
+{
+    const struct receiver_ops *ops = find(g->kind);
+    bool is_same = running != NULL && settings_are_equal(&running->settings, &g->settings);
+    return ops->probe == NULL || is_same ? 0 : ops->probe(g, e);
+}
+
+void receiver_report_removal(const char *kind, const char *target)
+{
+    for (const struct receiver_ops *const *k = receiver_kinds; *k != NULL; k++) {
+        if (strcmp((*k)->name, kind) == 0 && (*k)->report_removal != NULL) {
+            (*k)->report_removal(target);
+        }
+    }
+}

@@ -48,6 +48,11 @@ struct receiver_ops {
     void (*stop)(struct receiver *x);
     /** Called after the loop was closed. */
     void (*deinit)(struct receiver *x);
+    /** Before a reload: ask the server whether it fits new settings. May be NULL.
+     *  @thread any. It may take seconds */
+    int (*probe)(const struct graph_source *g, struct error *e);
+    /** A script has lost such a source: say what it leaves on its server. May be NULL. */
+    void (*report_removal)(const char *target);
     bool has_end;      /**< its input ends by itself, and the last line counts without a line end */
     bool has_protocol; /**< the receiver converts texts with `recoder`; else `lines` converts all */
     bool has_clients;  /**< as many as the setting `clients` */
@@ -85,6 +90,9 @@ struct receivers_options {
     void (*received)(void *context); /**< there may be new input */
     void (*failed)(void *context, const struct error *e); /**< a log cannot be written */
     struct job_script (*find_script)(void *context);      /**< the running one: flow/job_script.h */
+    /** Find the state of the running script whose stage has `name` in its setting `copy_of`.
+     *  @return its store; NULL: there is no such state, or no batch has committed it */
+    struct store *(*find_copy)(void *context, const char *name, uint16_t *number);
     void *context;
 };
 
@@ -139,6 +147,12 @@ void receivers_save(struct receivers *r);
 void receivers_stop(struct receivers *r);
 /** Call this after the loop was closed. */
 void receivers_close(struct receivers *r);
+
+/** As source_probe, for a source whose input is received. */
+int receiver_probe(const struct graph_source *g, const struct graph_source *running,
+                   struct error *e);
+/** Calls receiver_ops.report_removal, if there is a receiver of that kind. */
+void receiver_report_removal(const char *kind, const char *target);
 
 /* For the receivers. */
 

@@ -16,6 +16,20 @@ static struct job_script find_running_script(void *context)
     return job_script_of(&r->now->job);
 }
 
+static struct store *find_copy(void *context, const char *name, uint16_t *number)
+{
+    const struct job *job = &((struct runner *)context)->now->job;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        const char *copied = settings_text(&job->graph->stages[i].settings, "copy_of");
+        if (copied != NULL && strcmp(copied, name) == 0) {
+            const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
+            *number = state->number;
+            return state->is_new ? NULL : job->data->store;
+        }
+    }
+    return NULL;
+}
+
 static void open_receivers(struct runner *r)
 {
     struct receivers_options options = {
@@ -24,6 +38,7 @@ static void open_receivers(struct runner *r)
         .received = runner_on_news,
         .failed = runner_fail_job, /* received input cannot be saved */
         .find_script = find_running_script,
+        .find_copy = find_copy,
         .context = r,
     };
     receivers_open(&r->receivers, &options, r->now->job.graph, r->now->job.sources);
