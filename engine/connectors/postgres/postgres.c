@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/machine/bundle.h"
 #include "base/machine/library.h"
 #include "base/secret.h"
@@ -21,7 +22,8 @@
     X(p, putCopyEnd) X(p, resultErrorField) X(p, resultStatus) X(p, sendQuery)                     \
     X(p, sendQueryParams) X(p, setErrorVerbosity) X(p, setNoticeProcessor) X(p, setSingleRowMode)  \
     X(p, setnonblocking) X(p, socket) X(p, status) X(p, conninfo) X(p, host) X(p, port)          \
-    X(p, sendPrepare) X(p, sendDescribePrepared) X(p, nparams) X(p, paramtype)
+    X(p, sendPrepare) X(p, sendDescribePrepared) X(p, nparams) X(p, paramtype)                      \
+    X(p, getCopyData) X(p, freemem)
 /* clang-format on */
 
 static struct {
@@ -40,6 +42,9 @@ struct postgres {
     bool is_silent;       /* the login has timed out */
     uint32_t open_groups; /* of the pipeline */
     uint64_t failed_line;
+    bool is_replication;
+    char *received; /* the last result of postgres_receive */
+    int64_t heard_us;
 };
 
 /* --- errors --- */
@@ -247,7 +252,9 @@ static void start(struct postgres *p, const struct login *l)
     /* The URL overrides the entries before it. */
     const char *entries[][2] = {{"fallback_application_name", "tidemill"},
                                 {"tcp_user_timeout", "20000"},
+                                {"keepalives_idle", p->is_replication ? "30" : NULL},
                                 {"dbname", l->url},
+                                {"replication", p->is_replication ? "database" : NULL},
                                 {"password", l->password},
                                 {"client_encoding", "UTF8"},
                                 {"host", l->hosts.names},
@@ -310,10 +317,12 @@ static int try_hosts(struct postgres *p, const char *url, const char *password, 
     return rc;
 }
 
-int postgres_open(struct postgres **result, const struct settings *settings,
-                  const atomic_bool *is_stopped, struct error *e)
+static int open_connection(struct postgres **result, bool is_replication,
+                           const struct settings *settings, const atomic_bool *is_stopped,
+                           struct error *e)
 {
     struct postgres *p = *result = memory_zero(1, sizeof *p);
+    p->is_replication = is_replication;
     p->timeout = (struct timeout){(int64_t)settings_count(settings, "timeout"), is_stopped};
     OWNED char *url = NULL;
     OWNED char *password = NULL;
@@ -324,9 +333,29 @@ int postgres_open(struct postgres **result, const struct settings *settings,
     return rc == 0 ? try_hosts(p, url, password, e) : rc;
 }
 
+int postgres_open(struct postgres **result, const struct settings *settings,
+                  const atomic_bool *is_stopped, struct error *e)
+{
+    return open_connection(result, false, settings, is_stopped, e);
+}
+
+int postgres_open_replication(struct postgres **result, const struct settings *settings,
+                              const atomic_bool *is_stopped, struct error *e)
+{
+    return open_connection(result, true, settings, is_stopped, e);
+}
+
+int64_t postgres_set_timeout(struct postgres *p, int64_t ms)
+{
+    int64_t before_ms = p->timeout.timeout_ms;
+    p->timeout.timeout_ms = ms;
+    return before_ms;
+}
+
 void postgres_close(struct postgres *p)
 {
     if (p != NULL && p->connection != NULL) {
+        pq.freemem(p->received);
         pq.finish(p->connection);
     }
     memory_free(p);
@@ -363,7 +392,7 @@ static void add_values(const PGresult *result, struct texts *values)
     }
 }
 
-/* Read to the end of a statement or a group, or until the server waits for the data of a COPY. */
+/* Read to the end of a statement or a group, or to the data of a COPY. */
 static int read_results(struct postgres *p, struct texts *values, struct error *e)
 {
     int rc = 0;
@@ -375,7 +404,8 @@ static int read_results(struct postgres *p, struct texts *values, struct error *
         PGresult *result = pq.getResult(p->connection);
         ExecStatusType status = pq.resultStatus(result);
         is_last = result == NULL ? p->open_groups == 0
-                                 : status == PGRES_COPY_IN || status == PGRES_PIPELINE_SYNC;
+                                 : status == PGRES_COPY_IN || status == PGRES_COPY_OUT ||
+                                       status == PGRES_COPY_BOTH || status == PGRES_PIPELINE_SYNC;
         if (result != NULL && status == PGRES_FATAL_ERROR && rc == 0) {
             rc = fail_statement(p, result, e);
         }
@@ -420,6 +450,43 @@ int postgres_copy_end(struct postgres *p, struct error *e)
 {
     note_sending(p, pq.putCopyEnd(p->connection, NULL));
     return read_results(p, NULL, e);
+}
+
+int postgres_receive(struct postgres *p, int wait_ms, char **bytes, struct error *e)
+{
+    pq.freemem(p->received);
+    int size = pq.getCopyData(p->connection, &p->received, 1);
+    while (size == 0 &&
+           poll(&(struct pollfd){pq.socket(p->connection), POLLIN, 0}, 1, wait_ms) > 0) {
+        p->heard_us = clock_elapsed_us();
+        size = pq.consumeInput(p->connection) == 0 ? -2
+                                                   : pq.getCopyData(p->connection, &p->received, 1);
+        wait_ms = 0;
+    }
+    *bytes = p->received;
+    if (size == -1) {
+        int rc = read_results(p, NULL, e);
+        return rc != 0 ? rc : error_set(e, MILL_ENOENT, "the server has ended the connection");
+    }
+    bool is_broken = size < 0 || (size == 0 && pq.status(p->connection) == CONNECTION_BAD);
+    return is_broken ? fail_connection(p, MILL_EDOWN, e) : size;
+}
+
+int64_t postgres_heard_us(const struct postgres *p)
+{
+    return p->heard_us;
+}
+
+void postgres_end_replication(struct postgres *p, int ms)
+{
+    char *bytes = NULL;
+    int64_t end_us = clock_elapsed_us() + ms * INT64_C(1000);
+    p->timeout = (struct timeout){ms, NULL};
+    note_sending(p, pq.putCopyEnd(p->connection, NULL));
+    int rc = exchange(p, false, NULL);
+    while (rc >= 0 && clock_elapsed_us() < end_us) {
+        rc = postgres_receive(p, ms, &bytes, NULL);
+    }
 }
 
 void postgres_queue(struct postgres *p, const char *statement, const char *const *parameters,

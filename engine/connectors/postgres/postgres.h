@@ -21,6 +21,12 @@ struct postgres; /* opaque */
  *  @param result    out, also after a failure. @owns the caller, until postgres_close */
 int postgres_open(struct postgres **result, const struct settings *settings,
                   const atomic_bool *is_stopped, struct error *e);
+/** Like postgres_open, but the connection also takes the commands of logical replication. It takes
+ *  no statement with parameters. */
+int postgres_open_replication(struct postgres **result, const struct settings *settings,
+                              const atomic_bool *is_stopped, struct error *e);
+/** @return the timeout so far */
+int64_t postgres_set_timeout(struct postgres *p, int64_t ms);
 /** Does nothing for NULL. The server rolls an open transaction back. */
 void postgres_close(struct postgres *p);
 
@@ -35,6 +41,19 @@ int postgres_copy(struct postgres *p, struct slice bytes, struct error *e);
 int postgres_copy_end(struct postgres *p, struct error *e);
 /** The line of a COPY that the last error has named, from 1 on; 0: none. */
 uint64_t postgres_failed_line(const struct postgres *p);
+
+/* --- after postgres_run of a COPY TO STDOUT, or of START_REPLICATION --- */
+
+/**
+ * Take the next row or message. A stop does not end the wait.
+ * @param bytes  out: the caller may change them, until the next call
+ * @return how many bytes; 0: none came for wait_ms, or only a part; MILL_ENOENT at the end
+ */
+int postgres_receive(struct postgres *p, int wait_ms, char **bytes, struct error *e);
+/** When postgres_receive last saw bytes arrive, by clock_elapsed_us; 0: never. */
+int64_t postgres_heard_us(const struct postgres *p);
+/** End a replication, and wait at most `ms` until the server has read all that was sent. */
+void postgres_end_replication(struct postgres *p, int ms);
 
 /* --- A pipeline sends groups of statements without waiting for their results. After an error, the
  * server skips the rest of that group. Collect each group before the next postgres_run. --- */

@@ -15,8 +15,8 @@ static int64_t later(int64_t a, int64_t b)
 
 /* --- the note --- */
 
-static int read_note(struct store *s, uint16_t number, uint32_t shard, struct group_note *n,
-                     struct error *e)
+int group_note_read(struct store *s, uint16_t number, uint32_t shard, struct group_note *n,
+                    struct error *e)
 {
     char key[STATE_KEY_HEADER_BYTES];
     OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
@@ -75,7 +75,7 @@ int group_times_read(struct group_times *times, const struct graph_stage *stage,
         .expires = settings_flag(&stage->settings, "expires"),
         .has_deadlines = settings_flag(&stage->settings, "has_deadlines"),
     };
-    int rc = read_note(t->store, t->operator_number, t->shard, &times->stored, e);
+    int rc = group_note_read(t->store, t->operator_number, t->shard, &times->stored, e);
     struct group_note *n = &times->note;
     *n = times->stored;
     n->shape = settings_count_or_zero(&stage->settings, "shape");
@@ -221,12 +221,12 @@ static int scan(struct scan *s, bool marks_all, struct error *e)
     return rc;
 }
 
-int group_times_mark(struct group_times *times, struct stage_chunk *c, struct mill_shuffle *marks,
-                     struct error *e)
+int group_times_mark(struct group_times *times, struct stage_chunk *c, bool marks_all,
+                     struct mill_shuffle *marks, struct error *e)
 {
     struct scan s = {times, c->task, marks, {.max = SIZE_MAX / 2}, 0, 0};
     s.checked = store_batch_bytes(shard_changes(c->task));
-    int rc = scan(&s, c->gives_all, e);
+    int rc = scan(&s, marks_all, e);
     return rc == 0 ? shard_check_after(c->task, &s.checked, 0, e) : rc;
 }
 
@@ -306,7 +306,8 @@ void groups_pack_figures(struct store *store, uint16_t operator_number, uint32_t
     uint64_t fan_out = 0;
     FOR_EACH_SHARD (shard, shards) {
         struct group_note n;
-        (void)read_note(store, operator_number, shard, &n, NULL); /* the stage reports damage */
+        (void)group_note_read(store, operator_number, shard, &n,
+                              NULL); /* the stage reports damage */
         fan_out = n.fan_out > fan_out ? n.fan_out : fan_out;
     }
     mill_pack_string(into, "changes", strlen("changes"));

@@ -45,14 +45,16 @@ struct group_times {
     bool has_deadlines;
 };
 
-/** @return 0, MILL_ECORRUPT, MILL_EIO */
+/* Both return 0, MILL_ECORRUPT or MILL_EIO. */
+int group_note_read(struct store *s, uint16_t number, uint32_t shard, struct group_note *n,
+                    struct error *e);
 int group_times_read(struct group_times *times, const struct graph_stage *stage,
                      const struct stage_task *t, struct error *e);
 /** Add the note to the shard's changes, if it has changed. */
 void group_times_write(const struct group_times *times, const struct stage_task *t);
 /** Add a mark to a shuffle for each group that must run, and remove what has expired. */
-int group_times_mark(struct group_times *times, struct stage_chunk *c, struct mill_shuffle *marks,
-                     struct error *e);
+int group_times_mark(struct group_times *times, struct stage_chunk *c, bool marks_all,
+                     struct mill_shuffle *marks, struct error *e);
 /** Whether the time of an entry by time has come. */
 bool group_times_is_due(const struct group_times *times, uint64_t deadline_ms);
 

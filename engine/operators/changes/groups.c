@@ -316,7 +316,8 @@ static int run_groups(void *context, struct merge *m, struct error *e)
     return rc == 0 ? stage_chunk_flush(g->c, e) : rc;
 }
 
-int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *e)
+static int run_shard(struct stage_chunk *c, bool runs_all, group_fn fn, void *context,
+                     struct error *e)
 {
     const struct stage_task *t = c->task;
     struct group_queue *q = memory_zero(1, sizeof *q);
@@ -336,7 +337,7 @@ int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *
         g.times.note = g.times.stored;
         g.times.has_deadlines = false;
     }
-    rc = rc == 0 && t->is_due ? group_times_mark(&g.times, c, &marks, e) : rc;
+    rc = rc == 0 && t->is_due ? group_times_mark(&g.times, c, runs_all, &marks, e) : rc;
     q->checked = store_batch_bytes(shard_changes(t));
     rc = rc == 0 ? shard_read(t, &marks, run_groups, &g, e) : rc;
     group_times_write(&g.times, t);
@@ -350,6 +351,16 @@ int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *
     memory_free(q->items);
     memory_free(q);
     return rc;
+}
+
+int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *e)
+{
+    return run_shard(c, c->gives_all, fn, context, e);
+}
+
+int groups_run_all(struct stage_chunk *c, group_fn fn, void *context, struct error *e)
+{
+    return run_shard(c, true, fn, context, e);
 }
 
 /* --- results --- */

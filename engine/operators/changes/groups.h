@@ -45,6 +45,9 @@ typedef int (*group_fn)(void *context, struct group *g, struct error *e);
 /** As stage_ops.run. */
 int groups_run(struct stage_chunk *c, group_fn fn, void *context, struct error *e);
 
+/** The same, but every stored group runs. */
+int groups_run_all(struct stage_chunk *c, group_fn fn, void *context, struct error *e);
+
 /** Split the value of a group's entry. @return false: it is damaged */
 bool group_read_value(struct slice value, uint8_t *flags, uint64_t *indexed_ms, struct slice *kept);
 

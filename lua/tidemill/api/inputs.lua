@@ -22,6 +22,17 @@ function M.check_records(name, node)
    end
 end
 
+--- The `time_advice` of a node or of one before it: where event_time goes for such a stage.
+---@param node table
+---@return string?
+function M.time_advice(node)
+   local advice = not node.event and node.time_advice or nil
+   for _, input in ipairs(node.changes and (node.inputs or { node.input }) or {}) do
+      advice = advice or M.time_advice(input)
+   end
+   return advice
+end
+
 --- event_time cannot follow a shuffle, so after a shuffle the refusal of records without a time
 --- needs more advice.
 ---@param node table whose records have no time
@@ -30,6 +41,7 @@ function M.way_to_time(node)
    if node.row_time then return ". Put updates() before it, whose events have a time" end
    local stage = node.stage and node or node.last_stage
    if not stage then return "" end
+   if M.time_advice(stage) then return "; " .. M.time_advice(stage) end
    return (". Put event_time before %s at %s; if that works on whole batches, use a window in its "
       .. 'place, such as :tumbling("10s"):count()'):format(stage.kind, stage.line)
 end

@@ -21,6 +21,9 @@
 ---     keyed         it gives pairs of a message's key and value
 ---     batches       the script's own input
 ---     no_input      why a test of the job cannot give the source input; nil if it can
+---     test_inputs   if a test gives input to the source's parts: by each part's name, a function
+---                   that makes a line of a record
+---     wrap          function(stream): what the script gets in place of the stream
 local encodings = require "tidemill.api.encodings"
 local formats = require "tidemill.api.formats"
 local rooms = require "tidemill.api.rooms"
@@ -36,7 +39,8 @@ function M.install(Job)
          node.kind = name
          encodings.pass_on(name, node)
          formats.pass_on(node)
-         return formats.follow(stream.new(self:add(node)), node.options)
+         local records = formats.follow(stream.new(self:add(node)), node.options)
+         return node.wrap and node.wrap(records) or records
       end
    end
 end

@@ -81,9 +81,10 @@ local function check_own_rules(node, cluster)
 end
 
 local function check_source(node, cluster)
-   if rooms.can(node.kind).in_cluster ~= "direct" then
+   local can = rooms.can(node.kind)
+   if can.in_cluster ~= "direct" then
       refuse(node, "instances can share only job:kafka; let another job copy this input into a "
-         .. "topic")
+         .. "topic%s", can.in_cluster_instead and "; " .. can.in_cluster_instead or "")
    end
    check_own_rules(node, cluster)
 end

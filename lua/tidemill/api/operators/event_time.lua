@@ -3,6 +3,7 @@ local abi = require "tidemill.abi"
 local early_times = require "tidemill.api.early_times"
 local format_kinds = require "tidemill.api.format_kinds"
 local integers = require "tidemill.values.integers"
+local inputs = require "tidemill.api.inputs"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -49,6 +50,7 @@ local function check_waiting(checked)
 end
 
 local function refuse_after(stage)
+   if inputs.time_advice(stage) then options.fail("event_time: %s", inputs.time_advice(stage)) end
    if stage.asks_server then
       options.fail("event_time: must come before %s at %s; write :event_time(...):%s(...), and "
          .. "the records keep their time", stage.kind, stage.line, stage.kind)

@@ -1,8 +1,20 @@
 local DROPS_CACHE = "the cached answers are removed"
+local FOLLOWING = "postgres-changes.md"
+
+local URL = {
+   type = "secret", required = true,
+   help = "A URL of libpq, `postgres://USER@HOST/DATABASE`, with parameters such as "
+      .. "`?sslmode=verify-full`. It can be a `mill.secret`, or contain one.",
+}
 
 return {
-   summary = "Writes to a table of PostgreSQL, and answers queries from it.",
-   kinds = { output = { "to_postgres" }, asker = { "postgres" }, query = { "postgres" } },
+   summary = "Follows the tables of PostgreSQL, writes to them, and answers queries from them.",
+   needs = { "operators/changes" },
+   kinds = {
+      output = { "to_postgres" }, asker = { "postgres" }, query = { "postgres" },
+      receiver = { "postgres" }, statement = { "postgres" },
+   },
+   stages = { postgres_table = "table_stage" },
    code = { lookup = "database:lookup", query = "database:query" },
    groups = {
       lookup_postgres = {
@@ -27,7 +39,60 @@ return {
          },
       },
    },
+   classes = {
+      Postgres = { summary = "A database whose tables the job follows.", page = FOLLOWING },
+   },
    methods = {
+      Job = {
+         postgres = {
+            summary = "Opens a database of PostgreSQL, whose `table` gives a table's rows and "
+               .. "follows their changes.",
+            parameters = { { "options" } },
+            result = "tidemill.Postgres",
+            groups = { "database" },
+            options = {
+               url = URL,
+               slot = {
+                  type = "string", otherwise = "`tidemill_` and the job's name",
+                  help = "The name of the replication slot and of the publication that the job "
+                     .. "makes. Each source on a server needs its own.",
+                  fixed = "the tables are read again, and you must drop the old slot",
+               },
+            },
+            example = 'job:postgres { url = "postgres://shop@127.0.0.1/shop" }:table("orders")',
+            page = FOLLOWING,
+            is = "source", code = "source",
+            can = {
+               delivery = "exactly once", needs_server = true, sender_keeps = true,
+               delivery_note = "A transaction is never split over batches.",
+               cannot_join_lines = "it gives rows",
+               in_cluster_instead = "read that with the option key, and :latest()",
+            },
+         },
+      },
+      Postgres = {
+         table = {
+            summary = "The current rows of a table, as changing pairs of the primary key and the "
+               .. "row.",
+            parameters = {
+               { "name", "string", "the table's name, or `SCHEMA.TABLE`, in exact case" },
+               { "options?" },
+            },
+            result = "tidemill.Stream",
+            options = {
+               columns = {
+                  type = "table", shape = "string[]", otherwise = "all",
+                  help = "The columns that rows have, beside those of the key. Fewer columns make "
+                     .. "the job faster, and its state smaller.",
+                  fixed = "the table is read again",
+               },
+            },
+            example = [[
+local shop = job:postgres { url = "postgres://shop@127.0.0.1/shop" }
+shop:table("orders", { columns = { "customer", "cents" } })]],
+            page = FOLLOWING .. "#options",
+         },
+      },
       Stream = {
          to_postgres = {
             summary = "Writes the rows to a table of PostgreSQL. With `key`, a row replaces the "
@@ -36,11 +101,7 @@ return {
             result = "tidemill.Stream",
             groups = { "sql", "database" },
             options = {
-               url = {
-                  type = "secret", required = true,
-                  help = "A URL of libpq, `postgres://USER@HOST/DATABASE`, with parameters such as "
-                     .. "`?sslmode=verify-full`. It can be a `mill.secret`, or contain one.",
-               },
+               url = URL,
                table = {
                   type = "string", required = true,
                   help = "The table's name, or `SCHEMA.TABLE`, in exact case.",

@@ -49,7 +49,14 @@ M.name_of = name_of
 
 local function names_of(list)
    local names = {}
-   for i, member in ipairs(list) do names[i] = options.show(name_of(member.node)) end
+   for i, member in ipairs(list) do
+      local own = {}
+      for name in pairs(member.node.test_inputs or { [name_of(member.node)] = true }) do
+         own[#own + 1] = options.show(name)
+      end
+      table.sort(own)
+      names[i] = table.concat(own, ", ")
+   end
    return table.concat(names, ", ")
 end
 
@@ -58,7 +65,7 @@ local function find_source(plan, name)
    local source
    for i, s in ipairs(plan.sources) do
       if name == nil or s.node.name == name or s.node.target == name or s.node.written == name
-         or name_of(s.node) == name then
+         or name_of(s.node) == name or s.node.test_inputs and s.node.test_inputs[name] then
          source = source or i
       end
    end
@@ -193,6 +200,19 @@ local function refuse_foreign_fields(node, record)
    end
 end
 
+--- How records become lines for a source with `test_inputs`. Its only part needs no name.
+---@param source table of the plan
+---@param name string?
+---@return fun(node: table, record: any): string
+local function line_of_part(source, name)
+   local parts = source.node.test_inputs
+   local first, only = next(parts)
+   local convert = parts[name] or next(parts, first) == nil and only
+      or options.fail('t:input: say which input with t:input_to("name", ...): %s',
+         names_of { source })
+   return function(_, record) return convert(record) end
+end
+
 --- Add records to the next batch of a source; input() is for jobs with one source.
 function Test:input_to(name, ...)
    local source = find_source(self.plan, name)
@@ -200,6 +220,7 @@ function Test:input_to(name, ...)
    local node = self.plan.sources[source].node
    local convert = node.messages and message_of or node.has_requests and request_of or line_of
    if FORMS[node.source] then convert = own_message_of end
+   if node.test_inputs then convert = line_of_part(self.plan.sources[source], name) end
    for i = 1, select("#", ...) do
       local record = (select(i, ...))
       if record == nil then options.fail("t:input: record %d is nil", i) end

@@ -1,0 +1,367 @@
+/*
+ * Reading a table from the catalog (catalog.h).
+ *
+ * Replication sends no rows when a column gets a default or another type, or when a partition
+ * comes, goes or is truncated. A table's shape shows these changes. Two common ones leave stored
+ * rows right, and so need no snapshot: a new column that is null in all rows, and a new, empty
+ * partition.
+ */
+#include <inttypes.h>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "base/log.h"
+#include "connectors/postgres/follow/catalog.h"
+
+/* pg_partition_tree would wait for locks. */
+#define WITH_TREE                                                                                  \
+    "WITH RECURSIVE tree (id) AS (SELECT $1::oid"                                                  \
+    " UNION ALL SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = id) "
+
+struct table_reading {
+    const struct pg_catalog *catalog;
+    struct pg_table *table;
+    const struct pg_shape *earlier;
+    char *oid;
+    bool has_unsent_column;
+    bool has_filled_column;    /* that is new, and may have values that were not sent */
+    bool has_filled_partition; /* likewise */
+    uint64_t known_columns;    /* the hash of shape.columns, up to the earlier last_column */
+    uint64_t known_partitions;
+};
+
+static void mix(uint64_t *hash, const char *text)
+{
+    *hash = hash_bytes_seeded(text, strlen(text), *hash);
+}
+
+struct pg_table pg_table_of(const struct settings *settings, uint32_t index)
+{
+    OWNED char *name = text_format("table.%u", index + 1);
+    OWNED char *wanted = text_format("columns.%u", index + 1);
+    return (struct pg_table){.name = settings_text(settings, name),
+                             .wanted = settings_text(settings, wanted)};
+}
+
+void pg_table_deinit(struct pg_table *t)
+{
+    memory_free(t->quoted);
+    pg_layout_clear(&t->layout);
+    *t = (struct pg_table){.name = t->name, .wanted = t->wanted};
+}
+
+bool pg_table_wants(const struct pg_table *t, const char *column)
+{
+    OWNED char *line = text_format("\n%s\n", column);
+    return t->wanted == NULL || strstr(t->wanted, line) != NULL;
+}
+
+/* --- the table --- */
+
+static int find_table(struct table_reading *r, struct error *e)
+{
+    enum { OID, SCHEMA, NAME, KIND, FILE_NODE, MAY_USE, HIDES_ROWS, MEMBERSHIP, WIDTH };
+    struct pg_table *t = r->table;
+    const char *dot = strchr(t->name, '.');
+    const char *user = r->catalog->user;
+    OWNED char *schema = text_format("%.*s", dot == NULL ? 0 : (int)(dot - t->name), t->name);
+    OWNED_TEXTS v = {0};
+    int rows =
+        pg_query(r->catalog->server,
+                 "SELECT c.oid, quote_ident(nspname), quote_ident(relname), relkind, relfilenode,"
+                 " has_schema_privilege(n.oid, 'USAGE'), row_security_active(c.oid),"
+                 " (SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid"
+                 "  WHERE prrelid = c.oid AND pubname = $3 AND prqual IS NULL AND prattrs IS NULL)"
+                 " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relname = $2"
+                 " AND CASE $1::text WHEN '' THEN pg_table_is_visible(c.oid) ELSE nspname = $1 END",
+                 (const char *[]){schema, dot == NULL ? t->name : dot + 1, r->catalog->slot, NULL},
+                 WIDTH, &v, e);
+    if (rows <= 0) {
+        return rows < 0 ? rows
+                        : error_set(e, MILL_EIO,
+                                    "the database has no table \"%s\"; write its name in exact "
+                                    "case, as TABLE or SCHEMA.TABLE",
+                                    t->name);
+    }
+    r->oid = memory_text(v.items[OID]);
+    t->oid = (uint32_t)pg_number(r->oid);
+    t->quoted = text_format("%s.%s", v.items[SCHEMA], v.items[NAME]);
+    t->is_partitioned = *v.items[KIND] == 'p';
+    t->shape.file = pg_number(v.items[FILE_NODE]);
+    t->shape.membership = pg_number(v.items[MEMBERSHIP]);
+    if (*v.items[MAY_USE] != 't') {
+        return error_set(e, MILL_EIO,
+                         "%s may not use the schema of %s. Run: GRANT USAGE ON SCHEMA %s TO %s;",
+                         user, t->quoted, v.items[SCHEMA], user);
+    }
+    if (*v.items[HIDES_ROWS] == 't') {
+        return error_set(e, MILL_EIO,
+                         "row security would hide rows of %s from the snapshot. Run this as a "
+                         "superuser: ALTER ROLE %s BYPASSRLS;",
+                         t->quoted, user);
+    }
+    return 0;
+}
+
+/* --- its columns --- */
+
+enum {
+    COLUMN_NUMBER,
+    COLUMN_NAME,
+    COLUMN_TYPE,
+    COLUMN_DEFINITION,
+    COLUMN_VERSION,
+    COLUMN_IS_DROPPED,
+    COLUMN_GENERATED,
+    COLUMN_IS_FILLED,
+    COLUMN_MAY_READ,
+    COLUMN_KEY_PLACE,
+    COLUMN_WIDTH
+};
+
+static void note_column(struct table_reading *r, char *const *v)
+{
+    struct pg_shape *shape = &r->table->shape;
+    mix(&shape->columns, v[COLUMN_DEFINITION]);
+    mix(&shape->column_versions, v[COLUMN_VERSION]);
+    if (shape->last_column <= r->earlier->last_column) {
+        r->known_columns = shape->columns;
+    } else if (*v[COLUMN_IS_FILLED] == 't' || *v[COLUMN_IS_DROPPED] == 't' ||
+               r->table->wanted != NULL) {
+        r->has_filled_column = true;
+    }
+}
+
+static int take_column(struct table_reading *r, char *const *v, struct error *e)
+{
+    struct pg_table *t = r->table;
+    const char *name = v[COLUMN_NAME];
+    uint64_t key_place = pg_number(v[COLUMN_KEY_PLACE]);
+    bool is_dropped = *v[COLUMN_IS_DROPPED] == 't';
+    bool is_sent = is_dropped || *v[COLUMN_GENERATED] == '\0' ||
+                   (*v[COLUMN_GENERATED] == 's' && r->catalog->sends_generated);
+    r->has_unsent_column = r->has_unsent_column || !is_sent;
+    t->shape.last_column = pg_number(v[COLUMN_NUMBER]);
+    if (key_place == 0 && !pg_table_wants(t, name)) {
+        return 0;
+    }
+    if (!is_sent && (key_place != 0 || t->wanted != NULL)) {
+        return error_set(e, MILL_EIO,
+                         "the server does not send the generated column \"%s\" of %s; %s", name,
+                         t->quoted,
+                         key_place != 0 ? "give the table a key of other columns, or poll a query"
+                                        : "compute it in the script");
+    }
+    if (!is_sent) {
+        OWNED char *topic = text_format("%s.%s", t->quoted, name);
+        log_warn_once(topic,
+                      "%s: the server does not send the generated column \"%s\" of %s, so rows "
+                      "lack it; compute it in the script. The option columns ends this warning",
+                      r->catalog->slot, name, t->quoted);
+        return 0;
+    }
+    note_column(r, v);
+    if (is_dropped) {
+        return 0;
+    }
+    if (*v[COLUMN_MAY_READ] != 't') {
+        return error_set(e, MILL_EIO, "%s may not read %s. Run: GRANT SELECT ON %s TO %s;",
+                         r->catalog->user, t->quoted, t->quoted, r->catalog->user);
+    }
+    if (key_place > PG_KEY_COLUMNS_MAX) {
+        return error_set(e, MILL_EIO, "the key of %s has more than 32 columns", t->quoted);
+    }
+    if (key_place != 0) {
+        t->layout.key[key_place - 1] = t->layout.count;
+        t->layout.key_count++;
+    }
+    pg_layout_add(&t->layout, name, (uint32_t)pg_number(v[COLUMN_TYPE]), true);
+    return 0;
+}
+
+static int check_wanted(const struct pg_table *t, struct error *e)
+{
+    for (const char *at = t->wanted; at != NULL && at[1] != '\0'; at = strchr(at + 1, '\n')) {
+        struct slice name = {at + 1, strcspn(at + 1, "\n")};
+        bool is_found = false;
+        for (uint32_t i = 0; i < t->layout.count; i++) {
+            is_found = is_found || slice_is(name, t->layout.columns[i].name);
+        }
+        if (!is_found) {
+            return error_set(e, MILL_EIO, "%s has no column \"%.*s\"; correct the option columns",
+                             t->quoted, (int)name.size, name.data);
+        }
+    }
+    return t->layout.count > 0 ? 0 : error_set(e, MILL_EIO, "%s has no columns", t->quoted);
+}
+
+/* A deferrable key may be in two rows for a moment, so it does not count. */
+static int read_columns(struct table_reading *r, struct error *e)
+{
+    struct pg_table *t = r->table;
+    OWNED_TEXTS v = {0};
+    int rows = pg_query(r->catalog->server,
+                        WITH_TREE
+                        "SELECT attnum, attname, atttypid, (attnum, attname, atttypid, atttypmod), "
+                        "a.xmin, attisdropped, attgenerated,"
+                        " attname IN (SELECT attname FROM pg_attribute WHERE atthasmissing AND "
+                        "attrelid = ANY (ARRAY(TABLE tree))),"
+                        " has_column_privilege(attrelid, attnum, 'SELECT'),"
+                        " array_position((indkey::int2[])[0:indnkeyatts - 1], attnum)"
+                        " FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid"
+                        " LEFT JOIN pg_index ON indrelid = attrelid AND indisvalid AND indimmediate"
+                        "  AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END"
+                        " WHERE attrelid = $1 AND attnum > 0 ORDER BY attnum",
+                        (const char *[]){r->oid, NULL}, COLUMN_WIDTH, &v, e);
+    int rc = rows < 0 ? rows : 0;
+    for (size_t i = 0; (int)i < rows && rc == 0; i++) {
+        rc = take_column(r, v.items + i * COLUMN_WIDTH, e);
+    }
+    t->shape.key = t->layout.key_count == 0 ? t->shape.columns : 0;
+    for (uint32_t i = 0; i < t->layout.key_count && rc == 0; i++) {
+        mix(&t->shape.key, t->layout.columns[t->layout.key[i]].name);
+    }
+    return rc == 0 ? check_wanted(t, e) : rc;
+}
+
+/* --- the table and its partitions --- */
+
+enum {
+    PART_OID,
+    PART_NAME,
+    PART_KIND,
+    PART_IS_LOGGED,
+    PART_IDENTITY,
+    PART_FILE,
+    PART_ROWS,
+    PART_IS_FILLED,
+    PART_WIDTH
+};
+
+/* Once a table is published, an UPDATE or DELETE fails unless the table has a replica identity. A
+ * future partition inherits a primary key, but no other identity. */
+static int check_identity(const struct table_reading *r, char *const *v, struct error *e)
+{
+    const struct pg_table *t = r->table;
+    const char *name = v[PART_NAME];
+    char identity = *v[PART_IDENTITY];
+    bool has_key = t->layout.key_count > 0;
+    if (t->is_partitioned && !has_key) {
+        return error_set(
+            e, MILL_EIO,
+            "%s has partitions and no primary key, so publishing it would make the application's "
+            "UPDATE and DELETE fail. Run: ALTER TABLE %s ADD PRIMARY KEY (...);",
+            t->quoted, t->quoted);
+    }
+    if (t->is_partitioned && identity == 'i') {
+        return error_set(e, MILL_EIO,
+                         "the rows of a partitioned table must be known by its primary key. Run: "
+                         "ALTER TABLE %s REPLICA IDENTITY DEFAULT;",
+                         name);
+    }
+    if (identity == 'n' || (!has_key && identity != 'f')) {
+        return error_set(
+            e, MILL_EIO,
+            "%s has no replica identity, so publishing it would make the application's UPDATE and "
+            "DELETE fail. %s: ALTER TABLE %s REPLICA IDENTITY %s;",
+            name, has_key ? "Run" : "Give it a primary key, or run", name,
+            has_key ? "DEFAULT" : "FULL");
+    }
+    if (identity == 'f' && r->has_unsent_column &&
+        r->catalog->version >= PG_VERSION_WITH_GENERATED) {
+        return error_set(e, MILL_EIO,
+                         "the replica identity of %s has a generated column that is not sent, so "
+                         "publishing it would make the application's UPDATE and DELETE fail. Give "
+                         "it a primary key, and run: ALTER TABLE %s REPLICA IDENTITY DEFAULT;",
+                         name, name);
+    }
+    return 0;
+}
+
+static int take_part(struct table_reading *r, char *const *v, struct error *e)
+{
+    struct pg_table *t = r->table;
+    uint64_t oid = pg_number(v[PART_OID]);
+    if (*v[PART_KIND] != 'r' && *v[PART_KIND] != 'p') {
+        return error_set(e, MILL_EIO,
+                         "%s is not a table, so the server sends no changes of it; follow the "
+                         "tables that it reads, or poll a query",
+                         v[PART_NAME]);
+    }
+    if (oid != t->oid && !t->is_partitioned) {
+        return error_set(e, MILL_EIO,
+                         "%s inherits from %s, whose changes would lack its rows; follow the "
+                         "tables that inherit, and make a union",
+                         v[PART_NAME], t->quoted);
+    }
+    if (*v[PART_IS_LOGGED] != 't') {
+        return error_set(e, MILL_EIO,
+                         "the server logs no changes of %s. Run: ALTER TABLE %s SET LOGGED;",
+                         v[PART_NAME], v[PART_NAME]);
+    }
+    t->row_estimate += pg_number(v[PART_ROWS]);
+    if (t->is_partitioned) {
+        mix(&t->shape.partitions, v[PART_OID]);
+        mix(&t->shape.partitions, v[PART_FILE]);
+        t->shape.last_partition = oid;
+        r->known_partitions =
+            oid <= r->earlier->last_partition ? t->shape.partitions : r->known_partitions;
+        r->has_filled_partition = r->has_filled_partition || *v[PART_IS_FILLED] == 't';
+    }
+    return check_identity(r, v, e);
+}
+
+static int read_parts(struct table_reading *r, struct error *e)
+{
+    OWNED char *known = text_format("%" PRIu64, r->earlier->last_partition);
+    OWNED_TEXTS v = {0};
+    int rows = pg_query(
+        r->catalog->server,
+        WITH_TREE
+        "SELECT oid, oid::regclass, relkind, relpersistence = 'p', relreplident, relfilenode,"
+        " CASE WHEN relkind = 'r' AND reltuples > 0 THEN reltuples::bigint END,"
+        " CASE WHEN relkind = 'r' AND $2::oid <> 0 AND oid > $2 THEN relfilenode <> oid OR "
+        "pg_relation_size(oid) > 0 END"
+        " FROM pg_class WHERE oid = ANY (ARRAY(TABLE tree)) ORDER BY 1",
+        (const char *[]){r->oid, known, NULL}, PART_WIDTH, &v, e);
+    int rc = rows < 0 ? rows : 0;
+    for (size_t i = 0; (int)i < rows && rc == 0; i++) {
+        rc = take_part(r, v.items + i * PART_WIDTH, e);
+    }
+    return rc;
+}
+
+/* VACUUM FULL and TRUNCATE also give a table another file, but they alter no column. */
+static const char *find_change(const struct table_reading *r)
+{
+    const struct pg_shape *old = r->earlier;
+    const struct pg_shape *now = &r->table->shape;
+    bool is_rewritten = now->file != old->file && now->column_versions != old->column_versions;
+    if (now->membership != old->membership) {
+        return "it was replaced, or taken out of the publication";
+    }
+    if (r->known_columns != old->columns || r->has_filled_column || is_rewritten) {
+        return "its columns have changed";
+    }
+    if (now->key != old->key) {
+        return "the columns that identify a row have changed";
+    }
+    if (r->known_partitions != old->partitions || r->has_filled_partition) {
+        return "its partitions have changed";
+    }
+    return NULL;
+}
+
+int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct pg_shape *earlier,
+                  struct error *e)
+{
+    struct table_reading r = {.catalog = c, .table = t, .earlier = earlier};
+    check(earlier != &t->shape);
+    pg_table_deinit(t);
+    int rc = find_table(&r, e);
+    rc = rc == 0 ? read_columns(&r, e) : rc;
+    rc = rc == 0 ? read_parts(&r, e) : rc;
+    t->change = find_change(&r);
+    memory_free(r.oid);
+    return rc;
+}

@@ -1,0 +1,188 @@
+#include "connectors/postgres/follow/follower.h"
+
+#include "base/clock.h"
+#include "base/hash.h"
+#include "base/lock.h"
+#include "base/log.h"
+
+#define OFFER_MS 1000
+
+/* --- the log --- */
+
+static void note_stored(struct pg_follower *f)
+{
+    struct receiver_log *log = f->thread.base.log;
+    if (!f->position.last.is_open) {
+        f->stored =
+            (struct pg_stored){f->position.lsn, receiver_log_text_end(log), receiver_log_end(log)};
+    }
+}
+
+int pg_follower_load(struct pg_follower *f, struct error *e)
+{
+    OWNED struct pg_position *found = memory_alloc(sizeof *found);
+    if (!pg_position_decode(receiver_log_bookmark(f->thread.base.log), found)) {
+        return error_set(e, MILL_ECORRUPT,
+                         "the stored position is damaged; restore the data directory, or start "
+                         "over with --fresh");
+    }
+    f->position = *found;
+    f->position.table_count = f->table_count;
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        struct pg_table_position *t = &f->position.tables[i];
+        *t = (struct pg_table_position){
+            .name = hash_bytes(f->tables[i].name, strlen(f->tables[i].name))};
+        for (uint32_t k = 0; k < found->table_count; k++) {
+            *t = found->tables[k].name == t->name ? found->tables[k] : *t;
+        }
+    }
+    buffer_clear(&f->writer.lines);
+    note_stored(f);
+    return 0;
+}
+
+int pg_follower_offer(struct pg_follower *f)
+{
+    buffer_clear(&f->bookmark);
+    pg_position_encode(&f->position, &f->bookmark);
+    struct received_record record = {.kind = RECEIVED_LINES,
+                                     .note = buffer_slice(&f->bookmark),
+                                     .is_bookmark = true,
+                                     .continues = f->position.last.is_open != 0};
+    if (f->writer.lines.size == 0 &&
+        slice_equal(record.note, receiver_log_bookmark(f->thread.base.log))) {
+        return 0;
+    }
+    int rc = receive_thread_offer(&f->thread, &record, buffer_slice(&f->writer.lines), OFFER_MS);
+    if (rc == 0) {
+        buffer_trim(&f->writer.lines, 4 * PG_STORE_BYTES);
+        buffer_trim(&f->writer.row, PG_STORE_BYTES);
+        note_stored(f);
+    }
+    return rc;
+}
+
+int pg_follower_store(struct pg_follower *f)
+{
+    int rc = MILL_ELIMIT;
+    while (rc == MILL_ELIMIT) {
+        rc = pg_follower_offer(f);
+    }
+    return rc;
+}
+
+/* --- which tables need a snapshot --- */
+
+void pg_follower_reread(struct pg_follower *f, uint32_t table, const char *why)
+{
+    if (f->position.tables[table].is_complete) {
+        log_warn("%s: %s is read again, because %s", f->thread.base.name, f->tables[table].name,
+                 why);
+    }
+    f->position.tables[table].is_complete = false;
+}
+
+bool pg_follower_needs_snapshot(const struct pg_follower *f)
+{
+    bool needs = false;
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        needs = needs || !f->position.tables[i].is_complete;
+    }
+    return needs;
+}
+
+static void take_reread(struct pg_follower *f, const char *name)
+{
+    bool is_slot = strcmp(name, f->catalog.slot) == 0;
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        if (is_slot || strcmp(name, f->tables[i].name) == 0) {
+            f->position.tables[i].is_complete = false;
+        }
+    }
+    if (is_slot) {
+        f->position.lsn = 0;
+        f->position.last = (struct pg_transaction){0};
+    }
+}
+
+void pg_follower_take_news(struct pg_follower *f)
+{
+    LOCKED(&f->thread.lock);
+    for (uint32_t i = 0; i < f->news.rereads.count; i++) {
+        take_reread(f, f->news.rereads.items[i]);
+    }
+    texts_clear(&f->news.rereads);
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        const struct pg_table_position *t = &f->position.tables[i];
+        if (f->news.committed > t->begun_at && f->news.generations[i] != t->generation) {
+            pg_follower_reread(f, i, "its state was dropped or replaced");
+        }
+    }
+}
+
+int pg_follower_read_catalog(struct pg_follower *f, struct error *e)
+{
+    struct postgres *server = f->catalog.server;
+    int rc =
+        postgres_run(server, "BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ", NULL, 0, NULL, e);
+    rc = rc == 0 ? pg_publication_read(&f->catalog, e) : rc;
+    for (uint32_t i = 0; i < f->table_count && rc == 0; i++) {
+        struct pg_table *t = &f->tables[i];
+        struct pg_table_position *known = &f->position.tables[i];
+        rc = pg_table_read(&f->catalog, t, &known->shape, e);
+        if (rc == 0 && t->change != NULL) {
+            pg_follower_reread(f, i, t->change);
+        } else if (rc == 0) {
+            known->shape = t->shape;
+        }
+    }
+    return rc == 0 ? postgres_run(server, "COMMIT", NULL, 0, NULL, e) : rc;
+}
+
+int pg_follower_read_slot(struct pg_follower *f, struct pg_slot *slot, struct error *e)
+{
+    int rc = pg_slot_read(&f->catalog, slot, e);
+    if (rc == 0) {
+        uint64_t lsn = f->position.lsn;
+        figures_set(&pg_source(f)->figures, "slot_retained_bytes", (double)slot->retained_bytes);
+        figures_set(&pg_source(f)->figures, "wal_unread_bytes",
+                    lsn != 0 && lsn < slot->server_lsn ? (double)(slot->server_lsn - lsn) : 0);
+    }
+    return rc;
+}
+
+/* --- generations --- */
+
+struct pg_heading pg_follower_heading(const struct pg_follower *f, uint32_t table,
+                                      const struct pg_layout *layout)
+{
+    return (struct pg_heading){f->tables[table].name, f->position.tables[table].generation, layout};
+}
+
+/* The clock keeps generations apart when a state outlives its source, as under a new slot name. */
+void pg_follower_begin(struct pg_follower *f, uint32_t table)
+{
+    struct pg_position *p = &f->position;
+    uint64_t now_ms = (uint64_t)clock_now_ms(&clock_machine);
+    p->generation = now_ms > p->generation ? now_ms : p->generation + 1;
+    p->tables[table].generation = p->generation;
+    p->tables[table].begun_at = receiver_log_text_end(f->thread.base.log);
+    struct pg_heading heading = pg_follower_heading(f, table, NULL);
+    pg_write_bound(&f->writer, &heading, "begin");
+}
+
+void pg_follower_truncate(struct pg_follower *f, uint32_t table)
+{
+    pg_follower_begin(f, table);
+    struct pg_heading heading = pg_follower_heading(f, table, NULL);
+    pg_write_bound(&f->writer, &heading, "end");
+}
+
+void pg_follower_recover(struct pg_follower *f)
+{
+    if (f->failures > 0) {
+        log_info("%s: connected", f->thread.base.name);
+    }
+    f->failures = 0;
+    outage_end(&pg_source(f)->outage);
+}

@@ -1,0 +1,86 @@
+/*
+ * The receiver of job:postgres. Its thread writes the rows and changes of all tables into one
+ * receiver log, as lines (change_line.h) with the position after them (position.h).
+ *
+ *     receive_postgres.c   connects, and decides what comes next
+ *     snapshot.c           copies the tables that are not complete
+ *     stream.c             follows the changes, and confirms them
+ *
+ * This file has what they share. After any failure the thread drops what is not in the log, and
+ * goes on from the log's bookmark, as a start does.
+ *
+ * Functions return as those of slot.h do. @thread the receiver's
+ */
+#pragma once
+
+#include "connectors/postgres/follow/slot.h"
+#include "pipeline/receive/receive_thread.h"
+
+/** Lines are stored once they have this size. With the largest row, they still fit into a record.
+ */
+#define PG_STORE_BYTES ((size_t)LIMIT_RECEIVE_BYTES)
+
+/** What the job's loop tells the thread. thread.lock protects it. */
+struct pg_news {
+    uint64_t committed;                              /**< bytes of the log's text */
+    uint64_t generations[LIMIT_FOLLOWED_TABLES_MAX]; /**< of the stored copies then */
+    struct texts rereads;
+};
+
+/** A position that may be confirmed once the log is committed up to there. */
+struct pg_stored {
+    uint64_t lsn;
+    uint64_t text;
+    uint64_t end;
+};
+
+struct pg_follower {
+    struct receive_thread thread;
+    struct pg_news news;
+    uint64_t news_epoch; /**< the loop's: the batch that `news` is about */
+    bool is_of_start;    /**< it was started with the job, not by a reload */
+
+    struct pg_catalog catalog;
+    struct pg_table tables[LIMIT_FOLLOWED_TABLES_MAX]; /**< in the order of position.tables */
+    uint32_t table_count;
+    struct pg_writer writer;
+    struct pg_position position; /**< after the writer's lines */
+    struct pg_stored stored;     /**< the newest in the log that is outside of a transaction */
+    struct buffer bookmark;
+    uint32_t failures; /**< in a row */
+    bool has_ended;    /**< with --once: all input is in the log */
+};
+
+static inline struct source *pg_source(const struct pg_follower *f)
+{
+    return f->thread.base.source;
+}
+
+/** Go back to the log's position. It keeps only the script's tables. */
+int pg_follower_load(struct pg_follower *f, struct error *e);
+/** Append the lines and the position to the log. @return 0; MILL_ESTOPPED; MILL_ELIMIT: there was
+ * no room for a second */
+int pg_follower_offer(struct pg_follower *f);
+/** The same, but it waits for room. */
+int pg_follower_store(struct pg_follower *f);
+
+/** Mark the tables that --reread names, and those whose copy the job has lost. */
+void pg_follower_take_news(struct pg_follower *f);
+/** Read all tables from the catalog, and mark those whose rows have become stale. */
+int pg_follower_read_catalog(struct pg_follower *f, struct error *e);
+/** Read the slot, and show its figures in `stats`. */
+int pg_follower_read_slot(struct pg_follower *f, struct pg_slot *slot, struct error *e);
+
+/** Mark a table as one that needs a snapshot, and say why. */
+void pg_follower_reread(struct pg_follower *f, uint32_t table, const char *why);
+bool pg_follower_needs_snapshot(const struct pg_follower *f);
+
+struct pg_heading pg_follower_heading(const struct pg_follower *f, uint32_t table,
+                                      const struct pg_layout *layout);
+/** Write the `begin` of a table's next generation. */
+void pg_follower_begin(struct pg_follower *f, uint32_t table);
+/** Write the lines that withdraw all rows of a table. */
+void pg_follower_truncate(struct pg_follower *f, uint32_t table);
+
+/** The server sends what the job needs: an outage is over. */
+void pg_follower_recover(struct pg_follower *f);

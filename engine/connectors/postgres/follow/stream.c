@@ -1,0 +1,315 @@
+#include "connectors/postgres/follow/stream.h"
+
+#include "base/clock.h"
+#include "base/lock.h"
+#include "connectors/postgres/follow/row_changes.h"
+
+#define TICK_MS       20   /* lines wait this long for others, so that they share a record */
+#define IDLE_TICK_MS  100  /* a stop is heard this soon */
+#define GATHER_MS     1    /* a pause after a read, so that the next one gets many messages */
+#define STATUS_MS     1000 /* between two answers to the server */
+#define CATALOG_MS    5000 /* between two readings of the catalog */
+#define DESCRIBED_MS  200  /* the same, once a table was described again */
+#define GOODBYE_MS    1000
+#define TICK_MESSAGES 64 /* the clock is read after so many */
+
+struct streaming {
+    struct pg_follower *follower;
+    struct postgres *server;
+    struct timeout timeout;
+    enum pg_until until;
+    uint64_t end_lsn;
+    bool is_at_end;
+    bool is_in_transaction;
+    bool awaits_last; /* the position's last transaction has not been sent again yet */
+    bool is_repeated; /* it is being sent, and the log has all of it */
+    uint64_t skipped; /* changes of it that are still to come, and are in the log */
+    uint64_t received;
+    uint64_t confirmed;
+    struct pg_stored waiting; /* the next to be confirmed, if `stored` keeps moving */
+    int64_t tick_us;          /* when each of these was last done */
+    int64_t status_us;
+    int64_t catalog_us;
+    bool was_described; /* since then */
+    struct pg_changes changes;
+    struct pg_message message;
+};
+
+static bool has_passed(int64_t since_us, int64_t ms)
+{
+    return clock_elapsed_us() - since_us >= ms * 1000;
+}
+
+/* --- answering --- */
+
+static int send_status(struct streaming *s, uint64_t confirmed, struct error *e)
+{
+    char status[PG_STATUS_BYTES];
+    bool is_silent = has_passed(postgres_heard_us(s->server), STATUS_MS / 2);
+    pg_write_status(status, s->received, confirmed, clock_now_ms(&clock_machine), is_silent);
+    return postgres_copy(s->server, (struct slice){status, sizeof status}, e);
+}
+
+static uint64_t read_committed(struct pg_follower *f)
+{
+    LOCKED(&f->thread.lock);
+    return f->news.committed;
+}
+
+/* A position without lines may have had no batch to sync it. */
+static int confirm(struct streaming *s, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    uint64_t committed = read_committed(f);
+    struct pg_stored next = f->stored.text <= committed ? f->stored : s->waiting;
+    if (next.text > committed) {
+        return 0;
+    }
+    s->waiting = f->stored;
+    if (next.lsn <= s->confirmed) {
+        return 0;
+    }
+    struct receiver_log *log = f->thread.base.log;
+    int rc = receiver_log_synced(log) < next.end ? receiver_log_sync(log, e) : 0;
+    s->confirmed = next.lsn;
+    return rc == 0 ? send_status(s, next.lsn, e) : rc;
+}
+
+/* A server that shuts down waits until its clients have confirmed all, and a batch may be long. But
+ * if the last answer confirms nothing, it is enough that they have received all. */
+static int answer(struct streaming *s, struct error *e)
+{
+    s->status_us = clock_elapsed_us();
+    int rc = confirm(s, e);
+    return rc == 0 ? send_status(s, 0, e) : rc;
+}
+
+static int store_lines(struct streaming *s, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    bool is_stuck = false;
+    int rc = 0;
+    while (rc == 0 && (rc = pg_follower_offer(f)) == MILL_ELIMIT) {
+        if (f->position.last.is_open &&
+            read_committed(f) == receiver_log_text_end(f->thread.base.log)) {
+            outage_note(&pg_source(f)->outage,
+                        "a transaction does not fit into the data directory; raise the job's "
+                        "option received_max, or free the disk");
+            is_stuck = true;
+        }
+        rc = answer(s, e);
+    }
+    if (is_stuck) {
+        outage_end(&pg_source(f)->outage);
+    }
+    return rc;
+}
+
+/* --- messages --- */
+
+static int refuse_history(const struct streaming *s, struct error *e)
+{
+    return pg_slot_refuse(
+        &s->follower->catalog,
+        "the server has other transactions than the job has read, as after a restore", e);
+}
+
+/* All commits before an LSN were sent. */
+static int reach(struct streaming *s, uint64_t lsn, struct error *e)
+{
+    struct pg_position *p = &s->follower->position;
+    if (s->awaits_last) {
+        return lsn > p->last.lsn ? refuse_history(s, e) : 0;
+    }
+    s->is_at_end = lsn >= s->end_lsn;
+    lsn = s->is_at_end ? s->end_lsn : lsn;
+    p->lsn = lsn > p->lsn ? lsn : p->lsn;
+    return 0;
+}
+
+static int begin_transaction(struct streaming *s, const struct pg_message *m, struct error *e)
+{
+    struct pg_position *p = &s->follower->position;
+    bool is_last = m->lsn == p->last.lsn && m->time == p->last.time;
+    if (!is_last && (s->awaits_last || m->lsn < p->lsn)) {
+        return refuse_history(s, e);
+    }
+    if (m->lsn >= s->end_lsn) {
+        return reach(s, m->lsn, e);
+    }
+    if (!is_last) {
+        p->last = (struct pg_transaction){.lsn = m->lsn, .time = m->time, .is_open = true};
+    }
+    s->awaits_last = false;
+    s->is_in_transaction = true;
+    s->is_repeated = !p->last.is_open;
+    s->skipped = p->last.changes;
+    s->changes.xid = m->xid;
+    return 0;
+}
+
+static int take_change(struct streaming *s, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    if (s->skipped > 0) {
+        s->skipped--;
+        return 0;
+    }
+    f->position.last.changes++;
+    int rc = pg_changes_take(&s->changes, &s->message, e);
+    return rc == 0 && f->writer.lines.size >= 2 * PG_STORE_BYTES ? store_lines(s, e) : rc;
+}
+
+static int end_transaction(struct streaming *s, uint64_t lsn, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    s->is_in_transaction = false;
+    s->is_at_end = lsn >= s->end_lsn;
+    f->position.last.is_open = false;
+    f->position.lsn = lsn > f->position.lsn ? lsn : f->position.lsn;
+    bool has_open_records = receiver_log_end(f->thread.base.log) != f->stored.end;
+    return has_open_records || f->writer.lines.size >= PG_STORE_BYTES ? store_lines(s, e) : 0;
+}
+
+static int take_message(struct streaming *s, struct slice bytes, struct error *e)
+{
+    struct pg_message *m = &s->message;
+    if (!pg_read_message(bytes, m)) {
+        return error_set(e, MILL_EDOWN, "the server has sent a message that is not of pgoutput");
+    }
+    if ((m->kind == PG_KEEPALIVE || m->kind == PG_COMMIT) && m->lsn > s->received) {
+        s->received = m->lsn;
+    }
+    int rc = m->kind == PG_KEEPALIVE && m->wants_answer ? answer(s, e) : 0;
+    if (rc != 0 || s->is_at_end) {
+        return rc;
+    }
+    switch (m->kind) {
+    case PG_KEEPALIVE:
+        return s->is_in_transaction ? 0 : reach(s, m->lsn, e);
+    case PG_BEGIN:
+        return begin_transaction(s, m, e);
+    case PG_COMMIT:
+        return end_transaction(s, m->lsn, e);
+    case PG_RELATION:
+        s->was_described = true;
+        return pg_changes_describe(&s->changes, m, s->is_repeated, e);
+    case PG_INSERT:
+    case PG_UPDATE:
+    case PG_DELETE:
+    case PG_TRUNCATE:
+        return take_change(s, e);
+    case PG_TYPE:
+    case PG_ORIGIN:
+        break;
+    }
+    return 0;
+}
+
+/* --- the loop --- */
+
+static int watch_catalog(struct streaming *s, struct error *e)
+{
+    struct pg_slot slot;
+    int rc = pg_follower_read_catalog(s->follower, e);
+    s->catalog_us = clock_elapsed_us();
+    s->was_described = false;
+    return rc == 0 ? pg_follower_read_slot(s->follower, &slot, e) : rc;
+}
+
+/* What is done between two transactions. A position without lines is stored each CATALOG_MS, so
+ * that idle tables let the server drop its WAL. @return 1: the stream has done its work */
+static int tick(struct streaming *s, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    bool watches = s->until != PG_UNTIL_SNAPSHOT;
+    bool is_due = has_passed(s->catalog_us, s->was_described ? DESCRIBED_MS : CATALOG_MS);
+    int rc = watches && is_due ? watch_catalog(s, e) : 0;
+    s->tick_us = clock_elapsed_us();
+    if (rc == 0 && watches) {
+        pg_follower_take_news(f);
+    }
+    bool is_done = watches ? pg_follower_needs_snapshot(f) : s->is_at_end;
+    if (rc == 0 && (f->writer.lines.size > 0 || is_due || is_done || s->is_at_end)) {
+        rc = store_lines(s, e);
+    }
+    if (rc == 0 && watches && s->received >= f->position.lsn) {
+        pg_follower_recover(f);
+    }
+    if (rc == 0 && s->is_at_end && !is_done) {
+        f->has_ended = true;
+        receive_thread_end_input(&f->thread, &(struct error){0});
+    }
+    return rc == 0 ? is_done : rc;
+}
+
+/* @return as postgres_receive */
+static int wait_for_message(struct streaming *s, int64_t begun_us, char **bytes, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    int wait_ms = f->writer.lines.size > 0 || s->is_at_end ? TICK_MS : IDLE_TICK_MS;
+    if (!has_passed(postgres_heard_us(s->server), GATHER_MS)) {
+        (void)receive_thread_sleep(&f->thread, GATHER_MS);
+    }
+    int size = postgres_receive(s->server, wait_ms, bytes, e);
+    int64_t heard_us = postgres_heard_us(s->server);
+    return size != 0 ? size : timeout_check(&s->timeout, heard_us > 0 ? heard_us : begun_us, e);
+}
+
+static int read_messages(struct streaming *s, struct error *e)
+{
+    struct pg_follower *f = s->follower;
+    int64_t begun_us = clock_elapsed_us();
+    int rc = 0;
+    for (uint64_t count = 0; rc == 0; count++) {
+        char *bytes = NULL;
+        int size =
+            f->thread.stop_wanted ? MILL_ESTOPPED : postgres_receive(s->server, 0, &bytes, e);
+        bool waits = size == 0;
+        size = waits ? wait_for_message(s, begun_us, &bytes, e) : size;
+        rc = size > 0 ? take_message(s, (struct slice){bytes, (size_t)size}, e) : size;
+        if (rc == 0 && (waits || count % TICK_MESSAGES == 0) &&
+            has_passed(s->status_us, STATUS_MS)) {
+            rc = answer(s, e);
+        }
+        bool is_between = !s->is_in_transaction && !s->awaits_last && !f->has_ended;
+        if (rc == 0 && is_between && (s->is_at_end || has_passed(s->tick_us, TICK_MS))) {
+            rc = tick(s, e);
+        }
+    }
+    return rc > 0 ? 0 : rc;
+}
+
+int pg_stream(struct pg_follower *f, const struct pg_sender *sender, enum pg_until until,
+              uint64_t lsn, struct error *e)
+{
+    struct pg_slot slot;
+    int rc = pg_follower_read_slot(f, &slot, e);
+    if (rc != 0) {
+        return rc;
+    }
+    OWNED struct streaming *s = memory_zero(1, sizeof *s);
+    s->follower = s->changes.follower = f;
+    s->server = sender->server;
+    s->timeout.timeout_ms = (int64_t)settings_count(&f->thread.base.settings, "timeout");
+    s->until = until;
+    s->end_lsn = lsn;
+    s->confirmed = slot.confirmed;
+    s->awaits_last = f->position.last.lsn >= slot.confirmed;
+    s->catalog_us = clock_elapsed_us();
+    OWNED char *command = text_format(
+        "START_REPLICATION SLOT \"%s\" LOGICAL " LSN_FORMAT
+        " (proto_version '1', publication_names '%s')",
+        f->catalog.slot, LSN_PARTS(s->awaits_last ? f->position.last.lsn : slot.confirmed),
+        f->catalog.slot);
+    rc = postgres_run(s->server, command, NULL, 0, NULL, e);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = read_messages(s, e);
+    if ((rc == 0 || rc == MILL_ESTOPPED) && confirm(s, NULL) == 0) {
+        postgres_end_replication(s->server, GOODBYE_MS);
+    }
+    pg_changes_deinit(&s->changes);
+    return rc;
+}

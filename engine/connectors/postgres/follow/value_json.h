@@ -1,0 +1,23 @@
+/*
+ * The text of a PostgreSQL value as JSON, as the server's to_json would write it. A `numeric` gets
+ * the mark of a decimal. The session must have the ISO style of dates, and the zone UTC.
+ *
+ * Pure. @thread any
+ */
+#pragma once
+
+#include "base/bytes.h"
+
+enum pg_form { PG_AS_STRING, PG_AS_BOOLEAN, PG_AS_NUMBER, PG_AS_DECIMAL, PG_AS_TIME, PG_AS_JSON };
+
+struct pg_type {
+    enum pg_form form;
+    bool is_array; /**< of values of that form */
+};
+
+/** @param oid  of a type that is neither a domain nor an array */
+enum pg_form pg_form_of(uint32_t oid);
+
+/** @return false: it is JSON that is nested too deeply for a record */
+bool pg_add_json(struct buffer *into, struct pg_type type, struct slice text,
+                 struct buffer *scratch);

@@ -1,0 +1,144 @@
+--- table() of job:postgres: the nodes that make a table's current rows of the source's lines.
+---
+---     source ─┬─ filter ───────────────┬─ postgres_table
+---             └─ filter ─ event_time ──┘  only if event_time() follows table()
+local abi = require "tidemill.abi"
+local changing_rows = require "tidemill.operators.changes.rows"
+local field_names = require "tidemill.api.field_names"
+local options = require "tidemill.api.options"
+local rooms = require "tidemill.api.rooms"
+local stages = require "tidemill.api.stages"
+local values = require "tidemill.values.values"
+
+local M = {}
+
+local OPTIONS = rooms.options("Postgres", "table")
+
+local TIME_ADVICE = 'write it straight after the table, as in :table("orders"):event_time("placed")'
+
+---@param name any
+---@return boolean
+local function is_sql_name(name) return type(name) == "string" and name:find("^%C+$") ~= nil end
+
+--- The option `columns` as the engine takes it: each name between line ends.
+---@param columns table?
+---@return string?
+local function check_columns(columns)
+   if not columns then return nil end
+   local names = {}
+   for i = 1, math.max(#columns, 1) do
+      if not is_sql_name(columns[i]) then
+         options.fail('table: columns must be a list of names, such as { "customer", "cents" }')
+      end
+      names[i] = columns[i]
+   end
+   table.sort(names)
+   return "\n" .. table.concat(names, "\n") .. "\n"
+end
+
+--- Unlike mill.json.encode, this keeps the marks of decimals.
+---@param value any
+---@return string
+local function json_of(value)
+   local buffer = changing_rows.new_buffer()
+   values.json(buffer, value, 1)
+   return abi.ffi.string(abi.C.mill_buffer_data(buffer), abi.C.mill_buffer_size(buffer))
+end
+
+--- Makes the function that turns a pair of t:input into a line (follow/change_line.h).
+---@param name string
+---@return fun(pair: any): string
+local function test_input(name)
+   local head = ('{"table":%s,"op":'):format(json_of(name))
+   return function(pair)
+      local row = type(pair) == "table" and pair[2] ~= values.null and pair[2] or nil
+      if type(pair) ~= "table" or pair[1] == nil or row and type(row) ~= "table" then
+         options.fail("t:input: a table takes pairs of a key and a row, such as "
+            .. "{ 7, { id = 7, cents = 500 } }; { 7 } deletes the row")
+      end
+      return ('%s"%s","gen":1,"key":%s%s}'):format(head, row and "put" or "delete",
+         json_of(pair[1]), row and ',"row":' .. json_of(row) or "")
+   end
+end
+
+---@param lines table stream
+---@param keep fun(line: table): boolean
+---@return table stream
+local function filter(lines, keep)
+   local kept = lines:filter(keep)
+   kept.node.part_of = "table"
+   return kept
+end
+
+--- Makes the function that gives the time of a line's row.
+---@param field any the first argument of event_time
+---@return any
+local function time_reader(field)
+   if type(field) == "function" then return function(line) return field(line.key, line.row) end end
+   if type(field) ~= "string" then return field end -- event_time refuses it
+   return function(line)
+      local time = line.row[field]
+      if time == nil then field_names.no_value(line.row, field) end
+      return time
+   end
+end
+
+--- A time must be known before the stage, so this puts nodes before the job's last one.
+---@param rows table the stream of a table
+---@param field string|function
+---@param given table?
+---@return table rows
+local function event_time(rows, field, given)
+   local node, nodes, name = rows.node, rows.job.nodes, rows.node.table_name
+   if node.id ~= #nodes or node.event then
+      options.fail("event_time: %s has one time for all its readers; %s", name, TIME_ADVICE)
+   end
+   nodes[node.id] = nil
+   local function has_row(line) return line.table == name and line.row ~= nil end
+   local timed = filter(rows.lines, has_row):event_time(time_reader(field), given).node
+   node.inputs, node.input = { node.input, timed }, nil
+   node.event, node.keeps_time, node.time_field = timed.event, true, field
+   rows.job:add(node)
+   return rows
+end
+
+--- The state has the table's name, if that can be the name of a state.
+---@param job table
+---@param name string
+---@return string?
+local function state_name(job, name)
+   for _, node in ipairs(job.nodes) do
+      if node.name == name then return nil end
+   end
+   return options.is_name(name) and name or nil
+end
+
+---@param database table of source.lua
+---@param name string
+---@param given table?
+---@return table stream
+function M.method(database, name, given)
+   if type(database) ~= "table" or not is_sql_name(name) then
+      options.fail('table: needs the name of a table, as in shop:table("orders")')
+   end
+   local columns = check_columns(options.check("table", OPTIONS, given).columns)
+   local lines, rows = database.lines, database.streams[name]
+   if rows and rows.node.columns ~= columns then
+      options.fail("table: %s has other columns at %s; call table() once, and use its stream twice",
+         name, rows.node.line)
+   end
+   if rows then return rows end
+   local own = filter(lines, function(line) return line.table == name end)
+   rows = stages.add(own, "postgres_table", "postgres_table", function()
+      return {
+         name = state_name(lines.job, name), table_name = name, columns = columns, keyed = true,
+         database = lines.node, changes = { for_ms = math.huge }, only_frees = true,
+         time_advice = TIME_ADVICE,
+      }
+   end)
+   rows.lines, rows.event_time = lines, event_time
+   database.streams[name], lines.node.test_inputs[name] = rows, test_input(name)
+   return rows
+end
+
+return M
