@@ -345,13 +345,6 @@ int postgres_open_replication(struct postgres **result, const struct settings *s
     return open_connection(result, true, settings, is_stopped, e);
 }
 
-int64_t postgres_set_timeout(struct postgres *p, int64_t ms)
-{
-    int64_t before_ms = p->timeout.timeout_ms;
-    p->timeout.timeout_ms = ms;
-    return before_ms;
-}
-
 void postgres_close(struct postgres *p)
 {
     if (p != NULL && p->connection != NULL) {
@@ -433,11 +426,31 @@ int postgres_run(struct postgres *p, const char *statement, const char *const *p
                  uint32_t count, struct texts *values, struct error *e)
 {
     if (count == 0) {
-        note_sending(p, pq.sendQuery(p->connection, statement));
+        postgres_send(p, statement);
     } else {
         send_one(p, statement, parameters, count);
     }
     return read_results(p, values, e);
+}
+
+void postgres_send(struct postgres *p, const char *statement)
+{
+    note_sending(p, pq.sendQuery(p->connection, statement));
+}
+
+bool postgres_answers_within(struct postgres *p, int64_t ms)
+{
+    struct timeout timeout = {ms, p->timeout.is_stopped};
+    return timeout_wait(&timeout, pq.socket(p->connection), POLLIN, NULL) == 0;
+}
+
+int postgres_await(struct postgres *p, struct texts *values, struct error *e)
+{
+    struct timeout usual = p->timeout;
+    p->timeout.timeout_ms = INT64_MAX;
+    int rc = read_results(p, values, e);
+    p->timeout = usual;
+    return rc;
 }
 
 int postgres_copy(struct postgres *p, struct slice bytes, struct error *e)

@@ -25,8 +25,6 @@ int postgres_open(struct postgres **result, const struct settings *settings,
  *  no statement with parameters. */
 int postgres_open_replication(struct postgres **result, const struct settings *settings,
                               const atomic_bool *is_stopped, struct error *e);
-/** @return the timeout so far */
-int64_t postgres_set_timeout(struct postgres *p, int64_t ms);
 /** Does nothing for NULL. The server rolls an open transaction back. */
 void postgres_close(struct postgres *p);
 
@@ -34,6 +32,12 @@ void postgres_close(struct postgres *p);
  *  @param values  gets all values of all rows, with "" for NULL; may be NULL */
 int postgres_run(struct postgres *p, const char *statement, const char *const *parameters,
                  uint32_t count, struct texts *values, struct error *e);
+
+/* --- postgres_run in steps, for a statement that may take longer than the timeout --- */
+
+void postgres_send(struct postgres *p, const char *statement);
+bool postgres_answers_within(struct postgres *p, int64_t ms);
+int postgres_await(struct postgres *p, struct texts *values, struct error *e);
 
 /* --- after postgres_run of a COPY FROM STDIN --- */
 

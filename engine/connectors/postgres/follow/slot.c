@@ -123,8 +123,8 @@ int pg_slot_check(const struct pg_catalog *c, const struct pg_sender *s, const s
     return why != NULL ? pg_slot_refuse(c, why, e) : check_timeline(c, s, p, e);
 }
 
-int pg_slot_create(const struct pg_catalog *c, const struct pg_sender *s, bool is_temporary,
-                   uint64_t *lsn, struct error *e)
+int pg_slot_ask(const struct pg_catalog *c, const struct pg_sender *s, bool is_temporary,
+                struct error *e)
 {
     OWNED char *name = is_temporary
                            ? text_format("\"%.50s_%08x\" TEMPORARY", c->slot, backoff_random())
@@ -132,18 +132,24 @@ int pg_slot_create(const struct pg_catalog *c, const struct pg_sender *s, bool i
     OWNED char *command =
         text_format("CREATE_REPLICATION_SLOT %s LOGICAL pgoutput (SNAPSHOT 'use'%s)", name,
                     !is_temporary && c->version >= VERSION_WITH_FAILOVER ? ", FAILOVER" : "");
-    OWNED_TEXTS v = {0};
     int rc = postgres_run(s->server, "BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ", NULL, 0,
                           NULL, e);
-    int64_t timeout_ms = postgres_set_timeout(s->server, INT64_MAX);
-    rc = rc == 0 ? pg_query_row(s->server, command, NULL, 4, &v, e) : rc;
-    (void)postgres_set_timeout(s->server, timeout_ms);
+    if (rc == 0) {
+        postgres_send(s->server, command);
+    }
+    return rc;
+}
+
+int pg_slot_await(const struct pg_sender *s, uint64_t *lsn, struct error *e)
+{
+    OWNED_TEXTS v = {0};
+    int rc = postgres_await(s->server, &v, e);
     if (rc != 0 && strstr(e->message, "SQLSTATE 53400") != NULL) {
         return error_set(
             e, MILL_EIO,
             "all replication slots are in use, and a snapshot needs one. Raise the limit as a "
             "superuser, and restart the server: ALTER SYSTEM SET max_replication_slots = 20;");
     }
-    *lsn = rc == 0 ? pg_lsn_of(v.items[1]) : 0;
+    *lsn = v.count > 1 ? pg_lsn_of(v.items[1]) : 0;
     return rc;
 }

@@ -41,10 +41,9 @@ int pg_slot_check(const struct pg_catalog *c, const struct pg_sender *s, const s
 /** Report that changes may be missing, and the way on. @return MILL_EREFUSED */
 int pg_slot_refuse(const struct pg_catalog *c, const char *why, struct error *e);
 
-/**
- * Make the slot, or a temporary one, and begin a transaction that sees just the commits before it.
- * This waits for all transactions that are writing now.
- * @param lsn  out: where the changes after that snapshot begin
- */
-int pg_slot_create(const struct pg_catalog *c, const struct pg_sender *s, bool is_temporary,
-                   uint64_t *lsn, struct error *e);
+/** Ask for the slot, or a temporary one, in a transaction that sees just the commits before it. */
+int pg_slot_ask(const struct pg_catalog *c, const struct pg_sender *s, bool is_temporary,
+                struct error *e);
+/** Wait for that slot, and so for all transactions that were writing.
+ *  @param lsn  out: where the changes after the snapshot begin */
+int pg_slot_await(const struct pg_sender *s, uint64_t *lsn, struct error *e);

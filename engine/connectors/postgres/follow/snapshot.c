@@ -7,6 +7,7 @@
 #include "connectors/postgres/follow/stream.h"
 
 #define WAIT_MS     50
+#define QUIET_MS    2000
 #define PROGRESS_US 5000000
 
 struct copying {
@@ -144,15 +145,26 @@ static int catch_up(struct pg_follower *f, uint64_t lsn, struct error *e)
     return rc;
 }
 
+/* The first wait is short, so that a long one can be explained. */
+static int create_slot(struct pg_follower *f, const struct pg_sender *sender, bool is_temporary,
+                       uint64_t *lsn, struct error *e)
+{
+    static const char why[] =
+        "the snapshot waits for the server's open transactions to end. This shows them: SELECT "
+        "pid, xact_start FROM pg_stat_activity WHERE backend_xid IS NOT NULL;";
+    int rc = pg_slot_ask(&f->catalog, sender, is_temporary, e);
+    if (rc == 0 && !postgres_answers_within(sender->server, QUIET_MS) && !f->thread.stop_wanted) {
+        log_warn("%s: %s", f->thread.base.name, why);
+        outage_note(&pg_source(f)->outage, "%s", why);
+    }
+    return rc == 0 ? pg_slot_await(sender, lsn, e) : rc;
+}
+
 int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, struct error *e)
 {
     bool has_slot = f->position.lsn != 0;
     uint64_t lsn = 0;
-    figures_notice(&pg_source(f)->figures,
-                   "the snapshot waits for the server's open transactions: SELECT pid, xact_start "
-                   "FROM pg_stat_activity WHERE backend_xid IS NOT NULL;");
-    int rc = pg_slot_create(&f->catalog, sender, has_slot, &lsn, e);
-    figures_notice(&pg_source(f)->figures, "");
+    int rc = create_slot(f, sender, has_slot, &lsn, e);
     rc = rc == 0 ? check_shapes(f, e) : rc;
     rc = rc == 0 && has_slot ? catch_up(f, lsn, e) : rc;
     if (rc == 0) {

@@ -10,6 +10,7 @@
 #define STATUS_MS     1000 /* between two answers to the server */
 #define CATALOG_MS    5000 /* between two readings of the catalog */
 #define DESCRIBED_MS  200  /* the same, once a table was described again */
+#define STUCK_TRIES   2
 #define GOODBYE_MS    1000
 #define TICK_MESSAGES 64 /* the clock is read after so many */
 
@@ -84,23 +85,22 @@ static int answer(struct streaming *s, struct error *e)
     return rc == 0 ? send_status(s, 0, e) : rc;
 }
 
+/* No commit makes room for a transaction that fills the log alone. */
 static int store_lines(struct streaming *s, struct error *e)
 {
     struct pg_follower *f = s->follower;
-    bool is_stuck = false;
+    struct receiver_log *log = f->thread.base.log;
+    int tries = 0;
     int rc = 0;
     while (rc == 0 && (rc = pg_follower_offer(f)) == MILL_ELIMIT) {
-        if (f->position.last.is_open &&
-            read_committed(f) == receiver_log_text_end(f->thread.base.log)) {
-            outage_note(&pg_source(f)->outage,
-                        "a transaction does not fit into the data directory; raise the job's "
-                        "option received_max, or free the disk");
-            is_stuck = true;
-        }
-        rc = answer(s, e);
-    }
-    if (is_stuck) {
-        outage_end(&pg_source(f)->outage);
+        bool is_alone = receiver_log_end(log) != f->stored.end &&
+                        read_committed(f) == receiver_log_text_end(log);
+        tries = is_alone ? tries + 1 : 0;
+        rc = tries < STUCK_TRIES
+                 ? answer(s, e)
+                 : error_set(e, MILL_EIO,
+                             "a transaction does not fit into the data directory; raise the job's "
+                             "option received_max, or free the disk");
     }
     return rc;
 }

@@ -40,9 +40,9 @@ end
 ---@param value any
 ---@return string
 local function json_of(value)
-   local buffer = changing_rows.new_buffer()
+   local buffer, size = changing_rows.new_buffer(), abi.ffi.new("size_t[1]")
    values.json(buffer, value, 1)
-   return abi.ffi.string(abi.C.mill_buffer_data(buffer), abi.C.mill_buffer_size(buffer))
+   return abi.ffi.string(abi.C.mill_buffer_text(buffer, size), size[0])
 end
 
 --- Makes the function that turns a pair of t:input into a line (follow/change_line.h).
