@@ -95,3 +95,37 @@ job:test("names", function(test)
 end)""")
     place.run("test", "job.lua").exits(0)
     check_equal(list(place.folder.glob("*.db")), [], "databases")
+
+
+QUERYING = """job:from(mill.connector { name = "q", options = { at = "secret" },
+   read = function(o, _, net, give)
+      local function run(sql, ...) return net.query { %s, sql = sql, params = { ... } } end
+      %s
+      net.sleep(0)
+   end }, { at = %s }):to_stdout()"""
+
+
+def run_connector(place, target, code):
+    address = "url = o.at" if isinstance(target, Postgres) else "file = o.at, write = true"
+    return Job(place, QUERYING % (address, code, target.place())).once("--allow", "net")
+
+
+@test(each=SQL)
+def a_connector_in_lua_binds_values_and_reads_them_back(place, kind):
+    target = kind(place)
+    target.sql("CREATE TABLE t (id bigint, z text, q text, x float)")
+    out = run_connector(place, target, r"""
+      give(run("INSERT INTO t VALUES ($1, $2, $3, $4) RETURNING id;", 9007199254740993LL, nil,
+         "'; --\né", 0.1))
+      give(run("WITH a AS (SELECT * FROM t) SELECT * FROM a WHERE x < $1 -- all", 1))
+      run "BEGIN" run "DELETE FROM t" net.fail "undone" """).exits(1).out
+    check_equal([json.loads(line) for line in out.splitlines()],
+                [{"id": 2 ** 53 + 1}, {"id": 2 ** 53 + 1, "z": None, "q": "'; --\né", "x": 0.1}],
+                "the rows")
+    check_equal(len(target.sql("SELECT * FROM t")), 1, "rows after the error")
+
+
+@test
+def a_connector_in_lua_cannot_commit_a_transaction_that_has_failed(place):
+    run_connector(place, Postgres(place), 'run "BEGIN" pcall(run, "SELECT 1/0") run "COMMIT"') \
+        .exits(1).says("transaction is aborted")

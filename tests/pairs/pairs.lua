@@ -77,7 +77,8 @@ local SUITED = {
 
 local SCRIPT = [[
 local mill = require "tidemill"
-local job = mill.job("pair", { on_error = "skip", max_error_ratio = 1, allow = { "os" } })
+local job = mill.job("pair", { on_error = "skip", max_error_ratio = 1,
+   allow = { "os", "net" } })
 local input = job:queue_stream({}):named("input")
 input:to_stdout()
 %s
@@ -157,7 +158,7 @@ end
 --- @return string? why the script is refused
 local function refusal_of(text)
    local spec = { path = "job.lua", text = text, modules = {}, args = {}, overrides = {},
-      allow = { os = true } }
+      allow = { os = true, net = true } }
    local ok, err = pcall(half.with_own_strings, require("tidemill.compile.script").plan, spec)
    return not ok and tostring(err) or nil
 end
@@ -213,7 +214,8 @@ local function run_jobs(from)
       assert(file:close())
    end
    local pipe = assert(io.popen(("seq -f '%s/%%.0f.lua' %d %d | xargs -r -n 50 -P $(nproc) "
-      .. "%s test --verbose --allow os 2>&1"):format(folder, from, #jobs, PROGRAM)))
+      .. "%s test --verbose --allow os --allow net 2>&1")
+      :format(folder, from, #jobs, PROGRAM)))
    local is_good, bad = {}, {}
    for line in pipe:lines() do
       local good = line:match("^ok: .-/(%d+)%.lua: ")

@@ -91,7 +91,7 @@ static int connect_output(struct remote *r, struct mark *found, struct error *e)
         return e->code;
     }
     int rc = r->was_reached ? 0 : connector_check_secrets(&o->connector, e);
-    if (rc != 0 || !r->has_marks) {
+    if (rc != 0 || !(r->has_marks || settings_flag(o->connector.settings, "has_open"))) {
         return rc;
     }
     const char *line = "";

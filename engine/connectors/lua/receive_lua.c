@@ -9,7 +9,8 @@
 #include "pipeline/receive/receive_thread.h"
 #include "pipeline/source/received/received_message.h"
 
-#define WARNING_US INT64_C(60000000) /* between two warnings of one outage */
+#define WARNING_US      INT64_C(60000000) /* between two warnings of one outage */
+#define STALL_DEADLINES 12                /* a minute, with the default deadline */
 
 /* While the thread runs, only the thread uses these fields. */
 struct receive_lua {
@@ -18,6 +19,8 @@ struct receive_lua {
     bool is_once;
     bool has_caught_up; /* with --once */
     int64_t warned_us;  /* 0: the last call has worked */
+    int64_t moved_us;   /* when `read` began, gave or slept */
+    int64_t stall_us;
 };
 
 static void note_progress(struct receive_lua *s)
@@ -28,6 +31,22 @@ static void note_progress(struct receive_lua *s)
     s->warned_us = 0;
     s->connector.failures = 0;
     outage_end(&s->thread.base.source->outage);
+}
+
+static void end_stall(struct receive_lua *s)
+{
+    s->moved_us = clock_elapsed_us();
+    figures_notice(s->connector.figures, "");
+}
+
+/* No deadline ends a loop that keeps calling the network, and it may be meant so. */
+static void notice_stall(const struct receive_lua *s)
+{
+    if (clock_elapsed_us() - s->moved_us > s->stall_us) {
+        figures_notice(s->connector.figures,
+                       "read keeps running, but gives nothing; if it only waits for news, let it "
+                       "return or call net.sleep now and then");
+    }
 }
 
 static int cut_frames(const char *frame, struct slice given, struct buffer *into)
@@ -61,6 +80,7 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
     do {
         rc = receive_thread_offer(&s->thread, &record, bytes, BACKOFF_DISK_FULL_MS);
     } while (rc == MILL_ELIMIT);
+    end_stall(s);
     return rc;
 }
 
@@ -69,6 +89,8 @@ static int sleep_on_thread(struct receive_lua *s, struct slice given)
     int64_t ms = (int64_t)parcel_take_number(&given);
     if (parcel_take_flag(&given)) {
         note_progress(s);
+        end_stall(s);
+        s->moved_us += ms * 1000;
         s->has_caught_up = s->is_once;
     }
     return !s->has_caught_up && receive_thread_sleep(&s->thread, ms) ? 0 : MILL_ESTOPPED;
@@ -81,6 +103,7 @@ static int answer_source(void *context, const char *name, struct slice given, st
     if (strcmp(name, "give") == 0) {
         return give_records(s, given, e);
     }
+    notice_stall(s);
     if (strcmp(name, "sleep") == 0) {
         return sleep_on_thread(s, given);
     }
@@ -122,6 +145,7 @@ static void *read_on_thread(void *context)
     for (bool goes_on = true; goes_on && receive_thread_wait_for_room(&s->thread);) {
         struct error e = {0};
         const char *outcome = NULL;
+        end_stall(s);
         connector_begin(&s->connector, "read", s->is_once);
         int rc = connector_run(&s->connector, &outcome, &e);
         if (rc == 0) {
@@ -140,6 +164,7 @@ static int start_source(struct receiver *x, struct error *e)
     struct receive_lua *s = (struct receive_lua *)x;
     struct job_script script = x->all->options.find_script(x->all->options.context);
     s->is_once = x->all->options.once_ms > 0;
+    s->stall_us = STALL_DEADLINES * script.graph->options.deadline_ms * 1000;
     s->connector = (struct connector){
         .label = x->name,
         .settings = &x->settings,

@@ -31,7 +31,7 @@ end
 ---@param is_for_rock boolean such a module requires it
 ---@return string? text, string? path
 function M.find(spec, name, is_for_rock)
-   if not spec.read_file or not name:find("^[%w_][%w_.-]*$") then return nil end
+   if not spec.read_file or not name:find("^[%w_][%w_.]*$") then return nil end
    for _, template in ipairs(templates(spec.path)) do
       local path = template:gsub("%?", (name:gsub("%.", "/")))
       local text = spec.read_file(path)

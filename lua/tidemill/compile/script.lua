@@ -226,7 +226,9 @@ function M.plan(spec)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    made.is_offline, made.answers = spec.is_offline, spec.answers
    made.texts = { spec.text }
-   for _, module in pairs(attachments.lua_modules(spec)) do table.insert(made.texts, module.text) end
+   for _, module in pairs(attachments.lua_modules(spec)) do
+      table.insert(made.texts, module.text)
+   end
    check_allowed(made, spec.allowed)
    ask_for_headers(made, spec)
    tell_longest_idle(made)

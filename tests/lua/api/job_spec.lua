@@ -64,7 +64,7 @@ describe("a job's options", function()
          { "keep_max", "1MiB", "1023KiB", "at least 1MiB" },
          { "received_max", "256MiB", "255MiB", "at least 256MiB" },
          { "on_error", "skip", "stop", 'one of "dead_letter", "fail", "skip"' },
-         { "allow", "ffi", "debug", "a list of io, os, require, ffi" },
+         { "allow", "ffi", "debug", "a list of io, os, require, ffi, net" },
       }
       for _, bound in ipairs(bounds) do
          local name, good, bad, allowed = unpack(bound)

@@ -70,6 +70,7 @@ function M.to(connector, given)
    local use = definition.use(connector, "output", given)
    local o, settings = use.options, settings_of(use)
    settings.rows_max, settings.has_marks = o.max_rows, connector.put_mark ~= nil
+   settings.has_open = connector.open ~= nil
    settings.effect = connector.effect or connector.key and "replaces" or "appends"
    local address = o.url or o.file or o.host -- for remote_address()
    settings.url = type(address) == "string" and ("%.0f"):format(hash(address)) or nil

@@ -15,6 +15,8 @@ local M = {}
 
 local POSITION_BYTES_MAX = 60 * 1024 -- with its heading, within RECEIVED_NOTE_BYTES_MAX
 local IDLE_MS = 1000
+local REPEATED = "it has given the same records again, and no new position, so they count twice; "
+   .. "give a position after each page, also the last"
 local INPUT_ENDED = "the input has ended"
 
 ---@class tidemill.ConnectorSession: table
@@ -35,7 +37,7 @@ function M.new(use, call, start)
       job = start.job, position = start.position, secrets = {}, resets = 0,
    }, Session)
    s.net = make_net(s)
-   function s.give(given, position) s:take(given, position) end
+   function s.give(given, ...) s:take(given, (...), select("#", ...) > 0) end
    return s
 end
 
@@ -124,7 +126,8 @@ end
 
 ---@param given string|any[]
 ---@param position any
-function Session:take(given, position)
+---@param wants_position boolean the call has that argument, even if it is nil
+function Session:take(given, position, wants_position)
    if not self.is_reading then options.fail("give: can be called only while read runs") end
    local request = { position = self:position_text(position) }
    if self.use.has_frames then
@@ -135,7 +138,11 @@ function Session:take(given, position)
    local after = request.position or self.position
    if #(request.frames or request.lines) == 0 and after == self.position then return end
    self:must("give", "give", request)
+   local page = request.lines or request.frames[1]
+   local is_repeated = wants_position and after == self.position and page == self.last_page
+   self.last_page = page
    self.position, self.has_given, self.owes_ack = after, true, true
+   if is_repeated then self.net.warn("repeated_pages", REPEATED) end
 end
 
 function Session:acknowledge()
@@ -212,11 +219,13 @@ function Session:send(rows, about)
    end)
 end
 
+--- For a connector without marks, this only runs `open`.
 ---@param name string
 ---@return string|false|nil mark false: the target has none
 function Session:read_mark(name)
    return self:attempt(function()
-      local mark = self.connector.read_mark(self.o, name, self.net)
+      local read_mark = self.connector.read_mark
+      local mark = read_mark and read_mark(self.o, name, self.net)
       if not mark or mark == "" or rawequal(mark, null) then return false end
       if type(mark) ~= "string" then error("read_mark must return a string or nil", 0) end
       return mark

@@ -1,0 +1,20 @@
+-- Goal: queries and figures reach the host as documented. Method: a played host.
+local half = require "half"
+local played = require "played_host"
+
+it("gives rows as tables or texts, and passes nil as NULL", function()
+   local net, calls = played.net { query = '{"a":1}\n' }
+   assert.equal(1, net.query { file = "f", sql = "s", params = { nil, false } }[1].a)
+   assert.same({ '{"a":1}' }, net.query { file = "f", sql = "s", raw = true })
+   assert.equal("[null,false]", calls.query[1].params)
+end)
+
+it("counts each warning, and logs one a minute", function()
+   local now = 0
+   local net, calls = played.net { now = function() now = now + 40000 return now end }
+   for i = 1, 3 do net.warn("gaps", i) end
+   assert.same({ "1", nil, "3" },
+      { calls.figure[1].message, calls.figure[2].message, calls.figure[3].message })
+   assert.matches("short name", half.failure(net.count, "a gap"))
+   assert.matches("cannot take", half.failure(net.gauge, "a", 0 / 0))
+end)
