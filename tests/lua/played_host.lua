@@ -8,8 +8,8 @@ local M = {}
 --- @return the session, and the requests by name, with the names of all but "now" as a list
 function M.open(fields, answers, given, start)
    fields.name = "c"
-   local use = definition.use(definition.declare(fields), fields.read and "source" or "output", given)
-   local calls = {}
+   local role, calls = fields.read and "source" or "output", {}
+   local use = definition.use(definition.declare(fields), role, given)
    return session.new(use, function(name, request)
       local answer = (answers or {})[name]
       if name ~= "now" then

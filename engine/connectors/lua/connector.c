@@ -34,10 +34,10 @@ int connector_check_secrets(const struct connector *c, struct error *e)
 
 static int note_figure(const struct connector *c, struct slice given, struct error *e)
 {
-    const char *name = parcel_take(&given).data;
-    double value = parcel_take_number(&given);
-    bool is_gauge = parcel_take_flag(&given);
-    OWNED char *message = secret_hide(parcel_take(&given).data);
+    const char *name = tuple_take(&given).data;
+    double value = tuple_take_number(&given);
+    bool is_gauge = tuple_take_flag(&given);
+    OWNED char *message = secret_hide(tuple_take(&given).data);
     if (*message != '\0') {
         log_warn("%s: %s", c->label, message);
     }
@@ -51,8 +51,8 @@ static bool answer_guest(void *context, struct slice question, struct buffer *in
 {
     struct connector *c = context;
     struct error e = {0};
-    const char *name = parcel_take(&question).data;
-    parcel_add_text(into, "");
+    const char *name = tuple_take(&question).data;
+    tuple_add_text(into, "");
     int rc = strcmp(name, "figure") == 0 ? note_figure(c, question, &e)
                                          : c->answer(c->context, name, question, into, &e);
     if (rc != 0) {
@@ -64,9 +64,9 @@ static bool answer_guest(void *context, struct slice question, struct buffer *in
 struct buffer *connector_begin(struct connector *c, const char *name, bool is_once)
 {
     buffer_trim(&c->request, MIB);
-    parcel_add_text(&c->request, name);
-    parcel_add_number(&c->request, (double)settings_count(c->settings, "connector"));
-    parcel_add_text(&c->request, is_once ? "once" : "");
+    tuple_add_text(&c->request, name);
+    tuple_add_number(&c->request, (double)settings_count(c->settings, "connector"));
+    tuple_add_text(&c->request, is_once ? "once" : "");
     return &c->request;
 }
 
@@ -93,11 +93,11 @@ int connector_run(struct connector *c, const char **result, struct error *e)
         net_reset(&c->net);
         return rc == MILL_ESTOPPED ? rc : note_failure(c, e->message, rc == MILL_EFAILED, 0, e);
     }
-    bool has_worked = parcel_take_flag(&reply);
-    *result = parcel_take(&reply).data;
+    bool has_worked = tuple_take_flag(&reply);
+    *result = tuple_take(&reply).data;
     if (has_worked) {
         return 0;
     }
-    bool is_final = parcel_take_flag(&reply);
-    return note_failure(c, *result, is_final, (int64_t)parcel_take_number(&reply), e);
+    bool is_final = tuple_take_flag(&reply);
+    return note_failure(c, *result, is_final, (int64_t)tuple_take_number(&reply), e);
 }

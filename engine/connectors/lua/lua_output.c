@@ -26,7 +26,7 @@ struct lua_output {
     /* Of the running `send`. */
     const struct manifest *manifest;
     uint64_t first;
-    struct buffer rows;   /* a parcel */
+    struct buffer rows;   /* a tuple */
     struct buffer places; /* where each row begins in it, as u32 */
     uint64_t refused;
     struct kept_rows kept;
@@ -34,11 +34,11 @@ struct lua_output {
 
 static int refuse_row(struct lua_output *o, struct slice given, struct error *e)
 {
-    size_t index = (size_t)parcel_take_number(&given) - 1;
+    size_t index = (size_t)tuple_take_number(&given) - 1;
     check(o->manifest != NULL && index < o->places.size / 4);
     size_t at = bytes_get_u32(o->places.data + 4 * index);
-    struct slice row = parcel_take(&(struct slice){o->rows.data + at, o->rows.size - at});
-    OWNED char *why = secret_hide(parcel_take(&given).data);
+    struct slice row = tuple_take(&(struct slice){o->rows.data + at, o->rows.size - at});
+    OWNED char *why = secret_hide(tuple_take(&given).data);
     o->refused++;
     return kept_rows_add(&o->kept, o->manifest, o->first + index, lua_row_bytes(row), why, e);
 }
@@ -58,7 +58,7 @@ static int answer_output(void *context, const char *name, struct slice given, st
 static struct buffer *begin_request(struct lua_output *o, const char *name)
 {
     struct buffer *request = connector_begin(&o->connector, name, o->remote.base.env->is_once);
-    parcel_add_text(request, o->remote.name);
+    tuple_add_text(request, o->remote.name);
     return request;
 }
 
@@ -80,7 +80,7 @@ static int run_request(struct lua_output *o, const char **result, struct error *
 static void add_mark(struct buffer *request, const struct mark *mark)
 {
     OWNED char *line = mark_to_line(mark);
-    parcel_add_text(request, line);
+    tuple_add_text(request, line);
 }
 
 static int connect_output(struct remote *r, struct mark *found, struct error *e)
@@ -134,7 +134,7 @@ static int collect_rows(struct lua_output *o, struct outbox_rows *all, struct er
         }
         if (all->count > o->first) {
             (void)!bytes_add_u32(&o->places, (uint32_t)o->rows.size);
-            parcel_add(&o->rows, row);
+            tuple_add(&o->rows, row);
         }
     }
     return 0;
@@ -149,12 +149,12 @@ static int send_collected(struct lua_output *o, struct error *e)
     uint64_t unique = hash_bytes_seeded(r->name, strlen(r->name), after.store_id ^ m->id);
     OWNED char *prefix = text_format("%016" PRIx64 "-%" PRIu64, unique, m->epoch);
     struct buffer *request = begin_request(o, "send");
-    parcel_add_text(request, prefix);
-    parcel_add_number(request, (double)o->first);
-    parcel_add_number(request, (double)m->time_ms);
+    tuple_add_text(request, prefix);
+    tuple_add_number(request, (double)o->first);
+    tuple_add_number(request, (double)m->time_ms);
     add_mark(request, &after);
     add_mark(request, &r->mark);
-    parcel_add_number(request, (double)m->row_count);
+    tuple_add_number(request, (double)m->row_count);
     (void)!buffer_append(request, o->rows.data, o->rows.size);
     const char *unused = NULL;
     o->refused = 0;

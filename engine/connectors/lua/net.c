@@ -32,7 +32,7 @@ static int add_secret(const char *reference, struct buffer *into, struct error *
     OWNED char *value = NULL;
     int rc = secret_resolve(reference, &value, e);
     if (rc == 0) {
-        parcel_add_text(into, value);
+        tuple_add_text(into, value);
     }
     return rc;
 }
@@ -54,13 +54,13 @@ int net_call(struct net *n, const char *name, struct slice given, struct buffer 
         }
     }
     if (strcmp(name, "sleep") == 0) {
-        return sleep_for(n, (int64_t)parcel_take_number(&given), e);
+        return sleep_for(n, (int64_t)tuple_take_number(&given), e);
     }
     if (strcmp(name, "secret") == 0) {
-        return add_secret(parcel_take(&given).data, into, e);
+        return add_secret(tuple_take(&given).data, into, e);
     }
     if (strcmp(name, "now") == 0) {
-        parcel_add_number(into, (double)clock_now_ms(&clock_machine));
+        tuple_add_number(into, (double)clock_now_ms(&clock_machine));
         return 0;
     }
     if (strcmp(name, "reset") == 0) {
@@ -74,7 +74,7 @@ void net_answer_failure(struct buffer *answer, const struct error *e)
 {
     OWNED char *shown = secret_hide(*e->message != '\0' ? e->message : "it has failed");
     buffer_clear(answer);
-    parcel_add_text(answer, shown);
+    tuple_add_text(answer, shown);
 }
 
 struct mill_net {
@@ -100,9 +100,9 @@ const char *mill_net_ask(struct mill_net *n, const char *question, size_t *size)
 {
     struct error e = {0};
     struct slice given = {question, *size};
-    const char *name = parcel_take(&given).data;
+    const char *name = tuple_take(&given).data;
     buffer_clear(&n->answer);
-    parcel_add_text(&n->answer, "");
+    tuple_add_text(&n->answer, "");
     if (net_call(&n->net, name, given, &n->answer, &e) != 0) {
         net_answer_failure(&n->answer, &e);
     }

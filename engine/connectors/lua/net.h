@@ -1,6 +1,6 @@
 /*
  * Answers the calls of a connector that need no job: the network, the clock and secrets. An answer
- * is a parcel: an empty text and the results, or else a message.
+ * is a tuple: an empty text and the results, or else a message.
  *
  * @thread one at a time
  */

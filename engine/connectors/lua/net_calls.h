@@ -1,5 +1,5 @@
 /*
- * The connections of one connector, and the calls that use them. Each call takes the parcel of its
+ * The connections of one connector, and the calls that use them. Each call takes the tuple of its
  * arguments, and appends that of its results. lua/tidemill/connectors/lua/host.lua has their order.
  *
  * @thread one at a time
@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "base/limits.h"
-#include "connectors/lua/parcel.h"
+#include "connectors/lua/tuple.h"
 
 #define LIMIT_NET_ANSWER_BYTES (64 * MIB) /* of net.http or net.query; more is an error */
 #define LIMIT_NET_CONNECTIONS  64 /* sockets of a connector, and databases; more is an error */

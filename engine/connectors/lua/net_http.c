@@ -5,7 +5,7 @@
 
 struct net_web {
     struct http_client *client;
-    char *files; /* a parcel, which the client borrows */
+    char *files; /* a tuple, which the client borrows */
     size_t files_size;
 };
 
@@ -31,16 +31,16 @@ static int open_web(struct net *n, struct slice files, struct error *e)
     files.data = w->files = memory_copy(files.data, files.size);
     w->files_size = files.size;
     struct http_server server = {.url = "", .ca_option = "ca_file"};
-    server.ca_file = parcel_take_optional(&files);
-    server.certificate_file = parcel_take_optional(&files);
-    server.key_file = parcel_take_optional(&files);
+    server.ca_file = tuple_take_optional(&files);
+    server.certificate_file = tuple_take_optional(&files);
+    server.key_file = tuple_take_optional(&files);
     return http_open(&w->client, &server, e);
 }
 
 static void keep_header(void *headers, struct slice name, struct slice value)
 {
-    parcel_add(headers, name);
-    parcel_add(headers, value);
+    tuple_add(headers, name);
+    tuple_add(headers, value);
 }
 
 int net_http(struct net *n, struct slice given, struct buffer *into, struct error *e)
@@ -50,16 +50,16 @@ int net_http(struct net *n, struct slice given, struct buffer *into, struct erro
     struct http_response response = {.body = &body};
     struct http_request request = {
         .stop = n->is_stopped, .on_header = keep_header, .context = &headers};
-    int rc = open_web(n, parcel_take(&given), e);
-    request.location = parcel_take(&given).data; /* unlike a server's URL, it names no secret */
-    request.method = parcel_take_optional(&given);
-    request.timeout_ms = (int64_t)parcel_take_number(&given);
-    bool has_body = parcel_take_flag(&given);
-    struct slice sent = parcel_take(&given);
+    int rc = open_web(n, tuple_take(&given), e);
+    request.location = tuple_take(&given).data; /* unlike a server's URL, it names no secret */
+    request.method = tuple_take_optional(&given);
+    request.timeout_ms = (int64_t)tuple_take_number(&given);
+    bool has_body = tuple_take_flag(&given);
+    struct slice sent = tuple_take(&given);
     request.body = has_body ? sent : request.body;
     OWNED const char **lines = memory_zero(given.size + 1, sizeof *lines);
     for (size_t i = 0; given.size > 0; i++) {
-        lines[i] = parcel_take(&given).data;
+        lines[i] = tuple_take(&given).data;
     }
     request.headers = lines;
     rc = rc == 0 ? http_send(n->web->client, &request, &response, e) : rc;
@@ -69,8 +69,8 @@ int net_http(struct net *n, struct slice given, struct buffer *into, struct erro
     if (headers.failed) {
         return error_set(e, MILL_ELIMIT, "the response has more than 1 MiB of headers");
     }
-    parcel_add_number(into, response.status);
-    parcel_add_number(into, (double)response.retry_after_ms);
-    parcel_add(into, buffer_slice(&body));
+    tuple_add_number(into, response.status);
+    tuple_add_number(into, (double)response.retry_after_ms);
+    tuple_add(into, buffer_slice(&body));
     return buffer_append(into, headers.data, headers.size);
 }

@@ -4,7 +4,7 @@
 #include "pipeline/data/cell.h"
 
 struct net_database {
-    char *address; /* a parcel, which the settings borrow */
+    char *address; /* a tuple, which the settings borrow */
     size_t address_size;
     struct setting items[4];
     struct settings settings;
@@ -53,11 +53,11 @@ static int open_database(struct net_database *d, struct slice address, double ti
 {
     address.data = d->address = memory_copy(address.data, address.size);
     d->address_size = address.size;
-    const char *name = parcel_take(&address).data;
-    d->items[0] = (struct setting){name, SETTING_TEXT, 0, parcel_take(&address).data};
+    const char *name = tuple_take(&address).data;
+    d->items[0] = (struct setting){name, SETTING_TEXT, 0, tuple_take(&address).data};
     d->items[1] = (struct setting){"timeout", SETTING_NUMBER, timeout_ms, NULL};
-    d->items[2] = (struct setting){"create", SETTING_FLAG, parcel_take_flag(&address), NULL};
-    d->items[3] = (struct setting){"password", SETTING_TEXT, 0, parcel_take_optional(&address)};
+    d->items[2] = (struct setting){"create", SETTING_FLAG, tuple_take_flag(&address), NULL};
+    d->items[3] = (struct setting){"password", SETTING_TEXT, 0, tuple_take_optional(&address)};
     d->settings = (struct settings){d->items, d->items[3].text != NULL ? 4 : 3};
     for (const struct statement_ops *const *kind = statement_kinds; *kind != NULL; kind++) {
         if (strcmp((*kind)->address, name) == 0) {
@@ -89,13 +89,13 @@ static struct mill_cell cell_of_parameter(struct slice tagged)
 static int run_query(struct net_database *d, struct slice given, struct buffer *into,
                      struct error *e)
 {
-    struct own_statement s = {.text = parcel_take(&given).data};
-    s.has_rows = parcel_take_flag(&given);
-    s.count = (uint32_t)parcel_take_number(&given);
+    struct own_statement s = {.text = tuple_take(&given).data};
+    s.has_rows = tuple_take_flag(&given);
+    s.count = (uint32_t)tuple_take_number(&given);
     OWNED struct mill_cell *values = memory_zero(s.count + 1, sizeof *values);
     OWNED const char **texts = memory_zero(s.count + 1, sizeof *texts);
     for (uint32_t i = 0; i < s.count; i++) {
-        struct slice tagged = parcel_take(&given);
+        struct slice tagged = tuple_take(&given);
         values[i] = cell_of_parameter(tagged);
         texts[i] = values[i].kind == MILL_EMPTY ? NULL : tagged.data + 1;
     }
@@ -110,14 +110,14 @@ static int run_query(struct net_database *d, struct slice given, struct buffer *
         return error_set(e, MILL_ELIMIT, "the rows have more than %zu MiB; add a LIMIT",
                          (size_t)(lines.max / MIB));
     }
-    parcel_add(into, buffer_slice(&lines));
+    tuple_add(into, buffer_slice(&lines));
     return rc;
 }
 
 int net_query(struct net *n, struct slice given, struct buffer *into, struct error *e)
 {
-    struct slice address = parcel_take(&given);
-    double timeout_ms = parcel_take_number(&given);
+    struct slice address = tuple_take(&given);
+    double timeout_ms = tuple_take_number(&given);
     struct net_database **place = find_database(n, address);
     if (place == NULL) {
         return error_set(e, MILL_ELIMIT, "a connector can use at most %d databases",

@@ -45,7 +45,7 @@ void net_close_sockets(struct net *n)
 /* The Lua half passes only sockets that are open. */
 static struct net_socket **take_socket(struct net *n, struct slice *given)
 {
-    size_t number = (size_t)parcel_take_number(given);
+    size_t number = (size_t)tuple_take_number(given);
     check(number < LIMIT_NET_CONNECTIONS && n->sockets[number] != NULL);
     return &n->sockets[number];
 }
@@ -114,16 +114,16 @@ int net_connect(struct net *n, struct slice given, struct buffer *into, struct e
                          number);
     }
     struct net_socket *s = n->sockets[number] = memory_zero(1, sizeof *s);
-    s->host = memory_text(parcel_take(&given).data);
-    const char *port = parcel_take(&given).data;
-    s->timeout = (struct timeout){(int64_t)parcel_take_number(&given), n->is_stopped};
+    s->host = memory_text(tuple_take(&given).data);
+    const char *port = tuple_take(&given).data;
+    s->timeout = (struct timeout){(int64_t)tuple_take_number(&given), n->is_stopped};
     s->wire = (struct tls_socket){.fd = -1, .timeout = &s->timeout, .greeting = &s->received};
     buffer_init(&s->received, TLS_SOCKET_READ_BYTES);
     int rc = try_addresses(s, port, e);
     if (rc != 0) {
         close_socket(&n->sockets[number]);
     }
-    parcel_add_number(into, number);
+    tuple_add_number(into, number);
     return rc;
 }
 
@@ -134,9 +134,9 @@ int net_start_tls(struct net *n, struct slice given, struct buffer *into, struct
     if (s->wire.context != NULL) {
         return error_set(e, MILL_EINVAL, "the socket has TLS already");
     }
-    struct tls_files files = {.ca = parcel_take_optional(&given)};
-    files.certificate = parcel_take_optional(&given);
-    files.key = parcel_take_optional(&given);
+    struct tls_files files = {.ca = tuple_take_optional(&given)};
+    files.certificate = tuple_take_optional(&given);
+    files.key = tuple_take_optional(&given);
     int64_t since_us = clock_elapsed_us();
     return name_timeout(s, since_us, tls_socket_open(&s->wire, &files, s->host, e), e);
 }
@@ -159,7 +159,7 @@ int net_write(struct net *n, struct slice given, struct buffer *into, struct err
 {
     (void)into;
     struct net_socket *s = *take_socket(n, &given);
-    struct slice bytes = parcel_take(&given);
+    struct slice bytes = tuple_take(&given);
     int64_t since_us = clock_elapsed_us();
     int rc =
         s->wire.session != NULL ? tls_socket_write(&s->wire, bytes, e) : write_plain(s, bytes, e);
@@ -190,14 +190,14 @@ static int read_within(struct net_socket *s, int ms, struct error *e)
 int net_receive(struct net *n, struct slice given, struct buffer *into, struct error *e)
 {
     struct net_socket *s = *take_socket(n, &given);
-    int64_t ms = (int64_t)parcel_take_number(&given);
+    int64_t ms = (int64_t)tuple_take_number(&given);
     int64_t until_ms = clock_elapsed_us() / 1000 + ms;
     int rc = 0;
     for (bool has_time = true; rc == 0 && s->received.size == 0 && has_time; has_time = ms > 0) {
         rc = read_within(s, ms < RECEIVE_STEP_MS ? (int)ms : RECEIVE_STEP_MS, e);
         ms = until_ms - clock_elapsed_us() / 1000;
     }
-    parcel_add(into, buffer_slice(&s->received));
+    tuple_add(into, buffer_slice(&s->received));
     buffer_clear(&s->received);
     return rc;
 }

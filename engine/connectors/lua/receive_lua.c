@@ -54,7 +54,7 @@ static int cut_frames(const char *frame, struct slice given, struct buffer *into
     struct framing framing = framing_of(frame);
     int rc = 0;
     while (rc == 0 && given.size > 0) {
-        rc = received_frames_add(into, &framing, parcel_take(&given));
+        rc = received_frames_add(into, &framing, tuple_take(&given));
     }
     return rc;
 }
@@ -64,11 +64,11 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
     const char *frame = settings_text(&s->thread.base.settings, "frame");
     struct received_record record = {.kind = frame != NULL ? RECEIVED_MESSAGES : RECEIVED_LINES,
                                      .connection = 1,
-                                     .note = parcel_take(&given)};
+                                     .note = tuple_take(&given)};
     record.is_bookmark = record.note.size > 0;
     OWNED_BUFFER frames = {.max = LIMIT_RECORD_BYTES_MAX};
     int rc = frame != NULL ? cut_frames(frame, given, &frames) : 0;
-    struct slice bytes = frame != NULL ? buffer_slice(&frames) : parcel_take(&given);
+    struct slice bytes = frame != NULL ? buffer_slice(&frames) : tuple_take(&given);
     if (rc != 0 || bytes.size > LIMIT_RECORD_BYTES_MAX) {
         return error_set(e, MILL_ELIMIT, "one call takes at most 16 MiB; ask for smaller pages");
     }
@@ -86,8 +86,8 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
 
 static int sleep_on_thread(struct receive_lua *s, struct slice given)
 {
-    int64_t ms = (int64_t)parcel_take_number(&given);
-    if (parcel_take_flag(&given)) {
+    int64_t ms = (int64_t)tuple_take_number(&given);
+    if (tuple_take_flag(&given)) {
         note_progress(s);
         end_stall(s);
         s->moved_us += ms * 1000;
@@ -108,7 +108,7 @@ static int answer_source(void *context, const char *name, struct slice given, st
         return sleep_on_thread(s, given);
     }
     if (strcmp(name, "position") == 0) {
-        parcel_add(into, receiver_log_bookmark(s->thread.base.log));
+        tuple_add(into, receiver_log_bookmark(s->thread.base.log));
         return 0;
     }
     if (strcmp(name, "sync") != 0) {

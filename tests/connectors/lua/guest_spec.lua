@@ -1,17 +1,17 @@
 -- Goal: a stored position counts only for the connector that made it. Method: a played engine.
 local guest = require "tidemill.connectors.lua.guest"
 local half = require "half"
-local parcel = require "tidemill.connectors.lua.parcel"
+local tuple = require "tidemill.connectors.lua.tuple"
 
 local function read_after(stored)
    local node, asked = half.source [[job:from(mill.connector { name = "c",
       read = function(_, position, _, give) give("", (position or 0) + 1) end })]], {}
    local id = ("%.17g"):format(node.settings.connector)
    guest.start({ job = node.job }, function(bytes)
-      local question = parcel.unpack(bytes)
+      local question = tuple.unpack(bytes)
       asked[question[1]] = question[2]
-      return parcel.pack { "", question[1] == "position" and stored:gsub("ID", id) or 0 }
-   end)(parcel.pack { "read", id, false })
+      return tuple.pack { "", question[1] == "position" and stored:gsub("ID", id) or 0 }
+   end)(tuple.pack { "read", id, false })
    return { (asked.give:gsub(id, "ID")), asked.figure }
 end
 

@@ -31,6 +31,11 @@ it("pauses if there is nothing new, and warns of a page that repeats", function(
    assert.same({ 1, "repeated_pages" }, { #calls.figure, calls.figure[1].name })
 end)
 
+it("a read that only pauses does not end the input", function()
+   local s = played.open { read = function(_, _, net) net.pause(5) end }
+   assert.equal("more", s:read())
+end)
+
 it("refuses a position that would not come back", function()
    for position, message in pairs { [("x"):rep(62000)] = "60 KiB", ["\255"] = "UTF%-8" } do
       local s, calls = played.open { read = function(_, _, _, give) give("a", position) end }

@@ -2,9 +2,9 @@
 ---
 --- The log keeps a position with a heading: "NAME VERSION TARGET\n", the last as a hash.
 local host = require "tidemill.connectors.lua.host"
-local parcel = require "tidemill.connectors.lua.parcel"
 local rows = require "tidemill.connectors.lua.rows"
 local session = require "tidemill.connectors.lua.session"
+local tuple = require "tidemill.connectors.lua.tuple"
 
 local M = {}
 
@@ -69,13 +69,13 @@ end
 function M.start(plan, ask)
    local s
    return function(bytes)
-      local request = parcel.unpack(bytes)
+      local request = tuple.unpack(bytes)
       local name, first, second = request[1], request[4], request[5]
       s = s or open(plan, host.over(ask), request[2], request[3] ~= "")
       if name == "send" then first, second = read_batch(request) end
       local result, message, is_final, retry_after_ms = s[name](s, first, second)
-      if result ~= nil then return parcel.pack { true, result } end
-      return parcel.pack { false, message, is_final, retry_after_ms or 0 }
+      if result ~= nil then return tuple.pack { true, result } end
+      return tuple.pack { false, message, is_final, retry_after_ms or 0 }
    end
 end
 

@@ -1,9 +1,9 @@
 --- The one way from a connector to the world: call(name, request) returns a result, or nil and a
 --- message. Requests and results are plain data, so a test can record, replace or fail each call.
---- This file turns them into the parcels of engine/connectors/lua.
+--- This file turns them into the tuples of engine/connectors/lua.
 local abi = require "tidemill.abi"
-local parcel = require "tidemill.connectors.lua.parcel"
 local sql = require "tidemill.connectors.lua.sql"
+local tuple = require "tidemill.connectors.lua.tuple"
 
 local ffi, C = abi.ffi, abi.C
 
@@ -35,7 +35,7 @@ end
 ---@type table<string, fun(r: table): any[]>
 local ARGUMENTS = {
    http = function(r)
-      return extend({ parcel.pack(files_of(r)), r.url, r.method or "", r.timeout, r.body ~= nil,
+      return extend({ tuple.pack(files_of(r)), r.url, r.method or "", r.timeout, r.body ~= nil,
          r.body or "" }, r.headers or {})
    end,
    connect = function(r) return { r.host, r.port, r.timeout } end,
@@ -47,7 +47,7 @@ local ARGUMENTS = {
       local address = { r.url and "url" or "file", r.url or r.file, r.file and r.write or false,
          r.password or "" }
       local parameters, text, has_rows = sql.parameters(r.params or "[]"), sql.statement(r.sql)
-      return extend({ parcel.pack(address), r.timeout, text, has_rows, #parameters }, parameters)
+      return extend({ tuple.pack(address), r.timeout, text, has_rows, #parameters }, parameters)
    end,
    sleep = function(r) return { r.ms, r.has_caught_up or false } end,
    secret = function(r) return { r.text } end,
@@ -75,7 +75,7 @@ end
 function M.over(ask)
    return function(name, request)
       local question = extend({ name }, ARGUMENTS[name] and ARGUMENTS[name](request) or {})
-      local answer = parcel.unpack(ask(parcel.pack(question)))
+      local answer = tuple.unpack(ask(tuple.pack(question)))
       if answer[1] ~= "" then return nil, answer[1] end
       if name == "http" then return response_of(answer) end
       if name == "connect" or name == "now" then return (tonumber(answer[2])) end

@@ -63,6 +63,7 @@ return function(session)
 
    function net.pause(duration)
       session:must("net.pause", "sleep", { ms = arguments.duration("net.pause", duration) })
+      session.has_more = true
    end
 
    function net.fail(message)

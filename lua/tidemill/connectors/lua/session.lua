@@ -141,7 +141,7 @@ function Session:take(given, position, wants_position)
    local page = request.lines or request.frames[1]
    local is_repeated = wants_position and after == self.position and page == self.last_page
    self.last_page = page
-   self.position, self.has_given, self.owes_ack = after, true, true
+   self.position, self.has_more, self.owes_ack = after, true, true
    if is_repeated then self.net.warn("repeated_pages", REPEATED) end
 end
 
@@ -169,10 +169,10 @@ function Session:read()
    return self:attempt(function()
       self:acknowledge()
       local began = self.net.now()
-      self.is_reading, self.has_given, self.has_slept = true, false, false
+      self.is_reading, self.has_more, self.has_slept = true, false, false
       self.connector.read(self.o, self:last_position(), self.net, self.give)
       self:acknowledge()
-      if not (self.has_given or self.has_slept) then
+      if not (self.has_more or self.has_slept) then
          self:sleep(math.max(IDLE_MS - math.abs(self.net.now() - began), 0))
       end
       return self.has_slept and "idle" or "more"

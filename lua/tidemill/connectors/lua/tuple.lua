@@ -1,4 +1,4 @@
---- Lists of texts, as engine/connectors/lua/parcel.h has them.
+--- Lists of texts, as engine/connectors/lua/tuple.h has them.
 local M = {}
 
 local band, rshift, byte, char, sub = bit.band, bit.rshift, string.byte, string.char, string.sub
