@@ -168,10 +168,8 @@ local function run_test(spec, test, run_options, change_steps)
       spec.overrides.on_error = skips_errors and "dead_letter" or nil
       launch, plan, t = begin_test(spec, test)
    end
-   if t.checks[1] then
-      local err = run_checks(spec, t.checks)
-      if err or not (t.steps[1] or t.unread_line) then return err end
-   end
+   local failure = run_checks(spec, t.checks)
+   if failure then return failure end
    if change_steps then change_steps(t.steps) end
    run_options.once = not t.is_live
    local err = run_steps(launch, plan, t.steps, run_options, skips_errors)
