@@ -154,7 +154,23 @@ local function require_unreadable(spec, name, why)
       local ok, module = pcall(require, name)
       if ok then return module end
    end
-   error(("module %q cannot be read: %s"):format(name, why), 3)
+   error(("module %q cannot be read: %s"):format(name, why), 4)
+end
+
+--- A module that is not one of the script's.
+---@param spec table
+---@param name string
+---@param why string? why a file of it cannot be read
+---@return any
+local function require_outside(spec, name, why)
+   if why and name ~= "ffi" then return (require_unreadable(spec, name, why)) end
+   if spec.allowed.require then return require(name) end
+   if name == "ffi" then
+      error('ffi is not allowed in scripts; allow it with allow = {"ffi"} in mill.job, above '
+         .. 'this line, or --allow ffi', 3)
+   end
+   error(('module %q is not beside the script; allow others with allow = {"require"} in '
+      .. 'mill.job, above this line, or --allow require'):format(name), 3)
 end
 
 --- require. It finds "tidemill", modules beside the script, those of rocks.lua, and with
@@ -168,16 +184,7 @@ local function make_require(spec, env, mill)
       local text, path = spec.find_module(name)
       local was_in_rock, is_rock = is_in_rock, not text and not path
       if is_rock then text, path = require("tidemill.api.rocks").find(spec, name, is_in_rock) end
-      if not text then
-         if path and name ~= "ffi" then return (require_unreadable(spec, name, path)) end
-         if spec.allowed.require then return require(name) end
-         if name == "ffi" then
-            error('ffi is not allowed in scripts; allow it with allow = {"ffi"} in mill.job, above '
-               .. 'this line, or --allow ffi', 2)
-         end
-         error(('module %q is not beside the script; allow others with allow = {"require"} in '
-            .. 'mill.job, above this line, or --allow require'):format(name), 2)
-      end
+      if not text then return (require_outside(spec, name, path)) end
       script_text.check(text, path)
       local chunk, err = load(text, "@" .. path, "t", env)
       if not chunk then error(err, 0) end

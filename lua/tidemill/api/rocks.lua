@@ -37,7 +37,9 @@ function M.find(spec, name, is_for_rock)
       local text = spec.read_file(path)
       if text then
          local is_ours = text:find("require%s*%(?%s*[\"']tidemill[\"']")
-         if not (is_ours or is_for_rock and not spec.allowed.require) then return nil end
+         -- Another library may need more than the sandbox has, if the job allows that.
+         local is_part = not spec.allowed.require or spec.modules[name:match("^[^.]+")]
+         if not (is_ours or is_for_rock and is_part) then return nil end
          spec.modules[name] = { text = text, path = path }
          return text, path
       end

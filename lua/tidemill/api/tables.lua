@@ -20,6 +20,9 @@ local find_entry, is_exact, to_cell = search.find, number_kinds.is_exact, number
 
 local M = {}
 
+--- The message for a lookup in a Lua state that has no rows.
+M.why_no_rows = "a mill.table has rows while the job runs, not while the script is loaded"
+
 local TABLES_MAX = 64 -- LIMIT_SIDE_TABLES_MAX
 local BY_KEY = 0      -- enum mill_side_search
 
@@ -68,7 +71,7 @@ local view_of_row = views.of_side
 local planned = setmetatable({}, { __mode = "k" })
 
 local function no_rows()
-   options.fail("a mill.table has rows while the job runs, not while the script is loaded")
+   options.fail("%s", M.why_no_rows)
 end
 
 local function bad_lookup(t, wrong)

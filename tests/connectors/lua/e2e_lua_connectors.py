@@ -330,6 +330,7 @@ return mill.connector { name = "meter",
     place.run(*ONCE, env=env).exits(2).says(r'allow = \{"net"\}')
     ended = place.run(*ONCE, "--allow", "net", env=env).exits(1).says("io.open is not allowed")
     check_equal(rows_of(ended.out), [{"n": 10}, {"n": 266}], "rows")
+    place.run("explain", "--allow", "net", "--allow", "require", "job.lua", env=env).exits(0)
     write_job(place, 'require "meter.frames"')
     place.run(*ONCE, env=env).exits(2).says("not beside the script")
 

@@ -3,6 +3,10 @@ local guest = require "tidemill.connectors.lua.guest"
 local half = require "half"
 local tuple = require "tidemill.connectors.lua.tuple"
 
+local tables = require "tidemill.api.tables"
+local why_no_rows = tables.why_no_rows
+teardown(function() tables.why_no_rows = why_no_rows end)
+
 local function read_after(stored)
    local node, asked = half.source [[job:from(mill.connector { name = "c",
       read = function(_, position, _, give) give("", (position or 0) + 1) end })]], {}

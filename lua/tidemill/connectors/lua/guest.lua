@@ -4,6 +4,7 @@
 local host = require "tidemill.connectors.lua.host"
 local rows = require "tidemill.connectors.lua.rows"
 local session = require "tidemill.connectors.lua.session"
+local tables = require "tidemill.api.tables"
 local tuple = require "tidemill.connectors.lua.tuple"
 
 local M = {}
@@ -68,6 +69,7 @@ end
 ---@return fun(request: string): string
 function M.start(plan, ask)
    local s
+   tables.why_no_rows = "a connector cannot read a mill.table; look the row up in map, or in encode"
    return function(bytes)
       local request = tuple.unpack(bytes)
       local name, first, second = request[1], request[4], request[5]
