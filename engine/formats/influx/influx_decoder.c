@@ -95,8 +95,8 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
     struct mill_cell time = p.has_time ? cell_of_time(d, p.time_ns) : (struct mill_cell){0};
     if (d->columns[MEASUREMENT] >= 0) {
         columns[d->columns[MEASUREMENT]][at] =
-            p.has_escapes ? json_cell(name, arena)
-                          : cell_bytes(MILL_STRING, (struct slice){json + 1, name.size - 2});
+            p.plain_size > 0 ? cell_bytes(MILL_STRING, (struct slice){row.data, p.plain_size})
+                             : json_cell(name, arena);
     }
     if (d->columns[TAGS] >= 0) {
         columns[d->columns[TAGS]][at] = cell_bytes(MILL_RECORD, tags);

@@ -6,7 +6,8 @@
 #include "pipeline/data/scan.h"
 #include "pipeline/data/utf8.h"
 
-#define STEP sizeof(bytes16)
+#define STEP   sizeof(bytes16)
+#define WINDOW (4 * STEP)
 
 #define NO_FIELD "a field must be name=value, after the measurement, its tags and a blank"
 #define NO_VALUE "a field's value must be a number, a boolean, or a string in double quotes"
@@ -16,11 +17,12 @@ struct line_parser {
     const char *at;
     const char *end;
     char *out;
-    bool has_escapes;
-    bool is_ascii;
+    const char *window; /* of WINDOW bytes, at or before `at` */
+    uint64_t stops;     /* a bit for each byte of the window that may end a name */
+    bool is_plain;      /* all so far is ASCII without escapes */
 };
 
-#define PARSING static inline __attribute__((always_inline))
+#define INLINED inline __attribute__((always_inline))
 
 int64_t influx_unit_ns(const char *name)
 {
@@ -38,13 +40,13 @@ int64_t influx_unit_ns(const char *name)
     return 0;
 }
 
-PARSING void put_text(struct line_parser *p, const char *text)
+static INLINED void put_text(struct line_parser *p, const char *text)
 {
     size_t size = strlen(text);
     p->out = (char *)memcpy(p->out, text, size) + size;
 }
 
-PARSING bool skip_byte(struct line_parser *p, char c)
+static INLINED bool skip_byte(struct line_parser *p, char c)
 {
     if (*p->at != c) {
         return false;
@@ -53,21 +55,21 @@ PARSING bool skip_byte(struct line_parser *p, char c)
     return true;
 }
 
-PARSING void skip_blanks(struct line_parser *p)
+static INLINED void skip_blanks(struct line_parser *p)
 {
     while (*p->at == ' ' || *p->at == '\t') {
         p->at++;
     }
 }
 
-PARSING bool is_at_line_end(const struct line_parser *p)
+static INLINED bool is_at_line_end(const struct line_parser *p)
 {
     return p->at == p->end || *p->at == '\n' ||
            (*p->at == '\r' && (p->at + 1 == p->end || p->at[1] == '\n'));
 }
 
 /* Copy the bytes before the first stop. @return false: these bytes have no stop */
-PARSING bool copy_until(struct line_parser *p, bytes16 bytes, bytes16 stops)
+static INLINED bool copy_until(struct line_parser *p, bytes16 bytes, bytes16 stops)
 {
     size_t size = (size_t)__builtin_ctz(scan_bits(stops) | 1u << STEP);
     memcpy(p->out, &bytes, STEP);
@@ -78,11 +80,42 @@ PARSING bool copy_until(struct line_parser *p, bytes16 bytes, bytes16 stops)
 
 /* --- names and strings --- */
 
-PARSING void copy_rare_byte(struct line_parser *p)
+static INLINED uint64_t find_stops(const char *at)
+{
+    bytes16 bytes = scan_load(at);
+    return scan_bits((bytes < '-') | (bytes == '=') | (bytes == '\\'));
+}
+
+static INLINED void move_window(struct line_parser *p)
+{
+    p->window = p->at;
+    p->stops = find_stops(p->at) | find_stops(p->at + 16) << 16 | find_stops(p->at + 32) << 32 |
+               find_stops(p->at + 48) << 48;
+}
+
+/* Like copy_until, for names. One search serves several, so each need not wait for its own. */
+static INLINED bool copy_plain(struct line_parser *p)
+{
+    size_t passed = (size_t)(p->at - p->window);
+    uint64_t stops = passed < WINDOW ? p->stops >> passed : 0;
+    if (stops == 0) {
+        move_window(p);
+        stops = p->stops;
+    }
+    size_t size = stops != 0 ? (size_t)__builtin_ctzll(stops) : WINDOW;
+    memcpy(p->out, p->at, STEP);
+    if (size > STEP) {
+        memcpy(p->out, p->at, WINDOW);
+    }
+    p->at += size;
+    p->out += size;
+    return stops != 0;
+}
+
+static INLINED void copy_rare_byte(struct line_parser *p)
 {
     uint8_t c = (uint8_t)*p->at++;
     const char *special = c == '\n' ? "\\n" : c == '\r' ? "\\r" : c == '\t' ? "\\t" : NULL;
-    char *before = p->out;
     if (special != NULL) {
         put_text(p, special);
     } else if (c < ' ') {
@@ -92,8 +125,7 @@ PARSING void copy_rare_byte(struct line_parser *p)
         put_text(p, c == '"' || c == '\\' ? "\\" : "");
         *p->out++ = (char)c;
     }
-    p->has_escapes = p->has_escapes || p->out > before + 1;
-    p->is_ascii = p->is_ascii && c < 0x80;
+    p->is_plain = false;
 }
 
 /*
@@ -101,13 +133,12 @@ PARSING void copy_rare_byte(struct line_parser *p)
  * sign, and is an ordinary byte elsewhere.
  * @return false: it is empty
  */
-PARSING bool copy_name(struct line_parser *p, bool ends_at_equals)
+static INLINED bool copy_name(struct line_parser *p, bool ends_at_equals)
 {
     const char *begin = p->at;
     put_text(p, "\"");
     for (;;) {
-        bytes16 bytes = scan_load(p->at);
-        if (!copy_until(p, bytes, (bytes <= ',') | (bytes == '=') | (bytes == '\\'))) {
+        if (!copy_plain(p)) {
             continue;
         }
         char c = *p->at;
@@ -121,7 +152,7 @@ PARSING bool copy_name(struct line_parser *p, bool ends_at_equals)
     }
 }
 
-PARSING const char *copy_string(struct line_parser *p)
+static INLINED const char *copy_string(struct line_parser *p)
 {
     put_text(p, "\"");
     for (;;) {
@@ -143,7 +174,7 @@ PARSING const char *copy_string(struct line_parser *p)
 
 /* --- numbers --- */
 
-PARSING size_t copy_digits(struct line_parser *p)
+static INLINED size_t copy_digits(struct line_parser *p)
 {
     const char *begin = p->at;
     bytes16 bytes;
@@ -154,7 +185,7 @@ PARSING size_t copy_digits(struct line_parser *p)
 }
 
 /* JSON allows no zeros before a number. */
-PARSING struct slice copy_whole_part(struct line_parser *p)
+static INLINED struct slice copy_whole_part(struct line_parser *p)
 {
     while (p->at[0] == '0' && p->at[1] >= '0' && p->at[1] <= '9') {
         p->at++;
@@ -163,7 +194,7 @@ PARSING struct slice copy_whole_part(struct line_parser *p)
     return (struct slice){begin, copy_digits(p)};
 }
 
-PARSING bool fits_64_bits(struct slice digits, bool is_signed, bool is_negative)
+static INLINED bool fits_64_bits(struct slice digits, bool is_signed, bool is_negative)
 {
     const char *most = !is_signed    ? "18446744073709551615"
                        : is_negative ? "9223372036854775808"
@@ -174,7 +205,8 @@ PARSING bool fits_64_bits(struct slice digits, bool is_signed, bool is_negative)
 }
 
 /* Copy the rest of a float. JSON needs a digit on both sides of the point. */
-PARSING const char *copy_fraction(struct line_parser *p, const char *number, size_t whole_digits)
+static INLINED const char *copy_fraction(struct line_parser *p, const char *number,
+                                         size_t whole_digits)
 {
     size_t digits = 0;
     if (whole_digits == 0) {
@@ -203,7 +235,7 @@ PARSING const char *copy_fraction(struct line_parser *p, const char *number, siz
     return is_huge ? "a number is too large for a double" : NULL;
 }
 
-PARSING const char *copy_number(struct line_parser *p)
+static INLINED const char *copy_number(struct line_parser *p)
 {
     const char *number = p->out;
     bool is_negative = skip_byte(p, '-');
@@ -221,14 +253,14 @@ PARSING const char *copy_number(struct line_parser *p)
     return fits_64_bits(digits, is_signed, is_negative) ? NULL : "an integer has more than 64 bits";
 }
 
-PARSING bool skip_word(struct line_parser *p, const char *word)
+static INLINED bool skip_word(struct line_parser *p, const char *word)
 {
     bool is_there = memcmp(p->at, word, strlen(word)) == 0;
     p->at += is_there ? strlen(word) : 0;
     return is_there;
 }
 
-PARSING const char *copy_value(struct line_parser *p)
+static INLINED const char *copy_value(struct line_parser *p)
 {
     if (skip_byte(p, '"')) {
         return copy_string(p);
@@ -249,7 +281,7 @@ PARSING const char *copy_value(struct line_parser *p)
 }
 
 /* Eight digits at a time: neighbours are joined to pairs, then to fours, then to one number. */
-PARSING uint64_t value_of_digits(struct slice digits)
+static INLINED uint64_t value_of_digits(struct slice digits)
 {
     uint64_t value = 0;
     size_t i = 0;
@@ -270,14 +302,14 @@ PARSING uint64_t value_of_digits(struct slice digits)
 /* --- the parts of a line --- */
 
 /* Each member is followed by a comma; the last comma becomes the closing brace. */
-PARSING struct slice close_object(struct line_parser *p, const char *begin)
+static INLINED struct slice close_object(struct line_parser *p, const char *begin)
 {
     p->out -= p->out > begin + 1;
     put_text(p, "}");
     return (struct slice){begin, (size_t)(p->out - begin)};
 }
 
-PARSING const char *parse_tags(struct line_parser *p, struct slice *tags)
+static INLINED const char *parse_tags(struct line_parser *p, struct slice *tags)
 {
     const char *begin = p->out;
     put_text(p, "{");
@@ -295,7 +327,7 @@ PARSING const char *parse_tags(struct line_parser *p, struct slice *tags)
     return NULL;
 }
 
-PARSING const char *parse_fields(struct line_parser *p, struct slice *fields)
+static INLINED const char *parse_fields(struct line_parser *p, struct slice *fields)
 {
     const char *begin = p->out;
     put_text(p, "{");
@@ -315,7 +347,8 @@ PARSING const char *parse_fields(struct line_parser *p, struct slice *fields)
     return *p->at == ' ' || is_at_line_end(p) ? NULL : NO_VALUE;
 }
 
-PARSING const char *parse_time(struct line_parser *p, int64_t unit_ns, struct influx_point *point)
+static INLINED const char *parse_time(struct line_parser *p, int64_t unit_ns,
+                                      struct influx_point *point)
 {
     point->fields_end = p->at;
     skip_blanks(p);
@@ -338,7 +371,7 @@ PARSING const char *parse_time(struct line_parser *p, int64_t unit_ns, struct in
 
 const char *influx_parse(struct slice text, int64_t unit_ns, char *room, struct influx_point *point)
 {
-    struct line_parser p = {.at = text.data, .end = text.data + text.size, .is_ascii = true};
+    struct line_parser p = {.at = text.data, .end = text.data + text.size, .is_plain = true};
     p.out = room;
     skip_blanks(&p);
     if (*p.at == '#' || is_at_line_end(&p)) {
@@ -346,14 +379,15 @@ const char *influx_parse(struct slice text, int64_t unit_ns, char *room, struct 
         *point = (struct influx_point){.stop = newline != NULL ? newline : p.end};
         return NULL;
     }
+    move_window(&p);
     const char *wrong = copy_name(&p, false) ? NULL : "the line has no measurement";
+    point->plain_size = p.is_plain && *text.data > ' ' ? (size_t)(p.at - text.data) : 0;
     point->measurement = (struct slice){room, (size_t)(p.out - room)};
     wrong = wrong != NULL ? wrong : parse_tags(&p, &point->tags);
     wrong = wrong != NULL ? wrong : parse_fields(&p, &point->fields);
     wrong = wrong != NULL ? wrong : parse_time(&p, unit_ns, point);
     point->stop = p.at;
-    point->has_escapes = p.has_escapes;
-    if (wrong == NULL && !p.is_ascii && !utf8_is_valid(text.data, (size_t)(p.at - text.data))) {
+    if (wrong == NULL && !p.is_plain && !utf8_is_valid(text.data, (size_t)(p.at - text.data))) {
         return "invalid UTF-8";
     }
     return wrong;

@@ -15,20 +15,20 @@
 #include "base/bytes.h"
 
 /** So many bytes after a text must be readable. The first of them must be a CR or an LF. */
-#define INFLUX_PADDING 32
+#define INFLUX_PADDING 64
 
 /** The room that the JSON of a text needs: a byte may become \u0000. */
-#define INFLUX_ROOM(size) (6 * (size) + 64)
+#define INFLUX_ROOM(size) (6 * (size) + 128)
 
 struct influx_point {
     struct slice measurement; /**< a JSON string. Empty: the line is blank, or a comment */
     struct slice tags;        /**< a JSON object, right after the measurement */
     struct slice fields;      /**< a JSON object, right after the tags */
+    size_t plain_size;        /**< not 0: the measurement is simply the first bytes of the text */
     const char *fields_end;   /**< in the text */
     const char *stop;         /**< in the text: the end of the line, or the wrong byte */
     int64_t time_ns;
     bool has_time;
-    bool has_escapes; /**< in the JSON */
 };
 
 /** @param name  of a precision, as in InfluxDB 1 or 2; NULL is "ns". @return 0: it is unknown */
