@@ -6,8 +6,8 @@
 ---     order                      its place in lists of the formats
 ---     group                      the group of its own options, which sources then take
 ---     is_binary                  it has neither lines nor an encoding
----     frame                      how its input is cut by default (api/frames.lua). A message is one
----                                frame of a binary format, and the option `frame` applies to these
+---     frame                      how its input is cut by default (api/frames.lua). For a binary
+---                                format a message is one frame, unless the option `frame` is set
 ---     gives_strings              it has no decoder: a script gets the bytes of each record
 ---     is_hidden                  scripts cannot choose it by its name
 ---     has_types                  the option `types` applies, and all options of values

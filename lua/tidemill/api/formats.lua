@@ -50,7 +50,8 @@ local function check_binary(what, given, is_file)
       options.fail('%s: format = "%s" is read from files only', what, given.format)
    elseif given.max_records_per_batch then
       options.fail("%s: max_records_per_batch counts lines, and %s has none; "
-         .. "max_bytes_per_batch limits it", what, given.format)
+         .. "max_bytes_per_batch limits it", what,
+         given.format_object and given.format_object.name or given.format)
    end
 end
 
@@ -127,10 +128,9 @@ local function check_owners(what, given)
    end
 end
 
---- Set given.framing, unless the source or the format finds the records itself.
 ---@param what string
 ---@param given table
-local function choose_framing(what, given)
+local function check_frame(what, given)
    local can = format_kinds.can(given.format)
    if given.frame and not (can.frame and can.is_binary) then
       options.fail("%s: frame is an option of binary formats whose records have no end of their "
@@ -138,10 +138,25 @@ local function choose_framing(what, given)
    elseif given.frame == "line" then
       options.fail('%s: a binary format cannot have frame = "line"', what)
    end
+end
+
+---@param given table
+---@param has_messages boolean
+---@return any frame
+local function default_frame(given, has_messages)
+   local can = format_kinds.can(given.format)
+   if given.format_object then return given.format_object.frame end
+   local is_message = given.has_own_receiver or can.frame and can.is_binary and has_messages
+   return is_message and "message" or can.frame
+end
+
+--- Set given.framing, unless the source or the format finds the records itself.
+---@param what string
+---@param given table
+local function choose_framing(what, given)
+   check_frame(what, given)
    local has_messages = given.are_messages or given.takes_frames == "messages"
-   local frame = given.has_own_receiver and "message" or given.frame
-      or given.format_object and given.format_object.frame
-      or can.frame and (can.is_binary and has_messages and "message" or can.frame)
+   local frame = given.frame or default_frame(given, has_messages)
    if frame == "message" and not has_messages then
       options.fail('%s: this source has no messages, so frame = "message" cannot cut its input; '
          .. "give it a frame such as { size = 8 } or { length = 4 }", what)
@@ -161,6 +176,7 @@ function M.check(what, given, is_file)
    joining.check(what, given)
    choose_framing(what, given)
    if format_kinds.can(given.format).is_binary then check_binary(what, given, is_file) end
+   given.takes_frames = nil -- it is no option
    local check = CODE[given.format].check
    if check then check(what, given, is_file) end
    if is_file then
@@ -187,15 +203,21 @@ function M.pass_on(node)
    end
 end
 
+--- What a test gives to a source for one record: a message is cut, so it needs the whole frame.
+---@param given table the source's checked options
+---@param payload any
+---@return any
+function M.frame_input(given, payload)
+   return given.are_messages and given.framing and frames.wrapper(given.framing)(payload) or payload
+end
+
 --- The line or payload of a table that a test gives to a source.
 ---@param given table the source's checked options
 ---@param record table
 ---@return string? nil if the format cannot write it
 function M.encode_input(given, record)
    local encode = (given.format_object or CODE[given.format]).encode_input
-   local payload = encode and encode(given, record)
-   local is_cut = payload and given.are_messages and given.framing
-   return is_cut and frames.wrapper(given.framing)(payload) or payload
+   return encode and M.frame_input(given, encode(given, record))
 end
 
 --- The stream that a script gets from a source.

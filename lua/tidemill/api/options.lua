@@ -224,6 +224,16 @@ local choosers = setmetatable({}, { __mode = "k" })
 ---@param choose fun(object: table, what: string, purpose: string): string, table
 function M.allow_object(object, choose) choosers[object] = choose end
 
+---@param schema table
+---@param result table
+local function add_defaults(schema, result)
+   for name, spec in pairs(schema) do
+      if result[name] == nil and spec.default ~= nil then
+         result[name] = M.check_value(spec, spec.default)
+      end
+   end
+end
+
 --- Check a table of options against a schema.
 ---@param what string whose options they are, for messages, e.g. "mill.job"
 ---@param schema table name -> {type=, default=, min=, max=, or the choices as a list}
@@ -249,11 +259,7 @@ function M.check(what, schema, given)
       end
       result[name] = converted
    end
-   for name, spec in pairs(schema) do
-      if result[name] == nil and spec.default ~= nil then
-         result[name] = M.check_value(spec, spec.default)
-      end
-   end
+   add_defaults(schema, result)
    return result
 end
 

@@ -24,7 +24,11 @@ local DOUBTS = { unpack = 16, trim_nul = 32, lines = 64 }
 local function default_steps(checked)
    if not format_kinds.can(checked.format).is_binary then
       local has_records = (checked.format or "text") ~= "text" or checked.lines or nil
-      return { unpack = has_records, trim_nul = has_records }
+      local steps = { unpack = has_records, trim_nul = has_records }
+      if checked.format_object or format_kinds.can(checked.format).frame then
+         steps.lines = false -- the workers cut them
+      end
+      return steps
    end
    if checked.lines or checked.trim_nul then
       options.fail("mqtt: %s is an option of text formats, not of %s",

@@ -28,11 +28,11 @@ local function add_decode(stream, format)
 end
 
 ---@param format table
----@return fun(value: any, key: any): string
+---@return fun(value: any): string
 local function checked_encode(format)
    local name, encode = format.name, format.encode
-   return function(value, key)
-      local bytes = encode(value, key)
+   return function(value)
+      local bytes = encode(value)
       if type(bytes) ~= "string" then
          error(("encode of %s returned %s, not a string"):format(name, results.describe(bytes)), 0)
       end

@@ -31,9 +31,8 @@ return {
                },
                encode = {
                   type = "function", otherwise = "outputs refuse the format",
-                  shape = "fun(value: any, key: any): string",
-                  help = "Returns the bytes of a row, without a length or a line end. For a pair, "
-                     .. "it gets the value and then the key.",
+                  shape = "fun(value: any): string",
+                  help = "Returns the bytes of a row, without a length or a line end.",
                },
             },
             example = 'local level = mill.format { name = "level", frame = { size = 1 }, '

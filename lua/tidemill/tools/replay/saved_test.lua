@@ -6,6 +6,7 @@ local base64 = require("tidemill.api.text").base64
 local engine = require "tidemill.engine"
 local exact_rows = require "tidemill.tools.exact_rows"
 local format_kinds = require "tidemill.api.format_kinds"
+local formats = require "tidemill.api.formats"
 local launch_module = require "tidemill.tools.launch"
 local literal = require "tidemill.tools.literal"
 local printing = require "tidemill.tools.printing"
@@ -40,10 +41,11 @@ local function has_plain_state(node)
       and not node.is_by_time and node.stage and stages.of(node).takes_states
 end
 
---- Several operators may get one record of a source.
+--- Several operators may get one record of a source. The frames of a message have one offset.
 local function add_input(batch, event)
    local input = event.input
-   local place = ("%d %s %.0f"):format(input.source, input.partition, input.offset)
+   local place = ("%d %s %.0f %s"):format(input.source, input.partition, input.offset,
+      input.record_base64 or type(input.record) == "string" and input.record)
    if not batch.places[place] then
       local bytes = input.record_base64 and base64.decode(input.record_base64)
       batch.places[place] = { source = input.source, record = bytes or input.record,
@@ -108,7 +110,7 @@ local function write_inputs(lines, batch, plan, folder)
       has_header[node] = true
       if header then lines[#lines + 1] = ("   %s%s)"):format(call, write_record(header)) end
       lines[#lines + 1] = ("   %s%s%s)"):format(input.is_late and "-- came late: " or "", call,
-         write_record(input.record, input.is_binary))
+         write_record(formats.frame_input(node.options, input.record), input.is_binary))
    end
 end
 

@@ -7,6 +7,7 @@
 local M = {}
 
 local LOCALS_MAX = 100 -- more values are kept in a table
+local WAITING_BYTES_MAX = 24 -- each needs a register
 
 local HEAD = "local convert, byte, char, sub, find, rep, band, rshift, unpack = ...\n"
 local TOO_SHORT = "if at + %s > #s then convert.fail(2, 'unpack', 'data string too short') end"
@@ -122,75 +123,76 @@ function M.unpack(items, conversions)
    return finish(conversions)
 end
 
----@param place integer
----@return string
-local function byte_of_words(place)
-   local from = place < 4 and "low" or place < 8 and "high" or "sign"
-   return ("band(rshift(%s, %d), 255)"):format(from, place % 4 * 8)
-end
-
 ---@param add tidemill.AddCode
 ---@param item table
 ---@param v string
-local function write_number(add, item, v)
-   local bits, is_signed = 8 * item.size, item.kind == "signed"
+---@return string bytes as arguments of char
+local function split_number(add, item, v)
+   local bits, is_signed, n = 8 * item.size, item.kind == "signed", item.argument
    if item.kind == "float" then
-      add("local high, low = convert.split_float(%s, %d, %d)", v, item.argument, item.size)
+      add("local high%d, low%d = convert.split_float(%s, %d, %d)", n, n, v, n, item.size)
    else
       local range = bits >= 64 and (is_signed and "-2^63, 2^63" or "-2^63, 2^64")
          or is_signed and ("-2^%d, 2^%d"):format(bits - 1, bits - 1) or "0, 2^" .. bits
-      add("local high, low, sign = convert.split_integer(%s, %d, %s)", v, item.argument, range)
-      if not is_signed then add("sign = 0") end
+      add("local high%d, low%d = convert.split_integer(%s, %d, %s)", n, n, v, n, range)
    end
-   add("s = s .. char(%s)", list_bytes(item, byte_of_words))
+   return list_bytes(item, function(place)
+      if place >= 8 then return is_signed and ("rshift(high%d, 31) * 255"):format(n) or "0" end
+      return ("band(rshift(%s%d, %d), 255)"):format(place < 4 and "low" or "high", n, place % 4 * 8)
+   end)
 end
 
+--- Write the checks of an item's value.
 ---@param add tidemill.AddCode
 ---@param item table
-local function write_string(add, item)
+---@return string? bytes as arguments of char, string? text that follows them
+local function prepare_item(add, item)
+   local kind = item.kind
    local function refuse(condition, why)
+      add("local text = convert.text(%s, %d, 'pack')", item.variable, item.argument)
       add("if %s then convert.fail(%d, 'pack', %q) end", condition, item.argument, why)
    end
-   add("local text = convert.text(%s, %d, 'pack')", item.variable, item.argument)
-   if item.kind == "fixed" then
+   if kind == "padding" then
+      return item.size > 0 and "0" or nil
+   elseif kind == "fixed" then
       refuse("#text > " .. item.size, "string longer than given size")
-      add([[s = s .. text .. rep("\0", %d - #text)]], item.size)
-   elseif item.kind == "zero_ended" then
+      return nil, ([[text .. rep("\0", %d - #text)]]):format(item.size)
+   elseif kind == "zero_ended" then
       refuse([[find(text, "\0", 1, true)]], "string contains zeros")
-      add([[s = s .. text .. "\0"]])
-   else
+      return nil, [[text .. "\0"]]
+   elseif kind == "counted" then
       refuse("#text >= 256^" .. item.size, "string length does not fit in given size")
-      write_number(add, item, "#text")
-      add("s = s .. text")
+      return split_number(add, item, "#text"), "text"
    end
+   return split_number(add, item, item.variable)
 end
 
-local IS_NUMBER = { signed = true, unsigned = true, float = true }
-
+--- Making a string is the slow part, so the bytes of several numbers are appended at once.
 ---@param items table[]
 ---@param conversions table
 ---@return fun(...): string
 function M.pack(items, conversions)
    local add, finish = begin()
-   local names = table.concat(name_values(items), ", ")
+   local names, waiting, size = table.concat(name_values(items), ", "), {}, 0
+   local function flush(text)
+      local parts = { "s", waiting[1] and ("char(%s)"):format(table.concat(waiting, ", ")) }
+      parts[#parts + 1] = text
+      add("s = %s end do", table.concat(parts, " .. "))
+      waiting, size = {}, 0
+   end
    add(#items > LOCALS_MAX and "return function(...) local v = { ... }" or "return function(%s)",
       names)
-   add("local s = ''")
+   add("local s = '' do")
    for _, item in ipairs(items) do
-      add("do")
       if item.alignment > 1 then
-         add([[s = s .. rep("\0", band(0 - #s, %d))]], item.alignment - 1)
+         flush(([[rep("\0", band(%d - #s, %d))]]):format(-size, item.alignment - 1))
       end
-      if item.kind == "padding" then
-         add("s = s .. %q", ("\0"):rep(item.size))
-      elseif IS_NUMBER[item.kind] then
-         write_number(add, item, item.variable)
-      else
-         write_string(add, item)
-      end
-      add("end")
+      local bytes, text = prepare_item(add, item)
+      waiting[#waiting + 1], size = bytes, size + item.size
+      if text or size >= WAITING_BYTES_MAX then flush(text) end
    end
-   add("return s end")
+   flush()
+   add("return s end end")
    return finish(conversions)
 end
 

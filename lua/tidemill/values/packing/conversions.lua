@@ -81,23 +81,30 @@ local function to_number(v)
    return (tonumber(v))
 end
 
+--- A large decimal or long integer has lost digits as a Lua number.
+---@param v any
+---@param n number v as a Lua number
+---@return boolean
+local function is_whole(v, n)
+   return n == floor(n) and (type(v) ~= "cdata" or math.abs(n) < 2 ^ 53)
+end
+
 ---@param v any
 ---@param argument integer
 ---@param least number
 ---@param beyond number
----@return integer high, integer low, integer sign 0 or -1
+---@return integer high, integer low
 function M.split_integer(v, argument, least, beyond)
    local n = integers.is_one(v) and v or to_number(v)
    if not n then fail(argument, "pack", "number expected, got " .. type(v)) end
-   if type(n) == "number" and (n ~= floor(n) or type(v) == "cdata" and math.abs(n) >= 2 ^ 53) then
+   if type(n) == "number" and not is_whole(v, n) then
       fail(argument, "pack", "number has no integer representation")
    elseif n < least or n >= beyond then
       fail(argument, "pack", least < 0 and "integer overflow" or "unsigned overflow")
    end
-   local sign = n < 0 and -1 or 0
-   if type(n) == "number" then return floor(n / 2 ^ 32), n % 2 ^ 32, sign end
+   if type(n) == "number" then return floor(n / 2 ^ 32), n % 2 ^ 32 end
    both.u64 = n
-   return both.words[1], both.words[0], sign
+   return both.words[1], both.words[0]
 end
 
 ---@param v any

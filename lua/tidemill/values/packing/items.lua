@@ -51,6 +51,15 @@ local function size_to_align(letter, digits)
    return size
 end
 
+---@param kind string
+---@param bytes integer
+---@return integer
+local function alignment_of(kind, bytes)
+   if kind == "fixed" or bytes == 0 then return 1 end
+   if 16 % bytes ~= 0 then fail("format asks for alignment not power of 2") end
+   return bytes
+end
+
 ---@param format any
 ---@return tidemill.PackItem[]
 function M.parse(format)
@@ -65,8 +74,7 @@ function M.parse(format)
          alignment_max = size
       elseif kind ~= "blank" then
          local wanted = letter == "X" and size_to_align(next_option()) or size
-         local alignment = kind == "fixed" and 1 or math.max(1, math.min(wanted, alignment_max))
-         if 16 % alignment ~= 0 then fail("format asks for alignment not power of 2") end
+         local alignment = alignment_of(kind, math.min(wanted, alignment_max))
          items[#items + 1] = { kind = kind, size = size, alignment = alignment, is_big = is_big }
          bytes = bytes + size
          if #items > ITEMS_MAX or bytes > BYTES_MAX then
