@@ -24,6 +24,7 @@ local STAGES = {
 --- The same for kinds of sources that have no method of their name.
 local SOURCES = {
    files = ":file_stream%(", listen = '"tcp://', queue = ":queue_stream", rate = ":rate_stream",
+   influx = 'format = "influx"',
    s3 = 'file_stream%("s3://',
    socket = ":socket_text_stream%(", syslog = '"syslog://', webhook = ':listen%("http://',
 }

@@ -85,6 +85,7 @@ local function names_of_formats(tree)
       for name in pairs(room.formats or {}) do names[name] = true end
       for name in pairs(room.table_formats or {}) do names[name] = true end
    end
+   names.lua = nil -- the room of mill.format; no format has this name
    return names
 end
 

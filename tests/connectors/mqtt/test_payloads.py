@@ -48,6 +48,21 @@ def arrays_packed_payloads_and_nuls_give_their_records(place: Place, broker: Rea
 
 
 @test
+def a_payload_may_have_several_frames_or_influx_lines(place: Place) -> None:
+    broker = Broker(place)
+    frames = "mill.format {name = 'n', frame = {size = 2}, decode = mill.hex.encode}"
+    for form, then, payload, last in [
+            (frames, "", b"\x1f\x8b\x08\n\0\0\1", "0000"),
+            ("'influx'", ":map(function(e) return e.fields.n end)", b"m n=1i\r\n\nm n=2i\n", 2)]:
+        write(place, broker, f"format = {form}", then)
+        running = start(place)
+        broker.publish("t/a", payload)
+        finish(place, running, last).says_not("several lines")
+    check_equal(inlet.rows(place), ["1f8b", "080a", "0000", 1, 2], "rows")
+    check_equal([b"within a frame" in reason for reason in letters(place)], [True], "letters")
+
+
+@test
 def a_bad_item_or_payload_costs_only_itself(place: Place) -> None:
     broker, bomb = Broker(place), b" " * (2**24 + 1)
     write(place, broker, "format = 'json'", ":map(function(e) return e.n end)")

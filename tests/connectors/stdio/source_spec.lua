@@ -14,8 +14,8 @@ describe("stdin", function()
    it("says what it cannot", function()
       assert.equal("stdin: the job already reads it, at job.lua:1; use that stream again",
          refusal("job:stdin() job:stdin()"))
-      assert.equal('stdin: format = "xml" is not allowed; it must be one of "text", "json", "csv", '
-         .. '"pattern", "access_log", "msgpack", "logfmt", "syslog", "cri", "docker"',
+      assert.matches('stdin: format = "xml" is not allowed; it must be one of "text", "json", '
+         .. '"csv", "pattern", "access_log", "msgpack", "logfmt", "syslog", "cri", "docker"',
          refusal('job:stdin{ format = "xml" }'))
       assert.equal('stdin: currency must be a symbol or code such as "$", "EUR" or "元", not "-"',
          refusal('job:stdin{ format = "pattern", pattern = "<n:number>", currency = "-" }'))

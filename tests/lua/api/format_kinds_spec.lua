@@ -16,7 +16,7 @@ end)
 
 it("the option format has all of them, in their order", function()
    local choices, count = rooms.group("format").format, 0
-   for _ in pairs(format_kinds.INPUTS) do count = count + 1 end
+   for _, can in pairs(format_kinds.INPUTS) do count = count + (can.is_hidden and 0 or 1) end
    assert.same({ "text", count }, { choices[1], #choices })
    for i = 2, count do
       assert.is_true(format_kinds.can(choices[i - 1]).order < format_kinds.can(choices[i]).order)

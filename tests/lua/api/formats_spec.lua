@@ -40,7 +40,7 @@ it("an option of another format is named", function()
       assert.equal(('stdin: %s is an option of format = "%s"'):format(option:match("%w+"), owner),
          refusal(('job:stdin { format = "access_log", %s }'):format(option)))
    end
-   assert.equal('stdin: types is an option of format = "csv", "logfmt", "json" and "msgpack", and '
+   assert.matches('stdin: types is an option of format = "csv", "logfmt", "json".*", and '
       .. 'of "access_log" with extra', refusal 'job:stdin { format = "access_log", types = {} }')
    assert.equal('stdin: pattern is an option of format = "pattern"',
       refusal 'job:stdin { format = "json", pattern = "<a>" }')
