@@ -98,6 +98,17 @@ int protobuf_accept(struct mill_protobuf *p, struct slice *payload)
     return p->check.is_in_doubt || payload->size >= p->safe_bytes ? make_text(p, *payload) : 0;
 }
 
+void protobuf_add_json(struct mill_protobuf *p, struct slice payload, struct buffer *into)
+{
+    if (payload.size > 0 && payload.data[0] == 0) {
+        (void)skip_header(p, &payload);
+    }
+    size_t size = into->size;
+    if (pb_json_message(&p->json, p->schema.root, payload, NULL, into) != 0) {
+        into->size = size; /* the row of a tombstone lacks the required fields */
+    }
+}
+
 const struct buffer *mill_protobuf_decode(struct mill_protobuf *p, const char *bytes, size_t size)
 {
     struct slice message = {bytes, size};

@@ -35,6 +35,9 @@ struct mill_protobuf {
  *  @param payload  out: without its header. @return 0, MILL_EINVAL */
 int protobuf_accept(struct mill_protobuf *p, struct slice *payload);
 
+/** Append a payload that was accepted as JSON, without checking it again. */
+void protobuf_add_json(struct mill_protobuf *p, struct slice payload, struct buffer *into);
+
 /* types.lua declares the rest too. */
 #pragma GCC visibility push(default)
 

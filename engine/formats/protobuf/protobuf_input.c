@@ -50,7 +50,11 @@ static struct mill_cell read_field(struct mill_protobuf *p, const struct pb_fiel
     const struct pb_type *t = p->schema.root;
     if (seen != NULL && seen->previous != seen->serial && !f->is_repeated && pb_is_message(f)) {
         if (f->type->form == PB_AS_TIMESTAMP || f->type->form == PB_AS_DURATION) {
-            return pb_time_cell(pb_bytes(seen->value));
+            return pb_time_cell(pb_time_of(pb_bytes(seen->value)));
+        }
+        if (f->type->form == PB_AS_WRAPPED && f->type->fields[0].kind != PB_BYTES) {
+            return pb_scalar_cell(f->type->fields,
+                                  pb_wrapped_value(f->type, pb_bytes(seen->value)));
         }
         t = f->type; /* it is in one piece, so the rest of the message need not be read again */
         f = t->form == PB_AS_WRAPPED ? t->fields : NULL;
@@ -72,7 +76,7 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
         d->reason = mill_protobuf_error(p);
         return DECODER_BAD;
     }
-    d->unknown = mill_protobuf_unknown(p);
+    d->unknown = p->check.unknown_in == NULL ? NULL : mill_protobuf_unknown(p);
     for (uint32_t i = 0; i < of(d)->wanted_count; i++) {
         if (of(d)->wanted[i] != NULL) {
             columns[i][at] = read_field(p, of(d)->wanted[i], row, arena);
@@ -83,10 +87,7 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
 
 static void to_json(struct decoder *d, struct slice row, struct buffer *into)
 {
-    const struct buffer *text = mill_protobuf_decode(of(d)->type, row.data, row.size);
-    if (text != NULL) { /* else the row is a tombstone, and the type has required fields */
-        mill_json_raw(into, text->data, text->size);
-    }
+    protobuf_add_json(of(d)->type, row, into);
 }
 
 static void destroy(struct decoder *d)

@@ -62,7 +62,7 @@ static void link_items(struct pb_json *j, const struct pb_type *t, uint32_t tabl
             continue;
         }
         uint32_t link = push_link(j, (uint32_t)(at - j->message.data));
-        uint32_t field = table + (uint32_t)(f - t->fields);
+        uint32_t field = table + f->index;
         struct pb_link *oneof = &j->links[table + t->field_count + f->oneof - 1];
         if (f->oneof != 0 && oneof->chosen != field) {
             j->links[oneof->chosen] = (struct pb_link){0};
@@ -97,9 +97,21 @@ static struct pb_value scalar_at(const struct pb_json *j, const struct pb_field 
 
 static int add_record(struct pb_json *j, const struct pb_type *t, uint32_t table);
 
-static void add_char(struct pb_json *j, char c)
+PB_INLINE void add_char(struct pb_json *j, char c)
 {
     (void)!buffer_append_byte(j->into, (uint8_t)c);
+}
+
+PB_INLINE void add_key(struct pb_json *j, const struct pb_field *f)
+{
+    struct buffer *b = j->into;
+    if (f->key.size <= PB_KEY_BYTES && b->size + PB_KEY_BYTES <= b->capacity &&
+        b->capacity <= b->max) {
+        memcpy(b->data + b->size, f->key.data, PB_KEY_BYTES);
+        b->size += f->key.size;
+    } else {
+        (void)!buffer_append(b, f->key.data, f->key.size);
+    }
 }
 
 /* Each member and element is followed by a comma, and the bracket replaces the last one. */
@@ -258,8 +270,7 @@ static int add_record(struct pb_json *j, const struct pb_type *t, uint32_t table
     for (uint32_t i = 0; i < t->field_count && rc == 0; i++) {
         const struct pb_field *f = &t->fields[i];
         if (j->links[table + i].next != 0 || f->has_default || f->is_repeated || f->is_required) {
-            mill_json_string(j->into, f->name.data, f->name.size);
-            add_char(j, ':');
+            add_key(j, f);
             rc = add_field(j, f, j->links[table + i]);
             add_char(j, ',');
         }
@@ -267,15 +278,107 @@ static int add_record(struct pb_json *j, const struct pb_type *t, uint32_t table
     return rc == 0 ? close_with(j, '}') : rc;
 }
 
+/* --- messages whose items are in order. These functions return false for any other --- */
+
+static bool add_ordered(struct pb_json *j, const struct pb_type *t, struct slice bytes);
+
+/* Append a value and its comma. */
+PB_INLINE bool add_ordered_value(struct pb_json *j, const struct pb_field *f, struct pb_item item)
+{
+    struct slice bytes = pb_bytes(item.value);
+    if (item.wire != f->wire) {
+        add_packed(j, f, bytes);
+        return true;
+    }
+    if (!pb_is_message(f)) {
+        pb_scalar_add_json(f, item.value, j->into);
+    } else if (f->type->form == PB_AS_TIMESTAMP || f->type->form == PB_AS_DURATION) {
+        pb_time_add_json(pb_time_of(bytes), j->into);
+    } else if (f->type->form == PB_AS_WRAPPED) {
+        pb_scalar_add_json(f->type->fields, pb_wrapped_value(f->type, bytes), j->into);
+    } else if (f->type->form == PB_AS_MAP || !add_ordered(j, f->type, bytes)) {
+        return false;
+    }
+    add_char(j, ',');
+    return true;
+}
+
+/* End the list that is open, and append the absent fields up to `to`. */
+PB_INLINE bool skip_fields(struct pb_json *j, const struct pb_type *t, const struct pb_field *last,
+                           uint32_t to)
+{
+    if (last != NULL && last->is_repeated) {
+        (void)close_with(j, ']');
+        add_char(j, ',');
+    }
+    for (const struct pb_field *f = last != NULL ? last + 1 : t->fields; f < t->fields + to; f++) {
+        if (f->has_default || f->is_repeated || f->is_required) {
+            add_key(j, f);
+            if (add_field(j, f, (struct pb_link){0}) != 0) {
+                return false;
+            }
+            add_char(j, ',');
+        }
+    }
+    return true;
+}
+
+static bool add_ordered(struct pb_json *j, const struct pb_type *t, struct slice bytes)
+{
+    const struct pb_field *last = NULL;
+    uint64_t oneofs = 0; /* a bit for each that has a field */
+    add_char(j, '{');
+    for (struct pb_item item; pb_take_item(&bytes, &item);) {
+        const struct pb_field *f = pb_field_numbered(t, item.number);
+        if (f != NULL && (f != last || !f->is_repeated)) {
+            uint64_t oneof = (uint64_t)(f->oneof != 0) << f->oneof % 64;
+            if ((last != NULL && f <= last) || (oneofs & oneof) != 0 ||
+                !skip_fields(j, t, last, f->index)) {
+                return false;
+            }
+            oneofs |= oneof;
+            last = f;
+            add_key(j, f);
+            if (f->is_repeated) {
+                add_char(j, '[');
+            }
+        }
+        if (f != NULL && !add_ordered_value(j, f, item)) {
+            return false;
+        }
+    }
+    return skip_fields(j, t, last, t->field_count) && close_with(j, '}') == 0;
+}
+
+static bool add_ordered_list(struct pb_json *j, const struct pb_field *f, struct slice bytes)
+{
+    if (!f->is_repeated || pb_is_map(f)) {
+        return false;
+    }
+    add_char(j, '[');
+    for (struct pb_item item; pb_take_item(&bytes, &item);) {
+        if (item.number == f->number && !add_ordered_value(j, f, item)) {
+            return false;
+        }
+    }
+    return close_with(j, ']') == 0;
+}
+
 int pb_json_message(struct pb_json *j, const struct pb_type *t, struct slice message,
                     const struct pb_field *only, struct buffer *into)
 {
     j->message = message;
     j->into = into;
+    size_t size = into->size;
+    if (only == NULL ? add_ordered(j, t, message) : add_ordered_list(j, only, message)) {
+        return 0;
+    }
+    into->size = size;
+    into->failed = false;
     j->link_count = 0;
     push_link(j, 0); /* the link 0 stands for none */
     uint32_t table = push_table(j, t, 0, 0);
     link_items(j, t, table, message);
     return only == NULL ? add_record(j, t, table)
-                        : add_field(j, only, j->links[table + (only - t->fields)]);
+                        : add_field(j, only, j->links[table + only->index]);
 }

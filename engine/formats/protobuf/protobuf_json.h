@@ -7,6 +7,8 @@
  * in the order of their numbers, and maps in the order of their keys: equal messages give equal
  * texts. Chains live on a stack, which shrinks when their message is written.
  *
+ * Most writers put the items in order, so a single pass without chains is tried first.
+ *
  * Pure. @thread owner only
  */
 #pragma once

@@ -98,8 +98,37 @@ struct mill_cell pb_scalar_cell(const struct pb_field *f, struct pb_value v)
     return cell_bytes(MILL_STRING, pb_bytes(v));
 }
 
+/* Write a number with up to four places as number_text does, but several times as fast.
+ * @return false: it is another number */
+static bool add_short_number(double v, struct buffer *into)
+{
+    int64_t units = fabs(v) < 1e10 ? (int64_t)(fabs(v) * 1e4 + 0.5) : 0;
+    if (units == 0 || (double)units / 1e4 != fabs(v)) {
+        return false;
+    }
+    if (v < 0) {
+        (void)!buffer_append_byte(into, '-');
+    }
+    mill_json_int64(into, units / 10000);
+    if (units % 10000 != 0) {
+        (void)!buffer_append_byte(into, '.');
+    }
+    for (uint32_t rest = (uint32_t)(units % 10000); rest != 0; rest = rest % 1000 * 10) {
+        (void)!buffer_append_byte(into, (uint8_t)('0' + rest / 1000));
+    }
+    return true;
+}
+
 void pb_scalar_add_json(const struct pb_field *f, struct pb_value v, struct buffer *into)
 {
+    if (f->kind == PB_STRING) {
+        mill_json_string(into, v.data, v.bits);
+        return;
+    }
+    if (f->kind >= PB_INT64 && f->kind <= PB_FIXED32 && v.bits <= INT32_MAX) {
+        mill_json_uint64(into, v.bits);
+        return;
+    }
     struct mill_cell cell = pb_scalar_cell(f, v);
     if (f->kind == PB_BYTES) {
         json_add_base64(into, v.data, v.bits);
@@ -108,9 +137,18 @@ void pb_scalar_add_json(const struct pb_field *f, struct pb_value v, struct buff
         size_t size = number_text(cell.num, text);
         mill_json_raw(into, text, size);
         json_add_text(into, memchr(text, 'e', size) == NULL ? ".0" : ""); /* not an int64 */
-    } else {
+    } else if (cell.kind != MILL_NUMBER || !add_short_number(cell.num, into)) {
         cell_add_json(&cell, into);
     }
+}
+
+struct pb_value pb_wrapped_value(const struct pb_type *t, struct slice message)
+{
+    struct pb_value v = t->fields[0].absent;
+    for (struct pb_item item; pb_take_item(&message, &item);) {
+        v = item.number == 1 ? item.value : v;
+    }
+    return v;
 }
 
 /* --- writing --- */
@@ -205,17 +243,25 @@ static bool is_near(struct pb_time time)
     return time.seconds > -9000000000 && time.seconds < 9000000000;
 }
 
-struct mill_cell pb_time_cell(struct slice message)
+struct pb_time pb_time_of(struct slice message)
 {
     struct pb_time time = {0, 0};
     for (struct pb_item item; pb_take_item(&message, &item);) {
         time.seconds = item.number == 1 ? (int64_t)item.value.bits : time.seconds;
         time.nanos = item.number == 2 ? (int32_t)item.value.bits : time.nanos;
     }
+    return time;
+}
+
+struct mill_cell pb_time_cell(struct pb_time time)
+{
+    if (is_near(time) && time.nanos % NS_IN_MS == 0) {
+        return signed_cell(time.seconds * 1000 + time.nanos / NS_IN_MS);
+    }
     if (is_near(time) && time.nanos % 1000 == 0) {
         int64_t us = time.seconds * 1000000 + time.nanos / 1000;
         struct mill_cell cell = cell_number((double)us / 1000);
-        cell.known = time.nanos % NS_IN_MS == 0 ? 0 : MILL_MAY_NEED_TEXT;
+        cell.known = MILL_MAY_NEED_TEXT;
         return cell;
     }
     char text[DECIMAL_TEXT_BYTES];

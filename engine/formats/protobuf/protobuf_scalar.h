@@ -25,8 +25,13 @@ void pb_scalar_add_json(const struct pb_field *f, struct pb_value v, struct buff
 const char *pb_scalar_of_cell(const struct pb_field *f, struct mill_cell cell, struct arena *arena,
                               struct pb_value *v);
 
-/** @param message  checked. @return its milliseconds, as the JSON of pb_time_add_json gives them */
-struct mill_cell pb_time_cell(struct slice message);
+/** @param t  PB_AS_WRAPPED. @param message  checked */
+struct pb_value pb_wrapped_value(const struct pb_type *t, struct slice message);
+
+/** @param message  checked */
+struct pb_time pb_time_of(struct slice message);
+/** @return its milliseconds, as the JSON of pb_time_add_json gives them */
+struct mill_cell pb_time_cell(struct pb_time time);
 /** Append the milliseconds, with all digits. */
 void pb_time_add_json(struct pb_time time, struct buffer *into);
 

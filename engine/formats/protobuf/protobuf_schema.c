@@ -328,12 +328,33 @@ static int compare_numbered(const void *left, const void *right)
                                   : (a->name.data > b->name.data) - (a->name.data < b->name.data);
 }
 
+/* What the loops over items would else compute again and again. */
+static void prepare_field(struct loader *l, struct pb_type *t, struct pb_field *f)
+{
+    OWNED char *key =
+        text_format("\"%.*s\":%*s", (int)f->name.size, f->name.data, PB_KEY_BYTES, "");
+    f->key =
+        (struct slice){arena_copy(&l->schema->arena, key, strlen(key)), strlen(key) - PB_KEY_BYTES};
+    uint32_t tag = f->number << 3 | f->wire;
+    if (tag < 0x80 && !f->is_required && f->kind != PB_GROUP) {
+        t->steps[tag] = f->wire == PB_VARINT    ? PB_STEP_VARINT
+                        : f->needs_utf8         ? PB_STEP_TEXT
+                        : f->kind == PB_MESSAGE ? PB_STEP_MESSAGE
+                                                : PB_STEP_OTHER;
+    }
+}
+
 static void index_fields(struct loader *l, struct pb_type *t, bool is_enum)
 {
     size_t growth = VALUE_JSON_BYTES;
     qsort(t->fields, t->field_count, sizeof *t->fields, compare_numbered);
     for (uint32_t i = t->field_count; i-- > 0;) {
-        const struct pb_field *f = t->by_name[i] = &t->fields[i];
+        struct pb_field *f = &t->fields[i];
+        t->by_name[i] = f;
+        f->index = i;
+        if (!is_enum) {
+            prepare_field(l, t, f);
+        }
         if (f->number < PB_LOW_NUMBERS) {
             t->by_low_number[f->number] = f;
         }

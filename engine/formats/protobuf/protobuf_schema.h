@@ -42,10 +42,14 @@ enum pb_form {
     PB_AS_WRAPPED    /**< its only field */
 };
 
+#define PB_KEY_BYTES 16
+
 /** A field of a message; or a value of an enum, which has only a name and a number. */
 struct pb_field {
     struct slice name;
+    struct slice key; /**< "name": for JSON. PB_KEY_BYTES may be read, even if it is shorter */
     uint32_t number;
+    uint32_t index; /**< in its type */
     enum pb_kind kind;
     enum pb_wire wire; /**< of one value */
     uint32_t oneof;    /**< from 1; 0: it is in no oneof */
@@ -61,6 +65,9 @@ struct pb_field {
 
 #define PB_LOW_NUMBERS 32
 
+/** How an item with a tag of one byte is checked. */
+enum pb_step { PB_STEP_RARE, PB_STEP_VARINT, PB_STEP_TEXT, PB_STEP_MESSAGE, PB_STEP_OTHER };
+
 /** A message or an enum. */
 struct pb_type {
     const char *name; /**< with its package */
@@ -71,6 +78,7 @@ struct pb_type {
     uint32_t required_count;
     const struct pb_field **by_name;
     const struct pb_field *by_low_number[PB_LOW_NUMBERS];
+    uint8_t steps[256]; /**< by an item's first byte */
 };
 
 struct pb_schema {

@@ -22,20 +22,10 @@ static const char *read_any_item(const char *at, const char *end, struct pb_item
     return inner.number == item->number ? at : NULL;
 }
 
-const char *pb_read_item(const char *at, const char *end, struct pb_item *item)
+const char *pb_read_rare_item(const char *at, const char *end, struct pb_item *item)
 {
     at = read_any_item(at, end, item, 0);
     return item->wire == PB_GROUP_END ? NULL : at;
-}
-
-bool pb_take_item(struct slice *rest, struct pb_item *item)
-{
-    const char *at =
-        rest->size == 0 ? NULL : pb_read_item(rest->data, rest->data + rest->size, item);
-    if (at != NULL) {
-        *rest = (struct slice){at, rest->size - (size_t)(at - rest->data)};
-    }
-    return at != NULL;
 }
 
 static size_t put_varint(char *into, uint64_t v)

@@ -19,6 +19,8 @@
 #define PB_VARINT_BYTES_MAX 10
 #define PB_NUMBER_MAX       ((1u << 29) - 1)
 
+#define PB_INLINE __attribute__((always_inline)) static inline
+
 enum pb_wire { PB_VARINT, PB_EIGHT, PB_LENGTH, PB_GROUP_BEGIN, PB_GROUP_END, PB_FOUR };
 
 struct pb_value {
@@ -37,14 +39,18 @@ static inline struct slice pb_bytes(struct pb_value v)
     return (struct slice){v.data, v.bits};
 }
 
-static inline const char *pb_read_varint(const char *at, const char *end, uint64_t *v)
+PB_INLINE const char *pb_read_varint(const char *at, const char *end, uint64_t *v)
 {
     if (at < end && (uint8_t)*at < 0x80) {
         *v = (uint8_t)*at;
         return at + 1;
     }
     uint64_t sum = 0;
-    for (unsigned shift = 0; at < end && shift < 64; shift += 7) {
+#pragma GCC unroll 10
+    for (unsigned shift = 0; shift < 64; shift += 7) {
+        if (at >= end) {
+            break;
+        }
         uint8_t byte = (uint8_t)*at++;
         sum |= (uint64_t)(byte & 0x7f) << shift;
         if (byte < 0x80) {
@@ -56,8 +62,8 @@ static inline const char *pb_read_varint(const char *at, const char *end, uint64
 }
 
 /** Read any value but a group. Fixed numbers are little-endian, like the engine's machines. */
-__attribute__((always_inline)) static inline const char *
-pb_read_value(const char *at, const char *end, enum pb_wire wire, struct pb_value *v)
+PB_INLINE const char *pb_read_value(const char *at, const char *end, enum pb_wire wire,
+                                    struct pb_value *v)
 {
     *v = (struct pb_value){0, at};
     if (wire == PB_LENGTH) {
@@ -80,11 +86,34 @@ pb_read_value(const char *at, const char *end, enum pb_wire wire, struct pb_valu
     return NULL;
 }
 
+/** The slow path of pb_read_item: long tags, groups and errors. */
+const char *pb_read_rare_item(const char *at, const char *end, struct pb_item *item);
+
 /** @param item  out; after a failure, its number is 0 unless the tag was read */
-const char *pb_read_item(const char *at, const char *end, struct pb_item *item);
+PB_INLINE const char *pb_read_item(const char *at, const char *end, struct pb_item *item)
+{
+    uint32_t tag = at < end ? (uint8_t)*at : 0;
+    *item = (struct pb_item){tag >> 3, (enum pb_wire)(tag & 7), {0, at}};
+    const char *next =
+        tag >= 8 && tag < 0x80 ? pb_read_value(at + 1, end, item->wire, &item->value) : NULL;
+    if (next == NULL) {
+        struct pb_item rare; /* so that `item` can stay in registers */
+        next = pb_read_rare_item(at, end, &rare);
+        *item = rare;
+    }
+    return next;
+}
 
 /** Take the first item off the bytes. @return false: they are empty, or begin with no item */
-bool pb_take_item(struct slice *rest, struct pb_item *item);
+PB_INLINE bool pb_take_item(struct slice *rest, struct pb_item *item)
+{
+    const char *at =
+        rest->size == 0 ? NULL : pb_read_item(rest->data, rest->data + rest->size, item);
+    if (at != NULL) {
+        *rest = (struct slice){at, rest->size - (size_t)(at - rest->data)};
+    }
+    return at != NULL;
+}
 
 /* A buffer that reaches its maximum sets its failed flag. */
 
