@@ -112,6 +112,17 @@ def a_withdrawal_deletes_only_its_point(place, kind):
 
 
 @test
+def the_points_of_windows_follow_their_updates(place):
+    server = InfluxDB(place)
+    job = Connected(place, """events:event_time("t", { max_delay = "1h" }):key_by("k")
+        :tumbling("1m", { emit = "update" }):count():filter(function(_, n) return n < 3 end)"""
+                    + output(server))
+    for minutes in ((0, 0, 1), (0, 1)):
+        job.feed({"k": "a", "t": T0 + 60000 * m} for m in minutes).once("--keep-open").exits(0)
+    check_points(server, [("m", {"key": "a"}, {"value": 2}, (T0 + 60000) * MS)])
+
+
+@test
 def a_row_without_a_time_has_the_same_one_after_a_kill(place):
     with serve(lambda r: r.answer(400 if r.body else 204, "the proxy has no route")) as server:
         job = Connected(place, 'events:key_by("k"):running():count()' + output(server))

@@ -118,6 +118,32 @@ def large_many_and_wrong_payloads(place):
     check_equal((job.rows(), len(job.dead_letters())), (sent, 1), "rows and dead letters")
 
 
+FORMATS = {
+    'format = "text", lines = true': ([b"a\r\nb\n", b"", b"c"], ["a", "b", "c"]),
+    'format = mill.format { name = "bytes", frame = "message", decode = mill.hex.encode }':
+        ([b"\0\r\n\xff", b"\n"], ["000d0aff", "0a"]),
+}
+
+
+@test(each=FORMATS)
+def payloads_that_are_not_json(place, options):
+    nats, (payloads, rows) = Nats(place).create("IN"), FORMATS[options]
+    nats.publish("in.a", payloads)
+    job = reader(place, nats, options)
+    job.once().exits(0).says_not("warning")
+    check_equal(job.rows(), rows, "rows")
+
+
+@test
+def a_withdrawal_is_a_null(place):
+    nats = Nats(place).create("OUT")
+    job = Connected(place, f"""events:key_by("k"):running():count():filter(function(_, n) return n < 2 end)
+        :to_nats {{ url = "{nats.url}", stream = "OUT", subject = function(k) return "out." .. k end }}""")
+    for _ in range(2):
+        job.feed([{"k": "a"}]).once().exits(0)
+    check_equal(nats.messages("OUT"), [("out.a", b"1"), ("out.a", b"null")], "messages")
+
+
 @test
 def a_work_queue_is_left_alone(place):
     nats = Nats(place).create("IN", retention="workqueue")

@@ -95,7 +95,7 @@ def a_secret_in_a_link_stays_off_the_disk(place):
 
 MISTAKES = {
     "newest records come first": (STYLES["after"], [{"id": 10}, {"id": 9}], 1),
-    "check parameter": (STYLES["after"], [{"id": 9}, {"id": 10}], 1),
+    "check parameter": (STYLES["after"], [{"id": 9}, {"id": 10}], 0),
     "check cursor and records": (STYLES["after"], {"items": [{"id": 1}]}, 1),
     "ask for larger pages": (STYLES["after"], [{"id": 1, "n": n} for n in range(3)], 0),
     "ask for smaller pages": ("", [{"id": n} for n in range(3001)], 1),
@@ -106,7 +106,9 @@ MISTAKES = {
 def an_api_that_does_not_fit_is_named(place, words):
     options, body, code = MISTAKES[words]
     with serve(lambda request: request.answer(200, json.dumps(body))) as api:
-        reader(place, api.url, options).once().exits(code).says(words)
+        job = reader(place, api.url, options)
+        job.once().exits(code).says(words)
+    check_equal(job.rows(), [] if code else body, "rows")
 
 
 @test

@@ -42,6 +42,10 @@ local NATS = {
          type = "choice", default = "earliest", "earliest", "latest",
          help = "Where a source without a position begins.",
       },
+      lines = {
+         type = "boolean", default = false,
+         help = "Each line of a payload is a record. Otherwise a line end in a text becomes `\\n`.",
+      },
       metadata = {
          type = "boolean", default = false,
          help = "A record is `{ subject, sequence, time, headers, value }`. `value` is the "

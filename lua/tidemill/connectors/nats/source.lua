@@ -87,25 +87,30 @@ local LONG_REPLY = "^" .. ("[^.]+%."):rep(6) .. NUMBERS
 ---@param at tidemill.NatsPosition moves on
 ---@param may_wait boolean
 ---@return string[] records
+---@return integer count of the messages
 local function pull(o, net, at, may_wait)
-   local state, records = net.state, {}
+   local state, records, count = net.state, {}, 0
    state.nats:request("CONSUMER.MSG.NEXT." .. state.consumer, {
       batch = PULL_MESSAGES, max_bytes = PULL_BYTES + state.nats.max_payload, no_wait = true,
       expires = may_wait and math.min(PULL_WAIT_MS, o.timeout / 2) * NS_PER_MS or nil,
    }, "pull")
    local room = PULL_BYTES + state.nats.max_payload -- a pull that is exactly full gets no notice
-   while #records < PULL_MESSAGES and room ~= 0 do
+   while count < PULL_MESSAGES and room ~= 0 do
       local message = state.nats:receive()
       if message.status then break end
       local sequence, number, ms = message.reply:match(SHORT_REPLY)
       if not sequence then sequence, number, ms = message.reply:match(LONG_REPLY) end
-      state.delivered = state.delivered + 1
+      state.delivered, count = state.delivered + 1, count + 1
       if tonumber(number) ~= state.delivered then error("a message was dropped on its way", 0) end
       at.sequence, at.last, at.last_ms = tonumber(sequence), tonumber(sequence), tonumber(ms)
-      records[#records + 1] = o.metadata and with_metadata(message, at) or message.payload
+      if o.lines then
+         for line in message.payload:gmatch("[^\r\n]+") do records[#records + 1] = line end
+      else
+         records[#records + 1] = o.metadata and with_metadata(message, at) or message.payload
+      end
       room = room - #message.subject - #message.reply - #message.headers - #message.payload
    end
-   return records
+   return records, count
 end
 
 ---@param o table
@@ -125,21 +130,21 @@ local function read(o, at, net, give)
    -- The consumer passes over other subjects. Their removal later is no loss to us.
    local before, removed = at.sequence, math.max(info.state.first_seq - 1, 0)
    at.sequence = math.max(before, removed, consumer and consumer.delivered.stream_seq or 0)
-   local records = pull(o, net, at, state.is_idle)
+   local records, count = pull(o, net, at, state.is_idle)
    if o.subject and state.delivered >= state.at_start.pending then
       at.sequence = math.max(at.sequence, state.at_start.sequence)
    end
-   local missed = o.subject and removed - before or at.sequence - before - #records
+   local missed = o.subject and removed - before or at.sequence - before - count
    if missed > 0 then
       net.warn("missed_messages", ("the stream removed %d messages after number %d before the job "
          .. "read them%s; raise its limits"):format(missed, before,
          o.subject and ", perhaps of other subjects" or ""), missed)
    end
-   if #records > 0 or at.sequence ~= before then give(records, at) end
+   if count > 0 or at.sequence ~= before then give(records, at) end
 
    net.gauge("sequence", at.sequence)
    net.gauge("messages_behind", math.max(info.state.last_seq - at.sequence, 0))
-   state.is_idle = #records == 0 or at.sequence >= info.state.last_seq
+   state.is_idle = count == 0 or at.sequence >= info.state.last_seq
    if state.is_idle or net.once and at.sequence >= state.at_start.sequence then net.sleep(0) end
 end
 
@@ -148,8 +153,8 @@ return shipped.source("nats", {
    check = function(o)
       client.check(o)
       if o.subject then subjects.check(o.subject, true) end
-      if o.metadata and (o.format or "json") ~= "json" then
-         error('metadata needs format = "json"', 0)
+      if o.metadata and (o.format ~= "json" or o.lines) then
+         error('metadata needs format = "json", without lines', 0)
       end
    end,
    target = function(o) return o.stream end,

@@ -74,11 +74,16 @@ local function check_order(o, net, records, sent, last)
       return a and b and a < b
    end
    local first = json_text.scalar(records[1], o.cursor) or last
-   if is_before(last, first) then
+   local is_falling, previous = not sent and is_before(last, first), first
+   for i = 2, is_falling and #records or 0 do
+      local cursor = json_text.scalar(records[i], o.cursor) or previous
+      is_falling, previous = is_falling and not is_before(previous, cursor), cursor
+   end
+   if is_falling then
       net.fail("the newest records come first; ask for ascending order in the url")
-   elseif sent and is_before(first, sent) then
-      net.fail(("with %s=%s, the page begins at %s; check parameter")
-         :format(o.parameter, sent, first))
+   elseif sent and (is_before(first, sent) or is_before(last, first)) then
+      net.warn("unordered_pages", ("with %s=%s, the page goes from %s to %s, so records may be "
+         .. "missed; check parameter, and the API's order"):format(o.parameter, sent, first, last))
    end
    net.state.largest = math.max(net.state.largest or 2, #records)
    if first == sent and last == sent and #records == net.state.largest then
@@ -95,6 +100,7 @@ end
 ---@return string[] seen those that the next request may repeat
 local function sift(o, records, position, page)
    local copies, new, seen = {}, {}, {}
+   local may_repeat = page == position.page or o.cursor and #records <= SEEN_MAX -- it may round
    for _, digest in ipairs(position.seen) do copies[digest] = (copies[digest] or 0) + 1 end
    for _, record in ipairs(records) do
       local cursor = o.cursor and json_text.scalar(record, o.cursor)
@@ -102,7 +108,7 @@ local function sift(o, records, position, page)
       local digest = mill.sha256(key .. " " .. (cursor or "")):sub(1, DIGEST_DIGITS)
       copies[digest] = (copies[digest] or 0) - 1
       if copies[digest] < 0 then new[#new + 1] = record end
-      if page == position.page or cursor == page then seen[#seen + 1] = digest end
+      if may_repeat or cursor == page then seen[#seen + 1] = digest end
    end
    -- A cache may answer with an older, shorter page. That must not make us forget records.
    return new, #new == 0 and page == position.page and position.seen or seen
