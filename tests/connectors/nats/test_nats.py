@@ -9,8 +9,8 @@ from jetstream import Nats
 
 
 def reader(place, nats, options=""):
-    return Connected(place, f'job:nats {{ url = "{nats.url}", stream = "IN", {options} }}'
-                     ':to_files("out")')
+    return Connected(place, f'job:nats {{ url = "{nats.url}", stream = "IN", pull_wait = "100ms", '
+                     f'{options} }}:to_files("out")')
 
 
 def figure(job, name):
@@ -137,10 +137,11 @@ def payloads_that_are_not_json(place, options):
 @test
 def a_withdrawal_is_a_null(place):
     nats = Nats(place).create("OUT")
-    job = Connected(place, f"""events:key_by("k"):running():count():filter(function(_, n) return n < 2 end)
+    job = Connected(place, f"""events:key_by("k"):map_values("n"):latest()
+        :filter(function(_, n) return n < 2 end)
         :to_nats {{ url = "{nats.url}", stream = "OUT", subject = function(k) return "out." .. k end }}""")
-    for _ in range(2):
-        job.feed([{"k": "a"}]).once().exits(0)
+    for n in (1, 2):
+        job.feed([{"k": "a", "n": n}]).once().exits(0)
     check_equal(nats.messages("OUT"), [("out.a", b"1"), ("out.a", b"null")], "messages")
 
 
@@ -221,7 +222,7 @@ end
 local url, rows = "nats://127.0.0.1:PORT", { '{"n":1}', '{"n":2}', '{"n":3}' }
 """
 ROLES = {
-    "source": """job:nats { url = url, stream = "S" }:to_stdout()
+    "source": """job:nats { url = url, stream = "S", pull_wait = "2ms" }:to_stdout()
         job:test("kit", function(t) t:connector { reads = rows, patience = "1m", server = function(net)
            local ask, later = new_stream(net), { rows[3] }
            ask("s", rows[1])

@@ -122,7 +122,9 @@ def rows_that_a_cursor_cannot_reach_are_named(place):
     job.once().exits(0).says(r"the last row is now \[2\], and only rows after \[7\]")
     database.run("INSERT INTO t VALUES (8), (9), (9)")
     job.once().exits(1).says(r"two rows have \(id\) = \[9\]")
-    check_equal(ids(job), [7], "ids")
+    database.run("DELETE FROM t WHERE id = 9")
+    reader(place, database, 'cursor = "id", id = "again"').once().exits(0)
+    check_equal(ids(job), [7, 1, 2, 8], "ids")
 
 
 KIT = {

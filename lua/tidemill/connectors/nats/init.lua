@@ -42,6 +42,10 @@ local NATS = {
          type = "choice", default = "earliest", "earliest", "latest",
          help = "Where a source without a position begins.",
       },
+      pull_wait = {
+         type = "duration", default = "1s",
+         help = "How long a request waits in the server while no message comes.",
+      },
       lines = {
          type = "boolean", default = false,
          help = "Each line of a payload is a record. Otherwise a line end in a text becomes `\\n`.",

@@ -11,7 +11,7 @@ local mill = shipped.mill
 ---@field last integer? the sequence of the last message that passed the filter
 ---@field last_ms integer? when the server stored that message
 
-local PULL_MESSAGES, PULL_BYTES, PULL_WAIT_MS = 2000, 2 * 2 ^ 20, 1000
+local PULL_MESSAGES, PULL_BYTES = 2000, 2 * 2 ^ 20
 local CONSUMER_IDLE_MS = 60000 -- then the server removes it
 local NS_PER_MS = 1e6
 local NO_MESSAGE, NO_CONSUMER = 10037, 10014
@@ -92,7 +92,7 @@ local function pull(o, net, at, may_wait)
    local state, records, count = net.state, {}, 0
    state.nats:request("CONSUMER.MSG.NEXT." .. state.consumer, {
       batch = PULL_MESSAGES, max_bytes = PULL_BYTES + state.nats.max_payload, no_wait = true,
-      expires = may_wait and math.min(PULL_WAIT_MS, o.timeout / 2) * NS_PER_MS or nil,
+      expires = may_wait and math.min(o.pull_wait, o.timeout / 2) * NS_PER_MS or nil,
    }, "pull")
    local room = PULL_BYTES + state.nats.max_payload -- a pull that is exactly full gets no notice
    while count < PULL_MESSAGES and room ~= 0 do
@@ -127,9 +127,11 @@ local function read(o, at, net, give)
       give({}, at)
    end
 
-   -- The consumer passes over other subjects. Their removal later is no loss to us.
+   -- Pass over other subjects, so that their removal is not taken for a loss. The consumer hears of
+   -- a message a moment after the stream, so its count vouches only for the previous call's end.
+   local passed = o.subject and consumer and consumer.num_pending == 0 and state.previous_end or 0
    local before, removed = at.sequence, math.max(info.state.first_seq - 1, 0)
-   at.sequence = math.max(before, removed, consumer and consumer.delivered.stream_seq or 0)
+   at.sequence, state.previous_end = math.max(before, removed, passed), info.state.last_seq
    local records, count = pull(o, net, at, state.is_idle)
    if o.subject and state.delivered >= state.at_start.pending then
       at.sequence = math.max(at.sequence, state.at_start.sequence)

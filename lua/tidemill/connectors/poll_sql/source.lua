@@ -60,7 +60,7 @@ local function place_of(o, net, text)
       if place[i] == nil then
          net.fail(("the rows have no column %q; case matters"):format(name))
       end
-      if o.url and type(place[i]) == "number" and place[i] % 1 ~= 0 then
+      if o.url and type(place[i]) == "number" then
          place[i] = mill.json.encode(mill.pick(row, name)):match(":([^:]*)}$") -- all its digits
       end
    end

@@ -1,15 +1,15 @@
---- The statements around the script's query. PostgreSQL and SQLite take the same ones.
+--- The statements around the script's query.
 --- A row's place is the list of its values in `o.order`: the cursor, and then the key.
 local M = {}
 
 --- The table's name is needed: SQLite takes an unknown "name" alone for a string.
----@param o table
+---@param names string[]
 ---@param suffix string
 ---@param separator string
 ---@return string
-local function columns(o, suffix, separator)
+local function columns(names, suffix, separator)
    local list = {}
-   for i, name in ipairs(o.order) do list[i] = 'q."' .. name:gsub('"', '""') .. '"' .. suffix end
+   for i, name in ipairs(names) do list[i] = 'q."' .. name:gsub('"', '""') .. '"' .. suffix end
    return table.concat(list, separator)
 end
 
@@ -30,24 +30,30 @@ end
 ---@return string sql
 ---@return any[] parameters
 function M.range(o, range)
-   local sql, parameters = rows_where(o) .. columns(o, " IS NOT NULL", " AND "), {}
-   local function compare(operator, place)
-      local numbers = {}
-      for i, value in ipairs(place) do
-         parameters[#parameters + 1] = value
-         numbers[i] = "$" .. #parameters
+   local sql, parameters = rows_where(o) .. columns(o.order, " IS NOT NULL", " AND "), {}
+   local function compare(operator, place, first, last)
+      local names, numbers = {}, {}
+      for i = first or 1, last or #place do
+         parameters[#parameters + 1] = place[i]
+         names[#names + 1], numbers[#numbers + 1] = o.order[i], "$" .. #parameters
       end
       return (" AND (%s) %s (%s)")
-         :format(columns(o, "", ", "), operator, table.concat(numbers, ", "))
+         :format(columns(names, "", ", "), operator, table.concat(numbers, ", "))
    end
-   if range.after then sql = sql .. compare(">", range.after) end
+   local after = range.after
    if range.up_to then sql = sql .. compare("<=", range.up_to) end
-   local order = columns(o, range.is_reversed and " DESC" or "", ", ")
+   if after and o.file and #after > 1 then -- else SQLite reads all ties again for each page
+      sql = sql .. compare("=", after, 1, 1) .. compare(">", after, 2)
+         .. " UNION ALL " .. sql .. compare(">", after, 1, 1)
+   elseif after then
+      sql = sql .. compare(">", after)
+   end
+   local order = columns(o.order, range.is_reversed and " DESC" or "", ", ")
    return ("%s ORDER BY %s LIMIT %d"):format(sql, order, range.limit), parameters
 end
 
 ---@param o table
 ---@return string sql finds a row that has no place
-function M.nulls(o) return rows_where(o) .. columns(o, " IS NULL", " OR ") .. " LIMIT 1" end
+function M.nulls(o) return rows_where(o) .. columns(o.order, " IS NULL", " OR ") .. " LIMIT 1" end
 
 return M
