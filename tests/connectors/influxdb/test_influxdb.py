@@ -112,6 +112,15 @@ def a_withdrawal_deletes_only_its_point(place, kind):
 
 
 @test
+def a_wrong_database_leaves_no_rows_behind(place):
+    server = InfluxDB(place)
+    job = Connected(place, "events" + output(server).replace('"db"', '"bd"'))
+    job.feed([{"v": 1, "time": T0}]).once().exits(1).says("database not found")
+    job.edit("events" + output(server)).once().exits(0)
+    check_points(server, [("m", {}, {"v": 1}, T0 * MS)])
+
+
+@test
 def the_points_of_windows_follow_their_updates(place):
     server = InfluxDB(place)
     job = Connected(place, """events:event_time("t", { max_delay = "1h" }):key_by("k")

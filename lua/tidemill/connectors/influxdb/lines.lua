@@ -107,8 +107,10 @@ function M.time(o, value, window)
    if not o.measurement and text:find("^%-?%d+$") then return text end
    local ms = mill.time(text) or fail("the field %q is not a time: %s", o.time or "time", text)
    -- mill.time drops what is below a millisecond. It may be all that tells two points apart.
+   local digits = text:gsub("%.", "")
+   if ms > 0 and mill.starts_with(digits, ("%d999"):format(ms - 1)) then ms = ms - 1 end -- rounded
    local finer = text:match(":%d%d[.,]%d%d%d(%d+)")
-      or text:gsub("%.", ""):match(("^%d(%%d+)$"):format(math.abs(ms))) or ""
+      or ms > 0 and digits:match(("^%d(%%d+)$"):format(ms)) or ""
    return nanoseconds(ms, tonumber((finer .. "000000"):sub(1, 6)))
 end
 
