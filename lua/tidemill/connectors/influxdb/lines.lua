@@ -5,6 +5,7 @@ local mill = require("tidemill.connectors.lua.shipped").mill
 local M = {}
 
 local NONE = {}
+local SUFFIXES = { float = "", integer = "i", unsigned = "u" }
 local MS_MAX = 9223372036853 -- nanoseconds have 64 bits
 
 ---@param format string
@@ -18,8 +19,13 @@ local function is_null(v) return type(v) == "nil" or rawequal(v, mill.null) end
 ---@param v any
 ---@return boolean
 local function has_fields(v)
-   return type(v) == "table" or type(v) == "cdata" and tostring(v):find("^{") ~= nil
+   if type(v) == "table" then return not is_null(v) end
+   return type(v) == "cdata" and tostring(v):find("^{") ~= nil
 end
+
+---@param v any
+---@return string
+local function text_of(v) return type(v) == "string" and v or mill.json.encode(v) end
 
 --- VictoriaMetrics reads two backslashes as one. InfluxDB does not, so it cannot escape one.
 ---@param o table
@@ -44,8 +50,18 @@ end
 local function add_tag(o, list, name, v)
    if is_null(v) or v == "" then return end -- to both servers, an empty tag is a missing one
    if has_fields(v) then fail("the tag %q must not be a list or an object", name) end
-   local text = type(v) == "string" and v or mill.json.encode(v)
-   list[#list + 1] = escape(o, name) .. "=" .. escape(o, text)
+   list[#list + 1] = escape(o, name) .. "=" .. escape(o, text_of(v))
+end
+
+---@param o table
+---@param list string[]
+---@param key any of a pair
+local function add_key(o, list, key)
+   local parts = type(key) == "table" and not is_null(key) and key or { key }
+   if #parts ~= #o.key then
+      fail('the key has %d parts; name a tag for each, as in key = { "shop", "item" }', #parts)
+   end
+   for i, tag in ipairs(o.key) do add_tag(o, list, tag, parts[i]) end
 end
 
 ---@param o table
@@ -59,19 +75,15 @@ function M.series(o, value, key)
       fail('the row has no measurement, or one that begins with #; set measurement = "NAME"')
    end
    if not o.measurement then
-      for _, tag in ipairs(mill.fields(row.tags or NONE)) do
-         add_tag(o, list, tag, row.tags[tag])
-      end
+      local tags = row.tags or NONE
+      for _, tag in ipairs(mill.fields(tags)) do add_tag(o, list, tag, tags[tag]) end
    elseif key ~= nil then
-      local parts = type(key) == "table" and not is_null(key) and key or { key }
-      if #parts ~= #o.key then
-         fail('the key has %d parts; name a tag for each, as in key = { "shop", "item" }', #parts)
-      end
-      for i, tag in ipairs(o.key) do add_tag(o, list, tag, parts[i]) end
+      add_key(o, list, key)
    end
    for _, tag in ipairs(o.tags) do add_tag(o, list, tag, row[tag]) end
    table.sort(list)
-   return escape(o, name, "[ ,]") .. (list[1] and "," or "") .. table.concat(list, ",")
+   list[0] = escape(o, name, "[ ,]")
+   return table.concat(list, ",", 0)
 end
 
 --- The reverse of M.series, for InfluxDB.
@@ -95,42 +107,84 @@ local function nanoseconds(ms, more)
    return tostring(math.floor(ms) * 1000000LL + (more or 0))
 end
 
----@param o table
----@param value any
----@param window table?
----@return string? nanoseconds nil if the row has no time of its own
-function M.time(o, value, window)
-   if window and not o.time then return nanoseconds(window.start_ms) end
-   local given = (has_fields(value) and value or NONE)[o.time or "time"]
-   if is_null(given) and not o.time then return nil end
-   local text = type(given) == "string" and given or mill.json.encode(given)
-   if not o.measurement and text:find("^%-?%d+$") then return text end
-   local ms = mill.time(text) or fail("the field %q is not a time: %s", o.time or "time", text)
-   -- mill.time drops what is below a millisecond. It may be all that tells two points apart.
-   local digits = text:gsub("%.", "")
+--- mill.time drops what is below a millisecond, but that may be all that tells two points apart.
+---@param text string
+---@return string? nanoseconds
+local function read_time(text)
+   local ms, digits = mill.time(text), text:gsub("%.", "")
+   if not ms then return nil end
    if ms > 0 and mill.starts_with(digits, ("%d999"):format(ms - 1)) then ms = ms - 1 end -- rounded
    local finer = text:match(":%d%d[.,]%d%d%d(%d+)")
       or ms > 0 and digits:match(("^%d(%%d+)$"):format(ms)) or ""
    return nanoseconds(ms, tonumber((finer .. "000000"):sub(1, 6)))
 end
 
---- A whole number is a float too, unless `types` or the point's own spelling says otherwise:
---- a field cannot change its type when an average happens to be whole.
+---@param o table
+---@param value any
+---@param window table?
+---@return string? nanoseconds nil if the row has no time of its own
+function M.time(o, value, window)
+   if window and not o.time then return nanoseconds(window.start_ms) end
+   local name = o.time or "time"
+   local given = (has_fields(value) and value or NONE)[name]
+   if is_null(given) and not o.time then return nil end
+   local text = text_of(given)
+   if not o.measurement and text:find("^%-?%d+$") then return text end
+   return read_time(text) or fail("the field %q is not a time: %s", name, text)
+end
+
+--- A whole number is a float too, unless a whole point spells it as an integer: a field must not
+--- change its type when an average happens to be whole.
+---@param o table
+---@param name string
+---@param text string the number as JSON
+---@return string kind
+local function choose_type(o, name, text)
+   if not text:find("^%-?%d+$") then return "float" end
+   local number = mill.number(text)
+   if not o.measurement then return number > 0x7fffffffffffffffLL and "unsigned" or "integer" end
+   if type(number) ~= "number" then
+      fail('a float would round the field %q; name it in types, as "integer" or "float"', name)
+   end
+   return "float"
+end
+
 ---@param o table
 ---@param name string
 ---@param text string the number as JSON
 ---@return string
 local function number_field(o, name, text)
-   local kind, is_whole = o.types[name], text:find("^%-?%d+$")
-   if o.is_victoria or kind == "float" or not (kind or is_whole) then return text end
-   if not kind and o.measurement then
-      if #text < 16 or type(mill.number(text)) == "number" then return text end
-      fail('a float would round the field %q; name it in types, as "integer" or "float"', name)
-   end
+   local kind = o.is_victoria and "float" or o.types[name] or choose_type(o, name, text)
+   if kind == "float" then return text end
    local digits = text:gsub("%.0*$", ""):match("^%-?%d+$")
       or fail("the field %q is not a whole number: %s", name, text)
-   local is_unsigned = kind == "unsigned" or not kind and mill.number(digits) > 0x7fffffffffffffffLL
-   return digits .. (is_unsigned and "u" or "i")
+   return digits .. SUFFIXES[kind]
+end
+
+---@param o table
+---@param list string[]
+---@param name string
+---@param row any
+---@param field string|integer where the row has the value
+local function add_field(o, list, name, row, field)
+   if name:find(o.is_victoria and '"' or "^time$") then
+      fail("the server cannot store a field with the name %q; rename it", name)
+   end
+   local v = row[field]
+   local text
+   if type(v) == "string" and o.is_victoria then
+      list.has_texts = true -- it would store a 0
+      return
+   elseif type(v) == "string" then
+      text = '"' .. v:gsub('["\\]', "\\%0") .. '"'
+   elseif type(v) == "boolean" then
+      text = tostring(v)
+   elseif o.measurement or type(field) == "number" then
+      text = number_field(o, name, mill.json.encode(v))
+   else -- only a copy keeps the spelling 1.0
+      text = number_field(o, name, mill.json.encode(mill.pick(row, field)):match(":([^:]*)}$"))
+   end
+   list[#list + 1] = escape(o, name) .. "=" .. text
 end
 
 ---@param o table
@@ -140,26 +194,14 @@ end
 ---@param skipped table<string, true>
 local function add_fields(o, list, row, prefix, skipped)
    local is_list = type(row) == "table" and #row > 0
-   for i, field in ipairs(is_list and row or mill.fields(row)) do
-      local name, v, text = prefix .. (is_list and i or field), row[is_list and i or field], nil
-      if skipped[name] or is_null(v) then
-         text = false
-      elseif has_fields(v) then
+   for i, item in ipairs(is_list and row or mill.fields(row)) do
+      local field = is_list and i or item
+      local name, v = prefix .. field, row[field]
+      if has_fields(v) then
          add_fields(o, list, v, name .. "_", NONE)
-      elseif type(v) == "string" then
-         if o.is_victoria then list.has_texts = true end -- it would store a 0
-         text = not o.is_victoria and '"' .. v:gsub('["\\]', "\\%0") .. '"'
-      elseif type(v) == "boolean" then
-         text = tostring(v)
-      elseif o.measurement or is_list then
-         text = number_field(o, name, mill.json.encode(v))
-      else
-         text = number_field(o, name, mill.json.encode(mill.pick(row, field)):match(":([^:]*)}$"))
+      elseif not (skipped[name] or is_null(v)) then
+         add_field(o, list, name, row, field)
       end
-      if text and (o.is_victoria and name:find('"') or not o.is_victoria and name == "time") then
-         fail("the server cannot store a field with the name %q; rename it", name)
-      end
-      if text then list[#list + 1] = escape(o, name) .. "=" .. text end
    end
 end
 
@@ -182,26 +224,35 @@ function M.line(o, value, key, window)
    return series .. " " .. table.concat(fields, ",") .. " " .. time, fields.has_texts
 end
 
+---@param option string
+---@param given any
+---@param taken table<string, true> gets the names
+---@return string[] names
+local function check_tags(option, given, taken)
+   local names = type(given) == "table" and given or { given }
+   for i, name in pairs(names) do
+      if type(i) ~= "number" or type(name) ~= "string" then
+         fail("%s must be a name or a list of names", option)
+      end
+      if taken[name] then fail("%s: %q is already a tag or the time", option, name) end
+      taken[name] = true
+   end
+   return names
+end
+
 --- Check the options of the group `points`, and prepare them for the functions above.
 ---@param o table
 function M.check(o)
    if not o.measurement and (o.key or o.tags or o.time) then
       fail("key, tags and time need a measurement; without one, each record is a whole point")
    end
-   o.types, o.key = o.types or {}, o.key or "key"
-   local time = o.time or "time"
-   o.not_fields, o.not_fields_of_pairs = { [time] = true }, { [time] = true }
-   for _, option in ipairs { "key", "tags" } do
-      o[option] = type(o[option]) == "table" and o[option] or { o[option] }
-      for i, name in pairs(o[option]) do
-         if type(i) ~= "number" or type(name) ~= "string" or o.not_fields_of_pairs[name] then
-            fail("%s must be a name or a list of names, not those of the key or the time", option)
-         end
-         o.not_fields[name], o.not_fields_of_pairs[name] = option == "tags" or nil, true
-      end
-   end
+   o.not_fields = { [o.time or "time"] = true }
+   o.tags = check_tags("tags", o.tags, o.not_fields)
+   o.not_fields_of_pairs = mill.copy(o.not_fields)
+   o.key = check_tags("key", o.key or "key", o.not_fields_of_pairs)
+   o.types = o.types or {}
    for name, kind in pairs(o.types) do
-      if kind ~= "float" and kind ~= "integer" and kind ~= "unsigned" then
+      if not SUFFIXES[kind] then
          fail('the type of %q must be "float", "integer" or "unsigned"', name)
       end
    end

@@ -101,10 +101,11 @@ end
 
 ---@param o table
 ---@param net tidemill.Net
----@param series string
----@param time string
+---@param key string the series, a blank, and the time
 ---@return string? why the point stays
-local function delete(o, net, series, time)
+local function delete(o, net, key)
+   local series, time = key:match("^(.*) (.*)$")
+   if time == "" then return nil end -- its versions are a history, at their batch times
    if o.is_victoria then return "VictoriaMetrics cannot delete a sample" end
    local name, tags = lines.split_series(series)
    local known, why = run(o, net, "SHOW TAG KEYS FROM " .. quote(name, '"'))
@@ -119,33 +120,44 @@ local function delete(o, net, series, time)
    return select(2, run(o, net, table.concat(parts, " AND ")))
 end
 
+--- Lines with different fields add up to one point, so the first field is compared too.
+---@param net tidemill.Net
+---@param points table<integer, string>
+---@param keys string[]
+local function warn_of_replaced(net, points, keys)
+   local is_written, count = {}, 0
+   for i, point in pairs(points) do
+      local field = keys[i] .. point:match("^[^=]*", keys[i]:match("^.*() "))
+      is_written[field], count = true, count + (is_written[field] and 1 or 0)
+   end
+   if count > 0 then
+      net.warn("replaced_points", "rows have the same tags and time, so the server keeps only one "
+         .. "of them; name what tells them apart in tags or time", count)
+   end
+end
+
 ---@param o table
 ---@param rows string[]
 ---@param batch table
 ---@param net tidemill.Net
 local function send(o, rows, batch, net)
-   local points, refused, is_written, first, replaced, cut = {}, {}, {}, 1, 0, 0
+   local points, refused, first, cut = {}, {}, 1, 0
    for i, row in ipairs(rows) do
-      points[i] = mill.starts_with(row, WITHOUT_TEXTS) and row:sub(2) or row
-      local series, time = batch.keys[i]:match("^(.*) (.*)$")
       if batch.deleted[i] or row == "" then
          write(o, net, points, first, i - 1, refused)
-         local why = time ~= "" and delete(o, net, series, time)
-         first, refused[i] = i + 1, why and "the point is withdrawn, but " .. why or nil
+         local why = delete(o, net, batch.keys[i])
+         first, refused[i] = i + 1, why and "the point is withdrawn, but " .. why
+      elseif mill.starts_with(row, WITHOUT_TEXTS) then
+         points[i], cut = row:sub(2), cut + 1
       else
-         local field = batch.keys[i] .. points[i]:match("^[^=]*", #series + 1)
-         replaced, cut = replaced + (is_written[field] and 1 or 0), cut + #row - #points[i]
-         is_written[field] = true
+         points[i] = row
       end
    end
    write(o, net, points, first, #rows, refused)
    for i = 1, #rows do
       if refused[i] then batch:refuse(i, refused[i]) end
    end
-   if replaced > 0 then
-      net.warn("replaced_points", "rows have the same tags and time, so the server keeps only one "
-         .. "of them; name what tells them apart in tags or time", replaced)
-   end
+   warn_of_replaced(net, points, batch.keys)
    if cut > 0 then
       net.warn("rows_with_texts", "VictoriaMetrics stores only numbers, so fields with texts are "
          .. "left out; name them in tags, or remove them", cut)

@@ -78,10 +78,8 @@ end
 function Client:receive(may_be_denied)
    while true do
       local line = self.socket:line()
-      local subject, reply, head, size = line:match("^MSG (%S+) 1 (%S-) ?()%f[%S](%d+)$")
-      if subject then
-         head = 0
-      else
+      local head, subject, reply, size = 0, line:match("^MSG (%S+) 1 (%S-) ?%f[%S](%d+)$")
+      if not subject then
          subject, reply, head, size = line:match("^HMSG (%S+) 1 (%S-) ?%f[%S](%d+) (%d+)$")
       end
       if subject then

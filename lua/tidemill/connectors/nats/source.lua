@@ -113,39 +113,54 @@ local function pull(o, net, at, may_wait)
    return records, count
 end
 
+---@param state table of `net`
+---@return integer? pending nil if the consumer is gone, or has sent what we did not get
+local function count_pending(state)
+   if not state.consumer then return nil end
+   local info = state.nats:ask("CONSUMER.INFO." .. state.consumer, nil, NO_CONSUMER)
+   return info and info.delivered.consumer_seq == state.delivered and info.num_pending or nil
+end
+
+--- A filter passes over other subjects, so that their removal is not taken for a loss. The consumer
+--- hears of a message a moment after the stream, so `pending` vouches only for the previous end.
+---@param state table of `net`
+---@param pending integer?
+---@return integer sequence up to which no message waits for us
+local function find_passed(state, pending)
+   if pending == 0 then return state.previous_end end
+   return state.delivered >= state.at_start.pending and state.at_start.sequence or 0
+end
+
 ---@param o table
 ---@param at tidemill.NatsPosition?
 ---@param net tidemill.Net
 ---@param give fun(records: string[], position: tidemill.NatsPosition)
 local function read(o, at, net, give)
-   local state, nats = net.state, net.state.nats
-   local info = nats:ask("STREAM.INFO." .. o.stream)
-   local consumer = state.consumer
-      and nats:ask("CONSUMER.INFO." .. state.consumer, nil, NO_CONSUMER)
-   if not consumer or consumer.delivered.consumer_seq ~= state.delivered then
-      at, consumer = make_consumer(o, net, info, at), nil
+   local state = net.state
+   local info = state.nats:ask("STREAM.INFO." .. o.stream)
+   local pending = count_pending(state)
+   if not pending then
+      at = make_consumer(o, net, info, at)
       give({}, at)
    end
 
-   -- Pass over other subjects, so that their removal is not taken for a loss. The consumer hears of
-   -- a message a moment after the stream, so its count vouches only for the previous call's end.
-   local passed = o.subject and consumer and consumer.num_pending == 0 and state.previous_end or 0
    local before, removed = at.sequence, math.max(info.state.first_seq - 1, 0)
-   at.sequence, state.previous_end = math.max(before, removed, passed), info.state.last_seq
+   at.sequence = math.max(before, removed)
    local records, count = pull(o, net, at, state.is_idle)
-   if o.subject and state.delivered >= state.at_start.pending then
-      at.sequence = math.max(at.sequence, state.at_start.sequence)
+   local missed, doubt = at.sequence - before - count, ""
+   if o.subject then
+      missed, doubt = removed - before, ", perhaps of other subjects"
+      at.sequence = math.max(at.sequence, find_passed(state, pending))
    end
-   local missed = o.subject and removed - before or at.sequence - before - count
    if missed > 0 then
       net.warn("missed_messages", ("the stream removed %d messages after number %d before the job "
-         .. "read them%s; raise its limits"):format(missed, before,
-         o.subject and ", perhaps of other subjects" or ""), missed)
+         .. "read them%s; raise its limits"):format(missed, before, doubt), missed)
    end
-   if count > 0 or at.sequence ~= before then give(records, at) end
+   give(records, at)
 
    net.gauge("sequence", at.sequence)
    net.gauge("messages_behind", math.max(info.state.last_seq - at.sequence, 0))
+   state.previous_end = info.state.last_seq
    state.is_idle = count == 0 or at.sequence >= info.state.last_seq
    if state.is_idle or net.once and at.sequence >= state.at_start.sequence then net.sleep(0) end
 end

@@ -3,6 +3,16 @@ local M = {}
 
 local BYTES_MAX = 2048 -- half of what a server allows for a whole line, by default
 
+--- Patterns for a subject between two dots.
+local FAULTS = {
+   { "[%c ]", "has a blank or a control character" },
+   { "%.%.", "has an empty part" },
+   { "%.[*>]%.", "has a wildcard", suits_filter = true },
+   { "%.>%..", "goes on after >" },
+   { "^%.%$JS%.", "is one of the server's own", suits_filter = true },
+   { "^%.%$SYS%.", "is one of the server's own", suits_filter = true },
+}
+
 ---@param subject any
 ---@param is_filter boolean? it may have wildcards
 ---@return string subject
@@ -10,15 +20,13 @@ function M.check(subject, is_filter)
    if type(subject) ~= "string" then
       error(("the subject must be a string, not a %s"):format(type(subject)), 0)
    end
+   if #subject > BYTES_MAX then error(("a subject may have %d bytes"):format(BYTES_MAX), 0) end
    local dotted = "." .. subject .. "."
-   local fault = #subject > BYTES_MAX and ("has more than %d bytes"):format(BYTES_MAX)
-      or subject:find("[%c ]") and "has a blank or a control character"
-      or dotted:find("..", 1, true) and "has an empty part"
-      or not is_filter and dotted:find("%.[*>]%.") and "has a wildcard"
-      or dotted:find("%.>%..") and "goes on after >"
-      or (subject:find("^%$JS%.") or subject:find("^%$SYS%.")) and not is_filter
-         and "is one of the server's own"
-   if fault then error(("the subject %q %s"):format(subject:sub(1, 80), fault), 0) end
+   for _, fault in ipairs(FAULTS) do
+      if dotted:find(fault[1]) and not (is_filter and fault.suits_filter) then
+         error(("the subject %q %s"):format(subject:sub(1, 80), fault[2]), 0)
+      end
+   end
    return subject
 end
 

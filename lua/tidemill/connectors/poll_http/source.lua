@@ -16,14 +16,38 @@ local REDIRECTS = { 301, 302, 303, 307, 308 }
 
 ---@param o table
 local function check(o)
-   if o.cursor and (o.next or o.next_header) or o.next and o.next_header then
+   local ways = #mill.fields(mill.pick(o, "cursor", "next", "next_header"))
+   if ways > 1 then
       error("give only one of cursor, next and next_header", 0)
    elseif o.cursor and not o.parameter then
       error('cursor needs the query parameter that takes it, such as parameter = "after"', 0)
-   elseif o.parameter and not (o.cursor or o.next or o.next_header) then
+   elseif o.parameter and ways == 0 then
       error("parameter needs cursor, next or next_header to say where its value comes from", 0)
    end
    o.paging = o.parameter and (o.cursor or "") or mill.sha256(o.url):sub(1, DIGEST_DIGITS)
+end
+
+---@param o table
+---@param body string
+---@return string[]
+local function records_of(o, body)
+   if o.records and body ~= "" then
+      body = json_text.field(body, o.records) or ""
+      if not body:find("^%[") and body ~= "null" then
+         error(("the answer has no list %q; check the option records"):format(o.records), 0)
+      end
+   end
+   return body:find("^null%s*$") and {} or json_text.records(body)
+end
+
+---@param o table
+---@param body string
+---@param headers table<string, string>
+---@return string? link_or_cursor
+local function next_of(o, body, headers)
+   if o.next then return json_text.scalar(body, o.next) end
+   if o.next_header then return (headers[o.next_header:lower()] or ""):match(".+") end
+   return links.next(headers.link or "")
 end
 
 ---@param o table
@@ -42,24 +66,36 @@ local function fetch(o, net, url)
          :format((answer.headers.location or "nowhere"):match("^[^?]*")))
    end
    local body = answer.body:gsub("^\239\187\191", "")
-   local list = body
-   if o.records and body ~= "" then
-      list = json_text.field(body, o.records) or ""
-      if not list:find("^%[") and list ~= "null" then
-         error(("the answer has no list %q; check the option records"):format(o.records), 0)
-      end
-   end
-   local records = json_text.records(list:find("^null%s*$") and "" or list)
+   local records = records_of(o, body)
    if o.cursor then
       return records, records[1] and (json_text.scalar(records[#records], o.cursor) or net.fail(
          ("the page's last record has no %q; check cursor and records"):format(o.cursor)))
    end
-   local page = links.next(answer.headers.link or "")
-   if o.next then page = json_text.scalar(body, o.next) end
-   if o.next_header then page = (answer.headers[o.next_header:lower()] or ""):match(".+") end
+   local page = next_of(o, body, answer.headers)
    if o.parameter or not page then return records, page end
    return records, links.follow(url, page) or net.fail(("the next page, %s, has another scheme, "
       .. "host or port; if you trust it, make it the url"):format(page:match("^[^?]*")))
+end
+
+---@param a string
+---@param b string
+---@return boolean? is_before nil for cursors that are neither numbers nor times
+local function is_before(a, b)
+   a, b = mill.number(a) or mill.time(a), mill.number(b) or mill.time(b)
+   return a and b and a < b
+end
+
+---@param o table
+---@param records string[]
+---@return boolean
+local function never_rises(o, records)
+   local previous = ""
+   for _, record in ipairs(records) do
+      local cursor = json_text.scalar(record, o.cursor) or previous
+      if is_before(previous, cursor) then return false end
+      previous = cursor
+   end
+   return true
 end
 
 --- Notice an API that a cursor cannot page through.
@@ -69,17 +105,8 @@ end
 ---@param sent string? the cursor of the request
 ---@param last string that of the last record
 local function check_order(o, net, records, sent, last)
-   local function is_before(a, b)
-      a, b = mill.number(a) or mill.time(a), mill.number(b) or mill.time(b)
-      return a and b and a < b
-   end
    local first = json_text.scalar(records[1], o.cursor) or last
-   local is_falling, previous = not sent and is_before(last, first), first
-   for i = 2, is_falling and #records or 0 do
-      local cursor = json_text.scalar(records[i], o.cursor) or previous
-      is_falling, previous = is_falling and not is_before(previous, cursor), cursor
-   end
-   if is_falling then
+   if not sent and is_before(last, first) and never_rises(o, records) then
       net.fail("the newest records come first; ask for ascending order in the url")
    elseif sent and (is_before(first, sent) or is_before(last, first)) then
       net.warn("unordered_pages", ("with %s=%s, the page goes from %s to %s, so records may be "
@@ -93,6 +120,16 @@ local function check_order(o, net, records, sent, last)
 end
 
 ---@param o table
+---@param record string
+---@return string digest
+---@return string cursor "" without one
+local function identify(o, record)
+   local cursor = o.cursor and json_text.scalar(record, o.cursor) or ""
+   local key = o.key and json_text.field(record, o.key) or record
+   return mill.sha256(key .. " " .. cursor):sub(1, DIGEST_DIGITS), cursor
+end
+
+---@param o table
 ---@param records string[]
 ---@param position tidemill.PagePosition
 ---@param page string? the one that is read next
@@ -100,18 +137,39 @@ end
 ---@return string[] seen those that the next request may repeat
 local function sift(o, records, position, page)
    local copies, new, seen = {}, {}, {}
-   local may_repeat = page == position.page or o.cursor and #records <= SEEN_MAX -- it may round
+   -- An API that rounds its cursor repeats more than the records that have that cursor.
+   local may_repeat = page == position.page or o.cursor and #records <= SEEN_MAX
    for _, digest in ipairs(position.seen) do copies[digest] = (copies[digest] or 0) + 1 end
    for _, record in ipairs(records) do
-      local cursor = o.cursor and json_text.scalar(record, o.cursor)
-      local key = o.key and json_text.field(record, o.key) or record
-      local digest = mill.sha256(key .. " " .. (cursor or "")):sub(1, DIGEST_DIGITS)
+      local digest, cursor = identify(o, record)
       copies[digest] = (copies[digest] or 0) - 1
       if copies[digest] < 0 then new[#new + 1] = record end
       if may_repeat or cursor == page then seen[#seen + 1] = digest end
    end
-   -- A cache may answer with an older, shorter page. That must not make us forget records.
-   return new, #new == 0 and page == position.page and position.seen or seen
+   return new, seen
+end
+
+---@param o table
+---@param net tidemill.Net
+---@param position tidemill.PagePosition
+---@return string server
+---@return string path
+local function locate(o, net, position)
+   local page, server, path = position.page, links.split(o.url)
+   if not page then return server, path end
+   if position.paging ~= o.paging then
+      net.fail("the stored page belongs to another url or kind of cursor; undo that change, "
+         .. "or give the source a new id to read from the start")
+   end
+   return server, o.parameter and links.with_parameter(path, o.parameter, page) or page
+end
+
+---@param state table of `net`
+---@param records string[]
+---@return integer count of the empty pages in a row
+local function count_empty(state, records)
+   state.empty = #records == 0 and (state.empty or 0) + 1 or 0
+   return state.empty
 end
 
 ---@param o table
@@ -120,14 +178,7 @@ end
 ---@param give fun(records: string[], position: tidemill.PagePosition)
 local function read(o, position, net, give)
    position = position or { seen = {} }
-   local server, path = links.split(o.url)
-   if position.page then
-      if position.paging ~= o.paging then
-         net.fail("the stored page belongs to another url or kind of cursor; undo that change, "
-            .. "or give the source a new id to read from the start")
-      end
-      path = o.parameter and links.with_parameter(path, o.parameter, position.page) or position.page
-   end
+   local server, path = locate(o, net, position)
    local records, page = fetch(o, net, server .. path)
    if o.cursor and page then check_order(o, net, records, position.page, page) end
    if not page or page == path then page = position.page end
@@ -137,9 +188,9 @@ local function read(o, position, net, give)
       net.fail(("the last page has more than %d records; ask for smaller pages"):format(SEEN_MAX))
    end
    local is_last = page == position.page
+   -- A cache may answer with an older, shorter page. That must not make us forget records.
    if #new > 0 or not is_last then give(new, { page = page, seen = seen, paging = o.paging }) end
-   net.state.empty = #records == 0 and (net.state.empty or 0) + 1 or 0
-   if is_last or net.state.empty >= EMPTY_PAGES_MAX then net.sleep(o.every) end
+   if count_empty(net.state, records) >= EMPTY_PAGES_MAX or is_last then net.sleep(o.every) end
 end
 
 return shipped.source("poll_http", { name = "poll_http", check = check, read = read })

@@ -18,7 +18,7 @@ local DIGEST_DIGITS, SEEN_MAX = 14, 3000 -- a position has room for 60 KiB
 local OVERLAP_MS = 10000
 
 ---@param o table
-local function check(o)
+local function check_address(o)
    if (o.url == nil) == (o.file == nil) then
       error("needs either the url of PostgreSQL, or the file of SQLite", 0)
    end
@@ -29,6 +29,11 @@ local function check(o)
       or not password:find("${secret:", 1, true) then
       error('the data directory would save this password; write password = mill.secret("NAME")', 0)
    end
+end
+
+---@param o table
+local function check(o)
+   check_address(o)
    o.order = { o.cursor }
    for _, name in ipairs(type(o.key) == "table" and o.key or { o.key }) do
       if type(name) ~= "string" then error("key must be a column, or a list of columns", 0) end
@@ -159,12 +164,12 @@ local function look_ahead(o, at, net, give)
       end
       seen[row.digest] = 1
    end
-   if #new > 0 or not at.top then
-      at.seen, net.state.has_found_top = seen, net.state.has_found_top or not at.top
-      at.top = at.top or has_more and find_top(o, net) or rows[#rows].place
-      at.top_ms = at.top_ms or net.now()
-      give(new, at)
+   if not at.top then
+      at.top = has_more and find_top(o, net) or rows[#rows].place
+      at.top_ms, net.state.has_found_top = net.now(), true
    end
+   at.seen = seen
+   give(new, at)
    if has_more then net.pause(math.min(o.every, o.overlap)) end
    return has_more
 end
