@@ -10,7 +10,7 @@ local PASSED_ON = { "user", "password", "ca_file", "certificate_file", "key_file
 local ABOUT_POINTS = { "partial write", "unable to parse", "parsing failed", "field type conflict" }
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param path string
 ---@param request table for net.http
 ---@return table answer
@@ -24,7 +24,7 @@ local function ask(o, net, path, request)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param body string
 ---@param accept integer[]
 ---@return table answer
@@ -44,7 +44,7 @@ end
 
 --- An empty write checks the login and the database. Version 2 answers it with 400.
 ---@param o table
----@param net tidemill.Net
+---@param net table
 local function open(o, net)
    local answer = post(o, net, "", { 400, 401, 403, 404 })
    if answer.status > 400 then net.fail(describe(answer)) end
@@ -56,7 +56,7 @@ end
 
 --- The server does not say which points it has dropped, so halves are sent until each is alone.
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param rows string[]
 ---@param first integer
 ---@param last integer
@@ -85,7 +85,7 @@ end
 local function quote(text, mark) return mark .. text:gsub("[\\" .. mark .. "]", "\\%0") .. mark end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param statement string InfluxQL
 ---@return table? result
 ---@return string? why not
@@ -100,7 +100,7 @@ local function run(o, net, statement)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param key string the series, a blank, and the time
 ---@return string? why the point stays
 local function delete(o, net, key)
@@ -121,14 +121,15 @@ local function delete(o, net, key)
 end
 
 --- Lines with different fields add up to one point, so the first field is compared too.
----@param net tidemill.Net
+---@param net table
 ---@param points table<integer, string>
 ---@param keys string[]
 local function warn_of_replaced(net, points, keys)
    local is_written, count = {}, 0
    for i, point in pairs(points) do
       local field = keys[i] .. point:match("^[^=]*", keys[i]:match("^.*() "))
-      is_written[field], count = true, count + (is_written[field] and 1 or 0)
+      if is_written[field] then count = count + 1 end
+      is_written[field] = true
    end
    if count > 0 then
       net.warn("replaced_points", "rows have the same tags and time, so the server keeps only one "
@@ -139,7 +140,7 @@ end
 ---@param o table
 ---@param rows string[]
 ---@param batch table
----@param net tidemill.Net
+---@param net table
 local function send(o, rows, batch, net)
    local points, refused, first, cut = {}, {}, 1, 0
    for i, row in ipairs(rows) do

@@ -13,7 +13,7 @@ local PORT = 4222
 ---@field payload string
 
 ---@class tidemill.NatsClient
----@field net tidemill.Net
+---@field net table
 ---@field socket table
 ---@field inbox string the prefix of the subjects at which answers come
 ---@field max_payload integer
@@ -49,7 +49,7 @@ function M.check(o)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@return tidemill.NatsClient
 function M.connect(o, net)
    local host, port, is_tls = split_url(o.url)

@@ -27,7 +27,7 @@ local function encode(o, value, key, window)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@return string[] filters the stream's subjects
 local function reach_stream(o, net)
    local state = net.state
@@ -70,7 +70,7 @@ end
 ---@param o table
 ---@param rows string[]
 ---@param batch table
----@param net tidemill.Net
+---@param net table
 local function send(o, rows, batch, net)
    local filters = reach_stream(o, net)
    local nats, commands, sent, refused = net.state.nats, {}, {}, {}

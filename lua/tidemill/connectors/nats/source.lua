@@ -31,7 +31,7 @@ local function has_gone_back(o, nats, state, at)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param info table of the stream
 ---@param at tidemill.NatsPosition?
 ---@return tidemill.NatsPosition at where the consumer begins
@@ -83,7 +83,7 @@ local LONG_REPLY = "^" .. ("[^.]+%."):rep(6) .. NUMBERS
 
 --- Fetch the messages that wait, or else the first ones that come.
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param at tidemill.NatsPosition moves on
 ---@param may_wait boolean
 ---@return string[] records
@@ -133,7 +133,7 @@ end
 
 ---@param o table
 ---@param at tidemill.NatsPosition?
----@param net tidemill.Net
+---@param net table
 ---@param give fun(records: string[], position: tidemill.NatsPosition)
 local function read(o, at, net, give)
    local state = net.state

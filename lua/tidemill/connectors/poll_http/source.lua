@@ -51,7 +51,7 @@ local function next_of(o, body, headers)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param url string
 ---@return string[] records
 ---@return string? page the next one
@@ -100,7 +100,7 @@ end
 
 --- Notice an API that a cursor cannot page through.
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param records string[]
 ---@param sent string? the cursor of the request
 ---@param last string that of the last record
@@ -150,7 +150,7 @@ local function sift(o, records, position, page)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param position tidemill.PagePosition
 ---@return string server
 ---@return string path
@@ -174,7 +174,7 @@ end
 
 ---@param o table
 ---@param position tidemill.PagePosition?
----@param net tidemill.Net
+---@param net table
 ---@param give fun(records: string[], position: tidemill.PagePosition)
 local function read(o, position, net, give)
    position = position or { seen = {} }

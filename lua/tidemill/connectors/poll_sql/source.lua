@@ -43,7 +43,7 @@ local function check(o)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param sql string
 ---@param parameters any[]?
 ---@return string[] rows as JSON
@@ -55,7 +55,7 @@ local function query(o, net, sql, parameters)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param text string a row
 ---@return any[] place
 local function place_of(o, net, text)
@@ -74,7 +74,7 @@ end
 
 --- The rows after the settled ones. One more is read, to see a tie at the page's border.
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param after any[]?
 ---@param up_to any[]?
 ---@return { text: string, place: any[], digest: string }[] rows
@@ -97,7 +97,7 @@ local function read_page(o, net, after, up_to)
 end
 
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param up_to any[]?
 ---@return any[]? place of the highest row
 local function find_top(o, net, up_to)
@@ -107,7 +107,7 @@ end
 
 --- Warn if the highest row is below the position: new rows may get cursors that we have passed.
 ---@param o table
----@param net tidemill.Net
+---@param net table
 ---@param settled any[]?
 local function check_top(o, net, settled)
    local top = settled and find_top(o, net, settled)
@@ -123,7 +123,7 @@ end
 --- Read a page for the last time.
 ---@param o table
 ---@param at tidemill.SqlPosition
----@param net tidemill.Net
+---@param net table
 ---@param give function
 ---@return boolean has_more
 local function settle(o, at, net, give)
@@ -146,7 +146,7 @@ end
 --- Give the new ones among the rows that are not settled.
 ---@param o table
 ---@param at tidemill.SqlPosition
----@param net tidemill.Net
+---@param net table
 ---@param give function
 ---@return boolean has_more
 local function look_ahead(o, at, net, give)
