@@ -18,8 +18,10 @@ static bool is_of_input(const struct reason *reason)
 uint64_t rejects_line(const struct job *job, const struct reason *reason, uint64_t bytes_max)
 {
     uint32_t source = reason->first.source;
-    bool is_binary = reason->kind == REASON_BYTES && source != REASON_NO_SOURCE &&
-                     job->graph->sources[source].format->is_binary;
+    bool is_binary =
+        source != REASON_NO_SOURCE &&
+        (reason->kind == REASON_BYTES || graph_has_frames(&job->graph->sources[source])) &&
+        job->graph->sources[source].format->is_binary;
     return source == REASON_NO_SOURCE || is_binary
                ? 0
                : source_find_line(job->sources[source], &reason->first, bytes_max);

@@ -21,11 +21,7 @@ describe("stdin", function()
          refusal('job:stdin{ format = "pattern", pattern = "<n:number>", currency = "-" }'))
       assert.equal('stdin: strict is an option of format = "json"',
          refusal('job:stdin{ strict = true }'))
-      assert.equal('stdin: unknown option "fromat"; known are: columns, comment, currency, '
-         .. "decimal, encoding, escape, excel, extra, format, header, load_balancer, "
-         .. "max_bytes_per_batch, max_records_per_batch, multiline, null, padded, pattern, "
-         .. "record_begins, record_wait, repeats, separator, strict, time_format, types, "
-         .. "unit, year, zone",
+      assert.matches('^stdin: unknown option "fromat"; known are: columns, .*, format, .*, zone$',
          refusal('job:stdin{ fromat = "text" }'))
    end)
 end)

@@ -108,6 +108,8 @@ def frames_that_decode_fails_on_are_retried_after_a_reload(place, source):
     send(b"\2\xff\n" + b"\3\0\0\1" * 99 + unfinished)
     wait_until(lambda: inlet.rows(place) == [1] * 99 and jobs.letters_of(place), "rows")
     check_equal(jobs.letters_of(place)[0]["record"], b"\xff\n", "the letter's bytes")
+    listed = place.run("errors", "job").out
+    check(b"in/a:" not in listed, "a frame has no line number: {}", listed)
     save("error('always')")
     place.run("reload", "job").exits(1).says("100 of 100 records", "the format hex")
     save("return (string.unpack('>I' .. #s, s))")
