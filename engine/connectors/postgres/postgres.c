@@ -22,7 +22,7 @@
     X(p, putCopyEnd) X(p, resultErrorField) X(p, resultStatus) X(p, sendQuery)                     \
     X(p, sendQueryParams) X(p, setErrorVerbosity) X(p, setNoticeProcessor) X(p, setSingleRowMode)  \
     X(p, setnonblocking) X(p, socket) X(p, status) X(p, conninfo) X(p, host) X(p, port)          \
-    X(p, sendPrepare) X(p, sendDescribePrepared) X(p, nparams) X(p, paramtype)                      \
+    X(p, sendPrepare) X(p, sendDescribePrepared) X(p, nparams) X(p, paramtype)                     \
     X(p, getCopyData) X(p, freemem)
 /* clang-format on */
 

@@ -57,13 +57,14 @@ static uint64_t read_committed(struct pg_follower *f)
     return f->news.committed;
 }
 
-/* A position without lines may have had no batch to sync it. */
+/* A server must first show that it has the job's history: after a confirmation, it no longer could.
+ * A position without lines may have had no batch to sync it. */
 static int confirm(struct streaming *s, struct error *e)
 {
     struct pg_follower *f = s->follower;
     uint64_t committed = read_committed(f);
     struct pg_stored next = f->stored.text <= committed ? f->stored : s->waiting;
-    if (next.text > committed) {
+    if (next.text > committed || s->awaits_last || s->received < next.lsn) {
         return 0;
     }
     s->waiting = f->stored;
@@ -177,7 +178,8 @@ static int take_message(struct streaming *s, struct slice bytes, struct error *e
     if (!pg_read_message(bytes, m)) {
         return error_set(e, MILL_EDOWN, "the server has sent a message that is not of pgoutput");
     }
-    if ((m->kind == PG_KEEPALIVE || m->kind == PG_COMMIT) && m->lsn > s->received) {
+    if ((m->kind == PG_KEEPALIVE || m->kind == PG_BEGIN || m->kind == PG_COMMIT) &&
+        m->lsn > s->received) {
         s->received = m->lsn;
     }
     int rc = m->kind == PG_KEEPALIVE && m->wants_answer ? answer(s, e) : 0;

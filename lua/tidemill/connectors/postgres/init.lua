@@ -88,9 +88,10 @@ return {
                },
             },
             example = [[
-local shop = job:postgres { url = "postgres://shop@127.0.0.1/shop" }
-shop:table("orders", { columns = { "customer", "cents" } })]],
+job:postgres { url = "postgres://shop@127.0.0.1/shop" }
+   :table("orders", { columns = { "customer", "cents" } })]],
             page = FOLLOWING .. "#options",
+            can = { needs_server = true },
          },
       },
       Stream = {
