@@ -37,6 +37,10 @@ local ADVICE = {
    { "[Pp]ut updates%(%) before", add(":updates()") },
    { "ttl has no effect%. Remove it", change("second", 'ttl = %b""', "") },
    { "latest%(%) makes changing rows", add(":latest()") },
+   { "straight after the table", function(pair)
+      pair.first = pair.first .. TIME
+      if pair.second:find(":event_time") then drop_second(pair) end
+   end },
    { "with map_to_pair", add(PAIR) },
    { "the window, which map_to_pair drops", add(PAIR) },
    { "values%(%) first", add(":values()") },
@@ -103,7 +107,8 @@ local function step_of(method, name, example)
    local text = example:gsub("^windows:", 'amounts:tumbling("1m"):')
    return {
       name = name, text = text .. (method.is == "source" and ':named("given")' or ""),
-      is = method.is, can = method.can or {}, method = method.name,
+      is = method.is or text:find("^job:") and "first" or nil, can = method.can or {},
+      method = method.name,
       gets_batches = method.room and method.room.path == "operators/whole_batches",
       receiver = text:match("^(%l+):") or text:match("amounts"),
    }

@@ -15,6 +15,7 @@ local STAGES = {
    elements = ":list%(", inverse = "_window%([%w.]+, subtract", joins = ":join%(",
    fill = "fill = ",
    patterns = ":match%([%u{]",
+   postgres_table = ":postgres.*:table%(",
    readings = ":increase%(",
    sessions = ":session%(", snapshots = ":state_snapshots%(", update = ":update_state_by_key%(",
    trailing = ":over%(",

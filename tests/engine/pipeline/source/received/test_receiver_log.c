@@ -55,6 +55,24 @@ static void files_follow_each_other(void **state)
     memory_free(text);
 }
 
+static void a_transaction_counts_at_its_end_also_after_a_restart(void **state)
+{
+    struct received *x = *state;
+    struct received_record open = {.kind = RECEIVED_LINES, .continues = true};
+    received_lines(x, "a\n");
+    for (int i = 0; i < 20; i++) { /* through three files */
+        assert_int_equal(receiver_log_append(x->log, &open, "b\n", 2, NULL), 0);
+        assert_int_equal(i % 7 == 0 ? received_reopen(x, 0, 0) : 0, 0);
+        assert_int_equal(receiver_log_text_end(x->log), 2);
+        assert_int_equal(receiver_log_border(x->log, 1), 2);
+    }
+    received_lines(x, "c\n");
+    received_lines(x, "d\n");
+    for (uint64_t text = 3; text <= 46; text++) {
+        assert_int_equal(receiver_log_border(x->log, text), text <= 44 ? 44 : 46);
+    }
+}
+
 static void append_bookmark(struct received *x, const char *lines, const char *bookmark)
 {
     struct received_record r = {
@@ -327,6 +345,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         CASE(what_is_appended_is_read),
         CASE(files_follow_each_other),
+        CASE(a_transaction_counts_at_its_end_also_after_a_restart),
         CASE(a_bookmark_is_torn_off_with_its_lines),
         CASE(a_bookmark_outlives_its_file),
         CASE(a_file_goes_when_its_end_was_read),

@@ -1,0 +1,103 @@
+"""A server that cannot continue the job's position is noticed, and --reread repairs the rows."""
+import shutil
+import subprocess
+
+from followed import Database, Follower, Logical, mirror
+from harness import check, check_equal, test, wait_until
+
+TABLE = "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)"
+
+
+def begin(place, server=None):
+    db = Database(TABLE, server)
+    job = Follower(place, db, mirror("t"))
+    job.run().exits(0)
+    db.wait_until_free()
+    return db, job
+
+
+def check_loss(job, why):
+    db, before = job.database, job.lines("t")
+    db.run("DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (99)")
+    for _ in range(2):
+        job.run().exits(3).says(why, f"--reread {db.slot}")
+    check_equal(job.lines("t"), before, "the rows of a job that has lost changes")
+    job.run("--reread", db.slot).exits(0)
+    job.agrees("t")
+    check_equal([c for c in job.lines("t") if c["key"] == 1][1:], [], "a row that has stayed")
+
+
+@test
+def a_dropped_slot_stops_only_the_source_until_a_reload_rereads(place):
+    db, job = begin(place)
+    db.run("SELECT pg_drop_replication_slot(%s); DELETE FROM t WHERE id = 2", db.slot)
+    job.start().running.wait_for_text("the slot was dropped")
+    check(b"--reread" in job.ask("why").out, "`why` does not name the way on")
+    job.ask("reload", "--reread", db.slot).exits(0)
+    job.agrees("t")
+
+
+@test
+def a_dropped_publication(place):
+    db, job = begin(place)
+    db.run(f"DROP PUBLICATION {db.slot}")
+    check_loss(job, "the publication was dropped")
+
+
+@test
+def a_data_directory_from_a_backup(place):
+    db, job = begin(place)
+    shutil.copytree(place.folder, place / "old", ignore=shutil.ignore_patterns("old"))
+    db.run("INSERT INTO t VALUES (4)")
+    lsn = db.one("SELECT pg_current_wal_lsn()")
+    job.run().exits(0)
+    wait_until(lambda: db.of_slot(f"confirmed_flush_lsn >= '{lsn}'"), "it is confirmed")
+    for name in (".tidemill", "t"):
+        shutil.rmtree(place / name)
+        (place / "old" / name).rename(place / name)
+    check_loss(job, "the slot is ahead")
+
+
+@test
+def a_slot_beyond_its_limit_and_then_another_server(place):
+    with Logical("max_slot_wal_keep_size=1MB") as server:
+        db, job = begin(place, server)
+        job.run().exits(0).says_not("nothing limits")
+        for n in (10, 11, 12):
+            db.run(f"INSERT INTO t VALUES ({n}); SELECT pg_switch_wal()")
+        db.run("CHECKPOINT")
+        check_loss(job, "has given the slot up")
+    job.database = Database(TABLE)
+    job.database.slot = db.slot
+    job.save(mirror("t"))
+    check_loss(job, "another server")
+
+
+def replace_data(server, is_standby):
+    """Start from the copy. It has the slot, as a standby does whose slots are synchronized."""
+    server.shut_down()
+    shutil.rmtree(server.folder / "data")
+    subprocess.run(["cp", "-a", "copy", "data"], cwd=server.folder, check=True)
+    if is_standby:
+        (server.folder / "data/recovery.signal").touch(0o666)
+        shutil.chown(server.folder / "data/recovery.signal", server.folder.stat().st_uid)
+    server.start()
+
+
+@test(each=("the same timeline", "a new timeline"))
+def a_server_that_is_put_back_to_a_copy_on(place, timeline):
+    with Logical("restore_command=false") as server:
+        db, job = begin(place, server)
+        server.shut_down()
+        subprocess.run(["cp", "-a", "data", "copy"], cwd=server.folder, check=True)
+        is_new = timeline == "a new timeline"
+        replace_data(server, is_new)
+        db.run("INSERT INTO t VALUES (4)")
+        check_equal("failed over" in job.run().exits(0).err, is_new, "a failover that lost nothing")
+        job.agrees("t")
+        if is_new:  # or the next promotion would take the same number
+            subprocess.run(["cp", "-a", "data/pg_wal/00000002.history", "copy/pg_wal"],
+                           cwd=server.folder, check=True)
+        replace_data(server, is_new)
+        db.run("CREATE TABLE past_the_job AS SELECT generate_series(1, 50000)")
+        check_loss(job, "lacks WAL" if is_new else "other transactions")

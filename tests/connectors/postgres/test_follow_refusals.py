@@ -1,0 +1,83 @@
+"""What cannot be followed is refused, with SQL that works. The application's writes never fail."""
+import re
+
+import servers
+from followed import Database, Follower, mirror
+from harness import Skip, check_equal, test
+
+SQL = r"[Rr]un[^:]*: ([A-Z].*?;)"
+KEYED = "CREATE TABLE t (id int PRIMARY KEY)"
+
+MENDED = {
+    "no key": "CREATE TABLE t (id int)",
+    "a deferrable key": "CREATE TABLE t (id int PRIMARY KEY DEFERRABLE)",
+    "no identity": f"{KEYED}; ALTER TABLE t REPLICA IDENTITY NOTHING",
+    "a partition without an identity": f"""{KEYED} PARTITION BY LIST (id);
+        CREATE TABLE p PARTITION OF t DEFAULT; ALTER TABLE p REPLICA IDENTITY NOTHING""",
+    "no log": "CREATE UNLOGGED TABLE t (id int PRIMARY KEY)",
+    "a virtual column in its identity": """CREATE TABLE t (id int PRIMARY KEY,
+        n int GENERATED ALWAYS AS (NULL) VIRTUAL); ALTER TABLE t REPLICA IDENTITY FULL""",
+}
+
+
+@test(each=MENDED)
+def the_sql_of_the_message_mends_a_table_with(place, name):
+    db = Database()
+    if "VIRTUAL" in MENDED[name] and db.version() < 18:
+        raise Skip("this server has no virtual columns")
+    db.run(f"{MENDED[name]}; INSERT INTO t VALUES (2), (1)")
+    job = Follower(place, db, mirror("t"))
+    message = place.run("run", "job.lua").exits(1).err
+    db.run("UPDATE t SET id = id + 10")
+    check_equal(db.run("TABLE pg_publication"), [], "the publications")
+    db.run(re.search(SQL, message)[1])
+    job.run().exits(0)
+    db.run("UPDATE t SET id = id + 10")
+    job.run().exits(0)
+    job.agrees("t")
+
+
+@test
+def missing_rights_are_named_one_by_one(place):
+    db = Database("""CREATE SCHEMA "My shop"; CREATE TABLE "My shop"."it's" (id int PRIMARY KEY);
+        INSERT INTO "My shop"."it's" VALUES (1); CREATE USER "Reader" PASSWORD 'tide';
+        ALTER TABLE "My shop"."it's" ENABLE ROW LEVEL SECURITY""")
+    job = Follower(place, db, """db:table("My shop.it's"):changes():to_files("t")""",
+                   login=f'url = "{db.url("Reader")}", password = mill.secret("WORD")')
+    job.run(env={"WORD": "wrong"}).exits(1).says("password")
+    for word in ("REPLICATION", "USAGE", "BYPASSRLS", "GRANT SELECT", "CREATE PUBLICATION"):
+        db.run(re.search(SQL, job.run(env={"WORD": "tide"}).exits(1).says(word).err)[1])
+    job.run(env={"WORD": "tide"}).exits(0)
+    job.agrees("t", """TABLE "My shop"."it's" """)
+
+
+@test
+def what_no_sql_mends_is_explained(place):
+    db = Database(f"""{KEYED} PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t DEFAULT;
+        CREATE VIEW v AS TABLE t; CREATE TABLE loose (id int) PARTITION BY LIST (id);
+        CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child () INHERITS (parent)""")
+    for body, message in ((mirror("T"), 'no table "T"'), (mirror("v"), "v is not a table"),
+                          (mirror("loose"), "partitions and no primary key"),
+                          (mirror("parent"), "child inherits"), (mirror("t", "p"), "p twice"),
+                          ('db:table("t", { columns = { "x" } }):print()', 'no column "x"')):
+        Follower(place, db, body).run("--fresh").exits(1).says(message)
+    check_equal(db.run("TABLE pg_publication"), [], "the publications")
+
+
+@test
+def a_server_without_logical_wal(place):
+    with servers.Postgres() as server:
+        job = Follower(place, Database(KEYED, server), mirror("t"))
+        job.run().exits(1).says("ALTER SYSTEM SET wal_level = logical;")
+
+
+@test
+def a_second_job_leaves_the_slot_and_the_publication_alone(place):
+    db = Database(f"{KEYED}; INSERT INTO t VALUES (1); CREATE TABLE u (id int PRIMARY KEY)")
+    job = Follower(place, db, mirror("t")).start()
+    job.agrees("t")
+    place.run("run", "--once", "--data", "second", job.save(mirror("u"), "second.lua")) \
+        .exits(1).says("another connection uses the slot")
+    db.run("INSERT INTO t VALUES (2)")
+    job.agrees("t")
+    job.check_no_reread()

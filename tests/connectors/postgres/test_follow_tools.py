@@ -1,0 +1,101 @@
+"""job:postgres with reloads, repairs and the other commands."""
+import contextlib
+import json
+import re
+import sqlite3
+
+import psycopg2
+
+from followed import Database, Follower, Logical, mirror
+from harness import REPOSITORY, check, check_equal, test, wait_until
+
+TABLES = """CREATE TABLE t (id int PRIMARY KEY, n numeric); INSERT INTO t VALUES (1, 1.50), (2, 2);
+    CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (7)"""
+
+
+@test
+def the_job_of_the_readme(place):
+    db = Database("""CREATE TABLE orders (id int PRIMARY KEY, country text, amount numeric);
+        INSERT INTO orders VALUES (1, 'DK', 0.1), (2, 'DK', 0.2), (3, 'SE', 5)""")
+    script = re.search(r"```lua sales.lua\n(.*?)```", (REPOSITORY / "README.md").read_text(), re.S)
+    check(script[1].count("\n") <= 10, "it has more than ten lines")
+    place.write("sales.lua", re.sub(r'postgres://[^"]*', db.url(), script[1]))
+    for statement in ("SELECT", "UPDATE orders SET country = 'NO' WHERE id = 3"):
+        db.run(statement)
+        place.run("run", "--once", "sales.lua", env={"SHOP_PASSWORD": "x"}).exits(0)
+        with contextlib.closing(sqlite3.connect(place / "sales.db")) as ours:
+            rows = ours.execute("SELECT country, orders, amount FROM sales ORDER BY 1").fetchall()
+        check_equal(rows, db.run("SELECT country, count(*), sum(amount)::float8 FROM orders "
+                                 "GROUP BY 1 ORDER BY 1"), "the rollup")
+
+
+@test
+def tables_come_and_go_by_reloads(place):
+    db = Database(TABLES)
+    job = Follower(place, db, mirror("t")).start()
+    job.agrees("t")
+    job.save(mirror("t", "typo"))
+    job.ask("reload").exits(1, 2, 3).says('no table "typo"')
+    job.reload(mirror("u", "t"))
+    db.run("UPDATE t SET n = 5 WHERE id = 2; INSERT INTO u VALUES (8)")
+    job.agrees("t")
+    job.agrees("u")
+    job.reload(mirror("t"), "--drop-state", "u", "--drop-state", "changes")
+    wait_until(lambda: db.run("SELECT tablename FROM pg_publication_tables") == [("t",)],
+               "the publication has one table", pause_s=0.1)
+    check_equal(job.running.err().count("has read t"), 1, "snapshots of the table that stayed")
+    job.reload('job:file_stream("in"):print()', "--drop-state", "t", "--drop-state", "changes")
+    job.wait_for_batches(3)
+    db.wait_until_free()
+    db.run(re.search("until you run: (.*)", job.running.err())[1])
+
+
+@test
+def a_state_that_is_reset_is_read_again(place):
+    db = Database(TABLES)
+    job = Follower(place, db, mirror("t"))
+    job.run().exits(0)
+    job.run("--reset-state", "t").exits(0).says("its state was dropped")
+    job.agrees("t")
+    job.start().ask("reload", "--reset-state", "t").exits(0)
+    job.running.wait_for_text("has read t")
+    job.agrees("t")
+    shown = job.ask("state", "t", "1", "--json").exits(0).out
+    check_equal(json.loads(shown)["value"], {"id": 1, "n": 1.5}, "the state")
+
+
+@test
+def a_diff_and_a_repair_take_the_log(place):
+    def doubled(factor):
+        return f"""db:table("t"):map_values(function(row) return row.id * {factor} end):to_sqlite {{
+            file = "out.db", table = "t", key = "id", value = "n", create = true }}"""
+
+    def has(rows):
+        with contextlib.suppress(sqlite3.OperationalError), \
+                contextlib.closing(sqlite3.connect(place / "out.db")) as ours:
+            return ours.execute("SELECT id, n FROM t ORDER BY 1").fetchall() == rows
+
+    db = Database(TABLES)
+    job = Follower(place, db, doubled(1)).start()
+    wait_until(lambda: has([(1, 1), (2, 2)]), "the snapshot")
+    job.save(doubled(2))
+    check(b"2 changed" in job.ask("diff").out, "diff shows no change")
+    job.ask("reload", "--since", "batch:1", "--yes").exits(0)
+    db.run("INSERT INTO t VALUES (3)")
+    wait_until(lambda: has([(1, 2), (2, 4), (3, 6)]), "the rows are repaired")
+    job.check_no_reread()
+
+
+@test
+def a_snapshot_that_waits_says_why_and_can_be_stopped(place):
+    with Logical() as server:
+        db = Database(TABLES, server)
+        job = Follower(place, db, mirror("t"))
+        with contextlib.closing(psycopg2.connect(db.url())) as writer:
+            writer.cursor().execute("INSERT INTO t VALUES (3)")
+            job.start().running.wait_for_text("waits for the server's open transactions")
+            check(b"open transactions" in job.ask("why").out, "`why` does not say it")
+            job.stop()
+            writer.commit()
+        job.run().exits(0)
+        job.agrees("t")
