@@ -31,12 +31,13 @@ static void write_log(struct fixture *f)
     f->x.log = NULL;
 }
 
-static void nothing(void *context, uint64_t at, uint64_t text, bool is_first)
+static void nothing(void *context, uint64_t at, uint64_t text, bool is_first, bool is_border)
 {
     (void)context;
     (void)at;
     (void)text;
     (void)is_first;
+    (void)is_border;
 }
 
 static int scan(struct fixture *f, struct receiver_scan *s, uint64_t text, uint64_t end)
