@@ -17,7 +17,7 @@ void pb_check_deinit(struct pb_check *c)
     memory_free(c->chosen);
 }
 
-PB_INLINE bool is_ascii(struct slice s)
+static PB_INLINE bool is_ascii(struct slice s)
 {
     uint64_t all = 0;
     if (s.size >= 8) {
@@ -115,8 +115,8 @@ static const char *check_item(struct pb_check *c, struct level *l, const char *a
 
 /* The usual items are checked here, and all others by check_item. This is inlined twice, so that
  * the loop for nested messages computes no values. */
-PB_INLINE int check_fields(struct pb_check *c, const struct pb_type *t, struct slice bytes,
-                           uint32_t depth, bool is_root)
+static PB_INLINE int check_fields(struct pb_check *c, const struct pb_type *t, struct slice bytes,
+                                  uint32_t depth, bool is_root)
 {
     struct level level = {.type = t, .depth = depth};
     const char *end = bytes.data + bytes.size;

@@ -97,12 +97,12 @@ static struct pb_value scalar_at(const struct pb_json *j, const struct pb_field 
 
 static int add_record(struct pb_json *j, const struct pb_type *t, uint32_t table);
 
-PB_INLINE void add_char(struct pb_json *j, char c)
+static PB_INLINE void add_char(struct pb_json *j, char c)
 {
     (void)!buffer_append_byte(j->into, (uint8_t)c);
 }
 
-PB_INLINE void add_key(struct pb_json *j, const struct pb_field *f)
+static PB_INLINE void add_key(struct pb_json *j, const struct pb_field *f)
 {
     struct buffer *b = j->into;
     if (f->key.size <= PB_KEY_BYTES && b->size + PB_KEY_BYTES <= b->capacity &&
@@ -283,7 +283,8 @@ static int add_record(struct pb_json *j, const struct pb_type *t, uint32_t table
 static bool add_ordered(struct pb_json *j, const struct pb_type *t, struct slice bytes);
 
 /* Append a value and its comma. */
-PB_INLINE bool add_ordered_value(struct pb_json *j, const struct pb_field *f, struct pb_item item)
+static PB_INLINE bool add_ordered_value(struct pb_json *j, const struct pb_field *f,
+                                        struct pb_item item)
 {
     struct slice bytes = pb_bytes(item.value);
     if (item.wire != f->wire) {
@@ -304,8 +305,8 @@ PB_INLINE bool add_ordered_value(struct pb_json *j, const struct pb_field *f, st
 }
 
 /* End the list that is open, and append the absent fields up to `to`. */
-PB_INLINE bool skip_fields(struct pb_json *j, const struct pb_type *t, const struct pb_field *last,
-                           uint32_t to)
+static PB_INLINE bool skip_fields(struct pb_json *j, const struct pb_type *t,
+                                  const struct pb_field *last, uint32_t to)
 {
     if (last != NULL && last->is_repeated) {
         (void)close_with(j, ']');

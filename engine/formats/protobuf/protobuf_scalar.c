@@ -198,21 +198,29 @@ static const char *integer_of_cell(enum pb_kind kind, struct mill_cell cell, uin
     return v == (int32_t)v ? NULL : "a whole number from -2^31 to 2^31 - 1";
 }
 
+static const char *bytes_of_cell(const struct pb_field *f, struct mill_cell cell,
+                                 struct arena *arena, struct pb_value *v)
+{
+    const char *needed = f->kind == PB_STRING ? "a string" : "a string from mill.base64.encode";
+    if (cell.kind != MILL_STRING) {
+        return needed;
+    }
+    if (f->kind == PB_STRING) {
+        *v = (struct pb_value){cell.len, cell.ptr};
+        return f->needs_utf8 && !utf8_is_valid(cell.ptr, cell.len) ? "UTF-8" : NULL;
+    }
+    void *bytes = arena_alloc(arena, cell.len);
+    *v = (struct pb_value){json_read_base64(cell.ptr, cell.len, bytes), bytes};
+    return v->bits == SIZE_MAX ? needed : NULL;
+}
+
 const char *pb_scalar_of_cell(const struct pb_field *f, struct mill_cell cell, struct arena *arena,
                               struct pb_value *v)
 {
     bool is_text = cell.kind == MILL_STRING;
     *v = (struct pb_value){0, ""};
-    if (f->kind == PB_STRING) {
-        *v = is_text ? (struct pb_value){cell.len, cell.ptr} : *v;
-        return !is_text                                            ? "a string"
-               : f->needs_utf8 && !utf8_is_valid(v->data, v->bits) ? "UTF-8"
-                                                                   : NULL;
-    }
-    if (f->kind == PB_BYTES) {
-        void *bytes = is_text ? arena_alloc(arena, cell.len) : NULL;
-        *v = (struct pb_value){is_text ? json_read_base64(cell.ptr, cell.len, bytes) : 0, bytes};
-        return is_text && v->bits != SIZE_MAX ? NULL : "a string from mill.base64.encode";
+    if (f->wire == PB_LENGTH) {
+        return bytes_of_cell(f, cell, arena, v);
     }
     if (f->kind == PB_BOOL) {
         v->bits = cell.len;

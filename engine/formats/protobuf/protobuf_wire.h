@@ -19,7 +19,7 @@
 #define PB_VARINT_BYTES_MAX 10
 #define PB_NUMBER_MAX       ((1u << 29) - 1)
 
-#define PB_INLINE __attribute__((always_inline)) static inline
+#define PB_INLINE __attribute__((always_inline)) inline
 
 enum pb_wire { PB_VARINT, PB_EIGHT, PB_LENGTH, PB_GROUP_BEGIN, PB_GROUP_END, PB_FOUR };
 
@@ -39,7 +39,7 @@ static inline struct slice pb_bytes(struct pb_value v)
     return (struct slice){v.data, v.bits};
 }
 
-PB_INLINE const char *pb_read_varint(const char *at, const char *end, uint64_t *v)
+static PB_INLINE const char *pb_read_varint(const char *at, const char *end, uint64_t *v)
 {
     if (at < end && (uint8_t)*at < 0x80) {
         *v = (uint8_t)*at;
@@ -62,8 +62,8 @@ PB_INLINE const char *pb_read_varint(const char *at, const char *end, uint64_t *
 }
 
 /** Read any value but a group. Fixed numbers are little-endian, like the engine's machines. */
-PB_INLINE const char *pb_read_value(const char *at, const char *end, enum pb_wire wire,
-                                    struct pb_value *v)
+static PB_INLINE const char *pb_read_value(const char *at, const char *end, enum pb_wire wire,
+                                           struct pb_value *v)
 {
     *v = (struct pb_value){0, at};
     if (wire == PB_LENGTH) {
@@ -90,7 +90,7 @@ PB_INLINE const char *pb_read_value(const char *at, const char *end, enum pb_wir
 const char *pb_read_rare_item(const char *at, const char *end, struct pb_item *item);
 
 /** @param item  out; after a failure, its number is 0 unless the tag was read */
-PB_INLINE const char *pb_read_item(const char *at, const char *end, struct pb_item *item)
+static PB_INLINE const char *pb_read_item(const char *at, const char *end, struct pb_item *item)
 {
     uint32_t tag = at < end ? (uint8_t)*at : 0;
     *item = (struct pb_item){tag >> 3, (enum pb_wire)(tag & 7), {0, at}};
@@ -105,7 +105,7 @@ PB_INLINE const char *pb_read_item(const char *at, const char *end, struct pb_it
 }
 
 /** Take the first item off the bytes. @return false: they are empty, or begin with no item */
-PB_INLINE bool pb_take_item(struct slice *rest, struct pb_item *item)
+static PB_INLINE bool pb_take_item(struct slice *rest, struct pb_item *item)
 {
     const char *at =
         rest->size == 0 ? NULL : pb_read_item(rest->data, rest->data + rest->size, item);

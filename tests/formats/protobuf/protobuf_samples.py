@@ -24,7 +24,8 @@ def schema(chance, syntax, flips_packing=False):
     names = (f"f{n}" for n in itertools.count())
 
     def fields(form, kinds, options=lambda kind: ""):
-        return "".join(f"{form.format(kind)} {next(names)} = {numbers.pop()}{options(kind)};\n" for kind in kinds)
+        return "".join(f"{form.format(kind)} {next(names)} = {numbers.pop()}{options(kind)};\n"
+                       for kind in kinds)
     body = fields("optional {}", SCALARS + MESSAGES) + fields("repeated {}", SCALARS + MESSAGES[:5])
     body += fields("repeated {}", [kind for kind in SCALARS if kind not in ("string", "bytes")],
                    lambda _: f" [packed = {str((syntax == 'proto2') != flips_packing).lower()}]")
@@ -34,8 +35,10 @@ def schema(chance, syntax, flips_packing=False):
         body += fields("{}", SCALARS)
     else:
         body += fields("optional {}", DEFAULTS, lambda kind: f" [default = {DEFAULTS[kind]}]")
-        body += "optional group One_ = 200 { optional Leaf a = 1; } repeated group Many = 201 { optional bool a = 1; }"
-    imports = "".join(f'import "google/protobuf/{name}.proto";' for name in ("timestamp", "duration", "wrappers"))
+        body += "optional group One_ = 200 { optional Leaf a = 1; }"
+        body += "repeated group Many = 201 { optional bool a = 1; }"
+    imports = "".join(f'import "google/protobuf/{name}.proto";'
+                      for name in ("timestamp", "duration", "wrappers"))
     return f"""syntax = "{syntax}"; package t; {imports}
         enum Colour {{ option allow_alias = true; RED = 0; BLUE = 300; NAVY = 300; DARK = -1; }}
         message Leaf {{ {"required" * (syntax == "proto2")} int32 a = 1; repeated string b = 2; }}
@@ -45,10 +48,12 @@ def schema(chance, syntax, flips_packing=False):
 def scalar(chance, f):
     if f.cpp_type in RANGES:
         low, high = RANGES[f.cpp_type]
-        return chance.choice([0, 1, low, high, min(high, 2**53 + 1), chance.randint(low, high) >> chance.randrange(64)])
+        return chance.choice([0, 1, low, high, min(high, 2**53 + 1),
+                              chance.randint(low, high) >> chance.randrange(64)])
     if f.type in (F.TYPE_FLOAT, F.TYPE_DOUBLE):
         any_bits, = struct.unpack_from("f" if f.type == F.TYPE_FLOAT else "d", chance.randbytes(8))
-        return chance.choice([0.0, -0.0, math.nan, math.inf, -math.inf, 2.0**55, round(chance.uniform(-999, 999), 2),
+        return chance.choice([0.0, -0.0, math.nan, math.inf, -math.inf, 2.0**55,
+                              round(chance.uniform(-999, 999), 2),
                               *[1.0 if math.isnan(any_bits) else any_bits] * 4])
     if f.type == F.TYPE_ENUM:
         return chance.choice([0, 300, -1] + [77] * (f.file.syntax == "proto3"))
@@ -122,7 +127,8 @@ def seen(m, defaults=True):
     for f in m.DESCRIPTOR.fields:
         v = getattr(m, f.name)
         if value_field(f):
-            record[f.name] = {k if isinstance(k, str) else str(k).lower(): seen_value(value_field(f), v[k], defaults)
+            record[f.name] = {k if isinstance(k, str) else str(k).lower():
+                              seen_value(value_field(f), v[k], defaults)
                               for k in v}
         elif f.label == F.LABEL_REPEATED:
             record[f.name] = [seen_value(f, one, defaults) for one in v]

@@ -11,9 +11,12 @@ import protoc
 from google.protobuf.message import DecodeError
 from harness import SLOW, check, check_equal, test
 
-ROUNDS = [(syntax, seed) for syntax in ("proto2", "proto3") for seed in (range(12) if SLOW else [int(syntax[-1])])]
+ROUNDS = [(syntax, seed) for syntax in ("proto2", "proto3")
+          for seed in (range(12) if SLOW else [int(syntax[-1])])]
 COUNT = 80 if SLOW else 40
-FORMAT = 'local pb = { format = "protobuf", message = mill.protobuf("all.desc", "t.All", { defaults = %s }) }\n'
+FORMAT = """local pb = { format = "protobuf",
+   message = mill.protobuf("all.desc", "t.All", { defaults = %s }) }
+"""
 
 
 def prepare(place, syntax, seed, name="all", **options):
@@ -40,13 +43,15 @@ def a_source_sees_what_the_library_sees(place, case):
     names = [f.name for f in kind.DESCRIPTOR.fields]
     thirds = [names[n::3] for n in range(3)]  # a source has 64 columns
     jobs.script(place, FORMAT % "true" + 'job:file_stream("in3", pb):to_files("whole")\n' + "".join(
-        f'job:file_stream("in{n}", pb):map(function(e) local r = {{}} for name in ("{" ".join(own)}"):gmatch("%S+") '
+        f'job:file_stream("in{n}", pb):map(function(e) local r = {{}} '
+        f'for name in ("{" ".join(own)}"):gmatch("%S+") '
         f'do r[name] = e[name] end return r end):to_files("fields{n}")\n' for n, own in enumerate(thirds)))
     wanted = []
     for batch in range(2):
         payloads = [b""] + [b"".join(samples.fill(chance, chance.choice(writers)()).SerializeToString()
                                      for _ in range(chance.randint(1, 4))) for _ in range(COUNT // 2)]
-        payloads += [samples.fill(chance, kind(), 0.03).SerializeToString() for _ in range(COUNT)]  # many without a map
+        # Small messages often have no map, and so are read in one pass.
+        payloads += [samples.fill(chance, kind(), 0.03).SerializeToString() for _ in range(COUNT)]
         for n in range(4):
             place.write(f"in{n}/{batch}", protoc.join(payloads))
         run(place, case[1]).says_not("failed", "schema lacks")
@@ -59,8 +64,10 @@ def a_source_sees_what_the_library_sees(place, case):
 
 def text_by_protoc(place, payloads):
     """They become the elements of one list, so that protoc runs once."""
-    place.write("list.proto", 'syntax = "proto2"; import "all.proto"; message List { repeated t.All all = 1; }')
-    return subprocess.run(["protoc", "--decode=List", "list.proto"], cwd=place.folder, check=True, capture_output=True,
+    place.write("list.proto",
+                'syntax = "proto2"; import "all.proto"; message List { repeated t.All all = 1; }')
+    return subprocess.run(["protoc", "--decode=List", "list.proto"],
+                          cwd=place.folder, check=True, capture_output=True,
                           input=b"".join(b"\n" + protoc.join([one]) for one in payloads)).stdout.splitlines()
 
 
@@ -74,7 +81,8 @@ def protoc_reads_what_an_output_writes(place, case):
     messages = [kind()] + [samples.fill(chance, kind()) for _ in range(COUNT)]
     place.write("json/a", "".join(as_json(samples.seen(m, defaults=False)) + "\n" for m in messages))
     place.write("pb/a", protoc.join(messages))
-    jobs.script(place, FORMAT % "false" + """job:file_stream("json", { format = "json" }):to_files("written", pb)
+    jobs.script(place, FORMAT % "false" + """
+        job:file_stream("json", { format = "json" }):to_files("written", pb)
         local read = job:file_stream("pb", pb)
         read:to_files("passed", pb)
         read:map(function(e) return mill.copy(e) end):to_files("copied", pb)""")

@@ -133,4 +133,5 @@ def packed_partitions_have_each_message_once_after_a_kill(place, failpoint):
     jobs.run_once(place).exits(0)
     for n, item in enumerate("ab"):
         files = sorted(place.folder.glob(f"out/item={item}/*.pb.gz"))
-        check_equal(b"".join(gzip.decompress(path.read_bytes()) for path in files), protoc.join(sent[n::2]), item)
+        check_equal(b"".join(gzip.decompress(path.read_bytes()) for path in files),
+                    protoc.join(sent[n::2]), item)

@@ -11,8 +11,10 @@ SCHEMA = """syntax = "proto2"; package org.eclipse.tahu.protobuf;
 message Payload {
   optional uint64 timestamp = 1; repeated Metric metrics = 2;
   message Metric {
-    optional string name = 1; optional uint64 alias = 2; optional uint64 timestamp = 3; optional uint32 datatype = 4;
-    oneof value { uint32 int_value = 10; uint64 long_value = 11; float float_value = 12; double double_value = 13;
+    optional string name = 1; optional uint64 alias = 2; optional uint64 timestamp = 3;
+    optional uint32 datatype = 4;
+    oneof value { uint32 int_value = 10; uint64 long_value = 11; float float_value = 12;
+                  double double_value = 13;
                   bool boolean_value = 14; string string_value = 15; }
   }
 }"""
@@ -32,7 +34,8 @@ def the_example_asks_for_births_and_keeps_them_through_a_kill(place):
         return running
 
     def send(kind, *metrics):
-        broker.publish(f"spBv1.0/north/{kind}/gate/pump", payload(timestamp=10, metrics=metrics).SerializeToString())
+        broker.publish(f"spBv1.0/north/{kind}/gate/pump",
+                       payload(timestamp=10, metrics=metrics).SerializeToString())
 
     def readings(count):
         wait_until(lambda: len(jobs.lines_out(place, "readings")) >= count, "readings")

@@ -32,6 +32,34 @@ local function with_frame(what, frame, encode)
    return function(value) return (wrap(encode(value))) end
 end
 
+--- Refuse the options of the other formats that encode.
+---@param what string
+---@param schema table
+---@param checked table
+local function refuse_other_options(what, schema, checked)
+   for name, spec in pairs(schema) do
+      local owner = spec.of_format
+      if owner and CODE[owner].encoder and checked[name] ~= nil and checked.format ~= owner then
+         options.fail('%s: %s needs format = "%s"', what, name, owner)
+      end
+   end
+end
+
+---@param what string
+---@param checked table
+---@param can table of the format
+---@param are_messages boolean?
+---@return any frame
+local function choose_frame(what, checked, can, are_messages)
+   local own = checked.format_object and can.frame ~= "line" and can.frame -- as sources read it
+   local frame = checked.frame or own or are_messages and "message" or can.frame or "line"
+   if frame == "message" and not are_messages then
+      options.fail("%s: a reader could not tell the rows apart; set a frame, such as "
+         .. "frame = { length = 4 }", what)
+   end
+   return frame
+end
+
 --- Check the options of an output, as options.check does, and find the encoder of its format.
 ---@param what string the method
 ---@param schema table
@@ -42,22 +70,12 @@ function M.check(what, schema, given, are_messages)
    local checked = options.check(what, schema, given)
    local can = checked.format_object or format_kinds.can(checked.format)
    local code = checked.format_object or CODE[checked.format]
-   for name, spec in pairs(schema) do
-      local owner = spec.of_format
-      if owner and CODE[owner].encoder and checked[name] ~= nil and checked.format ~= owner then
-         options.fail('%s: %s needs format = "%s"', what, name, owner)
-      end
-   end
+   refuse_other_options(what, schema, checked)
    if not code.encoder then
       if checked.frame then options.fail("%s: frame is an option of binary formats", what) end
       return checked, nil
    end
-   local own = checked.format_object and can.frame ~= "line" and can.frame -- as sources read it
-   local frame = checked.frame or own or are_messages and "message" or can.frame or "line"
-   if frame == "message" and not are_messages then
-      options.fail("%s: a reader could not tell the rows apart; set a frame, such as "
-         .. "frame = { length = 4 }", what)
-   end
+   local frame = choose_frame(what, checked, can, are_messages)
    return checked, {
       name = "the format " .. (can.name or checked.format),
       encode = with_frame(what, frame, code.encoder(what, checked)),

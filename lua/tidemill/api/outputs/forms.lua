@@ -68,14 +68,12 @@ end
 ---@param tools table see compile/row_writers.lua
 ---@return RowWriter
 local function make_writer(node, by, tools)
-   local write = node.encoder and encoders.line_writer(node.encoder, tools.scratch)
-      or node.local_zone and local_times.pair_writer(node.local_zone, node.detail)
+   local write = node.local_zone and local_times.pair_writer(node.local_zone, node.detail)
       or tools[tools.keyed and node.format .. "_pair" or node.format]
    local check = node.settings.schema and table_format.make_check(node.settings.schema)
    if check then write = with_check(write, check) end
    if tools.deletes then write = without_value(write) end
-   local is_text = node.format == "text" and not node.encoder
-   return by and with_folder(write, partitions.writer(by, tools), is_text) or write
+   return by and with_folder(write, partitions.writer(by, tools), node.format == "text") or write
 end
 
 ---@param checked table the options
@@ -123,6 +121,34 @@ local function shows_bounds(checked, by, is_table)
    return false
 end
 
+--- The rest of M.apply for a binary format, whose rows are lines of base64 (encoders.lua).
+---@param what string
+---@param node table
+---@param by Partitions?
+---@return table node
+local function apply_encoder(what, node, by)
+   node.format, node.settings.is_base64, node.row_readers = "text", true, partitions.readers(by)
+   function node.target_of() return target_keys.appending(by) end
+   function node.make_writer(tools)
+      local write = encoders.line_writer(node.encoder, tools.scratch)
+      return by and with_folder(write, partitions.writer(by, tools), false) or write
+   end
+   function node.follow(input)
+      if input.keyed then
+         options.fail("%s: %s has no place for the key of a pair; make records with map", what,
+            node.encoder.name)
+      end
+   end
+   return node
+end
+
+--- Whether the options change the rows of a format without columns.
+---@param node table
+---@param checked table
+---@param by Partitions?
+---@return any
+local function is_converted(node, checked, by) return node.encoder or checked.compress or by end
+
 --- Add to an output's description what its options need. Plain rows need nothing.
 ---@param what string the method
 ---@param node table see outputs.lua
@@ -130,15 +156,14 @@ end
 ---@param always boolean its target takes only converted rows
 ---@return table node
 function M.apply(what, node, checked, always)
-   local encoder = node.encoder
-   local is_table = not encoder and has_columns(what, checked.format)
+   local is_table = not node.encoder and has_columns(what, checked.format)
    table_format.check(what, checked)
    local by = partitions.check(checked.partition_by, table_format.key_columns(checked), node.target)
-   if not (always or is_table or encoder or checked.compress or by) then return node end
+   if not (always or is_table or is_converted(node, checked, by)) then return node end
    local settings = node.settings or {}
-   settings.extension, settings.partitions = extension_of(checked, encoder), by and by.text
+   settings.extension, settings.partitions = extension_of(checked, node.encoder), by and by.text
    node.settings, node.detail = settings, checked.format
-   if encoder then node.format, settings.is_base64 = "text", true end
+   if node.encoder then return (apply_encoder(what, node, by)) end
    if is_table then
       node.format, settings.keeps_columns = "json", what == "to_files"
       node.needs_pairs = checked.key and "the option key"
@@ -151,10 +176,6 @@ function M.apply(what, node, checked, always)
    end
    local function make(tools) return make_writer(node, by, tools) end
    function node.follow(input)
-      if encoder and input.keyed then
-         options.fail("%s: %s has no place for the key of a pair; make records with map", what,
-            encoder.name)
-      end
       local zone = local_times.choose(what, input, checked.local_times,
          shows_bounds(checked, by, is_table))
       if by then by.zone = zone end
@@ -165,7 +186,7 @@ function M.apply(what, node, checked, always)
          leave_out = by and by.fields or {},
       })
    end
-   if by or encoder or checked.columns then
+   if by or checked.columns then
       node.make_writer, node.row_readers = make, partitions.readers(by)
       node.target_of = function() return target_keys.appending(by) end
    end
