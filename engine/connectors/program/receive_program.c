@@ -36,6 +36,8 @@
 #define CANNOT_END   (-2)
 #define BY_SIGNAL    256
 
+#define LOST_FRAMES "%s has printed a frame with a length above 8 MiB; check the option frame. "
+
 struct receive_program {
     struct receiver base;
     struct stream_set set;
@@ -47,6 +49,7 @@ struct receive_program {
     struct stream_peer *output;
     struct error_lines *errors;
     bool is_lost;          /* the log takes no more output */
+    bool has_lost_frames;  /* its output had a wrong length, and was ended there */
     bool is_open;          /* started and not stopped */
     bool output_has_ended; /* but `output` waits for the process */
     bool was_paused;       /* at the timer's last check */
@@ -202,7 +205,10 @@ static void disconnected(struct stream_set *set, bool has_sent)
         return;
     }
     if (x->base.all->options.once_ms > 0) {
-        if (x->end != 0) {
+        if (x->has_lost_frames) {
+            error_set(&x->base.fault, MILL_EFAILED,
+                      LOST_FRAMES "Only the frames before it were processed", x->label);
+        } else if (x->end != 0) {
             char how[96];
             describe_end(x->end, how, sizeof how);
             error_set(&x->base.fault, MILL_EFAILED, "%s %s; what it had printed was processed",
@@ -241,7 +247,9 @@ static void end_rest(struct receive_program *x)
         receiver_received(&x->base);
         return;
     }
-    if (x->ends_sent == 0) {
+    if (x->ends_sent == 0 && x->has_lost_frames) {
+        log_warn(LOST_FRAMES "The program gets SIGTERM", x->label);
+    } else if (x->ends_sent == 0) {
         log_warn(x->process != NULL
                      ? "%s has closed its output, but is still running; it gets SIGTERM"
                      : "%s has ended, but its child processes are still running and get SIGTERM",
@@ -282,9 +290,13 @@ static void on_ended(uv_process_t *process, int64_t code, int signal)
 static bool may_end(struct stream_peer *p)
 {
     struct receive_program *x = of(p->set->x);
+    bool had_ended = x->output_has_ended; /* after a wrong length, each read comes here */
     x->output_has_ended = true;
+    x->has_lost_frames = line_receiver_is_lost(x->base.lines, p->lines);
     if (x->process != NULL) {
-        wait_for_rest(x);
+        if (!had_ended) {
+            wait_for_rest(x);
+        }
         return false;
     }
     if (x->end != 0) {

@@ -25,6 +25,7 @@ struct receive_stdin {
     char *unpacked;              /* NULL unless the input is packed */
     bool has_text;
     bool is_damaged;
+    uint64_t text_bytes;
 };
 
 static struct receive_stdin *of(struct receiver *x)
@@ -97,7 +98,14 @@ static bool take_text(struct receive_stdin *s, struct slice text)
         find_encoding(s, text);
         s->has_text = true;
     }
+    s->text_bytes += text.size;
     return receive_thread_take(&s->thread, text);
+}
+
+static bool has_lost_frames(const struct receive_stdin *s)
+{
+    return s->thread.connection != NULL &&
+           line_receiver_is_lost(s->thread.base.lines, s->thread.connection);
 }
 
 /* A few packed bytes may be much text, so each chunk waits for room. @return false: stop */
@@ -105,7 +113,7 @@ static bool take_packed(struct receive_stdin *s, struct slice bytes)
 {
     struct packing_io io = {.in = (const uint8_t *)bytes.data, .in_size = bytes.size};
     bool goes_on = true;
-    while (goes_on && io.out_size == 0 && !s->is_damaged) {
+    while (goes_on && io.out_size == 0 && !s->is_damaged && !has_lost_frames(s)) {
         io.out = (uint8_t *)s->unpacked;
         io.out_size = LIMIT_RECEIVE_BYTES;
         s->is_damaged = !packed_stream_unpack(&s->packed, &io);
@@ -121,13 +129,18 @@ static bool take_packed(struct receive_stdin *s, struct slice bytes)
 static void end_input(struct receive_stdin *s)
 {
     struct error fault = {0};
-    if (s->packed.is_in_member) {
+    if (has_lost_frames(s)) {
+        error_set(&fault, MILL_EFAILED,
+                  "standard input has a frame with a length above 8 MiB in its first %llu bytes; "
+                  "only the frames before it were processed. Check the option frame",
+                  (unsigned long long)s->text_bytes);
+    } else if (s->packed.is_in_member) {
         error_set(&fault, MILL_EFAILED,
                   "standard input is packed by %s, and %s; the lines before that were processed",
                   file_format_name(s->packed.kind),
                   s->is_damaged ? "is damaged or goes on with other bytes" : "is cut off");
     }
-    if (s->packed.is_in_member && s->thread.base.all->options.once_ms == 0) {
+    if (fault.code != 0 && s->thread.base.all->options.once_ms == 0) {
         log_warn("%s", fault.message); /* a job with other sources goes on */
     }
     if (s->packed.is_in_member && s->thread.connection != NULL) {
@@ -148,7 +161,7 @@ static void *read_all(void *context)
     while (n > 0) {
         struct slice bytes = {s->bytes, (size_t)n};
         bool goes_on = s->unpacked == NULL ? take_text(s, bytes) : take_packed(s, bytes);
-        n = !goes_on ? -1 : has_ended || s->is_damaged ? 0 : read_some(s, 0);
+        n = !goes_on ? -1 : has_ended || s->is_damaged || has_lost_frames(s) ? 0 : read_some(s, 0);
     }
     if (n == 0) {
         end_input(s);

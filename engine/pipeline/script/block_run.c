@@ -427,6 +427,15 @@ static inline int list_row(struct host *h, struct listing *l, struct mill_slice 
     return rc;
 }
 
+/* To skip the rest would lose it for good, and a file that grows would go on within a frame. */
+static int refuse_length(const struct host *h, uint64_t offset, struct error *e)
+{
+    return error_set(e, MILL_EREFUSED,
+                     "%s: the frame at byte %llu has a length above 8 MiB; check the option frame, "
+                     "or cut a damaged file off there",
+                     h->position.partition_name, (unsigned long long)offset);
+}
+
 /* @param piece  a part of l->text */
 static int list_frames(struct host *h, struct listing *l, struct source_piece *piece,
                        struct error *e)
@@ -438,11 +447,15 @@ static int list_frames(struct host *h, struct listing *l, struct source_piece *p
     while (rc == 0 && source_piece_next_frame(piece, f, &payload, &fault)) {
         if (fault == NULL) {
             rc = list_row(h, l, (struct mill_slice){payload.data, (uint32_t)payload.size, 0}, e);
-        } else {
-            uint64_t at = h->position.text_offset + (uint64_t)(payload.data - l->text.data);
-            rc = dead_letter_of_fault(h, at, payload, fault, e);
-            h->counts.records++;
+            continue;
         }
+        uint64_t at = h->position.text_offset + (uint64_t)(payload.data - l->text.data);
+        struct slice rest = payload;
+        if (piece->is_stream && framing_next(f, &rest, &payload) == FRAME_TOO_LONG) {
+            return refuse_length(h, at, e);
+        }
+        rc = dead_letter_of_fault(h, at, payload, fault, e);
+        h->counts.records++;
     }
     return rc;
 }

@@ -1,5 +1,6 @@
 """mill.format and frames: Python makes the bytes, and each payload must come out once."""
 import gzip
+import os
 import random
 import socket
 import struct
@@ -69,6 +70,55 @@ def frames_come_through_a_pipe(place, source):
         place.run("run", "--once", "--jit", "off", "job.lua", stdin=file).exits(0)
     check_equal(inlet.rows(place), rows, "rows")
     check_reasons(place, "within a frame")
+
+
+@test
+def frames_wait_for_their_rest_between_two_runs(place):
+    inlet.write(place, f"file_stream('in', {{ {form('size = 2')} }})")
+    place.write("in/a", b"aabbc")
+    first = place.run("run", "--once", "job.lua").exits(0)
+    place.append("in/a", b"cdd")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(inlet.rows(place), ["6161", "6262", "6363", "6464"], "rows")
+    first.says("ends within a record")
+
+
+@test(each=["another frame", "cut off"])
+def frames_of_a_file_with_a_wrong_length_are_not_lost(place, way_on):
+    inlet.write(place, f"file_stream('in', {{ {form(FOUR)} }})")
+    place.write("in/a", b"\0\0\0\0\1\0\0\0a")
+    place.run("run", "--once", "job.lua").exits(3).says("in/a", "at byte 4", "--skip-file")
+    if way_on == "cut off":
+        os.truncate(place / "in/a", 4)
+    else:
+        little = form(FOUR + ", order = 'little'")
+        inlet.write(place, f"file_stream('in', {{ {little} }})")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(inlet.rows(place), [""] if way_on == "cut off" else ["", "61"], "rows")
+
+
+PIPES = {"stdin": "stdin {", "program": "program { 'cat', 'data',",
+         "endless": "program { 'sh', '-c', 'while cat data; do sleep 0.1; done',"}
+
+
+@test(each=PIPES)
+def frames_of_a_pipe_end_with_an_error_at_a_wrong_length(place, source):
+    data, rows = sample(FOUR, 3000)
+    place.write("data", data + b"text" + data)
+    inlet.write(place, f"{PIPES[source]} {form(FOUR)} }}", "allow = { 'os' }")
+    with open(place / "data", "rb") as file:
+        place.run("run", "--once", "job.lua", stdin=file).exits(1).says("the frames before it")
+    check_equal(inlet.rows(place), rows, "rows")
+
+
+@test
+def frames_that_begin_like_gzip_are_reported_and_a_program_reads_them(place):
+    place.write("in/a", b"\x1f\x8b\x08\0" * 9)
+    inlet.write(place, f"file_stream('in', {{ {form('size = 4')} }})")
+    place.run("run", "--once", "job.lua").exits(1).says("in/a is not a valid .gz")
+    inlet.write(place, f"program {{ 'cat', 'in/a', {form('size = 4')} }}", "allow = { 'os' }")
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(inlet.rows(place), ["1f8b0800"] * 9, "rows")
 
 
 @test

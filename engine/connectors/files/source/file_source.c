@@ -328,11 +328,12 @@ static void note_unfinished(const struct file_source *s, const struct file_range
     }
     known->is_stuck = true;
     known->has_open_record = graph_joins_lines(s->plan.graph);
-    if (s->watch.once) {
+    bool is_awaited = known->is_still && file_watch_awaits_records(&s->watch, known);
+    if (s->watch.once && !is_awaited) {
         log_info("%s is still being written: its %s is left to the next run", range->path,
                  known->has_open_record ? "last record" : "unfinished last line");
     }
-    if (known->is_still && file_watch_awaits_records(&s->watch, known)) {
+    if (is_awaited) {
         if (known->awaited == 0) {
             log_warn("%s ends within a record, which is read when the rest arrives", range->path);
         }

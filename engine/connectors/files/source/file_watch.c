@@ -173,7 +173,10 @@ enum input_opening file_watch_open(const struct file_watch *w, struct known_file
 
 bool file_watch_awaits_records(const struct file_watch *w, const struct known_file *f)
 {
-    return w->reading.is_binary && !w->once && (f->flags & FILE_PACKED) == 0;
+    /* Any bytes may pass for a frame, so the next run would not notice that it begins within one.
+     */
+    return w->reading.is_binary && (!w->once || graph_has_frames(w->graph)) &&
+           (f->flags & FILE_PACKED) == 0;
 }
 
 static void check_one(struct file_watch *w, struct known_file *f)
