@@ -63,8 +63,12 @@ void compared_rows_deinit(struct compared_rows *r)
 /* An identity is a name, or kind and target: "to_postgres:postgres:alerts", "print:stdout#2". */
 static char *name_of(const struct fork_output *o)
 {
-    const char *kind = o->graph.kind;
+    /* Several methods may run as one kind. The user knows only the method. */
+    const char *colon = strchr(o->identity, ':');
     const char *target = o->graph.target;
+    OWNED char *kind = colon != NULL && *target != '\0' && text_starts_with(colon + 1, target)
+                           ? text_format("%.*s", (int)(colon - o->identity), o->identity)
+                           : memory_text(o->graph.kind);
     OWNED char *unnamed = text_format("%s%s%s", kind, *target == '\0' ? "" : ":", target);
     const char *rest = text_starts_with(o->identity, unnamed) ? o->identity + strlen(unnamed) : "?";
     if (*rest != '\0' && *rest != '#') {

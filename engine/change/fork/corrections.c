@@ -208,8 +208,9 @@ static int look_back(struct corrections *c, struct error *e)
 static bool is_called(const struct compared_output *o, const char *word)
 {
     const char *blank = strchr(o->name, ' ');
+    bool is_first = text_starts_with(o->name, word) && o->name + strlen(word) == blank;
     return o->after != NULL && o->view->effect == ROW_ACTS &&
-           (strcmp(word, o->name) == 0 || strcmp(word, o->view->output.kind) == 0 ||
+           (strcmp(word, o->name) == 0 || is_first || strcmp(word, o->view->output.kind) == 0 ||
             (*word != '\0' && strcmp(word, o->view->output.target) == 0) ||
             (blank != NULL && strcmp(word, blank + 1) == 0));
 }
