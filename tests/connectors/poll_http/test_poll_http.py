@@ -28,7 +28,7 @@ def pages_grow_while_the_job_is_killed_and_the_server_is_down(place, style):
                 job.wait_until(lambda: len(api.requests) > asked + 1, "it asks in vain")
                 api.is_down = False
         job.running.kill()
-        job.once().exits(0)
+        job.once().exits(0).says_not("have moved")
         check_equal(job.lines(), api.records, "rows")
 
 
@@ -98,6 +98,7 @@ MISTAKES = {
     "check parameter": (STYLES["after"], [{"id": 9}, {"id": 10}], 0),
     "check cursor and records": (STYLES["after"], {"items": [{"id": 1}]}, 1),
     "ask for larger pages": (STYLES["after"], [{"id": 1, "n": n} for n in range(3)], 0),
+    "check the option next": ('records = "a", next = "b"', {"a": [{}], "b": {"href": "?p=2"}}, 1),
     "ask for smaller pages": ("", [{"id": n} for n in range(3001)], 1),
 }
 
@@ -129,6 +130,22 @@ def empty_pages_are_passed_but_not_for_ever(place):
     with serve(lambda r: r.answer(200, '[{"id":1}]' if r.number == 3 else "[]",
                                   Link=f"<?page={r.number}>; rel=next")) as api:
         job = reader(place, api.url)
-        job.once().exits(0)
+        job.once().exits(0).says("ends after 10 empty pages")
         check_equal((job.rows(), len(api.requests)), ([{"id": 1}], 13), "rows and requests")
         reader(place, api.url + "?state=open").once().exits(1).says("belongs to another url")
+
+
+@test(each=("newest first", "deleted"))
+def numbered_pages_that_shift_are_named(place, cause):
+    with paged_api("link", 6) as api:
+        job = reader(place, api.url)
+        job.once().exits(0).says_not("warning")
+        api.records = [*api.records[1:], record(6)] if cause == "deleted" else [record(6), *api.records]
+        job.once().exits(0).says("records have moved")
+
+
+@test
+def pages_in_a_circle_are_named(place):
+    with serve(lambda r: r.answer(200, "[{}]", X_Next=r.number % 3 if r.number < 50 else "")) as api:
+        job = reader(place, api.url, 'next_header = "X-Next", parameter = "page"')
+        job.once().exits(1).says("in a circle")

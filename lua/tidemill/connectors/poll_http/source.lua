@@ -45,7 +45,14 @@ end
 ---@param headers table<string, string>
 ---@return string? link_or_cursor
 local function next_of(o, body, headers)
-   if o.next then return json_text.scalar(body, o.next) end
+   if o.next then
+      local value = json_text.field(body, o.next) or ""
+      if value == "true" or value:find("^[[{]%s*[^%s%]}]") then
+         error(("the field %q is neither a URL nor a cursor; check the option next")
+            :format(o.next), 0)
+      end
+      return json_text.scalar(body, o.next)
+   end
    if o.next_header then return (headers[o.next_header:lower()] or ""):match(".+") end
    return links.next(headers.link or "")
 end
@@ -135,18 +142,20 @@ end
 ---@param page string? the one that is read next
 ---@return string[] new
 ---@return string[] seen those that the next request may repeat
+---@return boolean has_moved a known record has another place on the page
 local function sift(o, records, position, page)
-   local copies, new, seen = {}, {}, {}
+   local copies, new, seen, has_moved = {}, {}, {}, false
    -- An API that rounds its cursor repeats more than the records that have that cursor.
    local may_repeat = page == position.page or o.cursor and #records <= SEEN_MAX
    for _, digest in ipairs(position.seen) do copies[digest] = (copies[digest] or 0) + 1 end
-   for _, record in ipairs(records) do
+   for i, record in ipairs(records) do
       local digest, cursor = identify(o, record)
       copies[digest] = (copies[digest] or 0) - 1
       if copies[digest] < 0 then new[#new + 1] = record end
+      has_moved = has_moved or copies[digest] >= 0 and position.seen[i] ~= digest
       if may_repeat or cursor == page then seen[#seen + 1] = digest end
    end
-   return new, seen
+   return new, seen, has_moved
 end
 
 ---@param o table
@@ -164,12 +173,47 @@ local function locate(o, net, position)
    return server, o.parameter and links.with_parameter(path, o.parameter, page) or page
 end
 
----@param state table of `net`
+--- Notice pages that lead in a circle. One page is remembered, for twice as long each time.
+---@param net table
+---@param page string the next one
+local function check_circle(net, page)
+   local state = net.state
+   if page == state.landmark then
+      net.fail("the pages lead in a circle, so records have come twice; check the options that "
+         .. "name the next page")
+   end
+   state.pages = (state.pages or 0) + 1
+   if state.pages >= 2 * (state.landmark_number or 0) then
+      state.landmark, state.landmark_number = page, state.pages
+   end
+end
+
+--- Like check_order, for an API that names its next page.
+---@param o table
+---@param net table
+---@param current string?
+---@param page string? the next one
+---@param has_moved boolean
+local function check_paging(o, net, current, page, has_moved)
+   if o.cursor then return end
+   if page ~= current then check_circle(net, page) end
+   if has_moved and current then
+      net.warn("shifted_pages", "records have moved on the last page, so others may be missed or "
+         .. "come twice; ask for the oldest records first, and page by a cursor")
+   end
+end
+
+---@param net table
 ---@param records string[]
----@return integer count of the empty pages in a row
-local function count_empty(state, records)
+---@return boolean
+local function stays_empty(net, records)
+   local state = net.state
    state.empty = #records == 0 and (state.empty or 0) + 1 or 0
-   return state.empty
+   if net.once and state.empty == EMPTY_PAGES_MAX then
+      net.warn("empty_pages", ("the input ends after %d empty pages, but the API names a next "
+         .. "one; the next run goes on there"):format(EMPTY_PAGES_MAX))
+   end
+   return state.empty >= EMPTY_PAGES_MAX
 end
 
 ---@param o table
@@ -183,14 +227,15 @@ local function read(o, position, net, give)
    if o.cursor and page then check_order(o, net, records, position.page, page) end
    if not page or page == path then page = position.page end
 
-   local new, seen = sift(o, records, position, page)
+   local new, seen, has_moved = sift(o, records, position, page)
    if #seen > SEEN_MAX then
       net.fail(("the last page has more than %d records; ask for smaller pages"):format(SEEN_MAX))
    end
    local is_last = page == position.page
+   if #new > 0 then check_paging(o, net, position.page, page, has_moved) end
    -- A cache may answer with an older, shorter page. That must not make us forget records.
    if #new > 0 or not is_last then give(new, { page = page, seen = seen, paging = o.paging }) end
-   if count_empty(net.state, records) >= EMPTY_PAGES_MAX or is_last then net.sleep(o.every) end
+   if stays_empty(net, records) or is_last then net.sleep(o.every) end
 end
 
 return shipped.source("poll_http", { name = "poll_http", check = check, read = read })
