@@ -11,11 +11,12 @@ from servers import HOST, reserve_port
 class Nats:
     """It ends with its place. `settings` are lines of its configuration."""
 
-    def __init__(self, place, settings="", login=None, tls=None):
+    def __init__(self, place, settings="", login=None, tls=None, limits=""):
         self.place, self.login, self.tls, self.holder = place, login or {}, tls, reserve_port()
         self.port = self.holder.getsockname()[1]
         self.url = f"nats://{HOST}:{self.port}"
-        self.settings = f"listen: {HOST}:{self.port}\njetstream {{ store_dir: nats }}\n{settings}"
+        self.settings = (f"listen: {HOST}:{self.port}\n{settings}\n"
+                         f"jetstream {{ store_dir: nats, limits {{ {limits} }} }}")
         self.start()
 
     def start(self):
@@ -27,19 +28,19 @@ class Nats:
     def stop(self):
         self.running.signal(signal.SIGINT).wait()
 
-    def ask(self, requests):
+    def ask(self, requests, headers=b""):
         """@param requests: pairs of a subject and bytes. @return the answers"""
         connection = socket.create_connection((HOST, self.port))
         connection.makefile("rb").readline()
         if self.tls:
             connection = self.tls.wrap_socket(connection, server_hostname=HOST)
         with connection, connection.makefile("rb") as file:
-            login = json.dumps({"verbose": False, **self.login}).encode()
+            login = json.dumps({"verbose": False, "headers": True, **self.login}).encode()
             connection.sendall(b"CONNECT %s\r\nSUB _INBOX.test 1\r\n" % login)
             answers = []
             for subject, body in requests:
-                connection.sendall(b"PUB %s _INBOX.test %d\r\n%s\r\n"
-                                   % (subject.encode(), len(body), body))
+                connection.sendall(b"HPUB %s _INBOX.test %d %d\r\n%s\r\n" % (
+                    subject.encode(), len(headers), len(headers + body), headers + body))
                 while not (line := file.readline()).startswith(b"MSG"):
                     check(line.startswith((b"PING", b"INFO")), "NATS says {!r}", line)
                     connection.sendall(b"PONG\r\n")

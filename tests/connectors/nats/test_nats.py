@@ -118,8 +118,48 @@ def large_many_and_wrong_payloads(place):
     check_equal((job.rows(), len(job.dead_letters())), (sent, 1), "rows and dead letters")
 
 
+@test
+def a_server_that_limits_pulls_is_read(place):
+    nats = Nats(place, limits="max_request_batch: 3").create("IN")
+    nats.publish("in.a", numbered(10))
+    job = reader(place, nats)
+    job.once().exits(0).says_not("warning")
+    check_equal(job.rows(), numbered(10), "rows")
+
+
+@test
+def a_message_that_no_pull_can_take_is_named(place):
+    nats = Nats(place, "max_payload: 4MB").create("IN")
+    nats.publish("in.a", ["x" * 3500000])
+    nats.stop()
+    nats.settings = nats.settings.replace("4MB", "1MB")
+    nats.start()
+    reader(place, nats).once().exits(1).says("gives no messages", "max_payload")
+
+
+@test
+def a_new_stream_is_noticed_before_the_first_message(place):
+    nats = Nats(place).create("IN")
+    nats.publish("in.a", numbered(2))
+    job = reader(place, nats, 'start = "latest"')
+    job.once().exits(0).says_not("warning")
+    nats.api("STREAM.DELETE.IN")
+    nats.create("IN").publish("in.a", numbered(2, 5))
+    job.once().exits(0).says("made again")
+    check_equal(job.rows(), numbered(2, 5), "rows")
+
+
+@test
+def a_repeated_header_keeps_its_values(place):
+    nats = Nats(place).create("IN")
+    nats.ask([("in.a", b"1")], b"NATS/1.0\r\nA: b\r\nA: c\r\n\r\n")
+    job = reader(place, nats, "metadata = true")
+    job.once().exits(0)
+    check_equal([row["headers"] for row in job.rows()], [{"A": "b, c"}], "headers")
+
+
 FORMATS = {
-    'format = "text", lines = true': ([b"a\r\nb\n", b"", b"c"], ["a", "b", "c"]),
+    'format = "text", lines = true': ([b"a\r\nb\n", b"", b"c\rd"], ["a", "b", "c\rd"]),
     'format = mill.format { name = "bytes", frame = "message", decode = mill.hex.encode }':
         ([b"\0\r\n\xff", b"\n"], ["000d0aff", "0a"]),
 }
@@ -143,6 +183,27 @@ def a_withdrawal_is_a_null(place):
     for n in (1, 2):
         job.feed([{"k": "a", "n": n}]).once().exits(0)
     check_equal(nats.messages("OUT"), [("out.a", b"1"), ("out.a", b"null")], "messages")
+
+
+@test
+def a_repair_publishes_on_request(place):
+    nats = Nats(place).create("OUT")
+    output = f':to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a" }}'
+    job = Connected(place, 'events:map("a")' + output).feed([{"a": 1, "b": 2}])
+    job.once().exits(0)
+    job.edit('events:map("b")' + output)
+    place.run("reload", "job", "--since", "all", "--yes", "--resend", "to_nats").exits(0)
+    job.once().exits(0)
+    check_equal([data for _, data in nats.messages("OUT")], [b"1", b"2"], "messages")
+
+
+@test
+def a_decimal_keeps_its_digits(place):
+    nats = Nats(place).create("OUT")
+    Connected(place, f"""events:map(function(e) return {{ v = mill.decimal(e.v) }} end)
+        :to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a" }}"""
+              ).feed([{"v": "123456789012345678.90"}]).once().exits(0)
+    check_equal(nats.messages("OUT"), [("out.a", b'{"v":123456789012345678.90}')], "messages")
 
 
 @test

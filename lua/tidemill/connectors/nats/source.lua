@@ -42,7 +42,10 @@ local function make_consumer(o, net, info, at)
    end
    local nats, state = net.state.nats, info.state
    local removed = math.max(state.first_seq - 1, 0)
-   at = at or { sequence = o.start == "latest" and state.last_seq or removed }
+   if not at and o.start == "latest" and state.messages > 0 then
+      at = { sequence = state.last_seq, last = state.last_seq, last_ms = mill.time(state.last_ts) }
+   end
+   at = at or { sequence = removed }
    local config = {
       ack_policy = "none", filter_subject = o.subject, mem_storage = true, num_replicas = 1,
       inactive_threshold = CONSUMER_IDLE_MS * NS_PER_MS,
@@ -59,6 +62,7 @@ local function make_consumer(o, net, info, at)
    local made = nats:ask("CONSUMER.CREATE." .. o.stream,
       { stream_name = o.stream, config = config })
    net.state.consumer, net.state.delivered = o.stream .. "." .. made.name, 0
+   net.state.batch = math.min(made.config.max_batch or PULL_MESSAGES, PULL_MESSAGES)
    net.state.at_start = { pending = made.num_pending, sequence = state.last_seq }
    if config.opt_start_seq then return at end
    return { sequence = made.delivered.stream_seq, last_ms = at.last_ms }
@@ -69,10 +73,26 @@ end
 ---@return string
 local function with_metadata(message, at)
    local headers, value = mill.object(), message.payload
-   for name, text in message.headers:gmatch("\n([^:\r]+): *([^\r]*)") do headers[name] = text end
+   for name, text in message.headers:gmatch("\n([^:\r]+): *([^\r]*)") do
+      headers[name] = headers[name] and headers[name] .. ", " .. text or text
+   end
    if not pcall(mill.json.decode, value) then value = mill.json.encode(value) end
    return ('{"subject":%s,"sequence":%d,"time":%d,"headers":%s,"value":%s}'):format(
       mill.json.encode(message.subject), at.last, at.last_ms, mill.json.encode(headers), value)
+end
+
+---@param o table
+---@param records string[]
+---@param message tidemill.NatsMessage
+---@param at tidemill.NatsPosition at that message
+local function add_records(o, records, message, at)
+   if o.lines then
+      for line in message.payload:gsub("\r\n", "\n"):gmatch("[^\n]+") do
+         records[#records + 1] = line
+      end
+   else
+      records[#records + 1] = o.metadata and with_metadata(message, at) or message.payload
+   end
 end
 
 --- A message's numbers are in its reply subject, which newer servers begin with two more parts:
@@ -91,23 +111,23 @@ local LONG_REPLY = "^" .. ("[^.]+%."):rep(6) .. NUMBERS
 local function pull(o, net, at, may_wait)
    local state, records, count = net.state, {}, 0
    state.nats:request("CONSUMER.MSG.NEXT." .. state.consumer, {
-      batch = PULL_MESSAGES, max_bytes = PULL_BYTES + state.nats.max_payload, no_wait = true,
+      batch = state.batch, max_bytes = PULL_BYTES + state.nats.max_payload, no_wait = true,
       expires = may_wait and math.min(o.pull_wait, o.timeout / 2) * NS_PER_MS or nil,
    }, "pull")
    local room = PULL_BYTES + state.nats.max_payload -- a pull that is exactly full gets no notice
-   while count < PULL_MESSAGES and room ~= 0 do
+   while count < state.batch and room ~= 0 do
       local message = state.nats:receive()
+      if count == 0 and (message.status or ""):find("Exceed") then
+         net.fail(("the server gives no messages: %s; raise its max_payload or its limits")
+            :format(message.status))
+      end
       if message.status then break end
       local sequence, number, ms = message.reply:match(SHORT_REPLY)
       if not sequence then sequence, number, ms = message.reply:match(LONG_REPLY) end
       state.delivered, count = state.delivered + 1, count + 1
       if tonumber(number) ~= state.delivered then error("a message was dropped on its way", 0) end
       at.sequence, at.last, at.last_ms = tonumber(sequence), tonumber(sequence), tonumber(ms)
-      if o.lines then
-         for line in message.payload:gmatch("[^\r\n]+") do records[#records + 1] = line end
-      else
-         records[#records + 1] = o.metadata and with_metadata(message, at) or message.payload
-      end
+      add_records(o, records, message, at)
       room = room - #message.subject - #message.reply - #message.headers - #message.payload
    end
    return records, count
