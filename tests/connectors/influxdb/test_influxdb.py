@@ -144,6 +144,25 @@ def a_row_without_a_time_has_the_same_one_after_a_kill(place):
           "the bodies are {}", bodies)
 
 
+@test
+def values_that_would_replace_each_other_are_named(place):
+    job = Connected(place, "events" + output(VictoriaMetrics(place)))
+    job.feed([{"a_b": 1, "a": {"b": 2}}, *({"v": n, "time": T0 * MS + n} for n in (1, 2))])
+    job.once().exits(0).says("the same tags and time", "two fields get the name")
+
+
+@test
+def a_repair_corrects_a_point(place):
+    server = InfluxDB(place)
+    script = "events:map(function(e) return { v = e.%s, time = e.time } end)" + output(server)
+    job = Connected(place, script % "a").feed([{"a": 1, "b": 2, "time": T0}])
+    job.once().exits(0)
+    job.edit(script % "b")
+    place.run("reload", "job", "--since", "all", "--yes").exits(0)
+    job.once().exits(0)
+    check_points(server, [("m", {}, {"v": 2}, T0 * MS)])
+
+
 STORED = {
     InfluxDB: """local answer = net.http { url = url .. "/query",
            query = { db = "db", q = "SELECT n FROM m" .. trial } }

@@ -170,6 +170,8 @@ local function add_field(o, list, name, row, field)
    if name:find(o.is_victoria and '"' or "^time$") then
       fail("the server cannot store a field with the name %q; rename it", name)
    end
+   if list.names[name] then fail("two fields get the name %q; rename one", name) end
+   list.names[name] = true
    local v = row[field]
    local text
    if type(v) == "string" and o.is_victoria then
@@ -212,7 +214,7 @@ end
 ---@return string line
 ---@return boolean? has_texts which VictoriaMetrics does not get
 function M.line(o, value, key, window)
-   local series, fields = M.series(o, value, key), {}
+   local series, fields = M.series(o, value, key), { names = {} }
    if o.measurement then
       add_fields(o, fields, has_fields(value) and value or { value = value }, "",
          key == nil and o.not_fields or o.not_fields_of_pairs)

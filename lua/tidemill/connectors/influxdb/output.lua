@@ -121,13 +121,15 @@ local function delete(o, net, key)
 end
 
 --- Lines with different fields add up to one point, so the first field is compared too.
+---@param o table
 ---@param net table
 ---@param points table<integer, string>
 ---@param keys string[]
-local function warn_of_replaced(net, points, keys)
+local function warn_of_replaced(o, net, points, keys)
    local is_written, count = {}, 0
    for i, point in pairs(points) do
-      local field = keys[i] .. point:match("^[^=]*", keys[i]:match("^.*() "))
+      local key = o.is_victoria and keys[i]:gsub("%d%d%d%d%d%d$", "") or keys[i] -- it keeps ms
+      local field = key .. point:match("^[^=]*", keys[i]:match("^.*() "))
       if is_written[field] then count = count + 1 end
       is_written[field] = true
    end
@@ -158,7 +160,7 @@ local function send(o, rows, batch, net)
    for i = 1, #rows do
       if refused[i] then batch:refuse(i, refused[i]) end
    end
-   warn_of_replaced(net, points, batch.keys)
+   warn_of_replaced(o, net, points, batch.keys)
    if cut > 0 then
       net.warn("rows_with_texts", "VictoriaMetrics stores only numbers, so fields with texts are "
          .. "left out; name them in tags, or remove them", cut)
