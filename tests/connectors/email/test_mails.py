@@ -61,6 +61,38 @@ def a_window_is_readable(place):
         "a: 1\n  from 2024-05-01 12:00:00 +00:00 to 2024-05-01 13:00:00 +00:00\n"], "the mails")
 
 
+@test
+def functions_get_a_pair_as_map_does(place):
+    with serve() as box:
+        write(place, box, 'subject = function(k, e) return k .. " has " .. e.n end', ':key_by("k")')
+        start(place, {"k": "a", "n": 2}).wait().exits(0)
+    check_equal([mail["Subject"] for mail in box.mails], ["a has 2"], "the subjects")
+
+
+@test
+def numbers_keep_their_digits(place):
+    with serve() as box:
+        write(place, box, "", ":map(function(e) return { id = e.id, sum = mill.decimal(e.sum) } end)")
+        start(place, {"id": 2**63 + 1, "sum": "1234567890123456.70"}).wait().exits(0)
+        write(place, box)
+        place.write("in/more", '{"row":{"a":1234567890123456.70,"b":null,"c":[{"d":true}]}}\n')
+        start(place).wait().exits(0)
+    check_equal(box.mails[1].text, 'a: 1234567890123456.70\nb: null\nc: [{"d":true}]\n', "the body")
+    check_equal(box.mails[0].text, f"id: {2**63 + 1}\nsum: 1234567890123456.70\n", "the body")
+
+
+@test(each=["", "--resend to_email"])
+def a_repair_mails_only_on_request(place, flags):
+    with serve() as box:
+        write(place, box, "", ":map(function(n) return n * 2 end)")
+        start(place, 1).wait().exits(0)
+        write(place, box, "", ":map(function(n) return n * 3 end)")
+        place.run("reload", "job", "--since", "all", "--yes", *flags.split()).exits(0)
+        start(place, 10).wait().exits(0)
+    check_equal("".join(mail.text for mail in box.mails).split(),
+                ["2", "3", "30"] if flags else ["2", "30"], "the mails")
+
+
 @test(each=["on", "off"])
 def any_text_arrives_as_text(place, jit):
     pieces = ["\n.\n", "\r\nBcc: c@example.org", ".", "=", "=?UTF-8?B?YQ==?=", " ", " \n", "\t", "ä",
@@ -96,10 +128,8 @@ def a_login_is_encrypted_and_stays_secret(place, scheme):
            {"ssl": tls_of(place), "auth_require_tls": False, "auth_exclude_mechanism": ["PLAIN"]})
     with serve(authenticator=authenticate, **how) as box:
         write(place, box, LOGIN, scheme=scheme)
-        wrong = start(place, "a", password="sesame-o")
-        wrong.wait_for_text("refuses the user or the password: 535")
-        wrong.kill()
-        start(place).wait().exits(0)
+        start(place, password="sesame-o").wait().exits(1).says("the user or the password: 535")
+        start(place, "a").wait().exits(0)
     check_equal([(mail.text, mail.had_tls) for mail in box.mails], [("a\n", True)], "the mails")
     for path in place.folder.rglob("*"):
         check(not path.is_file() or b"sesame" not in path.read_bytes(), "{} has the secret", path)

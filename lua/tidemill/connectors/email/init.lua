@@ -1,4 +1,4 @@
-local TEXT = "string|fun(value: any, key: any, window: any): string"
+local TEXT = "string|fun(record_or_key: any, value: any, window: any): string"
 
 return {
    summary = "Sends rows, such as alerts, as e-mail.",
@@ -34,11 +34,12 @@ return {
                },
                subject = {
                   type = "any", shape = TEXT, otherwise = "the job, the key and the status",
-                  help = "A text, or `subject(value, key, window)`, which returns that of a row.",
+                  help = "A text, or a function that returns that of a row. The function gets the "
+                     .. "same arguments as that of `map`.",
                },
                body = {
                   type = "any", shape = TEXT, otherwise = "the row's fields",
-                  help = "The same for a row's part of the mail, as plain text.",
+                  help = "A row's part of the mail, as plain text. A function is as for `subject`.",
                },
                zone = {
                   type = "string", otherwise = "UTC",

@@ -111,4 +111,5 @@ end
 
 return shipped.output("to_email", {
    name = "email", effect = "acts", check = check, encode = wording.of_row, send = send,
+   open = function(o, net) smtp.connect(o, net):quit() end, -- before the first alert needs it
 })

@@ -21,6 +21,15 @@ local function time_of(o, ms)
    return ok and text or text_of(ms)
 end
 
+--- Only a copy of a field keeps all the digits that the input has.
+---@param row table
+---@param name string
+---@return string
+local function text_of_field(row, name)
+   if type(row[name]) ~= "number" then return text_of(row[name]) end
+   return mill.json.encode(mill.pick(row, name)):match("([^:]*)}$")
+end
+
 --- A line for each field of a record.
 ---@param o table
 ---@param row table
@@ -28,11 +37,11 @@ end
 ---@return string
 local function list_fields(o, row, is_alert)
    local lines = {}
-   for name, value in pairs(row) do
+   for _, name in ipairs(mill.fields(row)) do
       local is_time = is_alert and (name == "time" or name == "since")
       if not (is_alert and (name == "key" or name == "status")) then
          lines[#lines + 1] = ("%s%s: %s"):format(is_alert and "  " or "", text_of(name),
-            is_time and time_of(o, value) or text_of(value))
+            is_time and time_of(o, row[name]) or text_of_field(row, name))
       end
    end
    table.sort(lines)
@@ -65,16 +74,20 @@ local function describe(o, value, key, window)
    end
    if type(value) == "string" then return value:match("[^\n]*"), value end
    local text = text_of(value)
-   if text:find('^{"') then return describe_record(o, mill.json.decode(text)) end
+   if text:find('^{"') then return describe_record(o, value) end
    return text, text
 end
 
 ---@param o table
 ---@param name "subject"|"body"
+---@param value any
+---@param key any
+---@param window table?
 ---@return string? text nil without that option
-local function own_text(o, name, ...)
+local function own_text(o, name, value, key, window)
    if type(o[name]) ~= "function" then return o[name] end
-   local text = o[name](...)
+   local text
+   if key == nil then text = o[name](value) else text = o[name](key, value, window) end
    if type(text) == "string" or type(text) == "number" then return tostring(text) end
    error(("%s must return a string, not %s"):format(name, type(text)), 0)
 end
