@@ -38,7 +38,7 @@ local ADVICE = {
    { "ttl has no effect%. Remove it", change("second", 'ttl = %b""', "") },
    { "latest%(%) makes changing rows", add(":latest()") },
    { "straight after the table", function(pair)
-      pair.first = pair.first .. TIME
+      pair.first = pair.first:gsub(":table%b()", "%0" .. TIME)
       if pair.second:find(":event_time") then drop_second(pair) end
    end },
    { "with map_to_pair", add(PAIR) },

@@ -84,15 +84,22 @@ struct receiver {
     uint64_t refusals;       /**< calls of receiver_refused */
 };
 
+/** A state that copies something of a server, which the receiver can fetch again. */
+struct receiver_copy {
+    const struct graph_stage *stage;
+    struct store *store; /**< NULL: no batch has committed the state yet */
+    uint16_t number;
+};
+
 struct receivers_options {
     uv_loop_t *loop;
     int64_t once_ms;                 /**< with --once: how long peers are heard; else 0 */
     void (*received)(void *context); /**< there may be new input */
     void (*failed)(void *context, const struct error *e); /**< a log cannot be written */
     struct job_script (*find_script)(void *context);      /**< the running one: flow/job_script.h */
-    /** Find the state of the running script whose stage has `name` in its setting `copy_of`.
-     *  @return its store; NULL: there is no such state, or no batch has committed it */
-    struct store *(*find_copy)(void *context, const char *name, uint16_t *number);
+    /** Find the next state of the running script whose stage has `name` in its setting `copy_of`.
+     *  @param copy  all zero at first  @return false: there are no more */
+    bool (*next_copy)(void *context, const char *name, struct receiver_copy *copy);
     void *context;
 };
 

@@ -16,18 +16,21 @@ static struct job_script find_running_script(void *context)
     return job_script_of(&r->now->job);
 }
 
-static struct store *find_copy(void *context, const char *name, uint16_t *number)
+static bool next_copy(void *context, const char *name, struct receiver_copy *copy)
 {
     const struct job *job = &((struct runner *)context)->now->job;
-    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
-        const char *copied = settings_text(&job->graph->stages[i].settings, "copy_of");
+    const struct graph *g = job->graph;
+    uint32_t first = copy->stage == NULL ? 0 : (uint32_t)(copy->stage - g->stages) + 1;
+    for (uint32_t i = first; i < g->stage_count; i++) {
+        const char *copied = settings_text(&g->stages[i].settings, "copy_of");
         if (copied != NULL && strcmp(copied, name) == 0) {
             const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
-            *number = state->number;
-            return state->is_new ? NULL : job->data->store;
+            *copy = (struct receiver_copy){&g->stages[i], state->is_new ? NULL : job->data->store,
+                                           state->number};
+            return true;
         }
     }
-    return NULL;
+    return false;
 }
 
 static void open_receivers(struct runner *r)
@@ -38,7 +41,7 @@ static void open_receivers(struct runner *r)
         .received = runner_on_news,
         .failed = runner_fail_job, /* received input cannot be saved */
         .find_script = find_running_script,
-        .find_copy = find_copy,
+        .next_copy = next_copy,
         .context = r,
     };
     receivers_open(&r->receivers, &options, r->now->job.graph, r->now->job.sources);

@@ -26,7 +26,7 @@ end
 ---@param node table
 ---@return string?
 function M.time_advice(node)
-   local advice = not node.event and node.time_advice or nil
+   local advice = node.time_advice
    for _, input in ipairs(node.changes and (node.inputs or { node.input }) or {}) do
       advice = advice or M.time_advice(input)
    end

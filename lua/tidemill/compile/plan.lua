@@ -227,12 +227,12 @@ local function is_ordered(node)
    return false
 end
 
---- Add a node to the plan's lists.
+--- Add a node to the plan's lists. One that `is_optional` may be unused without a warning.
 local function add_operator(plan, node, needed)
    local id, operator, label = node.id, operators.of(node), graph.label(node)
    plan.operators[id] = { node = node, kind = node.kind, label = label, needed = needed }
    if not needed then
-      table.insert(plan.unused, label)
+      if not node.is_optional then table.insert(plan.unused, label) end
    elseif node.output then
       table.insert(plan.outputs, { node = node, operator = id })
       plan.output_of[node] = #plan.outputs

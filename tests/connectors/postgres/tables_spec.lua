@@ -1,4 +1,4 @@
--- Goal: a table is one stage, which takes its time before any reader. Method: scripts.
+-- Goal: a table is one stage, and one more for each of its times. Method: scripts.
 local half = require "half"
 
 local DB = 'local db = job:postgres { url = "postgres:///d" } '
@@ -13,9 +13,18 @@ end)
 it("a time in the wrong place, or none, is refused with the right place", function()
    for _, text in ipairs {
       'db:table("t"):values():event_time("at")', 'db:table("t"):tumbling("1h"):count()',
-      'local t = db:table("t") t:print() t:event_time("at")',
       'db:table("t"):join(db:table("u")):event_time("at")',
    } do
       assert.matches("straight after the table", half.plan_refusal(DB .. text))
    end
+end)
+
+it("a time reaches only its own readers, and an alert is warned of it", function()
+   local alert = ":alert { when = function(row) return row.n > 1 end }:print()"
+   local plan = half.plan(DB .. 'db:table("t"):event_time("at"):print() db:table("t")' .. alert)
+   assert.is_nil(plan.outputs[2].node.input.event)
+   assert.same({}, plan.notes)
+   plan = half.plan(DB .. 'db:table("t"):event_time("at")' .. alert)
+   assert.not_matches("table", table.concat(plan.unused))
+   assert.matches("need not say when a row has changed", plan.notes[1])
 end)

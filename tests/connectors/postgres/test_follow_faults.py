@@ -2,6 +2,7 @@
 import contextlib
 import os
 import random
+import shutil
 import sqlite3
 import subprocess
 import time
@@ -106,6 +107,13 @@ def a_transaction_beyond_received_max_waits_for_a_larger_limit(place):
     wait_until(lambda: b"received_max" in job.ask("why").out, "`why` names it", pause_s=0.2)
     job.stop()
     job.run(program=DEBUG, env=limits).exits(1).says("received_max")
+    shutil.copytree(job.data, place / "copy")
+    job.login = f'url = "{db.url()}_gone"'
+    job.save('db:table("t"):updates():to_stdout()')
+    lost = job.run("--data", "copy", "--reread", db.slot, "--drop-state", "running_count")
+    check_equal(lost.exits(1).says("does not exist").out, b"", "rows before the new snapshot")
+    job.login = None
+    job.save(COUNTED)
     job.run().exits(0)
     check_equal(job.lines("n"), [["all", 10000]], "the counts")
 
@@ -143,3 +151,22 @@ def an_idle_table_retains_no_wal(place):
         wait_until(lambda: db.of_slot(f"confirmed_flush_lsn >= '{lsn}'"), "it is confirmed",
                    pause_s=0.2)
     check(job.figures()["slot_retained_bytes"] > 0, "stats has no size")
+
+
+@test(each=("t ALTER n SET NOT NULL", "u ALTER x TYPE bigint"))
+def a_snapshot_gives_way_to_alter_table(place, alteration):
+    """Without batches, it stays in the first table. A rewrite hides the rows of the second."""
+    db = Database(f"""{KEYLESS}; {FILL}; CREATE TABLE u (id int PRIMARY KEY, n int, x int);
+        INSERT INTO u VALUES (1, 1, 1)""")
+    job = Follower(place, db, COUNTED + 'db:table("u", {columns = {"n"}}):changes():to_files("u")')
+    stepped = stepping.start(place, "job.lua", program=DEBUG, env=SMALL)
+    wait_until(lambda: db.run("SELECT 1 FROM pg_stat_activity WHERE query LIKE 'COPY%' AND "
+                              "datname = current_database()"), "the snapshot", pause_s=0.1)
+    db.run(f"SET lock_timeout = '20s'; ALTER TABLE {alteration}")
+
+    def has_row():
+        stepped.advance()
+        return job.lines("u")
+
+    wait_until(has_row, "the row of u comes", pause_s=0.05)
+    check_equal(job.lines("n")[-1], ["all", 10000], "the count")

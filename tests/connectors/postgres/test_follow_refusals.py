@@ -2,7 +2,7 @@
 import re
 
 import servers
-from followed import Database, Follower, mirror
+from followed import Database, Follower, Logical, mirror
 from harness import Skip, check_equal, test
 
 SQL = r"[Rr]un[^:]*: ([A-Z].*?;)"
@@ -81,3 +81,22 @@ def a_second_job_leaves_the_slot_and_the_publication_alone(place):
     db.run("INSERT INTO t VALUES (2)")
     job.agrees("t")
     job.check_no_reread()
+
+
+@test
+def the_job_is_no_synchronous_standby_and_says_when_it_waits_for_one(place):
+    with Logical("synchronous_commit=local") as server:
+        db = Database(KEYED, server)
+        job = Follower(place, db, mirror("t")).start()
+        job.running.wait_for_text("has read t")
+
+        def set_up(setting):
+            db.run(f"ALTER SYSTEM SET {setting}")
+            db.run("SELECT pg_reload_conf()")
+
+        if db.version() >= 17:
+            db.run("SELECT pg_create_physical_replication_slot('away')")
+            set_up("synchronized_standby_slots = 'away'")
+            job.running.wait_for_text("a standby that is not connected")
+        set_up("synchronous_standby_names = 'ANY 1 (*)'")
+        job.running.wait_for_text("take this job for a synchronous standby")

@@ -113,6 +113,11 @@ ALTERATIONS = {  # each with whether it needs a snapshot
         ("ALTER TABLE t ALTER n TYPE int USING n * 100", True),
         ("ALTER TABLE t RENAME note TO remark", True),
         ("ALTER TABLE t DROP state", True),
+        ("ALTER TABLE t RENAME n TO m; UPDATE t SET m = m + 1; ALTER TABLE t RENAME m TO n", True),
+        ("ALTER PUBLICATION {} SET (publish = 'insert'); DELETE FROM t WHERE id = 0;"
+         "ALTER PUBLICATION {} SET (publish = 'insert, update, delete, truncate')", True),
+        ("ALTER TABLE t REPLICA IDENTITY FULL, DROP CONSTRAINT t_pkey; UPDATE t SET id = id + 1;"
+         "ALTER TABLE t ADD PRIMARY KEY (id)", True),
         ("DELETE FROM t WHERE id = 2; ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (n)",
          True),
         ("CREATE TABLE u (LIKE t INCLUDING ALL); INSERT INTO u SELECT * FROM t WHERE id > 4;"
@@ -124,6 +129,8 @@ ALTERATIONS = {  # each with whether it needs a snapshot
         ("TRUNCATE a", True),
         ("ALTER TABLE t DETACH PARTITION b", True),
         ("ALTER TABLE t ATTACH PARTITION b FOR VALUES FROM (3) TO (6)", True),
+        ("ALTER TABLE t DETACH PARTITION b; DELETE FROM b WHERE id = 4;"
+         "ALTER TABLE t ATTACH PARTITION b FOR VALUES FROM (3) TO (6)", True),
         ("CREATE TABLE e (LIKE t); INSERT INTO e VALUES (21, 21);"
          "ALTER TABLE t ATTACH PARTITION e FOR VALUES FROM (20) TO (30)", True),
         ("CREATE TABLE f PARTITION OF t DEFAULT; INSERT INTO t VALUES (77, 7); DROP TABLE f", True),
@@ -140,9 +147,10 @@ def a_table_is_read_again_only_when_it_must_be_after_changes_of(place, name):
     job = Follower(place, db, mirror("t", "other"))
     job.run().exits(0)
     for statement, needs_snapshot in steps:
-        db.run(statement)
+        db.run(statement.replace("{}", db.slot))
         db.run("UPDATE t SET n = n + 1 WHERE id = 9; INSERT INTO other DEFAULT VALUES")
-        result = job.run().exits(0).says_not("has read other")
+        result = job.run().exits(0)
+        check_equal("has read other" in result.err, "PUBLICATION" in statement, "the other table")
         check_equal("t is read again" in result.err, needs_snapshot, statement)
         job.agrees("t")
         job.agrees("other")
@@ -193,7 +201,7 @@ def windows_follow_the_time_in_a_column(place):
     job = Follower(place, db, """db:table("t"):event_time("placed")
         :map_keys(function() return "all" end):tumbling("1h", { emit = "update" })
         :sum(function(row) return #row.doc end)
-        :map_values(function(n, _, w) return { n = n } end):changes()
+        :map_values(function(n) return { n = n } end):changes()
         :map(function(c)
             local function row(v) return v and { n = v.n, hour = c.window.start_ms } end
             return { old = row(c.old), new = row(c.new) }
@@ -206,3 +214,54 @@ def windows_follow_the_time_in_a_column(place):
             AS hour, sum(length(doc)) n FROM t WHERE placed IS NOT NULL GROUP BY 1""")
     job.stop()
     check(len(job.letters()) == 1 and "placed" in job.letters()[0], "{}", job.letters())
+
+
+def years_by(expression):
+    return f"""db:table("t"):event_time(function(_, row) return {expression} end)
+        :tumbling("1d", {{ emit = "update" }}):count():changes()
+        :map(function(c)
+            local row = {{ id = c.key, year = mill.format_time(c.window.start_ms, "%Y") }}
+            return {{ old = c.old and row, new = c.new and row }}
+        end):to_files("years")"""
+
+
+@test
+def a_row_has_the_time_of_its_version_and_of_the_present_script(place):
+    db = Database(f"""CREATE TABLE t (id int PRIMARY KEY, a date, doc jsonb, n numeric);
+        INSERT INTO t
+        VALUES (1, '2020-01-01', jsonb_build_object('at', '2022-01-01', 'pad', {LARGE}), 0.5)""")
+    job = Follower(place, db, "", 'max_error_ratio = 1, allow = { "os" }')
+
+    def run(expression, year, **more):
+        job.save(years_by(expression))
+        result = job.run("--keep-open", **more).exits(0)
+        job.agrees("years", f"SELECT 1 id, '{year}' AS year WHERE {year is not None}")
+        return result
+
+    failing = 'os.getenv("FAILS") or row.a'
+    run(failing, 2020)
+    for year in (2021, 2024):
+        db.run(f"UPDATE t SET a = '{year}-01-01'")
+        run(failing, None, env={"FAILS": "no time"})
+    job.ask("retry").exits(0)
+    run(failing, 2024)
+    run("row.doc and row.doc.at or row.a", 2022)
+    db.run("UPDATE t SET n = 2")
+    run("row.doc and row.doc.at or row.a", None).says('large column "doc".*REPLICA IDENTITY FULL')
+
+
+@test
+def the_source_stops_when_a_column_goes_that_the_script_reads(place):
+    def total(column):
+        return f"""db:table("t"):running():summarize {{ n = mill.sum("{column}") }}
+            :changes():to_files("sums")"""
+
+    db = Database("CREATE TABLE t (id int PRIMARY KEY, total int); INSERT INTO t VALUES (1, 5)")
+    job = Follower(place, db, total("total")).start()
+    job.agrees("sums", "SELECT 5 n")
+    db.run("ALTER TABLE t RENAME total TO amount; UPDATE t SET amount = 6")
+    job.running.wait_for_text('"total" of public.t was dropped or renamed')
+    job.wait_for_batches(3)
+    check_equal(len(job.lines("sums")), 1, "the results so far")
+    job.reload(total("amount"))
+    job.agrees("sums", "SELECT 6 n")

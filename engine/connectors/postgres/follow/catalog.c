@@ -153,19 +153,20 @@ int pg_find_forms(const struct pg_catalog *c, struct pg_layout *l, struct error 
 
 int pg_publication_read(struct pg_catalog *c, struct error *e)
 {
-    enum { OID, SENDS_ALL, SENDS_GENERATED, WIDTH };
+    enum { OID, VERSION, SENDS_ALL, SENDS_GENERATED, WIDTH };
     OWNED_TEXTS v = {0};
-    int rows =
-        pg_query(c->server,
-                 "SELECT oid, pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot,"
-                 " to_jsonb(p) ->> 'pubgencols' = 's' FROM pg_publication p WHERE pubname = $1",
-                 (const char *[]){c->slot, NULL}, WIDTH, &v, e);
+    int rows = pg_query(
+        c->server,
+        "SELECT oid, xmin, pubinsert AND pubupdate AND pubdelete AND pubtruncate AND pubviaroot,"
+        " to_jsonb(p) ->> 'pubgencols' = 's' FROM pg_publication p WHERE pubname = $1",
+        (const char *[]){c->slot, NULL}, WIDTH, &v, e);
     if (rows <= 0) {
         c->publication = 0;
         c->sends_generated = c->version >= PG_VERSION_WITH_GENERATED;
         return rows;
     }
     c->publication = pg_number(v.items[OID]);
+    c->publication_version = pg_number(v.items[VERSION]);
     c->sends_generated = *v.items[SENDS_GENERATED] == 't';
     if (*v.items[SENDS_ALL] != 't') {
         return error_set(e, MILL_EIO,
@@ -223,12 +224,15 @@ int pg_publication_update(struct pg_catalog *c, const struct pg_table *tables, u
     if (others < 0 || (others == 0 && !lacks_some)) {
         return others;
     }
+    if (others > 0) {
+        log_info("%s: the publication has tables that the script does not follow, so it needs: %s;",
+                 c->slot, sql.data);
+    }
     struct error why = {0};
     int rc = postgres_run(c->server, sql.data, NULL, 0, NULL, &why);
     if (rc == MILL_EIO && !lacks_some) {
         log_warn_once(sql.data,
-                      "%s: the server also sends tables that the script does not follow. The "
-                      "publication's owner can end that: %s;",
+                      "%s: only the owner of the publication can take tables out of it: %s;",
                       c->slot, sql.data);
         return 0;
     }

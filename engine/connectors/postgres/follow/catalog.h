@@ -16,6 +16,7 @@
 struct pg_table {
     const char *name;   /**< as the script has it; borrowed, like the next */
     const char *wanted; /**< the option `columns`: each name between line ends; NULL: all */
+    uint64_t times;     /**< a hash of its event times in the script */
 
     /* Set by pg_table_read. */
     uint32_t oid;
@@ -34,6 +35,7 @@ struct pg_catalog {
     char *user;       /**< quoted for SQL */
     uint64_t version;
     uint64_t publication; /**< its oid; 0: there is none */
+    uint64_t publication_version;
     bool sends_generated; /**< stored generated columns are published */
 };
 
@@ -48,16 +50,17 @@ int pg_prepare_session(struct postgres *server, struct error *e);
 /** The table of the source's settings with this index, not yet read. */
 struct pg_table pg_table_of(const struct settings *settings, uint32_t index);
 /** Read a table, and refuse it if it cannot be followed, or if publishing it would make the
- *  application's writes fail. @param earlier  all zero if there is none */
+ *  application's writes fail. @param earlier  all zero if there is none
+ *  @param names_read  by the script, each between line ends. Losing such a column is refused */
 int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct pg_shape *earlier,
-                  struct error *e);
+                  const char *names_read, struct error *e);
 bool pg_table_wants(const struct pg_table *t, const char *column);
 void pg_table_deinit(struct pg_table *t);
 
 /** Find the forms of a layout's types. */
 int pg_find_forms(const struct pg_catalog *c, struct pg_layout *l, struct error *e);
 
-/** Set `publication` and `sends_generated`. */
+/** Set the fields about the publication. */
 int pg_publication_read(struct pg_catalog *c, struct error *e);
 /** Make the publication have these tables and no others. They were read, and must be read again. */
 int pg_publication_update(struct pg_catalog *c, const struct pg_table *tables, uint32_t count,

@@ -39,7 +39,9 @@ struct pg_table pg_table_of(const struct settings *settings, uint32_t index)
 {
     OWNED char *name = text_format("table.%u", index + 1);
     OWNED char *wanted = text_format("columns.%u", index + 1);
-    return (struct pg_table){.name = settings_text(settings, name),
+    OWNED char *times = text_format("times.%u", index + 1);
+    return (struct pg_table){.times = settings_count_or_zero(settings, times),
+                             .name = settings_text(settings, name),
                              .wanted = settings_text(settings, wanted)};
 }
 
@@ -47,7 +49,7 @@ void pg_table_deinit(struct pg_table *t)
 {
     memory_free(t->quoted);
     pg_layout_clear(&t->layout);
-    *t = (struct pg_table){.name = t->name, .wanted = t->wanted};
+    *t = (struct pg_table){.name = t->name, .wanted = t->wanted, .times = t->times};
 }
 
 bool pg_table_wants(const struct pg_table *t, const char *column)
@@ -60,7 +62,19 @@ bool pg_table_wants(const struct pg_table *t, const char *column)
 
 static int find_table(struct table_reading *r, struct error *e)
 {
-    enum { OID, SCHEMA, NAME, KIND, FILE_NODE, MAY_USE, HIDES_ROWS, MEMBERSHIP, WIDTH };
+    enum {
+        OID,
+        SCHEMA,
+        NAME,
+        KIND,
+        FILE_NODE,
+        MAY_USE,
+        HIDES_ROWS,
+        MEMBERSHIP,
+        KEY_OID,
+        METHOD,
+        WIDTH
+    };
     struct pg_table *t = r->table;
     const char *dot = strchr(t->name, '.');
     const char *user = r->catalog->user;
@@ -71,7 +85,8 @@ static int find_table(struct table_reading *r, struct error *e)
                  "SELECT c.oid, quote_ident(nspname), quote_ident(relname), relkind, relfilenode,"
                  " has_schema_privilege(n.oid, 'USAGE'), row_security_active(c.oid),"
                  " (SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid"
-                 "  WHERE prrelid = c.oid AND pubname = $3 AND prqual IS NULL AND prattrs IS NULL)"
+                 "  WHERE prrelid = c.oid AND pubname = $3 AND prqual IS NULL AND prattrs IS NULL),"
+                 " (SELECT oid FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p'), relam"
                  " FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE relname = $2"
                  " AND CASE $1::text WHEN '' THEN pg_table_is_visible(c.oid) ELSE nspname = $1 END",
                  (const char *[]){schema, dot == NULL ? t->name : dot + 1, r->catalog->slot, NULL},
@@ -89,6 +104,9 @@ static int find_table(struct table_reading *r, struct error *e)
     t->is_partitioned = *v.items[KIND] == 'p';
     t->shape.file = pg_number(v.items[FILE_NODE]);
     t->shape.membership = pg_number(v.items[MEMBERSHIP]);
+    t->shape.rules = t->times + r->catalog->publication_version;
+    mix(&t->shape.rules, v.items[KEY_OID]);
+    mix(&t->shape.column_versions, v.items[METHOD]);
     if (*v.items[MAY_USE] != 't') {
         return error_set(e, MILL_EIO,
                          "%s may not use the schema of %s. Run: GRANT USAGE ON SCHEMA %s TO %s;",
@@ -123,7 +141,6 @@ static void note_column(struct table_reading *r, char *const *v)
 {
     struct pg_shape *shape = &r->table->shape;
     mix(&shape->columns, v[COLUMN_DEFINITION]);
-    mix(&shape->column_versions, v[COLUMN_VERSION]);
     if (shape->last_column <= r->earlier->last_column) {
         r->known_columns = shape->columns;
     } else if (*v[COLUMN_IS_FILLED] == 't' || *v[COLUMN_IS_DROPPED] == 't' ||
@@ -142,6 +159,7 @@ static int take_column(struct table_reading *r, char *const *v, struct error *e)
                    (*v[COLUMN_GENERATED] == 's' && r->catalog->sends_generated);
     r->has_unsent_column = r->has_unsent_column || !is_sent;
     t->shape.last_column = pg_number(v[COLUMN_NUMBER]);
+    mix(&t->shape.column_versions, v[COLUMN_VERSION]);
     if (key_place == 0 && !pg_table_wants(t, name)) {
         return 0;
     }
@@ -179,15 +197,32 @@ static int take_column(struct table_reading *r, char *const *v, struct error *e)
     return 0;
 }
 
+/* @param list  names between line ends; may be NULL */
+static bool next_name(const char **list, struct slice *name)
+{
+    if (*list == NULL) {
+        return false;
+    }
+    *list += strspn(*list, "\n");
+    *name = (struct slice){*list, strcspn(*list, "\n")};
+    *list += name->size;
+    return name->size > 0;
+}
+
+static bool has_column(const struct pg_table *t, struct slice name)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < t->layout.count; i++) {
+        has = has || slice_is(name, t->layout.columns[i].name);
+    }
+    return has;
+}
+
 static int check_wanted(const struct pg_table *t, struct error *e)
 {
-    for (const char *at = t->wanted; at != NULL && at[1] != '\0'; at = strchr(at + 1, '\n')) {
-        struct slice name = {at + 1, strcspn(at + 1, "\n")};
-        bool is_found = false;
-        for (uint32_t i = 0; i < t->layout.count; i++) {
-            is_found = is_found || slice_is(name, t->layout.columns[i].name);
-        }
-        if (!is_found) {
+    const char *names = t->wanted;
+    for (struct slice name; next_name(&names, &name);) {
+        if (!has_column(t, name)) {
             return error_set(e, MILL_EIO, "%s has no column \"%.*s\"; correct the option columns",
                              t->quoted, (int)name.size, name.data);
         }
@@ -249,8 +284,8 @@ static int check_identity(const struct table_reading *r, char *const *v, struct 
     if (t->is_partitioned && !has_key) {
         return error_set(
             e, MILL_EIO,
-            "%s has partitions and no primary key, so publishing it would make the application's "
-            "UPDATE and DELETE fail. Run: ALTER TABLE %s ADD PRIMARY KEY (...);",
+            "%s has partitions and no primary key, so the application's UPDATE and DELETE fail "
+            "whenever it is published. Run: ALTER TABLE %s ADD PRIMARY KEY (...);",
             t->quoted, t->quoted);
     }
     if (t->is_partitioned && identity == 'i') {
@@ -260,18 +295,17 @@ static int check_identity(const struct table_reading *r, char *const *v, struct 
                          name);
     }
     if (identity == 'n' || (!has_key && identity != 'f')) {
-        return error_set(
-            e, MILL_EIO,
-            "%s has no replica identity, so publishing it would make the application's UPDATE and "
-            "DELETE fail. %s: ALTER TABLE %s REPLICA IDENTITY %s;",
-            name, has_key ? "Run" : "Give it a primary key, or run", name,
-            has_key ? "DEFAULT" : "FULL");
+        return error_set(e, MILL_EIO,
+                         "%s has no replica identity, so the application's UPDATE and DELETE fail "
+                         "whenever it is published. %s: ALTER TABLE %s REPLICA IDENTITY %s;",
+                         name, has_key ? "Run" : "Give it a primary key, or run", name,
+                         has_key ? "DEFAULT" : "FULL");
     }
     if (identity == 'f' && r->has_unsent_column &&
         r->catalog->version >= PG_VERSION_WITH_GENERATED) {
         return error_set(e, MILL_EIO,
                          "the replica identity of %s has a generated column that is not sent, so "
-                         "publishing it would make the application's UPDATE and DELETE fail. Give "
+                         "the application's UPDATE and DELETE fail whenever it is published. Give "
                          "it a primary key, and run: ALTER TABLE %s REPLICA IDENTITY DEFAULT;",
                          name, name);
     }
@@ -318,7 +352,8 @@ static int read_parts(struct table_reading *r, struct error *e)
     int rows = pg_query(
         r->catalog->server,
         WITH_TREE
-        "SELECT oid, oid::regclass, relkind, relpersistence = 'p', relreplident, relfilenode,"
+        "SELECT oid, oid::regclass, relkind, relpersistence = 'p', relreplident,"
+        " (relfilenode, (SELECT max(xmin::text) FROM pg_inherits WHERE inhrelid = oid)),"
         " CASE WHEN relkind = 'r' AND reltuples > 0 THEN reltuples::bigint END,"
         " CASE WHEN relkind = 'r' AND $2::oid <> 0 AND oid > $2 THEN relfilenode <> oid OR "
         "pg_relation_size(oid) > 0 END"
@@ -346,14 +381,45 @@ static const char *find_change(const struct table_reading *r)
     if (now->key != old->key) {
         return "the columns that identify a row have changed";
     }
+    if (now->rules != old->rules) {
+        return "its primary key, its event_time or the publication has changed";
+    }
     if (r->known_partitions != old->partitions || r->has_filled_partition) {
         return "its partitions have changed";
     }
     return NULL;
 }
 
+static uint64_t hash_name(struct slice name)
+{
+    return hash_bytes(name.data, name.size) >> 32 | 1;
+}
+
+/* Rows without a column that the script reads would spoil its results. */
+static int check_names_read(const struct table_reading *r, const char *names, struct error *e)
+{
+    struct pg_table *t = r->table;
+    uint32_t count = 0;
+    for (struct slice name; next_name(&names, &name);) {
+        bool is_there = has_column(t, name);
+        if (is_there && count < PG_READ_COLUMNS_MAX) {
+            t->shape.read[count++] = hash_name(name);
+        }
+        for (uint32_t i = 0; i < PG_READ_COLUMNS_MAX && !is_there && t->wanted == NULL; i++) {
+            if (r->earlier->read[i] == hash_name(name)) {
+                return error_set(e, MILL_EIO,
+                                 "the column \"%.*s\" of %s was dropped or renamed, and the script "
+                                 "reads that name. Correct the script and reload it; or go on "
+                                 "without the column, with --reread %s",
+                                 (int)name.size, name.data, t->quoted, t->name);
+            }
+        }
+    }
+    return 0;
+}
+
 int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct pg_shape *earlier,
-                  struct error *e)
+                  const char *names_read, struct error *e)
 {
     struct table_reading r = {.catalog = c, .table = t, .earlier = earlier};
     check(earlier != &t->shape);
@@ -361,6 +427,7 @@ int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct p
     int rc = find_table(&r, e);
     rc = rc == 0 ? read_columns(&r, e) : rc;
     rc = rc == 0 ? read_parts(&r, e) : rc;
+    rc = rc == 0 ? check_names_read(&r, names_read, e) : rc;
     t->change = find_change(&r);
     memory_free(r.oid);
     return rc;

@@ -6,6 +6,9 @@
 #include "base/log.h"
 
 #define OFFER_MS 1000
+#define NO_STANDBY                                                                                 \
+    "the server holds changes back for a standby that is not connected; start the standby, or "    \
+    "take its slot out of synchronized_standby_slots"
 
 /* --- the log --- */
 
@@ -96,12 +99,13 @@ static void take_reread(struct pg_follower *f, const char *name)
     bool is_slot = strcmp(name, f->catalog.slot) == 0;
     for (uint32_t i = 0; i < f->table_count; i++) {
         if (is_slot || strcmp(name, f->tables[i].name) == 0) {
-            f->position.tables[i].is_complete = false;
+            struct pg_table_position *t = &f->position.tables[i];
+            t->is_complete = false;
+            memset(t->shape.read, 0, sizeof t->shape.read);
         }
     }
     if (is_slot) {
         f->position.lsn = 0;
-        f->position.last = (struct pg_transaction){0};
     }
 }
 
@@ -112,6 +116,11 @@ void pg_follower_take_news(struct pg_follower *f)
         take_reread(f, f->news.rereads.items[i]);
     }
     texts_clear(&f->news.rereads);
+    if (f->news.names_read != NULL) {
+        memory_free(f->names_read);
+        f->names_read = f->news.names_read;
+        f->news.names_read = NULL;
+    }
     for (uint32_t i = 0; i < f->table_count; i++) {
         const struct pg_table_position *t = &f->position.tables[i];
         if (f->news.committed > t->begun_at && f->news.generations[i] != t->generation) {
@@ -129,7 +138,7 @@ int pg_follower_read_catalog(struct pg_follower *f, struct error *e)
     for (uint32_t i = 0; i < f->table_count && rc == 0; i++) {
         struct pg_table *t = &f->tables[i];
         struct pg_table_position *known = &f->position.tables[i];
-        rc = pg_table_read(&f->catalog, t, &known->shape, e);
+        rc = pg_table_read(&f->catalog, t, &known->shape, f->names_read, e);
         if (rc == 0 && t->change != NULL) {
             pg_follower_reread(f, i, t->change);
         } else if (rc == 0) {
@@ -144,6 +153,10 @@ int pg_follower_read_slot(struct pg_follower *f, struct pg_slot *slot, struct er
     int rc = pg_slot_read(&f->catalog, slot, e);
     if (rc == 0) {
         uint64_t lsn = f->position.lsn;
+        if (slot->waits_for_standby && !f->waits_for_standby) {
+            log_warn("%s: " NO_STANDBY, f->thread.base.name);
+        }
+        f->waits_for_standby = slot->waits_for_standby;
         figures_set(&pg_source(f)->figures, "slot_retained_bytes", (double)slot->retained_bytes);
         figures_set(&pg_source(f)->figures, "wal_unread_bytes",
                     lsn != 0 && lsn < slot->server_lsn ? (double)(slot->server_lsn - lsn) : 0);
@@ -180,6 +193,10 @@ void pg_follower_truncate(struct pg_follower *f, uint32_t table)
 
 void pg_follower_recover(struct pg_follower *f)
 {
+    if (f->waits_for_standby) {
+        outage_note(&pg_source(f)->outage, NO_STANDBY);
+        return;
+    }
     if (f->failures > 0) {
         log_info("%s: connected", f->thread.base.name);
     }

@@ -25,6 +25,7 @@ struct pg_news {
     uint64_t committed;                              /**< bytes of the log's text */
     uint64_t generations[LIMIT_FOLLOWED_TABLES_MAX]; /**< of the stored copies then */
     struct texts rereads;
+    char *names_read; /**< as for pg_table_read; NULL: the thread has taken them */
 };
 
 /** A position that may be confirmed once the log is committed up to there. */
@@ -41,6 +42,8 @@ struct pg_follower {
     bool is_of_start;    /**< it was started with the job, not by a reload */
 
     struct pg_catalog catalog;
+    char *names_read;
+    bool waits_for_standby;                            /**< as in struct pg_slot */
     struct pg_table tables[LIMIT_FOLLOWED_TABLES_MAX]; /**< in the order of position.tables */
     uint32_t table_count;
     struct pg_writer writer;

@@ -11,16 +11,20 @@
 
 #define LIMIT_FOLLOWED_TABLES_MAX LIMIT_STAGES_MAX /* each has a stage */
 
+#define PG_READ_COLUMNS_MAX 32
+
 /** What the catalog said of a table. Changes of this send no rows, so they need a snapshot. */
 struct pg_shape {
-    uint64_t key;             /**< a hash of the key's columns */
-    uint64_t membership;      /**< the oid of the table's entry in the publication */
-    uint64_t columns;         /**< a hash of their names and types... */
-    uint64_t last_column;     /**< ...up to this number */
-    uint64_t column_versions; /**< a hash that changes with each ALTER COLUMN */
-    uint64_t file;            /**< changes when the table is rewritten */
-    uint64_t partitions;      /**< a hash of their oids and files... */
-    uint64_t last_partition;  /**< ...up to this oid */
+    uint64_t key;        /**< a hash of the key's columns */
+    uint64_t membership; /**< the oid of the table's entry in the publication */
+    uint64_t rules;   /**< a hash of the publication's version, the key's oid and the event times */
+    uint64_t columns; /**< a hash of their names and types... */
+    uint64_t last_column;               /**< ...up to this number */
+    uint64_t column_versions;           /**< a hash that changes with each ALTER COLUMN */
+    uint64_t file;                      /**< changes when the table is rewritten */
+    uint64_t partitions;                /**< a hash of their oids and files... */
+    uint64_t last_partition;            /**< ...up to this oid */
+    uint64_t read[PG_READ_COLUMNS_MAX]; /**< hashes of the first columns that the script reads; 0 */
 };
 
 struct pg_table_position {

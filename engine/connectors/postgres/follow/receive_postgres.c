@@ -170,9 +170,14 @@ static void tell_commit(struct receiver *x)
     f->news.committed = receiver_source_committed(x->source);
     for (uint32_t i = 0; i < f->table_count; i++) {
         OWNED char *name = text_format("%s %s", x->name, pg_table_of(&x->settings, i).name);
-        uint16_t number = 0;
-        struct store *store = o->find_copy(o->context, name, &number);
-        f->news.generations[i] = store == NULL ? 0 : pg_table_generation(store, number);
+        uint64_t least = UINT64_MAX;
+        for (struct receiver_copy c = {0}; o->next_copy(o->context, name, &c);) {
+            uint64_t own = c.store == NULL ? 0 : pg_table_generation(c.store, c.number);
+            least = own < least ? own : least;
+            memory_free(f->news.names_read);
+            f->news.names_read = memory_text(settings_text(&c.stage->settings, "names_read"));
+        }
+        f->news.generations[i] = least;
     }
 }
 
@@ -223,6 +228,9 @@ static void stop(struct receiver *x)
     pg_writer_deinit(&f->writer);
     buffer_deinit(&f->bookmark);
     texts_clear(&f->news.rereads);
+    memory_free(f->news.names_read);
+    memory_free(f->names_read);
+    f->names_read = f->news.names_read = NULL;
 }
 
 /* The publication is changed only for a trial: the running script still needs its tables. */
@@ -238,7 +246,7 @@ static int probe(const struct graph_source *g, struct error *e)
     rc = rc == 0 ? pg_publication_read(&c, e) : rc;
     for (uint32_t i = 0; i < count && rc == 0; i++) {
         tables[i] = pg_table_of(&g->settings, i);
-        rc = pg_table_read(&c, &tables[i], &(struct pg_shape){0}, e);
+        rc = pg_table_read(&c, &tables[i], &(struct pg_shape){0}, "", e);
     }
     rc = rc == 0 ? postgres_run(c.server, "BEGIN", NULL, 0, NULL, e) : rc;
     rc = rc == 0 ? pg_publication_update(&c, tables, count, e) : rc;

@@ -26,6 +26,23 @@ static uint32_t find_followed(const struct pg_follower *f, uint32_t oid)
     return NO_TABLE;
 }
 
+/* A commit is sent before queries see it. Its transaction keeps a lock until they do. */
+static int wait_until_visible(struct pg_changes *c, struct error *e)
+{
+    OWNED char *query = text_format("SELECT 1 FROM pg_locks WHERE transactionid = '%u'", c->xid);
+    OWNED_TEXTS v = {0};
+    int rows = 0;
+    while (c->visible_xid != c->xid &&
+           (rows = pg_query(c->follower->catalog.server, query, NULL, 1, &v, e)) > 0) {
+        outage_expect(&pg_source(c->follower)->outage);
+        if (!receive_thread_sleep(&c->follower->thread, VISIBLE_WAIT_MS)) {
+            return MILL_ESTOPPED;
+        }
+    }
+    c->visible_xid = c->xid;
+    return rows;
+}
+
 /* --- descriptions --- */
 
 static void read_layout(const struct pg_table *t, struct pg_message *m, struct pg_layout *l)
@@ -49,6 +66,40 @@ static void read_layout(const struct pg_table *t, struct pg_message *m, struct p
     if (!is_identified || l->key_count != t->layout.key_count) {
         pg_layout_clear(l);
     }
+}
+
+/* Whether the changes have the catalog's columns. @param may_lack  its last ones, which are newer
+ */
+static bool has_columns(const struct pg_table *t, const struct pg_layout *l, bool may_lack)
+{
+    uint32_t count = 0;
+    for (const struct pg_column *c = l->columns; c < l->columns + l->count; c++) {
+        if (c->label.size == 0) {
+            continue;
+        }
+        const struct pg_column *own = &t->layout.columns[count];
+        if (count++ == t->layout.count || own->type_oid != c->type_oid ||
+            strcmp(own->name, c->name) != 0) {
+            return false;
+        }
+    }
+    return may_lack || count == t->layout.count;
+}
+
+/* Other columns than the catalog's come from an ALTER TABLE that is new, or was undone since. */
+static int check_columns(struct pg_changes *c, uint32_t table, struct error *e)
+{
+    struct pg_follower *f = c->follower;
+    const struct pg_layout *l = &c->layouts[table];
+    if (l->count == 0 || has_columns(&f->tables[table], l, false)) {
+        return 0;
+    }
+    int rc = wait_until_visible(c, e);
+    rc = rc == 0 ? pg_follower_read_catalog(f, e) : rc;
+    if (rc == 0 && !has_columns(&f->tables[table], l, true)) {
+        pg_follower_reread(f, table, "its columns have changed");
+    }
+    return rc;
 }
 
 /* A partition that came and went between two readings of the catalog shows only here. */
@@ -76,26 +127,11 @@ int pg_changes_describe(struct pg_changes *c, struct pg_message *m, bool is_repe
         return root == NO_TABLE ? 0 : check_partition(f, root, m->table, e);
     }
     read_layout(&f->tables[table], m, &c->layouts[table]);
-    return pg_find_forms(&f->catalog, &c->layouts[table], e);
+    int rc = is_repeated ? 0 : check_columns(c, table, e);
+    return rc == 0 ? pg_find_forms(&f->catalog, &c->layouts[table], e) : rc;
 }
 
 /* --- large values of a row that gets another key --- */
-
-/* A commit is sent before queries see it. Its transaction keeps a lock until they do. */
-static int wait_until_visible(struct pg_changes *c, struct error *e)
-{
-    OWNED char *query = text_format("SELECT 1 FROM pg_locks WHERE transactionid = '%u'", c->xid);
-    OWNED_TEXTS v = {0};
-    int rows = 0;
-    while (c->visible_xid != c->xid &&
-           (rows = pg_query(c->follower->catalog.server, query, NULL, 1, &v, e)) > 0) {
-        if (!receive_thread_sleep(&c->follower->thread, VISIBLE_WAIT_MS)) {
-            return MILL_ESTOPPED;
-        }
-    }
-    c->visible_xid = c->xid;
-    return rows;
-}
 
 /* @param kept  gets the memory of the value */
 static int fetch_value(struct pg_changes *c, uint32_t table, struct pg_tuple *row, uint32_t column,

@@ -45,14 +45,31 @@ int pg_sender_open(struct pg_sender *s, const struct pg_catalog *c, const struct
 /* A slot is not active during a snapshot, so a lock keeps a second job away. */
 int pg_slot_read(const struct pg_catalog *c, struct pg_slot *slot, struct error *e)
 {
-    enum { IS_LOCKED, LSN, NAME, IS_OURS, IS_ACTIVE, IS_INVALID, CONFIRMED, RETAINED, WIDTH };
+    enum {
+        IS_LOCKED,
+        LSN,
+        NAME,
+        IS_OURS,
+        IS_ACTIVE,
+        IS_INVALID,
+        CONFIRMED,
+        RETAINED,
+        WAITS,
+        IS_SYNCHRONOUS,
+        WIDTH
+    };
     OWNED_TEXTS v = {0};
     int rc = pg_query_row(
         c->server,
         "SELECT pg_try_advisory_lock(hashtext('tidemill'), hashtext($1)), lsn, slot_name,"
         " database = current_database() AND plugin = 'pgoutput', active,"
         " wal_status = 'lost' OR to_jsonb(s) ->> 'invalidation_reason' IS NOT NULL,"
-        " confirmed_flush_lsn, greatest(lsn - restart_lsn, 0)"
+        " confirmed_flush_lsn, greatest(lsn - restart_lsn, 0),"
+        " (to_jsonb(s) ->> 'failover')::bool AND EXISTS (SELECT lower(btrim(n, ' \"'))"
+        "  FROM string_to_table(current_setting('synchronized_standby_slots', true), ',') n"
+        "  EXCEPT SELECT slot_name FROM pg_replication_slots WHERE active),"
+        " regexp_split_to_array(lower(current_setting('synchronous_standby_names')), '[ ,()\"]+')"
+        "  && ARRAY['*', nullif(lower(current_setting('application_name')), '')]"
         " FROM pg_current_wal_lsn() lsn LEFT JOIN pg_replication_slots s ON slot_name = $1",
         (const char *[]){c->slot, NULL}, WIDTH, &v, e);
     if (rc != 0) {
@@ -62,10 +79,17 @@ int pg_slot_read(const struct pg_catalog *c, struct pg_slot *slot, struct error 
         .exists = *v.items[NAME] != '\0',
         .is_invalid = *v.items[IS_INVALID] == 't',
         .is_busy = *v.items[IS_LOCKED] != 't' || *v.items[IS_ACTIVE] == 't',
+        .waits_for_standby = *v.items[WAITS] == 't',
         .confirmed = pg_lsn_of(v.items[CONFIRMED]),
         .retained_bytes = pg_number(v.items[RETAINED]),
         .server_lsn = pg_lsn_of(v.items[LSN]),
     };
+    if (*v.items[IS_SYNCHRONOUS] == 't') {
+        return error_set(e, MILL_EIO,
+                         "the server would take this job for a synchronous standby, and so report "
+                         "commits that no standby has. Name the standbys instead: ALTER SYSTEM SET "
+                         "synchronous_standby_names = 'NAME'; SELECT pg_reload_conf();");
+    }
     if (slot->exists && *v.items[IS_OURS] != 't') {
         return error_set(e, MILL_EIO,
                          "the server has a slot of this name for another database or purpose; "
@@ -116,7 +140,8 @@ int pg_slot_check(const struct pg_catalog *c, const struct pg_sender *s, const s
         why = "the server has given the slot up, as it does beyond max_slot_wal_keep_size";
     } else if (slot->confirmed > p->lsn) {
         why = "the slot is ahead of the job: another job has used it, or the data directory is "
-              "from a backup";
+              "from a backup (if outputs have rows from after that backup, empty them and use "
+              "--fresh instead)";
     } else if (c->publication != p->publication) {
         why = "the publication was dropped";
     }

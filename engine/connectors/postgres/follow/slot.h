@@ -21,8 +21,9 @@ struct pg_sender {
 
 struct pg_slot {
     bool exists;
-    bool is_invalid; /**< the server has removed what it needs */
-    bool is_busy;    /**< another connection uses it */
+    bool is_invalid;        /**< the server has removed what it needs */
+    bool is_busy;           /**< another connection uses it */
+    bool waits_for_standby; /**< it sends nothing until a standby is back */
     uint64_t confirmed;
     uint64_t retained_bytes;
     uint64_t server_lsn;

@@ -8,6 +8,7 @@
 
 #define WAIT_MS     50
 #define QUIET_MS    2000
+#define CHECK_US    1000000
 #define PROGRESS_US 5000000
 
 struct copying {
@@ -18,6 +19,8 @@ struct copying {
     uint64_t rows;
     uint64_t counted_rows;
     int64_t reported_us;
+    int64_t checked_us; /* for others that wait for our lock */
+    uint64_t pid;       /* of the server's process */
     struct pg_tuple row;
 };
 
@@ -44,6 +47,37 @@ static int show_progress(struct copying *c, struct error *e)
     return pg_follower_read_slot(f, &slot, e);
 }
 
+/* While an ALTER TABLE waits for our lock, all queries of the application wait behind it. */
+static int give_way(struct copying *c, struct error *e)
+{
+    if (clock_elapsed_us() - c->checked_us < CHECK_US) {
+        return 0;
+    }
+    OWNED char *query = text_format(
+        "SELECT 1 FROM pg_locks WHERE CASE WHEN NOT granted AND locktype = 'relation' THEN %" PRIu64
+        " = ANY (pg_blocking_pids(pid)) END",
+        c->pid);
+    OWNED_TEXTS v = {0};
+    int rows = pg_query(c->follower->catalog.server, query, NULL, 1, &v, e);
+    c->checked_us = clock_elapsed_us();
+    return rows <= 0
+               ? rows
+               : error_set(
+                     e, MILL_EDOWN,
+                     "the snapshot of %s has given way to a statement that waits for its lock",
+                     c->table->name);
+}
+
+static int store_rows(struct copying *c, struct error *e)
+{
+    int rc = MILL_ELIMIT;
+    while (rc == MILL_ELIMIT) {
+        rc = give_way(c, e);
+        rc = rc == 0 ? pg_follower_offer(c->follower) : rc;
+    }
+    return rc == 0 ? show_progress(c, e) : rc;
+}
+
 static int take_row(struct copying *c, char *bytes, size_t size, struct error *e)
 {
     struct pg_follower *f = c->follower;
@@ -52,15 +86,18 @@ static int take_row(struct copying *c, char *bytes, size_t size, struct error *e
     }
     pg_write_row(&f->writer, &c->heading, &c->row);
     c->rows++;
-    if (f->writer.lines.size < PG_STORE_BYTES) {
-        return 0;
-    }
-    int rc = pg_follower_store(f);
-    return rc == 0 ? show_progress(c, e) : rc;
+    return f->writer.lines.size < PG_STORE_BYTES ? 0 : store_rows(c, e);
 }
 
-static int begin_copy(const struct copying *c, struct error *e)
+static int begin_copy(struct copying *c, struct error *e)
 {
+    OWNED_TEXTS v = {0};
+    int rc = pg_query_row(c->server, "SELECT pg_backend_pid()", NULL, 1, &v, e);
+    if (rc != 0) {
+        return rc;
+    }
+    c->pid = pg_number(v.items[0]);
+    c->checked_us = clock_elapsed_us();
     OWNED_BUFFER sql = {.max = SIZE_MAX / 2};
     for (uint32_t i = 0; i < c->table->layout.count; i++) {
         (void)!buffer_append_text(&sql, i == 0 ? "COPY (SELECT " : ", ");
@@ -78,7 +115,7 @@ static int copy_rows(struct copying *c, struct error *e)
         char *bytes = NULL;
         rc = c->follower->thread.stop_wanted ? MILL_ESTOPPED
                                              : postgres_receive(c->server, WAIT_MS, &bytes, e);
-        rc = rc > 0 ? take_row(c, bytes, (size_t)rc, e) : rc;
+        rc = rc > 0 ? take_row(c, bytes, (size_t)rc, e) : rc == 0 ? give_way(c, e) : rc;
     }
     return rc == MILL_ENOENT ? show_progress(c, e) : rc;
 }
@@ -113,26 +150,32 @@ static int copy_table(struct pg_follower *f, struct postgres *server, uint32_t i
     figures_add(&pg_source(f)->figures, "snapshots", 1);
     log_info("%s: has read %s: %" PRIu64 " row%s", f->thread.base.name, t->name, c.rows,
              c.rows == 1 ? "" : "s");
-    return pg_follower_store(f);
+    return store_rows(&c, e);
 }
 
-/* COPY goes by the present catalog, so that must be the catalog of the snapshot. */
-static int check_shapes(struct pg_follower *f, struct error *e)
+/* COPY goes by the present catalog, and finds no rows in a table that was rewritten after the
+ * snapshot began. TRUNCATE alone does no harm, since it follows among the changes. */
+static bool is_unaltered(const struct pg_table *t, struct pg_shape before)
 {
-    struct pg_shape before[LIMIT_FOLLOWED_TABLES_MAX];
-    uint32_t count = f->table_count;
-    for (uint32_t i = 0; i < count; i++) {
-        before[i] = f->tables[i].shape;
+    before.file = t->shape.file;
+    return before.membership != 0 && memcmp(&before, &t->shape, sizeof before) == 0;
+}
+
+/* The table is locked only while it is read. One that was altered waits for the next snapshot. */
+static int lock_and_copy(struct pg_follower *f, struct postgres *server, uint32_t index,
+                         const struct pg_shape *before, struct error *e)
+{
+    OWNED char *lock =
+        text_format("SAVEPOINT locked; SELECT FROM %s LIMIT 0", f->tables[index].quoted);
+    int rc = postgres_run(server, lock, NULL, 0, NULL, e);
+    rc = rc == 0 ? pg_follower_read_catalog(f, e) : rc;
+    if (rc == 0 && is_unaltered(&f->tables[index], *before)) {
+        rc = copy_table(f, server, index, e);
+    } else if (rc == 0) {
+        log_info("%s: %s was just altered, so it needs another snapshot", f->thread.base.name,
+                 f->tables[index].name);
     }
-    int rc = pg_follower_read_catalog(f, e);
-    for (uint32_t i = 0; i < count && rc == 0; i++) {
-        const struct pg_shape *now = &f->tables[i].shape;
-        if (now->membership == 0 || memcmp(&before[i], now, sizeof *now) != 0) {
-            rc = error_set(e, MILL_EDOWN, "%s was altered while its snapshot began",
-                           f->tables[i].name);
-        }
-    }
-    return rc;
+    return rc == 0 ? postgres_run(server, "ROLLBACK TO locked", NULL, 0, NULL, e) : rc;
 }
 
 static int catch_up(struct pg_follower *f, uint64_t lsn, struct error *e)
@@ -164,15 +207,23 @@ int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, stru
 {
     bool has_slot = f->position.lsn != 0;
     uint64_t lsn = 0;
+    OWNED struct pg_shape *before = memory_zero(f->table_count, sizeof *before);
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        before[i] = f->tables[i].shape;
+    }
     int rc = create_slot(f, sender, has_slot, &lsn, e);
-    rc = rc == 0 ? check_shapes(f, e) : rc;
     rc = rc == 0 && has_slot ? catch_up(f, lsn, e) : rc;
-    if (rc == 0) {
+    if (rc == 0 &&
+        !has_slot) { /* a part of a transaction may come out now, before its correction */
         f->position.lsn = lsn;
+        f->position.last = (struct pg_transaction){0};
         f->position.publication = f->catalog.publication;
+        rc = pg_follower_store(f);
     }
     for (uint32_t i = 0; i < f->table_count && rc == 0; i++) {
-        rc = f->position.tables[i].is_complete ? 0 : copy_table(f, sender->server, i, e);
+        if (!f->position.tables[i].is_complete) {
+            rc = lock_and_copy(f, sender->server, i, &before[i], e);
+        }
     }
     figures_notice(&pg_source(f)->figures, "");
     return rc;

@@ -20,7 +20,7 @@ static void add_entry_value(struct buffer *into, const struct pg_line *line, dou
     (void)!buffer_append_byte(into, is_time ? PG_ENTRY_TIME : (uint8_t)line->op);
     varint_add(into, &number, 1);
     change_add_string(into, line->unchanged);
-    (void)!buffer_append(into, line->row.data, is_time ? 0 : line->row.size);
+    (void)!buffer_append(into, line->row.data, line->row.size);
 }
 
 const char *mill_postgres_give(const struct mill_control *c, uint32_t index, const char *text,
@@ -43,6 +43,9 @@ const char *mill_postgres_give(const struct mill_control *c, uint32_t index, con
     buffer_clear(bytes);
     change_add_address(bytes, buffer_slice(key), (struct change_window){0, 0});
     size_t key_size = bytes->size;
+    if (time_ms >= 0 && h->feeding.letter == NULL) {
+        line.row.size = 0; /* the entry before it has the row */
+    }
     add_entry_value(bytes, &line, time_ms);
 
     double place[3];

@@ -108,14 +108,26 @@ static const char *apply_line(struct table_run *t, struct stored_row *row,
     return fault;
 }
 
+/* A retry may bring the time of an older version. It brings that version too. */
+static bool is_of_version(struct table_run *t, const struct stored_row *row,
+                          const struct pg_line *time)
+{
+    if (time->row.size == 0 || row->copies == 0) {
+        return true;
+    }
+    buffer_clear(&t->merged);
+    pg_merge_rows(time, row->text, &t->merged);
+    return slice_equal(buffer_slice(&t->merged), row->text);
+}
+
 static int apply_entries(struct table_run *t, struct group *g, struct stored_row *row,
                          struct error *e)
 {
     int rc = 0;
     for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
         struct pg_line line = read_entry(g->changes.at->new);
-        if ((int)line.op == PG_ENTRY_TIME) { /* a retry may bring that of an older version */
-            row->time = row->time == 0 ? line.generation + 1 : row->time;
+        if ((int)line.op == PG_ENTRY_TIME) {
+            row->time = is_of_version(t, row, &line) ? line.generation + 1 : row->time;
         } else if (line.op == PG_OP_BEGIN) {
             g->times.note.bound_ms = (int64_t)line.generation;
         } else if (line.op != PG_OP_END) {

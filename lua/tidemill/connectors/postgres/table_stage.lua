@@ -1,6 +1,8 @@
 --- The stage that keeps the rows of a followed table
 --- (engine/connectors/postgres/follow/table_stage.h).
 local abi = require "tidemill.abi"
+local computed = require "tidemill.compile.computed"
+local fields = require "tidemill.compile.fields"
 local latest = require "tidemill.operators.changes.latest"
 local rows = require "tidemill.operators.changes.rows"
 local views = require "tidemill.values.views"
@@ -14,27 +16,47 @@ local M = { gives_changes = true, head = latest.head }
 
 local KEY_BYTES_MAX = 15 * 2 ^ 10
 
---- Add the table to those that its source follows. One that leads to no output is never described.
----@param node table
-local function subscribe(node)
-   local settings = node.database.settings
-   if node.table_number then return end
-   node.table_number = settings.table_count + 1
-   settings.table_count = node.table_number
-   settings["table." .. node.table_number] = node.table_name
-   settings["columns." .. node.table_number] = node.columns
-   settings.rereads = settings.rereads .. "\n" .. node.table_name
+--- Add a table to those that its source follows. One that leads to no output is never described.
+---@param followed table of tables.lua
+local function subscribe(followed)
+   local settings = followed.lines.node.settings
+   if followed.number then return end
+   followed.number = settings.table_count + 1
+   settings.table_count = followed.number
+   settings["table." .. followed.number] = followed.name
+   settings["columns." .. followed.number] = followed.columns
+   settings["times." .. followed.number] = followed.times[1] and computed.hash(followed.times)
+   settings.rereads = settings.rereads .. "\n" .. followed.name
+end
+
+--- The names that the script reads of any value, each between line ends.
+---@param job table
+---@return string
+local function names_read(job)
+   local own, names = {}, {}
+   for _, node in ipairs(job.nodes) do
+      if node.part_of ~= "table" then own[#own + 1] = node end
+      for _, time in ipairs(node.followed and node.followed.times or {}) do
+         own[#own + 1] = { [type(time[1]) == "string" and "field" or "fn"] = time[1] }
+      end
+   end
+   local script = setmetatable({ nodes = own }, { __index = job })
+   for i, list in ipairs { fields.spelled(script), fields.aggregated(script) } do
+      names[i] = table.concat(list, "\n")
+   end
+   return ("\n%s\n"):format((table.concat(names, "\n"):gsub("%z", "")))
 end
 
 ---@param node table
 ---@return table
 function M.describe(node)
-   subscribe(node)
-   local by = type(node.time_field) == "function" and "a function" or node.time_field
+   local followed = node.followed
+   subscribe(followed)
    return {
-      has_state = true, detail = node.table_name .. (by and " with the time of " .. by or ""),
+      has_state = true, detail = followed.name .. (node.event and " with a time" or ""),
       settings = {
-         copy_of = node.database.target .. " " .. node.table_name, needs_time = node.event ~= nil,
+         copy_of = followed.lines.node.target .. " " .. followed.name,
+         needs_time = node.event ~= nil, names_read = names_read(node.job),
       },
    }
 end

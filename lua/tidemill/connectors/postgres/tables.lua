@@ -1,11 +1,12 @@
 --- table() of job:postgres: the nodes that make a table's current rows of the source's lines.
 ---
 ---     source ─┬─ filter ───────────────┬─ postgres_table
----             └─ filter ─ event_time ──┘  only if event_time() follows table()
+---             └─ filter ─ event_time ──┘  only in the copy that event_time() makes
 local abi = require "tidemill.abi"
 local changing_rows = require "tidemill.operators.changes.rows"
 local field_names = require "tidemill.api.field_names"
 local options = require "tidemill.api.options"
+local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
 local stages = require "tidemill.api.stages"
 local values = require "tidemill.values.values"
@@ -15,6 +16,8 @@ local M = {}
 local OPTIONS = rooms.options("Postgres", "table")
 
 local TIME_ADVICE = 'write it straight after the table, as in :table("orders"):event_time("placed")'
+local TIME_WARNING = "the rows' time is a column, which need not say when a row has changed. "
+   .. "Use the table without event_time here, or put updates() before it"
 
 ---@param name any
 ---@return boolean
@@ -70,36 +73,37 @@ local function filter(lines, keep)
    return kept
 end
 
+--- The time is taken before the stage has filled in the values that an update has left out.
+---@param line table
+---@return table row that fails when such a value is read
+local function row_of(line)
+   if not line.unchanged then return line.row end
+   return setmetatable({}, {
+      __index = function(_, column)
+         for _, name in ipairs(records.copy(line.unchanged)) do
+            if name == column then
+               error(("the time needs the large column %q, which an update has left out. Give the "
+                  .. "table REPLICA IDENTITY FULL, and --reread %s"):format(name, line.table), 0)
+            end
+         end
+         return line.row[column]
+      end,
+   })
+end
+
 --- Makes the function that gives the time of a line's row.
 ---@param field any the first argument of event_time
 ---@return any
 local function time_reader(field)
-   if type(field) == "function" then return function(line) return field(line.key, line.row) end end
+   if type(field) == "function" then
+      return function(line) return field(line.key, row_of(line)) end
+   end
    if type(field) ~= "string" then return field end -- event_time refuses it
    return function(line)
-      local time = line.row[field]
+      local time = line.row[field] or row_of(line)[field]
       if time == nil then field_names.no_value(line.row, field) end
       return time
    end
-end
-
---- A time must be known before the stage, so this puts nodes before the job's last one.
----@param rows table the stream of a table
----@param field string|function
----@param given table?
----@return table rows
-local function event_time(rows, field, given)
-   local node, nodes, name = rows.node, rows.job.nodes, rows.node.table_name
-   if node.id ~= #nodes or node.event then
-      options.fail("event_time: %s has one time for all its readers; %s", name, TIME_ADVICE)
-   end
-   nodes[node.id] = nil
-   local function has_row(line) return line.table == name and line.row ~= nil end
-   local timed = filter(rows.lines, has_row):event_time(time_reader(field), given).node
-   node.inputs, node.input = { node.input, timed }, nil
-   node.event, node.keeps_time, node.time_field = timed.event, true, field
-   rows.job:add(node)
-   return rows
 end
 
 --- The state has the table's name, if that can be the name of a state.
@@ -113,6 +117,39 @@ local function state_name(job, name)
    return options.is_name(name) and name or nil
 end
 
+--- Add a stage that keeps the table's rows.
+---@param followed table what all copies of a table share
+---@param state string
+---@param node table the fields that only this copy has
+---@param timed table? the node that gives the rows' times
+---@return table stream
+local function add_copy(followed, state, node, timed)
+   local name = followed.name
+   local own = filter(followed.lines, function(line) return line.table == name end)
+   node.name, node.followed = state_name(own.job, state), followed
+   node.keyed, node.changes, node.only_frees = true, { for_ms = math.huge }, true
+   node.inputs = timed and { own.node, timed }
+   return stages.add(own, "postgres_table", "postgres_table", function() return node end)
+end
+
+--- A time must be known before the stage, and must not reach the table's other readers. So it gets
+--- a copy of its own.
+---@param rows table the stream of a table
+---@param field string|function
+---@param given table?
+---@return table stream
+local function event_time(rows, field, given)
+   local followed = rows.node.followed
+   local name, count = followed.name, #followed.times + 1
+   local function has_row(line) return line.table == name and line.row ~= nil end
+   local timed = filter(followed.lines, has_row):event_time(time_reader(field), given).node
+   timed.part_of, timed.time_warning = "table", TIME_WARNING
+   followed.times[count] = { field, given or false }
+   rows.node.is_optional, rows.node.input.is_optional = true, true
+   return add_copy(followed, ("%s.timed%s"):format(name, count > 1 and count or ""),
+      { event = timed.event, keeps_time = true }, timed)
+end
+
 ---@param database table of source.lua
 ---@param name string
 ---@param given table?
@@ -123,20 +160,14 @@ function M.method(database, name, given)
    end
    local columns = check_columns(options.check("table", OPTIONS, given).columns)
    local lines, rows = database.lines, database.streams[name]
-   if rows and rows.node.columns ~= columns then
+   if rows and rows.node.followed.columns ~= columns then
       options.fail("table: %s has other columns at %s; call table() once, and use its stream twice",
          name, rows.node.line)
    end
    if rows then return rows end
-   local own = filter(lines, function(line) return line.table == name end)
-   rows = stages.add(own, "postgres_table", "postgres_table", function()
-      return {
-         name = state_name(lines.job, name), table_name = name, columns = columns, keyed = true,
-         database = lines.node, changes = { for_ms = math.huge }, only_frees = true,
-         time_advice = TIME_ADVICE,
-      }
-   end)
-   rows.lines, rows.event_time = lines, event_time
+   local followed = { name = name, columns = columns, lines = lines, times = {} }
+   rows = add_copy(followed, name, { time_advice = TIME_ADVICE })
+   rows.event_time = event_time
    database.streams[name], lines.node.test_inputs[name] = rows, test_input(name)
    return rows
 end

@@ -200,6 +200,9 @@ local function alert(stream, given)
       note(before.job, "in a new cluster, the silence of a key that has never sent counts from "
          .. "the first watermark, which depends on the batches; keys_since gives each key a time")
    end
+   for _, event in ipairs(before.changes and not before.windowed and before.event or {}) do
+      if event.time_warning then note(before.job, "%s", event.time_warning) end
+   end
    local rows = follow_changes(stream)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
 end
