@@ -247,6 +247,15 @@ def output_survives_30_kills_of_the_job_and_5_of_the_server(place):
 
 
 @test
+def output_of_binary_rows_has_their_bytes(place):
+    job = Job(place, """roll = "1h", format = mill.format { name = "n", frame = { size = 1 },
+        encode = function(e) return string.char(e.n) end }""")
+    job.feed(256)
+    job.once().exits(0)
+    check_equal(b"".join(map(job.bucket.get, job.parts())), bytes(range(256)), "the objects")
+
+
+@test
 def output_of_the_example_answers_its_query(place):
     bucket, script = Bucket(), REPOSITORY / "scripts/access_archive.lua"
     place.run("run", "--once", "--set", f"output={bucket.url}/web", script, env=bucket.env).exits(0)
