@@ -34,7 +34,8 @@ function M.read(spec, file)
    if known then return known.text end
    if not spec.read_file then return nil, file .. " was not read when the script was loaded" end
    local path = file:find("^/") and file or beside.script_folder(spec.path) .. file
-   local bytes, err = spec.read_file(path, true)
+   local bytes, err = spec.files and spec.files[file], nil -- a command has sent it
+   if not bytes then bytes, err = spec.read_file(path, true) end
    if bytes then spec.modules[PREFIX .. file] = { text = bytes, path = path } end
    return bytes, err
 end

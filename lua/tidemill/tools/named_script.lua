@@ -9,15 +9,21 @@ local M = {}
 
 local BYTES_MAX = 768 * 1024 -- a request has 1 MiB; the job reads larger files itself
 
-local function read(path)
+local function read(path, is_binary)
    return engine.with_reach(path, function()
       if not engine.is_regular_file(path) then return nil, path .. ": not a regular file" end
-      return launch.read_file(path)
+      return launch.read_file(path, is_binary)
    end)
 end
 
---- No script may run with root's rights, so this finds modules by the text `require "name"`.
+--- No script may run with root's rights, so this finds modules by the text `require "name"`,
+--- and attachments (api/attachments.lua) by a text such as "schemas/shop.desc".
 local function add_modules(files, folders, text)
+   for file in text:gmatch("[\"']([%w_][%w_/-]*%.desc)[\"']") do
+      for _, folder in ipairs(folders) do
+         files[file] = read(folder .. file, true) or files[file]
+      end
+   end
    for name in text:gmatch("require[%s(,]*[\"']([%w_][%w_.]*)[\"']") do
       for _, ending in ipairs { ".lua", "/init.lua" } do
          local file = name:gsub("%.", "/") .. ending

@@ -19,6 +19,7 @@ end)
 after_each(function()
    os.remove(path)
    os.remove(path .. ".lua")
+   os.remove(path .. ".desc")
 end)
 
 describe("a request", function()
@@ -31,6 +32,14 @@ describe("a request", function()
       assert.same({ script = "/real/" .. path,
          choices = { { "--adopt", "/real/" .. path }, { "--adopt", "out" } },
          texts = { text = text, files = { [module .. ".lua"] = text } } }, request)
+   end)
+
+   it("gets the bytes of a schema, for a job that cannot read it", function()
+      write(path, ('schema("%s.desc")'):format(module))
+      write(path .. ".desc", "\r\0")
+      local spec = { path = path, modules = {}, beside = {}, read_file = function() end,
+         files = named_script.read(path).files }
+      assert.equal("\r\0", require("tidemill.api.attachments").read(spec, module .. ".desc"))
    end)
 
    it("leaves a large script to the job", function()
