@@ -258,7 +258,7 @@ def check_test(place, job, body, changed, *words):
     job.save(changed)
     place.run("test", "tests/a.lua").exits(1)
     job.save(body)
-    return (place / "tests" / "a.lua").read_text()
+    return (place / "tests" / "a.lua").read_text(errors="replace")
 
 
 @test(sample=0)
@@ -273,6 +273,19 @@ def a_saved_test_begins_with_the_state_before_since(place):
     check_equal(text.count("t:input("), sum(r["card"] == "a" for r in second), "records")
     job.ask("replay", "--key", "a", "--save-test", "tests/a.lua").exits(2).says("exists")
     check_equal((place / "tests" / "a.lua").read_text(), text, "the test")
+
+
+@test(sample=0)
+def a_saved_test_has_states_that_json_lacks(place):
+    body = r"""events:key_by("k"):map_with_state(function(_, e, state)
+   local sum = (state:get() or { sum = 0 }).sum + mill.decimal(e.price)
+   state:update { sum = sum, bytes = "\255", by_id = { [7] = sum } }
+   return sum
+end):to_files("out")"""
+    job = Job(place, body)
+    job.once([{"k": "a", "price": "0.10"}])
+    job.once([{"k": "a", "price": "12345678901234567.5"}])
+    check_test(place, job, body, body.replace("+", "-"), "--since", "batch:2")
 
 
 @test(sample=0)

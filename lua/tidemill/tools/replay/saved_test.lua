@@ -3,6 +3,7 @@
 --- The test has only the input of that key. So the test is tried first, and saved only if it gives
 --- the rows and states of the story. The saved test expects the rows of that try.
 local base64 = require("tidemill.api.text").base64
+local decimals = require "tidemill.values.decimals"
 local engine = require "tidemill.engine"
 local exact_rows = require "tidemill.tools.exact_rows"
 local format_kinds = require "tidemill.api.format_kinds"
@@ -139,12 +140,28 @@ local function batches_until(how, i)
    return math.max(1, math.floor((after.time - batch.time) / how.plan.options.batch + 0.5))
 end
 
+--- The value of a state that a story shows as in engine/pipeline/data/json/json_exact.h.
+---@param shown any
+---@return any
+local function exact_value(shown)
+   if type(shown) ~= "table" or next(shown) == nil then return shown end
+   if shown["$decimal"] then return decimals.make(shown["$decimal"]) end
+   if shown["$bytes"] then return base64.decode(shown["$bytes"]) end
+   if shown["$number"] then return tonumber(shown["$number"]) end
+   local value = {}
+   for name, inner in pairs(shown["$map"] or shown) do
+      if shown["$map"] then name, inner = exact_value(inner[1]), inner[2] end
+      value[name] = exact_value(inner)
+   end
+   return value
+end
+
 local function write_given(lines, how)
    for _, event in ipairs(sorted_states(how.story.given)) do
       if event.after ~= nil and how.nodes[event.operator] then
          lines[#lines + 1] = ("   t:state(%s, { { %s, %s } })"):format(
             literal.write(state_name(how.nodes[event.operator])), literal.write(event.key),
-            literal.write(event.after, true))
+            literal.write(exact_value(event.after), true))
       end
    end
 end
@@ -155,7 +172,7 @@ local function write_states(lines, how)
       if has_plain_state(node) then
          lines[#lines + 1] = ("   t:expect_state(%s, %s, %s)"):format(
             literal.write(state_name(node)), literal.write(event.key),
-            literal.write(event.after, true))
+            literal.write(exact_value(event.after), true))
       end
    end
 end

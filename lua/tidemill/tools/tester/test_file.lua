@@ -4,8 +4,10 @@
 ---     -- with --set limit=500
 ---     job:test("...", function(t) ... end)
 local engine = require "tidemill.engine"
+local decimals = require "tidemill.values.decimals"
 local marks = require "tidemill.values.marks"
 local options = require "tidemill.api.options"
+local strings = require "tidemill.api.strings"
 
 local M = {}
 
@@ -63,6 +65,7 @@ function M.load(path, text)
    local env = { job = job, mill = { null = marks.null, object = function()
       return (marks.object {})
    end } }
+   env.mill.decimal, env.mill.number = decimals.make, strings.number
    for name in ("assert error ipairs pairs select tonumber tostring type unpack"):gmatch("%a+") do
       env[name] = _G[name]
    end
