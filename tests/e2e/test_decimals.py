@@ -476,3 +476,18 @@ def a_state_with_decimals_is_exported_and_imported(place):
     place.write("in/2", "0.001\n")
     place.run("run", "--once", "job.lua").exits(0)
     check_equal(rows(place), [["1.5", "0.30"], ["1.5", "0.301"]], "the totals")
+
+
+@test
+def decimals_are_plain_digits_in_texts_and_folders(place):
+    place.write("in/1", '{"k":"\\r\\t\\r","p":1.50}\n')
+    script(place, """local all = job:file_stream("in", { format = "json", types = { p = "decimal" } })
+        all:key_by("k"):to_files("out", { format = "text" })
+        all:to_files("parts", { partition_by = "p" })
+        all:map(function(e) return { e.p * 2 } end):print()
+        all:map(function(e) return { whole = e } end):print()""")
+    printed = place.run("run", "--once", "job.lua").exits(0).out
+    check(b'"p":1.50}}' in printed, "printed: {}", printed)
+    check_equal([oracle.part_bytes(place / "out"), b"[3.00]" in printed,
+                 [folder.name for folder in (place / "parts").glob("p=*")]],
+                [b'(\r\t\r,{"k":"\\r\\t\\r","p":1.50})\n', True, ["p=1.50"]], "texts")

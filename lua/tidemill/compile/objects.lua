@@ -160,11 +160,13 @@ local function make_table(object)
 end
 
 local PUT = [[
-   local C, rows, members, key, make, put, set%s = ...
+   local C, rows, members, key, is_text, make, put, set%s = ...
    return function(i, generation%s)
       if %s then
          local b = C.mill_row_begin(rows)
+         local from = is_text and C.mill_buffer_size(b)
          if C.%s(members, i, b) then
+            if from then C.mill_json_drop_marks(b, from) end
             C.mill_buffer_clear(key)
             if C.mill_row_end(rows, key) ~= 0 then error("the row is larger than 16 MiB", 0) end
             return
@@ -177,7 +179,8 @@ local PUT = [[
 local function make_put(linker, object, make)
    local what = { output = object.output, keyed = false, windowed = false }
    local node = linker.plan.outputs[what.output].node
-   local is_packed = (linker.host.format or node.format) == "rows"
+   local format = linker.host.format or node.format
+   local is_packed, is_text = format == "rows", format == "text" or format == "print"
    local members, cells = make_members(object, linker.value, function(buffer, name)
       if is_packed then return values.pack(buffer, name) end
       values.json(buffer, name, 1)
@@ -189,7 +192,7 @@ local function make_put(linker, object, make)
       is_packed and "mill_members_pack" or "mill_members_json", list_values(count, ""))
    local rows = ffi.cast("struct mill_rows *", linker.host.rows[what.output])
    return assert(loadstring((text:gsub("%s+", " ")), "=object"))(C, rows, members, linker.key,
-      make, row_writers.make(linker, what), object.found.names and set or set_any,
+      is_text, make, row_writers.make(linker, what), object.found.names and set or set_any,
       unpack(cells, 1, count)), members
 end
 

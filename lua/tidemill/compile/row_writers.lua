@@ -7,13 +7,17 @@ local ffi, C = abi.ffi, abi.C
 local type, error, tostring = type, error, tostring
 local plain = spelling.plain -- {1.0} and {1} are one key
 
+ffi.cdef "void mill_json_drop_marks(struct buffer *b, size_t from);"
+
 local M = {}
 
 local function text(b, v)
    if type(v) == "string" then
       C.mill_json_raw(b, v, #v)
    elseif type(v) ~= "number" then
+      local from = C.mill_buffer_size(b) -- a string before it may have the bytes of a mark
       values.json(b, v, 1)
+      C.mill_json_drop_marks(b, from)
    elseif not C.mill_json_number(b, v) then
       local shown = tostring(v) -- nan and inf, which JSON does not have
       C.mill_json_raw(b, shown, #shown)

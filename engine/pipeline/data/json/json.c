@@ -373,7 +373,7 @@ static bool repair(struct buffer *b, size_t from, bool keeps_marks)
         return false;
     }
     if (!keeps_marks) {
-        json_drop_marks(b, from);
+        mill_json_drop_marks(b, from);
     }
     if (utf8_is_valid(b->data + from, b->size - from)) {
         return false;

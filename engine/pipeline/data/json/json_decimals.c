@@ -19,7 +19,7 @@ struct mill_cell json_marked_cell(struct mill_cell cell, struct slice token)
                               .num = mill_decimal_number(&d)};
 }
 
-void json_drop_marks(struct buffer *b, size_t from)
+void mill_json_drop_marks(struct buffer *b, size_t from)
 {
     char *end = b->data + b->size;
     char *at = memchr(b->data + from, JSON_DECIMAL_MARK[0], b->size - from);

@@ -26,7 +26,7 @@ static struct slice without_marks(const struct table_token *t, struct arena *are
     }
     struct buffer copy = {.data = arena_copy(arena, t->text.data, t->text.size),
                           .size = t->text.size};
-    json_drop_marks(&copy, 0);
+    mill_json_drop_marks(&copy, 0);
     return buffer_slice(&copy);
 }
 

@@ -22,6 +22,7 @@ local function show_key(linker, k)
    local b = linker.value
    C.mill_buffer_clear(b)
    values.json(b, k, 1)
+   C.mill_json_end(b)
    return ffi.string(C.mill_buffer_data(b), math.min(tonumber(C.mill_buffer_size(b)), 200))
 end
 

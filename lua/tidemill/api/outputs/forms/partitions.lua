@@ -52,6 +52,7 @@ local function escape_value(name, value, tools)
    if type(value) ~= "string" then
       C.mill_buffer_clear(tools.scratch)
       tools.json(tools.scratch, value)
+      C.mill_json_end(tools.scratch)
       value = ffi.string(C.mill_buffer_data(tools.scratch), C.mill_buffer_size(tools.scratch))
       if value:find("^[[{]") then
          error(("partition_by needs a string, number or boolean for %q"):format(name), 0)
