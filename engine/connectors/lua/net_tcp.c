@@ -1,13 +1,12 @@
 /* net.tcp: sockets, with or without TLS. The Lua half cuts what they receive into lines. */
 #include <errno.h>
-#include <netdb.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "connectors/lua/net_calls.h"
+#include "pipeline/client/tcp.h"
 #include "pipeline/client/tls/tls_socket.h"
 
 #define RECEIVE_STEP_MS 50
@@ -61,45 +60,8 @@ static int name_timeout(const struct net_socket *s, int64_t since_us, int rc, st
 
 static int judge_errno(struct error *e)
 {
-    bool goes_on = errno == EAGAIN || errno == EINTR || errno == EINPROGRESS;
+    bool goes_on = errno == EAGAIN || errno == EINTR;
     return goes_on ? 0 : error_set(e, MILL_EDOWN, "%s", strerror(errno));
-}
-
-static int try_address(struct net_socket *s, const struct addrinfo *to, struct error *e)
-{
-    int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return error_set(e, MILL_EDOWN, "%s", strerror(errno));
-    }
-    int64_t since_us = clock_elapsed_us();
-    int cause = 0;
-    int rc = connect(fd, to->ai_addr, to->ai_addrlen) == 0 ? 0 : judge_errno(e);
-    rc = rc == 0 ? timeout_wait(&s->timeout, fd, POLLOUT, e) : rc;
-    getsockopt(fd, SOL_SOCKET, SO_ERROR, &cause, &(socklen_t){sizeof cause});
-    rc = rc == 0 && cause != 0 ? error_set(e, MILL_EDOWN, "%s", strerror(cause)) : rc;
-    if (rc != 0) {
-        close(fd);
-        return name_timeout(s, since_us, rc, e);
-    }
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
-    s->wire.fd = fd;
-    return 0;
-}
-
-static int try_addresses(struct net_socket *s, const char *port, struct error *e)
-{
-    struct addrinfo *all = NULL;
-    int failure = getaddrinfo(s->host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &all);
-    if (failure != 0) {
-        return error_set(e, MILL_EDOWN, "%s", gai_strerror(failure));
-    }
-    int rc = MILL_EDOWN;
-    for (const struct addrinfo *to = all; to != NULL && rc == MILL_EDOWN; to = to->ai_next) {
-        rc = try_address(s, to, e);
-    }
-    freeaddrinfo(all);
-    return rc;
 }
 
 int net_connect(struct net *n, struct slice given, struct buffer *into, struct error *e)
@@ -119,12 +81,14 @@ int net_connect(struct net *n, struct slice given, struct buffer *into, struct e
     s->timeout = (struct timeout){(int64_t)tuple_take_number(&given), n->is_stopped};
     s->wire = (struct tls_socket){.fd = -1, .timeout = &s->timeout, .greeting = &s->received};
     buffer_init(&s->received, TLS_SOCKET_READ_BYTES);
-    int rc = try_addresses(s, port, e);
-    if (rc != 0) {
+    s->wire.fd = tcp_connect(s->host, port, &s->timeout, &(int){0}, e);
+    if (s->wire.fd < 0) {
         close_socket(&n->sockets[number]);
+        return e->code;
     }
+    setsockopt(s->wire.fd, SOL_SOCKET, SO_KEEPALIVE, &(int){1}, sizeof(int));
     tuple_add_number(into, number);
-    return rc;
+    return 0;
 }
 
 int net_start_tls(struct net *n, struct slice given, struct buffer *into, struct error *e)

@@ -1,14 +1,13 @@
 #include "connectors/mqtt/wire.h"
 
 #include <errno.h>
-#include <netdb.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "pipeline/client/tcp.h"
 
 #define STEP_MS      50
 #define LONG_STEP_MS 60000
@@ -32,12 +31,17 @@ int mqtt_wire_wait(const struct mqtt_wire *w, short events, int64_t until_us, st
     return error_set(e, MILL_ESTOPPED, "stopped");
 }
 
+static int fail_as_silent(const struct mqtt_wire *w, struct error *e)
+{
+    return error_set(e, MILL_EDOWN, "the broker has not answered for %g s (option timeout)",
+                     (double)w->timeout.timeout_ms / 1000);
+}
+
 int mqtt_wire_expect(const struct mqtt_wire *w, short events, int64_t since_us, struct error *e)
 {
     int rc = mqtt_wire_wait(w, events, since_us + w->timeout.timeout_ms * 1000, e);
     if (rc == 0) {
-        return error_set(e, MILL_EDOWN, "the broker has not answered for %g s (option timeout)",
-                         (double)w->timeout.timeout_ms / 1000);
+        return fail_as_silent(w, e);
     }
     return rc == 1 ? 0 : rc;
 }
@@ -122,19 +126,6 @@ int mqtt_wire_write(struct mqtt_wire *w, struct slice bytes, struct error *e)
 
 /* --- opening and closing --- */
 
-static int connect_to(struct mqtt_wire *w, const struct addrinfo *to, struct error *e)
-{
-    w->fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (w->fd < 0 || (connect(w->fd, to->ai_addr, to->ai_addrlen) != 0 && errno != EINPROGRESS)) {
-        return fail(w, errno, e);
-    }
-    int cause = 0;
-    int rc = mqtt_wire_expect(w, POLLOUT, clock_elapsed_us(), e);
-    getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &cause, &(socklen_t){sizeof cause});
-    setsockopt(w->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-    return rc == 0 && cause != 0 ? fail(w, cause, e) : rc;
-}
-
 static int shake_hands(struct mqtt_wire *w, const char *host, struct error *e)
 {
     w->tls = tls_session_create(w->context, host);
@@ -153,22 +144,21 @@ static int shake_hands(struct mqtt_wire *w, const char *host, struct error *e)
 int mqtt_wire_open(struct mqtt_wire *w, const struct mqtt_address *a, const struct tls_files *files,
                    struct error *e)
 {
-    struct addrinfo *found = NULL;
-    int rc = getaddrinfo(a->host, a->port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found);
-    if (rc != 0) {
-        return error_set(e, MILL_EDOWN, "%s", gai_strerror(rc));
+    mqtt_wire_close(w, false);
+    error_clear(e);
+    int cause = 0;
+    int fd = tcp_connect(a->host, a->port, &w->timeout, &cause, e);
+    if (fd == MILL_EDOWN && cause != 0) {
+        return cause == ETIMEDOUT ? fail_as_silent(w, e) : fail(w, cause, e);
     }
-    rc = MILL_EDOWN;
-    for (const struct addrinfo *to = found; to != NULL && rc == MILL_EDOWN; to = to->ai_next) {
-        mqtt_wire_close(w, false);
-        error_clear(e);
-        rc = connect_to(w, to, e);
+    if (fd < 0) {
+        return fd;
     }
-    freeaddrinfo(found);
-    if (rc != 0 || !a->has_tls) {
-        return rc;
+    w->fd = fd;
+    if (!a->has_tls) {
+        return 0;
     }
-    rc = tls_context_open(&w->context, files, TLS_CLIENT, clock_now_ms(&clock_machine), e);
+    int rc = tls_context_open(&w->context, files, TLS_CLIENT, clock_now_ms(&clock_machine), e);
     return rc == 0 ? shake_hands(w, a->host, e) : rc;
 }
 
