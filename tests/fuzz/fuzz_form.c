@@ -1,10 +1,10 @@
 /* Goal: any bytes are safe as a form, a signature, a location, a packed answer or a batch of
  * requests, and a form in UTF-8 gives JSON. The first line of the input is the header for it. */
 #include "base/check.h"
-#include "connectors/http/answer_body.h"
 #include "connectors/sockets/form.h"
 #include "connectors/sockets/signature.h"
 #include "fuzz/fuzz.h"
+#include "pipeline/client/answer_body.h"
 #include "pipeline/client/http_redirect.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_lines.h"

@@ -10,7 +10,7 @@
 #include "base/backoff.h"
 #include "base/secret.h"
 #include "base/text.h"
-#include "connectors/http/answer_body.h"
+#include "pipeline/client/answer_body.h"
 #include "pipeline/client/http_redirect.h"
 #include "pipeline/client/http_settings.h"
 #include "pipeline/client/lookup/asker_ops.h"

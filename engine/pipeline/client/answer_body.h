@@ -1,6 +1,5 @@
 /*
- * The body of a web server's answer to a lookup: unpacks it, and tells a page for people from data.
- * Pure.
+ * The body of a web server's answer: unpacks it, and tells a page for people from data. Pure.
  */
 #pragma once
 

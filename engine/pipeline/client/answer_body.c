@@ -1,4 +1,4 @@
-#include "connectors/http/answer_body.h"
+#include "pipeline/client/answer_body.h"
 
 #include <ctype.h>
 #include <strings.h>
