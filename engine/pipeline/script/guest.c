@@ -1,5 +1,8 @@
 #include "pipeline/script/guest.h"
 
+#include <link.h>
+#include <ucontext.h>
+
 #include <lauxlib.h>
 
 #include "base/clock.h"
@@ -13,8 +16,10 @@
 #define GUEST_LOOK_US 50000
 /* A guest is stuck if its watch has expired for so many looks. That is well before the watchdog
  * would end the process. Looks are counted, because the clock goes on while a process is frozen. */
-#define GUEST_STUCK_LOOKS 80
-#define GUEST_PARK_SIGNAL SIGRTMIN
+#define GUEST_STUCK_LOOKS  80
+#define GUEST_PARK_SIGNAL  SIGRTMIN
+#define GUEST_PARK_US      2000000
+#define GUEST_PARK_STEP_US 500
 
 enum guest_turn { GUEST_RUNS, GUEST_ASKS, GUEST_RETURNED, GUEST_ENDED };
 
@@ -36,6 +41,8 @@ struct guest {
     struct watch watch;
     atomic_bool is_watched;
     atomic_bool is_parked;
+    _Atomic uintptr_t libc_start; /* it is not parked within this code */
+    _Atomic uintptr_t libc_size;
 
     pthread_mutex_t lock; /* guards `turn`; the fields after it belong to whose turn it is */
     pthread_cond_t changed;
@@ -174,11 +181,30 @@ static void *run_guest(void *context)
     return NULL;
 }
 
-static void park_guest(int number)
+static uintptr_t instruction_of(const ucontext_t *context)
+{
+#ifdef __x86_64__
+    return (uintptr_t)context->uc_mcontext.gregs[REG_RIP];
+#else
+    return (uintptr_t)context->uc_mcontext.pc;
+#endif
+}
+
+/* In the C library it may hold a lock of malloc, which other threads need. And once it has left its
+ * call, it takes the watchdog's lock, and ends by itself. */
+static void park_guest(int number, siginfo_t *about, void *context)
 {
     (void)number;
-    while (this_guest != NULL) {
-        this_guest->is_parked = true;
+    (void)about;
+    struct guest *g = this_guest;
+    /* A tick of the watchdog hides where the thread was. */
+    bool is_in_tick = sigismember(&((ucontext_t *)context)->uc_sigmask, SIGPROF) == 1;
+    if (g == NULL || g->watch.thread == 0 || is_in_tick ||
+        instruction_of(context) - g->libc_start < g->libc_size) {
+        return;
+    }
+    g->is_parked = true;
+    for (;;) {
         pause();
     }
 }
@@ -224,18 +250,41 @@ void guest_destroy(struct guest *g)
     memory_free(g);
 }
 
+static int find_libc(struct dl_phdr_info *object, size_t size, void *context)
+{
+    (void)size;
+    struct guest *g = context;
+    for (int i = 0; i < object->dlpi_phnum; i++) {
+        uintptr_t start = object->dlpi_addr + object->dlpi_phdr[i].p_vaddr;
+        if ((uintptr_t)getpid - start < object->dlpi_phdr[i].p_memsz) {
+            g->libc_start = start;
+            g->libc_size = object->dlpi_phdr[i].p_memsz;
+        }
+    }
+    return 0;
+}
+
+static void try_parking(struct guest *g)
+{
+    int64_t until_us = clock_elapsed_us() + GUEST_PARK_US;
+    while (!g->is_parked && g->watch.thread != 0 && clock_elapsed_us() < until_us) {
+        pthread_kill(g->thread, GUEST_PARK_SIGNAL);
+        usleep(GUEST_PARK_STEP_US);
+    }
+}
+
 /* The watch can be removed only from a state that does not run. */
 static void abandon_guest(struct guest *g)
 {
-    struct sigaction parking = {.sa_handler = park_guest};
+    struct sigaction parking = {.sa_sigaction = park_guest, .sa_flags = SA_SIGINFO | SA_RESTART};
     sigfillset(&parking.sa_mask);
     sigaction(GUEST_PARK_SIGNAL, &parking, NULL);
-    pthread_kill(g->thread, GUEST_PARK_SIGNAL);
+    dl_iterate_phdr(find_libc, g);
+    try_parking(g);
+    g->libc_size = 0; /* it never leaves the library, so it most likely waits for the system */
+    try_parking(g);
     pthread_detach(g->thread);
-    for (int looks = 0; !g->is_parked && looks < GUEST_STUCK_LOOKS / 2; looks++) {
-        usleep(GUEST_LOOK_US);
-    }
-    if (g->is_watched) {
+    if (g->watch.thread != 0) {
         watchdog_remove(&g->watch);
     }
     g->is_stuck = true;
