@@ -22,7 +22,8 @@ function M.open(fields, answers, given, start)
 end
 
 function M.net(answers)
-   local s, calls = M.open({ send = print }, answers)
+   local s, calls = M.open({ send = print, options = { file = "string" } }, answers,
+      { file = "f" })
    return s.net, calls
 end
 

@@ -206,6 +206,9 @@ static int open_output(struct output *base, struct error *e)
     o->kept.remote = &o->remote;
     int rc = remote_open(base, e);
     o->remote.has_marks = settings_flag(&base->graph->settings, "has_marks");
+    if (!settings_flag(&base->graph->settings, "is_shipped")) { /* its own code may be at fault */
+        remote_excuse(&o->remote);
+    }
     return rc;
 }
 

@@ -1,7 +1,10 @@
 /* net.http. One client keeps the connections to all servers, while the files of TLS stay. */
+#include <strings.h>
+
 #include "base/memory.h"
 #include "connectors/lua/net_calls.h"
-#include "pipeline/client/http.h"
+#include "pipeline/client/answer_body.h"
+#include "pipeline/client/http_redirect.h"
 
 struct net_web {
     struct http_client *client;
@@ -43,6 +46,35 @@ static void keep_header(void *headers, struct slice name, struct slice value)
     tuple_add(headers, value);
 }
 
+/* @param follows  which redirects: "all", those within the "origin", or "none" */
+static int send_and_follow(struct http_client *client, struct http_request request,
+                           const char *follows, struct http_response *response, struct error *e)
+{
+    struct http_route route = {.url = request.location};
+    int rc = http_send(client, &request, response, e);
+    while (rc == MILL_EFAILED && strcmp(follows, "none") != 0 &&
+           http_route_follow(&route, response, &request, e) &&
+           (!route.is_foreign || strcmp(follows, "all") == 0)) {
+        request.headers = route.is_foreign ? NULL : request.headers;
+        buffer_clear(request.context);
+        rc = http_send(client, &request, response, e);
+    }
+    http_route_deinit(&route);
+    return rc;
+}
+
+static const char *codings_of(struct slice headers)
+{
+    while (headers.size > 0) {
+        const char *name = tuple_take(&headers).data;
+        const char *value = tuple_take(&headers).data;
+        if (strcasecmp(name, "Content-Encoding") == 0) {
+            return value;
+        }
+    }
+    return "";
+}
+
 int net_http(struct net *n, struct slice given, struct buffer *into, struct error *e)
 {
     OWNED_BUFFER headers = {.max = MIB};
@@ -54,6 +86,8 @@ int net_http(struct net *n, struct slice given, struct buffer *into, struct erro
     request.location = tuple_take(&given).data; /* unlike a server's URL, it names no secret */
     request.method = tuple_take_optional(&given);
     request.timeout_ms = (int64_t)tuple_take_number(&given);
+    const char *follows = tuple_take(&given).data;
+    request.is_sent_once = tuple_take_flag(&given);
     bool has_body = tuple_take_flag(&given);
     struct slice sent = tuple_take(&given);
     request.body = has_body ? sent : request.body;
@@ -62,12 +96,16 @@ int net_http(struct net *n, struct slice given, struct buffer *into, struct erro
         lines[i] = tuple_take(&given).data;
     }
     request.headers = lines;
-    rc = rc == 0 ? http_send(n->web->client, &request, &response, e) : rc;
+    rc = rc == 0 ? send_and_follow(n->web->client, request, follows, &response, e) : rc;
     if (rc == MILL_ESTOPPED || (rc != 0 && response.status < 300)) {
         return rc;
     }
     if (headers.failed) {
         return error_set(e, MILL_ELIMIT, "the response has more than 1 MiB of headers");
+    }
+    rc = answer_body_unpack(&body, codings_of(buffer_slice(&headers)), e);
+    if (rc != 0 && response.status < 300) {
+        return rc;
     }
     tuple_add_number(into, response.status);
     tuple_add_number(into, (double)response.retry_after_ms);

@@ -8,6 +8,7 @@
 #include "connectors/lua/connector.h"
 #include "pipeline/receive/receive_thread.h"
 #include "pipeline/source/received/received_message.h"
+#include "pipeline/source/received/receiver_source.h"
 
 #define WARNING_US      INT64_C(60000000) /* between two warnings of one outage */
 #define STALL_DEADLINES 12                /* a minute, with the default deadline */
@@ -17,9 +18,10 @@ struct receive_lua {
     struct receive_thread thread;
     struct connector connector;
     bool is_once;
+    bool must_reread;
     bool has_caught_up; /* with --once */
     int64_t warned_us;  /* 0: the last call has worked */
-    int64_t moved_us;   /* when `read` began, gave or slept */
+    int64_t moved_us;   /* when `read` gave or slept, or after a failure */
     int64_t stall_us;
 };
 
@@ -45,7 +47,7 @@ static void notice_stall(const struct receive_lua *s)
     if (clock_elapsed_us() - s->moved_us > s->stall_us) {
         figures_notice(s->connector.figures,
                        "read keeps running, but gives nothing; if it only waits for news, let it "
-                       "return or call net.sleep now and then");
+                       "call net.sleep now and then");
     }
 }
 
@@ -57,6 +59,39 @@ static int cut_frames(const char *frame, struct slice given, struct buffer *into
         rc = received_frames_add(into, &framing, tuple_take(&given));
     }
     return rc;
+}
+
+static int append_page(struct receive_lua *s, struct received_record *record, struct slice bytes)
+{
+    int rc = 0;
+    do {
+        rc = receive_thread_offer(&s->thread, record, bytes, BACKOFF_DISK_FULL_MS);
+    } while (rc == MILL_ELIMIT);
+    end_stall(s);
+    return rc;
+}
+
+static int sync_pages(struct receive_lua *s, struct error *e)
+{
+    if (receiver_log_sync(s->thread.base.log, e) != 0) {
+        receive_thread_fail(&s->thread, e);
+        return MILL_ESTOPPED;
+    }
+    return 0;
+}
+
+/* A bookmark without a heading is no position (guest.lua). @return false: stop */
+static bool forget_position(struct receive_lua *s)
+{
+    bool has_frames = settings_text(&s->thread.base.settings, "frame") != NULL;
+    struct received_record record = {.kind = has_frames ? RECEIVED_MESSAGES : RECEIVED_LINES,
+                                     .connection = 1,
+                                     .note = {"-", 1},
+                                     .is_bookmark = true};
+    log_info("%s: with --reread, it begins without a position", s->thread.base.name);
+    return receiver_log_bookmark(s->thread.base.log).size == 0 ||
+           (append_page(s, &record, (struct slice){"", 0}) == 0 &&
+            sync_pages(s, &(struct error){0}) == 0);
 }
 
 static int give_records(struct receive_lua *s, struct slice given, struct error *e)
@@ -77,11 +112,7 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
         note_progress(s);
     }
     outage_end(&s->thread.base.source->outage);
-    do {
-        rc = receive_thread_offer(&s->thread, &record, bytes, BACKOFF_DISK_FULL_MS);
-    } while (rc == MILL_ELIMIT);
-    end_stall(s);
-    return rc;
+    return append_page(s, &record, bytes);
 }
 
 static int sleep_on_thread(struct receive_lua *s, struct slice given)
@@ -111,14 +142,10 @@ static int answer_source(void *context, const char *name, struct slice given, st
         tuple_add(into, receiver_log_bookmark(s->thread.base.log));
         return 0;
     }
-    if (strcmp(name, "sync") != 0) {
-        return net_call(&s->connector.net, name, given, into, e);
+    if (strcmp(name, "sync") == 0) {
+        return sync_pages(s, e);
     }
-    if (receiver_log_sync(s->thread.base.log, e) != 0) {
-        receive_thread_fail(&s->thread, e);
-        return MILL_ESTOPPED;
-    }
-    return 0;
+    return net_call(&s->connector.net, name, given, into, e);
 }
 
 /* @return false: stop */
@@ -136,16 +163,27 @@ static bool bear_failure(struct receive_lua *s, struct error *e)
         log_warn("%s: %s; trying again in %.1f s", x->name, e->message,
                  (double)s->connector.pause_ms / 1000);
     }
+    end_stall(s);
+    s->moved_us += s->connector.pause_ms * 1000;
     return receive_thread_sleep(&s->thread, s->connector.pause_ms);
+}
+
+/* Waiting for the job is no stall. @return false: stop */
+static bool await_job(struct receive_lua *s)
+{
+    int64_t since_us = clock_elapsed_us();
+    bool goes_on = receive_thread_wait_for_room(&s->thread);
+    s->moved_us += clock_elapsed_us() - since_us;
+    return goes_on;
 }
 
 static void *read_on_thread(void *context)
 {
     struct receive_lua *s = context;
-    for (bool goes_on = true; goes_on && receive_thread_wait_for_room(&s->thread);) {
+    end_stall(s);
+    for (bool goes_on = !s->must_reread || forget_position(s); goes_on && await_job(s);) {
         struct error e = {0};
         const char *outcome = NULL;
-        end_stall(s);
         connector_begin(&s->connector, "read", s->is_once);
         int rc = connector_run(&s->connector, &outcome, &e);
         if (rc == 0) {
@@ -176,6 +214,8 @@ static int start_source(struct receiver *x, struct error *e)
     if (connector_check_secrets(&s->connector, e) != 0) {
         return e->code;
     }
+    s->must_reread = receiver_source_rereads(x->source)->count > 0;
+    texts_clear(receiver_source_rereads(x->source));
     connector_init(&s->connector, &script);
     outage_expect(&x->source->outage);
     return receive_thread_start(x, read_on_thread, e);
@@ -187,12 +227,28 @@ static void stop_source(struct receiver *x)
     connector_deinit(&((struct receive_lua *)x)->connector);
 }
 
+/* A reload with --reread may keep the receiver, whose `read` need never return. */
+static void update_source(struct receiver *x)
+{
+    struct receive_lua *s = (struct receive_lua *)x;
+    if (!x->is_held && receiver_source_rereads(x->source)->count > 0) {
+        struct error e = {0};
+        stop_source(x);
+        s->thread.stop_wanted = false;
+        x->is_started = start_source(x, &e) == 0;
+        if (!x->is_started) {
+            receiver_failed(x, &e);
+        }
+    }
+    receive_thread_update(x);
+}
+
 const struct receiver_ops receiver_from = {
     .name = "from",
     .size = sizeof(struct receive_lua),
     .init = receive_thread_init,
     .start = start_source,
-    .update = receive_thread_update,
+    .update = update_source,
     .heard = receive_thread_heard,
     .stop = stop_source,
     .deinit = receive_thread_deinit,

@@ -27,7 +27,7 @@
     X(p, errcode) X(p, errmsg) X(p, file_control) X(p, finalize) X(p, get_autocommit)              \
     X(p, libversion_number) X(p, open_v2) X(p, prepare_v2) X(p, progress_handler) X(p, reset)      \
     X(p, sleep) X(p, step) X(p, db_config) X(p, bind_parameter_count) X(p, bind_parameter_name)    \
-    X(p, stmt_readonly)
+    X(p, stmt_readonly) X(p, set_authorizer)
 /* clang-format on */
 
 static struct {
@@ -401,12 +401,29 @@ int sqlite_read_rows(struct sqlite *s, sqlite3_stmt *query, int most, struct buf
 
 /* --- statements of connectors in Lua --- */
 
+/* Denies what reaches other files, or the whole process. VACUUM attaches a nameless database. */
+static int keep_to_file(void *context, int action, const char *first, const char *second,
+                        const char *database, const char *trigger)
+{
+    (void)context;
+    (void)database;
+    (void)trigger;
+    bool is_wider = (action == SQLITE_ATTACH && (first == NULL || *first != '\0')) ||
+                    (action == SQLITE_PRAGMA && (strcasestr(first, "_directory") != NULL ||
+                                                 strcasestr(first, "_heap_limit") != NULL)) ||
+                    (action == SQLITE_FUNCTION && strcmp(second, "fts3_tokenizer") == 0);
+    return is_wider ? SQLITE_DENY : SQLITE_OK;
+}
+
 static int open_statements(void **self, const struct settings *settings,
                            const atomic_bool *is_stopped, struct error *e)
 {
     struct sqlite *s = NULL;
     int rc = settings_flag(settings, "create") ? sqlite_open(&s, settings, is_stopped, e)
                                                : sqlite_open_to_read(&s, settings, is_stopped, e);
+    if (rc == 0) {
+        lite.set_authorizer(s->database, keep_to_file, NULL);
+    }
     *self = s;
     return rc;
 }

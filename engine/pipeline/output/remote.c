@@ -37,6 +37,11 @@ uint64_t remote_address(const struct settings *settings)
     return hash | 1;
 }
 
+static bool has_any_override(const struct remote *r)
+{
+    return memchr(r->overrides, true, sizeof r->overrides) != NULL;
+}
+
 static int read_notes(struct remote *r, struct error *e)
 {
     const struct output_env *env = r->base.env;
@@ -47,9 +52,7 @@ static int read_notes(struct remote *r, struct error *e)
     r->without_id = r->stored.without_id;
     /* Releases without ids noted no address, but began no epoch before the target had answered. */
     r->was_known = r->stored.address == 0 ? r->without_id > 0 : r->stored.address == r->address;
-    for (enum override_kind kind = 0; kind < OVERRIDE_COUNT; kind++) {
-        r->was_known = r->was_known && !r->overrides[kind];
-    }
+    r->was_known = r->was_known && !has_any_override(r);
     r->published = r->stored.published;
     r->prepared = r->stored.prepared < env->epoch ? r->stored.prepared : env->epoch;
     r->sent = r->prepared < published ? r->prepared : published;
@@ -76,6 +79,14 @@ int remote_open(struct output *o, struct error *e)
     }
     int rc = read_notes(r, e);
     return rc == 0 ? row_counts_load(&r->counts, o->graph, o->env->store, e) : rc;
+}
+
+void remote_excuse(struct remote *r)
+{
+    r->was_known = !has_any_override(r);
+    if (r->stored.address == 0) { /* rows may wait for a target that has never had a mark */
+        r->sent = r->stored.published;
+    }
 }
 
 void remote_leave(struct remote *r)

@@ -126,6 +126,9 @@ int remote_prepare(struct output *o, const struct output_epoch *epoch, struct ro
 bool remote_is_idle(const struct output *o, int64_t clock_ms);
 int remote_publish(const struct publication *p, struct error *e);
 
+/** After remote_open: let epochs begin even if the target has never answered. */
+void remote_excuse(struct remote *r);
+
 /** Returns the output's manifest for an epoch, still without rows. */
 struct manifest remote_manifest(const struct remote *r, const struct output_epoch *epoch);
 

@@ -12,7 +12,7 @@ M.inputs_of = inputs_of
 function M.label(node)
    local of = node.part_of and " of " .. node.part_of or ""
    local name = node.name and (" %q"):format(node.name) or ""
-   return ("%s%s%s at %s"):format(node.kind, of, name, node.line)
+   return ("%s%s%s at %s"):format(node.title or node.kind, of, name, node.line)
 end
 
 --- The nodes that lead to an output, as a set; the others never run.

@@ -73,7 +73,7 @@ local CHOICES = {
    { "--skip-epoch", "[NAME=]N", "Give up the rows of batch N that cannot be published, for all "
       .. "outputs or for one. They are kept in the data directory's given_up/." },
    { "--reread", "FILE", "Read a file again from its start, if it shrank or was mistaken for a "
-      .. "known file." },
+      .. "known file. It also takes the name of a connector in Lua, or of a followed table." },
    { "--reset-time", "OPERATOR", "Take back the watermark of an event_time(), or of a window. The "
       .. "next records set it, and windows that were closed may come again." },
    { "--was", "NAME=OLD", "Let the source, operator or output NAME continue from the one that was "

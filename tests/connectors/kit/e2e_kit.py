@@ -120,6 +120,7 @@ SERVERS = {
     'http = { ["/0"] = "1" }': 't:connector: http has no answer for "/1"',
     'http = function() error("a typo") end': "t:connector: t.lua:10: a typo",
     "http = function() return { items = {} } end": "write { json = ... }",
+    "http = error": "http GET /0",
     "tcp = function() end": "the fake server has no http",
     "htpp = {}": 'unknown option "htpp"',
     "http = {}, options = { uri = 1 }": 'unknown option "uri"',

@@ -30,6 +30,7 @@ TABLE = """local function run(net, sql, ...)
 end
 local function put_mark(_, name, mark, net) run(net, "REPLACE INTO marks VALUES ($1, $2)", name, mark) end
 local into = mill.connector { name = "table", max_rows = 7, put_mark = put_mark,
+   options = { file = "string" },
    open = function(_, net)
       run(net, "CREATE TABLE IF NOT EXISTS marks (name PRIMARY KEY, mark)")
       run(net, "CREATE TABLE IF NOT EXISTS t (n)")
@@ -46,9 +47,11 @@ local into = mill.connector { name = "table", max_rows = 7, put_mark = put_mark,
       if rows[1].n % 31 == 1 then error("the reply is lost") end
    end }
 """
+INTO = ':to(into, { file = "out.db" })'
 POSTS = """local posts = mill.connector { name = "posts", options = { url = "url" }, %s
    send = function(o, rows, batch, net)
-      net.http { url = o.url, json = { rows, batch.keys, batch.deleted }, headers = { Id = batch.id } }
+      net.http { url = o.url, body = mill.json.encode { rows, batch.keys, batch.deleted },
+         headers = { Id = batch.id } }
    end }
 """
 NET = 'allow = { "net" }'
@@ -95,7 +98,7 @@ def stored(place):
 def a_lua_connector_is_exactly_once_through_kills_with_the_jit(place, jit):
     items, chance = [], random.Random(jit)
     with serve(pages_of(items)) as server:
-        write_job(place, f"{PAGES}{TABLE}job:from(pages, {{ url = '{server.url}' }}):to(into)")
+        write_job(place, f"{PAGES}{TABLE}job:from(pages, {{ url = '{server.url}' }}){INTO}")
         for turn in range(60 if SLOW else 8):
             items += numbered(len(items) + 1, len(items) + 60)
             progress = (lambda: len(stored(place))) if turn % 2 else (lambda: len(server.requests))
@@ -147,8 +150,8 @@ def a_lua_connector_stops_only_itself_if_it(place, fault):
 job:queue_stream({{ {{ 1 }} }}):to(mill.connector {{ name = "out",
    send = function(_, rows, _, net) {send} end }})"""
     job = Watched(place, body(code, code), options=NET + ', deadline = "300ms", memory_max = "16MiB"')
-    job.shows("source_down", "from at .*" + message, is_ready=None)
-    job.shows("output_down", "to at .*1 row waits.*" + message, is_ready=None)
+    job.shows("source_down", "from c at .*" + message, is_ready=None)
+    job.shows("output_down", "to out at .*1 row waits.*" + message, is_ready=None)
     check_equal([n > 0 for n in job.metric("connector_events_total", '"errors"')], [True] * 2, "counts")
     place.write("in/a", "other\n")
     wait_until(lambda: b"other" in job.running.out(), "the other source is read")
@@ -248,15 +251,20 @@ all:to(mill.connector {{ name = "picky", max_rows = 3, encode = function(_, n) r
 
 
 @test
-def a_lua_connector_that_cannot_open_a_new_target_lets_no_rows_pile_up(place):
-    write_job(place, """job:queue_stream({ { 1 } }):to(mill.connector { name = "out", send = print,
-       open = function() error("no such stream") end })""")
-    running = place.start(*RUN)
-    running.wait_for_text("no such stream")
-    wait_until(lambda: b"no such stream" in place.run("why", "--data", "data").out, "why says it")
-    running.signal(signal.SIGINT).wait()
-    write_job(place, "job:queue_stream({ { 1 } }):to_stdout()")
-    check_equal(place.run(*ONCE).exits(0).out, b"1\n", "rows")
+def a_lua_connector_that_has_never_opened_holds_no_other_output(place):
+    def body(code):
+        return TABLE.replace("function(_, net)", "function(_, net) " + code) + f"""
+local all = job:file_stream("in", {{ format = "json" }}) all:to_stdout() all{INTO}"""
+    write_job(place, body("error('no such stream')"))
+    for n in (2, 3):
+        place.write(f"in/{n}", f'{{"n":{n}}}\n')
+        running = place.start(*RUN)
+        wait_until(lambda: {"n": n} in rows_of(running.out()), "the other output gets its row")
+        wait_until(lambda: b"no such stream" in place.run("why", "--data", "data").out, "why says it")
+        running.kill()
+    write_job(place, body(""))
+    place.run(*ONCE).exits(0)
+    check_equal(stored(place), [2, 3], "the table")
 
 
 @test

@@ -21,3 +21,12 @@ it("raises for a status, and for a line end in the request's head", function()
    assert.matches("a word", half.failure(net.http, { url = URL, method = "GET /\n" }))
    assert.equal(1, #calls)
 end)
+
+it("refuses null in a query, and rows that would be JSON twice", function()
+   local net, null = played.net { http = GONE }, require("tidemill.values.marks").null
+   assert.matches("mill.null", half.failure(net.http, { url = URL, query = { page = null } }))
+   local s = played.open({
+      send = function(_, rows, _, own) own.http { url = URL, json = { rows = rows } } end,
+   }, { http = GONE })
+   assert.matches("JSON already", (select(2, s:send({ '{"a":1}' }, { prefix = "p" }))))
+end)

@@ -18,3 +18,17 @@ it("counts each warning, and logs one a minute", function()
    assert.matches("short name", half.failure(net.count, "a gap"))
    assert.matches("cannot take", half.failure(net.gauge, "a", 0 / 0))
 end)
+
+it("keeps the digits that a Lua number cannot hold", function()
+   local LONG = "123456789012345678.25"
+   local text = '{"a":' .. LONG .. ',"b":0.30000000000000004,"c":1.50,"d":[' .. LONG .. "]}"
+   local net, calls = played.net { query = text }
+   local sent = require("tidemill.connectors.lua.rows").read("+t\n" .. text)
+   for _, row in ipairs { sent, net.query { file = "f", sql = "s" }[1] } do
+      assert.same({ LONG, 0.1 + 0.2, 1.5, LONG },
+         { tostring(row.a), row.b, row.c, tostring(row.d[1]) })
+   end
+   net.query { file = "f", sql = "s", params = { sent.a } }
+   assert.same({ "s" .. LONG },
+      require("tidemill.connectors.lua.sql").parameters(calls.query[2].params))
+end)

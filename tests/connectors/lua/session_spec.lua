@@ -48,3 +48,29 @@ it("a send that returns nil and a message has failed", function()
    local s = played.open { send = function() return nil, "no" end }
    assert.same({ nil, "no", false }, { s:send({ "a" }, { prefix = "p" }) })
 end)
+
+it("so has any other function, and a send that returns false", function()
+   local function no() return nil, "no" end
+   local function read(_, _, _, give) give("a", 1) end
+   for _, c in ipairs { { read = no }, { read = read, open = no }, { read = read, ack = no } } do
+      assert.same({ nil, "no", false }, { played.open(c):read() })
+   end
+   local s = played.open { send = function() return false end, read_mark = no, put_mark = no }
+   assert.same({}, { s:read_mark("a"), s:put_mark("a", "m"), (s:send({ "a" }, { prefix = "p" })) })
+end)
+
+it("gets no secret that the job has not given", function()
+   local ok, why = pcall(played.open, { send = print, check = function(o) o.a = "${secret:A}" end })
+   assert.is_false(ok)
+   assert.matches("only the job can give", why)
+end)
+
+it("neither stores nor logs a secret that is escaped for a URL", function()
+   local s, calls = played.open({ options = { key = "secret" }, read = function(_, _, net, give)
+      give("a", "?k=open%2Bsesame")
+      net.warn("odd", "?k=open%2Bsesame")
+   end }, { secret = "open+sesame" }, { key = "${secret:A}" })
+   s:read()
+   assert.not_matches("sesame", calls.give[1].position .. calls.figure[1].message)
+   assert.equal("?k=open%2Bsesame", s:last_position())
+end)

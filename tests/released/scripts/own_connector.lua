@@ -10,7 +10,7 @@ local function put_mark(_, name, mark, net)
 end
 
 local own = mill.connector {
-   name = "own", put_mark = put_mark,
+   name = "own", options = { file = "string" }, put_mark = put_mark,
    read = function(_, position, net, give)
       local rows = run(net, "SELECT rowid, id FROM given WHERE rowid > $1", position or 0)
       if #rows > 0 then give(rows, rows[#rows].rowid) end
@@ -29,5 +29,5 @@ local own = mill.connector {
 }
 
 local job = mill.job("job", { allow = { "net" } })
-job:from(own):to(own)
+job:from(own, { file = "own.db" }):to(own, { file = "own.db" })
 return job

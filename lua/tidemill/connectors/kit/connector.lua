@@ -148,7 +148,9 @@ local function try(test, faults)
    function test.compare(came) return test.tools.unmatched(wanted, texts_of(came)) end
    local role = ROLES[test.node.connector.role](trial, test, server)
    trial:run(role, function() return load(test, server.options) end)
-   if trial.mistake then error(trial.mistake, 0) end
+   if trial.mistake then
+      error(trial.mistake .. "\n" .. story.tell(trial.events, trial.has_secrets, true), 0)
+   end
    local verdict, why = "gets stuck", trial.stuck
    if not why then verdict, why = judge(test, role, wanted) end
    return { verdict = verdict, why = why, points = trial.points, trial = trial }
@@ -171,7 +173,7 @@ local function run(test)
    local claim = test.guarantee or claim_of(use)
    local own = real.open(tools.allowed.net, test.hosts or {})
    test.network = real.open(tools.allowed.net, test.hosts or {})
-   test.net = session.new(use, own, { job = test.job }).net
+   test.net = session.new(use, own, { job = test.job, opens_any_file = true }).net
    local ok, worst = pcall(search.run, function(faults)
       local has_run, outcome = tools.call(function() return try(test, faults) end, tostring)
       own("reset", {})

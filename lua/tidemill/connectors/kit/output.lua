@@ -2,6 +2,7 @@
 --- records that a batch was sent, so after a crash, that batch and some before it come again.
 local json = require("tidemill.values.records").json
 local marks = require "tidemill.connectors.kit.marks"
+local records = require "tidemill.connectors.lua.records"
 local session = require "tidemill.connectors.lua.session"
 
 ---@class tidemill.KitPublisher
@@ -50,7 +51,7 @@ local function send_batch(p, sender, use, number)
       local rows, keys, last = {}, {}, math.min(#batch, p.first + use.options.max_rows)
       for i = 1, last - p.first do
          local one = batch[p.first + i]
-         rows[i] = type(one.row) == "table" and json.decode(json.encode(one.row)) or one.row
+         rows[i] = type(one.row) == "table" and records.decode(json.encode(one.row)) or one.row
          keys[i] = one.key
       end
       local mark = p.mark and marks.after(number, last, #batch)

@@ -49,6 +49,7 @@ function M.open(is_allowed, others)
          local refusal = is_allowed and M.refusal(name, request, others)
             or not is_allowed and 'a real server needs allow = {"net"} in mill.job, or --allow net'
          if refusal then error(refusal, 0) end
+         request.follows = request.follows and "origin"
       end
       call = call or host.open()
       return call(name, request)

@@ -72,9 +72,11 @@ end
 --- The events around the faults, a line for each.
 ---@param events tidemill.KitEvent[]
 ---@param has_secrets boolean? a secret may be in any call, in any encoding, so only names are shown
+---@param wants_end boolean? tell the last events instead
 ---@return string
-function M.tell(events, has_secrets)
+function M.tell(events, has_secrets, wants_end)
    local first, last = range_of(events)
+   if wants_end then first, last = math.max(1, #events - BEFORE), #events end
    local lines, previous, times = { first > 1 and "  ..." or nil }, nil, 0
    for i = first, last do
       local line = line_of(events[i], has_secrets)

@@ -1,6 +1,7 @@
 --- The secrets in a connector's options. The script has references to them (api/secrets.lua); the
 --- connector's own Lua state gets their values, because protocols encode them in many ways.
 local secrets = require "tidemill.api.secrets"
+local url = require("tidemill.api.text.codings").url
 
 local M = {}
 
@@ -42,21 +43,46 @@ function M.references(o)
 end
 
 ---@param o table
+---@return table<string, true> texts all values, and the references in them
+function M.texts(o)
+   local texts = {}
+   for _, value in pairs(o) do
+      map_texts(value, function(text)
+         texts[text] = true
+         for reference in text:gmatch(REFERENCE) do texts[reference] = true end
+         return text
+      end, {})
+   end
+   return texts
+end
+
+---@param o table
+---@param texts table<string, true>
+---@return string? reference one of `o` that is not among the texts
+function M.find_foreign(o, texts)
+   for _, reference in ipairs(M.references(o)) do
+      if not texts[reference] then return reference end
+   end
+end
+
+---@param o table|string
 ---@param values table<string, string> by reference
----@return table copy with the values
+---@return table|string copy with the values
 function M.resolve(o, values)
    return map_texts(o, function(text) return (text:gsub(REFERENCE, values)) end, {})
 end
 
---- Take the secrets out of a position, such as the URL of the next page. JSON has no byte 1, so a
---- server cannot name a secret.
+--- Take the secrets out of a position, such as the URL of the next page. Byte 1 marks a plain
+--- one, and byte 2 one that is escaped for a URL. JSON has neither, so a server cannot name one.
 ---@param json string
 ---@param values table<string, string>
 ---@return string
 function M.hide(json, values)
    for reference, value in pairs(values) do
-      if #value >= HIDDEN_BYTES_MIN and json:find(value, 1, true) then
-         json = json:gsub(value:gsub("%p", "%%%0"), "\1" .. reference)
+      for mark, form in ipairs { value, url.encode(value) } do
+         if #value >= HIDDEN_BYTES_MIN and json:find(form, 1, true) then
+            json = json:gsub(form:gsub("%p", "%%%0"), string.char(mark) .. reference)
+         end
       end
    end
    return json
@@ -66,7 +92,11 @@ end
 ---@param text string
 ---@param value_of fun(reference: string): string
 ---@return string json
-function M.restore(text, value_of) return (text:gsub("\1(" .. REFERENCE .. ")", value_of)) end
+function M.restore(text, value_of)
+   return (text:gsub("([\1\2])(" .. REFERENCE .. ")", function(mark, reference)
+      return mark == "\2" and url.encode(value_of(reference)) or value_of(reference)
+   end))
+end
 
 --- Check a text for a client that resolves references: it may come from a server.
 ---@param text string?

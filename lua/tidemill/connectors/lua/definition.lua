@@ -12,6 +12,8 @@ local M = {}
 ---@field role "source"|"output"
 ---@field given table the options as the job wrote them
 ---@field options table checked; secrets are references
+---@field texts table<string, true> those in `given`: they name all its files and secrets
+---@field secrets string[] the references in `options`
 ---@field target string its name in messages and in the store
 ---@field method table? the declaration, if a room ships the connector
 
@@ -162,6 +164,7 @@ function M.use(c, role, given)
    what = use.method and use.method.name or c.name
    if type(use.given) ~= "table" then options.check(what, {}, given) end
    local o, common = check_options(what, use)
+   use.texts = credentials.texts(use.given)
    if c.check then ask(what, c.check, o) end
    if role == "source" then
       common.takes_frames = "messages"
@@ -169,6 +172,12 @@ function M.use(c, role, given)
    end
    use.options = o
    use.target = target_of(what, use)
+   local foreign = credentials.find_foreign(o, use.texts)
+   if foreign then
+      options.fail("%s: only the job can give a connector a secret; pass mill.secret(%q) as an "
+         .. "option", what, foreign:match(":(.*)}"))
+   end
+   use.secrets = credentials.references(o)
    return use, common
 end
 

@@ -35,8 +35,9 @@ end
 ---@type table<string, fun(r: table): any[]>
 local ARGUMENTS = {
    http = function(r)
-      return extend({ tuple.pack(files_of(r)), r.url, r.method or "", r.timeout, r.body ~= nil,
-         r.body or "" }, r.headers or {})
+      return extend({ tuple.pack(files_of(r)), r.url, r.method or "", r.timeout,
+         r.follows or "none", r.is_sent_once or false, r.body ~= nil, r.body or "" },
+         r.headers or {})
    end,
    connect = function(r) return { r.host, r.port, r.timeout } end,
    start_tls = function(r) return extend({ r.socket }, files_of(r)) end,

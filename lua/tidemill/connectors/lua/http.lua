@@ -3,6 +3,7 @@ local arguments = require "tidemill.connectors.lua.arguments"
 local codings = require "tidemill.api.text.codings"
 local credentials = require "tidemill.connectors.lua.credentials"
 local json = require("tidemill.values.records").json
+local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
 
 local TYPES = {
@@ -12,6 +13,11 @@ local TYPES = {
    accept = "table or boolean",
 }
 local EXCERPT_BYTES = 300
+local REDIRECTS = { [301] = true, [302] = true, [303] = true, [307] = true, [308] = true }
+local ENCODED_TWICE = "net.http: each row is a text of JSON already, and `json` would send it as "
+   .. "a string; declare encode = function(o, row) return row end to get tables, or use `body`"
+local NOT_FOLLOWED = "only a GET follows redirects, at most 10, and never from https to http; "
+   .. "use the new URL"
 
 --- tostring would round a long id.
 ---@param value any
@@ -26,6 +32,10 @@ local function url_of(given)
       options.fail('net.http: url must begin with "http://" or "https://", and have no blanks')
    end
    for name, value in pairs(given.query or {}) do
+      if rawequal(value, null) then
+         options.fail("net.http: query.%s is null; JSON's null counts as true in Lua, so compare "
+            .. "with mill.null", name)
+      end
       parts[#parts + 1] = codings.url.encode(name) .. "=" .. codings.url.encode(text_of(value))
    end
    if #parts == 0 then return url end
@@ -69,6 +79,15 @@ local function is_accepted(status, accept)
    return false
 end
 
+---@param accept integer[]|boolean?
+---@return boolean
+local function wants_redirects(accept)
+   for _, status in ipairs(type(accept) == "table" and accept or {}) do
+      if REDIRECTS[status] then return true end
+   end
+   return false
+end
+
 ---@param given table
 ---@return table request
 local function request_of(given)
@@ -89,13 +108,29 @@ local function request_of(given)
 end
 
 ---@param session tidemill.ConnectorSession
+---@param body string
+local function check_json(session, body)
+   local row = session.batch and not session.connector.encode and session.first_row
+   if row and row:find("^[{[]") and body:find(json.encode(row), 1, true) then
+      session.net.fail(ENCODED_TWICE)
+   end
+end
+
+---@param session tidemill.ConnectorSession
 ---@param given table
 ---@return table response
 return function(session, given)
-   local response = session:must("net.http", "http", request_of(given))
+   local request = request_of(given)
+   if given.json then check_json(session, request.body) end
+   if request.method == "GET" and not request.body then
+      request.follows = not wants_redirects(given.accept) and "all" or nil
+   elseif session.batch and session.connector.put_mark then
+      request.is_sent_once = true -- only the mark can tell whether a repeat is due
+   end
+   local response = session:must("net.http", "http", request)
    session.retry_after_ms = response.retry_after_ms
    if is_accepted(response.status, given.accept) then return response end
    local said = session:mask(response.body):sub(1, EXCERPT_BYTES):gsub("%c+", " "):gsub(" $", "")
-   if response.headers.location then said = "redirects are not followed; use the new URL" end
+   if REDIRECTS[response.status] then said = NOT_FOLLOWED end
    return (options.fail("HTTP status %d%s", response.status, said ~= "" and ": " .. said or ""))
 end

@@ -6,11 +6,24 @@ local http = require "tidemill.connectors.lua.http"
 local json = require("tidemill.values.records").json
 local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
+local records = require "tidemill.connectors.lua.records"
 
 local QUERY = { url = "string", password = "string", file = "string", write = "boolean",
    sql = "string", params = "table", timeout = "string or number", raw = "boolean" }
 local FIGURE_BYTES_MAX = 47 -- FIGURE_NAME_BYTES
 local WARNING_MS = 60000
+
+--- "net" is no consent to the disk, so the job must name each file.
+---@param session tidemill.ConnectorSession
+---@param file string
+local function check_file(session, file)
+   if session.opens_any_file or session.use.texts[file] then return end
+   for text in pairs(session.use.texts) do
+      if credentials.resolve(text, session.secrets) == file then return end
+   end
+   session.net.fail(("net.query: a connector opens only the files that the job names; give it an "
+      .. "option, such as file = %q"):format(file))
+end
 
 ---@param session tidemill.ConnectorSession
 ---@param given table
@@ -20,6 +33,7 @@ local function query(session, given)
    if not given.sql or (given.url == nil) == (given.file == nil) then
       options.fail("net.query: needs sql, and either a url of PostgreSQL or a file of SQLite")
    end
+   if given.file then check_file(session, given.file) end
    local params, rows = {}, {}
    for i = 1, table.maxn(given.params or params) do
       params[i] = given.params[i] == nil and null or given.params[i]
@@ -30,7 +44,7 @@ local function query(session, given)
       timeout = arguments.timeout("net.query", given.timeout),
    })
    for line in lines:gmatch("[^\n]+") do
-      rows[#rows + 1] = given.raw and line or json.decode(line)
+      rows[#rows + 1] = given.raw and line or records.decode(line)
    end
    return rows
 end
@@ -78,8 +92,8 @@ return function(session)
    function net.warn(name, message, n)
       local now = net.now()
       local is_due = not warned[name] or math.abs(now - warned[name]) >= WARNING_MS
-      report(session, "net.warn",
-         { name = name, value = n or 1, message = is_due and tostring(message) or nil })
+      report(session, "net.warn", { name = name, value = n or 1,
+         message = is_due and session:mask(tostring(message)) or nil })
       if is_due then warned[name] = now end
    end
 

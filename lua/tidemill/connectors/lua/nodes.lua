@@ -1,7 +1,6 @@
 --- job:from and stream:to (engine/connectors/lua).
 local abi = require "tidemill.abi"
 local backlog = require "tidemill.api.outputs.backlog"
-local credentials = require "tidemill.connectors.lua.credentials"
 local definition = require "tidemill.connectors.lua.definition"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.connectors.lua.rows"
@@ -33,8 +32,15 @@ end
 local function settings_of(use)
    return {
       connector = hash(use.role .. use.target),
-      secrets = table.concat(credentials.references(use.options)),
+      secrets = table.concat(use.secrets),
    }
+end
+
+---@param verb string
+---@param use tidemill.ConnectorUse
+---@return string? title for messages; a shipped connector has its method's name
+local function title_of(verb, use)
+   return not use.method and verb .. " " .. use.definition.name or nil
 end
 
 ---@param nodes table[]
@@ -44,6 +50,8 @@ end
 function M.from(nodes, connector, given)
    local use, common = definition.use(connector, "source", given)
    local settings = settings_of(use)
+   settings.rereads = use.target == connector.name and use.target
+      or connector.name .. "\n" .. use.target
    for _, other in ipairs(nodes) do
       if other.connector and other.settings.connector == settings.connector then
          options.fail('the source at %s reads %s too; give one of them an id, such as id = "b"',
@@ -52,7 +60,7 @@ function M.from(nodes, connector, given)
    end
    return {
       source = "from", target = use.target, is_received = true, options = common,
-      settings = settings, connector = use,
+      settings = settings, connector = use, title = title_of("from", use),
       hashed = { code = as_list({ connector, use.options }, {}) },
    }
 end
@@ -70,12 +78,13 @@ function M.to(connector, given)
    local use = definition.use(connector, "output", given)
    local o, settings = use.options, settings_of(use)
    settings.rows_max, settings.has_marks = o.max_rows, connector.put_mark ~= nil
-   settings.has_open = connector.open ~= nil
+   settings.has_open, settings.is_shipped = connector.open ~= nil, use.method ~= nil
    settings.effect = connector.effect or connector.key and "replaces" or "appends"
    local address = o.url or o.file or o.host -- for remote_address()
    settings.url = type(address) == "string" and ("%.0f"):format(hash(address)) or nil
    return {
       runs_as = "to", target = use.target, connector = use, detail = "",
+      title = title_of("to", use),
       format = connector.encode and "message" or "json", -- rows of "json" are made UTF-8
       settings = backlog.settings(settings, o), refuse_cluster = refuse_cluster,
       owns = use.target, if_shared = 'write to %s; give one of them an id, such as id = "b"',

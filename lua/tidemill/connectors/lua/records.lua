@@ -1,11 +1,15 @@
---- Turns what a source gives into the lines or the frames of its log.
+--- Turns what a source gives into the lines or the frames of its log, and reads records.
+local decimals = require "tidemill.values.decimals"
 local json = require("tidemill.values.records").json
 local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
+local spelling = require "tidemill.values.spelling"
 
 local M = {}
 
 local find, type = string.find, type
+
+local LONG_NUMBER = ("[%d.]"):rep(16)
 
 ---@param given any
 local function check_list(given)
@@ -50,6 +54,29 @@ function M.frames(given)
       end
    end
    return given
+end
+
+---@param value table
+local function restore_digits(value)
+   local texts = spelling.texts_of(value) or {}
+   for name, inner in pairs(value) do
+      local text = type(inner) == "number" and texts[name]
+      if text and find(text, LONG_NUMBER) and not find(text, "[eE]") then
+         local fits, exact = pcall(decimals.make, text)
+         if fits and text:gsub("%.?0*$", "") ~= json.encode(inner) then value[name] = exact end
+      elseif type(inner) == "table" and not rawequal(inner, null) then
+         restore_digits(inner)
+      end
+   end
+end
+
+--- Like json.decode, but a number whose digits a double would change becomes a decimal.
+---@param text string an object or a list
+---@return table
+function M.decode(text)
+   local value = json.decode(text)
+   if find(text, LONG_NUMBER) then restore_digits(value) end
+   return value
 end
 
 return M

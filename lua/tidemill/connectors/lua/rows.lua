@@ -5,6 +5,7 @@ local caller = require "tidemill.api.row_function"
 local json = require("tidemill.values.records").json
 local null = require("tidemill.values.marks").null
 local numbers = require "tidemill.values.numbers"
+local records = require "tidemill.connectors.lua.records"
 local target_keys = require "tidemill.api.outputs.target_keys"
 
 local C = abi.C
@@ -97,7 +98,7 @@ function M.read(stored)
    local sign, form = stored:byte(1, 2)
    local at = stored:find("\n", 3, true)
    local row = stored:sub(at + 1)
-   if form == TABLE then row = json.decode(row) end
+   if form == TABLE then row = records.decode(row) end
    return row, at > 3 and json.decode(stored:sub(3, at - 1)) or nil, sign == DELETION
 end
 
@@ -115,7 +116,7 @@ function M.convert(use, value, key, window)
       return json.encode(key ~= nil and { key, value, window } or value), target_key
    end
    local row = check_encoded(c.encode(o, value, key, window))
-   return type(row) == "string" and row or json.decode(json.encode(row)), target_key
+   return type(row) == "string" and row or records.decode(json.encode(row)), target_key
 end
 
 return M

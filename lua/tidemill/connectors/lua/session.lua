@@ -27,14 +27,24 @@ local INPUT_ENDED = "the input has ended"
 local Session = {}
 Session.__index = Session
 
+--- Lua's other way to report a failure must not count as a success.
+---@param result any
+---@param why any
+---@return any result
+local function checked(result, why)
+   if not result and why ~= nil then error(why, 0) end
+   return result
+end
+
 ---@param use tidemill.ConnectorUse
 ---@param call tidemill.ConnectorCall
----@param start { once: boolean?, job: string?, position: string? }
+---@param start { once: boolean?, job: string?, position: string?, opens_any_file: boolean? }
 ---@return tidemill.ConnectorSession
 function M.new(use, call, start)
    local s = setmetatable({
       use = use, connector = use.definition, call = call, once = start.once or false,
       job = start.job, position = start.position, secrets = {}, resets = 0,
+      opens_any_file = start.opens_any_file,
    }, Session)
    s.net = make_net(s)
    function s.give(given, ...) s:take(given, (...), select("#", ...) > 0) end
@@ -75,11 +85,9 @@ end
 function Session:open()
    if self.o then return end
    self.secrets = {}
-   for _, reference in ipairs(credentials.references(self.use.options)) do
-      self:secret(reference)
-   end
+   for _, reference in ipairs(self.use.secrets) do self:secret(reference) end
    self.o = credentials.resolve(self.use.options, self.secrets)
-   if self.connector.open then self.connector.open(self.o, self.net) end
+   if self.connector.open then checked(self.connector.open(self.o, self.net)) end
    self.owes_ack = self.position ~= nil
 end
 
@@ -150,7 +158,7 @@ function Session:acknowledge()
    local was_reading = self.is_reading
    self.is_reading = false
    self:must("ack", "sync", {})
-   self.connector.ack(self.o, self:last_position(), self.net)
+   checked(self.connector.ack(self.o, self:last_position(), self.net))
    self.is_reading, self.owes_ack = was_reading, false
 end
 
@@ -170,7 +178,7 @@ function Session:read()
       self:acknowledge()
       local began = self.net.now()
       self.is_reading, self.has_more, self.has_slept = true, false, false
-      self.connector.read(self.o, self:last_position(), self.net, self.give)
+      checked(self.connector.read(self.o, self:last_position(), self.net, self.give))
       self:acknowledge()
       if not (self.has_more or self.has_slept) then
          self:sleep(math.max(IDLE_MS - math.abs(self.net.now() - began), 0))
@@ -200,7 +208,8 @@ function Session:make_batch(count, about)
       options.check_count("batch:refuse", "the index of a row", i, count)
       if self.batch ~= batch then options.fail("batch:refuse: that call of send has ended") end
       if is_refused[i] then return end
-      self:must("batch:refuse", "refuse", { index = i, why = tostring(why or "it was refused") })
+      why = self:mask(tostring(why or "it was refused"))
+      self:must("batch:refuse", "refuse", { index = i, why = why })
       is_refused[i] = true
    end
    return batch
@@ -211,10 +220,10 @@ end
 ---@return true?
 function Session:send(rows, about)
    return self:attempt(function()
-      self.batch = self:make_batch(#rows, about)
-      local result, why = self.connector.send(self.o, rows, self.batch, self.net)
-      -- Lua's other way to report a failure must not count as a success.
-      if not result and why ~= nil then error(why, 0) end
+      self.batch, self.first_row = self:make_batch(#rows, about), rows[1]
+      if checked(self.connector.send(self.o, rows, self.batch, self.net)) == false then
+         error("send has returned false", 0)
+      end
       return true
    end)
 end
@@ -225,7 +234,7 @@ end
 function Session:read_mark(name)
    return self:attempt(function()
       local read_mark = self.connector.read_mark
-      local mark = read_mark and read_mark(self.o, name, self.net)
+      local mark = read_mark and checked(read_mark(self.o, name, self.net))
       if not mark or mark == "" or rawequal(mark, null) then return false end
       if type(mark) ~= "string" then error("read_mark must return a string or nil", 0) end
       return mark
@@ -237,7 +246,7 @@ end
 ---@return true?
 function Session:put_mark(name, mark)
    return self:attempt(function()
-      self.connector.put_mark(self.o, name, mark, self.net)
+      checked(self.connector.put_mark(self.o, name, mark, self.net))
       return true
    end)
 end

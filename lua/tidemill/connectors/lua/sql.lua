@@ -1,6 +1,7 @@
 --- Prepares a statement of net.query, and its parameters, for engine/connectors/lua/net_query.c.
 local json = require("tidemill.values.records").json
 local null = require("tidemill.values.marks").null
+local records = require "tidemill.connectors.lua.records"
 
 local M = {}
 
@@ -84,7 +85,7 @@ end
 ---@return string[]
 function M.parameters(text)
    local list = {}
-   for i, value in ipairs(json.decode(text)) do list[i] = tag(value) end
+   for i, value in ipairs(records.decode(text)) do list[i] = tag(value) end
    return list
 end
 
