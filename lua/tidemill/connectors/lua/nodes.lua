@@ -50,6 +50,7 @@ end
 function M.from(nodes, connector, given)
    local use, common = definition.use(connector, "source", given)
    local settings = settings_of(use)
+   settings.marks_decimals = true -- in the raw rows of net.query
    settings.rereads = use.target == connector.name and use.target
       or connector.name .. "\n" .. use.target
    for _, other in ipairs(nodes) do
