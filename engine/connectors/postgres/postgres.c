@@ -23,7 +23,7 @@
     X(p, sendQueryParams) X(p, setErrorVerbosity) X(p, setNoticeProcessor) X(p, setSingleRowMode)  \
     X(p, setnonblocking) X(p, socket) X(p, status) X(p, conninfo) X(p, host) X(p, port)          \
     X(p, sendPrepare) X(p, sendDescribePrepared) X(p, nparams) X(p, paramtype)                     \
-    X(p, getCopyData) X(p, freemem)
+    X(p, getCopyData) X(p, freemem) X(p, ftype)
 /* clang-format on */
 
 static struct {
@@ -639,4 +639,36 @@ int postgres_read_pairs(struct postgres *p, const char *statement, const struct 
     send_one(p, statement, (const char *const *)parameters->items, parameters->count);
     note_sending(p, pq.setSingleRowMode(p->connection));
     return read_each(p, hand_over, &(struct pair_reader){fn, context}, e);
+}
+
+struct typed_reader {
+    postgres_typed_fn fn;
+    void *context;
+    uint32_t *oids;
+};
+
+static void hand_over_typed(void *context, const PGresult *result)
+{
+    struct typed_reader *reader = context;
+    for (int row = 0; row < pq.ntuples(result) && pq.nfields(result) > 0; row++) {
+        uint32_t count = (uint32_t)pq.nfields(result) - 1;
+        if (reader->oids == NULL) {
+            reader->oids = memory_zero(count + 1, sizeof *reader->oids);
+            for (uint32_t i = 0; i < count; i++) {
+                reader->oids[i] = pq.ftype(result, (int)i + 1);
+            }
+        }
+        reader->fn(reader->context, pq.getvalue(result, row, 0), reader->oids, count);
+    }
+}
+
+int postgres_read_typed(struct postgres *p, const char *statement, const struct texts *parameters,
+                        postgres_typed_fn fn, void *context, struct error *e)
+{
+    struct typed_reader reader = {fn, context, NULL};
+    send_one(p, statement, (const char *const *)parameters->items, parameters->count);
+    note_sending(p, pq.setSingleRowMode(p->connection));
+    int rc = read_each(p, hand_over_typed, &reader, e);
+    memory_free(reader.oids);
+    return rc;
 }

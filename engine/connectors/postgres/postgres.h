@@ -79,6 +79,13 @@ typedef void (*postgres_pair_fn)(void *context, const char *first, const char *s
 int postgres_read_pairs(struct postgres *p, const char *statement, const struct texts *parameters,
                         postgres_pair_fn fn, void *context, struct error *e);
 
+/** Gets the first value of a row, and the types of the other columns. Both are borrowed. */
+typedef void (*postgres_typed_fn)(void *context, const char *first, const uint32_t *oids,
+                                  uint32_t count);
+/** Like postgres_read_pairs, for any number of columns. */
+int postgres_read_typed(struct postgres *p, const char *statement, const struct texts *parameters,
+                        postgres_typed_fn fn, void *context, struct error *e);
+
 /** The code for an SQLSTATE of a statement that writes rows. There a trigger or a type can raise
  *  anything, so only errors that are known to pass are MILL_EDOWN. MILL_ELIMIT: it was cancelled.
  */

@@ -1,6 +1,10 @@
 /* Statements of connectors in Lua. The server turns their rows into JSON. */
 #include "connectors/postgres/postgres.h"
 #include "pipeline/client/statement_ops.h"
+#include "pipeline/data/json/json_decimals.h"
+#include "pipeline/data/json/json_read.h"
+
+enum { OID_NUMERIC = 1700, OID_NUMERIC_ARRAY = 1231 };
 
 struct statement_session {
     struct postgres *connection;
@@ -21,22 +25,38 @@ static void close_statements(void *self)
     memory_free(s);
 }
 
-static void add_json_line(void *lines, const char *json, const char *unused)
+/* Numbers of the type `numeric` get the mark of a decimal. NaN and the infinities are strings. */
+static void add_json_line(void *lines, const char *json, const uint32_t *oids, uint32_t count)
 {
-    (void)unused;
-    (void)!buffer_printf(lines, "%s\n", json);
+    struct mill_cursor c;
+    struct json_item item;
+    const char *copied = json;
+    bool is_open = mill_json_begin(&c, json, strlen(json));
+    for (uint32_t i = 0; is_open && i < count && json_next_item(&c, &item); i++) {
+        bool is_numeric = oids[i] == OID_NUMERIC || oids[i] == OID_NUMERIC_ARRAY;
+        for (size_t n = 0; is_numeric && n < item.value.size; n++) {
+            const char *at = item.value.data + n;
+            if (strchr(":[,", at[-1]) != NULL && strchr("-0123456789", *at) != NULL) {
+                (void)!buffer_append(lines, copied, (size_t)(at - copied));
+                (void)!buffer_append(lines, JSON_DECIMAL_MARK, JSON_DECIMAL_MARK_BYTES);
+                copied = at;
+            }
+        }
+    }
+    (void)!buffer_printf(lines, "%s\n", copied);
 }
 
 static int run_with_rows(struct postgres *p, const struct own_statement *s, struct buffer *lines,
                          struct error *e)
 {
     OWNED char *query = text_format(
-        "WITH q AS (%s\n) SELECT replace(row_to_json(q.*)::text, chr(10), ' '), 0 FROM q", s->text);
+        "WITH q AS (%s\n) SELECT replace(row_to_json(q.*)::text, chr(10), ' '), q.* FROM q",
+        s->text);
     struct texts parameters = {0};
     for (uint32_t i = 0; i < s->count; i++) {
         texts_add(&parameters, memory_text(s->texts[i]));
     }
-    int rc = postgres_read_pairs(p, query, &parameters, add_json_line, lines, e);
+    int rc = postgres_read_typed(p, query, &parameters, add_json_line, lines, e);
     texts_clear(&parameters);
     return rc;
 }

@@ -3,7 +3,10 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/text.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_finite.h"
+#include "pipeline/data/json/json_read.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/json_line.h"
 
@@ -167,10 +170,32 @@ static const char *read_rows(struct mill_records *r, uint32_t cut_count)
     return NULL;
 }
 
+/* To the decoder of JSON, a mark is only blanks. */
+static void convert_marked(struct mill_records *r, uint32_t field)
+{
+    const struct field own = {.name = r->names[field]};
+    OWNED char *name = text_format("%.*s", (int)own.name.size, own.name.data);
+    for (uint32_t i = 0; i < r->count; i++) {
+        struct mill_cell *c = &r->columns[field][i];
+        struct slice row = {r->rows[i].ptr, r->rows[i].len};
+        bool is_number = c->kind == MILL_NUMBER || c->kind == MILL_INT64 || c->kind == MILL_UINT64;
+        if (!is_number || memchr(row.data, JSON_DECIMAL_MARK[0], row.size) == NULL) {
+            continue;
+        }
+        struct slice text = json_member_text(row, name);
+        if (text.size > 0 && json_is_marked(text.data)) {
+            decimal_fields_convert((struct decimal_fields){&own, 1}, own.name, c, 1, &r->arena);
+        }
+    }
+}
+
 static void finish_column(struct mill_records *r, uint32_t field)
 {
     decimal_fields_convert(r->decoder->decimals, r->names[field], r->columns[field], r->count,
                            &r->arena);
+    if (r->has_marks && r->decoder->ops->to_json == NULL) {
+        convert_marked(r, field);
+    }
     common_strings_number(&r->common[field], r->columns[field], r->count, r->readable,
                           &r->common_last);
 }

@@ -54,6 +54,7 @@ struct mill_records {
     struct common_strings common[LIMIT_FIELDS_MAX];
     uint32_t field_count;
     uint16_t common_last;  /**< the last number given to a common string of any field */
+    bool has_marks;        /**< in: rows of JSON may come with the marks of decimals */
     struct slice readable; /**< the piece and its padding */
     struct arena kept;     /**< names */
     struct buffer marked;  /**< a text that gets the marks of its decimals */

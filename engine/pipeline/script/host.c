@@ -65,7 +65,10 @@ static void create_chunk(struct host *h)
     c->records = memory_zero(g->source_count + 1, sizeof(struct mill_records *));
     for (uint32_t i = 0; i < g->source_count; i++) {
         struct decoder *decoder = graph_decoder_create(&g->sources[i]);
-        c->records[i] = decoder == NULL ? NULL : records_create(decoder);
+        if (decoder != NULL) {
+            c->records[i] = records_create(decoder);
+            c->records[i]->has_marks = settings_flag(&g->sources[i].settings, "marks_decimals");
+        }
     }
 }
 
