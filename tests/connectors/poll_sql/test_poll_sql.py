@@ -60,6 +60,8 @@ def commits_out_of_order_with_kills_and_a_restart_of_the_server(place):
             for i, writer in enumerate([writers.pop(), *chance.sample(writers, 2)]):
                 job.wait_for_rows(15 * number + 5 * i)
                 writer.execute("COMMIT")
+            for writer in writers:
+                writer.connection.close()
             if number == 1:
                 server.kill()
                 server.start()
@@ -72,6 +74,140 @@ def commits_out_of_order_with_kills_and_a_restart_of_the_server(place):
         wanted = [n for n, in database.run("SELECT id FROM t ORDER BY id")]
     for folder in ("out", "by_time"):
         check_equal(sorted(row["id"] for row in job.rows(folder)), wanted, folder)
+
+
+def two_rows(place, server=None):
+    """The job's user may only read, and so sees little of other sessions."""
+    database, user = Postgres(place, server), f"u{next(NUMBERS)}"
+    database.run(f"""CREATE TABLE t (id serial, at timestamptz DEFAULT now());
+        INSERT INTO t SELECT FROM generate_series(1, 2);
+        CREATE ROLE {user}; GRANT SELECT ON t TO {user}""")
+    database.address = f'url = "{database.url}?options=-crole%3D{user}"'
+    return database
+
+
+INSERT = "INSERT INTO t DEFAULT VALUES"
+LATE = {
+    "written": ("id", INSERT, "COMMIT"),
+    "only its id": ("id", "SELECT nextval('t_id_seq')", "INSERT INTO t VALUES (lastval()); COMMIT"),
+    "only its time": ("at", "", f"{INSERT}; COMMIT"),
+}
+
+
+@test(each=LATE)
+def a_commit_after_the_overlap_is_awaited(place, kind):
+    database, (cursor, begin, end) = two_rows(place), LATE[kind]
+    writer = database.run(f"BEGIN; {begin}")
+    database.run(INSERT)
+    job = reader(place, database, f'cursor = "{cursor}", key = "id", overlap = "1ms"').start()
+    job.wait_for_rows(3)
+    job.kill_and_start(1)
+    job.running.wait_for_text(f"process {writer.connection.get_backend_pid()} is still open")
+    writer.execute(end)
+    job.wait_for_rows(4)
+    job.stop().says_not("are not read")
+    check_equal(sorted(ids(job)), [1, 2, 3, 4], "ids")
+
+
+@test(each=("id", "at"))
+def a_server_that_always_has_open_transactions(place, cursor):
+    database, chance = two_rows(place), random.Random(2)
+    writers = [database.run(f"BEGIN; {INSERT}") for _ in range(4)]
+    job = reader(place, database, f'cursor = "{cursor}", key = "id", overlap = "1ms", page_rows = 3')
+
+    def write_until_rows_come():
+        writer = chance.choice(writers)
+        writer.execute("COMMIT")
+        writer.execute(f"BEGIN; {INSERT}")
+        return len(job.lines()) >= 30
+
+    job.start().wait_until(write_until_rows_come, "rows come")
+    for writer in writers:
+        writer.execute("COMMIT")
+    job.stop().says_not("are not read")
+    job.once().exits(0)
+    check_equal(sorted(ids(job)), [n for n, in database.run("SELECT id FROM t ORDER BY 1")], "ids")
+
+
+@test
+def a_prepared_transaction_and_one_of_the_primary_are_awaited(place):
+    with servers.Postgres(("fsync=off", "max_prepared_transactions=1")) as server:
+        database = two_rows(place, server)
+        database.run(f"BEGIN; {INSERT}; PREPARE TRANSACTION 'a'")
+        database.run(INSERT)
+        job = reader(place, database, 'cursor = "id", overlap = "1ms"').start()
+        job.running.wait_for_text("a prepared transaction is still open")
+        database.run("CHECKPOINT")
+        server.kill()
+        (server.folder / "data/standby.signal").touch()
+        (server.folder / "data/standby.signal").chmod(0o666)
+        server.ready = b"ready to accept read"
+        server.start()
+        job.kill_and_start(0)
+        job.running.wait_for_text("of the primary is still open")
+        database.run("SELECT pg_promote()")
+        database.run("COMMIT PREPARED 'a'")
+        job.wait_for_rows(4)
+    check_equal(ids(job), [1, 2, 4, 3], "ids")
+
+
+@test
+def a_reader_holds_up_no_ids_and_a_writer_only_for_max_wait(place):
+    database = two_rows(place)
+    other = database.run("BEGIN; SELECT * FROM t")
+    job = reader(place, database, 'cursor = "id", overlap = "1ms", max_wait = "5ms", page_rows = 1')
+    job.once().exits(0).says_not("warning")
+    other.execute(INSERT)
+    database.run(f"{INSERT}; {INSERT}")
+    job.once().exits(0).says("still open after max_wait")
+    other.execute("COMMIT")
+    job.once().exits(0).says("are not read: 1")
+    check_equal(ids(job), [1, 2, 4, 5], "ids")
+
+
+@test
+def rows_that_appear_before_the_position_or_without_a_cursor_are_named(place):
+    database = Sqlite(place)
+    database.run("CREATE TABLE t (id integer UNIQUE)")
+    database.run("INSERT INTO t VALUES " + ", ".join(f"({n})" for n in [*range(25000), 10**9]))
+    job = reader(place, database, 'cursor = "id"')
+    job.once().exits(0).says_not("warning")
+    database.run("INSERT INTO t VALUES (25000), (25001)")
+    job.once().exits(0).says(r"before the position \[1000000000\], and are not read: 2")
+    database.run(f"INSERT INTO t VALUES ({10**9 + 1})")
+    job.start().wait_for_rows(25002)
+    database.run("INSERT INTO t VALUES (NULL)")
+    job.running.wait_for_text("is NULL are not read")
+    job.stop().says_not("have appeared")
+
+
+@test
+def a_new_column_with_the_word_from_keeps_the_position(place):
+    database = two_rows(place)
+    for columns in ("id", "id, extract(epoch FROM at)"):
+        job = Connected(place, f"""job:poll_sql {{ {database.address}, cursor = "id",
+            query = "SELECT {columns} FROM t" }}:to_files("out")""")
+        job.once().exits(0)
+    check_equal(ids(job), [1, 2], "ids")
+
+
+@test(each=("", 'types = { a = "decimal" }'))
+def a_numeric_is_a_decimal(place, types):
+    database = Postgres(place)
+    database.run("""CREATE DOMAIN price AS numeric(30, 2);
+        CREATE TABLE t (id serial, j json DEFAULT '{"a":[1]}', a price, b numeric[], f float8);
+        INSERT INTO t (a, b, f) VALUES (0.1, '{-0.20,NaN,NULL}', 0.1),
+            (123456789012345678.91, '{0.01}', 0.5)""")
+    job = Connected(place, f"""local rows = job:poll_sql {{ {database.address}, cursor = "a",
+        query = "SELECT * FROM t", {types} }} rows:to_files("whole")
+        rows:key_by(function() return 1 end):running():sum("a"):to_files("sum")
+        rows:map(function(e) return {{ e.a + e.a, e.b[1] * 3, e.f * 3, e.b[2] }} end):to_files("out")""")
+    for _ in range(2):
+        job.once().exits(0).says_not("warning")
+    check_equal(job.lines(), ['[0.20,-0.60,0.30000000000000004,"NaN"]',
+                              "[246913578024691357.82,0.03,1.5]"], "results")
+    check_equal(job.lines("sum")[-1], "[1,123456789012345679.01]", "the sum")
+    check_equal(job.lines("whole"), [r for r, in database.run("SELECT to_json(t)::text FROM t")], "rows")
 
 
 CURSORS = {

@@ -10,7 +10,8 @@ local POLL_SQL = {
    is = "source", code = "source",
    can = {
       delivery = "exactly once", needs_server = true, sender_keeps = true,
-      delivery_note = "A row must be committed within `overlap` after it got its cursor.",
+      delivery_note = "A row must be written within `overlap` after it got its cursor. On "
+         .. "PostgreSQL, its commit may come at any time.",
    },
    groups = { "connector_source", "database" },
    options = {
@@ -33,6 +34,10 @@ local POLL_SQL = {
          type = "duration", min = 0, otherwise = '`"10s"`; none for SQLite without `key`',
          help = "For how long the job looks for [rows that commit out of order](" .. PAGE
             .. "#rows-that-commit-out-of-order).",
+      },
+      max_wait = {
+         type = "duration", min = 0, otherwise = "no limit",
+         help = "PostgreSQL: how long to wait for open transactions after `overlap`.",
       },
       every = { type = "duration", default = "1s", help = "The pause after the last row." },
       page_rows = {

@@ -23,6 +23,7 @@ end
 ---@field after any[]? a place
 ---@field up_to any[]? a place
 ---@field limit integer
+---@field offset integer?
 ---@field is_reversed boolean?
 
 ---@param o table
@@ -49,7 +50,17 @@ function M.range(o, range)
       sql = sql .. compare(">", after)
    end
    local order = columns(o.order, range.is_reversed and " DESC" or "", ", ")
-   return ("%s ORDER BY %s LIMIT %d"):format(sql, order, range.limit), parameters
+   return ("%s ORDER BY %s LIMIT %d"):format(sql, order, range.limit)
+      .. (range.offset and " OFFSET " .. range.offset or ""), parameters
+end
+
+---@param o table
+---@param range tidemill.SqlRange
+---@return string sql gives the column n
+---@return any[] parameters
+function M.count(o, range)
+   local sql, parameters = M.range(o, range)
+   return ("SELECT count(*) AS n FROM (%s) AS counted"):format(sql), parameters
 end
 
 ---@param o table
