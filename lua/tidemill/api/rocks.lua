@@ -38,6 +38,8 @@ function M.find(spec, name, is_for_rock)
       if text then
          local is_ours = text:find("require%s*%(?%s*[\"']tidemill[\"']")
          -- Another library may need more than the sandbox has, if the job allows that.
+         is_ours = is_ours and (not spec.allowed.require or text:find("%.connector%s*[({]")
+            or text:find("%.format%s*%(?%s*{"))
          local is_part = not spec.allowed.require or spec.modules[name:match("^[^.]+")]
          if not (is_ours or is_for_rock and is_part) then return nil end
          spec.modules[name] = { text = text, path = path }

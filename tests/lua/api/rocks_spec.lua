@@ -16,3 +16,9 @@ it("keeps such a module with the script", function()
    assert.same({ true, false, true, false }, { is_kept "my_api", is_kept "plain",
       is_kept("plain", true), is_kept("plain", true, { require = true }) })
 end)
+
+it("a job that allows require gets other modules than connectors outside of the sandbox", function()
+   FILES["/usr/share/lua/5.1/mine.lua"] = 'return require("tidemill").connector {}'
+   assert.is_false(is_kept("my_api", false, { require = true }))
+   assert.is_true(is_kept("mine", false, { require = true }))
+end)
