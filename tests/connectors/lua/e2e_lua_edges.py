@@ -11,7 +11,7 @@ from web_server import serve
 
 
 @test
-def a_lua_connector_opens_only_the_file_that_the_job_names(place):
+def a_lua_connector_opens_only_the_database_that_the_job_names(place):
     def run(file, sql):
         write_job(place, f"""job:from(mill.connector {{ name = "c",
    options = {{ file = "string", other = {{ type = "string", default = "b.db" }} }},
@@ -21,7 +21,8 @@ def a_lua_connector_opens_only_the_file_that_the_job_names(place):
    end }}, {{ file = "a.db" }}):to_stdout()""")
         return place.run(*ONCE)
     run("o.file", "VACUUM").exits(0)
-    run("o.other", "VACUUM").exits(1).says("only the files that the job names")
+    run("o.other", "VACUUM").exits(1).says("only the databases that the job names")
+    run(f'nil, url = "postgres:///d?host={place.folder}"', "SELECT").exits(1).says("the job names")
     for sql in ("ATTACH 'b' || '.db' AS b", "VACUUM INTO 'b.db'", "PRAGMA hard_heap_limit"):
         run("o.file", sql).exits(1).says("authoriz")
     check(not (place / "b.db").exists(), "it has made another file")

@@ -173,7 +173,7 @@ local function run(test)
    local claim = test.guarantee or claim_of(use)
    local own = real.open(tools.allowed.net, test.hosts or {})
    test.network = real.open(tools.allowed.net, test.hosts or {})
-   test.net = session.new(use, own, { job = test.job, opens_any_file = true }).net
+   test.net = session.new(use, own, { job = test.job, opens_any_database = true }).net
    local ok, worst = pcall(search.run, function(faults)
       local has_run, outcome = tools.call(function() return try(test, faults) end, tostring)
       own("reset", {})

@@ -13,16 +13,17 @@ local QUERY = { url = "string", password = "string", file = "string", write = "b
 local FIGURE_BYTES_MAX = 47 -- FIGURE_NAME_BYTES
 local WARNING_MS = 60000
 
---- "net" is no consent to the disk, so the job must name each file.
+--- "net" is no consent to the disk, nor to the passwords that libpq finds by itself. So the job
+--- must name each database.
 ---@param session tidemill.ConnectorSession
----@param file string
-local function check_file(session, file)
-   if session.opens_any_file or session.use.texts[file] then return end
+---@param address string a file or a URL
+local function check_database(session, address)
+   if session.opens_any_database or session.use.texts[address] then return end
    for text in pairs(session.use.texts) do
-      if credentials.resolve(text, session.secrets) == file then return end
+      if credentials.resolve(text, session.secrets) == address then return end
    end
-   session.net.fail(("net.query: a connector opens only the files that the job names; give it an "
-      .. "option, such as file = %q"):format(file))
+   session.net.fail("net.query: a connector opens only the databases that the job names; let the "
+      .. "job give the whole file or url as an option")
 end
 
 ---@param session tidemill.ConnectorSession
@@ -33,7 +34,7 @@ local function query(session, given)
    if not given.sql or (given.url == nil) == (given.file == nil) then
       options.fail("net.query: needs sql, and either a url of PostgreSQL or a file of SQLite")
    end
-   if given.file then check_file(session, given.file) end
+   check_database(session, given.file or given.url)
    local params, rows = {}, {}
    for i = 1, table.maxn(given.params or params) do
       params[i] = given.params[i] == nil and null or given.params[i]

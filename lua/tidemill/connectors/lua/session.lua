@@ -38,13 +38,13 @@ end
 
 ---@param use tidemill.ConnectorUse
 ---@param call tidemill.ConnectorCall
----@param start { once: boolean?, job: string?, position: string?, opens_any_file: boolean? }
+---@param start { once: boolean?, job: string?, position: string?, opens_any_database: boolean? }
 ---@return tidemill.ConnectorSession
 function M.new(use, call, start)
    local s = setmetatable({
       use = use, connector = use.definition, call = call, once = start.once or false,
       job = start.job, position = start.position, secrets = {}, resets = 0,
-      opens_any_file = start.opens_any_file,
+      opens_any_database = start.opens_any_database,
    }, Session)
    s.net = make_net(s)
    function s.give(given, ...) s:take(given, (...), select("#", ...) > 0) end
