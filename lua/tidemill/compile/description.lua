@@ -127,9 +127,21 @@ local function add_hashes(described)
    end
 end
 
+--- A stage that lists nodes as `readers` gets the setting `names_read`: the fields that their
+--- functions read, a line each.
+---@param described table
+---@param job table
+local function add_names_read(described, job)
+   local part = setmetatable({ nodes = described.readers }, { __index = job })
+   described.settings.names_read = (table.concat(fields.spelled(part), "\n") .. "\n"
+      .. table.concat(fields.aggregated(part), "\n")):gsub("%z", "")
+   described.readers = nil
+end
+
 local function describe_stage(plan, node)
    local described = stages.of(node).describe(node, plan)
    add_hashes(described)
+   if described.readers then add_names_read(described, plan.job) end
    described.kind, described.operator = node.stage, node.id
    described.keyed, described.window = node.keyed, node.window
    described.global = described.global or node.global

@@ -51,7 +51,7 @@ int pg_prepare_session(struct postgres *server, struct error *e);
 struct pg_table pg_table_of(const struct settings *settings, uint32_t index);
 /** Read a table, and refuse it if it cannot be followed, or if publishing it would make the
  *  application's writes fail. @param earlier  all zero if there is none
- *  @param names_read  by the script, each between line ends. Losing such a column is refused */
+ *  @param names_read  by the script, a line each. Losing such a column is refused */
 int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct pg_shape *earlier,
                   const char *names_read, struct error *e);
 bool pg_table_wants(const struct pg_table *t, const char *column);

@@ -39,7 +39,7 @@ struct pg_table pg_table_of(const struct settings *settings, uint32_t index)
 {
     OWNED char *name = text_format("table.%u", index + 1);
     OWNED char *wanted = text_format("columns.%u", index + 1);
-    OWNED char *times = text_format("times.%u", index + 1);
+    OWNED char *times = text_format("times.%s", settings_text(settings, name));
     return (struct pg_table){.times = settings_count_or_zero(settings, times),
                              .name = settings_text(settings, name),
                              .wanted = settings_text(settings, wanted)};

@@ -1,8 +1,6 @@
 --- The stage that keeps the rows of a followed table
 --- (engine/connectors/postgres/follow/table_stage.h).
 local abi = require "tidemill.abi"
-local computed = require "tidemill.compile.computed"
-local fields = require "tidemill.compile.fields"
 local latest = require "tidemill.operators.changes.latest"
 local rows = require "tidemill.operators.changes.rows"
 local views = require "tidemill.values.views"
@@ -25,26 +23,21 @@ local function subscribe(followed)
    settings.table_count = followed.number
    settings["table." .. followed.number] = followed.name
    settings["columns." .. followed.number] = followed.columns
-   settings["times." .. followed.number] = followed.times[1] and computed.hash(followed.times)
    settings.rereads = settings.rereads .. "\n" .. followed.name
 end
 
---- The names that the script reads of any value, each between line ends.
+--- The job's nodes with the script's own functions, in place of those that read lines.
 ---@param job table
----@return string
-local function names_read(job)
-   local own, names = {}, {}
+---@return table[]
+local function readers_of_rows(job)
+   local own = {}
    for _, node in ipairs(job.nodes) do
       if node.part_of ~= "table" then own[#own + 1] = node end
       for _, time in ipairs(node.followed and node.followed.times or {}) do
          own[#own + 1] = { [type(time[1]) == "string" and "field" or "fn"] = time[1] }
       end
    end
-   local script = setmetatable({ nodes = own }, { __index = job })
-   for i, list in ipairs { fields.spelled(script), fields.aggregated(script) } do
-      names[i] = table.concat(list, "\n")
-   end
-   return ("\n%s\n"):format((table.concat(names, "\n"):gsub("%z", "")))
+   return own
 end
 
 ---@param node table
@@ -54,9 +47,10 @@ function M.describe(node)
    subscribe(followed)
    return {
       has_state = true, detail = followed.name .. (node.event and " with a time" or ""),
+      readers = readers_of_rows(node.job),
       settings = {
          copy_of = followed.lines.node.target .. " " .. followed.name,
-         needs_time = node.event ~= nil, names_read = names_read(node.job),
+         needs_time = node.event ~= nil,
       },
    }
 end

@@ -145,6 +145,7 @@ local function event_time(rows, field, given)
    local timed = filter(followed.lines, has_row):event_time(time_reader(field), given).node
    timed.part_of, timed.time_warning = "table", TIME_WARNING
    followed.times[count] = { field, given or false }
+   followed.lines.node.hashed["times." .. name] = followed.times
    rows.node.is_optional, rows.node.input.is_optional = true, true
    return add_copy(followed, ("%s.timed%s"):format(name, count > 1 and count or ""),
       { event = timed.event, keeps_time = true }, timed)
