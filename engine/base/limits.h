@@ -163,6 +163,14 @@
 #define LIMIT_NUMBERS_MAX     32766 /* given in a store's life; 32767 is the dead letters' */
 #define LIMIT_MEMBERS_KEPT    1000  /* in a store; then outputs that were removed are forgotten */
 
+/* Of single connectors and formats */
+#define LIMIT_FRAME_BYTES_MAX     (8 * MIB)  /* after a greater length, no frame can be found */
+#define LIMIT_PROTOBUF_DEPTH_MAX  32         /* half that of JSON, for lists; deeper: dead letter */
+#define LIMIT_NET_ANSWER_BYTES    (64 * MIB) /* of net.http or net.query; more is an error */
+#define LIMIT_NET_CONNECTIONS     64         /* sockets, and databases; more is an error */
+#define LIMIT_TABLE_ROW_BYTES_MAX (15 * MIB) /* of a followed table; larger: dead letter */
+#define LIMIT_FOLLOWED_TABLES_MAX LIMIT_STAGES_MAX /* each has a stage */
+
 /* RocksDB */
 #define LIMIT_MEMTABLE_BYTES    (16 * MIB)
 #define LIMIT_MEMTABLE_COUNT    3

@@ -12,9 +12,6 @@
 #include "base/limits.h"
 #include "connectors/lua/tuple.h"
 
-#define LIMIT_NET_ANSWER_BYTES (64 * MIB) /* of net.http or net.query; more is an error */
-#define LIMIT_NET_CONNECTIONS  64 /* sockets of a connector, and databases; more is an error */
-
 /** All zero: nothing is open. */
 struct net {
     const atomic_bool *is_stopped; /**< ends every wait; may be NULL */

@@ -8,11 +8,8 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/text.h"
-
-/* Of messages in messages; deeper: dead letter. With a list at each level, a record still fits
- * LIMIT_JSON_DEPTH_MAX. */
-#define LIMIT_PROTOBUF_DEPTH_MAX 32
 
 #define PB_TOO_DEEP "messages are nested deeper than " TEXT_OF(LIMIT_PROTOBUF_DEPTH_MAX) " levels"
 

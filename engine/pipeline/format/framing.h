@@ -14,9 +14,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-
-/** Of a payload. After a greater length, the next frame cannot be found. */
-#define LIMIT_FRAME_BYTES_MAX ((size_t)8 << 20)
+#include "base/limits.h"
 
 /** Data directories store a hash of these numbers (section_reading), so they stay. */
 enum frame_kind {

@@ -18,8 +18,7 @@
 #include "connectors/postgres/follow/pgoutput.h"
 #include "connectors/postgres/follow/value_json.h"
 
-#define LIMIT_TABLE_ROW_BYTES_MAX (15 * MIB) /* of a followed table; larger: dead letter */
-#define PG_KEY_COLUMNS_MAX        32         /* of an index, in PostgreSQL */
+#define PG_KEY_COLUMNS_MAX 32 /* of an index, in PostgreSQL */
 
 /** The first letter of `op`. */
 enum pg_op {

@@ -9,8 +9,6 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
-#define LIMIT_FOLLOWED_TABLES_MAX LIMIT_STAGES_MAX /* each has a stage */
-
 #define PG_READ_COLUMNS_MAX 32
 
 /** What the catalog said of a table. Changes of this send no rows, so they need a snapshot. */
