@@ -60,7 +60,7 @@ static int override_input(struct job *job, struct override *c, struct error *e)
         bool is_received =
             c->kind == OVERRIDE_REREAD && can_reread(&job->graph->sources[i], c->name, &names);
         if (is_received && s->ops == &source_received) { /* a trial has a queue in its place */
-            texts_add(receiver_source_rereads(s), memory_text(c->name));
+            receiver_source_reread(s, c->name);
         }
         int rc = is_received ? 1 : source_apply_override(s, c);
         is_known = is_known || rc >= 0;

@@ -52,6 +52,8 @@ struct receiver_source {
     const struct graph_source *graph;
     struct joining joining;
     struct texts rereads; /* that the receiver has not taken yet */
+    struct texts asked;   /* the same of a reload, which may still be refused */
+    bool is_reloading;    /* until the next commit */
 };
 
 static struct receiver_source *of(struct source *s)
@@ -251,6 +253,11 @@ static void committed(struct source *base)
 {
     struct receiver_source *s = of(base);
     s->committed = s->next;
+    s->is_reloading = false;
+    for (uint32_t i = 0; i < s->asked.count; i++) {
+        receiver_source_reread(base, s->asked.items[i]);
+    }
+    texts_clear(&s->asked);
     begin(s);
 }
 
@@ -298,6 +305,8 @@ static bool keep(struct source *base, const struct source_options *o)
     receiver_log_limit(s->log, o->received_max);
     s->graph = o->graph;
     s->idle_ms = o->idle_ms;
+    s->is_reloading = true;
+    texts_clear(&s->asked);
     begin(s);
     return true;
 }
@@ -309,6 +318,7 @@ static void close_source(struct source *base)
     source_readers_destroy(s->joining.reader);
     receiver_log_close(s->log);
     texts_clear(&s->rereads);
+    texts_clear(&s->asked);
     memory_free(s->name);
     memory_free(s);
 }
@@ -435,6 +445,11 @@ uint64_t receiver_source_handed(const struct source *s)
 uint64_t receiver_source_committed(const struct source *s)
 {
     return of_const(s)->committed.text;
+}
+
+void receiver_source_reread(struct source *s, const char *name)
+{
+    texts_add(of(s)->is_reloading ? &of(s)->asked : &of(s)->rereads, memory_text(name));
 }
 
 struct texts *receiver_source_rereads(struct source *s)

@@ -32,6 +32,9 @@ int receiver_source_count(const struct receiver_log_options *log, uint16_t store
 /** Delete what committed epochs have read, as each prepare does. */
 int receiver_source_release(struct source *s, struct error *e);
 
+/** Pass a name of --reread on to the receiver; in a reload, once the new script has committed. */
+void receiver_source_reread(struct source *s, const char *name);
+
 /* For the receiver, until it is closed. */
 
 struct receiver_log *receiver_source_log(struct source *s);
