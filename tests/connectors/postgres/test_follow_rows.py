@@ -250,18 +250,32 @@ def a_row_has_the_time_of_its_version_and_of_the_present_script(place):
     run("row.doc and row.doc.at or row.a", None).says('large column "doc".*REPLICA IDENTITY FULL')
 
 
-@test
-def the_source_stops_when_a_column_goes_that_the_script_reads(place):
-    def total(column):
-        return f"""db:table("t"):running():summarize {{ n = mill.sum("{column}") }}
-            :changes():to_files("sums")"""
+def sum_of(column):
+    return f"""db:table("t"):map_keys(function() return "all" end):running():sum("{column}")
+        :map_values(function(n) return {{ n = n }} end):changes():to_files("sums")"""
 
-    db = Database("CREATE TABLE t (id int PRIMARY KEY, total int); INSERT INTO t VALUES (1, 5)")
-    job = Follower(place, db, total("total")).start()
-    job.agrees("sums", "SELECT 5 n")
-    db.run("ALTER TABLE t RENAME total TO amount; UPDATE t SET amount = 6")
-    job.running.wait_for_text('"total" of public.t was dropped or renamed')
-    job.wait_for_batches(3)
-    check_equal(len(job.lines("sums")), 1, "the results so far")
-    job.reload(total("amount"))
-    job.agrees("sums", "SELECT 6 n")
+
+@test(each=("a primary key", "no key"))
+def a_column_that_the_script_reads_is_renamed_and_dropped_with(place, name):
+    db = Database(f"{TABLES[name]}; INSERT INTO t SELECT n, 1 FROM generate_series(1, 300) n")
+    job = Follower(place, db, sum_of("n")).start()
+    job.agrees("sums", "SELECT 300 n")
+    db.run("ALTER TABLE t RENAME n TO amount; UPDATE t SET amount = 2 WHERE id < 200")
+    job.running.wait_for_text('"n" of public.t was renamed to "amount"(.|\n)*has read t')
+    db.run("DELETE FROM t WHERE id = 1")
+    job.agrees("sums", "SELECT sum(amount) n FROM t")
+    job.reload(sum_of("amount"))
+    db.run("DELETE FROM t WHERE id = 2")
+    job.agrees("sums", "SELECT sum(amount) n FROM t")
+    job.stop()
+
+    db.run("UPDATE t SET amount = 3; ALTER TABLE t RENAME amount TO total")
+    job.save(sum_of("total"))
+    job.start("--reset-state", "t").agrees("sums", "SELECT sum(total) n FROM t")
+
+    db.run("ALTER TABLE t DROP total; UPDATE t SET doc = ''")
+    job.running.wait_for_text('"total" of public.t is gone')
+    job.reload(sum_of("id"))
+    db.run("DELETE FROM t WHERE id = 3")
+    job.agrees("sums", "SELECT sum(id) n FROM t")
+    check_equal(job.letters(), [], "dead letters")

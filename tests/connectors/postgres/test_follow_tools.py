@@ -55,13 +55,28 @@ def a_state_that_is_reset_is_read_again(place):
     db = Database(TABLES)
     job = Follower(place, db, mirror("t"))
     job.run().exits(0)
-    job.run("--reset-state", "t").exits(0).says("its state was dropped")
+    job.run("--reset-state", "t").exits(0).says("a state of it is new or was reset")
     job.agrees("t")
     job.start().ask("reload", "--reset-state", "t").exits(0)
     job.running.wait_for_text("has read t")
     job.agrees("t")
     shown = job.ask("state", "t", "1", "--json").exits(0).out
     check_equal(json.loads(shown)["value"], {"id": 1, "n": 1.5}, "the state")
+
+
+@test
+def a_reload_that_is_refused_reads_nothing_again(place):
+    db = Database(f"{TABLES}; INSERT INTO t SELECT generate_series(3, 9000)")
+    body = 'db:table("t"):map_keys(function(id) return %s end):running():count():to_files("n")'
+    job = Follower(place, db, body % "1").start()
+    wait_until(lambda: [1, 9000] in job.lines("n"), "the snapshot")
+    job.save(body % "id > 2000 and 1 or nil")  # the recent records pass
+    job.ask("reload", "--reread", "t").exits(1, 2, 3).says("nothing was committed")
+    db.run("DELETE FROM t WHERE id = 1")
+    wait_until(lambda: job.lines("n")[-1] == [1, 8999], "the job goes on")
+    job.stop()
+    check_equal((job.running.err() + job.place.run("run", "--once", job.save(body % "1")).err)
+                .count("has read t"), 1, "snapshots")
 
 
 @test

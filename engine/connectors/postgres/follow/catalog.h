@@ -14,9 +14,10 @@
 #define PG_VERSION_WITH_GENERATED 180000 /* it can publish generated columns */
 
 struct pg_table {
-    const char *name;   /**< as the script has it; borrowed, like the next */
-    const char *wanted; /**< the option `columns`: each name between line ends; NULL: all */
-    uint64_t times;     /**< a hash of its event times in the script */
+    const char *name;      /**< as the script has it; borrowed, like the next */
+    const char *wanted;    /**< the option `columns`: each name between line ends; NULL: all */
+    uint64_t times;        /**< a hash of its event times in the script */
+    bool may_lose_columns; /**< that the script reads */
 
     /* Set by pg_table_read. */
     uint32_t oid;
@@ -51,7 +52,7 @@ int pg_prepare_session(struct postgres *server, struct error *e);
 struct pg_table pg_table_of(const struct settings *settings, uint32_t index);
 /** Read a table, and refuse it if it cannot be followed, or if publishing it would make the
  *  application's writes fail. @param earlier  all zero if there is none
- *  @param names_read  by the script, a line each. Losing such a column is refused */
+ *  @param names_read  by the script, a line each. Such a column keeps its name in the rows */
 int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct pg_shape *earlier,
                   const char *names_read, struct error *e);
 bool pg_table_wants(const struct pg_table *t, const char *column);

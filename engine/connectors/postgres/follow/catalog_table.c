@@ -49,7 +49,10 @@ void pg_table_deinit(struct pg_table *t)
 {
     memory_free(t->quoted);
     pg_layout_clear(&t->layout);
-    *t = (struct pg_table){.name = t->name, .wanted = t->wanted, .times = t->times};
+    *t = (struct pg_table){.name = t->name,
+                           .wanted = t->wanted,
+                           .times = t->times,
+                           .may_lose_columns = t->may_lose_columns};
 }
 
 bool pg_table_wants(const struct pg_table *t, const char *column)
@@ -194,6 +197,7 @@ static int take_column(struct table_reading *r, char *const *v, struct error *e)
         t->layout.key_count++;
     }
     pg_layout_add(&t->layout, name, (uint32_t)pg_number(v[COLUMN_TYPE]), true);
+    t->layout.columns[t->layout.count - 1].number = (uint16_t)t->shape.last_column;
     return 0;
 }
 
@@ -209,20 +213,11 @@ static bool next_name(const char **list, struct slice *name)
     return name->size > 0;
 }
 
-static bool has_column(const struct pg_table *t, struct slice name)
-{
-    bool has = false;
-    for (uint32_t i = 0; i < t->layout.count; i++) {
-        has = has || slice_is(name, t->layout.columns[i].name);
-    }
-    return has;
-}
-
 static int check_wanted(const struct pg_table *t, struct error *e)
 {
     const char *names = t->wanted;
     for (struct slice name; next_name(&names, &name);) {
-        if (!has_column(t, name)) {
+        if (pg_layout_find(&t->layout, name) == NULL) {
             return error_set(e, MILL_EIO, "%s has no column \"%.*s\"; correct the option columns",
                              t->quoted, (int)name.size, name.data);
         }
@@ -382,7 +377,7 @@ static const char *find_change(const struct table_reading *r)
         return "the columns that identify a row have changed";
     }
     if (now->rules != old->rules) {
-        return "its primary key, its event_time or the publication has changed";
+        return "its primary key, its publication or its use in the script has changed";
     }
     if (r->known_partitions != old->partitions || r->has_filled_partition) {
         return "its partitions have changed";
@@ -390,9 +385,47 @@ static const char *find_change(const struct table_reading *r)
     return NULL;
 }
 
-static uint64_t hash_name(struct slice name)
+/* --- the columns that the script reads --- */
+
+/* An entry of shape.read: a hash of the name, and then the column's number as 16 bits. */
+static uint64_t entry_of(struct slice name, uint16_t number)
 {
-    return hash_bytes(name.data, name.size) >> 32 | 1;
+    return hash_bytes(name.data, name.size) >> 32 << 16 | number;
+}
+
+/* @return the number of the column that the script has read by this name; or 0 */
+static uint16_t find_read(const struct pg_shape *shape, struct slice name)
+{
+    uint64_t hash = entry_of(name, 0);
+    for (uint32_t i = 0; i < PG_READ_COLUMNS_MAX; i++) {
+        if (shape->read[i] >> 16 == hash >> 16) {
+            return (uint16_t)shape->read[i];
+        }
+    }
+    return 0;
+}
+
+/* Rows have both names, so the running script and a corrected one can read them.
+ * @return NULL: the column is gone */
+static struct pg_column *keep_name(const struct table_reading *r, uint16_t number,
+                                   struct slice name)
+{
+    struct pg_table *t = r->table;
+    struct pg_column *c = t->layout.columns;
+    const struct pg_column *end = c + t->layout.count;
+    while (c < end && c->number != number) {
+        c++;
+    }
+    if (c == end || c->alias.size > 0 || t->shape.membership != r->earlier->membership) {
+        return NULL;
+    }
+    OWNED char *text = text_format("%s: the column \"%.*s\" of %s was renamed to \"%s\"; rows have "
+                                   "both names for as long as the script reads the old one",
+                                   r->catalog->slot, (int)name.size, name.data, t->quoted, c->name);
+    log_warn_once(text, "%s", text);
+    pg_column_set_alias(c, name);
+    *(t->layout.key_count == 0 ? &t->shape.key : &t->shape.rules) += entry_of(name, number);
+    return c;
 }
 
 /* Rows without a column that the script reads would spoil its results. */
@@ -400,19 +433,22 @@ static int check_names_read(const struct table_reading *r, const char *names, st
 {
     struct pg_table *t = r->table;
     uint32_t count = 0;
-    for (struct slice name; next_name(&names, &name);) {
-        bool is_there = has_column(t, name);
-        if (is_there && count < PG_READ_COLUMNS_MAX) {
-            t->shape.read[count++] = hash_name(name);
+    for (struct slice name; t->wanted == NULL && next_name(&names, &name);) {
+        if (find_read(&t->shape, name) != 0) {
+            continue;
         }
-        for (uint32_t i = 0; i < PG_READ_COLUMNS_MAX && !is_there && t->wanted == NULL; i++) {
-            if (r->earlier->read[i] == hash_name(name)) {
-                return error_set(e, MILL_EIO,
-                                 "the column \"%.*s\" of %s was dropped or renamed, and the script "
-                                 "reads that name. Correct the script and reload it; or go on "
-                                 "without the column, with --reread %s",
-                                 (int)name.size, name.data, t->quoted, t->name);
-            }
+        const struct pg_column *c = pg_layout_find(&t->layout, name);
+        uint16_t lost = c == NULL ? find_read(r->earlier, name) : 0;
+        c = lost != 0 ? keep_name(r, lost, name) : c;
+        if (c == NULL && lost != 0 && !t->may_lose_columns) {
+            return error_set(
+                e, MILL_EIO,
+                "the column \"%.*s\" of %s is gone, and the script reads that name. Correct the "
+                "script and reload it; or go on without the column, with --reread %s",
+                (int)name.size, name.data, t->quoted, t->name);
+        }
+        if (c != NULL && count < PG_READ_COLUMNS_MAX) {
+            t->shape.read[count++] = entry_of(name, c->number);
         }
     }
     return 0;

@@ -16,12 +16,31 @@ void pg_layout_add(struct pg_layout *l, const char *name, uint32_t type_oid, boo
 {
     l->columns = memory_room(l->columns, l->count, &l->capacity, sizeof *l->columns);
     struct pg_column *c = &l->columns[l->count++];
-    *c = (struct pg_column){
-        .name = memory_text(name), .label.max = SIZE_MAX / 2, .type_oid = type_oid};
+    *c = (struct pg_column){.name = memory_text(name),
+                            .label.max = SIZE_MAX / 2,
+                            .alias.max = SIZE_MAX / 2,
+                            .type_oid = type_oid};
     if (is_wanted) {
         mill_json_string(&c->label, name, strlen(name));
         ADD(&c->label, ":");
     }
+}
+
+void pg_column_set_alias(struct pg_column *c, struct slice name)
+{
+    buffer_clear(&c->alias);
+    mill_json_string(&c->alias, name.data, name.size);
+    ADD(&c->alias, ":");
+}
+
+struct pg_column *pg_layout_find(const struct pg_layout *l, struct slice name)
+{
+    for (uint32_t i = 0; i < l->count; i++) {
+        if (slice_is(name, l->columns[i].name)) {
+            return &l->columns[i];
+        }
+    }
+    return NULL;
 }
 
 void pg_layout_clear(struct pg_layout *l)
@@ -29,6 +48,7 @@ void pg_layout_clear(struct pg_layout *l)
     for (uint32_t i = 0; i < l->count; i++) {
         memory_free(l->columns[i].name);
         buffer_deinit(&l->columns[i].label);
+        buffer_deinit(&l->columns[i].alias);
     }
     memory_free(l->columns);
     *l = (struct pg_layout){.count = 0};
@@ -90,6 +110,11 @@ static bool make_row(struct pg_writer *w, const struct pg_layout *l, const struc
         if (w->row.size > 0) {
             ADD(&w->row, ",");
         }
+        if (c->alias.size > 0) {
+            (void)!buffer_append(&w->row, c->alias.data, c->alias.size);
+            (void)add_value(w, &w->row, c, &row->values[i]);
+            ADD(&w->row, ",");
+        }
         (void)!buffer_append(&w->row, c->label.data, c->label.size);
         fits =
             add_value(w, &w->row, c, &row->values[i]) && w->row.size <= LIMIT_TABLE_ROW_BYTES_MAX;
@@ -132,8 +157,13 @@ static void add_unchanged(struct pg_writer *w, const struct pg_layout *l,
     bool has_some = false;
     for (uint32_t i = 0; i < l->count; i++) {
         const struct buffer *label = &l->columns[i].label;
+        const struct buffer *alias = &l->columns[i].alias;
         if (row->values[i].presence == PG_UNCHANGED && label->size > 0) {
             json_add_text(&w->lines, has_some ? "," : ",\"unchanged\":[");
+            if (alias->size > 0) {
+                (void)!buffer_append(&w->lines, alias->data, alias->size - 1);
+                ADD(&w->lines, ",");
+            }
             (void)!buffer_append(&w->lines, label->data, label->size - 1);
             has_some = true;
         }

@@ -33,6 +33,8 @@ enum pg_op {
 struct pg_column {
     char *name;
     struct buffer label; /**< the name as JSON, and a colon; empty: rows do not have the column */
+    struct buffer alias; /**< a second label, with a name that it had; or empty */
+    uint16_t number;     /**< in the catalog; 0: not known */
     uint32_t type_oid;
     struct pg_type type;
 };
@@ -47,6 +49,9 @@ struct pg_layout {
 };
 
 void pg_layout_add(struct pg_layout *l, const char *name, uint32_t type_oid, bool is_wanted);
+void pg_column_set_alias(struct pg_column *c, struct slice name);
+/** @return NULL if there is no such column */
+struct pg_column *pg_layout_find(const struct pg_layout *l, struct slice name);
 void pg_layout_clear(struct pg_layout *l);
 
 /** Writes lines. Its buffers have no maximum. */

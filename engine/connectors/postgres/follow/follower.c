@@ -99,9 +99,8 @@ static void take_reread(struct pg_follower *f, const char *name)
     bool is_slot = strcmp(name, f->catalog.slot) == 0;
     for (uint32_t i = 0; i < f->table_count; i++) {
         if (is_slot || strcmp(name, f->tables[i].name) == 0) {
-            struct pg_table_position *t = &f->position.tables[i];
-            t->is_complete = false;
-            memset(t->shape.read, 0, sizeof t->shape.read);
+            f->position.tables[i].is_complete = false;
+            f->tables[i].may_lose_columns = true;
         }
     }
     if (is_slot) {
@@ -122,9 +121,10 @@ void pg_follower_take_news(struct pg_follower *f)
         f->news.names_read = NULL;
     }
     for (uint32_t i = 0; i < f->table_count; i++) {
-        const struct pg_table_position *t = &f->position.tables[i];
+        struct pg_table_position *t = &f->position.tables[i];
         if (f->news.committed > t->begun_at && f->news.generations[i] != t->generation) {
-            pg_follower_reread(f, i, "its state was dropped or replaced");
+            pg_follower_reread(f, i, "a state of it is new or was reset");
+            t->generation = 0; /* its changes are of no use before that */
         }
     }
 }

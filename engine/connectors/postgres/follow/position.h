@@ -22,7 +22,7 @@ struct pg_shape {
     uint64_t file;                      /**< changes when the table is rewritten */
     uint64_t partitions;                /**< a hash of their oids and files... */
     uint64_t last_partition;            /**< ...up to this oid */
-    uint64_t read[PG_READ_COLUMNS_MAX]; /**< hashes of the first columns that the script reads; 0 */
+    uint64_t read[PG_READ_COLUMNS_MAX]; /**< the first columns that the script reads */
 };
 
 struct pg_table_position {

@@ -102,6 +102,19 @@ static int check_columns(struct pg_changes *c, uint32_t table, struct error *e)
     return rc;
 }
 
+static void take_aliases(const struct pg_table *t, const struct pg_layout *l)
+{
+    for (uint32_t i = 0; i < t->layout.count; i++) {
+        const struct pg_column *own = &t->layout.columns[i];
+        struct pg_column *sent =
+            own->alias.size == 0 ? NULL
+                                 : pg_layout_find(l, (struct slice){own->name, strlen(own->name)});
+        if (sent != NULL) {
+            (void)!buffer_append(&sent->alias, own->alias.data, own->alias.size);
+        }
+    }
+}
+
 /* A partition that came and went between two readings of the catalog shows only here. */
 static int check_partition(struct pg_follower *f, uint32_t root, uint32_t oid, struct error *e)
 {
@@ -128,6 +141,7 @@ int pg_changes_describe(struct pg_changes *c, struct pg_message *m, bool is_repe
     }
     read_layout(&f->tables[table], m, &c->layouts[table]);
     int rc = is_repeated ? 0 : check_columns(c, table, e);
+    take_aliases(&f->tables[table], &c->layouts[table]);
     return rc == 0 ? pg_find_forms(&f->catalog, &c->layouts[table], e) : rc;
 }
 

@@ -134,10 +134,11 @@ static int copy_table(struct pg_follower *f, struct postgres *server, uint32_t i
         return rc;
     }
     outage_end(&pg_source(f)->outage);
-    if (known->generation != 0 && known->shape.key != t->shape.key) {
+    if (known->shape.key != 0 && known->shape.key != t->shape.key) {
         pg_follower_truncate(f, index); /* or each row would count twice until the end */
     }
     known->shape = t->shape;
+    t->may_lose_columns = false;
     pg_follower_begin(f, index);
     c.heading = pg_follower_heading(f, index, &t->layout);
     rc = copy_rows(&c, e);
