@@ -6,6 +6,7 @@ local SCRIPT = 'job:stdin():to_nats { url = "nats://h", stream = "S", %s }'
 it("the message says what is wrong", function()
    for text, wanted in pairs {
       ['subject = "a.*"'] = "wildcard", ["subject = 1"] = "must be a string",
+      ['subject = "a", format = "protobuf"'] = "together with message",
    } do
       assert.matches(wanted, half.plan_refusal(SCRIPT:format(text)))
    end

@@ -1,6 +1,7 @@
 """What the job reads and writes is compared with what another client publishes and finds."""
 import json
 import re
+import subprocess
 
 from certificates import Authority
 from connected import Connected
@@ -309,3 +310,17 @@ ROLES = {
 def it_passes_the_kit(place, role):
     nats = Nats(place)
     Connected(place, KIT.replace("PORT", str(nats.port)) + ROLES[role]).passes_the_kit()
+
+
+@test
+def protobuf_is_written_and_read(place):
+    place.write("a.proto", 'syntax = "proto3"; message A { string name = 1; }')
+    subprocess.run(["protoc", "-oa.desc", "a.proto"], cwd=place.folder, check=True)
+    nats = Nats(place).create("OUT")
+    options = f"""url = "{nats.url}", stream = "OUT", format = "protobuf",
+        message = mill.protobuf("a.desc", "A")"""
+    job = Connected(place, f'events:to_nats {{ subject = "out.a", {options} }}')
+    job.feed([{"name": "x"}]).once().exits(0)
+    check_equal(nats.messages("OUT"), [("out.a", b"\n\x01x")], "messages")
+    job = Connected(place, f"job:nats {{ {options} }}:to_stdout()")
+    check_equal(job.once().exits(0).out, b'{"name":"x"}\n', "rows")

@@ -80,8 +80,14 @@ local TO_NATS = {
             .. "as that of `map`.",
       },
       format = {
-         type = "choice", default = "json", "json", "text",
-         help = '`"text"` writes strings as they are, and other values as JSON.',
+         type = "choice", default = "json", "json", "text", "protobuf",
+         help = '`"text"` writes strings as they are, so also what you have encoded in a `map`, '
+            .. "and other values as JSON.",
+      },
+      message = {
+         type = "any", shape = "table",
+         help = 'For `"protobuf"`: the type, from `mill.protobuf`. Of a pair, only the value is '
+            .. "written.",
       },
    },
 }

@@ -19,9 +19,10 @@ local function encode(o, value, key, window)
    if type(subject) == "function" then
       if key == nil then subject = subject(value) else subject = subject(key, value, window) end
       subjects.check(subject)
-   elseif key ~= nil then
+   elseif key ~= nil and not o.message then
       value = { key, value == nil and mill.null or value, window }
    end
+   if o.message then return subject .. " " .. o.message:encode(value) end
    local is_text = o.format == "text" and type(value) == "string"
    return subject .. " " .. (is_text and value or mill.json.encode(value))
 end
@@ -100,6 +101,10 @@ return shipped.output("to_nats", {
    effect = "acts",
    check = function(o)
       client.check(o)
+      local has_type = type(o.message) == "table" and o.message.encode ~= nil
+      if (o.format == "protobuf") ~= has_type or o.message and not has_type then
+         error('write format = "protobuf" together with message = mill.protobuf(...)', 0)
+      end
       if type(o.subject) ~= "function" then subjects.check(o.subject) end
    end,
    target = function(o)
