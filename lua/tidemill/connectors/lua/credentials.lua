@@ -8,7 +8,8 @@ local M = {}
 local REFERENCE = "%${secret:[%w_]+}"
 local HIDDEN_BYTES_MIN = 8 -- a shorter value is in a position by chance
 
---- A copy of options with each text changed. Objects are not copied.
+--- A copy of options with each text changed. Objects are not copied: tables with a metatable, and
+--- inner ones with functions and no text to change, such as the types of mill.protobuf.
 ---@param value any
 ---@param change fun(text: string): string
 ---@param copies table<table, table>
@@ -18,8 +19,14 @@ local function map_texts(value, change, copies)
    if type(value) == "string" then return (change(value)) end
    if type(value) ~= "table" or getmetatable(value) ~= nil then return value end
    if not copies[value] then
-      copies[value] = {}
-      for name, inner in pairs(value) do copies[value][name] = map_texts(inner, change, copies) end
+      local copy, is_same, has_function = {}, next(copies) ~= nil, false
+      copies[value] = copy
+      for name, inner in pairs(value) do
+         copy[name] = map_texts(inner, change, copies)
+         is_same = is_same and rawequal(copy[name], inner)
+         has_function = has_function or type(inner) == "function"
+      end
+      if is_same and has_function then copies[value] = value end
    end
    return copies[value]
 end
