@@ -184,8 +184,8 @@ static int count_others(const struct pg_catalog *c, const char *oids, struct err
     OWNED_TEXTS v = {0};
     int rc = pg_query_row(
         c->server,
-        "WITH ours AS (SELECT * FROM unnest(string_to_array($1, ',')::oid[]) WITH ORDINALITY o (t, "
-        "n))"
+        "WITH ours AS (SELECT * FROM unnest(string_to_array($1, ',')::oid[])"
+        " WITH ORDINALITY o (t, n)) "
         "SELECT (SELECT count(*) FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid"
         "  WHERE pubname = $2 AND prrelid NOT IN (SELECT t FROM ours)),"
         " (SELECT a.t::regclass FROM ours a, ours b WHERE a.n <> b.n"
