@@ -51,7 +51,7 @@ static void times_keep_nanoseconds_and_their_range(void **state)
     assert_non_null(time_is(PB_AS_DURATION, "\"2024-05-01\"", 0, 0));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(floats_keep_their_bits_and_gain_no_digits),
