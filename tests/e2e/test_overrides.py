@@ -544,6 +544,7 @@ def every_option_that_a_message_names_exists(place):
     known = {"--supervised", "--become", "--fork", "--save-through", "--plan"}  # the program's own
     known.add("--names")  # for the shells' completion
     known.add("--list")  # of iconv
+    known |= {"--include", "--descriptor", "--jetstream"}  # of protoc and nats-server
     commands = COMMAND.findall(place.run("--help").exits(0).out.decode())
     for words in ((), *((name,) for name in commands)):
         known |= set(OPTION.findall(place.run(*words, "--help").exits(0).out.decode()))
