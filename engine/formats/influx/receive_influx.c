@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/ffi.h"
 #include "base/text_ffi.h"
 #include "connectors/sockets/form.h"
 #include "connectors/sockets/receive_webhook.h"
