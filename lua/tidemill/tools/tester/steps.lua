@@ -60,14 +60,19 @@ local function names_of(list)
    return table.concat(names, ", ")
 end
 
+---@param node table of a source
+---@param name string
+---@return boolean
+local function is_called(node, name)
+   return node.name == name or node.target == name or node.written == name or name_of(node) == name
+      or (node.test_inputs or {})[name] ~= nil
+end
+
 --- The number of the source with a name; without a name, of the only source.
 local function find_source(plan, name)
    local source
    for i, s in ipairs(plan.sources) do
-      if name == nil or s.node.name == name or s.node.target == name or s.node.written == name
-         or name_of(s.node) == name or s.node.test_inputs and s.node.test_inputs[name] then
-         source = source or i
-      end
+      if name == nil or is_called(s.node, name) then source = source or i end
    end
    if name == nil and #plan.sources > 1 then
       options.fail("t:input: the job has %d sources; say which with t:input_to(\"name\", ...): %s",
@@ -213,14 +218,22 @@ local function line_of_part(source, name)
    return function(_, record) return convert(record) end
 end
 
+---@param source table of the plan
+---@param name string?
+---@return fun(node: table, record: any): any
+local function converter_of(source, name)
+   local node = source.node
+   if node.test_inputs then return line_of_part(source, name) end
+   if FORMS[node.source] then return own_message_of end
+   return node.messages and message_of or node.has_requests and request_of or line_of
+end
+
 --- Add records to the next batch of a source; input() is for jobs with one source.
 function Test:input_to(name, ...)
    local source = find_source(self.plan, name)
    local is_text = plans.is_text(self.plan.sources[source])
    local node = self.plan.sources[source].node
-   local convert = node.messages and message_of or node.has_requests and request_of or line_of
-   if FORMS[node.source] then convert = own_message_of end
-   if node.test_inputs then convert = line_of_part(self.plan.sources[source], name) end
+   local convert = converter_of(self.plan.sources[source], name)
    for i = 1, select("#", ...) do
       local record = (select(i, ...))
       if record == nil then options.fail("t:input: record %d is nil", i) end
