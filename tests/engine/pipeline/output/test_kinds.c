@@ -11,7 +11,7 @@ static const char *const makers[256] = {
     [1] = "print",     [2] = "for_each_batch", [3] = "to_files",      [4] = "save_as_text_files",
     [5] = "to_files",  [10] = "to_kafka",      [11] = "to_postgres",  [12] = "to_sqlite",
     [13] = "to_redis", [14] = "to_http",       [15] = "to_dashboard", [16] = "to_remote_files",
-    [17] = "to_mqtt",  [18] = "to_s3_files",
+    [17] = "to_mqtt",  [18] = "to_s3_files",   [19] = "to",
 };
 
 static bool makes(const struct output_ops *kind, int number)
