@@ -47,7 +47,7 @@ static int show_progress(struct copying *c, struct error *e)
     return pg_follower_read_slot(f, &slot, e);
 }
 
-/* While an ALTER TABLE waits for our lock, all queries of the application wait behind it. */
+/* While an ALTER TABLE waits for our lock, all queries of the application wait too. */
 static int give_way(struct copying *c, struct error *e)
 {
     if (clock_elapsed_us() - c->checked_us < CHECK_US) {
@@ -60,10 +60,10 @@ static int give_way(struct copying *c, struct error *e)
     OWNED_TEXTS v = {0};
     int rows = pg_query(c->follower->catalog.server, query, NULL, 1, &v, e);
     c->checked_us = clock_elapsed_us();
-    return rows <= 0
-               ? rows
-               : error_set(
-                     e, MILL_EDOWN,
+    if (rows <= 0) {
+        return rows;
+    }
+    return error_set(e, MILL_EDOWN,
                      "the snapshot of %s has given way to a statement that waits for its lock",
                      c->table->name);
 }
@@ -115,9 +115,13 @@ static int copy_rows(struct copying *c, struct error *e)
         char *bytes = NULL;
         rc = c->follower->thread.stop_wanted ? MILL_ESTOPPED
                                              : postgres_receive(c->server, WAIT_MS, &bytes, e);
-        rc = rc > 0 ? take_row(c, bytes, (size_t)rc, e) : rc == 0 ? give_way(c, e) : rc;
+        if (rc > 0) {
+            rc = take_row(c, bytes, (size_t)rc, e);
+        } else if (rc == 0) {
+            rc = give_way(c, e);
+        }
     }
-    return rc == MILL_ENOENT ? show_progress(c, e) : rc;
+    return rc == MILL_ENOENT ? 0 : rc;
 }
 
 static int copy_table(struct pg_follower *f, struct postgres *server, uint32_t index,
@@ -214,8 +218,8 @@ int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, stru
     }
     int rc = create_slot(f, sender, has_slot, &lsn, e);
     rc = rc == 0 && has_slot ? catch_up(f, lsn, e) : rc;
-    if (rc == 0 &&
-        !has_slot) { /* a part of a transaction may come out now, before its correction */
+    if (rc == 0 && !has_slot) {
+        /* A part of a transaction may come out now, before the snapshot corrects it. */
         f->position.lsn = lsn;
         f->position.last = (struct pg_transaction){0};
         f->position.publication = f->catalog.publication;
