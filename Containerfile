@@ -1,6 +1,6 @@
 # The image of tidemill, built from this tree: docker build -f Containerfile -t tidemill .
 # With podman, add --format docker, or the health check is left out.
-# `make image` builds the same without a registry. See docs/operating/containers.md.
+# `make image` builds the same without a registry. See docs/guides/operating/containers.md.
 
 FROM docker.io/library/debian:bookworm-slim AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends git make

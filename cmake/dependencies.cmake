@@ -74,7 +74,7 @@ endif()
 if(missing)
    message(FATAL_ERROR "These libraries are missing, or too old:\n${missing}"
       "Install them with their headers, which are in packages that end in -dev or -devel. "
-      "The archive (docs/operating/installing.md) needs none of them.")
+      "The archive (docs/guides/operating/installing.md) needs none of them.")
 endif()
 
 # As a shared library, RocksDB looks up a thread's counters for each comparison of keys, and its

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/operating/monitoring.md says how to load them.
+# Alert rules for Prometheus. docs/guides/operating/monitoring.md says how to load them.
 #
 # They expect a scrape job with the name "tidemill", in which the label `instance` of each target is
 # the name of its tidemill job. "critical" is worth waking somebody: results have stopped, or soon

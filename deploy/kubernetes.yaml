@@ -1,4 +1,4 @@
-# One job on Kubernetes. docs/operating/containers.md says what to create first, and what to change.
+# One job on Kubernetes. docs/guides/operating/containers.md says what to create first, and what to change.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
 """Memory, disk and CPU of ordinary jobs, by keys and by rates: the tables of
-docs/operating/sizing.md. The jobs are in sizing.lua."""
+docs/guides/operating/sizing.md. The jobs are in sizing.lua."""
 import contextlib
 import functools
 import json

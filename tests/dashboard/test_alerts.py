@@ -225,7 +225,7 @@ def each_alert_has_a_story_a_severity_and_a_remedy(place):
 
 @test
 def the_scrape_configuration_of_the_manual_loads_the_alerts(place):
-    page = (REPOSITORY / "docs/operating/monitoring.md").read_text()
+    page = (REPOSITORY / "docs/guides/operating/monitoring.md").read_text()
     text = re.search(r"```yaml\n(.*?)```", page, re.S)[1]
     check_equal([job["job_name"] for job in yaml.safe_load(text)["scrape_configs"]], ["tidemill"], "jobs")
     place.write("prometheus.yml", text.replace("/usr/share/tidemill/alerts.yml", str(RULES)))

@@ -35,6 +35,6 @@ class Page:
         return "\n".join(["[Service]", *re.findall(r"`(\w+=[^`]*)`", row), ""])
 
 
-deploying, backing_up, upgrading = (Page(f"docs/operating/{name}.md")
+deploying, backing_up, upgrading = (Page(f"docs/guides/operating/{name}.md")
                                     for name in ("deploying", "backups", "upgrading"))
 readme = Page("README.md")

@@ -92,7 +92,7 @@ end
 
 local function is_page(path)
    return path == "docs/tidemill.1.in" or path:find("^docs/reference/.*%.md$") ~= nil
-      or path:find("^docs/operating/.*%.md$") ~= nil
+      or path:find("^docs/guides/operating/.*%.md$") ~= nil
 end
 
 --- The scripts of a page are code: they may name a variable after the field that it holds.
@@ -139,7 +139,7 @@ return {
       breaks = {
          page "Each epoch is committed.", page "It is in the data folder.", page "Mend it.",
          page "```lua\nx()\n```\n```console\ntidemill: stopped at epoch 1\n```",
-         man "Give up the rows of an epoch.", { ["docs/operating/a.md"] = "Mend it." },
+         man "Give up the rows of an epoch.", { ["docs/guides/operating/a.md"] = "Mend it." },
       },
       keeps = {
          page '`epoch` is the batch, as in `{"epoch":1}` and `f(rows, time, epoch)`.',
