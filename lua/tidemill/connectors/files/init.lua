@@ -2,12 +2,13 @@ local FOLDER = { "folder", "string", 'a path, or `"s3://BUCKET/PREFIX"`' }
 local EXACTLY_ONCE = { delivery = "exactly once", sender_keeps = true }
 
 local NEW_FILES_ONLY = {
-   type = "boolean", default = false, help = "Never read the files that exist at the first start.",
+   type = "boolean", default = false,
+   help = "Skip the files that already exist when the job first starts.",
 }
 local ORDER = {
    type = "choice", default = "time", "time", "name",
-   help = "The order of files that are found together: by the time of their last change, or by "
-      .. 'name. `"name"` also states that the names are in order of event time.',
+   help = 'How to sort files that are found together: by modification time or by name. `"name"` '
+      .. "also declares that the names are in event-time order.",
 }
 local RECURSIVE = {
    type = "boolean", otherwise = "`false`, with a warning if there are any",
@@ -24,7 +25,7 @@ return {
          fields = {
             file = { shape = "string", help = "The path of the file, or the URL of the object." },
             line = {
-               shape = "integer", help = "The line of the file in which the record begins, from 1.",
+               shape = "integer", help = "The line on which the record begins, counted from 1.",
             },
          },
       },
@@ -33,14 +34,14 @@ return {
       Job = {
          text_file_stream = {
             is = "source", code = "source:text_file_stream",
-            summary = "Reads the lines of the files in a folder, while files appear and grow.",
+            summary = "Reads the lines of the files in a folder, including new and growing files.",
             parameters = { FOLDER, { "options?" } },
             result = "tidemill.Stream",
             groups = { "batch_size", "encoding", "record_begins", "s3_source" },
             options = {
                pattern = {
                   type = "string", default = "*",
-                  help = "The names of the files to read, with `*` and `?`.",
+                  help = "The file names to read. `*` and `?` are wildcards.",
                },
                new_files_only = NEW_FILES_ONLY,
                order = ORDER,
@@ -60,8 +61,8 @@ return {
             options = {
                files = {
                   type = "any", shape = "string|string[]", otherwise = '`"*"`',
-                  help = "The names of the files to read, with `*` and `?`, or a list such as "
-                     .. '`{"*.csv", "*.csv.gz"}`.',
+                  help = "The file names to read: a pattern with the wildcards `*` and `?`, or a "
+                     .. 'list such as `{"*.csv", "*.csv.gz"}`.',
                },
                new_files_only = NEW_FILES_ONLY,
                order = ORDER,
@@ -85,18 +86,18 @@ return {
                format = {
                   type = "choice", default = "json", "json", "text", "csv", "parquet",
                   objects = "writing",
-                  help = "The files end in `.json`, `.txt`, `.csv` or `.parquet`. [CSV and "
-                     .. "Parquet](csv-parquet.md) have more options.",
+                  help = "The file format. Names end in `.json`, `.txt`, `.csv` or `.parquet`. "
+                     .. "[CSV and Parquet](csv-parquet.md) have more options.",
                },
                compress = {
                   type = "choice", "gzip", "zstd",
-                  help = "Packs the files, whose names then end in `.gz` or `.zst`. Parquet always "
-                     .. "uses zstd inside.",
+                  help = "Compress the files, and add `.gz` or `.zst` to their names. Parquet "
+                     .. "always uses zstd internally.",
                },
                partition_by = {
                   type = "any", shape = "string|(string|table<string, function>)[]|function",
-                  help = "Fields or a function that sort the rows into [folders such as "
-                     .. "`day=2024-05-13/`](partitions.md).",
+                  help = "Split the rows into [folders such as `day=2024-05-13/`](partitions.md), "
+                     .. "by fields or by a function.",
                },
                roll = {
                   type = "roll", otherwise = "a file for each batch",
@@ -105,9 +106,9 @@ return {
                },
                remote = {
                   type = "boolean", default = false,
-                  help = "The folder [can be away](connectors/files.md#a-folder-that-can-be-away), "
-                     .. "slow or full, and the job goes on. `backlog` and `when_full` need this, "
-                     .. "except on S3.",
+                  help = "Keep the job running while the folder is "
+                     .. "[unavailable](connectors/files.md#remote-folders), slow or full. "
+                     .. "`backlog` and `when_full` require this option, except on S3.",
                },
             },
             example = 'events:to_files("out", { roll = "10m", compress = "zstd" })',

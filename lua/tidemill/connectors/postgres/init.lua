@@ -3,12 +3,12 @@ local FOLLOWING = "postgres-changes.md"
 
 local URL = {
    type = "secret", required = true,
-   help = "A URL of libpq, `postgres://USER@HOST/DATABASE`, with parameters such as "
+   help = "A libpq URL, `postgres://USER@HOST/DATABASE`, with optional parameters such as "
       .. "`?sslmode=verify-full`. It can be a `mill.secret`, or contain one.",
 }
 
 return {
-   summary = "Follows the tables of PostgreSQL, writes to them, and answers queries from them.",
+   summary = "Writes to PostgreSQL tables, looks up rows in them, and follows their changes.",
    needs = { "operators/changes" },
    kinds = {
       output = { "to_postgres" }, asker = { "postgres" }, query = { "postgres" },
@@ -18,23 +18,23 @@ return {
    code = { lookup = "database:lookup", query = "database:query" },
    groups = {
       lookup_postgres = {
-         summary = "A `lookup` that asks PostgreSQL.",
+         summary = "A `lookup` that queries PostgreSQL.",
          page = "connectors/postgres.md#lookups",
          groups = { "database" },
          options = {
             url = {
                type = "secret", fixed = DROPS_CACHE,
-               help = "A [URL of PostgreSQL](connectors/postgres.md#connecting): "
+               help = "A [PostgreSQL URL](connectors/postgres.md#connecting): "
                   .. "`postgres://USER@HOST/DATABASE`.",
             },
             query = {
                type = "string", fixed = DROPS_CACHE,
-               help = "One SELECT for one key, with `$1` where the key goes.",
+               help = "A SELECT for one key, with `$1` as the placeholder for the key.",
             },
             rows = {
                type = "choice", default = "one", "one", "all", fixed = DROPS_CACHE,
-               help = 'With `"one"`, a key with several rows fails. With `"all"`, the answer is a '
-                  .. "list of the rows.",
+               help = 'With `"one"`, the lookup fails for a key that matches several rows. With '
+                  .. '`"all"`, it returns a list of rows.',
             },
          },
       },
@@ -45,8 +45,8 @@ return {
    methods = {
       Job = {
          postgres = {
-            summary = "Opens a database of PostgreSQL, whose `table` gives a table's rows and "
-               .. "follows their changes.",
+            summary = "Connects to a PostgreSQL database. Call `table` on the result to read a "
+               .. "table and follow its changes.",
             parameters = { { "options" } },
             result = "tidemill.Postgres",
             groups = { "database" },
@@ -54,8 +54,8 @@ return {
                url = URL,
                slot = {
                   type = "string", otherwise = "`tidemill_` and the job's name",
-                  help = "The name of the replication slot and of the publication that the job "
-                     .. "makes. Each source on a server needs its own.",
+                  help = "The name of the replication slot and the publication that the job "
+                     .. "creates. Each source on a server needs a different name.",
                   fixed = "the tables are read again, and you must drop the old slot",
                },
             },
@@ -72,8 +72,8 @@ return {
       },
       Postgres = {
          table = {
-            summary = "The current rows of a table, as changing pairs of the primary key and the "
-               .. "row.",
+            summary = "Returns a table's current rows and their changes, as pairs of primary key "
+               .. "and row.",
             parameters = {
                { "name", "string", "the table's name, or `SCHEMA.TABLE`, in exact case" },
                { "options?" },
@@ -82,8 +82,8 @@ return {
             options = {
                columns = {
                   type = "table", shape = "string[]", otherwise = "all",
-                  help = "The columns that rows have, beside those of the key. Fewer columns make "
-                     .. "the job faster, and its state smaller.",
+                  help = "The columns to read in addition to the primary key. Fewer columns make "
+                     .. "the job faster and its state smaller.",
                   fixed = "the table is read again",
                },
             },
@@ -96,8 +96,8 @@ job:postgres { url = "postgres://shop@127.0.0.1/shop" }
       },
       Stream = {
          to_postgres = {
-            summary = "Writes the rows to a table of PostgreSQL. With `key`, a row replaces the "
-               .. "one with the same key.",
+            summary = "Writes the rows to a PostgreSQL table. With `key`, a row replaces the "
+               .. "stored row that has the same key.",
             parameters = { { "options" } },
             result = "tidemill.Stream",
             groups = { "sql", "database" },
@@ -105,7 +105,7 @@ job:postgres { url = "postgres://shop@127.0.0.1/shop" }
                url = URL,
                table = {
                   type = "string", required = true,
-                  help = "The table's name, or `SCHEMA.TABLE`, in exact case.",
+                  help = "The table's name, or `SCHEMA.TABLE`. It is case-sensitive.",
                },
             },
             example = [[

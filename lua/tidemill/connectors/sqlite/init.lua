@@ -2,11 +2,11 @@ local DROPS_CACHE = "the cached answers are removed"
 
 local TIMEOUT = {
    type = "duration", default = "1m",
-   help = "How long the file may be locked. Then the job warns, and opens it again.",
+   help = "How long to wait for a locked database. After that, the job warns and reopens it.",
 }
 
 return {
-   summary = "Writes to a table of SQLite, and answers queries from it.",
+   summary = "Writes to SQLite tables, and looks up rows in them.",
    kinds = {
       output = { "to_sqlite" }, asker = { "sqlite" }, query = { "sqlite" },
       statement = { "sqlite" },
@@ -14,21 +14,21 @@ return {
    code = { lookup = "database:lookup", query = "database:query" },
    groups = {
       lookup_sqlite = {
-         summary = "A `lookup` that asks SQLite.",
+         summary = "A `lookup` that queries SQLite.",
          page = "connectors/sqlite.md#lookups",
          options = {
             file = {
                type = "string", fixed = DROPS_CACHE,
-               help = "The path of a database of SQLite. A missing file is an error.",
+               help = "The path of the SQLite database, which must exist.",
             },
             query = {
                type = "string", fixed = DROPS_CACHE,
-               help = "One SELECT for one key, with `$1` or `?` where the key goes.",
+               help = "A SELECT for one key, with `$1` or `?` as the placeholder for the key.",
             },
             rows = {
                type = "choice", default = "one", "one", "all", fixed = DROPS_CACHE,
-               help = 'With `"one"`, a key with several rows fails. With `"all"`, the answer is a '
-                  .. "list of the rows.",
+               help = 'With `"one"`, the lookup fails for a key that matches several rows. With '
+                  .. '`"all"`, it returns a list of rows.',
             },
             timeout = TIMEOUT,
          },
@@ -37,17 +37,16 @@ return {
    methods = {
       Stream = {
          to_sqlite = {
-            summary = "Writes the rows to a table of SQLite. With `key`, a row replaces the one "
-               .. "with the same key.",
+            summary = "Writes the rows to an SQLite table. With `key`, a row replaces the stored "
+               .. "row that has the same key.",
             parameters = { { "options" } },
             result = "tidemill.Stream",
             groups = { "sql" },
             options = {
                file = {
                   type = "string", required = true,
-                  help = "The path of the database. A missing file is created, in WAL mode, so "
-                     .. "that you can read while the job writes. Its permissions follow the umask. "
-                     .. "`create` also makes a missing folder.",
+                  help = "The path of the database. A missing file is created in WAL mode, so you "
+                     .. "can read it while the job writes.",
                },
                timeout = TIMEOUT,
             },

@@ -15,14 +15,14 @@ return {
             page = "connectors/stdio.md#stdin",
             can = {
                delivery = "at most once",
-               delivery_note = "A line counts exactly once from when it is in the source's log.",
+               delivery_note = "Exactly once after a line has reached the source's log.",
             },
          },
       },
       Stream = {
          print = {
             is = "output", code = "output:print",
-            summary = "Shows the first rows of each batch, below the batch time.",
+            summary = "Prints the batch time and the first rows of each batch.",
             parameters = { { "n?", "integer", "how many rows: 10 by default, at most 1,000,000" } },
             result = "tidemill.Stream",
             example = "amounts:print(5)",
@@ -31,7 +31,7 @@ return {
          },
          to_stdout = {
             is = "output", code = "output:to_stdout",
-            summary = "Writes all rows to standard output, one in each line.",
+            summary = "Writes all rows to standard output, one per line.",
             parameters = { { "options?" } },
             result = "tidemill.Stream",
             groups = { "table_output", "encoded_output", "protobuf_output" },
