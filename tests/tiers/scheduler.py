@@ -20,6 +20,7 @@ CORES = len(os.sched_getaffinity(0))
 # No part starts from this load on. `cores` are averages, so with exactly as much work as cores, one
 # would often stand idle.
 LOAD_FULL = CORES * 1.25
+ALONE = 10**6  # as `cores`: no other part runs meanwhile
 PROGRESS_S = 60
 FAILURE_LINES_MAX = 40
 SLOWEST_COUNT = 10
@@ -134,7 +135,7 @@ class Scheduler:
             load = sum(one.part.cores for one in self.running)
             if broken:  # it would test what was built before
                 self.results[part.name] = Result(failed=1, failures=f"not run: {broken[0]} failed")
-            elif load < LOAD_FULL:
+            elif load < LOAD_FULL and not (part.cores == ALONE and self.running):
                 self.running.append(Running(part, self.logs))
             else:
                 continue

@@ -11,6 +11,7 @@ sys.path.append(str(HERE.parent / "e2e"))
 sys.dont_write_bytecode = True
 
 from harness import REPOSITORY, check, check_equal, start, test, wait_until  # noqa: E402
+from scheduler import ALONE  # noqa: E402
 
 GOOD = "echo '# 2 passed, 0 failed'"
 
@@ -65,6 +66,13 @@ def parts_that_wait_run_beside_each_other(place):
     meet = "touch {}; until [ -e {} ]; do sleep 0.05; done; " + GOOD
     schedule(place, [("a", meet.format("a", "b"), {"cores": 0.5}),
                      ("b", meet.format("b", "a"), {"cores": 0.5})]).wait().exits(0)
+
+
+@test
+def a_part_that_must_be_alone_waits_for_those_that_run(place):
+    alone = "mkdir busy && sleep 0.5 && rmdir busy && " + GOOD
+    schedule(place, [("a", alone, {"cores": 0.1}), ("b", alone, {"cores": ALONE}),
+                     ("c", alone, {"cores": 0.1, "needs": ["a"]})]).wait().exits(0)
 
 
 @test
