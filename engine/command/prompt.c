@@ -1,9 +1,12 @@
 #include "command/prompt.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <lauxlib.h>
@@ -14,6 +17,7 @@
 #include "runtime/run/terminal.h"
 
 #define WIDTH_DEFAULT  80
+#define HEIGHT_DEFAULT 24
 #define LINE_BYTES_MAX ((size_t)32 << 20)
 #define NAMES_MAX      10000
 #define EDITOR         "tidemill.line_editor"
@@ -30,6 +34,53 @@ static int terminal_width(lua_State *L)
     bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
     lua_pushinteger(L, is_known ? size.ws_col : WIDTH_DEFAULT);
     return 1;
+}
+
+static int terminal_height(lua_State *L)
+{
+    struct winsize size = {0};
+    bool is_known = ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_row > 0;
+    lua_pushinteger(L, is_known ? size.ws_row : HEIGHT_DEFAULT);
+    return 1;
+}
+
+/* A key is one byte, or an escape sequence, which arrives whole. @return its size; 0: no input */
+static size_t take_key(char *key, size_t size_max)
+{
+    ssize_t size = 0;
+    do {
+        size = read(STDIN_FILENO, key, 1);
+    } while (size < 0 && errno == EINTR);
+    if (size <= 0) {
+        return 0;
+    }
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    bool has_more = key[0] == '\033' && poll(&input, 1, 0) > 0;
+    size = has_more ? read(STDIN_FILENO, key + 1, size_max - 1) : 0;
+    return size > 0 ? 1 + (size_t)size : 1;
+}
+
+static int read_key(lua_State *L)
+{
+    const char *question = luaL_checkstring(L, 1);
+    struct termios usual;
+    if (tcgetattr(STDIN_FILENO, &usual) != 0) {
+        return 0;
+    }
+    struct termios raw = usual;
+    raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG);
+    raw.c_cc[VMIN] = 1;
+    raw.c_cc[VTIME] = 0;
+    tcsetattr(STDIN_FILENO, TCSANOW, &raw); /* before the question, or its answer could be echoed */
+    (void)!fputs(question, stdout);
+    (void)!fflush(stdout);
+    char key[8];
+    size_t size = take_key(key, sizeof key);
+    tcsetattr(STDIN_FILENO, TCSANOW, &usual);
+    (void)!fprintf(terminal_plain_output(), "\r%*s\r", (int)strlen(question), "");
+    (void)!fflush(terminal_plain_output());
+    lua_pushlstring(L, key, size);
+    return size > 0 ? 1 : 0;
 }
 
 static int is_interactive(lua_State *L)
@@ -179,8 +230,14 @@ static int make_editor(lua_State *L)
 void prompt_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"clock", get_clock},  {"is_interactive", is_interactive}, {"line_editor", make_editor},
-        {"names", list_names}, {"terminal_width", terminal_width}, {NULL, NULL},
+        {"clock", get_clock},
+        {"is_interactive", is_interactive},
+        {"line_editor", make_editor},
+        {"names", list_names},
+        {"read_key", read_key},
+        {"terminal_height", terminal_height},
+        {"terminal_width", terminal_width},
+        {NULL, NULL},
     };
     luaL_register(L, NULL, functions);
 }

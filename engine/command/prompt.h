@@ -3,6 +3,9 @@
  *
  *     engine.clock()                 -> seconds since some moment in the past
  *     engine.terminal_width()        -> columns; 80 if standard output is no terminal
+ *     engine.terminal_height()       -> rows; 24 if it is not a terminal
+ *     engine.read_key(question)      -> shows a line until a key is pressed, and returns the key's
+ *                                       bytes, also for Ctrl-C; nil: no more input
  *     engine.is_interactive()        -> whether a person types: standard input is a terminal, too
  *     engine.names(folder)           -> a list of some names in a folder, in no order
  *     engine.line_editor(history, complete)

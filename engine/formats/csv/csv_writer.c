@@ -120,6 +120,14 @@ static bool is_formula(struct slice text)
            has_at(text, at, "＠");
 }
 
+/* For the prompt, through the FFI (samples.lua). */
+__attribute__((visibility("default"))) bool mill_csv_is_formula(const char *text, size_t size);
+
+bool mill_csv_is_formula(const char *text, size_t size)
+{
+    return is_formula((struct slice){text, size});
+}
+
 static bool needs_quotes(const struct csv_writer *csv, struct slice text)
 {
     bool needs = text.size == 0 || text.data[0] == ' ' || text.data[text.size - 1] == ' ' ||

@@ -39,6 +39,7 @@
 ---     has_header(given)          returns whether a line of names comes before the records
 ---     lines_of(rows, fields, given, show)   returns lines that read as these rows. `fields` lists
 ---                                the rows' fields; show(value) gives the text of a number or table
+---     table_lines(heads, rows, show)   returns lines for a mode of the prompt; a row is a list
 ---
 --- An option with `of_format` is refused with other formats.
 local rooms = require "tidemill.api.rooms"

@@ -15,6 +15,7 @@ local values = require "tidemill.values.values"
 local M = {}
 
 local WIDTH_MIN, CELL_MAX = 8, 60
+local STRING_MAX = 4000 -- bytes of a value that is shown whole
 
 --- The names of an object's fields, in the order of its text.
 function M.fields_in_order(text, object)
@@ -32,6 +33,7 @@ end
 
 --- How many columns of the terminal a text takes. Letters of East Asia and emojis take two.
 local function width_of(text)
+   if not text:find("[\128-\255]") then return #text end
    local _, count = text:gsub("[^\128-\191]", "")
    local _, wide = text:gsub("[\227-\233][\128-\191][\128-\191]", "")
    local _, hangul = text:gsub("[\234-\237][\128-\191][\128-\191]", "")
@@ -51,6 +53,7 @@ local function fit(text, width)
    end
    return table.concat(kept) .. (".."):sub(1, width)
 end
+M.fit = fit
 
 --- Strings that could be taken for something else are quoted.
 local QUOTED = { [""] = true, ["null"] = true, ["true"] = true, ["false"] = true }
@@ -59,7 +62,8 @@ local function cell_text(value)
    if value == nil then return "" end
    if type(value) ~= "string" then return inspect.show(value) end
    if QUOTED[value] or value:find("^%s") or value:find("%s$") then return inspect.show(value) end
-   return inspect.clean(value:sub(1, 4 * CELL_MAX))
+   if #value <= STRING_MAX then return inspect.clean(value) end
+   return ("%s... (%d bytes)"):format(inspect.clean(value:sub(1, STRING_MAX)), #value)
 end
 
 local function is_object(value)
@@ -87,17 +91,28 @@ local function window_text(window)
    return ("%s +%s"):format(os.date("!%Y-%m-%d %H:%M:%S", window.start_ms / 1000), length)
 end
 
+---@param ms number
+---@return string
+local function iso_time(ms)
+   return os.date("!%Y-%m-%dT%H:%M:%S", math.floor(ms / 1000))
+      .. (ms % 1000 == 0 and "Z" or (".%03dZ"):format(ms % 1000))
+end
+
 --- Add the cells before the value: the key, and the window. Returns the value.
 local function add_place(cells, row, shape)
    if shape == "records" then return row end
    cells[1] = row[1]
    if shape == "windows" then cells[2] = window_text(row[3]) end
+   if shape == "bounds" then
+      cells[2], cells[3] = iso_time(row[3].start_ms), iso_time(row[3].end_ms)
+   end
    return row[2]
 end
 
---- @return table heads, table list of lists of values; `n` is the number of columns
+--- @return table heads, table list of lists of values
 local function cut_into_cells(rows, shape, fields_of)
-   local heads = ({ records = {}, pairs = { "key" }, windows = { "key", "window" } })[shape]
+   local heads = ({ records = {}, pairs = { "key" }, windows = { "key", "window" },
+      bounds = { "key", "window_start", "window_end" } })[shape]
    local first, bodies, all_objects = #heads, {}, #rows > 0
    local cells = {}
    for i, row in ipairs(rows) do
@@ -115,15 +130,44 @@ local function cut_into_cells(rows, shape, fields_of)
    return heads, cells
 end
 
---- How wide each column is, and how many of them fit.
-local function measure(texts, width)
-   local widths, used = {}, 0
+--- The heads of the columns, and the values of each row. The parameters are those of M.lines.
+---@param has_bounds boolean? a window has two columns, for programs
+---@return string[] heads
+---@return any[][] cells
+function M.cells(rows, shape, fields_of, has_bounds)
+   return cut_into_cells(rows, has_bounds and shape == "windows" and "bounds" or shape, fields_of)
+end
+
+---@param heads string[]
+---@param cells any[][]
+---@return string[][] texts the heads, and then each row
+local function texts_of(heads, cells)
+   local texts = { {} }
+   for j, head in ipairs(heads) do texts[1][j] = inspect.clean(tostring(head)) end
+   for i, row in ipairs(cells) do
+      texts[i + 1] = {}
+      for j = 1, #heads do texts[i + 1][j] = cell_text(row[j]) end
+   end
+   return texts
+end
+
+---@param texts string[][]
+---@param cell_max number
+---@return integer[] widths of the columns
+local function widths_of(texts, cell_max)
+   local widths = {}
    for j = 1, #texts[1] do
       widths[j] = 1
       for _, row in ipairs(texts) do
-         widths[j] = math.max(widths[j], math.min(width_of(row[j]), CELL_MAX))
+         widths[j] = math.max(widths[j], math.min(width_of(row[j]), cell_max))
       end
    end
+   return widths
+end
+
+--- How wide each column is, and how many of them fit.
+local function measure(texts, width)
+   local widths, used = widths_of(texts, CELL_MAX), 0
    for j = 1, #widths do
       local room = width - used - 2
       if widths[j] > room then
@@ -142,7 +186,19 @@ local function write_row(row, widths, count, is_number)
       local blanks = (" "):rep(widths[j] - width_of(text))
       cells[j] = is_number(j) and blanks .. text or text .. blanks
    end
-   return (" " .. table.concat(cells, " | ")):gsub("%s+$", "")
+   return (" " .. table.concat(cells, " | ")):match("^.*%S") or ""
+end
+
+local function write_table(texts, cells, widths, count)
+   local lines, dashes = { write_row(texts[1], widths, count, function() end) }, {}
+   for j = 1, count do dashes[j] = ("-"):rep(widths[j] + 2) end
+   lines[2] = table.concat(dashes, "+")
+   for i = 2, #texts do
+      lines[i + 1] = write_row(texts[i], widths, count, function(j)
+         return type(cells[i - 1][j]) == "number" or type(cells[i - 1][j]) == "cdata"
+      end)
+   end
+   return lines
 end
 
 --- @param rows table list of values, or of {key, value, window}
@@ -152,22 +208,45 @@ end
 --- @return table lines, table names of the columns for which there was no room
 function M.lines(rows, shape, width, fields_of)
    local heads, cells = cut_into_cells(rows, shape, fields_of)
-   local texts = { {} }
-   for j, head in ipairs(heads) do texts[1][j] = inspect.clean(tostring(head)) end
-   for i, row in ipairs(cells) do
-      texts[i + 1] = {}
-      for j = 1, #heads do texts[i + 1][j] = cell_text(row[j]) end
-   end
+   local texts = texts_of(heads, cells)
    local widths, count = measure(texts, width)
-   local lines, dashes = { (write_row(texts[1], widths, count, function() end)) }, {}
-   for j = 1, count do dashes[j] = ("-"):rep(widths[j] + 2) end
-   lines[2] = table.concat(dashes, "+")
-   for i = 2, #texts do
-      lines[i + 1] = (write_row(texts[i], widths, count, function(j)
-         return type(cells[i - 1][j]) == "number" or type(cells[i - 1][j]) == "cdata"
-      end))
+   return write_table(texts, cells, widths, count), { unpack(heads, count + 1) }
+end
+
+--- A table in which nothing is cut or left out. A single column may be wider than the terminal.
+---@param heads string[]
+---@param cells any[][]
+---@param width number
+---@return string[]? lines nil if it does not fit
+function M.whole_lines(heads, cells, width)
+   local texts = texts_of(heads, cells)
+   local widths, used = widths_of(texts, math.huge), -1
+   for _, one in ipairs(widths) do used = used + one + 3 end
+   if used > width and #heads > 1 then return nil end
+   local lines = write_table(texts, cells, widths, #heads)
+   lines[2] = lines[2]:sub(1, math.min(used, width))
+   return lines
+end
+
+--- The rows with one field on each line.
+---@param heads string[]
+---@param cells any[][]
+---@return string[] lines
+function M.field_lines(heads, cells)
+   local texts, lines, width = texts_of(heads, cells), {}, 0
+   for _, name in ipairs(texts[1]) do
+      width = math.max(width, math.min(width_of(name), CELL_MAX))
    end
-   return lines, { unpack(heads, count + 1) }
+   for i, row in ipairs(cells) do
+      lines[#lines + 1] = ("-- row %d"):format(i)
+      for j, name in ipairs(texts[1]) do
+         if row[j] ~= nil then
+            lines[#lines + 1] = (" %s%s | %s"):format(name, (" "):rep(width - width_of(name)),
+               texts[i + 1][j])
+         end
+      end
+   end
+   return lines
 end
 
 return M

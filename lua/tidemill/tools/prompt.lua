@@ -5,6 +5,7 @@
 ---     env, name, line                 as evaluation.run wants them
 ---     line_of(number, current)        the text of a line of the session, or of the current entry
 ---     begin_entry(goes_on)            an entry begins, perhaps with the last stream; optional
+---     resolve(text)                   -> the entry with a variable's name for `_`; optional
 ---     keep(text, result)              an entry has succeeded
 ---     is_stream(value)                whether the value is shown when a variable gets it
 ---     show(value, expression, width)  -> lines; nil: the value is shown as any other
@@ -13,9 +14,11 @@
 ---
 --- and what completion.lua wants.
 local completion = require "tidemill.tools.completion"
+local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local inspect = require "tidemill.tools.inspect"
+local pager = require "tidemill.tools.prompt.pager"
 local printing = require "tidemill.tools.printing"
 local script_text = require "tidemill.api.script_text"
 local similar = require "tidemill.api.similar"
@@ -28,8 +31,10 @@ local RED, DIM = 31, 2
 local Prompt = {}
 Prompt.__index = Prompt
 
---- @param screen table {width = function, is_live = whether a person looks, has_colours =}
+--- @param screen table {width = function, is_live = whether a person looks, has_colours =,
+--- has_pages = whether long results wait for a key}
 function M.new(world, screen)
+   display.begin(screen.is_live)
    return setmetatable({ world = world, screen = screen }, Prompt)
 end
 
@@ -76,7 +81,11 @@ function Prompt:show_value(value, expression)
       write(inspect.show(value))
       return true
    end
-   for _, line in ipairs(lines) do write(line) end
+   if self.screen.has_pages then
+      pager.show(lines, display.count_before_notes(lines))
+   else
+      for _, line in ipairs(lines) do write(line) end
+   end
    if self.world:is_stream(value) then self.last = expression end
    return true
 end
@@ -108,6 +117,7 @@ end
 --- Run one entry and show its values. @return boolean whether it succeeded
 function Prompt:run_entry(text, is_last)
    local world = self.world
+   if world.resolve then text = world:resolve(text) end
    if world.begin_entry then world:begin_entry(self.goes_on) end
    local result = evaluation.run(world, text)
    if result.err then

@@ -13,7 +13,8 @@ local function make_screen(options)
    local is_live = engine.is_terminal()
    local is_plain = options.plain or not is_live or (os.getenv("NO_COLOR") or "") ~= ""
       or os.getenv("TERM") == "dumb"
-   return { is_live = is_live, width = engine.terminal_width, has_colours = not is_plain }
+   return { is_live = is_live, width = engine.terminal_width, has_colours = not is_plain,
+      has_pages = not (options.plain or options.execute) and engine.is_interactive() }
 end
 
 --- Reads lines as the terminal gives them.

@@ -1,6 +1,7 @@
 --- The commands of the prompt of `tidemill repl`: help, save, run, explain. Each is a function that
 --- notes what to do when the entry has ended. A command's bare name runs the command, too.
 local cli = require "tidemill.tools.cli"
+local display = require "tidemill.tools.display"
 local explain = require "tidemill.tools.explain"
 local manual = require "tidemill.tools.manual"
 local saving = require "tidemill.tools.saving"
@@ -104,10 +105,18 @@ local function explain_last(world)
    return {}
 end
 
+---@param name string?
+---@return string[] lines
+local function mode(_, name)
+   if name == nil then return { display.mode() } end
+   display.set_mode(name)
+   return {}
+end
+
 --- Add the functions to a world's variables.
 function M.add(world)
    for name, f in pairs {
-      explain = explain_last, run = run, save = save,
+      explain = explain_last, mode = mode, run = run, save = save,
       help = function(_, about) return M.help(world:topic_of(about)) end,
    } do
       world:add_command(name, f)

@@ -3,6 +3,8 @@ local abi = require "tidemill.abi"
 local values = require "tidemill.values.values"
 local ffi, C = abi.ffi, abi.C
 
+ffi.cdef "bool mill_csv_is_formula(const char *text, size_t size);"
+
 local HEAD_BYTES, COLUMNS_MAX = 64 * 1024, 1024
 local names_type = ffi.typeof("struct mill_slice[?]")
 local bytes_type = ffi.typeof("char[?]")
@@ -61,4 +63,38 @@ local function lines_of(rows, fields, given, show)
    return lines
 end
 
-return { csv = { guess_types = guess_types, has_header = has_header, lines_of = lines_of } }
+--- A field as the outputs write it: text that a spreadsheet would run gets an apostrophe.
+---@param value any
+---@param show fun(value: any): string
+---@return string
+local function guarded_cell(value, show)
+   if value == nil or value == values.null then return "" end
+   local text = type(value) == "string" and value or show(value)
+   if C.mill_csv_is_formula(text, #text) then
+      text = "'" .. text
+   elseif text:find('^[^ ]') and not text:find('["\r\n,;\t]') and text:sub(-1) ~= " " then
+      return text
+   end
+   return '"' .. text:gsub('"', '""') .. '"'
+end
+
+---@param heads string[]
+---@param rows any[][]
+---@param show fun(value: any): string
+---@return string[] lines
+local function table_lines(heads, rows, show)
+   local lines = {}
+   for i = 0, #rows do
+      local cells = {}
+      for j = 1, #heads do cells[j] = guarded_cell((rows[i] or heads)[j], show) end
+      lines[i + 1] = table.concat(cells, ",")
+   end
+   return lines
+end
+
+return {
+   csv = {
+      guess_types = guess_types, has_header = has_header, lines_of = lines_of,
+      table_lines = table_lines,
+   },
+}
