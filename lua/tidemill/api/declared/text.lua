@@ -3,7 +3,8 @@ local TEXT = { "s", "string", "the text" }
 local BYTES = { "s", "string", "any bytes" }
 local URL = { "s", "string", "a URL, a path such as `/search?q=tide`, or only the query" }
 
-local TEXTS = "formats.md#texts"
+local TEXTS = "text.md#strings"
+local TIMES = "text.md#times-as-text"
 local REGEX = "text.md#regular-expressions"
 local UTF8 = "text.md#utf8"
 local CODINGS = "text.md#base64-hex-and-urls"
@@ -112,7 +113,7 @@ return {
             result = "number?",
             groups = { "times" },
             example = 'local ms = mill.time("13.05.2024 10:00", { zone = "+02:00" })',
-            page = TEXTS,
+            page = TIMES,
          },
          format_time = {
             summary = "A time as text, on the clocks of a zone.",
@@ -128,7 +129,7 @@ return {
                      .. 'offset: `"+08:00"`.' },
             },
             example = 'events:map(function(e) return mill.format_time(e.t, "%F %H:%M") end)',
-            page = TEXTS,
+            page = TIMES,
          },
          regex = {
             summary = "A regular expression in the syntax of PCRE2, which is that of Perl.",
