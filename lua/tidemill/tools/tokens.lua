@@ -5,6 +5,9 @@ local OPENS, CLOSES = {}, {}
 for word in ("function do if repeat ( { ["):gmatch("%S+") do OPENS[word] = true end
 for word in ("end until ) } ]"):gmatch("%S+") do CLOSES[word] = true end
 
+local PAIRS = {} -- operators of two characters
+for word in ("== ~= <= >= ->"):gmatch("%S+") do PAIRS[word] = word end
+
 --- Where a long bracket ends that begins at a place; the end of the text if it is not closed.
 local function long_end(text, at)
    local level = text:match("^%[(=*)%[", at)
@@ -38,7 +41,7 @@ local function read_token(text, at)
    end
    local to = long_end(text, at)
    if to then return "string", to end
-   local operator = text:match("^%.%.%.?", at) or text:match("^[=~<>]=", at) or c
+   local operator = text:match("^%.%.%.?", at) or PAIRS[two] or c
    return "operator", at + #operator - 1
 end
 
@@ -67,6 +70,42 @@ function M.of(text)
    end
    known[text] = list
    return list
+end
+
+--- Write a text again, with its blanks and comments, and with what f returns for each token.
+---@param text string
+---@param f fun(token: table, i: integer): string
+---@return string
+function M.replace(text, f)
+   local parts, at = {}, 1
+   for i, t in ipairs(M.of(text)) do
+      parts[i], at = text:sub(at, t.from - 1) .. f(t, i), t.to + 1
+   end
+   return table.concat(parts) .. text:sub(at)
+end
+
+--- The last token of a call's arguments: a string, or what closes the bracket.
+---@param list table[]
+---@param i integer their first token
+---@return integer? nil if no arguments begin there
+function M.end_of_arguments(list, i)
+   local first = list[i] or {}
+   if first.kind == "string" then return i end
+   if first.text ~= "(" and first.text ~= "{" then return nil end
+   for j = i + 1, #list do
+      if list[j].after == first.depth then return j end
+   end
+end
+
+--- The call of a method whose colon is a certain token.
+---@param list table[]
+---@param i integer
+---@return string? name nil if there is no such call
+---@return integer? last its last token
+function M.method_at(list, i)
+   local is_method = list[i].text == ":" and (list[i + 1] or {}).kind == "name"
+   local last = is_method and M.end_of_arguments(list, i + 2)
+   if last then return list[i + 1].text, last end
 end
 
 --- Cut off the `return` that ends a script.

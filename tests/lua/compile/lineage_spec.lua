@@ -93,3 +93,12 @@ it("a name with a tab or a line end stays in its column", function()
    local text = 'events:key_by("user"):running():summarize { ["a\\tb\\n"] = mill.sum "cents" }'
    assert.same({ "a\\009b\\010: e.cents" }, texts(text, "aggregate"))
 end)
+
+it("a short function means the same as the long one", function()
+   local short = "events:map(e -> { who = e.user, n = e.cents, note = e.note })"
+      .. ":map_to_pair(r -> do return r.who, r.n end):running():sum()"
+   assert.equal("", lineages.difference(TOTAL, short))
+   assert.equal("", edited(short, "e.note", "e.other"))
+   assert.equal("value", edited(short, "e.cents", "e.cents / 100"))
+   assert.equal("key", edited(short, "e.user", "e.shop"))
+end)

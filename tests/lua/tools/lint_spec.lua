@@ -61,3 +61,11 @@ it("each code has its paragraph and an example in the reference", function()
       end
    end
 end)
+
+it("the rules look into short functions", function()
+   assert.equal("", findings("lines:filter(x -> #x > 5):print()"))
+   assert.equal("T101:2", findings("lines\n:map(x -> pritn(x)):print()"))
+   assert.equal("T103:1", findings("local n = 0 lines:map(x -> do n = n + 1 return x end):print()"))
+   assert.equal("T105:1", findings('lines:map(x -> x:gsub("a", c -> c)):print()'))
+   assert.equal("T107:1", findings("values:reduce(|a, b| -> a - b):print()"))
+end)

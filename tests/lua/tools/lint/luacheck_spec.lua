@@ -23,3 +23,12 @@ it("without luacheck there are no findings", function()
    assert.same({}, findings "local a = 1\n")
    package.preload.luacheck, package.loaded.luacheck = nil, loaded
 end)
+
+it("short functions are checked like long ones", function()
+   assert.same({ "W211:2: unused variable 'b'" },
+      findings "local a = 1\nreturn e -> e.ms > a, |x, y| -> do local b return x, y end\n")
+end)
+
+it("other syntax that only LuaJIT knows is not a finding", function()
+   assert.same({}, findings "local a = 1\na += 1\nreturn a\n")
+end)
