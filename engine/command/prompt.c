@@ -20,6 +20,7 @@
 #define HEIGHT_DEFAULT 24
 #define LINE_BYTES_MAX ((size_t)32 << 20)
 #define NAMES_MAX      10000
+#define ERASE_LINE     "\r\033[K"
 #define EDITOR         "tidemill.line_editor"
 
 static int get_clock(lua_State *L)
@@ -72,12 +73,12 @@ static int read_key(lua_State *L)
     raw.c_cc[VMIN] = 1;
     raw.c_cc[VTIME] = 0;
     tcsetattr(STDIN_FILENO, TCSANOW, &raw); /* before the question, or its answer could be echoed */
-    (void)!fputs(question, stdout);
+    (void)!fwrite(question, 1, strlen(question), stdout);
     (void)!fflush(stdout);
     char key[8];
     size_t size = take_key(key, sizeof key);
     tcsetattr(STDIN_FILENO, TCSANOW, &usual);
-    (void)!fprintf(terminal_plain_output(), "\r%*s\r", (int)strlen(question), "");
+    (void)!fwrite(ERASE_LINE, 1, sizeof ERASE_LINE - 1, terminal_plain_output());
     (void)!fflush(terminal_plain_output());
     lua_pushlstring(L, key, size);
     return size > 0 ? 1 : 0;
