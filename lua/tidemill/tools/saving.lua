@@ -1,7 +1,10 @@
 --- Makes a script of what was built at the prompt: only the entries that the last stream needs,
 --- with the job's sources instead of mill.stream and mill.file, which scripts do not have.
+local layout = require "tidemill.tools.saving.layout"
 local literal = require "tidemill.tools.literal"
 local read_columns = require "tidemill.tools.read_columns"
+local short_functions = require "tidemill.tools.short_functions"
+local state_names = require "tidemill.tools.saving.state_names"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -12,12 +15,14 @@ local AFTER = { ["="] = true, [","] = true }
 --- What an entry assigns to, outside of its functions, and all names that it mentions.
 ---@return table writes, table reads, string? the first token
 local function look_at(text)
-   local writes, reads, list = {}, {}, tokens.of(text)
+   local writes, reads, list = {}, {}, tokens.of(short_functions.expand(text))
    for i, t in ipairs(list) do
       local before, after = list[i - 1] or {}, list[i + 1] or {}
       if t.kind == "name" and before.text ~= "." and before.text ~= ":" then
          reads[t.text] = true
-         writes[t.text] = t.depth == 0 and (BEFORE[before.text] or AFTER[after.text]) or nil
+         if t.depth == 0 and (BEFORE[before.text] or AFTER[after.text]) then
+            writes[t.text] = true
+         end
       end
    end
    return writes, reads, list[1] and list[1].text
@@ -90,14 +95,6 @@ local function add_local(text, seen)
    return is_new and "local " .. text or text
 end
 
---- The end of the brackets that begin with a token.
-local function closing_of(list, i)
-   local depth = list[i].depth
-   for j = i + 1, #list do
-      if list[j].depth == depth and list[j].after == depth then return j end
-   end
-end
-
 --- mill.stream{1}, mill.stream(1) and mill.stream(list) as a queue_stream.
 local function write_stream(job, argument, opening)
    if opening == "{" then return ("%s:queue_stream { %s }"):format(job, argument) end
@@ -142,7 +139,7 @@ local function translate(text, job, files)
       local kind = list[i].text == "mill" and list[i + 1].text == "." and list[i + 2].text
       if (kind == "stream" or kind == "file") and list[i].from >= at then
          local open = list[i + 3]
-         local last = open.kind == "string" and open or list[closing_of(list, i + 3)]
+         local last = list[tokens.end_of_arguments(list, i + 3)]
          local argument = text:sub(open.from, last.to)
          out[#out + 1] = text:sub(at, list[i].from - 1)
          out[#out + 1] = kind == "stream" and write_stream(job, argument, open.text)
@@ -197,17 +194,20 @@ function M.write(session, expression, is_output)
    local wanted = needed_entries(session.entries, expression)
    local files = M.files_for(session, expression)
    check_calls({ expression, unpack(wanted) }, session.prompt_only)
-   for i, entry in ipairs(wanted) do
-      entries[i] = translate(add_local(entry, seen), session.job, files)
+   local has_comment = tokens.of(expression)[#tokens.of(expression)].to < #expression
+   wanted[#wanted + 1] = is_output and expression
+      or expression .. (has_comment and "\n   :print()" or ":print()")
+   for i, entry in ipairs(layout.without_last_results(wanted)) do
+      entry = translate(add_local(entry:match("^%s*(.*)"), seen), session.job, files)
+      entries[i] = layout.one_step_a_line(entry, session.job)
    end
    local begin = session.begin or ('local mill = require "tidemill"\n\nlocal job = mill.job(%s)\n')
       :format(literal.write(session.name))
-   local output = translate(expression, session.job, files)
-   if not is_output then
-      output = output .. (output:find("\n") and "\n   :print()" or ":print()")
-   end
+   local output = table.remove(entries)
    local middle = #entries > 0 and "\n" .. join(entries) .. "\n" or ""
    return begin .. middle .. "\n" .. output .. "\n"
 end
+
+M.name_states = state_names.add
 
 return M

@@ -2,9 +2,12 @@
 --- notes what to do when the entry has ended. A command's bare name runs the command, too.
 local cli = require "tidemill.tools.cli"
 local display = require "tidemill.tools.display"
+local engine = require "tidemill.engine"
 local explain = require "tidemill.tools.explain"
+local launch = require "tidemill.tools.launch"
 local manual = require "tidemill.tools.manual"
 local saving = require "tidemill.tools.saving"
+local script = require "tidemill.compile.script"
 local seen_rows = require "tidemill.tools.seen_rows"
 local tester = require "tidemill.tools.tester"
 
@@ -49,7 +52,9 @@ local function script_of(world, name)
    return saving.write({
       begin = world.is_script and world.begin:gsub("%s*$", "\n") or nil, job = job,
       name = name or "playground", entries = world.entries, files = world.files,
-      modules = world.spec.modules, prompt_only = world.attached and { "past", "state" },
+      modules = world.spec.modules,
+      prompt_only = world.attached
+         and { "past", "state", "state_details", "dead_letters", "late_records", "stats" },
    }, world.last.expression, world.last.value.node.output), job
 end
 
@@ -74,15 +79,31 @@ local function write_file(path, text, replaces)
    if not ok then error(("%s: %s"):format(path, err), 0) end
 end
 
+--- Name the states of a script. This also refuses the steps that only the prompt has.
+---@return string text
+---@return string[] warnings
+local function with_names(world, path, text, job)
+   local ok, named, warnings = pcall(saving.name_states, text,
+      world.is_script and #world.begin:match("^.*%S") or 0, function(one)
+         local spec = spec_of(world, path, one .. "\nreturn " .. job)
+         spec.modules, spec.read_file, spec.call = {}, launch.read_file, engine.call_loader
+         return script.plan(spec)
+      end)
+   if not ok then error("nothing is saved: " .. tostring(named):gsub("^%S+:%d+: ", ""), 0) end
+   return named, warnings
+end
+
 local function save(world, path, replaces)
    if type(path) ~= "string" or path == "" then error('write save "job.lua"', 0) end
    local name = path:match("([^/]*)$"):gsub("%.lua$", ""):gsub("[^%w_.-]", "-"):gsub("^%.+", "")
-   local text, job = script_of(world, name ~= "" and name:sub(1, 64) or nil)
+   local typed, job = script_of(world, name ~= "" and name:sub(1, 64) or nil)
+   local text, warnings = with_names(world, path, typed, job)
    local test = seen_rows.write(spec_of(world, path, text .. "\nreturn " .. job), job,
       function(node) return world:source_rows(text, job, node.id) end)
    write_file(path, text .. (test or "") .. "\nreturn " .. job .. "\n",
       replaces or world.saved == path)
    world.saved = path
+   for _, warning in ipairs(warnings) do engine.log("warn", warning) end
    if not test then return { path .. " is saved, without a test" } end
    io.stdout:write(path, " is saved; its test: ")
    io.stdout:flush()

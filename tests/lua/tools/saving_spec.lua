@@ -49,7 +49,7 @@ end)
 
 it("a script that was there goes on", function()
    local given = { begin = "local j = 1\n", job = "j", is_output = true }
-   assert.equal("local j = 1\n\nj:queue_stream { { 1 } }:to_stdout()\n",
+   assert.equal("local j = 1\n\nj:queue_stream { { 1 } }\n   :to_stdout()\n",
       write({}, "mill.stream(1):to_stdout()", given))
    assert.equal("local j = 1\n\nj:queue_stream { { f(1, 2), 3 } }\n",
       write({}, "mill.stream(f(1, 2), 3)", given))
@@ -66,4 +66,21 @@ job:file_stream("in", { files = "a.csv", format = "csv", null = "-" })
    assert.truthy(write({}, "mill.file 'a.csv'"):find('job:file_stream("in"', 1, true))
    local err = half.failure(write, {}, "mill.file(name)")
    assert.truthy(err:find("file's name as a string", 1, true), err)
+end)
+
+it("a short function is needed by its name, not by those of its parameters", function()
+   assert.equal(HEAD .. [[
+
+local limit = 5
+local is_slow = a -> a.name:match("x"):len() > limit
+
+s
+   :filter(is_slow)
+   :print()
+]], write({ "limit = 5", "add = |a, b| -> a + b",
+      'is_slow = a -> a.name:match("x"):len() > limit' }, "s:filter(is_slow)"))
+end)
+
+it("a comment does not hide the output", function()
+   assert.equal(HEAD .. "\ns -- all\n   :print()\n", write({}, "s -- all"))
 end)

@@ -39,7 +39,7 @@ it("a script is saved with its test, and not over another file", function()
    local _, out = enter("s = mill.stream{1}", "s:map(function(x) return 2 * x end)", save, save)
    assert.truthy(out:find(path .. " is saved; its test: ", 1, true), out)
    local text = half.read(path)
-   assert.truthy(text:find("\ns:map(function(x) return 2 * x end):print()\n", 1, true), text)
+   assert.truthy(text:find("\ns\n   :map(function(x) return 2 * x end)\n   :print()\n", 1, true))
    assert.truthy(text:find("t:expect {\n      2,\n   }", 1, true), text)
    assert.equal(path .. (" exists; save(%q, true) replaces it"):format(path),
       (enter("mill.stream{1}", save)))
