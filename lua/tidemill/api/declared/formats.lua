@@ -12,13 +12,14 @@ return {
          options = {
             max_bytes_per_batch = {
                type = "size", min = 1, otherwise = "no limit",
-               help = "A batch takes no more from the source after the line (of `msgpack`: the "
-                  .. "record) that reaches this number of bytes.",
+               help = "The number of bytes after which a batch stops reading from this source. "
+                  .. "The line or `msgpack` record that reaches the limit is still included.",
             },
             max_records_per_batch = {
                type = "integer", min = 1, otherwise = "no limit",
-               help = "The most lines or messages that a batch takes from the source. A full batch "
-                  .. "has exactly this number. `msgpack` in files has no lines, and refuses it.",
+               help = "The maximum number of lines or messages per batch from this source. A full "
+                  .. "batch contains exactly this many. Not allowed for `msgpack` files, which "
+                  .. "have no lines.",
             },
          },
       },
@@ -28,8 +29,8 @@ return {
          options = {
             encoding = {
                type = "string", otherwise = "UTF-8",
-               help = 'Any name that `iconv --list` shows, such as `"windows-1252"` or `"gbk"`. '
-                  .. "Binary formats refuse it.",
+               help = "The encoding of the input: any name from `iconv --list`, such as "
+                  .. '`"windows-1252"` or `"gbk"`. Not allowed with binary formats.',
             },
          },
       },
@@ -40,14 +41,14 @@ return {
          options = {
             format = { -- api/rooms.lua adds the choices: the `formats` of all declarations
                type = "choice", default = "text", objects = "reading",
-               help = '`"text"` gives each line as a string. The [other formats](formats.md) give '
-                  .. "records with fields.",
+               help = '`"text"` reads each line as a string. The [other formats](formats.md) '
+                  .. "produce records with fields.",
             },
             frame = {
-               type = "any", otherwise = "the format decides",
+               type = "any", otherwise = "depends on the format",
                shape = '"message"|table<string, integer|string>',
-               help = "How a binary format's input is cut into [frames](frames.md): "
-                  .. '`{ size = 8 }`, `{ length = 4 }`, `{ length = "varint" }` or `"message"`.',
+               help = "How a binary format's input is split into [frames](frames.md): `{ size = 8 "
+                  .. '}`, `{ length = 4 }`, `{ length = "varint" }` or `"message"`.',
             },
          },
       },
@@ -57,14 +58,14 @@ return {
          options = {
             record_begins = {
                type = "string", otherwise = "each line is a record",
-               help = "What [the first line of a record](multi-line.md#what-a-record-begins-with) "
-                  .. 'begins with, such as `"<time:time>"`. Other lines belong to the record '
-                  .. "before them.",
+               help = "A pattern that matches [the start of a "
+                  .. 'record](multi-line.md#what-a-record-begins-with), such as `"<time:time>"`. '
+                  .. "Other lines are appended to the previous record.",
             },
             record_wait = {
                type = "duration", otherwise = '`"5s"`',
-               help = "After so long a pause, [the last record is complete]"
-                  .. "(multi-line.md#when-a-record-is-complete).",
+               help = "How long to wait for more lines before [the last record is "
+                  .. "complete](multi-line.md#when-a-record-is-complete).",
             },
          },
       },
@@ -74,91 +75,92 @@ return {
          groups = { "csv_output" },
          options = {
             columns = {
-               type = "table", otherwise = "from the rows",
+               type = "table", otherwise = "inferred from the rows",
                shape = "(string|string[]|table<string, string>)[]|table<string, " .. COLUMN_TYPE
                   .. ">",
-               help = "A list in the file's order, of names with or without a [type]"
-                  .. '(csv-parquet.md#types): `{ "item", { "count", "integer" } }`. Or, as for '
-                  .. 'databases, `{ item = "string", count = "integer" }`, which is sorted by '
-                  .. "name. All else is left out, even a key or a window.",
+               help = "The columns to write, in order, each with an optional "
+                  .. '[type](csv-parquet.md#types): `{ "item", { "count", "integer" } }`. The '
+                  .. 'form `{ item = "string", count = "integer" }` sorts them by name. Anything '
+                  .. "not listed is omitted, including the key and the window.",
             },
             key = {
                type = "any", shape = "string|string[]", otherwise = '`"key"`',
-               help = "The column for the key of a pair. Or a list of columns, which a key that is "
-                  .. "a list fills in order, and a key that is an object by name. A stream without "
-                  .. "pairs refuses it.",
+               help = "The column for the key of a pair, or a list of columns for a composite "
+                  .. "key. A list key fills them by position, and an object key by name. Only for "
+                  .. "streams of pairs.",
             },
             local_times = {
                type = "boolean",
                otherwise = "true for windows with `starts_at` or a zone for each key; else false, "
                   .. "with a warning",
-               help = "Writes the bounds of windows as [local times](csv-parquet.md#local-times) "
-                  .. "of their `zone`, in columns and in the folders of any format.",
+               help = "Writes window bounds as [local times](csv-parquet.md#local-times) in the "
+                  .. "window's `zone`. Also applies to partition folders, in any format.",
             },
             types = {
                type = "table", shape = "table<string, " .. COLUMN_TYPE .. ">",
-               otherwise = "from the rows",
-               help = 'In place of `columns`, the types of some columns: `{ price = "number" }`. '
-                  .. "The other fields stay.",
+               otherwise = "inferred from the rows",
+               help = 'Sets the types of some columns: `{ price = "number" }`. Use it instead of '
+                  .. "`columns` to keep all other fields.",
             },
             units = {
                type = "table", shape = 'table<string, "days"|"s"|"ms"|"us"|"ns">',
-               otherwise = "by the size of each number",
-               help = 'Makes columns times, and gives the unit of their numbers: `{ at = "s" }`. '
-                  .. 'Units are `"days"`, `"s"`, `"ms"`, `"us"` and `"ns"`.',
+               otherwise = "inferred from each number's size",
+               help = 'Declares time columns and the unit of their numbers: `{ at = "s" }`. Units '
+                  .. 'are `"days"`, `"s"`, `"ms"`, `"us"` and `"ns"`.',
             },
             value = {
                type = "string", otherwise = "a column for each field",
-               help = "A column that gets each value whole, even a value with fields.",
+               help = "Writes the whole value into this one column, even if it has fields.",
             },
          },
       },
       times = {
-         summary = "How times are written.",
+         summary = "How times in the input are parsed.",
          page = "formats.md#times",
          options = {
             time_format = {
-               type = "string", otherwise = "the usual forms",
-               help = 'A form to try first, as for `strptime`: `"%d/%m/%Y"`. It also tells whether '
-                  .. "the day or the month comes first in `03/04/2024`.",
+               type = "string", otherwise = "detected",
+               help = 'A `strptime` format to try first, such as `"%d/%m/%Y"`. It also determines '
+                  .. "whether the day or the month comes first in `03/04/2024`.",
             },
             unit = {
                type = "choice", "s", "ms", "us", "ns", "serial",
-               otherwise = "by the size of each number",
-               help = 'The unit of numbers. `"serial"` is the days that spreadsheets count, such '
+               otherwise = "inferred from each number's size",
+               help = 'The unit of numeric times. `"serial"` means spreadsheet day numbers, such '
                   .. "as `45425`.",
             },
             year = {
-               type = "integer", min = 1970, max = 9998, otherwise = "it is guessed",
-               help = "The year of times that have none, such as `Jun 14 15:16:01`.",
+               type = "integer", min = 1970, max = 9998, otherwise = "inferred",
+               help = "The year for times without one, such as `Jun 14 15:16:01`.",
             },
             zone = {
                type = "string", otherwise = "UTC",
-               help = 'The zone of times that have none: a name such as `"Europe/Copenhagen"`, or '
-                  .. 'an offset such as `"+08:00"`.',
+               help = 'The time zone for times without one: a name such as `"Europe/Copenhagen"`, '
+                  .. 'or an offset such as `"+08:00"`.',
             },
          },
       },
       typed_fields = {
-         summary = "The types of fields in formats of text, and how their values are written.",
+         summary = "Field types, and how numbers and times are parsed.",
          page = "formats.md#types",
          groups = { "times" },
          options = {
             currency = {
-               type = "string", otherwise = "the first rows of a CSV file decide",
-               help = 'The currency that amounts may have, such as `"$"`, `"EUR"` or `"元"`.',
+               type = "string", otherwise = "detected from the first rows of a CSV file",
+               help = 'The currency symbol to accept in numbers, such as `"$"`, `"EUR"` or '
+                  .. '`"元"`.',
             },
             decimal = {
-               type = "choice", ".", ",", otherwise = "the first rows of a CSV file decide",
-               help = "The mark before the fraction of a number.",
+               type = "choice", ".", ",", otherwise = "detected from the first rows of a CSV file",
+               help = "The decimal mark: a point or a comma.",
             },
             types = {
-               type = "table", otherwise = "the fields of texts are strings",
+               type = "table", otherwise = "strings, in text formats",
                shape = 'table<string, "string"|"number"|"decimal"|"boolean"|"time">',
-               help = 'The types of fields, by name: `{ price = "decimal" }`. For `csv`, `logfmt`, '
-                  .. 'and the `extra` fields of `access_log`, a type is `"string"`, `"number"`, '
-                  .. '`"decimal"`, `"boolean"` or `"time"`. JSON, msgpack and Avro take only '
-                  .. '[`"decimal"`](numbers.md#decimals).',
+               help = 'The types of fields, by name: `{ price = "decimal" }`. For `csv`, '
+                  .. '`logfmt`, and the `extra` fields of `access_log`, a type is `"string"`, '
+                  .. '`"number"`, `"decimal"`, `"boolean"` or `"time"`. JSON, msgpack and Avro '
+                  .. 'accept only [`"decimal"`](numbers.md#decimals).',
             },
          },
       },
@@ -166,8 +168,8 @@ return {
    methods = {
       mill = {
          table = {
-            summary = "Reads a file of rows, or the result of a query, into memory. In functions, "
-               .. "`t[key]` is then the row with that key, or `nil`.",
+            summary = "Loads a file or a query result into memory as a side table. In functions, "
+               .. "`t[key]` returns the row with that key, or `nil`.",
             parameters = {
                { "place", "string|tidemill.Secret", "The path of a file. With `query`: the URL of "
                   .. "a database, or the file of one." },
@@ -180,8 +182,8 @@ return {
             options = {
                format = {
                   type = "choice", "csv", "json",
-                  otherwise = "by the file's name: `.csv`, `.json`, `.jsonl`, `.ndjson`",
-                  help = "How the file is read.",
+                  otherwise = "from the extension: `.csv`, `.json`, `.jsonl`, `.ndjson`",
+                  help = "The format of the file.",
                },
             },
             example = 'local ads = mill.table("ads.csv", { key = "ad_id" })',

@@ -2,10 +2,10 @@ local KIB, MIB = 2 ^ 10, 2 ^ 20
 
 local JOB_OPTIONS = {
    batch = { type = "duration", default = "1s",
-      help = "The interval: a batch begins at each multiple of it." },
+      help = "The batch interval. A batch begins at each multiple of it." },
    workers = { type = "integer", min = 1, max = 256,
       otherwise = "one for each core, within [a CPU quota](service.md#in-a-container)",
-      help = "The number of threads. It does not change the results." },
+      help = "The number of worker threads. It does not affect the results." },
    batch_bytes = { type = "size", default = "1GiB", min = 4 * KIB,
       help = "A batch [ends early](sources.md#how-much-a-batch-takes) when it has read this much "
          .. "input." },
@@ -19,43 +19,46 @@ local JOB_OPTIONS = {
       help = "Whether copies of records keep or drop [fields that are null]"
          .. "(records.md#what-a-copy-keeps)." },
    max_error_ratio = { type = "number", default = 0.05, min = 0, max = 1,
-      help = "The job stops after a batch if a larger share of the last 10,000 records failed, "
-         .. "and at least 100 of them; 1 means never. The count starts again when the script "
-         .. "changes. Changing rows that fail count as a share of the rows that changed." },
+      help = "The job stops after a batch if more than this fraction of the last 10,000 records "
+         .. "failed, provided that at least 100 failed. 1 disables the check. The count "
+         .. "restarts when the script changes. For changing rows, the fraction is of the rows "
+         .. "that changed." },
    deadline = { type = "duration", default = "5s", min = 10,
-      help = "How long functions may compute for one record. Only processor time counts, so a "
-         .. 'busy machine does no harm. A function that waits (`allow = {"io"}`) may take 20 '
-         .. "times as long, and at least a minute." },
+      help = "The time limit for processing one record. Only CPU time counts, so a busy machine "
+         .. 'does not trigger it. A function that blocks (`allow = {"io"}`) may wait 20 times '
+         .. "as long, and at least a minute." },
    max_strikes = { type = "integer", default = 3, min = 0, max = 1000,
       help = "How many records of a batch may exceed `deadline`. One more stops the job." },
    memory_max = { type = "size", default = "256MiB", min = 8 * MIB,
-      help = "The Lua memory of each worker." },
+      help = "The Lua memory limit of each worker." },
    allow = { type = "set", default = {}, "io", "os", "require", "ffi", "net",
-      help = "Opens [parts of Lua](jobs.md#what-a-script-may-use) that are otherwise closed to "
-         .. "scripts." },
+      help = "Enables [parts of Lua](jobs.md#what-a-script-may-use) that scripts cannot use by "
+         .. "default." },
    shuffle_memory = { type = "size", default = "64MiB", min = MIB,
-      help = "The memory of each worker for tables and shuffled records. The rest goes to disk." },
+      help = "The memory that each worker may use for tables and shuffled records before it "
+         .. "spills them to disk." },
    state_cache = { type = "size", default = "16MiB", min = MIB,
       fixed = "a change takes effect at the next start",
-      help = "The memory for state that was read. Each operator whose keys expire may take four "
-         .. "times as much for their index." },
+      help = "The size of the read cache for state. Each operator with expiring keys may also "
+         .. "use four times this size for its expiry index." },
    rows_max = { type = "size", default = "256MiB", min = MIB,
-      help = "The most that `rows:collect()` and other methods of [rows](outputs.md#rows) may "
-         .. "return at once." },
+      help = "The maximum size of one result of `rows:collect()` or another method of "
+         .. "[rows](outputs.md#rows)." },
    dead_letters_max = { type = "size", default = "1GiB", min = MIB,
-      help = "The most dead letters to keep. A batch that would exceed it is not committed, and "
-         .. "the job stops." },
+      help = "The maximum total size of the dead letters. A batch that would exceed it is not "
+         .. "committed, and the job stops." },
    received_max = { type = "size", default = "10GiB", min = 256 * MIB,
-      help = "The size on disk of the log of each source that receives its input, such as `stdin` "
-         .. "or `listen`." },
+      help = "The maximum disk space for the input log of each receiving source, such as "
+         .. "`stdin` or `listen`." },
    keep = { type = "duration_or_false", default = "1h", min = 1000,
-      help = "How much of [the past](past.md) can be run again. `false` keeps no past." },
+      help = "How long [past batches](past.md) are kept so that they can be rerun. `false` "
+         .. "keeps none." },
    keep_max = { type = "size", default = "2GiB", min = MIB,
-      help = "How much of the disk the past may take. The oldest batches go first." },
+      help = "The maximum disk space for past batches. The oldest are deleted first." },
    on_change = { type = "choice", default = "keep", "keep", "rebuild", "refuse",
-      help = "What a start or a reload does with [a state whose meaning has changed]"
-         .. '(rebuilding.md): `"keep"` goes on with it and warns, `"rebuild"` builds it again from '
-         .. 'the past, and `"refuse"` refuses the script.' },
+      help = "What a start or a reload does with [a state whose meaning has "
+         .. 'changed](rebuilding.md): `"keep"` keeps using it and warns, `"rebuild"` rebuilds '
+         .. 'it from the past, and `"refuse"` refuses the script.' },
    cluster = { type = "table", fields = "cluster", otherwise = "the job runs alone",
       fixed = "a reload that adds or removes it, or changes its `id`, is refused; other changes "
          .. "take effect when an instance starts",
@@ -66,8 +69,8 @@ return {
    summary = "A job: its options, its tests and its events.",
    classes = {
       Job = {
-         summary = "What a script creates with `mill.job` and returns. It has a method for each "
-            .. "source.",
+         summary = "A job, which a script creates with `mill.job` and returns. It has a method "
+            .. "for each source.",
       },
    },
    methods = {
@@ -87,16 +90,16 @@ return {
       },
       Job = {
          checkpoint = {
-            summary = "Does nothing, because each batch is stored when it is done. It is for "
-               .. "scripts from Spark.",
+            summary = "Does nothing, because each batch is stored when it is done. It exists for "
+               .. "scripts ported from Spark.",
             parameters = { { "folder?", "string", "is ignored" } },
             result = "tidemill.Job",
             example = 'job:checkpoint("checkpoints")',
             page = "spark.md#context-and-sources",
          },
          on = {
-            summary = "Calls `f(info)` when something happens to the running job. A call may take "
-               .. "a second, and an error in it is only a warning.",
+            summary = "Calls `f(info)` on an event of the running job, such as a completed batch. "
+               .. "A call is limited to one second, and an error in it only prints a warning.",
             parameters = {
                { "event", '"batch_started"|"batch_completed"|"error"|"stopped"',
                   "when to call `f`" },
@@ -108,8 +111,8 @@ return {
             page = "jobs.md#events",
          },
          remember = {
-            summary = "Does nothing, because operators keep the batches that they need. It is for "
-               .. "scripts from Spark.",
+            summary = "Does nothing, because operators keep the batches that they need. It exists "
+               .. "for scripts ported from Spark.",
             parameters = { { "duration?", "string", "is ignored" } },
             result = "tidemill.Job",
             example = 'job:remember("1m")',
@@ -120,7 +123,7 @@ return {
             parameters = {
                { "name", "string", "what the test shows" },
                { "f", "fun(t: tidemill.Test): tidemill.Value",
-                  "gives the job input, and says what it must put out" },
+                  "defines the input and the expected output" },
             },
             example = [[
 job:test("passes a line on", function(t)

@@ -5,7 +5,7 @@ local SUMMARIZE = "operators/aggregates.md#rows-of-several-aggregates"
 
 -- The first argument of an aggregate may be left out, and then the second takes its place.
 local READER = "string|fun(value: tidemill.Value, key: tidemill.Value): tidemill.Value"
-local READS = "the name of a field, or a function; leave it out for the value itself"
+local READS = "the name of a field, or a function; omit it to use the value itself"
 
 return {
    summary = "The functions of `mill` for arguments, records and aggregates.",
@@ -15,9 +15,9 @@ return {
       ["mill.msgpack"] = { summary = "Values as msgpack." },
       Native = {
          call = "fun(f?: string|function, more?: number|number[]): tidemill.Native",
-         summary = "Takes the place of a function and runs in C, such as `mill.sum` and "
-            .. "`mill.words`. Call an aggregate with a field's name or a function to say what it "
-            .. 'reads: `mill.max("price")`.',
+         summary = "A built-in function that runs in C, such as `mill.sum` or `mill.words`. Pass "
+            .. "a field name or a function to an aggregate to select its input: "
+            .. '`mill.max("price")`.',
       },
       Origin = {
          summary = "Where a record came from. A field that does not apply is `nil`.",
@@ -26,12 +26,11 @@ return {
                help = "The name that `named` gave the source, otherwise its kind, such as "
                   .. '`"file_stream"`.' },
             offset = { shape = "integer", required = true,
-               help = "The byte at which the record begins: in the file's text, or in all that "
-                  .. "was received. For `rate_stream` and `queue_stream`, the number of the "
-                  .. "value, from 0." },
+               help = "The record's byte offset in the file's text, or in all received data. "
+                  .. "For `rate_stream` and `queue_stream`, the index of the value, from 0." },
             batch = { shape = "integer",
-               help = "Of `queue_stream` and in tests: the number of the list or batch, from 1. "
-                  .. "`offset` begins again in each." },
+               help = "For `queue_stream` and in tests, the number of the list or batch, from "
+                  .. "1. `offset` restarts in each." },
          },
       },
       Secret = {
@@ -43,49 +42,49 @@ return {
       mill = {
          -- The script's surroundings
          arg = {
-            summary = "The text that `--set NAME=VALUE` gives the script, or the default.",
+            summary = "Returns the string passed with `--set NAME=VALUE`, or the default.",
             parameters = {
                { "name", "string", "the NAME of `--set`" },
-               { "default?", VALUE, "is returned as it is if there is no such `--set`" },
+               { "default?", VALUE, "returned unchanged if the name was not set" },
             },
             result = VALUE,
             example = 'local least = tonumber(mill.arg("least", "2"))',
             page = "jobs.md#arguments",
          },
          beside = {
-            summary = "The path of a file or folder that comes with the script, so that the job "
-               .. "runs from any working folder.",
+            summary = "Resolves a path from the script's folder, so that the job runs from any "
+               .. "working folder.",
             parameters = { { "path", "string", "relative to the script's folder" } },
             result = "string",
             example = 'local input = mill.arg("input", mill.beside("sample"))',
             page = "jobs.md#files-beside-the-script",
          },
          secret = {
-            summary = "A password or token from the environment or a file, for an option or for "
-               .. "`mill.hmac`. The script gets only a reference, never the value.",
+            summary = "Refers to a password or token in the environment or a file, for an option "
+               .. "or for `mill.hmac`. The script cannot read the value.",
             parameters = { { "name", "string", "the name of an environment variable" } },
             result = "tidemill.Secret",
             example = 'local token = "Bearer " .. mill.secret("FEED_TOKEN")',
             page = "jobs.md#secrets",
          },
          now = {
-            summary = "The batch time, in milliseconds since 1970.",
+            summary = "Returns the batch time, in milliseconds since 1970.",
             parameters = {},
             result = "number",
             example = "events:map(function(e) return mill.with(e, { seen = mill.now() }) end)",
             page = "mill.md",
          },
          origin = {
-            summary = "Where the current record came from, as a table. After a shuffle it is an "
-               .. "error.",
+            summary = "Returns the origin of the current record, as a table. Raises an error "
+               .. "after a shuffle.",
             parameters = {},
             result = "tidemill.Origin",
             example = "lines:map(function(line) return { mill.origin().offset, line } end)",
             page = "mill.md#where-a-record-came-from",
          },
          source = {
-            summary = "The file of the current record, and the record's offset in it. After a "
-               .. "shuffle it is an error.",
+            summary = "Returns the file of the current record, and the record's offset in it. "
+               .. "Raises an error after a shuffle.",
             parameters = {},
             result = "string, integer",
             example = [[
@@ -98,24 +97,24 @@ end)]],
 
          -- Records
          null = {
-            summary = "A null, where `nil` would leave a hole or mean nothing. It is true in an "
-               .. "`if`, so compare it: `v == mill.null`.",
+            summary = 'An explicit null, for lists and other places where `nil` means "no value". '
+               .. "It counts as true in an `if`, so test for it with `v == mill.null`.",
             is_value = true,
             result = VALUE,
             example = "events:map(function(e) return { e.user, e.device or mill.null } end)",
             page = "records.md#null",
          },
          object = {
-            summary = "An empty table that is written as `{}`. Other empty tables are written as "
-               .. "`[]`.",
+            summary = "Returns an empty table that is written as `{}`. Other empty tables are "
+               .. "written as `[]`.",
             parameters = {},
             result = "table",
             example = "events:map(function(e) return { user = e.user, tags = mill.object() } end)",
             page = "mill.md",
          },
          copy = {
-            summary = "A record as a table that the script may keep and change. The objects in it "
-               .. "become tables too.",
+            summary = "Returns a deep copy of a record, as a table that the script may keep and "
+               .. "change.",
             parameters = { { "record", VALUE, "a view, a table or any other value" } },
             result = VALUE,
             example = [[
@@ -127,30 +126,31 @@ end)]],
             page = VIEWS,
          },
          with = {
-            summary = "A copy of a record with some fields set. `mill.null` removes a field.",
+            summary = "Returns a copy of a record with some fields set. `mill.null` removes a "
+               .. "field.",
             parameters = { RECORD, { "fields", "table", "the new values, by name" } },
             result = "table",
             example = "events:map(function(e) return mill.with(e, { url = mill.null, n = 1 }) end)",
             page = VIEWS,
          },
          pick = {
-            summary = "A table with copies of some fields of a record.",
+            summary = "Returns a table with copies of some fields of a record.",
             parameters = { RECORD, { "...", "string|integer", "the names of the fields" } },
             result = "table",
             example = 'events:map(function(e) return mill.pick(e, "user", "amount") end)',
             page = VIEWS,
          },
          fields = {
-            summary = "A list of the names of a record's fields: those of a view in their order, "
-               .. "those of a table sorted.",
+            summary = "Returns a record's field names: in input order for a view, and sorted for "
+               .. "a table.",
             parameters = { RECORD },
             result = "string[]",
             example = "events:flat_map(function(e) return mill.fields(e) end)",
             page = VIEWS,
          },
          distance_km = {
-            summary = "The distance between two places, in kilometres. It takes the earth for a "
-               .. "sphere, which is right within 0.6 %.",
+            summary = "Returns the distance between two places, in kilometres. It treats the "
+               .. "earth as a sphere, which is accurate to 0.6 %.",
             parameters = {
                { "lat_a", "number", "the first place's latitude, in degrees" },
                { "lon_a", "number", "the first place's longitude" },
@@ -164,15 +164,14 @@ end)]],
 
          -- In place of the function of flat_map
          words = {
-            summary = "For `flat_map`: the words of a text, which white space separates.",
+            summary = "For `flat_map`: splits a string into words at whitespace.",
             is_value = true,
             result = NATIVE,
             example = "lines:flat_map(mill.words)",
             page = "operators.md#many-from-one",
          },
          split = {
-            summary = "For `flat_map`: the fields of a text between separators, including empty "
-               .. "fields.",
+            summary = "For `flat_map`: splits a string at a separator, keeping empty fields.",
             parameters = { { "separator", "string", "1 to 255 bytes" } },
             result = NATIVE,
             example = 'lines:flat_map(mill.split(","))',
@@ -181,7 +180,7 @@ end)]],
 
          -- Aggregates. Those that are values can be called too (api/aggregates.lua).
          count = {
-            summary = "Counts values, in place of a function that reduces. In `summarize`, "
+            summary = "Counts values, as a built-in reduce function. In `summarize`, "
                .. "`mill.count()` counts all records, and `mill.count(f)` those for which `f` "
                .. "returns true.",
             is_value = true,
@@ -190,55 +189,57 @@ end)]],
             page = SUMMARIZE,
          },
          sum = {
-            summary = "Adds numbers, in place of a function that reduces. In `summarize`, "
-               .. "`mill.sum(f)` adds a field, or what a function returns.",
+            summary = "Adds numbers, as a built-in reduce function. In `summarize`, `mill.sum(f)` "
+               .. "adds a field or a function's result.",
             is_value = true,
             result = NATIVE,
             example = "amounts:reduce_by_key(mill.sum)",
             page = SUMMARIZE,
          },
          min = {
-            summary = "Keeps the smallest number, in place of a function that reduces. In "
-               .. "`summarize`, `mill.min(f)` reads a field, or what a function returns.",
+            summary = "Keeps the smallest number, as a built-in reduce function. In `summarize`, "
+               .. "`mill.min(f)` reads a field or a function's result.",
             is_value = true,
             result = NATIVE,
             example = "amounts:reduce_by_key(mill.min)",
             page = SUMMARIZE,
          },
          max = {
-            summary = "Keeps the largest number, in place of a function that reduces. In "
-               .. "`summarize`, `mill.max(f)` reads a field, or what a function returns.",
+            summary = "Keeps the largest number, as a built-in reduce function. In `summarize`, "
+               .. "`mill.max(f)` reads a field or a function's result.",
             is_value = true,
             result = NATIVE,
             example = 'events:key_by("user"):summarize_by_key { high = mill.max("amount") }',
             page = SUMMARIZE,
          },
          avg = {
-            summary = "Takes the mean of numbers, in place of a function that reduces. In "
-               .. "`summarize`, `mill.avg(f)` reads a field, or what a function returns.",
+            summary = "Averages numbers, as a built-in reduce function. In `summarize`, "
+               .. "`mill.avg(f)` reads a field or a function's result.",
             is_value = true,
             result = NATIVE,
             example = "amounts:reduce_by_key(mill.avg)",
             page = SUMMARIZE,
          },
          first = {
-            summary = "In `summarize`, `mill.first(f)` is a field or a function's result of the "
-               .. "earliest record: by event time if there is one, and then by position.",
+            summary = "In `summarize`, `mill.first(f)` returns a field or a function's result for "
+               .. "the earliest record. Records are ordered by event time, if any, and then by "
+               .. "input position.",
             is_value = true,
             result = NATIVE,
             example = "windows:summarize { opening = mill.first() }",
             page = SUMMARIZE,
          },
          last = {
-            summary = "In `summarize`, `mill.last(f)` is a field or a function's result of the "
-               .. "latest record: by event time if there is one, and then by position.",
+            summary = "In `summarize`, `mill.last(f)` returns a field or a function's result for "
+               .. "the latest record. Records are ordered by event time, if any, and then by "
+               .. "input position.",
             is_value = true,
             result = NATIVE,
             example = "windows:summarize { closing = mill.last() }",
             page = SUMMARIZE,
          },
          distinct = {
-            summary = "In `summarize`, `mill.distinct(f)` is the exact number of different values "
+            summary = "In `summarize`, `mill.distinct(f)` is the exact number of distinct values "
                .. "of a field or a function.",
             is_value = true,
             result = NATIVE,
@@ -246,23 +247,23 @@ end)]],
             page = SUMMARIZE,
          },
          approx_distinct = {
-            summary = "In `summarize`, `mill.approx_distinct(f)` estimates the number of "
-               .. "different values, in at most 16 KiB. The standard error is 0.81 %.",
+            summary = "In `summarize`, `mill.approx_distinct(f)` estimates the number of distinct "
+               .. "values, in at most 16 KiB. The standard error is 0.81 %.",
             is_value = true,
             result = NATIVE,
             example = 'events:key_by("url"):summarize_by_key { n = mill.approx_distinct("user") }',
             page = "percentiles.md#different-values",
          },
          stddev = {
-            summary = "In `summarize`, `mill.stddev(f)` is the standard deviation of a sample.",
+            summary = "In `summarize`, `mill.stddev(f)` is the sample standard deviation.",
             is_value = true,
             result = NATIVE,
             example = "windows:summarize { spread = mill.stddev() }",
             page = "percentiles.md#standard-deviation",
          },
          percentile = {
-            summary = "In `summarize`: the number that so many percent of the numbers do not "
-               .. "exceed, within 0.8 % or exactly.",
+            summary = "In `summarize`: a percentile, such as the 99th. It is accurate to 0.8 %, "
+               .. "or optionally exact.",
             parameters = {
                { "f", "number|nil|" .. READER, READS },
                { "percent?", "number", "from 0 to 100: 99, not 0.99" },
@@ -287,8 +288,8 @@ end)]],
             page = "percentiles.md#percentiles",
          },
          histogram = {
-            summary = "In `summarize`: a row with how many numbers are at most each bound, such "
-               .. "as `{le_10 =, le_100 =, le_inf =}`.",
+            summary = "In `summarize`: a row that counts the values less than or equal to each "
+               .. "bound, such as `{le_10 =, le_100 =, le_inf =}`.",
             parameters = {
                { "f", "number[]|nil|" .. READER, READS },
                { "bounds?", "number[]", "up to 100 bounds" },
@@ -300,15 +301,14 @@ end)]],
       },
       ["mill.json"] = {
          encode = {
-            summary = "A value as JSON text.",
+            summary = "Encodes a value as JSON.",
             parameters = { { "value", VALUE, "a view, a table or any other value" } },
             result = "string",
             example = "events:map(function(e) return mill.json.encode(e) end)",
             page = VIEWS,
          },
          decode = {
-            summary = "The value of a JSON text; `null` is `mill.null`. Any other text is an "
-               .. "error.",
+            summary = "Parses JSON, with `null` as `mill.null`. Invalid JSON raises an error.",
             parameters = { { "s", "string", "the JSON text" } },
             result = VALUE,
             example = "lines:map(function(line) return mill.json.decode(line) end)",
@@ -317,14 +317,14 @@ end)]],
       },
       ["mill.msgpack"] = {
          encode = {
-            summary = "A value as a string of msgpack.",
+            summary = "Encodes a value as msgpack.",
             parameters = { { "value", VALUE, "a view, a table or any other value" } },
             result = "string",
             example = "events:map(function(e) return #mill.msgpack.encode(e) end)",
             page = VIEWS,
          },
          decode = {
-            summary = "The value of a string of msgpack; its nil is `mill.null`.",
+            summary = "Decodes msgpack, with nil as `mill.null`.",
             parameters = { { "s", "string", "exactly one value in msgpack" } },
             result = VALUE,
             example = 'local list = mill.msgpack.decode("\\146\\1\\2")',

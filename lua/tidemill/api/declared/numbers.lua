@@ -1,6 +1,6 @@
 local PAGE = "numbers.md#decimals"
 local ROUNDING = { "rounding?", '"half_up"|"half_even"|"half_down"|"up"|"down"|"ceiling"|"floor"',
-   '`"half_up"` without it' }
+   'default `"half_up"`' }
 local PLACES = "how many digits follow the point; -2 rounds to hundreds"
 
 return {
@@ -11,7 +11,8 @@ return {
    methods = {
       mill = {
          decimal = {
-            summary = "An exact decimal, for money. It is an error if the value is not a number.",
+            summary = "Creates an exact decimal, for money. Raises an error if the value is not a "
+               .. "number.",
             parameters = {
                { "value", "string|number|tidemill.Decimal",
                   "a text, or a number of at most 15 digits" },
@@ -21,10 +22,10 @@ return {
             page = PAGE,
          },
          round = {
-            summary = "Any number as a decimal with so many places.",
+            summary = "Rounds any number to `places` decimal places, and returns a decimal.",
             parameters = {
-               { "value", "string|number|tidemill.Decimal", "a Lua number is its shortest text" },
-               { "places?", "integer", PLACES .. "; 0 without it" }, ROUNDING,
+               { "value", "string|number|tidemill.Decimal", "the number to round" },
+               { "places?", "integer", PLACES .. "; default 0" }, ROUNDING,
             },
             result = "tidemill.Decimal",
             example = "local kwh = mill.round(1000.3 - 1000.1, 3)",
@@ -33,14 +34,14 @@ return {
       },
       Decimal = {
          round = {
-            summary = "The decimal with so many places.",
-            parameters = { { "places?", "integer", PLACES .. "; 0 without it" }, ROUNDING },
+            summary = "Rounds the decimal to `places` decimal places.",
+            parameters = { { "places?", "integer", PLACES .. "; default 0" }, ROUNDING },
             result = "tidemill.Decimal",
             example = 'local tax = (mill.decimal("19.99") * 0.19):round(2, "half_even")',
             page = PAGE,
          },
          divide = {
-            summary = "The quotient, rounded once to so many places.",
+            summary = "Divides, and rounds the exact quotient to `places` decimal places.",
             parameters = {
                { "divisor", "string|number|tidemill.Decimal", "not zero" },
                { "places", "integer", PLACES }, ROUNDING,

@@ -9,29 +9,27 @@ return {
          options = {
             key = {
                type = "any", shape = "string|string[]",
-               otherwise = "none with a range or a network; else a query's first column",
-               help = "The field that holds the key, or a list of up to 8 fields. A row without "
-                  .. "them is an error.",
+               otherwise = "a query's first column, unless a range or network is set",
+               help = "The key field, or a list of up to 8 key fields. A row that lacks them is "
+                  .. "an error.",
             },
             many = {
                type = "boolean", otherwise = "the last row, with a warning",
-               help = "With `true`, a lookup gives a list of all rows of its key. With `false`, "
-                  .. "it gives the last row.",
+               help = "With `true`, a lookup returns a list of all rows with the key. With "
+                  .. "`false`, it returns the last one.",
             },
             from = {
                type = "string",
-               help = "The field that holds the lowest number, or the first time, of a row's "
-                  .. "range.",
+               help = "The field with the inclusive lower bound of a row's range.",
             },
             up_to = {
                type = "string",
-               help = "The field that holds the highest number, or the last time, of a row's "
-                  .. "range.",
+               help = "The field with the inclusive upper bound of a row's range.",
             },
             below = {
                type = "string",
-               help = "Instead of `up_to`: the field that holds the first number or time after a "
-                  .. "row's range.",
+               help = "The field with the exclusive upper bound of a row's range. Use it instead "
+                  .. "of `up_to`.",
             },
             network = {
                type = "string",

@@ -1,14 +1,15 @@
 local PAGE = "testing.md#methods"
 
 local TOLERANCE = {
-   type = "number", min = 0, otherwise = "0", help = "By how much two numbers may differ.",
+   type = "number", min = 0, otherwise = "0",
+   help = "The maximum difference between an expected and an actual number.",
 }
 
 local OF_ROWS = {
    tolerance = TOLERANCE,
    output = {
       type = "string", shape = "integer|string", otherwise = "1",
-      help = "The output's number in the script, its name or its folder.",
+      help = "The output to check: its position in the script, its name or its folder.",
    },
 }
 
@@ -44,23 +45,23 @@ local TEST = {
       example = test('t:input_to("clicks", { user = "ann" })', "t:advance()"),
    },
    message = {
-      summary = "Makes a record for `t:input` that has more than a value: a broker's message, or a "
-         .. "request to a webhook.",
-      parameters = { { "fields", "tidemill.Message", "Each source takes some of them." } },
+      summary = "Builds a record with metadata for `t:input`: a broker message or a webhook "
+         .. "request.",
+      parameters = { { "fields", "tidemill.Message", "The valid fields depend on the source." } },
       result = "tidemill.Message",
       example = test('t:input(t:message { key = "ann", value = "5", headers = { shop = "a" } })'),
    },
    state = {
-      summary = "Gives an operator the states with which it begins, as its option `initial` does.",
+      summary = "Sets an operator's initial states, like its `initial` option.",
       parameters = {
          { "name", "string?", "The operator's name or kind; `nil` for the first with states." },
          { "states", "table", "The states, by key." },
-         { "version?", "integer", "The version of their form; by default that of the script." },
+         { "version?", "integer", "The version of the states; by default the script's." },
       },
       example = test('t:state("totals", { ann = 5 })'),
    },
    answers = {
-      summary = "Sets what the server of a `lookup` answers from the next batch on.",
+      summary = "Sets the answers of a `lookup`, from the next batch on.",
       parameters = {
          { "name", "string|table", "The lookup's name. With only one lookup, leave it out." },
          { "answers?", "table", "The answers, by key." },
@@ -68,14 +69,14 @@ local TEST = {
       example = test('t:answers("users", { ann = { country = "NO" } })'),
    },
    advance = {
-      summary = "Lets time pass, and runs one batch for each interval, but at least one. The first "
-         .. "batch gets the input.",
+      summary = "Advances the clock and runs one batch per interval, but at least one. The first "
+         .. "batch receives the input.",
       parameters = { { "duration?", "string", 'Such as `"5s"`; by default one interval.' } },
       example = test('t:input("tide")', 't:advance("5s")'),
    },
    live = {
-      summary = "Runs the whole test like a job without `--once`: the input has no end, and the "
-         .. "clock moves event time in silence.",
+      summary = "Runs the whole test like a job without `--once`: the input never ends, and the "
+         .. "clock advances event time while no records arrive.",
       parameters = {},
       example = test("t:live()", 't:advance("10m")'),
       page = "testing.md#silence",
@@ -86,27 +87,29 @@ local TEST = {
       example = test('t:input("tide")', "t:advance()", "t:restart()"),
    },
    expect = {
-      summary = "Expects the rows that an output got since its last `expect`, in any order.",
+      summary = "Checks the rows that an output received since its previous `expect`, in any "
+         .. "order.",
       parameters = { ROWS, OUTPUT },
       options = OF_ROWS,
       example = test('t:input("tide tide")', "t:advance()", 't:expect { { "tide", 2 } }'),
    },
    expect_in_order = {
-      summary = "Expects the rows that an output got since its last `expect`, in this order.",
+      summary = "Checks the rows that an output received since its previous `expect`, in this "
+         .. "order.",
       parameters = { ROWS, OUTPUT },
       options = OF_ROWS,
       example = test('t:input("a", "b")', "t:advance()", 't:expect_in_order { "a", "b" }'),
    },
    expect_table = {
-      summary = "Expects the current rows of an output, in any order: a row replaces the one with "
-         .. "its key, and a withdrawal removes it.",
+      summary = "Checks the current rows of an output, in any order, after applying all updates "
+         .. "and withdrawals.",
       parameters = { ROWS, OUTPUT },
       options = OF_ROWS,
       example = test('t:input("tide tide")', "t:advance()", 't:expect_table { { "tide", 2 } }'),
       page = "testing.md#current-rows",
    },
    expect_state = {
-      summary = "Expects the state that an operator has for a key now.",
+      summary = "Checks an operator's current state for a key.",
       parameters = {
          { "name", "string?", "The operator's name or kind; `nil` if only one has states." },
          { "key", "tidemill.Value", "The key." },
@@ -117,18 +120,18 @@ local TEST = {
       example = test('t:input("ann")', "t:advance()", 't:expect_state("totals", "ann", 1)'),
    },
    expect_dead_letters = {
-      summary = "Expects the records that failed since the last such call, in any order.",
+      summary = "Checks the records that failed since the previous call, in any order.",
       parameters = { LETTERS },
       example = test('t:input("{")', "t:advance()", 't:expect_dead_letters { "{" }'),
    },
    expect_late = {
-      summary = "Expects the records that came too late since the last such call, in any order.",
+      summary = "Checks the records that were late since the previous call, in any order.",
       parameters = { LETTERS },
       example = test("t:advance()", "t:expect_late {}"),
    },
    allow_broken_rules = {
-      summary = "Lets the functions of `reduce` and the like give results that depend on how "
-         .. "workers share the values.",
+      summary = "Turns off the check that `reduce` and similar functions return the same result "
+         .. "however the values are divided among workers.",
       parameters = {},
       example = test("t:allow_broken_rules()", "t:input(1, 2)", "t:advance()"),
       page = "testing.md#functions-that-fold",
@@ -140,21 +143,21 @@ for _, method in pairs(TEST) do method.page = method.page or PAGE end
 local MESSAGE = {
    value = {
       type = "any", shape = "tidemill.Value",
-      help = "The record. A message of Kafka without a value is a tombstone.",
+      help = "The record. A Kafka message without a value is a tombstone.",
    },
-   key = { type = "any", shape = "tidemill.Value", help = "The key of a message of Kafka." },
+   key = { type = "any", shape = "tidemill.Value", help = "The key of a Kafka message." },
    topic = { type = "string", shape = "string", help = "The topic of the message." },
    partition = {
       type = "integer", max = 2 ^ 31 - 1, shape = "integer",
-      help = "The partition of a message of Kafka.",
+      help = "The partition of a Kafka message.",
    },
    timestamp = {
       type = "integer", shape = "integer",
-      help = "The time of a message of Kafka, in milliseconds.",
+      help = "The time of a Kafka message, in milliseconds.",
    },
    headers = {
       type = "table", shape = "table<string, string>",
-      help = "The headers of a message of Kafka, or of a request.",
+      help = "The headers of a Kafka message, or of a request.",
    },
    query = { type = "table", shape = "table<string, string>", help = "The query of a request." },
    subject = {
@@ -165,7 +168,7 @@ local MESSAGE = {
 return {
    summary = "The tests of a script.",
    classes = {
-      Test = { summary = "What the function of `job:test` gets. Its methods list the steps." },
+      Test = { summary = "The argument of a `job:test` function. Each method adds a step." },
       Message = { summary = "A message or a request in a test's input.", fields = MESSAGE },
    },
    methods = { Test = TEST },

@@ -24,28 +24,28 @@ return {
    methods = {
       mill = {
          starts_with = {
-            summary = "Whether a text starts with another.",
+            summary = "Returns whether a string starts with another.",
             parameters = { TEXT, { "prefix", "string", "plain text, not a pattern" } },
             result = "boolean",
             example = 'lines:filter(function(line) return mill.starts_with(line, "GET ") end)',
             page = TEXTS,
          },
          ends_with = {
-            summary = "Whether a text ends with another.",
+            summary = "Returns whether a string ends with another.",
             parameters = { TEXT, { "suffix", "string", "plain text, not a pattern" } },
             result = "boolean",
             example = 'events:filter(function(e) return mill.ends_with(e.url, ".png") end)',
             page = TEXTS,
          },
          contains = {
-            summary = "Whether a text contains another.",
+            summary = "Returns whether a string contains another.",
             parameters = { TEXT, { "part", "string", "plain text, not a pattern" } },
             result = "boolean",
             example = 'lines:filter(function(line) return mill.contains(line, "ERROR") end)',
             page = TEXTS,
          },
          between = {
-            summary = "The text between the first `left` and the next `right`, or `nil`.",
+            summary = "Returns the text between the first `left` and the next `right`, or `nil`.",
             parameters = {
                TEXT,
                { "left", "string", '`""` means the beginning of `s`' },
@@ -56,7 +56,7 @@ return {
             page = TEXTS,
          },
          field = {
-            summary = "Field `i` of a text, or `nil` if the text has fewer fields.",
+            summary = "Returns field `i` of a string, or `nil` if the text has fewer fields.",
             parameters = {
                TEXT,
                { "i", "integer", "counts from 1" },
@@ -67,44 +67,44 @@ return {
             page = TEXTS,
          },
          trim = {
-            summary = "A text without white space at its ends.",
+            summary = "Removes leading and trailing whitespace.",
             parameters = { TEXT },
             result = "string",
             example = "lines:map(function(line) return mill.trim(line) end)",
             page = TEXTS,
          },
          lower = {
-            summary = "A text in lower case. Only A to Z change.",
+            summary = "Converts a string to lower case. Only A to Z change.",
             parameters = { TEXT },
             result = "string",
             example = "events:key_by(function(e) return mill.lower(e.user) end)",
             page = TEXTS,
          },
          upper = {
-            summary = "A text in upper case. Only a to z change.",
+            summary = "Converts a string to upper case. Only a to z change.",
             parameters = { TEXT },
             result = "string",
             example = "events:map(function(e) return mill.upper(e.kind) end)",
             page = TEXTS,
          },
          latin1 = {
-            summary = "A text as UTF-8. Text that is not UTF-8 is read as Latin-1 (Windows-1252), "
-               .. "and UTF-8 stays as it is.",
+            summary = "Converts a string from Latin-1 (Windows-1252) to UTF-8. Valid UTF-8 is "
+               .. "returned unchanged.",
             parameters = { TEXT },
             result = "string",
             example = "lines:map(function(line) return mill.latin1(line) end)",
             page = TEXTS,
          },
          number = {
-            summary = "A text as a number, or `nil` if it is not a number. A whole number beyond "
-               .. "2^53 [keeps its digits](numbers.md#whole-numbers).",
+            summary = "Parses a number, or returns `nil` if the string is not one. A whole number "
+               .. "beyond 2^53 [keeps its digits](numbers.md#whole-numbers).",
             parameters = { { "s", "string|number", "the text; a number is returned as it is" } },
             result = "number?",
             example = "lines:map(function(line) return mill.number(line) or 0 end)",
             page = TEXTS,
          },
          time = {
-            summary = "Reads a time, and returns milliseconds since 1970, or `nil` if `s` is not "
+            summary = "Parses a time and returns milliseconds since 1970, or `nil` if `s` is not "
                .. "a time.",
             parameters = {
                { "s", "string|number", "a time in one of many forms, such as ISO 8601" },
@@ -116,7 +116,7 @@ return {
             page = TIMES,
          },
          format_time = {
-            summary = "A time as text, on the clocks of a zone.",
+            summary = "Formats a time as a string, in UTC or in a given time zone.",
             parameters = {
                { "ms", "number", "milliseconds since 1970" },
                { "format?", "string", "as for `strftime`; without it, ISO 8601" },
@@ -125,14 +125,14 @@ return {
             result = "string",
             options = {
                zone = { type = "string", otherwise = "UTC",
-                  help = 'The place whose clocks show the time, such as `"Asia/Shanghai"`, or its '
-                     .. 'offset: `"+08:00"`.' },
+                  help = 'The time zone: a name such as `"Asia/Shanghai"`, or an offset such as '
+                     .. '`"+08:00"`.' },
             },
             example = 'events:map(function(e) return mill.format_time(e.t, "%F %H:%M") end)',
             page = TIMES,
          },
          regex = {
-            summary = "A regular expression in the syntax of PCRE2, which is that of Perl.",
+            summary = "Compiles a regular expression in PCRE2 (Perl) syntax.",
             parameters = {
                { "pattern", "string", "write it in `[[...]]`, where a backslash needs no escape" },
                { "options?" },
@@ -143,16 +143,16 @@ return {
                   help = "The same as `(?i)` at the beginning of the pattern. `(?m)`, `(?s)` and "
                      .. "`(?x)` work, too." },
                bytes = { type = "boolean", default = false,
-                  help = "Pattern and text are bytes, not UTF-8." },
+                  help = "Matches bytes instead of UTF-8 characters." },
                steps_max = { type = "integer", min = 1, max = 1e9, default = 1e7,
-                  help = "How much one call may backtrack. It gets 20 more steps for each byte of "
-                     .. "the text." },
+                  help = "The maximum number of backtracking steps per call, plus 20 for each "
+                     .. "byte of the text." },
             },
             example = "local took = mill.regex [[took (?<ms>\\d+) ms]]",
             page = REGEX,
          },
          network = {
-            summary = "A set of IP addresses.",
+            summary = "Returns a set of IP addresses.",
             parameters = {
                { "networks", "string|string[]|table",
                   '`"10.0.0.0/8"`, `"2001:db8::/32"`, a single address, a list of these, or a '
@@ -163,8 +163,8 @@ return {
             page = "text.md#networks",
          },
          network_of = {
-            summary = 'The network of an IP address, such as `"192.0.2.0/24"`. It is `nil` if `s` '
-               .. "is not an address.",
+            summary = 'Returns the network of an IP address, such as `"192.0.2.0/24"`. Returns '
+               .. "`nil` if `s` is not an address.",
             parameters = {
                { "s", "string", "an address of IPv4 or IPv6" },
                { "v4_bits?", "integer", "the length of the prefix for IPv4; 24 without it" },
@@ -175,14 +175,14 @@ return {
             page = "text.md#networks",
          },
          sha256 = {
-            summary = "The SHA-256 of a text, as 64 hexadecimal digits.",
+            summary = "Returns the SHA-256 of a string, as 64 hexadecimal digits.",
             parameters = { BYTES },
             result = "string",
             example = "lines:key_by(function(line) return mill.sha256(line) end)",
             page = "text.md#sha-256-and-hmac",
          },
          hmac = {
-            summary = "Returns a function that gives the HMAC-SHA-256 of a text, as 64 "
+            summary = "Returns a function that computes the HMAC-SHA-256 of a string, as 64 "
                .. "hexadecimal digits.",
             parameters = {
                { "key", "string|tidemill.Secret", "a secret must be given above the operator" },
@@ -194,15 +194,15 @@ return {
       },
       Regex = {
          test = {
-            summary = "Whether the expression matches somewhere in `s`.",
+            summary = "Returns whether the expression matches somewhere in `s`.",
             parameters = { TEXT },
             result = "boolean",
             example = "lines:filter(function(line) return mill.regex([[\\d+ ms]]):test(line) end)",
             page = REGEX,
          },
          match = {
-            summary = "The first match, or `nil`. With named groups it is a table of them; "
-               .. "otherwise you get the texts of the groups, or of the whole match, as from "
+            summary = "Returns the first match, or `nil`. With named groups, the result is a "
+               .. "table of them. Otherwise it is the captures or the whole match, as in "
                .. "`string.match`.",
             parameters = { TEXT },
             result = VALUE .. " ...",
@@ -210,8 +210,9 @@ return {
             page = REGEX,
          },
          matches = {
-            summary = "A list of all matches. Each is a table of the named groups, a list of "
-               .. "several groups, or the text of the only group or of the whole match.",
+            summary = "Returns a list of all matches. Each is a table if the pattern has named "
+               .. "groups, a list if it has several unnamed groups, and otherwise a string: the "
+               .. "only group or the whole match.",
             parameters = { TEXT },
             result = VALUE .. "[]",
             example = "lines:flat_map(function(line) return mill.regex([[\\d+]]):matches(line) "
@@ -219,14 +220,15 @@ return {
             page = REGEX,
          },
          find = {
-            summary = "The positions of the first and the last byte of the first match, or `nil`.",
+            summary = "Returns the positions of the first and the last byte of the first match, "
+               .. "or `nil`.",
             parameters = { TEXT },
             result = "integer?, integer?",
             example = 'local from, to = mill.regex([[\\d+]]):find("took 15 ms")',
             page = REGEX,
          },
          replace = {
-            summary = "`s` with all matches replaced, or the first `n`.",
+            summary = "Returns `s` with all matches replaced, or the first `n`.",
             parameters = {
                TEXT,
                { "with", "string|fun(match: tidemill.Value): string|number",
@@ -239,7 +241,7 @@ return {
             page = REGEX,
          },
          split = {
-            summary = "A list of the texts between the matches, including empty texts.",
+            summary = "Returns a list of the strings between the matches, including empty strings.",
             parameters = { TEXT },
             result = "string[]",
             example = "lines:flat_map(function(line) return mill.regex([[,\\s*]]):split(line) end)",
@@ -248,8 +250,8 @@ return {
       },
       Network = {
          contains = {
-            summary = "Whether an address is in the set. It is `nil` if `s` is not an address, "
-               .. 'such as `"-"` or an address with a port.',
+            summary = "Returns whether an address is in the set. Returns `nil` if `s` is not an "
+               .. 'address, such as `"-"` or an address with a port.',
             parameters = { { "s", "string", "an address of IPv4 or IPv6" } },
             result = "boolean?",
             example = 'lines:filter(function(ip) return mill.network("10.0.0.0/8"):contains(ip) '
@@ -259,8 +261,8 @@ return {
       },
       utf8 = {
          len = {
-            summary = "The number of characters that begin from `i` to `j`; or `nil` and the "
-               .. "position of a byte that is not UTF-8.",
+            summary = "Returns the number of characters that start between bytes `i` and `j`. For "
+               .. "invalid UTF-8, returns `nil` and the position of the bad byte.",
             parameters = {
                TEXT,
                { "i?", "integer", "the first position; 1 without it" },
@@ -271,7 +273,7 @@ return {
             page = UTF8,
          },
          offset = {
-            summary = "The position of the `n`-th character from `i`, or `nil`.",
+            summary = "Returns the position of the `n`-th character from `i`, or `nil`.",
             parameters = {
                TEXT,
                { "n", "integer", "counts backwards if it is negative" },
@@ -282,7 +284,8 @@ return {
             page = UTF8,
          },
          codepoint = {
-            summary = "The code points of the characters that begin from `i` to `j`.",
+            summary = "Returns the code points of the characters that start between bytes `i` and "
+               .. "`j`.",
             parameters = {
                TEXT,
                { "i?", "integer", "the first position; 1 without it" },
@@ -293,14 +296,14 @@ return {
             page = UTF8,
          },
          char = {
-            summary = "The text of some code points.",
+            summary = "Encodes code points as a UTF-8 string.",
             parameters = { { "...", "integer", "the code points" } },
             result = "string",
             example = "local euro = utf8.char(0x20ac)",
             page = UTF8,
          },
          codes = {
-            summary = "For a loop over the characters: `for position, point in utf8.codes(s) do`.",
+            summary = "Iterates over the characters: `for position, point in utf8.codes(s) do`.",
             parameters = { TEXT },
             result = "(fun(s: string, position: integer): integer, integer), string, integer",
             example = [[
@@ -310,7 +313,7 @@ end)]],
             page = UTF8,
          },
          charpattern = {
-            summary = "A pattern of Lua that matches one character.",
+            summary = "A Lua pattern that matches one character.",
             is_value = true,
             result = "string",
             example = 'lines:map(function(line) return line:match(utf8.charpattern) or "" end)',
@@ -319,15 +322,15 @@ end)]],
       },
       ["mill.base64"] = {
          encode = {
-            summary = "Bytes as base64.",
+            summary = "Encodes bytes as base64.",
             parameters = { BYTES },
             result = "string",
             example = 'local text = mill.base64.encode("tide")',
             page = CODINGS,
          },
          decode = {
-            summary = "The bytes of base64 in either alphabet, with or without `=`; line ends are "
-               .. "skipped. It gives `nil` for any other text.",
+            summary = "Decodes standard or URL-safe base64, with or without `=`, ignoring "
+               .. "newlines. Returns `nil` for invalid input.",
             parameters = { TEXT },
             result = "string?",
             example = 'local bytes = mill.base64.decode("dGlkZQ==")',
@@ -336,14 +339,15 @@ end)]],
       },
       ["mill.base64url"] = {
          encode = {
-            summary = "Bytes as base64 with `-` and `_`, and without `=`, as in JSON Web Tokens.",
+            summary = "Encodes bytes as base64 with `-` and `_`, and without `=`, as in JSON Web "
+               .. "Tokens.",
             parameters = { BYTES },
             result = "string",
             example = 'local text = mill.base64url.encode("tide")',
             page = CODINGS,
          },
          decode = {
-            summary = "The same as `mill.base64.decode`, which takes both alphabets.",
+            summary = "Works like `mill.base64.decode`, which accepts both alphabets.",
             parameters = { TEXT },
             result = "string?",
             example = 'local bytes = mill.base64url.decode("dGlkZQ")',
@@ -352,15 +356,14 @@ end)]],
       },
       ["mill.hex"] = {
          encode = {
-            summary = "Two hexadecimal digits for each byte, in lower case.",
+            summary = "Returns two hexadecimal digits for each byte, in lower case.",
             parameters = { BYTES },
             result = "string",
             example = 'local digits = mill.hex.encode("tide")',
             page = CODINGS,
          },
          decode = {
-            summary = "The bytes of hexadecimal digits in either case. It gives `nil` for any "
-               .. "other text.",
+            summary = "Decodes hexadecimal digits in either case. Returns `nil` for invalid input.",
             parameters = { TEXT },
             result = "string?",
             example = 'local bytes = mill.hex.decode("74696465")',
@@ -376,23 +379,24 @@ end)]],
             page = CODINGS,
          },
          decode = {
-            summary = "Replaces each `%XX` with its byte. It keeps a `+`, and a `%` without two "
-               .. "digits.",
+            summary = "Replaces each `%XX` with its byte. A `+`, or a `%` without two digits, is "
+               .. "left unchanged.",
             parameters = { TEXT },
             result = "string",
             example = "events:map(function(e) return mill.url.decode(e.url) end)",
             page = CODINGS,
          },
          parameter = {
-            summary = "The decoded value of the first parameter of that name in a URL, or `nil`.",
+            summary = "Returns the decoded value of the first parameter of that name in a URL, or "
+               .. "`nil`.",
             parameters = { URL, { "name", "string", "the parameter's name" } },
             result = "string?",
             example = 'events:map(function(e) return mill.url.parameter(e.url, "q") or "" end)',
             page = CODINGS,
          },
          query = {
-            summary = "A table with the first value of each parameter of a URL; if `all` is true, "
-               .. "with a list of its values.",
+            summary = "Returns a table with the first value of each parameter of a URL. If `all` "
+               .. "is true, each entry is a list of all values.",
             parameters = { URL, { "all?", "boolean", "whether to give all values of a name" } },
             result = "table<string, tidemill.Value>",
             example = "events:map(function(e) return mill.url.query(e.url) end)",
@@ -401,8 +405,8 @@ end)]],
       },
       ["mill.logfmt"] = {
          decode = {
-            summary = "A table of the `key=value` pairs of `s`, as strings; `nil` if `s` is not "
-               .. "[logfmt](formats/logs.md#logfmt).",
+            summary = "Returns a table of the `key=value` pairs of `s`, as strings; `nil` if `s` "
+               .. "is not [logfmt](formats/logs.md#logfmt).",
             parameters = { TEXT },
             result = "table<string, tidemill.Value>?",
             example = "lines:map(function(line) return mill.logfmt.decode(line) or {} end)",

@@ -2,8 +2,8 @@ local PAGE = "formats/avro.md"
 
 local REGISTRY = {
    type = "any", shape = "string|tidemill.Secret", fields = "avro_registry",
-   help = "The URL of the schema registry, or [a table with the URL and a login](" .. PAGE
-      .. "#the-registry). Schemas need this option.",
+   help = "The URL of the schema registry, or [a table with the URL and a "
+      .. "login](formats/avro.md#the-registry). Required whenever a schema is used.",
 }
 
 return {
@@ -19,8 +19,8 @@ return {
             registry = REGISTRY,
             unions = {
                type = "choice", "plain", "named", otherwise = '`"plain"`',
-               help = 'With `"named"`, the value of a [union](' .. PAGE .. "#unions) has the name "
-                  .. "of its branch.",
+               help = 'With `"named"`, the value of a [union](formats/avro.md#unions) includes '
+                  .. "the name of its branch.",
             },
          },
       },
@@ -33,7 +33,7 @@ return {
             schema = {
                type = "any", shape = "string|table",
                help = "The schema of the values: JSON, a table, or the name of a type such as "
-                  .. '`"long"`. It cannot refer to other schemas. `format = "avro"` needs it.',
+                  .. '`"long"`. It cannot refer to other schemas. Required with `format = "avro"`.',
             },
             key_schema = {
                type = "any", shape = "string|table",
@@ -41,15 +41,16 @@ return {
             },
             subject = {
                type = "string", otherwise = "`TOPIC-value`",
-               help = "Where the registry keeps the schema of the values.",
+               help = "The registry subject for the schema of the values.",
             },
             key_subject = {
                type = "string", otherwise = "`TOPIC-key`",
-               help = "Where the registry keeps the schema of the keys.",
+               help = "The registry subject for the schema of the keys.",
             },
             register = {
                type = "boolean", otherwise = "`true`",
-               help = "With `false`, the subject must have the schema already.",
+               help = "Whether to register the schema. With `false`, it must already exist under "
+                  .. "the subject.",
             },
          },
       },
@@ -60,15 +61,15 @@ return {
             url = { type = "url", required = true, help = "The registry's URL." },
             user = { type = "secret", help = "The user, for basic authentication." },
             password = { type = "secret", help = "The user's password." },
-            token = { type = "secret", help = "A bearer token, in place of a user." },
+            token = { type = "secret", help = "A bearer token, instead of `user`." },
             ca_file = {
-               type = "string", otherwise = "the system's authorities",
-               help = "A PEM file with the authorities that may sign the registry's certificate.",
+               type = "string", otherwise = "the system's CA certificates",
+               help = "A PEM file with the CA certificates used to verify the registry.",
             },
             certificate_file = {
-               type = "string", help = "A PEM file with the job's own certificate.",
+               type = "string", help = "A PEM file with the client certificate.",
             },
-            key_file = { type = "string", help = "A PEM file with the key of that certificate." },
+            key_file = { type = "string", help = "A PEM file with the client's private key." },
          },
       },
    },

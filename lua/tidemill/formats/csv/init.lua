@@ -17,18 +17,19 @@ return {
          options = {
             columns = {
                type = "table", shape = "string[]", of_format = "csv",
-               otherwise = "a line of each file names them",
-               help = "The names of the columns, if no line has them. Sources that do not read "
-                  .. "files always need them.",
+               otherwise = "from each file's header",
+               help = "The column names, for input without a header. Required for all sources "
+                  .. "other than files.",
             },
             comment = {
-               type = "string", of_format = "csv", otherwise = "the first lines decide about `#`",
+               type = "string", of_format = "csv", otherwise = "`#` comments are detected",
                help = [[Lines that begin with this text, such as `"#"` or `"//"`, are skipped.]],
             },
             escape = {
                type = "string", of_format = "csv", otherwise = "none",
-               help = "One byte that makes a quote, a separator, a line end or itself an ordinary "
-                  .. [[character. Files from MySQL and Spark contain `\"`, and need `"\\"`.]],
+               help = "The escape character (one byte). A quote, separator, newline or escape "
+                  .. "character after it is read literally. Files from MySQL and Spark contain "
+                  .. '`\\"`, and need `"\\\\"`.',
             },
             excel = {
                type = "boolean", of_format = "csv", otherwise = "`false`",
@@ -37,24 +38,24 @@ return {
             },
             header = {
                type = "boolean", of_format = "csv", otherwise = "`false`",
-               help = "With `columns`: the first line of a file is not a record.",
+               help = "With `columns`, skips the first line of each file.",
             },
             multiline = {
                type = "boolean", of_format = "csv", otherwise = "`false`",
-               help = "Quoted fields of a file may contain line ends. One worker then reads the "
-                  .. "whole file.",
+               help = "Allows newlines in the quoted fields of a file. Each file is then read by "
+                  .. "one worker.",
             },
             null = {
                type = "string", of_format = "csv",
-               otherwise = "in columns with a type, words such as `NA`",
-               help = [[An unquoted field with this text, such as `"\\N"`, reads as `nil`. With ]]
-                  .. '`""`, an empty field does.',
+               otherwise = "words such as `NA`, in typed columns",
+               help = 'An unquoted field with this text, such as `"\\\\N"`, is read as `nil`. Use '
+                  .. '`""` to read empty fields as `nil`.',
             },
             separator = {
                type = "string", of_format = "csv",
-               otherwise = "the first lines of each file decide; in received input, a comma",
-               help = 'One to four bytes, such as `";"`, `"，"` or `"::"`. `" "` also '
-                  .. "stands for runs of blanks and tabs.",
+               otherwise = "detected for each file; a comma for received input",
+               help = 'The field separator: one to four bytes, such as `";"`, `"，"` or `"::"`. '
+                  .. '`" "` matches any run of spaces and tabs.',
             },
          },
       },
@@ -64,12 +65,12 @@ return {
          options = {
             decimal = {
                type = "choice", ".", ",", of_format = "csv",
-               otherwise = '`"."`; with `excel`, a form without a mark',
-               help = "The mark before the fraction of a number.",
+               otherwise = '`"."`; with `excel`, a formula is written',
+               help = "The decimal mark: a point or a comma.",
             },
             excel = {
                type = "boolean", of_format = "csv", otherwise = "`false`",
-               help = "Writes files that [Excel opens rightly](formats/csv.md#for-excel) in any "
+               help = "Writes files that [Excel opens correctly](formats/csv.md#for-excel) in any "
                   .. "locale. Only for `to_files`.",
             },
             formulas = {
@@ -79,15 +80,15 @@ return {
             },
             header = {
                type = "boolean", of_format = "csv", otherwise = "`true`",
-               help = "Each file begins with the names of its columns.",
+               help = "Writes the column names as the first line of each file.",
             },
             null = {
                type = "string", of_format = "csv", otherwise = '`""`',
-               help = "The text for a null. A string with the same text is quoted.",
+               help = "The text written for a null. A string with the same text is quoted.",
             },
             separator = {
                type = "string", of_format = "csv", otherwise = '`","`',
-               help = [[One to four bytes, such as `";"` or `"\t"`.]],
+               help = 'The field separator: one to four bytes, such as `";"` or `"\\t"`.',
             },
          },
       },

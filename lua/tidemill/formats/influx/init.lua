@@ -16,8 +16,8 @@ return {
          options = {
             precision = {
                type = "choice", "ns", "us", "ms", "s", otherwise = '`"ns"`', of_format = "influx",
-               help = "The unit of the times in the lines. The field `time` always has "
-                  .. "nanoseconds. On HTTP, each request names its precision instead.",
+               help = "The unit of the input timestamps. The `time` field is always in "
+                  .. "nanoseconds. Over HTTP, each request sets its own precision instead.",
             },
          },
       },

@@ -14,8 +14,8 @@ return {
          options = {
             strict = {
                type = "boolean", of_format = "json", otherwise = "`false`",
-               help = "Checks all numbers and escapes of a record, also those that no function "
-                  .. "reads.",
+               help = "Validates all numbers and string escapes in a record, even in fields that "
+                  .. "the script never reads.",
             },
          },
       },

@@ -1,5 +1,5 @@
 return {
-   summary = "Reads access logs, logfmt, syslog, the logs of containers, and lines by a pattern.",
+   summary = "Reads access logs, logfmt, syslog, container logs, and lines that match a pattern.",
    kinds = { format = { "pattern", "access_log", "logfmt", "syslog", "cri", "docker" } },
    code = { formats = "input" },
    formats = {
@@ -20,15 +20,15 @@ return {
          options = {
             extra = {
                type = "table", shape = "string[]", of_format = "access_log",
-               otherwise = "they are in `rest`",
+               otherwise = "available unparsed as `rest`",
                help = "Names for the fields that a server adds to each line, in their order: "
                   .. '`{ "request_time" }`. At most 50.',
             },
             load_balancer = {
                type = "boolean", of_format = "access_log",
                otherwise = "`true` if the script reads one of these fields",
-               help = "Records have all [fields of the load balancers of AWS]"
-                  .. "(formats/logs.md#load-balancers-of-aws).",
+               help = "Includes all [AWS load balancer "
+                  .. "fields](formats/logs.md#load-balancers-of-aws) in each record.",
             },
          },
       },
@@ -38,8 +38,9 @@ return {
          options = {
             repeats = {
                type = "boolean", of_format = "syslog", otherwise = "`false`, with a warning",
-               help = "A line `message repeated 3 times: [ text]` gives three records with the "
-                  .. "message `text`. With `false` it is one record, without a warning.",
+               help = "Expands `message repeated 3 times: [ text]` into three records with the "
+                  .. "message `text`. An explicit `false` keeps it as one record and turns off "
+                  .. "the warning.",
             },
          },
       },
@@ -49,12 +50,12 @@ return {
          options = {
             padded = {
                type = "boolean", of_format = "pattern", otherwise = "`false`",
-               help = "A blank of the pattern stands for one or more, as in `INFO  [main]`.",
+               help = "Lets a space in the pattern match one or more spaces, as in `INFO  [main]`.",
             },
             pattern = { -- no of_format: some sources choose files or topics by it
-               type = "string", otherwise = '`format = "pattern"` needs it',
-               help = "What a line looks like, with a name in place of each field: "
-                  .. '`"<ip> [<time:time>] <_>"`.',
+               type = "string", otherwise = 'required with `format = "pattern"`',
+               help = 'The layout of a line, with a name in place of each field: `"<ip> '
+                  .. '[<time:time>] <_>"`.',
             },
          },
       },

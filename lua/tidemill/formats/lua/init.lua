@@ -9,13 +9,13 @@ return {
    methods = {
       mill = {
          format = {
-            summary = "Makes a format for the option `format` of sources and outputs.",
+            summary = "Defines a custom format for the `format` option of sources and outputs.",
             parameters = { { "options" } },
             result = "tidemill.Format",
             options = {
                name = {
                   type = "string", required = true,
-                  help = "What messages call the format.",
+                  help = "The name of the format in errors and warnings.",
                },
                frame = {
                   type = "any", required = true,
@@ -26,13 +26,13 @@ return {
                decode = {
                   type = "function", otherwise = "sources refuse the format",
                   shape = "fun(bytes: string, emit: fun(record: any)): any",
-                  help = "Returns the record of a frame. If it has a second parameter, it passes "
-                     .. "any number of records to that function instead.",
+                  help = "Decodes a frame and returns its record. If it declares a second "
+                     .. "parameter, `emit`, it calls that once per record instead.",
                },
                encode = {
                   type = "function", otherwise = "outputs refuse the format",
                   shape = "fun(value: any): string",
-                  help = "Returns the bytes of a row, without a length or a line end.",
+                  help = "Encodes a row as bytes, without a length prefix or a newline.",
                },
             },
             example = 'local level = mill.format { name = "level", frame = { size = 1 }, '

@@ -2,14 +2,14 @@ local PAGE = "formats/protobuf.md"
 
 local MESSAGE = {
    type = "any", shape = "tidemill.Protobuf", of_format = "protobuf",
-   help = "The type of the messages, from [`mill.protobuf`](" .. PAGE .. "#the-type). "
-      .. '`format = "protobuf"` needs it.',
+   help = "The type of the messages, from [`mill.protobuf`](formats/protobuf.md#the-type). "
+      .. 'Required with `format = "protobuf"`.',
 }
 
 local ORDER = 'mill.protobuf("shop.desc", "shop.Order")'
 
 return {
-   summary = "Reads and writes Protobuf, by a descriptor set.",
+   summary = "Reads and writes Protobuf, using a descriptor set.",
    kinds = { format = { "protobuf" } },
    code = { mill = "types", formats = "format" },
    formats = {
@@ -35,7 +35,7 @@ return {
    methods = {
       mill = {
          protobuf = {
-            summary = "A type of Protobuf message, for the option `message` of sources and "
+            summary = "Loads a Protobuf message type, for the `message` option of sources and "
                .. "outputs.",
             parameters = {
                { "file", "string", "a descriptor set: a path from the script's folder, or an "
@@ -47,17 +47,18 @@ return {
             options = {
                check_indexes = {
                   type = "boolean", default = true,
-                  help = "A message is bad if [Confluent's header](" .. PAGE .. "#confluents-"
-                     .. "header) names another type of the `.proto` file.",
+                  help = "Rejects a message if [Confluent's "
+                     .. "header](formats/protobuf.md#confluents-header) identifies a different "
+                     .. "type in the `.proto` file.",
                },
                defaults = {
                   type = "boolean", default = true,
-                  help = "An absent field of proto2 has its `[default = ...]`. With `false`, it "
-                     .. "is `nil`.",
+                  help = "Reads a missing proto2 field as its `[default = ...]`. With `false`, "
+                     .. "the field is `nil`.",
                },
                schema_id = {
                   type = "integer", min = 0, max = 2 ^ 31 - 1, otherwise = "no header",
-                  help = "Messages are written with Confluent's header, which has this id.",
+                  help = "Writes Confluent's header, with this schema id, before each message.",
                },
             },
             example = "local Order = " .. ORDER,
@@ -66,14 +67,15 @@ return {
       },
       Protobuf = {
          decode = {
-            summary = "The fields of a message, as a table. A bad message raises an error.",
+            summary = "Decodes a message into a table. An invalid message raises an error.",
             parameters = { { "bytes", "string", "one message, without a frame" } },
             result = "table",
             example = "local order = " .. ORDER .. ':decode("\\8\\7")',
             page = PAGE .. "#keys-and-other-bytes",
          },
          encode = {
-            summary = "The bytes of a message. A record that does not fit raises an error.",
+            summary = "Encodes a record as a message. A record that does not match the type "
+               .. "raises an error.",
             parameters = { { "record", "tidemill.Value", "a table or a record" } },
             result = "string",
             example = "local bytes = " .. ORDER .. ":encode { id = 7 }",
