@@ -1,27 +1,27 @@
 return {
-   summary = "Options for operators whose state may change its form.",
+   summary = "Options for operators whose state can be migrated to a new format.",
    groups = {
       migration = {
-         summary = "Changes the form of an operator's state without losing the state.",
+         summary = "Converts an operator's stored state to a new format.",
          page = "migration.md#options",
          options = {
             version = {
                type = "integer", min = 1, max = 65535, default = 1,
-               help = "The version of the state's form that the script's functions read and write.",
+               help = "The version of the state format that the script's functions read and write.",
             },
             migrate = {
                type = "function",
                shape = "fun(old: tidemill.Value, key: tidemill.Value, version: integer): "
                   .. "tidemill.Value",
-               help = "Makes a state of this version from one of the version before. With a third "
-                  .. "parameter, it gets the stored version, and takes any earlier one.",
+               help = "`migrate(old, key)` converts a value from the previous version. If it has "
+                  .. "a third parameter, the stored version, it is used for any earlier version.",
             },
             migrate_back = {
                type = "function",
                shape = "fun(new: tidemill.Value, key: tidemill.Value, version: integer): "
                   .. "tidemill.Value",
-               help = "Makes a state of this version from one of the version after, to undo a "
-                  .. "migration. With a third parameter, it takes any later version.",
+               help = "`migrate_back(new, key)` reverses `migrate`, so that you can return to the "
+                  .. "previous script. If it has a third parameter, it can skip versions.",
             },
          },
       },
