@@ -7,9 +7,9 @@ local stream = {
       parameters = { { "options?" } }, result = STREAM,
       options = {
          ttl = {
-            type = "duration", min = 1, otherwise = "rows are kept for ever",
-            help = "Withdraws the row of a key that had no record for longer than this: by event "
-               .. "time if the stream has one, else by the clock.",
+            type = "duration", min = 1, otherwise = "rows are kept forever",
+            help = "Withdraws a key's row after this long without a record. Uses event time if "
+               .. "the stream has it, and otherwise the clock.",
          },
       },
       example = 'amounts:latest { ttl = "10m" }', page = PAGE .. "#latest",
@@ -25,8 +25,8 @@ local stream = {
             help = "The column of the primary key, or a list of its columns.",
          },
          table = {
-            type = "string", otherwise = "all events are of one table",
-            help = "Takes only the events whose `source.table` is this.",
+            type = "string", otherwise = "all events belong to one table",
+            help = "Keeps only the events whose `source.table` has this value.",
          },
       },
       example = 'events:debezium { key = "id", table = "orders" }', page = PAGE .. "#debezium",
@@ -39,14 +39,14 @@ local stream = {
    },
    changes = {
       summary = "Turns changing rows into events: a record `{key =, old =, new =}` for each row "
-         .. "that comes, changes or goes.",
+         .. "that is inserted, updated or withdrawn.",
       parameters = {}, result = STREAM, example = "amounts:running():sum():changes()",
       page = PAGE .. "#back-to-events",
    },
 }
 
 return {
-   summary = "Follows rows that change: keeps them, sums them up and joins them.",
+   summary = "Stores, aggregates and joins rows that are updated and deleted.",
    stages = {
       changes = "changes", changing_aggregates = "aggregates", changing_join = "join",
       changing_sessions = "aggregates", latest = "latest", shown = "shown",
