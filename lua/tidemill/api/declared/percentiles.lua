@@ -7,8 +7,8 @@ return {
          options = {
             exact = {
                type = "boolean", default = false,
-               help = "Keeps the numbers, up to 100,000 for a key and window, and gives the result "
-                  .. "of SQL's `percentile_cont`.",
+               help = "Stores all numbers, up to 100,000 for each key and window, and computes the "
+                  .. "same result as SQL's `percentile_cont`.",
             },
          },
       },

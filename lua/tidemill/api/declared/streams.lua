@@ -8,7 +8,7 @@ local OF_ELEMENT_AND_EMIT = "fun(" .. ELEMENT .. ", emit: tidemill.Value): tidem
 local OR_FIELD = "; or the name of a field"
 
 return {
-   summary = "What every job has: operators on single records, and input and output of the script.",
+   summary = "The core operators on single records, `queue_stream` and `for_each_batch`.",
    needs = { "connectors/files" }, -- it writes dead letters and late records
    kinds = {
       source = { "queue", "received" }, output = { "for_each_batch" }, receiver = {}, asker = {},
@@ -23,8 +23,8 @@ return {
    methods = {
       Job = {
          queue_stream = {
-            summary = "A stream of values that the script itself contains, for tests and trials. "
-               .. "Each list is one whole batch.",
+            summary = "Creates a stream from lists in the script, for tests and experiments. Each "
+               .. "list is one batch.",
             parameters = { { "batches", VALUE .. "[][]", "a list of records for each batch" } },
             result = STREAM,
             example = "job:queue_stream { { 1, 2, 3 }, {}, { 4 } }",
@@ -48,8 +48,8 @@ return {
             is = "operator", code = "operators.emitted",
          },
          event_time = {
-            summary = "Gives each record the time at which it happened, which windows and timers "
-               .. "use. It must come before the first shuffle.",
+            summary = "Sets the event time of each record, which windows and timers use. It must "
+               .. "come before any operator that groups records, such as an aggregate or a join.",
             parameters = {
                { "field_or_f", "string|" .. OF_ELEMENT,
                   "the field with the time, or a function that returns it: a number or a text" },
@@ -62,19 +62,20 @@ return {
                   help = "How far a record's time may be behind the latest time seen without the "
                      .. "record being late." },
                idle = { type = "any", default = "30s", shape = 'string|"never"',
-                  help = "Stop waiting for a partition after it has brought nothing for this "
-                     .. "long, and [let the clock close windows](event-time.md#silence). "
-                     .. '`"never"` waits for ever.' },
+                  help = "Stops waiting for a partition that has delivered no records for this "
+                     .. "long, and [lets the clock close windows](event-time.md#silence). "
+                     .. '`"never"` waits forever.' },
                max_outage = { type = "any", otherwise = '`"1h"`', shape = 'string|"never"',
-                  help = "How long event time [waits for a source that is down]"
-                     .. '(event-time.md#a-source-that-is-down). `"never"` waits for ever, as does '
-                     .. '`idle = "never"`.' },
+                  help = "How long event time [waits for a source that is "
+                     .. 'down](event-time.md#a-source-that-is-down). `"never"` waits forever, as '
+                     .. 'does `idle = "never"`.' },
                max_jump = { type = "duration", otherwise = "no limit",
-                  help = "Records that are further ahead of the others [move the watermark only "
-                     .. "once most follow](event-time.md#records-that-are-ahead)." },
+                  help = "A record that is more than this ahead of the others [moves the watermark "
+                     .. "only once most records have caught "
+                     .. "up](event-time.md#records-that-are-ahead)." },
                max_ahead = { type = "duration", default = "1d",
-                  help = "A record whose time is further ahead of the machine's clock is a dead "
-                     .. "letter. This does not apply with `--clock virtual`." },
+                  help = "A record that is more than this ahead of the machine's clock becomes a "
+                     .. "dead letter. This does not apply with `--clock virtual`." },
             },
             example = 'lines:event_time(function(line) return line:match("^%S+") end, '
                .. '{ max_delay = "5s" })',
@@ -93,8 +94,8 @@ return {
             is = "operator", code = "operators.filter",
          },
          flat_map = {
-            summary = "Makes any number of records of each element: those of the list that `f` "
-               .. "returns, or those that it passes to `emit`.",
+            summary = "Turns each element into any number of records. `f` returns them as a list, "
+               .. "or passes them to `emit`.",
             parameters = {
                { "f", "string|tidemill.Native|" .. OF_ELEMENT_AND_EMIT,
                   "returns a list, or calls its extra last parameter `emit(record)`; or "
@@ -106,8 +107,8 @@ return {
             is = "operator", code = "operators.flat_map:flat_map",
          },
          flat_map_to_pair = {
-            summary = "Makes any number of pairs of each element: from a list of `{key, value}`, "
-               .. "or from calls of `emit(key, value)`.",
+            summary = "Turns each element into any number of pairs. `f` returns a list of `{key, "
+               .. "value}`, or calls `emit(key, value)`.",
             parameters = {
                { "f", OF_ELEMENT_AND_EMIT,
                   "returns the list, or calls its extra last parameter `emit`" },
@@ -122,8 +123,8 @@ end)]],
             is = "operator", code = "operators.flat_map:flat_map_to_pair",
          },
          flat_map_values = {
-            summary = "Makes a pair of each element of the list that `f` returns for a value. The "
-               .. "key and the window stay.",
+            summary = "Emits one pair for each item in the list that `f` returns for a value. "
+               .. "Keeps the key and the window.",
             parameters = {
                { "f", "string|" .. OF_VALUE .. VALUE .. "[]", "returns a list" .. OR_FIELD },
             },
@@ -144,7 +145,7 @@ end)]],
             groups = { "backlog" },
             options = {
                timeout = { type = "duration", default = "60s",
-                  help = "How long one call may take. A call that takes longer has failed." },
+                  help = "The time limit of one call. A call that exceeds it fails." },
             },
             example = "amounts:for_each_batch(function(rows, time) print(time, rows:count()) end)",
             page = "outputs.md#for_each_batch",
@@ -157,8 +158,9 @@ end)]],
             },
          },
          key_by = {
-            summary = "Makes pairs of the key that `f` returns and the whole record. Of a pair, "
-               .. "the new value is the list `{key, value}`.",
+            summary = "Turns each record into the pair (key, record), with the key that `f` "
+               .. "returns. If the input is already a pair, the new value is the list `{key, "
+               .. "value}`.",
             parameters = {
                { "f", "string|string[]|" .. OF_ELEMENT,
                   "returns the key" .. OR_FIELD .. ", or a list of names" },
@@ -178,7 +180,7 @@ end)]],
             is = "operator", code = "operators.keys_values:keys",
          },
          map = {
-            summary = "Makes one record of each element: what `f` returns.",
+            summary = "Replaces each element with the record that `f` returns.",
             parameters = { { "f", "string|" .. OF_ELEMENT, "returns one value" .. OR_FIELD } },
             result = STREAM,
             example = "events:map(function(e) return { user = e.user, cents = e.amount * 100 } "
@@ -187,7 +189,7 @@ end)]],
             is = "operator", code = "operators.map:map",
          },
          map_to_pair = {
-            summary = "Makes one pair of each element: the key and the value that `f` returns.",
+            summary = "Replaces each element with the key and the value that `f` returns.",
             parameters = { { "f", OF_ELEMENT .. ", " .. VALUE, "returns a key and a value" } },
             result = STREAM,
             example = "events:map_to_pair(function(e) return e.user, e.amount end)",
@@ -196,7 +198,8 @@ end)]],
             is = "operator", code = "operators.map:map_to_pair",
          },
          map_keys = {
-            summary = "Gives each pair the key that `f` returns. The value and the window stay.",
+            summary = "Replaces the key of each pair with the result of `f`. Keeps the value and "
+               .. "the window.",
             parameters = {
                { "f", "string|string[]|fun(key: tidemill.Value, value: tidemill.Value, "
                   .. "window: tidemill.Window): tidemill.Value",
@@ -208,8 +211,8 @@ end)]],
             is = "operator", code = "operators.map:map_keys",
          },
          map_values = {
-            summary = "Replaces the value of each pair with what `f` returns. The key and the "
-               .. "window stay.",
+            summary = "Replaces the value of each pair with the result of `f`. Keeps the key and "
+               .. "the window.",
             parameters = {
                { "f", "string|" .. OF_VALUE .. VALUE, "returns the new value" .. OR_FIELD },
             },
@@ -219,8 +222,8 @@ end)]],
             is = "operator", code = "operators.map:map_values",
          },
          named = {
-            summary = "Names a source, an operator or an output, and returns the same stream. The "
-               .. "data directory finds its offsets, state and waiting rows by that name.",
+            summary = "Names a source, an operator or an output, and returns the same stream. Its "
+               .. "offsets, state and undelivered rows are stored under that name.",
             parameters = {
                { "name", "string",
                   "unique in the job: 1 to 64 of `A-Z a-z 0-9 _ - .`, not beginning with a dot" },
@@ -229,8 +232,8 @@ end)]],
             result = STREAM,
             options = {
                was = { type = "string",
-                  help = "The old name, by which the data directory knows the source, operator or "
-                     .. "output. It may stay in the script." },
+                  help = "The previous name of the source, operator or output in the data "
+                     .. "directory. You can leave this option in the script." },
             },
             example = 'lines:named("access_log")',
             page = "operators.md#names",
@@ -243,8 +246,8 @@ end)]],
             page = "spark.md#operators",
          },
          union = {
-            summary = "The elements of this stream and of the others. Either all carry records, "
-               .. "or all carry pairs.",
+            summary = "Merges this stream with others. Either all contain records, or all contain "
+               .. "pairs.",
             parameters = { { "...", STREAM, "other streams of the same job" } },
             result = STREAM,
             example = "amounts:union(others)",

@@ -2,45 +2,50 @@ local PAGE = "operators/aggregates.md#per-batch"
 local STREAM = "tidemill.Stream"
 local TWO_VALUES = "fun(a: tidemill.Value, b: tidemill.Value): tidemill.Value"
 local FOLD = { "f", "tidemill.Native|" .. TWO_VALUES,
-   "It must be associative and commutative. `mill.sum` and the like can replace it." }
+   "An associative and commutative function, or a built-in one such as `mill.sum`." }
 
 local stream = {
    count = {
-      summary = "Gives the number of elements of each batch; 0 for an empty batch.",
+      summary = "Per batch: emits the number of elements, or 0 for an empty batch. Across batches, "
+         .. "use `running():count()` or `tumbling(size):count()` after `key_by`.",
       parameters = {}, result = STREAM, example = "lines:count()", page = PAGE,
       can = { in_cluster_instead = 'ALL:tumbling("10s"):count()' },
    },
    reduce = {
-      summary = "Folds the records of each batch into one, two at a time. An empty batch gives "
-         .. "nothing.",
+      summary = "Per batch: folds the records into one, two at a time. Across batches, use "
+         .. "`running():reduce(f)` or `tumbling(size):reduce(f)` after `key_by`. An empty batch "
+         .. "emits nothing.",
       parameters = { FOLD }, result = STREAM,
       example = "amounts:values():reduce(mill.max)", page = PAGE,
       can = { in_cluster_instead = 'ALL:tumbling("10s"):reduce(f)' },
    },
    count_by_value = {
-      summary = "Gives pairs of a record and how often it occurs in the batch. The records must be "
-         .. "valid keys.",
+      summary = "Per batch: emits (record, count) for each distinct record. Across batches, use "
+         .. "`key_by(f):running():count()`. The records must be valid keys.",
       parameters = {}, result = STREAM,
       example = "lines:flat_map(mill.words):count_by_value()", page = PAGE,
    },
    reduce_by_key = {
-      summary = "Folds the values of each key in a batch into one, two at a time.",
+      summary = "Per batch: folds the values of each key into one, two at a time. Across batches, "
+         .. "use `running():reduce(f)` or `tumbling(size):reduce(f)`.",
       parameters = { FOLD }, result = STREAM,
       example = "amounts:reduce_by_key(mill.sum)", page = PAGE,
       can = { reduces_pairs = true },
    },
    count_by_key = {
-      summary = "Gives pairs of a key and the number of its pairs in the batch.",
+      summary = "Per batch: emits (key, count) for each key. Across batches, use "
+         .. "`running():count()` or `tumbling(size):count()`.",
       parameters = {}, result = STREAM, example = "amounts:count_by_key()", page = PAGE,
    },
    combine_by_key = {
-      summary = "Combines the values of each key in a batch into a result of another kind.",
+      summary = "Per batch: combines the values of each key in an accumulator of any type. Across "
+         .. "batches, use `running():aggregate{...}` or `tumbling(size):aggregate{...}`.",
       parameters = {
          { "create", "fun(value: tidemill.Value): tidemill.Value",
-            "Makes a running value of a key's first value." },
+            "Creates an accumulator from a key's first value." },
          { "add", "fun(running: tidemill.Value, value: tidemill.Value): tidemill.Value?",
-            "Adds another value. It may change the running value and return nothing." },
-         { "merge", TWO_VALUES .. "?", "Combines the running values of two workers." },
+            "Adds another value. It may modify the accumulator and return nothing." },
+         { "merge", TWO_VALUES .. "?", "Merges the accumulators of two workers." },
       },
       result = STREAM,
       example = [[
@@ -50,9 +55,10 @@ amounts:combine_by_key(function(n) return { n, n } end,
       page = PAGE,
    },
    summarize_by_key = {
-      summary = "Gives a row of several aggregates for each key in a batch.",
+      summary = "Per batch: emits a row of several aggregates for each key. Across batches, use "
+         .. "`running():summarize{...}` or `tumbling(size):summarize{...}`.",
       parameters = {
-         { "aggregates", "table<string, tidemill.Native>", "Up to 50, by their field in the row." },
+         { "aggregates", "table<string, tidemill.Native>", "Up to 50 aggregates, by field name." },
       },
       result = STREAM,
       example = [[
@@ -60,7 +66,8 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
       page = "operators/aggregates.md#rows-of-several-aggregates",
    },
    group_by_key = {
-      summary = "Gives pairs of a key and the list of its values in the batch, in input order.",
+      summary = "Per batch: emits each key with the list of its values, in input order. Across "
+         .. "batches, use `tumbling(size):list()` or `session(gap):list()`.",
       parameters = {}, result = STREAM, example = "amounts:group_by_key()", page = PAGE,
       can = {
          packs_values = true,
@@ -68,14 +75,16 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
       },
    },
    cogroup = {
-      summary = "Gives each key of a batch once, with the lists of its values in two streams: "
-         .. "`{left = {...}, right = {...}}`.",
+      summary = "Per batch: emits each key with its values from two streams, as `{left = {...}, "
+         .. "right = {...}}`. Across batches, use `union(other):tumbling(size):list()`.",
       parameters = { { "other", STREAM, "The right stream of pairs." } }, result = STREAM,
       example = "amounts:cogroup(others)", page = PAGE,
       can = { in_cluster_instead = ':tumbling("10s"):list()' },
    },
    top = {
-      summary = "Gives the `n` largest elements of each batch, largest first. Pairs stay pairs.",
+      summary = "Per batch: emits the `n` largest elements, largest first. Across batches, use "
+         .. "`top_keys(n)` to rank the results of windows or of `running()`, or "
+         .. "`tumbling(size):top(n, f)` to rank the values of each key. Pairs remain pairs.",
       parameters = {
          { "n", "integer", "How many elements, up to 1,000,000." },
          { "f", "string|fun(record_or_key: tidemill.Value, value: tidemill.Value, window: "
@@ -88,7 +97,8 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
 }
 
 return {
-   summary = "Counts, reduces, groups and ranks the records of a batch.",
+   summary = "Per batch: counts, reduces, groups and ranks records. Across batches, use "
+      .. "`running()` or a window.",
    stages = { lists = "lists", tables = "tables", top = "top" },
    methods = { Stream = stream },
 }

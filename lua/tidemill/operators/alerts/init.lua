@@ -2,7 +2,7 @@ local CONDITION = "string|fun(value: tidemill.Value, key: tidemill.Value, window
    .. "tidemill.Value"
 
 return {
-   summary = "Finds keys whose values are bad for some time, or that fall silent.",
+   summary = "Reports keys whose values stay bad, or that stop sending.",
    needs = { "operators/changes", "operators/state" },
    stages = { alerts = "stage" },
    kinds = { question = { "alerts" }, metrics = { "alerts" } },
@@ -10,8 +10,8 @@ return {
    methods = {
       Stream = {
          alert = {
-            summary = "Watches the values of each key, and gives a row when a key begins to fire, "
-               .. "falls silent, or is well again. It needs `when`, `silent_after` or both.",
+            summary = "Watches the values of each key, and emits a row when a key starts firing, "
+               .. "falls silent, or is resolved. Requires `when`, `silent_after` or both.",
             parameters = { { "options" } },
             result = "tidemill.Stream",
             example = 'amounts:alert { when = function(v) return v > 90 end, hold = "2m" }',
@@ -19,38 +19,41 @@ return {
             options = {
                when = {
                   type = "any", shape = CONDITION,
-                  help = "`when(value, key, window)` says whether the value is bad. Or the name of "
-                     .. "a field that says so: only a missing field, null and `false` are false, "
-                     .. 'so `0` and `""` are true.',
+                  help = "A function `when(value, key, window)` that returns true for a bad value, "
+                     .. "or the name of a field. Only a missing field, null and `false` count as "
+                     .. 'false, so `0` and `""` are true.',
                },
                max_outage = {
                   type = "any", shape = 'string|"never"', otherwise = '`"1h"`',
-                  help = "Without event time: for how long [a source that is down]"
-                     .. "(operators/alerts.md#time) makes no key silent or forgotten.",
+                  help = "Without event time: the longest time by which [a source "
+                     .. "outage](operators/alerts.md#without-event-time) postpones `silent_after` "
+                     .. "and `forget_after`.",
                },
                hold = {
                   type = "duration", min = 0, otherwise = '`"0s"`',
-                  help = "The key fires once `when` has been true for this long. It needs `when`.",
+                  help = "The key fires once `when` has been true for this long. Requires `when`.",
                },
                clear = {
                   type = "any", shape = CONDITION, otherwise = "`when` is false",
-                  help = "A key that fires is resolved only by a value for which "
-                     .. "`clear(value, key, window)` is true, too. Or the name of a field. It "
-                     .. "needs `when`.",
+                  help = "A function `clear(value, key, window)`, or the name of a field. A firing "
+                     .. "key is resolved only if `clear` is true and `when` is false. Requires "
+                     .. "`when`.",
                },
                clear_hold = {
                   type = "duration", min = 0, otherwise = '`"0s"`',
-                  help = "A key that fires is resolved once its values have been good for this "
-                     .. "long. It needs `when`.",
+                  help = "A firing key is resolved once its values have been good for this long. "
+                     .. "Requires `when`.",
                },
                keys = {
                   type = "any", shape = "table<tidemill.Value, tidemill.Value>",
-                  help = "The keys that should send: a `mill.table` or a list. These fall silent "
-                     .. "even if they have never had a record. It needs `silent_after`.",
+                  help = "The keys that are expected to send records: a `mill.table` or a list. "
+                     .. "They are reported as silent even if they have never sent one. Requires "
+                     .. "`silent_after`.",
                },
                keys_since = {
                   type = "string", otherwise = "the alert's first record",
-                  help = "The column of `keys` that says from when each key should send.",
+                  help = "The column of `keys` that contains the time from which each key is "
+                     .. "expected to send.",
                },
                silent_after = {
                   type = "duration",
@@ -58,12 +61,12 @@ return {
                },
                repeat_every = {
                   type = "duration",
-                  help = "While a key fires or is silent, its row comes again at this interval.",
+                  help = "Repeats the row of a firing or silent key at this interval.",
                },
                forget_after = {
                   type = "duration",
-                  help = "A key that has no record for longer than this is forgotten. It must be "
-                     .. "longer than `silent_after`.",
+                  help = "Deletes the state of a key that has no record for longer than this. Must "
+                     .. "be longer than `silent_after`.",
                },
             },
          },

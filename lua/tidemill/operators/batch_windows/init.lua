@@ -4,14 +4,14 @@ local TWO_VALUES = "fun(a: tidemill.Value, b: tidemill.Value): tidemill.Value"
 
 local SIZE = { "size", "string", "The length of a window: a multiple of the batch interval." }
 local SLIDE = { "slide?", "string",
-   "The time between two results: a multiple of the batch interval. Without it, one batch." }
+   "The time between two results: a multiple of the batch interval. The default is one batch." }
 
 --- (f, size, slide, options), or (f, inverse, size, slide, options).
 local REDUCING = {
    { "f", "tidemill.Native|" .. TWO_VALUES,
-      "It must be associative and commutative. `mill.sum` and the like can replace it." },
-   { "inverse", "string|" .. TWO_VALUES, "Undoes `f` for the values that left the window. It may "
-      .. "be left out; then `size` comes here, and the others move up.", can_be_skipped = true },
+      "An associative and commutative function, or a built-in one such as `mill.sum`." },
+   { "inverse", "string|" .. TWO_VALUES, "Undoes `f` for the values that left the window. If you "
+      .. "omit it, `size` is the second argument.", can_be_skipped = true },
    { "size?", "string", SIZE[3] },
    { "slide?", "string|table", SLIDE[3] },
    { "options?" },
@@ -19,19 +19,19 @@ local REDUCING = {
 
 local stream = {
    window = {
-      summary = "Gives the elements of all batches of a window, as one batch.",
+      summary = "Emits the elements of all batches of a window, as one batch.",
       parameters = { SIZE, SLIDE }, result = STREAM,
       example = 'lines:window("30s", "10s")', page = PAGE,
       can = { in_cluster_instead = "ALL:sliding(size, slide):list()" },
    },
    count_by_window = {
-      summary = "Gives the number of elements in the batches of a window; 0 for an empty window.",
+      summary = "Emits the number of elements in the batches of a window; 0 for an empty window.",
       parameters = { SIZE, SLIDE }, result = STREAM,
       example = 'lines:count_by_window("30s", "10s")', page = PAGE,
       can = { in_cluster_instead = "ALL:sliding(size, slide):count()" },
    },
    count_by_value_and_window = {
-      summary = "Gives pairs of a record and how often it occurs in the batches of a window.",
+      summary = "Emits (record, count) for each distinct record in the batches of a window.",
       parameters = { SIZE, SLIDE }, result = STREAM,
       example = 'lines:count_by_value_and_window("30s", "10s")', page = PAGE,
       can = {
@@ -40,7 +40,7 @@ local stream = {
    },
    reduce_by_window = {
       summary = "Folds the records in the batches of a window into one, two at a time. An empty "
-         .. "window gives nothing.",
+         .. "window emits nothing.",
       parameters = REDUCING, result = STREAM, groups = { "migration" },
       example = 'amounts:values():reduce_by_window(mill.max, "30s", "10s")', page = PAGE,
       can = { in_cluster_instead = "ALL:sliding(size, slide):reduce(f)" },
@@ -52,15 +52,15 @@ local stream = {
          filter = {
             type = "function", shape = "fun(key: tidemill.Value, value: tidemill.Value): boolean?",
             otherwise = "all keys stay",
-            help = "Only with an inverse function. Drops the keys for which it does not return "
-               .. "true, from the results and from the state.",
+            help = "Drops a key from the results and from the state unless this function returns "
+               .. "true. Requires an inverse function.",
          },
       },
       example = 'amounts:reduce_by_key_and_window(mill.sum, "30s", "10s")', page = PAGE,
       can = { in_cluster_instead = ":sliding(size, slide):reduce(f)" },
    },
    group_by_key_and_window = {
-      summary = "Gives pairs of a key and the list of its values in the batches of a window.",
+      summary = "Emits pairs of a key and the list of its values in the batches of a window.",
       parameters = { SIZE, SLIDE }, result = STREAM,
       example = 'amounts:group_by_key_and_window("30s", "10s")', page = PAGE,
       can = { in_cluster_instead = ":sliding(size, slide):list()", packs_values = true },

@@ -1,7 +1,7 @@
 local DROPS_CACHE = "the cached answers are removed"
 
 return {
-   summary = "Asks a server for the key of each record.",
+   summary = "Looks up a key of each record in a web server or a database.",
    -- Its C half asks the web server of web_server.lua.
    needs = { "connectors/http", "operators/changes" },
    stages = { lookups = "stage" },
@@ -18,16 +18,17 @@ return {
             },
             concurrency = {
                type = "integer", default = 64, min = 1, max = 512,
-               help = "How many requests run at a time, however many workers the job has.",
+               help = "The maximum number of concurrent requests, for all workers together.",
             },
             timeout = {
                type = "duration", default = "10s", help = "How long one request may take.",
             },
             format = {
                type = "choice", default = "auto", "auto", "json", "text", fixed = DROPS_CACHE,
-               help = 'With `"auto"`, a body is JSON if its Content-Type says so, if it is a valid '
-                  .. "object or list, or if it is valid JSON and has no Content-Type. Text loses "
-                  .. "its last line end. Only `\"text\"` takes a page of HTML.",
+               help = 'With `"auto"`, a body is parsed as JSON if it has a JSON Content-Type, if '
+                  .. "it is a valid object or list, or if it is valid JSON without a Content-Type. "
+                  .. 'The final line break of a text is removed. Only `"text"` accepts an HTML '
+                  .. "page.",
             },
          },
       },
@@ -35,14 +36,14 @@ return {
    methods = {
       Stream = {
          lookup = {
-            summary = "Asks a web server or a database about a key of each record, and puts the "
-               .. "answer into the record. Answers are cached in the data directory.",
+            summary = "Looks up a key of each record in a web server or a database, and adds the "
+               .. "answer to the record. Answers are cached in the data directory.",
             parameters = {
                {
                   "field_or_f",
                   "string|string[]|fun(record_or_key: tidemill.Value, value: tidemill.Value, "
                      .. "window: tidemill.Value): tidemill.Value",
-                  "the field that has the key, a list of such fields, or a function that gives it",
+                  "the key's field, a list of fields, or a function that returns the key",
                },
                { "options" },
             },
@@ -52,20 +53,21 @@ return {
             options = {
                ttl = {
                   type = "duration", default = "10m", min = 0,
-                  help = 'How long an answer is used, by the clock. With `"0s"`, it is used only '
+                  help = 'How long an answer is cached, by the clock. With `"0s"`, it is used only '
                      .. "for its batch.",
                },
                into = {
                   type = "string", default = "answer",
-                  help = "The field that gets the answer, in place of any field of that name.",
+                  help = "The field in which the answer is stored. An existing field of that name "
+                     .. "is replaced.",
                },
                on_error = {
                   type = "choice", default = "wait", "wait", "dead_letter", "nil",
-                  help = "[What happens if a key gets no answer](operators/lookups.md#errors).",
+                  help = "[What happens if a lookup fails](operators/lookups.md#failures).",
                },
                max_answer_bytes = {
                   type = "size", default = "1MiB",
-                  help = 'A key with a larger answer fails. At most `"16MiB"`.',
+                  help = 'A lookup fails if its answer is larger than this. At most `"16MiB"`.',
                },
                types = {
                   type = "table", shape = 'table<string, "decimal">',

@@ -1,7 +1,7 @@
 local STORED = "the script is refused, because the open matches cannot be used"
 
 return {
-   summary = "Finds records of a key that follow each other.",
+   summary = "Finds sequences of records with the same key.",
    needs = { "operators/state" },
    stages = { patterns = "stage" },
    groups = {
@@ -11,25 +11,25 @@ return {
          options = {
             times = {
                type = "any", shape = "integer|number[]", otherwise = "one record", fixed = STORED,
-               help = "`3` takes three records, each the first that fits after the one before. "
-                  .. "`{2, 5}` takes two to five, and `{1, math.huge}` has no upper bound. "
-                  .. "`{0, 5}` is `{1, 5}` and `optional`.",
+               help = "How many records the step captures. `3` captures the next three that fit, "
+                  .. "`{2, 5}` two to five, and `{1, math.huge}` has no upper bound. `{0, 5}` "
+                  .. "means `{1, 5}` with `optional`.",
             },
             optional = {
                type = "boolean", otherwise = "`false`", fixed = STORED,
-               help = "The match may leave the step out.",
+               help = "The match may skip the step.",
             },
             next = {
                type = "boolean", otherwise = "`false`", fixed = STORED,
-               help = "No other record of the key may come between the one that the match took "
-                  .. "last and this one. With `times`, that holds for each of the step's records, "
-                  .. "so they are in a row.",
+               help = "The record must directly follow the previously captured one, among the "
+                  .. "records of its key. With `times`, all records of the step must be "
+                  .. "consecutive.",
             },
             never = {
                type = "boolean", otherwise = "`false`", fixed = STORED,
-               help = "The step takes no record. If a record fits it before the match takes one "
-                  .. "for a later step, the match ends without a row. With `next`, only the one "
-                  .. "record that follows is asked.",
+               help = "The step forbids a record. If a record fits it before a later step captures "
+                  .. "one, the match is discarded. With `next`, only the directly following record "
+                  .. "is checked.",
             },
          },
       },
@@ -37,11 +37,11 @@ return {
    methods = {
       Stream = {
          match = {
-            summary = "Finds records of one key that follow each other in a given way, and gives "
-               .. "a row for each match. The pairs need an event time.",
+            summary = "Finds sequences of records with the same key, such as A followed by B, and "
+               .. "emits a row for each match. Requires event time.",
             parameters = {
-               { "steps", "tidemill.step[]", "each is `{name, f, options...}`, where `f(e, m)` or "
-                  .. "the name of a field says whether the record `e` fits" },
+               { "steps", "tidemill.step[]", "each is `{name, f, options...}`, where the condition "
+                  .. "`f` is a function `f(e, m)` or the name of a field" },
                { "options" },
             },
             result = "tidemill.Stream",
@@ -56,25 +56,27 @@ amounts:match({
                within = {
                   type = "string", required = true,
                   fixed = 'a change to or from `"forever"` is refused',
-                  help = "A duration: a match's records are less than this after its first one. "
-                     .. 'With `"30m"`, a record exactly 30 minutes later is too late. With '
-                     .. '`"forever"`, matches never time out.',
+                  help = 'The time limit of a match, measured from its first record. With `"30m"`, '
+                     .. 'a record exactly 30 minutes later is too late. With `"forever"`, matches '
+                     .. "never time out.",
                },
                partial = {
                   type = "boolean", default = false,
-                  help = "Whether matches that time out give rows, too.",
+                  help = "Also emits rows for matches that time out.",
                },
                overlap = {
                   type = "boolean", default = false, fixed = STORED,
-                  help = "Whether a record may be in several complete matches.",
+                  help = "Allows a record to be part of several complete matches.",
                },
                one_at_a_time = {
                   type = "boolean", default = false, fixed = STORED,
-                  help = "Whether a key has at most one open match. It excludes `overlap = true`.",
+                  help = "Allows only one open match for each key. Cannot be combined with "
+                     .. "`overlap = true`.",
                },
                max_open = {
                   type = "integer", default = 1000, min = 1, max = 100000,
-                  help = "The [most](operators/match.md#costs-and-limits) open matches of a key.",
+                  help = "The [maximum number](operators/match.md#limits) of open matches for each "
+                     .. "key.",
                },
             },
          },

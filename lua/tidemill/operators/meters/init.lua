@@ -2,18 +2,18 @@ local PAGE = "operators/meters.md"
 local STREAM, NATIVE = "tidemill.Stream", "tidemill.Native"
 local READER = "string|fun(value: tidemill.Value, key: tidemill.Value): tidemill.Value"
 
-local READING = { "f?", READER, "The name of a field, or a function that returns the reading. "
-   .. "Without it, the value itself.", can_be_skipped = true }
+local READING = { "f?", READER, "The name of a field, or a function that returns the reading. The "
+   .. "default is the value itself.", can_be_skipped = true }
 local CONDITION = { "f?", READER, "The name of a field, or a function that says whether the state "
-   .. "holds. Without it, the value itself.", can_be_skipped = true }
+   .. "holds. The default is the value itself.", can_be_skipped = true }
 
 local AGGREGATES = {
    increase = {
-      gives = "how much a counter has counted, with resets and roll-overs",
+      gives = "the increase of a counter, allowing for resets and roll-overs",
       groups = { "counter" }, anchor = "#counters", arguments = '"amount"',
    },
    rate = {
-      gives = "how much a counter has counted per second",
+      gives = "the increase of a counter per second",
       groups = { "counter", "time_base" }, anchor = "#counters",
       arguments = '"amount", { per = "1m" }',
    },
@@ -27,7 +27,7 @@ local AGGREGATES = {
       arguments = '"amount", { unit = "1h" }',
    },
    time_in = {
-      gives = "for how many seconds a condition was true",
+      gives = "the number of seconds for which a condition was true",
       groups = { "readings", "time_unit" }, anchor = "#states", reads = CONDITION,
       arguments = "function(e) return e.amount > 1 end",
    },
@@ -42,7 +42,7 @@ for name, of in pairs(AGGREGATES) do
          example = 'events:key_by("user"):tumbling("1h"):' .. example:format(name, of.arguments),
       }
    end
-   windows[name] = method("Gives, for each key and window, %s.", STREAM, "%s(%s)")
+   windows[name] = method("Emits, for each key and window, %s.", STREAM, "%s(%s)")
    windows[name].can = { needs_borders = true }
    functions[name] = method("In `summarize` of windows: %s.", NATIVE,
       "summarize { x = mill.%s(%s) }")
@@ -59,15 +59,16 @@ return {
    },
    groups = {
       readings = {
-         summary = "Says when the time between two readings is unknown.",
+         summary = "Sets the longest gap between two readings.",
          page = PAGE .. "#gaps",
          options = {
             max_gap = {
                type = "duration", min = 1, otherwise = '`"1h"`',
-               help = "Between two readings that are further apart, nothing is known. A window "
-                  .. "waits at most this long for a key's next reading.",
-               fixed = "Windows that have state refuse another longest `max_gap`; `--rebuild` "
-                  .. "builds them again.",
+               help = "If two readings are further apart than this, the time between them is left "
+                  .. "out of the results. A window waits at most this long for a key's next "
+                  .. "reading.",
+               fixed = "The longest `max_gap` of a window cannot change while it has state, except "
+                  .. "with `--rebuild`.",
             },
          },
       },
@@ -75,18 +76,19 @@ return {
          summary = "Describes a counter.", page = PAGE .. "#counters", groups = { "readings" },
          options = {
             rolls_over_at = {
-               type = "integer", min = 2, otherwise = "each fall is a reset",
-               help = "The counter shows 0 in place of this number: `2 ^ 32`, or `100000` for "
-                  .. "five digits. A fall by more than half of it is a roll-over.",
+               type = "integer", min = 2, otherwise = "every decrease is a reset",
+               help = "The value at which the counter wraps around to 0: `2 ^ 32`, or `100000` for "
+                  .. "five digits. A decrease of more than half this value counts as a roll-over.",
             },
          },
       },
       time_base = {
-         summary = "Sets the time that a rate is of.", page = PAGE .. "#counters",
+         summary = "Sets the time unit of a rate.", page = PAGE .. "#counters",
          options = {
             per = {
                type = "duration", min = 1, default = "1s",
-               help = "The result is the increase in this much time.",
+               help = 'The time unit of the rate. With `"1m"`, the result is the increase per '
+                  .. "minute.",
             },
          },
       },
@@ -95,8 +97,8 @@ return {
          options = {
             between = {
                type = "choice", default = "step", "step", "line",
-               help = '`"step"`: a reading holds until the next one. `"line"`: the value goes '
-                  .. "straight from one to the next.",
+               help = 'With `"step"`, a reading holds until the next one. With `"line"`, values '
+                  .. "between readings are interpolated linearly.",
             },
          },
       },

@@ -2,7 +2,7 @@ local STREAM, VALUE = "tidemill.Stream", "tidemill.Value"
 
 local INITIAL = {
    type = "table", shape = "table<string, tidemill.Value>|tidemill.Value[][]",
-   help = "States to start with, used when the operator is new in the data directory. Write "
+   help = "The initial states, used only when the operator is new in the data directory. Write "
       .. "`{name = state}`, or a list of `{key, state}` for keys that are not strings.",
 }
 
@@ -21,13 +21,12 @@ return {
    code = { packing_advice = "packing_advice" },
    classes = {
       State = {
-         summary = "The state and the timers of a key, as the function of `map_with_state` gets "
-            .. "them.",
+         summary = "The state and the timers of a key, passed to the function of `map_with_state`.",
          fields = {
             time = {
                shape = "number", required = true,
-               help = "The time of the call in ms: that of its record or timer. Without event "
-                  .. "time, a record has the clock's time.",
+               help = "The time of the record or timer, in ms. Without event time, a record's time "
+                  .. "is the clock time.",
             },
             timing_out = {
                shape = "boolean", required = true,
@@ -44,8 +43,9 @@ return {
    methods = {
       Stream = {
          update_state_by_key = {
-            summary = "In each batch, calls `f(values, state, key, time)` for every key that has a "
-               .. "state or occurs in the batch. Gives the keys with their new states.",
+            summary = "Keeps a state for each key across batches, and emits (key, state). Every "
+               .. "batch calls `f(values, state, key, time)` for all keys that have a state or new "
+               .. "values.",
             parameters = {
                { "f", "fun(values: tidemill.Value[], state: tidemill.Value, key: tidemill.Value, "
                   .. "time: number): tidemill.Value?", "returns the new state; `nil` deletes it" },
@@ -66,15 +66,15 @@ end)]],
             options = {
                emit = {
                   type = "choice", default = "all", "all", "changed",
-                  help = 'With `"all"`, each batch gives all keys with their states. With '
-                     .. '`"changed"`, it gives only the keys whose state has a new value.',
+                  help = 'With `"all"`, each batch emits all keys with their states. With '
+                     .. '`"changed"`, it emits only the keys whose state has changed.',
                },
                initial = INITIAL,
             },
          },
          map_with_state = {
-            summary = "Calls `f(key, value, state)` for each pair, and for timers and timeouts. "
-               .. "Gives what `f` returns, or what it passes to a fourth parameter, `emit`.",
+            summary = "Calls `f(key, value, state)` for each pair, timer and timeout. Emits the "
+               .. "result of `f`, or the records that `f` passes to its fourth parameter, `emit`.",
             parameters = {
                { "f", "fun(key: tidemill.Value, value: tidemill.Value, state: tidemill.State, "
                   .. "emit: fun(record_or_key: tidemill.Value, value?: tidemill.Value)): "
@@ -94,8 +94,8 @@ end)]],
                initial = INITIAL,
                order = {
                   type = "choice", "arrival", "time", otherwise = '`"arrival"`',
-                  help = 'With `"time"`, records, timers and timeouts come '
-                     .. "[by event time](operators/state.md#the-order-of-time).",
+                  help = 'With `"time"`, records, timers and timeouts are processed [in event-time '
+                     .. "order](operators/state.md#the-order-of-time).",
                },
                timeout = {
                   type = "duration", min = 1,
@@ -104,7 +104,8 @@ end)]],
             },
          },
          state_snapshots = {
-            summary = "Right after `map_with_state`: gives all keys and states in each batch.",
+            summary = "Emits all keys with their states after each batch. Must directly follow "
+               .. "`map_with_state`.",
             parameters = {},
             result = STREAM,
             example = COUNTS .. ":state_snapshots()",
@@ -112,18 +113,18 @@ end)]],
             can = { packs_values = true },
          },
          in_time_order = {
-            summary = "Holds pairs until the watermark has passed them, and gives those of each "
-               .. "key sorted by time.",
+            summary = "Buffers pairs until the watermark has passed them, and emits the pairs of "
+               .. "each key sorted by event time.",
             parameters = {},
             result = STREAM,
             example = "amounts:in_time_order()",
             page = "operators/state.md#the-order-of-time",
          },
          drop_duplicates = {
-            summary = "Gives the first of the records that have the same key.",
+            summary = "Emits the first record with each key and drops the others, across batches.",
             parameters = {
                { "f?", "string|string[]|fun(record: tidemill.Value): tidemill.Value",
-                  "gives the key, or names its fields; without it, the record is its own key" },
+                  "returns the key, or names its fields; by default the record is its own key" },
                { "options?" },
             },
             result = STREAM,
@@ -132,25 +133,26 @@ end)]],
             options = {
                within = {
                   type = "string", otherwise = '`"forever"`',
-                  help = "A duration: a record that is more than this after the one that was given "
-                     .. 'counts as new. With `"forever"`, each key comes only once.',
+                  help = "How long after an emitted record the same key counts as a duplicate. "
+                     .. 'With `"forever"`, each key is emitted only once.',
                },
                order = {
                   type = "choice", "arrival", "time", otherwise = '`"arrival"`',
-                  help = 'With `"arrival"`, the first record to arrive is kept, and is given at '
-                     .. 'once. With `"time"`, the earliest one is kept, and is given when the '
-                     .. "watermark has passed it.",
+                  help = 'With `"arrival"`, the first record to arrive is emitted immediately. '
+                     .. 'With `"time"`, the record with the earliest event time is emitted once '
+                     .. "the watermark has passed it.",
                },
                take_late = {
-                  type = "duration", min = 0, otherwise = "as long as a window after it needs",
+                  type = "duration", min = 0, otherwise = "long enough for the following window",
                   help = "How far behind the watermark a record may be. Each key is kept for this "
                      .. "time in addition to `within`.",
                },
             },
          },
          join_latest = {
-            summary = "Gives each value with the newest value that the other stream has for its "
-               .. "key at its time, as `{left =, right =}`. `right` is `nil` if there was none.",
+            summary = "Joins each value with the other stream's latest value for the same key, as "
+               .. "of its event time. Emits (key, `{left =, right =}`); `right` is `nil` if there "
+               .. "was none.",
             parameters = { { "other", STREAM, "pairs with an event time, like this stream's" } },
             result = STREAM,
             example = "amounts:join_latest(others)",
@@ -160,15 +162,15 @@ end)]],
       },
       State = {
          get = {
-            summary = "The key's state, or `nil`. Changes to a table are lost unless you call "
-               .. "`update`.",
+            summary = "Returns the key's state, or `nil`. Changes to a table are lost unless you "
+               .. "call `update`.",
             parameters = {},
             result = VALUE,
             example = COUNTS,
             page = "operators/state.md#map_with_state",
          },
          exists = {
-            summary = "Whether the key has a state.",
+            summary = "Returns whether the key has a state.",
             parameters = {},
             result = "boolean",
             example = [[
@@ -180,8 +182,8 @@ end)]],
             page = "operators/state.md#map_with_state",
          },
          update = {
-            summary = "Sets the key's state. It is an error after `remove` in the same call, and "
-               .. "while the key times out.",
+            summary = "Sets the key's state. Raises an error after `remove` in the same call, and "
+               .. "in a timeout call.",
             parameters = { { "value", VALUE, "the new state; not `nil`" } },
             example = COUNTS,
             page = "operators/state.md#map_with_state",
@@ -196,8 +198,9 @@ end)]],
             page = "operators/state.md#map_with_state",
          },
          wake_at = {
-            summary = "Sets a timer: the function is called again for this key, without a value, "
-               .. "when event time or else the clock gets there. The key needs a state.",
+            summary = "Sets a timer: when event time reaches `time`, the function is called for "
+               .. "this key with a `nil` value. A stream without event time uses the clock. The "
+               .. "key must have a state.",
             parameters = {
                { "time", "number|nil", "in ms since 1970; `nil` cancels the timer" },
                { "name?", VALUE, "anything that can be a key; a key has one timer of each name" },

@@ -13,15 +13,17 @@ end
 
 local stream = {
    transform = {
-      summary = "Calls a function with all rows of each batch, and gives the rows that it returns.",
+      summary = "Per batch: calls a function with all rows, and emits the rows that it returns. "
+         .. "Across batches, use `tumbling(size):list()` or `map_with_state(f)`.",
       parameters = { transformer "rows: tidemill.Rows", { "options?" } },
       result = STREAM, groups = GROUPS,
       example = 'events:transform(function(rows) return rows:sort_by("amount") end)',
       page = BATCHES, can = IN_CLUSTER,
    },
    transform_with = {
-      summary = "Calls a function with the rows of each batch of two streams, and gives the rows "
-         .. "that it returns.",
+      summary = "Per batch: calls a function with the rows of two streams, and emits the rows that "
+         .. "it returns. Across batches, use `join` with `within`, or "
+         .. "`union(other):map_with_state(f)`.",
       parameters = {
          { "other", STREAM, "The second stream." },
          transformer "rows: tidemill.Rows, other: tidemill.Rows", { "options?" },
@@ -31,7 +33,8 @@ local stream = {
       page = BATCHES, can = IN_CLUSTER,
    },
    map_partitions = {
-      summary = "Calls a function for each partition of a batch, and gives the rows that it emits.",
+      summary = "Per batch: calls a function for each partition, which emits any number of rows. "
+         .. "Across batches, use `map_with_state(f)`.",
       parameters = {
          { "f", "fun(next_row: (fun(): tidemill.Value, tidemill.Value, tidemill.Value), "
             .. "emit: fun(record_or_key: tidemill.Value, value?: tidemill.Value, window?: table))",
@@ -46,11 +49,13 @@ end)]],
       page = PARTITIONS,
    },
    glom = {
-      summary = "Gives each partition of a batch as a list; a pair in it is `{key, value}`.",
+      summary = "Per batch: emits each partition as a list, in which a pair is `{key, value}`. "
+         .. "Across batches, use `tumbling(size):list()`.",
       parameters = {}, result = STREAM, example = "lines:glom()", page = PARTITIONS,
    },
    repartition = {
-      summary = "Spreads the elements evenly over `n` partitions, for `map_partitions` and `glom`.",
+      summary = "Per batch: spreads the elements evenly over `n` partitions, for `map_partitions` "
+         .. "and `glom`. Across batches, use `key_by(f)` and a window to group records.",
       parameters = { { "n", "integer", "How many partitions, up to 4096." } },
       result = STREAM, example = "lines:repartition(4)", page = PARTITIONS,
    },
@@ -58,8 +63,8 @@ end)]],
 
 local mill = {
    transform = {
-      summary = "Calls a function with the rows of each batch of several streams, and gives the "
-         .. "rows that it returns.",
+      summary = "Per batch: calls a function with the rows of several streams, and emits the rows "
+         .. "that it returns. Across batches, use `union(...):map_with_state(f)`.",
       parameters = {
          { "streams", STREAM .. "[]", "1 to 16 streams." },
          transformer "list: tidemill.Rows[]", { "options?" },
@@ -72,7 +77,8 @@ mill.transform({ amounts, others }, function(list) return list[1]:join(list[2]) 
 }
 
 return {
-   summary = "Gives a function all rows of a batch, or of a partition.",
+   summary = "Per batch: passes all rows, or those of a partition, to one function call. Across "
+      .. "batches, use a window or `map_with_state(f)`.",
    stages = { batches = "batches", partitions = "partitions" },
    code = { mill = "functions" },
    groups = {
@@ -81,12 +87,12 @@ return {
          page = BATCHES,
          options = {
             gives = {
-               type = "choice", "records", "pairs", otherwise = "what the stream has",
-               help = "What the function gives, if that is another kind than it gets.",
+               type = "choice", "records", "pairs", otherwise = "the same as the input",
+               help = "Whether the function produces records or pairs.",
             },
             timeout = {
                type = "duration", default = "60s",
-               help = "The processor time that a call may take.",
+               help = "The CPU time limit of one call.",
             },
          },
       },

@@ -4,9 +4,9 @@ local STREAM, WINDOWS = "tidemill.Stream", "tidemill.Windows"
 local READER = "string|fun(value: tidemill.Value, key: tidemill.Value): tidemill.Value"
 
 local VALUE = { "f?", READER,
-   "The name of a field, or a function of the value and the key. Without it, the value itself." }
+   "The name of a field, or a function of the value and the key. The default is the value itself." }
 local NUMBER = { "f?", READER,
-   "The name of a field, or a function that returns a number. Without it, the value itself." }
+   "The name of a field, or a function that returns a number. The default is the value itself." }
 
 --- The first parameter of an aggregate whose second one takes its place if it is left out.
 ---@param second string the type of that parameter
@@ -14,8 +14,8 @@ local function number_or(second) return { "f", second .. "|nil|" .. READER, NUMB
 
 local stream = {
    tumbling = {
-      summary = "Groups pairs into windows of event time that follow each other without overlap. "
-         .. "An aggregate, such as `:count()`, must follow.",
+      summary = "Groups pairs into consecutive, non-overlapping windows of event time. An "
+         .. "aggregate, such as `:count()`, must follow.",
       parameters = {
          { "size", "string", 'A duration such as `"10s"`; or `"1w"`, `"month"` or `"1month"`.' },
          { "options?" },
@@ -25,22 +25,22 @@ local stream = {
       options = {
          emit = {
             type = "choice", default = "final", "final", "update",
-            help = '`"final"` gives a result once, when its window closes. `"update"` gives the '
-               .. "value so far after each batch that changed the window.",
+            help = '`"final"` emits a result once, when its window closes. `"update"` emits the '
+               .. "result so far after each batch that changed the window.",
          },
          zone = {
             type = "any", shape = "string|fun(key: tidemill.Value): string", otherwise = "UTC",
             help = 'The time zone in which days begin, such as `"Europe/Copenhagen"` or '
                .. '`"+08:00"`; or a function that returns the zone of a key. The size must then '
                .. 'divide a day, or be `"1w"` or `"month"`.',
-            fixed = "The job refuses another zone while the windows have state.",
+            fixed = "The zone cannot change while the windows have state.",
          },
          starts_at = {
             type = "string", otherwise = "midnight, on Monday or the 1st",
-            help = 'When windows begin, on the clocks of the zone: `"06:00"`. Weeks also take '
+            help = 'The local time at which windows start, such as `"06:00"`. Weeks also accept '
                .. '`"Sunday"` or `"Sunday 06:00"`, and months `"15th"` or `"15th 06:00"`, up to '
-               .. "the 28th. The sizes are those of `zone`.",
-            fixed = "The job refuses another start while the windows have state.",
+               .. "the 28th. The size is restricted as with `zone`.",
+            fixed = "The start cannot change while the windows have state.",
          },
       },
       example = 'amounts:tumbling("1d", { zone = "+08:00" }):sum()',
@@ -72,30 +72,32 @@ local stream = {
       page = PAGE .. "#windows",
    },
    running = {
-      summary = "Puts pairs into a window that never ends. With an aggregate, each batch gives the "
-         .. "keys that had records, with their result over all input so far.",
+      summary = "Groups pairs into a window that never ends, for results over all input so far. An "
+         .. "aggregate, such as `:sum()`, must follow. Each batch emits the keys that received "
+         .. "records.",
       parameters = { { "options?" } },
       result = WINDOWS,
       options = {
          ttl = {
-            type = "duration", min = 1, otherwise = "keys are kept for ever",
-            help = "Forgets a key that had no record for longer than this: by event time if the "
-               .. "stream has one, else by the clock. The key's next record starts from zero.",
+            type = "duration", min = 1, otherwise = "keys are kept forever",
+            help = "Deletes the state of a key that has no record for longer than this, so its "
+               .. "next record starts from zero. Measured in event time if the stream has one, "
+               .. "otherwise by the clock.",
          },
       },
       example = 'amounts:running { ttl = "1h" }:sum()',
       page = PAGE .. "#running-results",
    },
    by_window = {
-      summary = "Groups the results of tumbling or sliding windows by their key and the window "
-         .. "that they have. An aggregate, such as `:sum()`, must follow.",
+      summary = "Groups the results of tumbling or sliding windows again, by key and window. An "
+         .. "aggregate, such as `:sum()`, must follow.",
       parameters = {}, result = WINDOWS,
       example = 'windows:sum():map_keys(function() return "all" end):by_window():sum()',
       page = PAGE .. "#grouping-results-again",
    },
    top_keys = {
-      summary = "Keeps the `n` largest results of each tumbling or sliding window, largest first; "
-         .. "or the `n` largest of all changing rows.",
+      summary = "Keeps the `n` largest results of each tumbling or sliding window, largest first. "
+         .. "After `running()` or other changing rows, it ranks all current rows.",
       parameters = {
          { "n", "integer", "How many keys, up to 1,000,000." },
          { "f?", "{ as_list: boolean? }|" .. READER, "The name of a field, or a function that "
@@ -107,9 +109,9 @@ local stream = {
       options = {
          as_list = {
             type = "boolean", otherwise = "false",
-            help = 'Gives one row for each window, with the key `"all"` and a list. An element is '
-               .. "`{key =, value =}`; or, if the value is a table of fields without one named "
-               .. "`key`, these fields and `key`.",
+            help = 'Emits one row for each window, with the key `"all"` and a list of `{key =, '
+               .. "value =}`. If a value is a table of fields with no field `key`, its element "
+               .. "contains those fields plus `key`.",
          },
       },
       example = "windows:sum():top_keys(10)",
@@ -127,49 +129,51 @@ local windows = {
       parameters = { NUMBER }, result = STREAM, example = "windows:sum()", page = AGGREGATES,
    },
    min = {
-      summary = "Gives the smallest number of each key and window.",
+      summary = "Emits the smallest number of each key and window.",
       parameters = { NUMBER }, result = STREAM, example = "windows:min()", page = AGGREGATES,
    },
    max = {
-      summary = "Gives the largest number of each key and window.",
+      summary = "Emits the largest number of each key and window.",
       parameters = { NUMBER }, result = STREAM, page = AGGREGATES,
       example = 'events:key_by("device"):tumbling("1m"):max("temperature")',
    },
    avg = {
-      summary = "Gives the average of the numbers of each key and window.",
+      summary = "Emits the average of the numbers of each key and window.",
       parameters = { NUMBER }, result = STREAM, example = "windows:avg()", page = AGGREGATES,
    },
    first = {
-      summary = "Gives the earliest value of each key and window, by time and then by position.",
+      summary = "Emits the earliest value of each key and window, by time and then by input "
+         .. "position.",
       parameters = { VALUE }, result = STREAM, example = "windows:first()", page = AGGREGATES,
    },
    last = {
-      summary = "Gives the latest value of each key and window, by time and then by position.",
+      summary = "Emits the latest value of each key and window, by time and then by input "
+         .. "position.",
       parameters = { VALUE }, result = STREAM, example = "windows:last()", page = AGGREGATES,
    },
    count_distinct = {
-      summary = "Counts the different values of each key and window, exactly.",
+      summary = "Counts the distinct values of each key and window, exactly.",
       parameters = { VALUE }, result = STREAM, page = AGGREGATES,
       example = 'events:key_by("url"):tumbling("1h"):count_distinct("user")',
    },
    distinct = {
-      summary = "Counts the different values of each key and window, as `count_distinct` does.",
+      summary = "Counts the distinct values of each key and window, as `count_distinct` does.",
       parameters = { VALUE }, result = STREAM, example = "windows:distinct()", page = AGGREGATES,
    },
    approx_distinct = {
-      summary = "Estimates the number of different values of each key and window, in at most "
-         .. "16 KiB. The standard error is 0.81 %.",
+      summary = "Estimates the number of distinct values of each key and window, in at most 16 "
+         .. "KiB. The standard error is 0.81 %.",
       parameters = { VALUE }, result = STREAM,
       example = 'events:key_by("url"):tumbling("1h"):approx_distinct("user")',
       page = "percentiles.md#different-values",
    },
    stddev = {
-      summary = "Gives the standard deviation of the numbers of each key and window, as a sample.",
+      summary = "Emits the sample standard deviation of the numbers of each key and window.",
       parameters = { NUMBER }, result = STREAM, example = "windows:stddev()",
       page = "percentiles.md#standard-deviation",
    },
    percentile = {
-      summary = "Gives a percentile of the numbers of each key and window, within 0.8 % or "
+      summary = "Emits a percentile of the numbers of each key and window, within 0.8 % or "
          .. "exactly.",
       parameters = {
          number_or "number", { "percent?", "number", "From 0 to 100: 99, not 0.99." },
@@ -180,7 +184,7 @@ local windows = {
       page = "percentiles.md#percentiles",
    },
    percentiles = {
-      summary = "Gives a row of percentiles for each key and window: `{p50 =, p99 =}`.",
+      summary = "Emits a row of percentiles for each key and window: `{p50 =, p99 =}`.",
       parameters = {
          number_or "number[]", { "percents?", "number[]", "Up to 100 numbers from 0 to 100." },
          { "options?" },
@@ -190,23 +194,23 @@ local windows = {
       page = "percentiles.md#percentiles",
    },
    histogram = {
-      summary = "Gives a row for each key and window that counts the numbers up to each bound: "
+      summary = "Emits a row for each key and window that counts the numbers up to each bound: "
          .. "`{le_10 =, le_100 =, le_inf =}`.",
       parameters = { number_or "number[]", { "bounds?", "number[]", "Up to 100 upper bounds." } },
       result = STREAM, example = "windows:histogram { 10, 100 }",
       page = "percentiles.md#histograms",
    },
    summarize = {
-      summary = "Gives a row of several aggregates for each key and window.",
+      summary = "Emits a row of several aggregates for each key and window.",
       parameters = {
-         { "aggregates", "table<string, tidemill.Native>", "Up to 50, by their field in the row." },
+         { "aggregates", "table<string, tidemill.Native>", "Up to 50 aggregates, by field name." },
       },
       result = STREAM,
       example = "windows:summarize { n = mill.count(), high = mill.max() }",
       page = "operators/aggregates.md#rows-of-several-aggregates",
    },
    top = {
-      summary = "Gives a list of the `n` largest values of each key and window, largest first. Of "
+      summary = "Emits a list of the `n` largest values of each key and window, largest first. Of "
          .. "equal values, the earlier one comes first.",
       parameters = { { "n", "integer", "How many values, up to 1,000,000." }, NUMBER,
          { "options?" } },
@@ -215,14 +219,15 @@ local windows = {
       options = {
          ties = {
             type = "boolean", otherwise = "false",
-            help = "`top` also gives all further values that are as large as the last one.",
+            help = "Also includes all values that tie with the last one in the list.",
          },
       },
       example = 'events:key_by("user"):tumbling("1h"):top(3, "amount")',
       page = AGGREGATES,
    },
    list = {
-      summary = "Gives all values of each key and window as a list, by time and then by position.",
+      summary = "Emits all values of each key and window as a list, by time and then by input "
+         .. "position.",
       parameters = { { "options?" } }, result = STREAM, groups = { "migration" },
       example = "windows:list()", page = AGGREGATES,
       can = {
@@ -235,7 +240,7 @@ local windows = {
       summary = "Folds the values of each key and window into one, two at a time.",
       parameters = {
          { "f", "tidemill.Native|fun(a: tidemill.Value, b: tidemill.Value): tidemill.Value",
-            "It must be associative and commutative. `mill.sum` and the like can replace it." },
+            "An associative and commutative function, or a built-in one such as `mill.sum`." },
          { "options?" },
       },
       result = STREAM, groups = { "migration" },
@@ -271,7 +276,7 @@ return {
          options = {
             correct_for = {
                type = "duration", otherwise = "results are never corrected",
-               help = "A window stays for this long after its end, and gives its result again "
+               help = "Keeps a window for this long after its end, and emits its result again "
                   .. "whenever a late record changes it.",
             },
          },
@@ -282,9 +287,9 @@ return {
          options = {
             fill = {
                type = "any", shape = '"previous"|tidemill.Value', otherwise = "no rows are added",
-               help = "A key that has had a result gets a row for each window without one. "
-                  .. '`"previous"` repeats its last result. Anything else is the value of the row: '
-                  .. "`0`, `mill.null`, `{ n = 0 }`.",
+               help = "After a key's first result, emits a row for each window in which the key "
+                  .. 'has no result. `"previous"` repeats the last result. Any other value is used '
+                  .. "as the result: `0`, `mill.null`, `{ n = 0 }`.",
             },
             fill_for = {
                type = "duration", otherwise = "100 windows",
@@ -322,7 +327,7 @@ return {
             merge = {
                type = "function", required = true,
                shape = "fun(a: tidemill.Value, b: tidemill.Value): tidemill.Value?",
-               help = "Joins the accumulators of two workers or batches. It returns the joined "
+               help = "Merges the accumulators of two workers or batches. It returns the merged "
                   .. "one, or changes `a` and returns nothing.",
             },
             result = {
