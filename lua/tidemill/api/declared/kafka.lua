@@ -3,12 +3,12 @@ return {
    kinds = { codec = {}, metrics = {} }, -- rooms fill these tables
    groups = {
       kafka = {
-         summary = "How a client reaches the brokers of Kafka.",
+         summary = "How to connect to the Kafka brokers.",
          page = "connectors/kafka.md#connecting",
          options = {
             brokers = {
                type = "any", shape = "string|string[]", required = true,
-               help = '`"host:9092"`, several with commas, or a list.',
+               help = '`"host:9092"`, several addresses separated by commas, or a list.',
             },
             options = {
                type = "table", shape = "table<string, string|number|boolean|tidemill.Secret>",
@@ -36,7 +36,7 @@ return {
             },
             session_timeout = {
                type = "duration", default = "10s", min = 1000,
-               help = "How long an instance may be silent until others take over. By default, "
+               help = "How long an instance may be silent before others take over. By default, "
                   .. "brokers allow no less than 6 s.",
             },
             replicas = {

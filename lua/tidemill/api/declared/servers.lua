@@ -9,20 +9,20 @@ return {
                type = "url", required = true,
                help = "Begins with `http://` or `https://`. A password in it must be a secret.",
             },
-            token = { type = "secret", help = "Is sent as `Authorization: Bearer TOKEN`." },
+            token = { type = "secret", help = "Sent as `Authorization: Bearer TOKEN`." },
             user = { type = "secret", help = "The user for basic authentication." },
             password = { type = "secret", help = "The password of `user`." },
             headers = {
                type = "table", shape = "table<string, string|number|tidemill.Secret>",
-               help = 'More headers: `{ Authorization = "ApiKey " .. mill.secret("KEY") }`.',
+               help = 'Extra headers: `{ Authorization = "ApiKey " .. mill.secret("KEY") }`.',
             },
             ca_file = {
-               type = "string", otherwise = "the system's authorities",
-               help = "The authorities to trust, as PEM. Set it if the server's certificate is "
-                  .. "signed by your own authority, or by itself.",
+               type = "string", otherwise = "the system's CAs",
+               help = "The CA certificates to trust, as PEM. Set it if the server's certificate is "
+                  .. "signed by your own CA, or is self-signed.",
             },
-            certificate_file = { type = "string", help = "The client's own certificate, as PEM." },
-            key_file = { type = "string", help = "The key of `certificate_file`, as PEM." },
+            certificate_file = { type = "string", help = "The client certificate, as PEM." },
+            key_file = { type = "string", help = "The client's private key, as PEM." },
          },
       },
       -- No option has a default here, so a checked table has only those that the script gave.
@@ -40,35 +40,36 @@ return {
             },
             bucket_in_host = {
                type = "boolean", otherwise = "`false`",
-               help = "With `endpoint`: ask `https://BUCKET.HOST/`, and not "
+               help = "With `endpoint`: use `https://BUCKET.HOST/` instead of "
                   .. "`https://HOST/BUCKET/`.",
             },
             ca_file = {
-               type = "string", otherwise = "`AWS_CA_BUNDLE`, or the system's authorities",
-               help = "The authorities to trust, as PEM.",
+               type = "string", otherwise = "`AWS_CA_BUNDLE`, or the system's CAs",
+               help = "The CA certificates to trust, as PEM.",
             },
             access_key_id = {
                type = "secret", otherwise = "`AWS_ACCESS_KEY_ID`",
-               help = "The id of the key, as a string or a `mill.secret`.",
+               help = "The access key id, as a string or a `mill.secret`.",
             },
             secret_access_key = {
                type = "secret", otherwise = "`AWS_SECRET_ACCESS_KEY`",
-               help = "The key of `access_key_id`. It must be a `mill.secret`.",
+               help = "The secret key for `access_key_id`. It must be a `mill.secret`.",
             },
             session_token = {
                type = "secret", otherwise = "`AWS_SESSION_TOKEN`, if the keys are variables too",
-               help = "The token of temporary keys. It must be a `mill.secret`.",
+               help = "The session token for temporary keys. It must be a `mill.secret`.",
             },
             metadata_url = {
                type = "url",
-               help = "A service that gives [temporary keys](connectors/s3.md#credentials).",
+               help = "A service that provides [temporary keys](connectors/s3.md#credentials).",
             },
             anonymous = {
-               type = "boolean", otherwise = "`false`", help = "Sign nothing, for a public bucket.",
+               type = "boolean", otherwise = "`false`",
+               help = "Send unsigned requests, for a public bucket.",
             },
             timeout = {
                type = "duration", otherwise = '`"30s"`',
-               help = "How long a request may go without a byte that is sent or received.",
+               help = "A request fails if it transfers no data for this long.",
             },
          },
       },
@@ -80,14 +81,14 @@ return {
                type = "any", fields = "tls_files", otherwise = "no encryption",
                shape = "boolean|{ certificate_file?: string|tidemill.Secret, key_file?: "
                   .. "string|tidemill.Secret, ca_file?: string|tidemill.Secret }",
-               help = "A table of [the files of TLS](tls.md#options): `{ certificate_file = "
+               help = "A table of [the TLS files](tls.md#options): `{ certificate_file = "
                   .. '"fullchain.pem", key_file = "key.pem" }`. A listener needs a certificate. '
                   .. "`socket_text_stream` also takes `true`.",
             },
          },
       },
       tls_files = {
-         summary = "The files of TLS, as PEM. A secret stands for a file's contents.",
+         summary = "TLS certificates and keys: paths of PEM files, or secrets that contain PEM.",
          page = "tls.md#options",
          options = {
             certificate_file = {

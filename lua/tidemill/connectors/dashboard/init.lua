@@ -8,69 +8,70 @@ local TO_DASHBOARD = {
    },
    key = {
       type = "string", fixed = EMPTIES_CHART,
-      help = "The field of a record that the chart takes as its key.",
+      help = "The record field to use as the key.",
    },
    value = {
       type = "string", fixed = EMPTIES_CHART,
-      help = "The field of a record that the chart takes as its value.",
+      help = "The record field to use as the value.",
    },
    time = {
       type = "string", fixed = EMPTIES_CHART,
       otherwise = "the start of the row's window, or else the time of its batch",
-      help = "The field of a record that the chart takes as its time, in ms.",
+      help = "The record field to use as the time, in ms.",
    },
    unit = {
       type = "string", fixed = EMPTIES_CHART,
-      help = "A text after each number of a line, bar or number.",
+      help = "A unit to show after each value, in line, bar and number charts.",
    },
    keep = {
-      type = "choice", "newest", "each", otherwise = "by stream", fixed = EMPTIES_CHART,
-      help = 'With `"newest"`, the chart shows the newest batch or window that has rows. With '
-         .. '`"each"`, rows stay until they are replaced, and a table has the newest first. Lines '
-         .. "ignore it.",
+      type = "choice", "newest", "each", otherwise = "depends on the stream", fixed = EMPTIES_CHART,
+      help = 'With `"newest"`, the chart shows only the newest batch or window that has rows. '
+         .. 'With `"each"`, rows stay until they are replaced, and a table lists the newest '
+         .. "first. Line charts ignore this option.",
    },
    rows = {
-      type = "integer", min = 1, max = 1000, otherwise = "by kind", fixed = EMPTIES_CHART,
-      help = "How many rows or keys the chart shows. It says when there are more.",
+      type = "integer", min = 1, max = 1000, otherwise = "depends on `kind`", fixed = EMPTIES_CHART,
+      help = "How many rows or keys to show. The chart indicates when there are more.",
    },
    points = {
       type = "integer", default = 120, min = 2, max = 2000, fixed = EMPTIES_CHART,
-      help = "How many times a line covers.",
+      help = "How many points in time a line chart shows.",
    },
    threshold = {
       type = "any", shape = "number|string|table<string|integer, number|string>",
-      help = "Draws a line at this number, in a chart of lines or bars. Or up to 8 with names: "
-         .. "`{ warning = 300, critical = 500 }`. The axis includes them, and the highest is red.",
+      help = "Draws a threshold in a line or bar chart: one number, or up to 8 named ones such as "
+         .. "`{ warning = 300, critical = 500 }`. The axis extends to include them, and the "
+         .. "highest is red.",
    },
 }
 
 local TO_METRICS = {
    labels = {
       type = "any", shape = "string|string[]", otherwise = "`key`", fixed = DROPS_SERIES,
-      help = "The name of the key's label, or a list with a name for each part of the key. Of "
-         .. "records that are not pairs, the fields that become labels.",
+      help = "For pairs: the label name for the key, or a list with a name for each part of the "
+         .. "key. For records: the fields that become labels.",
    },
    value = {
       type = "string", otherwise = "each number", fixed = DROPS_SERIES,
-      help = "The only field of a record that becomes a series.",
+      help = "Export only this field of each record.",
    },
    help = {
       type = "string", default = "The rows of to_metrics.",
       help = "A line that describes the metric.",
    },
    keep = {
-      type = "choice", "newest", "each", otherwise = "by stream",
-      help = '[As for a chart](connectors/dashboard.md#to_dashboard). With `"newest"`, a key that '
-         .. "the newest window or batch lacks loses its series.",
+      type = "choice", "newest", "each", otherwise = "depends on the stream",
+      help = '[As for a chart](connectors/dashboard.md#to_dashboard). With `"newest"`, a series '
+         .. "is removed if its key is missing from the newest window or batch.",
    },
    expire_after = {
-      type = "string", otherwise = "by stream",
-      help = "A duration: a series that gets no row for this long, while the job runs, is removed. "
-         .. 'Or `"never"`.',
+      type = "string", otherwise = "depends on the stream",
+      help = 'A duration, or `"never"`. A series is removed after the job has run this long '
+         .. "without a row for it.",
    },
    max_series = {
       type = "integer", default = 10000, min = 1, max = 200000,
-      help = "The most series. Beyond it, rows of new keys are left out.",
+      help = "The maximum number of series. Beyond it, rows with new keys are skipped.",
    },
 }
 
@@ -80,9 +81,9 @@ return {
    methods = {
       Stream = {
          to_dashboard = {
-            summary = "Draws the rows as a live chart on the page of `--http`.",
+            summary = "Draws the rows as a live chart on the web page that `--http` serves.",
             parameters = {
-               { "title", "string", "of the chart; no other chart of the job may have it" },
+               { "title", "string", "the chart's title, unique within the job" },
                { "options?" },
             },
             result = "tidemill.Stream",
@@ -96,9 +97,9 @@ return {
             },
          },
          to_metrics = {
-            summary = "Puts the newest values of the stream into `/metrics`, for Prometheus.",
+            summary = "Exports the newest values of the stream at `/metrics`, for Prometheus.",
             parameters = {
-               { "name", "string", "of the metric; one that ends in `_total` is a counter" },
+               { "name", "string", "the metric's name; the suffix `_total` makes it a counter" },
                { "options?" },
             },
             result = "tidemill.Stream",
@@ -108,7 +109,8 @@ return {
             is = "output", code = "metrics",
             can = {
                delivery = "exactly once", in_cluster = "own", shows_metrics = true,
-               delivery_note = "After a run without `--http`, a series waits for its next row.",
+               delivery_note = "After a run without `--http`, a series is missing until its next "
+                  .. "row.",
             },
          },
       },

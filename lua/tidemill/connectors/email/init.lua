@@ -6,15 +6,15 @@ return {
    methods = {
       Stream = {
          to_email = {
-            summary = "Sends the rows of each batch in a mail, through a server for SMTP.",
+            summary = "Sends the rows of each batch as an e-mail, through an SMTP server.",
             parameters = { { "options" } },
             result = "tidemill.Stream",
             groups = { "connector_output", "tls_files" },
             options = {
                url = {
                   type = "string", required = true,
-                  help = "`smtp://HOST:PORT`, or `smtps://HOST:PORT` for TLS from the start. The "
-                     .. "default ports are 25 and 465. Most providers want 587 for `smtp://`.",
+                  help = "`smtp://HOST:PORT`, or `smtps://HOST:PORT` for implicit TLS. The "
+                     .. "default ports are 25 and 465. Most providers use port 587 with `smtp://`.",
                },
                from = {
                   type = "string", required = true,
@@ -30,16 +30,17 @@ return {
                },
                starttls = {
                   type = "boolean", otherwise = "`true`, unless the host is this machine",
-                  help = "With `smtp://`: encrypt, and send nothing to a server that cannot.",
+                  help = "With `smtp://`: require STARTTLS, and send nothing if the server lacks "
+                     .. "it.",
                },
                subject = {
                   type = "any", shape = TEXT, otherwise = "the job, the key and the status",
-                  help = "A text, or a function that returns that of a row. The function gets the "
-                     .. "same arguments as that of `map`.",
+                  help = "A string, or a function that returns the subject for a row. The "
+                     .. "function receives the same arguments as a `map` function.",
                },
                body = {
                   type = "any", shape = TEXT, otherwise = "the row's fields",
-                  help = "A row's part of the mail, as plain text. A function is as for `subject`.",
+                  help = "The text for one row: a string, or a function as for `subject`.",
                },
                zone = {
                   type = "string", otherwise = "UTC",
@@ -47,16 +48,16 @@ return {
                },
                max_rows = {
                   type = "integer", default = 500, min = 1, max = 10000,
-                  help = "The most rows in one mail. With 1, each row is a mail.",
+                  help = "The maximum number of rows per mail. With 1, each row gets its own mail.",
                },
                max_mails = {
                   type = "integer", default = 10, min = 1,
-                  help = "A batch sends at most this many times `max_rows` rows. "
-                     .. "[The others are refused](connectors/email.md#many-rows).",
+                  help = "Limits a batch to `max_mails` times `max_rows` rows. [Further rows are "
+                     .. "set aside](connectors/email.md#many-rows).",
                },
                hello = {
                   type = "string", otherwise = "the domain of `from`",
-                  help = "The name with which the job greets the server.",
+                  help = "The host name that the job sends in its SMTP greeting.",
                },
                timeout = {
                   type = "duration", default = "1m", help = "How long to wait for an answer.",

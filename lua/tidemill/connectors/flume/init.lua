@@ -1,15 +1,15 @@
 local NEW_LOG = "The source gets a new log, and unread events stay in the old one."
 
 return {
-   summary = "Receives the events of Apache Flume.",
+   summary = "Receives events from Apache Flume.",
    needs = { "connectors/sockets" },
    kinds = { receiver = { "flume" } },
    methods = {
       Job = {
          flume = {
             is = "source", code = "source",
-            summary = "Receives events from the avro sinks of Apache Flume, as records `{headers "
-               .. "=, body =}`. With a `format`, the records are those of the bodies.",
+            summary = "Receives events from Apache Flume's avro sinks, as records `{headers =, "
+               .. "body =}`. With a `format`, it parses each body and emits those records instead.",
             parameters = { { "options" } },
             result = "tidemill.Stream",
             groups = { "listener", "format" },
@@ -27,8 +27,8 @@ return {
             page = "connectors/flume.md",
             can = {
                delivery = "at least once",
-               delivery_note = "Events are acknowledged once they are synced to disk. They count "
-                  .. "twice only if that answer is lost.",
+               delivery_note = "Events are acknowledged once they are synced to disk. They are "
+                  .. "duplicated only if the acknowledgment is lost.",
                needs_server = true,
                cannot_join_lines = "each event is a record",
             },

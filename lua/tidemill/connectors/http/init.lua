@@ -1,6 +1,6 @@
 local HTTP_STREAM = {
    is = "source", code = "source",
-   summary = "Reads the lines or the server-sent events of an HTTP response that does not end.",
+   summary = "Reads lines or server-sent events from a streaming HTTP response.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    groups = { "http", "format", "batch_size", "encoding" },
@@ -9,20 +9,20 @@ local HTTP_STREAM = {
          type = "choice", default = "json",
          "json", "ndjson", "sse", "text", "csv", "pattern", "access_log", "logfmt", "syslog",
          "cri", "docker",
-         help = 'The [format](formats.md) of each line or event. `"ndjson"` is `"json"`; `"sse"` '
-            .. "is too, and asks the server for events.",
+         help = 'The [format](formats.md) of each line or event. `"ndjson"` and `"sse"` both mean '
+            .. '`"json"`; `"sse"` also requests server-sent events.',
       },
       event = {
          type = "string", otherwise = "all events",
-         help = "Asks for events, and takes only those with this name.",
+         help = "Request server-sent events, and read only those with this name.",
       },
       resume = {
          type = "boolean", default = true,
-         help = "Whether a start asks the server to go on after the last event id.",
+         help = "At a start, ask the server to continue after the last event id.",
       },
       timeout = {
          type = "duration", default = "90s",
-         help = "The job connects again after so long without a byte.",
+         help = "Reconnect if no data arrives for this long.",
       },
    },
    example = 'job:http_stream { url = "http://127.0.0.1:4000/stream", format = "sse" }',
@@ -45,28 +45,30 @@ local TO_HTTP = {
       format = {
          type = "choice", default = "json",
          "json", "single", "ndjson", "text", "loki", "elastic", "alertmanager",
-         help = "The form of a request's body.",
+         help = "The format of the request body.",
       },
-      id = { type = "string", help = "A name. It is needed if a job has several `to_http`." },
+      id = {
+         type = "string",
+         help = "A name for this output. Required if a job has several `to_http` outputs.",
+      },
       max_rows_per_request = {
          type = "integer", default = 1000, min = 1, max = 100000,
-         help = "The most rows in a request.",
+         help = "The maximum number of rows in a request.",
       },
       max_bytes_per_request = {
          type = "size", default = "1MiB",
-         help = "A request ends before the row that would pass this size. A larger row goes alone. "
-            .. "At most 64 MiB.",
+         help = "The maximum size of a request, up to 64 MiB. A single larger row is sent alone.",
       },
       timeout = { type = "duration", default = "30s", help = "How long a request may take." },
       skip_refused = {
          type = "boolean", default = false,
-         help = "[Set rows aside](connectors/http.md#rows-that-a-web-server-refuses) that the "
-            .. "server calls wrong, and send the others.",
+         help = "[Set aside](connectors/http.md#rows-that-a-web-server-refuses) rows that the "
+            .. "server rejects, and send the others.",
       },
       skip_after = {
          type = "duration", default = "20s",
-         help = "With `skip_refused`: how long a row must get [status 500]"
-            .. "(connectors/http.md#status-500) before it may be set aside.",
+         help = "With `skip_refused`: how long to retry after [status "
+            .. "500](connectors/http.md#status-500) before a row can be set aside.",
       },
       labels = {
          type = "any", otherwise = "the job's name as `job`",
@@ -90,7 +92,7 @@ local TO_HTTP = {
       },
       resolve_after = {
          type = "duration", otherwise = "never",
-         help = "Alertmanager resolves an alert that has not come again for this long.",
+         help = "Alertmanager resolves an alert that is not repeated within this time.",
       },
    },
    example = 'events:to_http { url = "http://127.0.0.1:8080/events", format = "ndjson" }',
@@ -104,7 +106,7 @@ local TO_HTTP = {
 }
 
 return {
-   summary = "Posts rows to a web server, reads its streams, and asks it for lookups.",
+   summary = "Posts rows to a web server, reads streaming responses, and looks up keys over HTTP.",
    kinds = { receiver = { "http_stream" }, output = { "to_http" }, asker = { "http" } },
    methods = { Job = { http_stream = HTTP_STREAM }, Stream = { to_http = TO_HTTP } },
 }

@@ -10,8 +10,8 @@ local POINTS = {
       },
       key = {
          type = "any", shape = "string|string[]", otherwise = '`"key"`',
-         help = "The tag for the key of a pair. Or a list of tags, which a key that is a list "
-            .. "fills in order.",
+         help = "The tag name for the key of a pair. If the key is a list, a list of tag names in "
+            .. "the same order.",
       },
       tags = { type = "any", shape = "string|string[]", help = "The fields that become tags." },
       time = {
@@ -36,17 +36,17 @@ local TO_INFLUXDB = {
    is = "output", code = "output:to_influxdb",
    can = {
       delivery = "exactly once", needs_server = true,
-      delivery_note = "A point that is sent again has the same tags and time, and replaces itself.",
+      delivery_note = "A resent point has the same tags and time, so it overwrites the first copy.",
    },
    groups = { "connector_output", "http", "points" },
    options = {
-      database = { type = "string", help = "The database, for the API of version 1." },
+      database = { type = "string", help = "The database, for the version 1 API." },
       retention_policy = {
-         type = "string", otherwise = "the default of `database`", help = "Where points go in it.",
+         type = "string", otherwise = "the default of `database`", help = "The retention policy.",
       },
-      bucket = { type = "string", help = "The bucket, for the API of version 2." },
+      bucket = { type = "string", help = "The bucket, for the version 2 API." },
       org = { type = "string", help = "The organization of `bucket`." },
-      token = { type = "secret", help = "Is sent as `Authorization: Token TOKEN`." },
+      token = { type = "secret", help = "Sent as `Authorization: Token TOKEN`." },
    },
 }
 
@@ -59,8 +59,8 @@ local TO_VICTORIAMETRICS = {
    is = "output", code = "output:to_victoriametrics",
    can = {
       delivery = "at least once", needs_server = true,
-      delivery_note = "Exactly once with `-dedup.minScrapeInterval=1ms`. The server confirms "
-         .. "samples before it stores them, so its own crash loses the last seconds.",
+      delivery_note = "Exactly once with `-dedup.minScrapeInterval=1ms`. The server acknowledges "
+         .. "samples before it stores them, so a server crash loses the last few seconds.",
    },
    groups = { "connector_output", "http", "points" },
 }

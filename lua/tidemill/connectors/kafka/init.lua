@@ -9,7 +9,7 @@ local function of_row(result)
 end
 
 local KAFKA = {
-   summary = "Reads topics of Kafka. Each message is one record, even if it has line ends.",
+   summary = "Reads Kafka topics. Each message is one record, even if it contains line breaks.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'job:kafka { brokers = "127.0.0.1:9092", topics = "orders", format = "json" }',
@@ -23,34 +23,34 @@ local KAFKA = {
    options = {
       topics = {
          type = "any", shape = "string|string[]",
-         help = "A name, or a list of names. The source needs either this option or `pattern`.",
+         help = "A topic name, or a list of names. Either this option or `pattern` is required.",
       },
       pattern = {
          type = "string",
-         help = "In place of `topics`: a POSIX extended regular expression for whole names, such "
-            .. 'as `"logs-.*"`. It never matches names that begin with `__`. With `format = '
-            .. '"pattern"`, this is the pattern of the format instead.',
+         help = 'Selects topics by a POSIX extended regular expression, such as `"logs-.*"`. It '
+            .. "must match the whole name, and never matches names that begin with `__`. With "
+            .. '`format = "pattern"`, this is the format\'s pattern instead.',
       },
       key = {
          type = "choice", "text", "json", otherwise = "records without keys",
-         help = "The format of the keys. With this option, the stream has pairs of key and value.",
+         help = "The format of the keys. With this option, the source emits key-value pairs.",
       },
       start = {
          type = "any", default = "earliest",
          shape = '"earliest"|"latest"|{ time: string|number }'
             .. "|{ offsets: table<string, table<integer, integer>> }",
-         help = "[Where the first run begins](" .. PAGE .. "#where-a-job-starts).",
+         help = "[Where the first run begins](connectors/kafka.md#where-a-job-starts).",
       },
       discover_every = {
          type = "duration", default = "5s", min = 500,
-         help = "How often the job asks for new topics and partitions, and for their ends. With "
-            .. "event time, the job finds new ones sooner.",
+         help = "How often the job checks for new topics, new partitions and end offsets. With "
+            .. "event time, it finds new topics and partitions sooner.",
       },
    },
 }
 
 local TO_KAFKA = {
-   summary = "Writes each row as a message to a topic of Kafka.",
+   summary = "Writes each row as a message to a Kafka topic.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'amounts:to_kafka { brokers = "127.0.0.1:9092", topic = "amounts" }',
@@ -76,9 +76,8 @@ local TO_KAFKA = {
       },
       key = {
          type = "any", shape = "string|" .. of_row "tidemill.Value", otherwise = '`"text"`',
-         help = 'How the key of a pair is written: `"text"` or `"json"`. Or a function that '
-            .. "returns the key, or the name of the field that has it; that key is written as "
-            .. "text.",
+         help = 'How the key of a pair is written: `"text"` or `"json"`. Alternatively, a field '
+            .. "name or a function that provides the key, which is then written as text.",
       },
       headers = {
          type = "any", shape = "table<string, tidemill.Value>|" .. of_row "tidemill.Value",
@@ -87,45 +86,45 @@ local TO_KAFKA = {
       },
       timestamp = {
          type = "reader", otherwise = "the time of sending",
-         help = "A function that returns the message's time in milliseconds after 1970, or `nil`; "
-            .. "or a field's name. For a copy, write `function() return mill.origin().timestamp "
-            .. "end`. A topic with `LogAppendTime` ignores the time.",
+         help = "A field name, or a function that returns the message's Unix time in milliseconds "
+            .. "or `nil`. To keep the input's time, use `function() return "
+            .. "mill.origin().timestamp end`. A topic with `LogAppendTime` ignores it.",
       },
       exactly_once = {
          type = "boolean", default = true,
-         help = "`false` gives an idempotent producer without transactions and without a mark. "
-            .. "After a crash or an outage, a batch may then be sent twice.",
+         help = "With `false`, the job uses an idempotent producer without transactions or a "
+            .. "mark. A batch may then be sent twice after a crash or an outage.",
       },
       transaction_max = {
          type = "size", default = "64MiB",
-         help = "The largest size of a transaction. Waiting batches share a transaction, and a "
-            .. "larger batch goes out in several.",
+         help = "The maximum size of a transaction. Waiting batches are combined up to this size, "
+            .. "and a larger batch is split.",
       },
       id = {
          type = "string",
-         help = "Tells two outputs of a job apart that have the same topic, or that both have a "
-            .. "function as their `topic`.",
+         help = "Distinguishes two outputs of a job that have the same topic, or that both use a "
+            .. "function as `topic`.",
       },
       mark_topic = {
          type = "string", otherwise = "`topic`; `__consumer_offsets` if that is a function",
-         help = "Where [the mark](" .. PAGE .. "#the-mark) is kept.",
+         help = "The topic under which [the mark](connectors/kafka.md#the-mark) is committed.",
       },
    },
 }
 
 return {
-   summary = "Reads and writes the topics of Apache Kafka.",
+   summary = "Reads and writes Apache Kafka topics.",
    kinds = { source = { "kafka" }, output = { "to_kafka" } },
    methods = { Job = { kafka = KAFKA }, Stream = { to_kafka = TO_KAFKA } },
    classes = {
       Origin = {
          fields = {
             topic = { shape = "string", help = "The topic of the message." },
-            partition = { shape = "integer", help = "The partition of a message of Kafka." },
+            partition = { shape = "integer", help = "The partition of a Kafka message." },
             timestamp = {
-               shape = "integer", help = "The time of a message of Kafka, in milliseconds.",
+               shape = "integer", help = "The timestamp of a Kafka message, in milliseconds.",
             },
-            key = { shape = "string", help = "The key of a message of Kafka, if it has a key." },
+            key = { shape = "string", help = "The key of a Kafka message, if it has one." },
             headers = {
                shape = "table<string, string>", help = "The headers of the message, by name.",
             },

@@ -1,14 +1,14 @@
 local ROWS = "tidemill.Value[]"
 
 return {
-   summary = "Tests connectors in Lua through failures and kills, and makes new ones.",
+   summary = "Creates new Lua connectors, and tests them with injected failures and kills.",
    needs = { "connectors/lua" },
    code = { template = "template" },
    methods = {
       Test = {
          connector = {
-            summary = "Runs a source or an output in Lua through a failure and a kill at each "
-               .. "call. It fails if the guarantee is less than the connector claims.",
+            summary = "Tests a Lua source or output by injecting a failure and a kill at each "
+               .. "call. The test fails if delivery is weaker than the connector claims.",
             parameters = {
                { "which", "string|table", can_be_skipped = true,
                   "The connector, its name, or the name from `named`, if the job has several." },
@@ -18,39 +18,39 @@ return {
                server = {
                   type = "function", required = true,
                   shape = "fun(net: table, trial: integer): table",
-                  help = "`server(net, trial)` makes [a new server](connectors/kit.md#the-server) "
-                     .. "for each trial.",
+                  help = "`server(net, trial)` returns [a new "
+                     .. "server](connectors/kit.md#the-server) for each trial.",
                },
                reads = {
                   type = "table", shape = ROWS,
-                  help = "For a source: the records that it must give, as lines or tables.",
+                  help = "For a source: the records that it must deliver, as lines or tables.",
                },
                sends = {
                   type = "table", shape = ROWS,
-                  help = "For an output: the values of its stream. A pair is `{ key, value }`. "
-                     .. "They are cut into up to three batches.",
+                  help = "For an output: the rows to send, split into up to three batches. Write "
+                     .. "a pair as `{ key, value }`.",
                },
                stores = {
                   type = "table", shape = ROWS, otherwise = "the rows that `send` gets",
-                  help = "What the server's `stored` must return in the end.",
+                  help = "The rows that the server's `stored` must return at the end.",
                },
                refuses = {
                   type = "table", shape = "integer[]", otherwise = "none",
-                  help = "The numbers of those values of `sends` that the output must refuse.",
+                  help = "The indexes in `sends` of the rows that the output must refuse.",
                },
                guarantee = {
                   type = "choice", "exactly once", "at least once", "loses rows",
                   otherwise = "[what the connector claims](connectors/kit.md#verdicts)",
-                  help = "The test fails if it finds less.",
+                  help = "The weakest verdict that passes the test.",
                },
                faults = {
                   type = "integer", default = 1, min = 0, max = 3,
-                  help = "The most faults in one trial. With 2, the recovery is tested too, in "
-                     .. "many more trials.",
+                  help = "The maximum number of faults per trial. 2 also tests faults during "
+                     .. "recovery, and needs many more trials.",
                },
                patience = {
                   type = "duration", default = "2s", min = 0,
-                  help = "How long to wait for missing rows of a real server.",
+                  help = "How long to wait for missing rows when using a real server.",
                },
                hosts = {
                   type = "table", shape = "string[]", otherwise = "only this machine",
@@ -67,7 +67,7 @@ end)]],
             code = "connector",
          },
          format = {
-            summary = "Expects that records come back unchanged through a format in Lua.",
+            summary = "Checks that a Lua format decodes its own encoded records unchanged.",
             parameters = {
                { "format", "table", "A `mill.format` with `encode` and `decode`." },
                { "records", ROWS, "The records to try." },

@@ -4,25 +4,29 @@ local CONNECTOR = {
    parameters = { { "options" } },
    result = "tidemill.Connector",
    options = {
-      name = { type = "string", required = true, help = "Its name in messages and in the store." },
+      name = {
+         type = "string", required = true,
+         help = "The name used in messages and in the data directory.",
+      },
       version = {
          type = "integer", default = 1,
-         help = "Raise it when old positions no longer fit. The source then begins without one.",
+         help = "Increase this when stored positions become incompatible. The source then starts "
+            .. "without a position.",
       },
-      summary = { type = "string", help = "What it is for, in a sentence." },
+      summary = { type = "string", help = "A one-sentence description." },
       options = {
          type = "table", shape = "table<string, string|table>",
-         help = "[The options](connectors/lua.md#options-and-secrets) that a job can give it.",
+         help = "[The options](connectors/lua.md#options-and-secrets) that a job can pass to it.",
       },
       check = {
          type = "function", shape = "fun(o: table)",
-         help = "`check(o)` runs when the script is loaded. An error refuses the options.",
+         help = "`check(o)` runs when the script is loaded. Raise an error to reject the options.",
       },
       target = {
          type = "function", shape = "fun(o: table): string?",
          otherwise = "a source's `url`, without its login and query",
-         help = "`target(o)` returns what is read or written. Another target has a position or a "
-            .. "mark of its own.",
+         help = "`target(o)` returns the name of the resource that is read or written. Each "
+            .. "target has its own position or mark.",
       },
       open = {
          type = "function", shape = "fun(o: table, net: table)",
@@ -30,7 +34,7 @@ local CONNECTOR = {
       },
       format = {
          type = "any", shape = "string|table", default = "json",
-         help = "The [format](formats.md) of what a source gives, unless the job names another.",
+         help = "The default [format](formats.md) of the source's records.",
       },
       read = {
          type = "function",
@@ -39,7 +43,7 @@ local CONNECTOR = {
       },
       ack = {
          type = "function", shape = "fun(o: table, position: any, net: table)",
-         help = "`ack(o, position, net)` runs when all that was given is on disk.",
+         help = "`ack(o, position, net)` runs when all records passed to `give` are on disk.",
       },
       send = {
          type = "function", shape = "fun(o: table, rows: any[], batch: table, net: table)",
@@ -58,8 +62,8 @@ local CONNECTOR = {
       effect = {
          type = "choice", "appends", "replaces", "acts",
          otherwise = '`"replaces"` with `key`, else `"appends"`',
-         help = 'What a row does to the target, for `diff` and `repair`. `"acts"` is for a row '
-            .. "that may wake somebody up.",
+         help = 'How a row affects the target, for `diff` and `repair`. Use `"acts"` if a row '
+            .. "triggers an action, such as paging someone.",
       },
       max_rows = {
          type = "integer", min = 1, max = 1000000,
@@ -71,7 +75,7 @@ local CONNECTOR = {
       },
       put_mark = {
          type = "function", shape = "fun(o: table, name: string, mark: string, net: table)",
-         help = "`put_mark(o, name, mark, net)` stores it.",
+         help = "`put_mark(o, name, mark, net)` stores the mark.",
       },
    },
    example = 'local quiet = mill.connector { name = "quiet", send = function() end }',
@@ -93,7 +97,8 @@ local FROM = {
    page = "connectors/lua.md#a-source",
    can = {
       delivery = "exactly once",
-      delivery_note = "If the server can go on from a position. With `ack` alone, at least once.",
+      delivery_note = "The server must be able to resume from a position. With only `ack`, at "
+         .. "least once.",
       allow = "net", needs_server = true,
    },
 }
@@ -113,7 +118,10 @@ local TO = {
    },
 }
 
-local ID = { type = "string", help = "A name. It is needed if a job has two with the same target." }
+local ID = {
+   type = "string",
+   help = "Distinguishes two sources or outputs that have the same target.",
+}
 
 return {
    summary = "Sources and outputs that you write in Lua.",
@@ -122,20 +130,20 @@ return {
    classes = { Connector = { summary = "A source or an output in Lua, from `mill.connector`." } },
    groups = {
       connector_source = {
-         summary = "What each source in Lua takes.",
+         summary = "Options of every source written in Lua.",
          page = "connectors/lua.md#options-of-the-job",
          groups = { "format", "batch_size" },
          options = { id = ID },
       },
       connector_output = {
-         summary = "What each output in Lua takes.",
+         summary = "Options of every output written in Lua.",
          page = "connectors/lua.md#options-of-the-job",
          groups = { "backlog" },
          options = {
             id = ID,
             max_rows = {
                type = "integer", default = 1000, min = 1, max = 1000000,
-               help = "The most rows that are sent at a time.",
+               help = "The maximum number of rows to send at a time.",
             },
          },
       },

@@ -1,35 +1,36 @@
 local PAGE = "connectors/mqtt.md"
 
 local CONNECTION = {
-   summary = "How a source or an output reaches its MQTT broker.",
+   summary = "How to connect to an MQTT broker.",
    page = PAGE .. "#connecting",
    groups = { "tls_files" },
    options = {
       url = {
          type = "secret", required = true,
-         help = '`"mqtt://HOST:1883"`, or `"mqtts://HOST:8883"` for TLS. These ports may be left '
-            .. "out.",
+         help = '`"mqtt://HOST:1883"`, or `"mqtts://HOST:8883"` for TLS. These are the default '
+            .. "ports.",
       },
-      user = { type = "secret", help = "The name for the login." },
+      user = { type = "secret", help = "The user name." },
       password = { type = "secret", help = 'The password. It must be a `mill.secret("NAME")`.' },
       version = {
          type = "any", shape = '"5"|"3.1.1"|5', otherwise = "5, or 3.1.1 if the broker refuses 5",
-         help = 'The version of MQTT: `"5"` or `"3.1.1"`.',
+         help = 'The MQTT version: `"5"` or `"3.1.1"`.',
       },
       client_id = {
-         type = "string", otherwise = "made by the job",
+         type = "string", otherwise = "generated",
          fixed = "a source begins a new session, and does not read the messages of the old one",
-         help = "For brokers whose rules need a certain id. Each source and output needs its own.",
+         help = "Set this if the broker requires a specific client id. Each source and output "
+            .. "needs a different one.",
       },
       timeout = {
          type = "duration", default = "30s", min = 1,
-         help = "How long the broker may take to answer. Then the job connects again.",
+         help = "How long to wait for the broker's response before reconnecting.",
       },
    },
 }
 
 local MQTT = {
-   summary = "Subscribes to topics of an MQTT broker. A message is one record, or has several.",
+   summary = "Subscribes to topics on an MQTT broker. Each message contains one or more records.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'job:mqtt { url = "mqtt://127.0.0.1", topics = "sensors/+/state", format = "json" }',
@@ -45,39 +46,40 @@ local MQTT = {
    options = {
       topics = {
          type = "any", shape = "string|string[]", required = true,
-         help = "A filter or a list of filters, 16 KiB in all. `+` matches one level, and `#` all "
-            .. "further levels. Filters must not overlap, since a broker may send a copy for each.",
+         help = "A topic filter or a list of filters, up to 16 KiB in total. `+` matches one "
+            .. "level, and `#` all remaining levels. Filters must not overlap, because a broker "
+            .. "may send one copy per filter.",
       },
       qos = {
          type = "integer", default = 2, min = 0, max = 2,
-         help = "The highest [QoS](" .. PAGE .. "#what-is-promised) at which messages come.",
+         help = "The maximum [QoS](connectors/mqtt.md#guarantee) at which messages are delivered.",
       },
       retained = {
          type = "boolean", default = false,
-         help = "A new subscription begins with the retained message of each topic. Messages that "
-            .. "are published later count in either case.",
+         help = "Begin a new subscription with each topic's retained message. Messages published "
+            .. "later are always read.",
       },
       lines = {
          type = "boolean", otherwise = "false, with a warning",
-         help = "Each line of a [payload](" .. PAGE .. "#payloads) is a record.",
+         help = "Read each line of a [payload](connectors/mqtt.md#payloads) as a record.",
       },
       unpack = {
-         type = "boolean", otherwise = "true, but for text without `lines`",
-         help = "Unpacks payloads that are packed with gzip, zlib, zstd, xz or bzip2.",
+         type = "boolean", otherwise = "true, except for text without `lines`",
+         help = "Decompress gzip, zlib, zstd, xz and bzip2 payloads.",
       },
       trim_nul = {
-         type = "boolean", otherwise = "true, but for text without `lines`",
-         help = "Removes the NUL bytes at the end of a payload.",
+         type = "boolean", otherwise = "true, except for text without `lines`",
+         help = "Remove NUL bytes from the end of a payload.",
       },
       session_expiry = {
          type = "duration", default = "7d", min = 1000,
-         help = "How long the broker keeps messages for a job that is away. In MQTT 3.1.1 the "
-            .. "broker decides.",
+         help = "How long the broker keeps messages while the job is disconnected. In MQTT 3.1.1 "
+            .. "the broker decides.",
       },
       keep_alive = {
          type = "duration", default = "1m", min = 1000,
-         help = "The job pings the broker at the latest when it has sent nothing for half of this "
-            .. "time.",
+         help = "The MQTT keep-alive interval. The job sends a packet or a ping at least every "
+            .. "half interval.",
       },
    },
 }
@@ -91,8 +93,8 @@ local TO_MQTT = {
    is = "output", code = "output",
    can = {
       delivery = "at least once", needs_server = true, in_cluster = "own",
-      delivery_note = "This holds with `qos = 2` too, since a broker has no place for a mark. "
-         .. "With `qos = 0`, the broker confirms no message.",
+      delivery_note = "Also with `qos = 2`, because a broker cannot store a mark. With `qos = 0`, "
+         .. "the broker acknowledges nothing.",
    },
    groups = { "mqtt", "backlog", "encoded_output", "protobuf_output" },
    options = {
@@ -100,8 +102,8 @@ local TO_MQTT = {
          type = "any", required = true,
          shape = "string|fun(record_or_key: tidemill.Value, value: tidemill.Value, "
             .. "window: tidemill.Value): string",
-         help = "The topic, or a function that returns the topic. The function gets the same "
-            .. "arguments as that of `map`.",
+         help = "The topic, or a function that returns it. The function receives the same "
+            .. "arguments as a `map` function.",
       },
       format = {
          type = "choice", default = "json", "json", "text",
@@ -112,29 +114,29 @@ local TO_MQTT = {
       qos = { type = "integer", default = 1, min = 0, max = 2, help = "The QoS of the messages." },
       retain = {
          type = "boolean", default = false,
-         help = "The broker keeps the last message of each topic. A value that is `mill.null` "
+         help = "Make the broker keep the last message of each topic. The value `mill.null` "
             .. "deletes that message.",
       },
       max_in_flight = {
          type = "integer", min = 1, max = 256,
-         otherwise = "what the broker names; in 3.1.1, 20 with QoS 1 and 1 with QoS 2",
-         help = "How many messages may await their answer. In 3.1.1 it must not exceed the "
+         otherwise = "the broker's limit; in 3.1.1, 20 with QoS 1 and 1 with QoS 2",
+         help = "The maximum number of unacknowledged messages. In 3.1.1 it must not exceed the "
             .. "broker's own limit.",
       },
       max_messages_per_second = {
          type = "integer", min = 1, max = 1e6, otherwise = "no limit",
-         help = "Keeps the output below a [limit of the broker](" .. PAGE
-            .. "#full-queues-and-rate-limits).",
+         help = "Keeps the output below the broker's [rate "
+            .. "limit](connectors/mqtt.md#full-queues-and-rate-limits).",
       },
       max_wait = {
          type = "duration", min = 1, otherwise = "no limit",
-         help = "A row that a running broker has not taken for this long is set aside in "
-            .. "`refused/`.",
+         help = "If the broker is up but does not accept a row within this time, the row is set "
+            .. "aside in `refused/`.",
       },
       id = {
          type = "string",
-         help = "Tells two outputs apart that have the same topic, or that both have a function as "
-            .. "their `topic`.",
+         help = "Distinguishes two outputs that have the same topic, or that both use a function "
+            .. "as `topic`.",
       },
    },
 }
@@ -144,7 +146,7 @@ local FIELDS = {
    qos = { type = "integer", max = 2, shape = "integer", help = "The QoS of an MQTT message." },
    retained = {
       type = "boolean", shape = "boolean",
-      help = "Whether an MQTT message is from before the subscription.",
+      help = "Whether this is a retained MQTT message, published before the subscription.",
    },
    properties = {
       type = "table", shape = "table<string, string>",

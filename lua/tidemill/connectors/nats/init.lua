@@ -1,28 +1,28 @@
 local PAGE = "connectors/nats.md"
 
 local CONNECTION = {
-   summary = "How a source or an output reaches its stream of NATS JetStream.",
+   summary = "How to connect to a NATS JetStream stream.",
    page = PAGE .. "#connecting",
    groups = { "tls_files" },
    options = {
       url = {
          type = "secret", required = true,
-         help = '`"nats://HOST:4222"`, or `"tls://HOST:4222"` to insist on TLS. This port may be '
-            .. "left out.",
+         help = '`"nats://HOST:4222"`, or `"tls://HOST:4222"` to require TLS. This is the default '
+            .. "port.",
       },
       stream = { type = "string", required = true, help = "The name of an existing stream." },
-      user = { type = "secret", help = "The name for the login." },
+      user = { type = "secret", help = "The user name." },
       password = { type = "secret", help = 'The password. It must be a `mill.secret("NAME")`.' },
-      token = { type = "secret", help = "A secret that takes the place of both." },
+      token = { type = "secret", help = "A secret to use instead of `user` and `password`." },
       timeout = {
          type = "duration", default = "30s", min = 100,
-         help = "How long the server may take to answer. Then the job connects again.",
+         help = "How long to wait for the server's response before reconnecting.",
       },
    },
 }
 
 local NATS = {
-   summary = "Reads a stream of NATS JetStream. Each message is a record.",
+   summary = "Reads a NATS JetStream stream. Each message is a record.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'job:nats { url = "nats://127.0.0.1", stream = "ORDERS" }',
@@ -36,15 +36,15 @@ local NATS = {
    options = {
       subject = {
          type = "string", otherwise = "all messages",
-         help = "A filter. `*` matches one part of a subject, and `>` all further parts.",
+         help = "A subject filter. `*` matches one part of a subject, and `>` all remaining parts.",
       },
       start = {
          type = "choice", default = "earliest", "earliest", "latest",
-         help = "Where a source without a position begins.",
+         help = "Where to begin if the source has no stored position.",
       },
       pull_wait = {
          type = "duration", default = "1s",
-         help = "How long a request waits in the server while no message comes.",
+         help = "How long a pull request waits on the server for new messages.",
       },
       lines = {
          type = "boolean", default = false,
@@ -52,14 +52,14 @@ local NATS = {
       },
       metadata = {
          type = "boolean", default = false,
-         help = "A record is `{ subject, sequence, time, headers, value }`. `value` is the "
-            .. "payload, as JSON or else as a string.",
+         help = "Emit records of the form `{ subject, sequence, time, headers, value }`. `value` "
+            .. "is the payload, parsed as JSON if possible, and otherwise a string.",
       },
    },
 }
 
 local TO_NATS = {
-   summary = "Publishes each row as a message to a stream of NATS JetStream.",
+   summary = "Publishes each row as a message to a NATS JetStream stream.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'events:to_nats { url = "nats://127.0.0.1", stream = "EVENTS", subject = "events" }',
@@ -76,24 +76,24 @@ local TO_NATS = {
          type = "any", required = true,
          shape = "string|fun(record_or_key: tidemill.Value, value: tidemill.Value, "
             .. "window: tidemill.Value): string",
-         help = "The subject, or a function that returns it. The function gets the same arguments "
-            .. "as that of `map`.",
+         help = "The subject, or a function that returns it. The function receives the same "
+            .. "arguments as a `map` function.",
       },
       format = {
          type = "choice", default = "json", "json", "text", "protobuf",
-         help = '`"text"` writes strings as they are, so also what you have encoded in a `map`, '
-            .. "and other values as JSON.",
+         help = 'How the payload is written. `"text"` writes strings unchanged, so you can encode '
+            .. "them yourself in a `map`. It writes other values as JSON.",
       },
       message = {
          type = "any", shape = "table",
-         help = 'For `"protobuf"`: the type, from `mill.protobuf`. Of a pair, only the value is '
-            .. "written.",
+         help = 'For `"protobuf"`: the message type, from `mill.protobuf`. For a pair, only the '
+            .. "value is written.",
       },
    },
 }
 
 return {
-   summary = "Reads and writes the streams of NATS JetStream.",
+   summary = "Reads and writes NATS JetStream streams.",
    needs = { "connectors/lua" },
    groups = { nats = CONNECTION },
    methods = { Job = { nats = NATS }, Stream = { to_nats = TO_NATS } },

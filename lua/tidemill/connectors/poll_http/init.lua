@@ -1,7 +1,7 @@
 local PAGE = "connectors/poll_http.md"
 
 local POLL_HTTP = {
-   summary = "Reads the pages of a JSON API by a cursor or the `Link` header, and then polls it "
+   summary = "Reads a paged JSON API, following a cursor or the `Link` header, and then polls it "
       .. "for new records.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
@@ -14,23 +14,26 @@ local POLL_HTTP = {
    },
    groups = { "connector_source", "http" },
    options = {
-      format = { type = "choice", default = "json", "json", help = "Answers are always JSON." },
+      format = { type = "choice", default = "json", "json", help = "Responses are always JSON." },
       records = {
          type = "string", otherwise = "the answer is a list, or lines of JSON",
-         help = 'The field of the answer that has the list of records, such as `"data.items"`.',
+         help = 'The response field that contains the list of records, such as `"data.items"`.',
       },
       cursor = {
          type = "string",
-         help = "A field of the records. That of the last record is sent as `parameter`.",
+         help = "The record field to use as the cursor. The last record's value is sent as "
+            .. "`parameter`.",
       },
       next = {
          type = "string",
-         help = "A field of the answer: the next page's URL, or with `parameter` its cursor.",
+         help = "The response field that contains the next page's URL, or its cursor if "
+            .. "`parameter` is set.",
       },
-      next_header = { type = "string", help = "Like `next`, for a header of the answer." },
+      next_header = { type = "string", help = "Like `next`, but names a response header." },
       parameter = {
          type = "string",
-         help = "The query parameter that takes the cursor. If `url` has it, reading begins there.",
+         help = "The query parameter for the cursor. If `url` already contains it, reading begins "
+            .. "at that value.",
       },
       key = {
          type = "string", otherwise = "the record's whole text",
@@ -38,14 +41,14 @@ local POLL_HTTP = {
       },
       every = {
          type = "duration", default = "10s",
-         help = "The pause after the last page.",
+         help = "How long to wait after the last page before polling again.",
       },
       timeout = { type = "duration", default = "30s", help = "How long a request may take." },
    },
 }
 
 return {
-   summary = "Polls an HTTP API that gives its records in pages.",
+   summary = "Polls a paged HTTP API for new records.",
    needs = { "connectors/lua" },
    methods = { Job = { poll_http = POLL_HTTP } },
 }

@@ -1,8 +1,8 @@
 local PAGE = "connectors/poll_sql.md"
 
 local POLL_SQL = {
-   summary = "Reads the rows of a query in the order of a growing column, and then polls "
-      .. "PostgreSQL or SQLite for new ones.",
+   summary = "Reads the rows of a PostgreSQL or SQLite query in the order of an increasing "
+      .. "column, and then polls for new rows.",
    parameters = { { "options" } },
    result = "tidemill.Stream",
    example = 'job:poll_sql { file = "shop.db", query = "SELECT * FROM orders", cursor = "id" }',
@@ -10,8 +10,8 @@ local POLL_SQL = {
    is = "source", code = "source",
    can = {
       delivery = "exactly once", needs_server = true, sender_keeps = true,
-      delivery_note = "A row must be written within `overlap` after it got its cursor. On "
-         .. "PostgreSQL, its commit may come at any time.",
+      delivery_note = "A row must be written within `overlap` after its cursor value was "
+         .. "assigned. On PostgreSQL, it may be committed at any later time.",
    },
    groups = { "connector_source", "database" },
    options = {
@@ -24,22 +24,25 @@ local POLL_SQL = {
       },
       cursor = {
          type = "string", required = true,
-         help = "The column that grows: an id, or the time of a row's last change.",
+         help = "A column whose values increase: an id, or the time of a row's last change.",
       },
       key = {
          type = "any", shape = "string|string[]", otherwise = "the cursor must be unique",
-         help = "The column or columns that tell rows with the same cursor apart.",
+         help = "The column or columns that distinguish rows with the same cursor value.",
       },
       overlap = {
          type = "duration", min = 0, otherwise = '`"10s"`; none for SQLite without `key`',
-         help = "For how long the job looks for [rows that commit out of order](" .. PAGE
-            .. "#rows-that-commit-out-of-order).",
+         help = "For how long the job looks for [rows that commit out of order]"
+            .. "(connectors/poll_sql.md#rows-that-commit-out-of-order).",
       },
       max_wait = {
          type = "duration", min = 0, otherwise = "no limit",
          help = "PostgreSQL: how long to wait for open transactions after `overlap`.",
       },
-      every = { type = "duration", default = "1s", help = "The pause after the last row." },
+      every = {
+         type = "duration", default = "1s",
+         help = "How long to wait after the last row before polling again.",
+      },
       page_rows = {
          type = "integer", default = 1000, min = 1, max = 3000,
          help = "How many rows one statement reads.",
@@ -48,7 +51,7 @@ local POLL_SQL = {
 }
 
 return {
-   summary = "Polls a query of PostgreSQL or SQLite by a cursor.",
+   summary = "Polls a PostgreSQL or SQLite query for new rows.",
    needs = { "connectors/lua" },
    methods = { Job = { poll_sql = POLL_SQL } },
 }

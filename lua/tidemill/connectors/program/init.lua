@@ -1,5 +1,5 @@
 return {
-   summary = "Reads what a program prints.",
+   summary = "Runs a program and reads its output.",
    kinds = { receiver = { "program" } },
    methods = {
       Job = {
@@ -15,7 +15,7 @@ return {
             page = "connectors/program.md",
             can = {
                delivery = "at most once",
-               delivery_note = "A line counts exactly once from when it is in the source's log.",
+               delivery_note = "Exactly once after a line has reached the source's log.",
                allow = "os", reads_command = true,
             },
          },

@@ -1,27 +1,28 @@
 return {
-   summary = "Makes records at a given rate.",
+   summary = "Generates records at a given rate.",
    kinds = { source = { "rate" } },
    methods = {
       Job = {
          rate_stream = {
             is = "source", code = "source", kind = "rate",
-            summary = "Makes records `{value =, time =}` at a given rate. `value` counts from 0, "
-               .. "and `time` is when the value is due, in ms.",
+            summary = "Generates records `{value =, time =}` at a given rate. `value` counts from "
+               .. "0, and `time` is when the record is due, in ms.",
             parameters = { { "options?" } },
             result = "tidemill.Stream",
             options = {
                rows_per_second = {
                   type = "integer", default = 1, min = 1, max = 1e9,
-                  help = "How many values are due in each second.",
+                  help = "How many records to generate per second.",
                },
                rows = {
                   type = "integer", min = 1, max = 2 ^ 53, otherwise = "no end",
-                  help = "How many values to make. It is required with `--once`.",
+                  help = "The total number of records. Required with `--once`.",
                },
                max_records_per_batch = {
                   type = "integer", min = 1,
-                  help = "The most values that [a batch takes](sources.md#how-much-a-batch-takes). "
-                     .. "The others come later, with the same `time`.",
+                  help = "The maximum number of records [per "
+                     .. "batch](sources.md#how-much-a-batch-takes). The rest are delayed, but "
+                     .. "keep their `time`.",
                },
             },
             example = "job:rate_stream { rows_per_second = 100, rows = 1000 }",

@@ -4,31 +4,31 @@ local URL = "`redis://USER@HOST:PORT/DATABASE`, of which only the host is needed
    .. "TLS, or `unix://PATH?db=DATABASE`. It can be a `mill.secret`, or contain one."
 
 return {
-   summary = "Writes to Redis, and answers lookups from it.",
+   summary = "Writes to Redis, and looks up keys in it.",
    kinds = { output = { "to_redis" }, asker = { "redis" } },
    code = { lookup = "database:lookup" },
    groups = {
       lookup_redis = {
-         summary = "A `lookup` that asks Redis.",
+         summary = "A `lookup` that queries Redis.",
          page = "connectors/redis.md#lookups",
          groups = { "database", "tls_files" },
          options = {
             url = { type = "secret", fixed = DROPS_CACHE, help = URL },
             key = {
                type = "string", otherwise = '`"{key}"`', fixed = DROPS_CACHE,
-               help = "The name in Redis, with `{key}` where the key goes. Without `{key}`, it "
-                  .. "needs `type`, and means what it means to `to_redis`.",
+               help = "The Redis key, with `{key}` as the placeholder for the record's key. "
+                  .. "Without `{key}`, `type` is required, and both options work as in `to_redis`.",
             },
             type = {
                type = "choice", "string", "hash", "zset", fixed = DROPS_CACHE,
                otherwise = '`"string"`, if `key` has `{key}`',
-               help = "The type of what `key` names in Redis.",
+               help = "The Redis data type of `key`.",
             },
             format = {
                type = "choice", default = "auto", "auto", "json", "text", fixed = DROPS_CACHE,
-               help = 'With `"auto"`, a value is JSON if it is valid, and else text. So `12` is a '
-                  .. "number, but `012` and whole numbers beyond 64 bits are text. The other "
-                  .. "formats read all values alike.",
+               help = 'With `"auto"`, a value is parsed as JSON if it is valid JSON, and is text '
+                  .. "otherwise. So `12` is a number, but `012` and integers beyond 64 bits are "
+                  .. "text. The other formats apply to all values.",
             },
          },
       },
@@ -45,22 +45,21 @@ return {
                url = { type = "secret", required = true, help = URL },
                key = {
                   type = "string", required = true,
-                  help = 'The name in Redis. With `type = "string"`, the beginning of each name.',
+                  help = 'The Redis key. With `type = "string"`, the prefix of each key.',
                },
                type = {
                   type = "choice", "hash", "list", "stream", "string", "zset",
                   otherwise = '`"hash"` for pairs, `"list"` for records',
-                  help = "[What a row becomes](connectors/redis.md#writing).",
+                  help = "The Redis [data type](connectors/redis.md#writing) to write.",
                },
                ttl = {
                   type = "duration", min = 1, otherwise = "never",
-                  help = "Redis removes what was written after this time. Each string has its own; "
-                     .. "with the other types, the whole `key` expires when no row has come for "
-                     .. "that long. If you remove the option, `PERSIST` ends that key's expiry.",
+                  help = "The time to live. Strings expire individually. With other types, the "
+                     .. "whole `key` expires after this long without a new row.",
                },
                id = {
                   type = "string",
-                  help = "Tells two outputs of a job apart that have the same `key`.",
+                  help = "Distinguishes two outputs of a job that have the same `key`.",
                },
             },
             example = [[

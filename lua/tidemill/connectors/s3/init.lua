@@ -1,5 +1,5 @@
 return {
-   summary = "Lets the methods for files read and write a bucket of S3.",
+   summary = "Reads and writes files in an S3 bucket.",
    needs = { "connectors/files" },
    kinds = { source = { "s3" }, output = { "to_s3_files" } },
    code = { bucket = "bucket" },
@@ -22,9 +22,9 @@ return {
          options = {
             part_size = {
                type = "size", min = 5 * 2 ^ 20, otherwise = '`"8MiB"`',
-               help = "A larger file is sent in parts of this size, with one part in memory. From "
-                  .. "5 MiB to 1 GiB. The size grows for a file that would have more than 10,000 "
-                  .. "parts.",
+               help = "Larger files are uploaded in parts of this size, from 5 MiB to 1 GiB. One "
+                  .. "part is held in memory. The size is raised if a file would need more than "
+                  .. "10,000 parts.",
             },
          },
       },

@@ -4,19 +4,18 @@ return {
    kinds = { receiver = { "listen", "socket", "syslog", "webhook" } },
    groups = {
       listener = {
-         summary = "For sources that wait for clients.",
+         summary = "Options of sources that listen for clients.",
          page = "connectors/sockets.md#all-listeners",
          groups = { "batch_size", "encoding", "tls" },
          options = {
             clients = {
                type = "integer", default = 1024, min = 1, max = 65536,
-               help = "How many clients can be connected at a time. For webhooks the default is "
-                  .. "128.",
+               help = "The maximum number of connected clients. For webhooks the default is 128.",
             },
             token = {
                type = "secret",
-               help = "A password that clients must send, of 1 to 256 bytes. It is required beyond "
-                  .. "loopback, unless clients need a certificate or a signature.",
+               help = "A password of 1 to 256 bytes that clients must send. Required on addresses "
+                  .. "other than loopback, unless you require a client certificate or a signature.",
             },
          },
       },
@@ -26,22 +25,21 @@ return {
          fields = {
             client = {
                shape = "integer",
-               help = "Of received input: the number of the connection. It counts from 1 after "
-                  .. "each start.",
+               help = "For received input: the connection number, counted from 1 after each start.",
             },
             headers = {
                shape = "table<string, string>",
-               help = "The headers of a webhook's request. Their names are in lower case, but a "
-                  .. "lookup may spell them in any case.",
+               help = "The headers of a webhook request. Names are stored in lower case, but you "
+                  .. "can look them up in any case.",
             },
             query = {
                shape = "table<string, string>",
-               help = "Of a webhook: the first value of each parameter of the URL, decoded.",
+               help = "For a webhook: the first value of each URL parameter, decoded.",
             },
             subject = {
                shape = "string",
-               help = "Of a webhook: the subject of the client's certificate, if the source [asks "
-                  .. "for one](tls.md#listeners).",
+               help = "For a webhook: the subject of the client's certificate, if the source "
+                  .. "[requires one](tls.md#listeners).",
             },
          },
       },
@@ -50,9 +48,8 @@ return {
       Job = {
          listen = {
             is = "source", code = "source:listen",
-            summary = "Receives what clients send: lines over TCP or a unix socket, webhooks, or "
-               .. "syslog messages. Webhooks are JSON unless `format` says otherwise, and syslog "
-               .. "takes no `format`.",
+            summary = "Receives lines over TCP or a unix socket, webhooks, or syslog messages. "
+               .. "Webhooks are JSON by default. Syslog has no `format` option.",
             parameters = {
                { "url", "string", '`"tcp://127.0.0.1:9999"`, `"unix:///path/to.sock"`, '
                   .. '`"http://127.0.0.1:8081/hooks"` (or `https://`) or '
@@ -64,18 +61,18 @@ return {
             options = {
                signature = {
                   type = "any",
-                  help = "For webhooks: a request counts only with the right "
+                  help = "For webhooks: accept a request only if it has a valid "
                      .. "[HMAC-SHA-256](connectors/sockets.md#signatures) of its body. Write `{ "
                      .. 'secret = mill.secret("NAME") }`.',
                   fields = {
                      header = {
                         type = "string", otherwise = "that of the scheme",
-                        help = "The header that has the signature.",
+                        help = "The header that contains the signature.",
                      },
                      max_age = {
                         type = "duration", otherwise = '`"5m"`',
-                        help = "With a scheme that signs a time: how far that may be from the "
-                           .. "clock.",
+                        help = "For schemes that sign a timestamp: its maximum difference from "
+                           .. "the machine's clock.",
                      },
                      scheme = {
                         type = "choice", default = "plain", "plain", "stripe", "slack", "standard",
@@ -89,9 +86,9 @@ return {
             page = "connectors/sockets.md#listen",
             can = {
                delivery = "at most once",
-               delivery_note = "A record counts exactly once from when it is in the source's log. "
-                  .. "Webhooks are acknowledged from there, so they count at least once if the "
-                  .. "sender repeats a request that got no answer.",
+               delivery_note = "Exactly once after a record has reached the source's log. "
+                  .. "Webhooks are acknowledged at that point, so they are delivered at least "
+                  .. "once if the sender retries unanswered requests.",
                needs_server = true,
                cannot_join_lines = "the lines of its clients are mixed; let them send each record "
                   .. "as one line of JSON",
@@ -99,7 +96,7 @@ return {
          },
          socket_text_stream = {
             is = "source", code = "source:socket_text_stream",
-            summary = "Connects to a TCP server and reads its lines. It connects again when the "
+            summary = "Connects to a TCP server and reads its lines. It reconnects when the "
                .. "connection ends.",
             parameters = {
                { "host", "string", "the server's name or address" },
@@ -118,7 +115,7 @@ return {
             page = "connectors/sockets.md#socket_text_stream",
             can = {
                delivery = "at most once",
-               delivery_note = "A line counts exactly once from when it is in the source's log.",
+               delivery_note = "Exactly once after a line has reached the source's log.",
                needs_server = true,
             },
          },
