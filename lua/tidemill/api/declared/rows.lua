@@ -19,7 +19,7 @@ end
 
 local rows = {
    each = {
-      summary = "Returns an iterator over the rows. It gives a record; a key and a value; or a "
+      summary = "Returns an iterator over the rows. It yields a record; a key and a value; or a "
          .. "key, a value and a window.",
       parameters = {}, result = "fun(): tidemill.Value, tidemill.Value, tidemill.Window",
       example = reading("amounts", "for user, amount in rows:each() do print(user, amount) end"),
@@ -78,7 +78,7 @@ local rows = {
       example = making("events", "filter(function(e) return e.amount > 100 end)"), page = PAGE,
    },
    distinct = {
-      summary = "Returns each row once, where it first occurs.",
+      summary = "Returns each row of this batch once. Across batches, use `drop_duplicates`.",
       parameters = {}, result = ROWS, example = making("lines", "distinct()"), page = PAGE,
    },
    sort_by = {
@@ -91,7 +91,7 @@ local rows = {
       result = ROWS,
       options = {
          descending = {
-            type = "boolean", otherwise = "false", help = "`sort_by` puts the largest key first.",
+            type = "boolean", otherwise = "false", help = "Puts the largest key first.",
          },
       },
       example = making("events", 'sort_by("amount", { descending = true })'), page = PAGE,
@@ -135,7 +135,7 @@ return {
       Rows = rows,
       Window = {
          format = {
-            summary = "The start of the window as text, on the clocks of its zone.",
+            summary = "The start of the window as a string, in the window's time zone.",
             parameters = { { "format?", "string", "As for `mill.format_time`." } },
             result = "string", page = "operators/windows.md#days-of-a-place",
             example = 'windows:sum():map_values(function(_, _, w) return w:format("%Y-%m") end)',
