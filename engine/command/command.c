@@ -350,11 +350,31 @@ static int launch_retry(lua_State *L)
 
 /* --- epoch by epoch --- */
 
+#define STEP_READER 2 /* where the argument of launch_step is on the stack */
+
+/* Call the step's reader. If it fails, its message takes its place. */
+static void pass_rows(lua_State *L, uint32_t output, struct slice rows)
+{
+    if (!lua_isfunction(L, STEP_READER)) {
+        return;
+    }
+    lua_pushvalue(L, STEP_READER);
+    lua_pushinteger(L, (lua_Integer)output + 1);
+    lua_pushlstring(L, rows.data, rows.size);
+    if (lua_pcall(L, 2, 0, 0) != 0) {
+        lua_replace(L, STEP_READER);
+    }
+}
+
 /* The step's result is on top of the stack: a string of rows for each output. Appends to it. */
 static void take_rows(void *context, uint32_t output, struct slice rows)
 {
     const struct command_run *run = context;
     lua_State *L = run->L;
+    if (!lua_isnil(L, STEP_READER)) {
+        pass_rows(L, output, rows);
+        return;
+    }
     lua_rawgeti(L, -1, (int)output + 1);
     if (run->rows_max > 0 && lua_objlen(L, -1) > run->rows_max) {
         lua_pop(L, 1);
@@ -401,16 +421,21 @@ static int launch_open(lua_State *L)
 }
 
 /* -> rows by output (the last are the dead letters, and late records), batch time, how the job has
- * ended or nil; or nil and a message */
+ * ended or nil; or nil and a message. An optional reader(output, text) gets the rows instead, in
+ * pieces that may end inside a row. */
 static int launch_step(lua_State *L)
 {
     static const char *const ends[] = {NULL, "finished", "stopped", "failed"};
     struct command_run *run = check_run(launch_check(L, 1), L);
     struct error e = {0};
+    lua_settop(L, STEP_READER);
     lua_newtable(L);
     run->L = L;
     int rc = runner_step(&run->runner, &e);
     status_close(&run->status);
+    if (rc == 0 && lua_isstring(L, STEP_READER)) {
+        rc = error_set(&e, MILL_EFAILED, "%s", lua_tostring(L, STEP_READER));
+    }
     if (rc != 0) {
         lua_pushnil(L);
         lua_pushstring(L, e.message);

@@ -37,10 +37,11 @@ function Launch:open(options)
 end
 
 --- answers.steps = list of rows by output, or of messages; the job ends after them
-function Launch:step()
+function Launch:step(reader)
    self.step_count = self.step_count + 1
    local answer = (M.answers.steps or {})[self.step_count] or {}
    if type(answer) == "string" then return nil, answer end
+   for output, text in ipairs(reader and answer or {}) do reader(output, text) end
    local is_over = self.step_count > #(M.answers.steps or {})
    return answer, 1000 * self.step_count, answer.ended or is_over and "finished" or nil
 end

@@ -2,17 +2,32 @@
 --- method ends with this advice.
 local M = {}
 
-local ROWS = "nothing at the prompt, which shows the first rows by itself; in a job, print()"
+local ROWS = "take(10) at the prompt; in a job, print(10)"
 local SORT = "top(10, function(r) return r.number end), or for all of a batch "
    .. "transform(function(rows) return rows:sort_by(function(r) return r.number end) end)"
 local LATEST = "latest(), which keeps the last value of each key as a changing row"
 local RANK = "top_keys(10) for the largest of all current rows, or top(10, f) for those of a batch"
 local CHANGES = "changes(), which gives { key =, old =, new = } for each change of a row"
 
+local SORT_ANYWHERE = SORT .. '; at the prompt, sort_by("number")'
+
+--- The methods that only the prompt has (api/questions.lua), with what a job's script uses instead.
+M.IN_A_JOB = {
+   collect = "for_each_batch(function(rows) ... end), where rows:collect() has a batch's rows",
+   export = 'to_files("folder", { format = "csv" })',
+   first = "print(1) to see a row of each batch, or drop_duplicates() for the first of each key",
+   plot = 'chart("title"), and start the job with --http',
+   select = 'map(function(r) return mill.pick(r, "name", "number") end)',
+   sort_by = SORT,
+   summarize = 'key_by("name"):running():summarize{...} for totals so far, or summarize after a '
+      .. 'window such as tumbling("1h"). For one total, use key_by(function() return "all" end)',
+   take = "print(10) to see rows of each batch, or top_keys(10) after a window or running() for "
+      .. "the largest",
+}
+
 local COUNTERPARTS = {
    agg = "an aggregate of windows, such as count(), avg(f) or aggregate{...}",
    avg = "reduce_by_key(mill.avg) on pairs",
-   collect = "for_each_batch(function(rows) ... end)",
    deduplicate = "drop_duplicates() for the first record of each key, or latest() for the last",
    dense_rank = RANK,
    distinct = "drop_duplicates(), or count_by_value() with how often each occurs",
@@ -20,24 +35,22 @@ local COUNTERPARTS = {
    foreach_batch = "for_each_batch(function(rows) ... end)",
    foreach_rdd = "for_each_batch(function(rows) ... end)",
    group_by = "key_by(function(r) return r.name end), then group_by_key, a window or another "
-      .. "operator by key",
+      .. 'operator by key; at the prompt, summarize { n = mill.count(), by = "name" }',
+   head = ROWS,
    ktable = LATEST,
    left_join = "left_outer_join(other)",
    limit = ROWS,
-   order_by = SORT,
+   order_by = SORT_ANYWHERE,
    pattern = 'match({ { "name", f }, ... }, { within = "10m" }), on pairs with event_time',
    rank = RANK,
    receiver_stream = 'program{"./receiver.py"}, which reads what a program prints',
    retract = "latest() of pairs, in which a null withdraws the row of its key",
    row_number = RANK,
-   select = "map(function(r) return { name = r.name } end)",
    select_key = "map_keys(function(key, value) return value.name end) on pairs, or key_by(f)",
    show = ROWS,
-   sort = SORT,
-   sort_by = SORT,
-   sort_by_key = SORT,
+   sort = SORT_ANYWHERE,
+   sort_by_key = SORT_ANYWHERE,
    suppress = 'a window without emit = "update", which gives each result once',
-   take = ROWS,
    to_changelog_stream = CHANGES,
    to_retract_stream = CHANGES,
    to_stream = "updates(), which gives each new version of a row, or changes()",
@@ -61,7 +74,7 @@ end
 function M.find(name, methods)
    local own = snake_case(name)
    if own ~= name and methods and rawget(methods, own) then return own end
-   return COUNTERPARTS[own]
+   return COUNTERPARTS[own] or M.IN_A_JOB[own]
 end
 
 return M

@@ -86,10 +86,30 @@ end
 
 ignored_arguments.watch(Stream, "Stream", ignored_arguments.note)
 
+--- Only the prompt loads its methods. Its session reaches them as stream.__questions.
+local function questions() return require "tidemill.api.questions" end
+
+--- A method that streams have only at the prompt.
+---@param name string
+---@return function
+local function of_prompt(name)
+   return function(self, ...)
+      if getmetatable(self) ~= Stream then
+         options.fail("%s: call it with a colon: stream:%s(...)", name, name)
+      elseif not rawget(self.job, "prompt") then
+         options.fail("%s works only at the prompt, because a job's input has no end; write %s",
+            name, counterparts.IN_A_JOB[name])
+      end
+      return questions().METHODS[name](self, ...)
+   end
+end
+
 --- An unknown name raises an error that names it. For a misspelt operator, Lua would only say
 --- "attempt to call a nil value".
 setmetatable(Stream, {
    __index = function(_, name)
+      if name == "__questions" then return questions() end
+      if counterparts.IN_A_JOB[name] then return of_prompt(name) end
       if type(name) == "string" then
          local instead = counterparts.find(name, Stream)
          options.fail("a stream has no operator %q%s", name,

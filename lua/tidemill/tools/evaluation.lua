@@ -82,11 +82,55 @@ local function text_of_error(err)
    return ("%s was raised as an error"):format(err == nil and "nothing" or "a " .. type(err))
 end
 
---- Run an entry.
+local entry_thread ---@type thread? of the entry that runs
+local OUTSIDE = {}
+
+--- Like pcall, for a function that runs a job while an entry waits. A job has its own guards for
+--- time and Ctrl-C, so the entry leaves engine.call_typed meanwhile. Ctrl-C ends the entry.
+---@param name string of the caller, for a message
+---@param f function
+---@return boolean ok
+---@return any result
+function M.call_outside(name, f, ...)
+   local arguments, count = { ... }, select("#", ...)
+   local function call() return f(unpack(arguments, 1, count)) end
+   if coroutine.running() == entry_thread then
+      local has_yielded, ok, result = pcall(coroutine.yield, OUTSIDE, call)
+      if has_yielded then return ok, result end
+   end
+   return false, name .. ": cannot be called in a coroutine, or in a function that table.sort or "
+      .. "gsub calls; call it before, and keep its result in a variable"
+end
+
+--- As engine.call_typed, but f may use M.call_outside.
+---@param f function
+---@return boolean ok
+---@return any err
+---@return boolean? is_stopped
+local function call_entry(f)
+   local thread, has_answer, answer, call = coroutine.create(f), nil, nil, nil
+   local function resume()
+      entry_thread = thread
+      local ok, mark, asked = coroutine.resume(thread, has_answer, answer)
+      if not ok then error(mark, 0) end
+      if coroutine.status(thread) ~= "dead" and mark ~= OUTSIDE then
+         error("attempt to yield from outside a coroutine", 0)
+      end
+      call = asked
+   end
+   while true do
+      local ok, err, is_stopped = engine.call_typed(resume, text_of_error)
+      if not (ok and call) then return ok, err, is_stopped end
+      has_answer, answer = pcall(call)
+      if not has_answer and answer == "stopped" then return false, answer, true end
+   end
+end
+
+--- Run an entry. Meanwhile its text is in place.running.
 ---@return table {kind =, values = {n =, ...}}; or {err = message, at = offset of a syntax error,
 --- is_incomplete =, is_stopped = by Ctrl-C}
 function M.run(place, text)
-   local chunk, kind, at = compile(place, text)
+   local chunk, kind, at = compile(place, place.rewrite and place:rewrite(text) or text)
    if not chunk then
       return { err = kind, at = at ~= true and at or #text, is_incomplete = at == true }
    end
@@ -94,9 +138,10 @@ function M.run(place, text)
    local shown = { n = 0 }
    local function take(...) shown = { n = select("#", ...), ... } end
    local before = copy(place.env)
-   local ok, err, is_stopped = engine.call_typed(function()
+   place.running = text
+   local ok, err, is_stopped = call_entry(function()
       if kind == "expression" then chunk(take) else take(chunk(keep_locals(place.env))) end
-   end, text_of_error)
+   end)
    if ok then return { kind = kind, values = shown } end
    restore(place.env, before)
    return { err = is_stopped and "stopped" or text_of_error(err), is_stopped = is_stopped }
@@ -140,6 +185,8 @@ function M.describe_error(result, text, name, line_of)
    local number = tonumber(result.err:match(mark))
    local message = result.err:gsub(" at " .. mark, ": "):gsub(mark, "")
    local line = number and line_of(number)
+   -- The variable of a result was typed as `_` (playground/session.lua).
+   message, line = message:gsub("'_%d+'", "'_'"), line and line:gsub("%f[%w_]_%d+%f[^%w_]", "_")
    return line and M.point_at(message, line, find_word(line, message)) or message
 end
 

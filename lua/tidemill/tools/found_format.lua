@@ -13,6 +13,10 @@ for name, can in pairs(format_kinds.INPUTS) do
    for _, ending in ipairs(can.file_endings or {}) do FORMATS[ending] = name end
 end
 
+---@param ending string such as "jsonl"
+---@return string? format
+function M.of_ending(ending) return FORMATS[ending] end
+
 local WILDCARDS = { ["*"] = ".*", ["?"] = ".", ["["] = "[", ["]"] = "]" }
 
 --- Whether the option `files` chooses a name.

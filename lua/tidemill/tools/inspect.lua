@@ -2,6 +2,7 @@
 --- Tables that contain themselves, texts that are not UTF-8, nulls and 64-bit integers are shown
 --- for what they are. Nothing of the value is called, so no value can do harm by being shown.
 local ffi = require "ffi"
+local field_order = require "tidemill.values.field_order"
 local numbers = require "tidemill.values.numbers"
 local text_tools = require "tidemill.api.text"
 local values = require "tidemill.values.values"
@@ -86,8 +87,10 @@ local function show_key(key)
 end
 
 --- Return at most 1000 keys that are not list indexes, sorted by type and value, and the number of
---- all such keys.
+--- all such keys. The fields of a collected row keep their order.
 local function some_keys(t, length)
+   local names = field_order.names(t)
+   if names then return names, #names end
    local keys, count = {}, 0
    for key in next, t do
       local is_element = type(key) == "number" and key % 1 == 0 and key >= 1 and key <= length

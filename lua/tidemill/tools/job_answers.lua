@@ -1,8 +1,9 @@
---- What a running job has answered in a session of `tidemill attach`.
+--- The answers that calls at the prompt have got: from a running job in `tidemill attach`, and from
+--- the runs of collect(), first() and export().
 ---
 --- To show a stream, the session runs again in other Lua states (tools/playground.lua). These
---- states must not ask the job, let alone reload it. So there the prompt's functions do nothing,
---- and `state` and `past` return what they returned at the prompt, in the same order.
+--- states must not ask the job, reload it, or write a file. So there such functions do nothing, or
+--- return what they returned at the prompt, in the same order.
 local literal = require "tidemill.tools.literal"
 
 local M = {}
@@ -58,24 +59,40 @@ end]]
 local Answers = {}
 Answers.__index = Answers
 
+--- The answers of one entry, by the function that asked.
+local function new_group() return { state = {}, past = {}, ask = {} } end
+
 --- An answer is {value =, question =, files = what must be kept open for it}.
 function M.new()
-   return setmetatable({ kept = { state = {}, past = {} }, now = { state = {}, past = {} },
-      shown = {}, earlier = {} }, Answers)
+   return setmetatable({ kept = {}, unused = {}, now = new_group(), shown = {}, earlier = {} },
+      Answers)
 end
 
 --- @param goes_on boolean whether the entry begins with the stream that was shown last
 function Answers:begin_entry(goes_on)
    if self.now.past[1] then self.shown = self.now.past end
    self.earlier = goes_on and self.shown or {}
-   self.now = { state = {}, past = {} }
+   self.now = new_group()
 end
 
 --- Keep the answers of the current entry, which stays in the session.
-function Answers:keep()
-   for name, list in pairs(self.now) do
-      for _, answer in ipairs(list) do table.insert(self.kept[name], answer) end
-      self.now[name] = {}
+function Answers:keep() self.kept[#self.kept + 1], self.now = self.now, new_group() end
+
+--- Reserve a place for the answers of an entry that joins the session only if `_` is used.
+---@return table group for `use` or `drop`
+function Answers:hold()
+   self.kept[#self.kept + 1], self.unused[self.now] = self.now, true
+   return self.now
+end
+
+---@param group table
+function Answers:use(group) self.unused[group] = nil end
+
+---@param group table
+function Answers:drop(group)
+   self.unused[group] = nil
+   for i = #self.kept, 1, -1 do
+      if self.kept[i] == group then table.remove(self.kept, i) end
    end
 end
 
@@ -87,13 +104,26 @@ function Answers:find_past(question)
    return answer and answer.question == question and answer or nil
 end
 
-local function write_list(kept, now)
-   local texts = {}
-   for _, list in ipairs { kept, now } do
-      for _, answer in ipairs(list) do
-         texts[#texts + 1] = literal.write { value = answer.value }
+--- The answers of a function that a run of the session needs, in order.
+---@param name string
+---@return table[]
+function Answers:all(name)
+   local list = {}
+   for i = 1, #self.kept + 1 do
+      local group = self.kept[i]
+      for _, answer in ipairs(self.unused[group] and {} or (group or self.now)[name]) do
+         list[#list + 1] = answer
       end
    end
+   return list
+end
+
+--- The same as Lua text.
+---@param name string
+---@return string
+function Answers:list_text(name)
+   local texts = {}
+   for i, answer in ipairs(self:all(name)) do texts[i] = literal.write { value = answer.value } end
    return "{ " .. table.concat(texts, ", ") .. " }"
 end
 
@@ -101,8 +131,7 @@ end
 ---@param names table list of the names of all these functions
 function Answers:text(names)
    return ("local %s = %s "):format(table.concat(names, ", "), ("function() end"):rep(#names, ", "))
-      .. AGAIN:format(write_list(self.kept.past, self.now.past), M.PAST_STREAM,
-         write_list(self.kept.state, self.now.state))
+      .. AGAIN:format(self:list_text("past"), M.PAST_STREAM, self:list_text("state"))
 end
 
 return M

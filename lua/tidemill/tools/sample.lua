@@ -1,9 +1,8 @@
 --- Runs a job on as much of its input as the first rows of its first output need, and shows them.
+local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
-local exact_rows = require "tidemill.tools.exact_rows"
-local field_summary = require "tidemill.tools.field_summary"
-local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
+local questions = require "tidemill.api.questions"
 local records = require "tidemill.values.records"
 local steps = require "tidemill.compile.steps"
 
@@ -11,7 +10,6 @@ local M = {}
 
 local ROWS_MAX = 10
 local LOOK_S = 0.5 -- how long to look for rows, if few records give any
-local DESCRIBE_S = 3 -- the same for all the rows of `describe`
 local FIELDS_ROWS_MAX = 200 -- rows in which Tab looks: few records may have an inner field
 local SORT_MAX = 10000
 local ROWS_BYTES_MAX = 4 * 2 ^ 20 -- of a batch; a function may emit without end
@@ -20,8 +18,25 @@ local ROWS_BYTES_MAX = 4 * 2 ^ 20 -- of a batch; a function may emit without end
 --- get more, and all of a file if their results are shown.
 M.BATCH, M.COLLECTED_BATCH, M.WHOLE_BATCH = "64KiB", "1MiB", "1048576GiB"
 
---- How many rows `describe` looks at.
-M.DESCRIBED_ROWS = SORT_MAX
+--- How many rows are shown by default, and how large the rows may be if more are wanted.
+M.ROWS_SHOWN, M.BYTES_MAX = ROWS_MAX, 64 * 2 ^ 20
+
+---@class SampleWish
+---@field rows integer? how many are wanted, if not the first few
+---@field is_exact boolean? aggregates must be of all files
+---@field is_one_batch boolean? the rows are only right if one batch reads all input
+---@field is_whole boolean? a batch may read all input
+---@field open_sink (fun(): fun(text: string))? gets the text of the rows, which are then not kept
+
+--- Find an output by its purpose (api/questions/endings.lua).
+---@param plan table
+---@param purpose string
+---@return table? node
+function M.output_for(plan, purpose)
+   for _, output in ipairs(plan.outputs) do
+      if (output.node.purpose or "rows") == purpose then return output.node end
+   end
+end
 
 --- Whether a job's rows are only right if it reads all of its files in one batch. Other input has
 --- no end, and a lookup gives the same rows for any share of the input.
@@ -35,11 +50,20 @@ function M.needs_whole(plan)
    return false
 end
 
-local function split_lines(text, list)
-   for line in (text or ""):gmatch("([^\n]*)\n") do
-      if #list > SORT_MAX then return end -- nobody will see more
+local function split_lines(text, list, max)
+   for line in text:gmatch("([^\n]*)\n") do
+      if #list > max then break end -- nobody will see more
       list[#list + 1] = line
    end
+   return list
+end
+
+---@param text string
+---@return integer
+function M.count_lines(text)
+   local count, at = 0, text:find("\n", 1, true)
+   while at do count, at = count + 1, text:find("\n", at + 1, true) end
+   return count
 end
 
 --- Apply the changes of a batch to the rows that are current.
@@ -70,29 +94,51 @@ local function has_windows(plan)
    end
 end
 
---- Whether the rows of a node come from an operator by key, and not in the order of their input.
-local function has_key_order(node)
-   if not node.keyed then return false end
-   while node and not node.stage do node = node.input end
-   return node ~= nil and not node.ranks_batch
+--- Make the reader of a step. It counts all lines of each output, and keeps their beginning.
+---@param plan table
+---@param found table
+---@return fun(output: integer, text: string) reader
+---@return fun(purpose: string): string, integer, boolean lines_of their text, number, and is_cut
+local function make_reader(plan, found)
+   local parts = {}
+   return function(output, text)
+      local purpose = output > #plan.outputs and ({ "letters", "late" })[output - #plan.outputs]
+         or plan.outputs[output].node.purpose or "rows"
+      if purpose == "rows" and found.sink then return found.batches == 0 and found.sink(text) end
+      local part = parts[purpose] or { size = 0, count = 0 }
+      parts[purpose], part.count = part, part.count + M.count_lines(text)
+      part.is_cut = part.size > (purpose == "rows" and found.bytes_max or ROWS_BYTES_MAX)
+      if not part.is_cut then part[#part + 1], part.size = text, part.size + #text end
+   end, function(purpose)
+      local part = parts[purpose] or { count = 0 }
+      return table.concat(part):match("^.*\n") or "", part.count, part.is_cut
+   end
 end
 
 --- Run a batch. @return boolean whether it was the last batch
-local function run_batch(launch, found, batches_max)
-   local rows, err, ended = launch:step()
-   if not rows or ended == "stopped" then error(rows and "stopped" or err, 0) end
+local function run_batch(launch, plan, found, batches_max)
+   local reader, lines_of = make_reader(plan, found)
+   local ok, err, ended = launch:step(reader)
+   if not ok or ended == "stopped" then error(ok and "stopped" or err, 0) end
    found.batches, found.has_ended = found.batches + 1, ended ~= nil
+   local text, _, is_cut = lines_of("rows")
    if found.batches == batches_max then return true end
-   local text = rows[1] or ""
-   found.is_cut = found.is_cut or #text > ROWS_BYTES_MAX
+   found.is_cut = found.is_cut or is_cut
    if found.is_cut and found.seen[1] then -- withdrawals of earlier rows may be cut off
       found.has_ended = false
       return true
    end
-   if found.changes then count_rows(found, text) else split_lines(text, found.rows) end
-   split_lines(rows[2], found.letters)
+   if found.changes then count_rows(found, text) else split_lines(text, found.rows, found.max) end
+   local letters, failed = lines_of("letters")
+   split_lines(letters, found.letters, SORT_MAX)
+   found.failed, found.late = found.failed + failed, found.late + select(2, lines_of("late"))
+   for _, purpose in ipairs { "head", "count", "columns" } do
+      found.others[purpose] = split_lines(lines_of(purpose), {}, 1)
+   end
+   local head = M.output_for(plan, "head")
+   if head and tonumber(found.others.head[1]) == head.head_count then found.has_ended = true end
    found.shown = found.batches
-   return found.has_ended
+   return found.has_ended or is_cut and not found.changes and not found.is_whole
 end
 
 ---@param plan table
@@ -105,13 +151,13 @@ end
 --- Run batches until there are enough rows. Operators such as reduce_by_key give results for each
 --- batch: then the first batch is shown, and the second only tells whether the input had ended.
 --- Changing rows get as many batches as there is time for.
-local function run_batches(launch, plan, found, wanted)
-   local until_s = engine.clock() + (wanted > ROWS_MAX and DESCRIBE_S or LOOK_S)
-   local batches_max = has_results_by_batch(plan, found) and 2 or math.huge
-   while not run_batch(launch, found, batches_max) do
+local function run_batches(launch, plan, found, how)
+   local until_s = engine.clock() + LOOK_S
+   local batches_max = (how.is_one_batch or has_results_by_batch(plan, found)) and 2 or math.huge
+   local may_be_all = how.is_one_batch or how.is_whole and batches_max == 2 -- the second tells
+   while not run_batch(launch, plan, found, batches_max) do
       local is_late = found.batches > 1 and engine.clock() > until_s
-      local may_be_all = found.is_whole and batches_max == 2 -- the second batch tells
-      if not may_be_all and (#found.rows > wanted or is_late) then break end
+      if not may_be_all and (#found.rows > (how.rows or ROWS_MAX) or is_late) then break end
    end
 end
 
@@ -133,41 +179,46 @@ local function sort_by_key(rows)
    end)
 end
 
---- @return string? the kind of a source whose records others send
+--- @return table? the node of a source whose records others send
 local function find_received(plan)
    for _, source in ipairs(plan.sources) do
-      if source.node.is_received then return source.node.kind end
+      if source.node.is_received then return source.node end
    end
 end
 
 --- Run a job that was prepared (tools/launch.lua).
----@param how table? {rows = how many are wanted, is_whole = whether a batch has all of its files}
+---@param how SampleWish?
 ---@return table {rows = list of JSON, letters = the same, of records that failed,
 --- shape = as in grid.lua, has_ended = whether this was all input, batches =, is_lazy =,
+--- failed, late = counts of records, others = the lines of further outputs by purpose,
+--- is_cut = rows are missing because of their size,
 --- received = a source for which there are no rows, because only a running job gets its records}
 function M.take(launch, plan, jit_off, how)
    how = how or {}
    local received = find_received(plan)
    if received then return { rows = {}, letters = {}, received = received } end
-   local output = plan.outputs[1].node
+   local output = M.output_for(plan, "rows")
    local node = output.counts_rows_of or output.input
    local found = {
       rows = {}, letters = {}, batches = 0, shown = 0, is_lazy = #plan.stages == 0,
       shape = steps.shape_of(node),
       batch_bytes = plan.options.batch_bytes, has_files = plan.sources[1].node.has_files,
       is_whole = how.is_whole, has_whole_windows = how.is_whole and has_windows(plan),
-      changes = output.counts_rows_of ~= nil, counts = {}, seen = {},
+      changes = output.counts_rows_of ~= nil, counts = {}, seen = {}, others = {}, failed = 0,
+      late = 0, max = math.max(how.rows or 0, SORT_MAX), has_window = output.has_window,
+      bytes_max = how.rows and M.BYTES_MAX or ROWS_BYTES_MAX,
+      sink = how.open_sink and how.open_sink(),
    }
    -- Called by pcall itself, so that a message does not begin with a line of this file.
    local ok, err = pcall(launch.open, launch, {
       capture = true, once = true, virtual_clock = true, hear_signals = true, jit_off = jit_off,
-      rows_max = ROWS_BYTES_MAX, show_status = how.is_whole,
+      show_status = how.is_whole,
    })
-   if ok then ok, err = pcall(run_batches, launch, plan, found, how.rows or ROWS_MAX) end
+   if ok then ok, err = pcall(run_batches, launch, plan, found, how) end
    launch:close()
    if not ok then error(err, 0) end
    list_current(found)
-   if has_key_order(node) then sort_by_key(found.rows) end
+   if questions.has_key_order(node) then sort_by_key(found.rows) end
    return found
 end
 
@@ -190,7 +241,7 @@ function M.fields(found, path)
 end
 
 --- Say how much of the input was read.
-local function read_text(found)
+function M.read_text(found)
    if not found.has_files then return " so far" end
    if found.is_whole then return ", from what the source's own limit lets a batch read" end
    local kib = found.shown * found.batch_bytes / 1024
@@ -198,13 +249,13 @@ local function read_text(found)
       or (", from the first %d MiB of the input"):format(kib / 1024)
 end
 
-local function count_text(found)
-   local count = #found.rows
-   local has_more = count > ROWS_MAX
-   local text = has_more and ("the first %d rows"):format(ROWS_MAX)
+local function count_text(found, shown)
+   local count = math.min(#found.rows, shown)
+   local has_more = #found.rows > shown or found.is_cut
+   local text = has_more and ("the first %d rows"):format(count)
       or count == 1 and "1 row" or ("%s rows"):format(count == 0 and "no" or count)
    local is_all = found.has_ended or has_more and (found.is_lazy or found.has_whole_windows)
-   return is_all and text or text .. read_text(found)
+   return is_all and text or text .. M.read_text(found)
 end
 
 local REASONS_MAX = 3
@@ -221,9 +272,12 @@ local REMEDIES = {
 local function kind_of(reason) return reason:match("^needs numbers, not a string") or reason end
 
 --- Say why records failed: the count and the first record for each reason.
-local function add_letters(lines, letters, describe)
-   local reasons, counts = {}, {}
-   for _, text in ipairs(letters) do
+---@param found table
+---@param describe fun(message: string): string
+---@return string[] lines
+function M.failures(found, describe)
+   local lines, reasons, counts, listed = {}, {}, {}, 0
+   for _, text in ipairs(found.letters) do
       local letter = records.json.decode(text)
       local kind = kind_of(letter.reason)
       local is_new = not counts[kind] and #reasons < REASONS_MAX
@@ -233,6 +287,7 @@ local function add_letters(lines, letters, describe)
    for _, letter in ipairs(reasons) do
       local kind = kind_of(letter.reason)
       local count = counts[kind]
+      listed = listed + count
       lines[#lines + 1] = ("%d record%s failed: %s"):format(count, count == 1 and "" or "s",
          describe(letter.reason))
       if REMEDIES[kind] then lines[#lines + 1] = "   " .. REMEDIES[kind] end
@@ -240,6 +295,18 @@ local function add_letters(lines, letters, describe)
          lines[#lines + 1] = "the first one: " .. inspect.show(letter.record)
       end
    end
+   lines[#lines + 1] = found.failed > listed and ("%d records failed in all"):format(found.failed)
+      or nil
+   lines[#lines + 1] = found.late > 0 and ("late records: %d; a larger max_delay of event_time "
+      .. "includes them"):format(found.late) or nil
+   return lines
+end
+
+---@param lines string[]
+---@param found table
+---@param describe fun(message: string): string
+function M.add_failures(lines, found, describe)
+   for _, line in ipairs(M.failures(found, describe)) do display.note(lines, line) end
 end
 
 local OTHER_ENCODING =
@@ -253,45 +320,46 @@ local function has_other_encoding(rows, count)
    return false
 end
 
+--- Explain why a source that receives its input has no rows here.
+---@param found table
+---@return string[] lines
+function M.why_no_rows(found)
+   local source = found.received
+   if (source.settings or {}).has_transactions then
+      return {
+         ("(no rows: the prompt does not follow %s, as that needs the job's replication slot)")
+            :format(source.kind),
+         'In `tidemill attach NAME`, past(stream) has the current rows of the running job.',
+         'Or try the steps on a copy of the table: mill.file("t.csv"):key_by("id"):latest().',
+      }
+   end
+   return {
+      ("(no rows: %s gets records only while the job runs)"):format(source.kind),
+      'Try the steps on a sample: mill.stream{...} or mill.file("sample.csv").',
+      'In `tidemill attach NAME`, past(stream, "10m") has the rows of the running job.',
+   }
+end
+
 --- @param found table of M.take
 --- @param width integer of the terminal
 --- @param describe function(message) -> text: an error with its place
+--- @param shown integer? how many rows at most
 --- @return table lines
-function M.lines(found, width, describe)
+function M.lines(found, width, describe, shown)
+   local rows = {}
+   shown = shown or ROWS_MAX
+   for i = 1, math.min(#found.rows, shown) do rows[i] = found.rows[i] end
+   local lines = display.lines(rows, found.shape, width)
    if found.received then
-      return {
-         ("(no rows: %s gets records only while the job runs)"):format(found.received),
-         'Try the steps on a sample: mill.stream{...} or mill.file("sample.csv").',
-         'In `tidemill attach NAME`, past(stream, "10m") has the rows of the running job.',
-      }
+      for _, line in ipairs(M.why_no_rows(found)) do display.note(lines, line) end
+      return lines
    end
-   local rows, lines, left_out = {}, {}, {}
-   for i = 1, math.min(#found.rows, ROWS_MAX) do rows[i] = exact_rows.as_written(found.rows[i]) end
-   if #rows > 0 then
-      lines, left_out = grid.lines(rows, found.shape, width, function(i, object)
-         return grid.fields_in_order(found.rows[i], object)
-      end)
+   display.note(lines, "(" .. count_text(found, shown) .. ")")
+   if found.is_lazy and found.has_files and not found.has_ended and #found.rows <= shown then
+      display.note(lines, "add :take(10) to search all of the input")
    end
-   lines[#lines + 1] = "(" .. count_text(found) .. ")"
-   if #left_out > 0 then
-      lines[#lines + 1] = "no room for: " .. inspect.clean(table.concat(left_out, ", "))
-   end
-   if has_other_encoding(found.rows, #rows) then lines[#lines + 1] = OTHER_ENCODING end
-   add_letters(lines, found.letters, describe)
-   return lines
-end
-
---- Like M.lines, for `describe`: lists the fields of the rows.
-function M.summary_lines(found, width, describe)
-   if found.received then return M.lines(found, width, describe) end
-   local has_more = #found.rows > M.DESCRIBED_ROWS
-   found.rows[M.DESCRIBED_ROWS + 1] = nil
-   local count = #found.rows
-   local lines = field_summary.lines(found.rows, found.shape, width)
-   local is_all = found.has_ended and not has_more and not found.is_cut
-   lines[#lines + 1] = count == 0 and "(" .. count_text(found) .. ")"
-      or ("(of %s%d row%s)"):format(is_all and "" or "the first ", count, count == 1 and "" or "s")
-   add_letters(lines, found.letters, describe)
+   if has_other_encoding(rows, #rows) then display.note(lines, OTHER_ENCODING) end
+   M.add_failures(lines, found, describe)
    return lines
 end
 

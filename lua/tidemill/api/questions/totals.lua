@@ -1,0 +1,86 @@
+--- `summarize` at the prompt: aggregates of all rows, or of groups of them. It runs as
+--- summarize_by_key.
+local aggregates = require "tidemill.api.aggregates"
+local columns = require "tidemill.api.questions.columns"
+local null = require("tidemill.values.marks").null
+local ordering = require "tidemill.api.questions.ordering"
+
+local M = {}
+
+local NO_VALUE = "\255null" -- a key cannot be null; this is no UTF-8, and sorts last
+local COUNTS = { count = true, distinct = true, approx_distinct = true }
+
+--- Whether summarize_by_key reads a field's name as a question does.
+---@param name string
+---@return boolean
+local function is_plain(name)
+   return not name:find("[.[]") and name ~= "key" and name ~= "value" and name ~= "window"
+end
+
+--- A function of an aggregate gets the value and the key. The group replaces the key of a pair, so
+--- there the value is wrapped as {key, value, window}.
+---@param node table
+---@param aggregate table
+---@return table aggregate
+local function adapt(node, aggregate)
+   local f, field = aggregate.by, aggregate.field
+   if aggregate.name == "count" and not f or not node.keyed and (not field or is_plain(field)) then
+      return aggregate
+   end
+   local read = field and columns.reader("summarize", node, field)
+   local call = read and "f(v[1], v[2], v[3])" or f and "f(v[2], v[1])" or "v[2]"
+   local adapted = aggregates.make(aggregate.name, not node.keyed and read
+      or columns.compile({}, "return (" .. call .. ")", { f = read or f }), aggregate.asked)
+   adapted.field, adapted.ignored = field, aggregate.ignored
+   return adapted
+end
+
+--- Make pairs whose key is the group.
+---@param stream table
+---@param readers function[] of the group's columns
+---@return table stream
+local function group(stream, readers)
+   local node, code, parts = stream.node, "", {}
+   for i in ipairs(readers) do
+      parts[i] = "x" .. i
+      code = code .. ("local x# = readers[#](ROW) if x# == nil then x# = none end "):gsub("#", i)
+   end
+   code = code .. "return " .. (parts[2] and "{" .. table.concat(parts, ", ") .. "}"
+      or parts[1] or "'all'")
+   local tools = { readers = readers, none = NO_VALUE }
+   if not node.keyed then return stream:key_by(columns.compile(node, code, tools)) end
+   code = code .. (node.windowed and ", { k, v, w }" or ", { k, v }")
+   return stream:map_to_pair(columns.compile(node, code, tools))
+end
+
+--- Aggregate the rows.
+---@param stream table
+---@param given table<string, table> the aggregates
+---@param names string[] of the group's columns; empty for one row about all
+---@param readers function[] of these columns
+---@return table pairs a stream with the group as its key
+---@return fun(pairs: table): table finish makes records of these pairs
+function M.summarize(stream, given, names, readers)
+   local adapted, of_nothing, getters = {}, {}, {}
+   for i in ipairs(readers) do
+      getters[i] = function(key)
+         if readers[2] then key = key[i] end
+         if key ~= NO_VALUE then return key end
+      end
+   end
+   for _, part in ipairs(aggregates.check_row("summarize", given).parts) do
+      local name = part.name
+      adapted[name] = adapt(stream.node, given[name])
+      of_nothing[name] = COUNTS[part.kind] and 0 or null
+      names[#names + 1], getters[#getters + 1] = name, function(_, row) return row[name] end
+   end
+   local totals = group(stream, readers):summarize_by_key(adapted)
+   if not readers[1] then
+      totals = totals:transform(function(rows)
+         return rows:first() and rows or { { "all", of_nothing } }
+      end, ordering.PATIENT)
+   end
+   return totals, function(s) return s:map(columns.record_maker(s.node, names, getters)) end
+end
+
+return M

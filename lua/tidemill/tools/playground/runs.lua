@@ -1,0 +1,133 @@
+--- Runs the script of a session, and chooses how much of the input a batch reads.
+local engine = require "tidemill.engine"
+local evaluation = require "tidemill.tools.evaluation"
+local launch_module = require "tidemill.tools.launch"
+local mistakes = require "tidemill.tools.mistakes"
+local records = require "tidemill.values.records"
+local sample = require "tidemill.tools.sample"
+local saving = require "tidemill.tools.saving"
+
+local M = {}
+
+local HEAD_BATCHES = { sample.COLLECTED_BATCH, "32MiB" } -- that a `take` tries before all input
+
+--- Call a function in the script's working folder.
+---@param world table
+---@param f function
+---@return any
+function M.in_folder(world, f, ...)
+   local here = world.folder and engine.real_path(".")
+   if not (here and engine.change_folder(world.folder)) then return f(...) end
+   local ok, result = pcall(f, ...)
+   engine.change_folder(here)
+   if not ok then error(result, 0) end
+   return result
+end
+
+--- A batch of all input gets all cores, unless the command line sets `workers`.
+---@param world table
+---@param text string
+---@param batch_bytes string?
+---@return table prepared {launch =, plan =, spec =}
+local function prepare(world, text, batch_bytes)
+   local spec, overrides = {}, {}
+   for name, value in pairs(world.spec) do spec[name] = value end
+   for name, value in pairs(spec.overrides) do overrides[name] = value end
+   overrides.batch_bytes = batch_bytes or overrides.batch_bytes
+   if batch_bytes == sample.WHOLE_BATCH then overrides.workers = world.given_workers end
+   spec.text, spec.overrides, spec.fingerprint, spec.is_running = text, overrides, nil, nil
+   local launch, plan = launch_module.prepare(spec)
+   return { launch = launch, plan = plan, spec = spec }
+end
+
+---@param world table
+---@param prepared table
+---@param wanted SampleWish
+---@return table found
+local function take(world, prepared, wanted)
+   local before_run = world.attached and world.attached.before_run
+   if before_run then before_run(prepared.plan) end
+   wanted.is_whole = prepared.spec.overrides.batch_bytes == sample.WHOLE_BATCH
+   local found = sample.take(prepared.launch, prepared.plan, world.jit_off, wanted)
+   found.warnings = mistakes.warnings(prepared.plan, prepared.spec)
+   for _, stage in ipairs(prepared.plan.stages) do
+      found.warnings[#found.warnings + 1] = stage.node.ignores_key and "summarize returns one row "
+         .. 'about all keys; for a row for each key, add by = "key" inside the braces' or nil
+   end
+   return found
+end
+
+---@param world table
+---@param text string
+---@param wanted SampleWish
+---@return table found
+local function run(world, text, wanted)
+   local first = prepare(world, text)
+   local plan = first.plan
+   if #plan.stages == 0 and not wanted.rows or first.spec.overrides.batch_bytes ~= sample.BATCH then
+      return take(world, first, wanted)
+   elseif not (wanted.is_exact and (wanted.is_one_batch or sample.needs_whole(plan))) then
+      return take(world, prepare(world, text, sample.COLLECTED_BATCH), wanted)
+   end
+   for _, size in ipairs(sample.output_for(plan, "head") and HEAD_BATCHES or {}) do
+      local found = take(world, prepare(world, text, size), wanted)
+      if found.has_ended or found.received then return found end
+   end
+   return take(world, prepare(world, text, sample.WHOLE_BATCH), wanted)
+end
+
+--- Run a script for the rows of its output.
+---@param world table
+---@param text string
+---@param wanted SampleWish?
+---@return table found of sample.take
+function M.script(world, text, wanted) return M.in_folder(world, run, world, text, wanted or {}) end
+
+--- Print each warning once, and without its line: nobody sees the script of a session.
+---@param world table
+---@param warnings string[]
+local function warn(world, warnings)
+   for _, warning in ipairs(warnings) do
+      local text = warning:gsub("^%S+:%d+: ", ""):gsub(" at %S+:%d+", "")
+      if not world.warned[text] then engine.log("warn", text) end
+      world.warned[text] = true
+   end
+end
+
+--- Run the session for a stream. If rows fail for the guessed type of a column that the stream does
+--- not read, run again without that type.
+---@param world table
+---@param expression string the stream
+---@param ending any[] a function of api/questions/endings.lua by name, and its further arguments
+---@param wanted SampleWish
+---@return table found of sample.take
+function M.stream(world, expression, ending, wanted)
+   wanted.is_exact = true
+   local found = M.script(world, world:script_of(expression, nil, ending), wanted)
+   if found.letters[1] then
+      local files, unread = saving.files_for({ entries = world.entries, files = world.files,
+         begin = world.begin, modules = world.spec.modules }, expression)
+      for _, letter in ipairs(found.letters) do
+         if unread[records.json.decode(letter).reason:match('^(.-): "') or ""] then
+            found = M.script(world, world:script_of(expression, files, ending), wanted)
+            break
+         end
+      end
+   end
+   warn(world, found.warnings)
+   return found
+end
+
+--- Make the function that adds the place to the message of a failed record.
+---@param world table
+---@param text string the running entry
+---@return fun(message: string): string
+function M.describer(world, text)
+   return function(message)
+      return evaluation.describe_error({ err = message }, "", world.name, function(number)
+         return world:line_of(number, text)
+      end)
+   end
+end
+
+return M

@@ -1,0 +1,116 @@
+--- The lines that show a stream, its description or its plot.
+local display = require "tidemill.tools.display"
+local field_summary = require "tidemill.tools.field_summary"
+local plot = require "tidemill.tools.plot"
+local questions = require "tidemill.api.questions"
+local runs = require "tidemill.tools.playground.runs"
+local sample = require "tidemill.tools.sample"
+
+local M = {}
+
+local SHOWN_MAX, OUTLINE_ROWS = 100000, 10000
+
+--- Find the nearest node, from this one back to its source, for which f returns a value.
+---@param node table?
+---@param f fun(node: table): any
+---@return any
+local function find_back(node, f)
+   while node and not f(node) do node = node.input end
+   return node and f(node)
+end
+
+--- How many rows the user has asked to see, by print(n) or take(n).
+---@param node table
+---@return integer?
+local function count_asked(node)
+   if node.output and node.format == "print" then return node.settings.rows end
+   local n = find_back(node, function(one) return one.taken end)
+   return n and math.max(n, sample.ROWS_SHOWN)
+end
+
+---@param node table
+---@return boolean
+local function is_question(node)
+   return find_back(node, function(one) return one.question and one.question ~= "select" end) ~= nil
+end
+
+---@param world table
+---@param stream table
+---@param expression string
+---@param width integer
+---@return string[]
+function M.rows(world, stream, expression, width)
+   local count = math.min(count_asked(stream.node) or sample.ROWS_SHOWN, SHOWN_MAX)
+   local is_exact = count ~= sample.ROWS_SHOWN
+   local found = runs.stream(world, expression, { "show", count + 1, is_exact },
+      { rows = is_exact and count or nil, is_one_batch = is_exact or is_question(stream.node) })
+   local lines = sample.lines(found, width, runs.describer(world, expression), count)
+   if #found.rows > SHOWN_MAX or found.is_cut and #found.rows < count then
+      display.note(lines, ('the prompt shows at most %d rows or %d MiB; :export("rows.json") '
+         .. "writes all"):format(SHOWN_MAX, sample.BYTES_MAX / 2 ^ 20))
+   end
+   return lines
+end
+
+--- The first n rows of a picture's stream, and one more if there is one.
+---@param world table
+---@param expression string
+---@param n integer
+---@return table found
+local function first_rows(world, expression, n)
+   return runs.stream(world, "(" .. expression .. "\n).stream", { "show", n + 1, true },
+      { rows = n, is_one_batch = true })
+end
+
+--- The first rows tell which fields there are. If there are more rows, a second run counts all.
+---@param world table
+---@param expression string
+---@param width integer
+---@return string[]
+function M.describe(world, _, expression, width)
+   local found, describe = first_rows(world, expression, OUTLINE_ROWS),
+      runs.describer(world, expression)
+   if not found.rows[1] then return sample.lines(found, width, describe) end
+   local has_more = #found.rows > OUTLINE_ROWS or found.is_cut
+   found.rows[OUTLINE_ROWS + 1] = nil
+   local summary, seen = field_summary.new(found.rows, found.shape), #found.rows
+   if has_more then
+      found = runs.stream(world, "(" .. expression .. "\n).stream",
+         { "describe", summary:outline() }, { rows = 1, is_one_batch = true })
+      if not found.rows[1] then return sample.lines(found, width, describe) end
+      summary:replace_tallies(questions.unpack(found.rows[1])[1])
+   end
+   local lines = summary:lines(width)
+   display.note(lines, ("(of %d row%s%s%s)"):format(summary.count, summary.count == 1 and "" or "s",
+      found.has_ended and "" or sample.read_text(found),
+      has_more and ("; only fields that occur in the first %d are listed"):format(seen) or ""))
+   sample.add_failures(lines, found, describe)
+   return lines
+end
+
+---@param world table
+---@param picture table
+---@param expression string
+---@param width integer
+---@return string[]
+function M.plot(world, picture, expression, width)
+   local found, describe = first_rows(world, expression, plot.ROWS_MAX),
+      runs.describer(world, expression)
+   if not found.rows[1] then return sample.lines(found, width, describe) end
+   if #found.rows > plot.ROWS_MAX or found.is_cut then
+      error(("plot: takes at most %d rows or %d MiB; aggregate them first, as in summarize { n = "
+         .. 'mill.count(), by = "city" } or summarize { h = mill.histogram("ms", { 10, 100 }) }, '
+         .. "or use take(n)"):format(plot.ROWS_MAX, sample.BYTES_MAX / 2 ^ 20), 0)
+   end
+   local is_ordered = find_back(picture.stream.node, function(node)
+      return node.question == "sort_by" or node.ranks_batch or node.taken
+   end)
+   local lines = plot.lines(found.rows, found.shape, picture.options, width, is_ordered ~= nil)
+   if not found.has_ended then
+      display.note(lines, ("(%d rows%s)"):format(#found.rows, sample.read_text(found)))
+   end
+   sample.add_failures(lines, found, describe)
+   return lines
+end
+
+return M
