@@ -43,17 +43,19 @@ end]]
 
 local AGAIN = [[
 do
+   local returned = require("tidemill").shown_job
    local function again(name, list)
       local i = 0
       return function()
          i = i + 1
-         if list[i] then return list[i].value end
+         local answer = list[i]
+         if answer and answer.make then return answer.make(returned, answer.value) end
+         if answer then return answer.value end
          error(name .. "() asks the job, which a stream's function cannot; call it before, and "
             .. "keep its result in a variable", 2)
       end
    end
-   local found, stream, returned = again("past", %s), %s, require("tidemill").shown_job
-   state, past = again("state", %s), function() return stream(returned, found()) end
+   %s
 end]]
 
 local Answers = {}
@@ -62,7 +64,8 @@ Answers.__index = Answers
 --- The answers of one entry, by the function that asked.
 local function new_group() return { state = {}, past = {}, ask = {} } end
 
---- An answer is {value =, question =, files = what must be kept open for it}.
+--- An answer is {value =, question =, files = what must be kept open for it, make = the Lua text of
+--- a function(job, value) that makes the call's result, is_stream = that is PAST_STREAM}.
 function M.new()
    return setmetatable({ kept = {}, unused = {}, now = new_group(), shown = {}, earlier = {} },
       Answers)
@@ -70,7 +73,9 @@ end
 
 --- @param goes_on boolean whether the entry begins with the stream that was shown last
 function Answers:begin_entry(goes_on)
-   if self.now.past[1] then self.shown = self.now.past end
+   for _, list in pairs(self.now) do
+      for _, answer in ipairs(list) do self.shown = answer.question and self.now or self.shown end
+   end
    self.earlier = goes_on and self.shown or {}
    self.now = new_group()
 end
@@ -96,13 +101,21 @@ function Answers:drop(group)
    end
 end
 
-function Answers:add(name, answer) table.insert(self.now[name], answer) end
+function Answers:add(name, answer)
+   self.now[name] = self.now[name] or {}
+   table.insert(self.now[name], answer)
+end
 
---- An entry that continues the last stream reuses that stream's past. @return table? answer
-function Answers:find_past(question)
-   local answer = self.earlier[#self.now.past + 1]
+--- An entry that continues the last stream reuses that stream's answers.
+---@param name string
+---@param question string
+---@return table? answer
+function Answers:find(name, question)
+   local answer = (self.earlier[name] or {})[#(self.now[name] or {}) + 1]
    return answer and answer.question == question and answer or nil
 end
+
+function Answers:find_past(question) return self:find("past", question) end
 
 --- The answers of a function that a run of the session needs, in order.
 ---@param name string
@@ -111,7 +124,7 @@ function Answers:all(name)
    local list = {}
    for i = 1, #self.kept + 1 do
       local group = self.kept[i]
-      for _, answer in ipairs(self.unused[group] and {} or (group or self.now)[name]) do
+      for _, answer in ipairs(not self.unused[group] and (group or self.now)[name] or {}) do
          list[#list + 1] = answer
       end
    end
@@ -123,15 +136,24 @@ end
 ---@return string
 function Answers:list_text(name)
    local texts = {}
-   for i, answer in ipairs(self:all(name)) do texts[i] = literal.write { value = answer.value } end
+   for i, answer in ipairs(self:all(name)) do
+      local make = answer.make or (answer.is_stream or name == "past") and M.PAST_STREAM or nil
+      texts[i] = ("{ value = %s, make = %s }"):format(literal.write(answer.value), make)
+   end
    return "{ " .. table.concat(texts, ", ") .. " }"
 end
 
 --- Return Lua text that defines the prompt's functions in the Lua states that run the session.
 ---@param names table list of the names of all these functions
 function Answers:text(names)
+   local texts = {}
+   for _, name in ipairs(names) do
+      if self.now[name] or self:all(name)[1] then
+         texts[#texts + 1] = ("%s = again(%q, %s)"):format(name, name, self:list_text(name))
+      end
+   end
    return ("local %s = %s "):format(table.concat(names, ", "), ("function() end"):rep(#names, ", "))
-      .. AGAIN:format(self:list_text("past"), M.PAST_STREAM, self:list_text("state"))
+      .. AGAIN:format(table.concat(texts, " "))
 end
 
 return M

@@ -304,7 +304,14 @@ function Playground:show(value, expression, width)
       self.session:offer(value, expression) -- an assignment shows its variable
    end
    if hint then return { hint } end
-   if is_picture(value) then return showing[value.kind](self, value, expression, width) end
+   if is_picture(value) then
+      local inner = expression:match("^(.-)%s*:plot%s*[({\"']")
+         or expression:match("^%s*describe%s*%((.*)%)$")
+      if inner and loadstring("return " .. inner) then
+         self.last = { value = value.stream, expression = inner }
+      end
+      return showing[value.kind](self, value, expression, width)
+   end
    if not self:is_stream(value) then return nil end
    self.last = { value = value, expression = expression }
    local ok, lines = pcall(showing.rows, self, value, expression, width)

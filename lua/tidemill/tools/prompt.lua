@@ -6,6 +6,8 @@
 ---     line_of(number, current)        the text of a line of the session, or of the current entry
 ---     begin_entry(goes_on)            an entry begins, perhaps with the last stream; optional
 ---     resolve(text)                   -> the entry with a variable's name for `_`; optional
+---     rewrite(text)                   -> the text to compile in its place; optional
+---     end_text()                      all entries of a typed text have ended; optional
 ---     keep(text, result)              an entry has succeeded
 ---     is_stream(value)                whether the value is shown when a variable gets it
 ---     show(value, expression, width)  -> lines; nil: the value is shown as any other
@@ -152,6 +154,7 @@ function Prompt:run(text)
    if about then return self:write_answer(self.world.help, about) end
    -- A script may change what the prompt itself uses, such as the metatable of its globals.
    local ran, ok = pcall(self.run_entries, self, text)
+   if self.world.end_text then self.world:end_text() end
    if not ran then ok = self:fail(tostring(ok)) end
    if self.screen.is_live then
       local took = ("%.1f ms"):format((engine.clock() - begin) * 1000)

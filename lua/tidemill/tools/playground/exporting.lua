@@ -19,7 +19,7 @@ local job = require("tidemill").job("export", { batch_bytes = %q, keep = false, 
 job:file_stream(%s, { format = "json", files = "draft" }):to_files(%s, %s)
 return job]]
 
-local SPLITTING = { "partition", "partition_by", "roll", "remote" } -- options for several files
+local SPLITTING = { "partition_by", "roll", "remote" } -- options for several files
 
 ---@param format string
 local function fail(format, ...) error("export: " .. format:format(...), 0) end
