@@ -72,7 +72,7 @@ return {
                max_jump = { type = "duration", otherwise = "no limit",
                   help = "A record that is more than this ahead of the others [moves the watermark "
                      .. "only once most records have caught "
-                     .. "up](event-time.md#records-that-are-ahead)." },
+                     .. "up](event-time.md#outliers-in-old-data)." },
                max_ahead = { type = "duration", default = "1d",
                   help = "A record that is more than this ahead of the machine's clock becomes a "
                      .. "dead letter. This does not apply with `--clock virtual`." },
