@@ -31,16 +31,12 @@ end
 ---@field list table[] its tokens
 ---@field colon_of fun(node: table): integer? the token of the call that made a node
 
---- The field by which the rows of a node are keyed, if the script says it plainly.
+--- The field by which the rows of a node are keyed, if the step before it says so plainly.
 ---@param script tidemill.SavedScript
 ---@param node table
 ---@return string?
 local function key_field(script, node)
-   while node.input and node.input.keyed and node.kind ~= "key_by"
-      and not node.kind:find("pair$") and node.kind ~= "map_keys" do
-      node = node.input
-   end
-   local colon = script.colon_of(node)
+   local colon = node.input and script.colon_of(node.input)
    for _, pattern in ipairs(colon and KEY_PATTERNS or {}) do
       local field = script.text:match(pattern, script.list[colon].from)
       if field then return field end
