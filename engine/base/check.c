@@ -17,8 +17,8 @@ void thread_end_process(int failure)
 {
     fprintf(stderr,
             "tidemill: cannot start a thread: %s; raise the limit on tasks (TasksMax=, ulimit -u, "
-            "a container's on pids) or on address space (LimitAS=, ulimit -v), or lower the option "
-            "workers. What was committed is safe\n",
+            "a container's pids limit) or on address space (LimitAS=, ulimit -v), or lower the "
+            "option workers. What was committed is safe\n",
             strerror(failure));
     _Exit(1);
 }

@@ -26,11 +26,11 @@
     X(OVERRIDE_PUBLISH_AGAIN, "--publish-again", "nothing that was written there is missing")      \
     X(OVERRIDE_REREAD, "--reread", "it is not smaller than the part already read")                 \
     X(OVERRIDE_RESET_STATE, "--reset-state",                                                       \
-      "the start before had it too. To empty it again, give it to reload, or start without it "    \
-      "first")                                                                                     \
+      "the previous start had this option too. To empty the state again, pass it to reload, or "   \
+      "start without it first")                                                                    \
     X(OVERRIDE_RESET_TIME, "--reset-time",                                                         \
-      "the start before had it too. To take the watermark back again, "                            \
-      "give it to reload, or run a batch without it first")                                        \
+      "the previous start had this option too. To reset the watermark again, pass it to reload, "  \
+      "or run a batch without it first")                                                           \
     X(OVERRIDE_SKIP_EPOCH, "--skip-epoch", "it has no unpublished rows")                           \
     X(OVERRIDE_SKIP_FILE, "--skip-file", "it was read to its end, or is already left out")         \
     X(OVERRIDE_WAS, "--was", "it has that name already")

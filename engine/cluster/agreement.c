@@ -226,7 +226,7 @@ static bool is_overdue(const struct agreement *a)
 static void halt(struct agreement *a, const char *why)
 {
     if (!a->work.has_halted) {
-        log_warn("%s: the withdrawn script cannot finish the records on their way, so the previous "
+        log_warn("%s: the withdrawn script cannot finish the records in flight, so the previous "
                  "one gets them: %s",
                  a->share->label, why);
         a->work.has_halted = true;
@@ -248,7 +248,7 @@ static bool can_recover(const struct agreement *a, struct error *e)
     } else if (can && a->work.has_tried && !v->current.catalog->can_halt) {
         can = false;
         error_set(&why, code,
-                  "records are on their way to an operator, or a version of windows, that only "
+                  "records are in flight to an operator, or a version of windows, that only "
                   "the new script has");
     }
     if (why.code != 0) {

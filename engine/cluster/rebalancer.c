@@ -345,12 +345,12 @@ static void watch_group(struct rebalancer *r)
                  r->share->label);
     } else if (g->state == GROUP_OUTSIDE) {
         log_warn("%s: waited %" PRId64 " s for the group %s to assign the shards: its broker does "
-                 "not answer, or another instance does not end its batch; joining anew",
+                 "not answer, or another instance does not end its batch; rejoining",
                  r->share->label, seconds, r->share->prefix);
         r->must_rejoin = true;
     } else if (g->shards == 0 && are_shards_left_over(r)) {
         log_warn("%s: waited %" PRId64 " s for shards that the group %s has assigned to no "
-                 "instance; joining anew",
+                 "instance; rejoining",
                  r->share->label, seconds, r->share->prefix);
         r->must_rejoin = true;
     }

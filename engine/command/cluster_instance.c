@@ -47,7 +47,7 @@ static void on_foreign_ended(void *context, uint64_t epoch, const struct error *
 static void load_foreign(void *context, const struct vote_script *s, bool is_current)
 {
     struct runner *r = context;
-    const char *which = s->fault != NULL    ? "withdrawn script, to finish the records on their way"
+    const char *which = s->fault != NULL    ? "withdrawn script, to finish the records in flight"
                         : s->withdraws != 0 ? "previous script"
                                             : "script of another instance";
     log_info("%s: loading the %s", r->now->job.options.share->label, which);
@@ -141,7 +141,7 @@ static int open_by_vote(struct runner *r, const struct job_options *o, struct er
     }
     if (b->current.withdraws != 0 && vote_script_of(b, b->current.withdraws)->hash == hash) {
         log_warn("%s has withdrawn %s, so this instance runs the previous script; `tidemill "
-                 "reload` runs the file all the same",
+                 "reload` runs the file anyway",
                  o->share->label, o->source->path);
     } else {
         log_warn(

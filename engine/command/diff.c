@@ -42,9 +42,9 @@ static int open_default_span(struct diff *d, const char **which, struct error *e
     bool has_changed = d->script_batch > 0;
     struct since since = {has_changed ? SINCE_BATCH : SINCE_ALL, d->script_batch};
     int rc = span_open(&d->span, d->data, since, e);
-    *which = has_changed             ? ": those of its newest script (--since takes others)"
+    *which = has_changed             ? ": those of its newest script (--since selects others)"
              : d->span.is_from_start ? ": all that the job has run"
-                                     : ": all that are kept (--since takes fewer)";
+                                     : ": all that are kept (--since selects fewer)";
     return rc;
 }
 

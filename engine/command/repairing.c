@@ -59,8 +59,9 @@ static int say_partial(const struct repair *r, struct error *e)
         const struct fork_empty *empty = &compared->script->empties[i];
         char time[REACH_TIME_BYTES];
         if (empty->has_windows && !r->span.is_from_start) {
-            log_warn("%s: windows that began before batch %" PRIu64 " (%s) are partial, because "
-                     "they lack the records before it. For whole ones, repair since earlier",
+            log_warn("%s: windows that began before batch %" PRIu64
+                     " (%s) are partial, because they lack the records before it. For complete "
+                     "windows, repair with an earlier --since",
                      empty->label, r->span.first.number, reach_time(r->span.first.time_ms, time));
         }
     }
@@ -70,9 +71,9 @@ static int say_partial(const struct repair *r, struct error *e)
 void repairing_say_edits(const struct repair *r)
 {
     const char *fate = r->options.skips_edits
-                           ? "that is left out"
-                           : "that is repeated with the same values, also if they came from "
-                             "spoiled state. To leave edits out, add --skip-edits";
+                           ? "the edit is left out"
+                           : "the edit is repeated with the same values, even if they were "
+                             "computed from wrong state. To leave edits out, add --skip-edits";
     for (uint32_t i = 0; i < r->edits.count && i < EDITS_NAMED; i++) {
         log_warn("state was edited %s: %s", r->edits.items[i], fate);
     }

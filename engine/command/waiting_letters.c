@@ -37,7 +37,7 @@ static void count_line(struct tally *s, struct slice line)
     struct letter l;
     arena_reset(&s->arena);
     if (!letter_read(line, &s->arena, &l)) {
-        l = (struct letter){.label = "other lines", .reason = "they are no dead letters"};
+        l = (struct letter){.label = "other lines", .reason = "they are not dead letters"};
     }
     bool is_unread = strcmp(l.label, "reading") == 0 && l.source != NULL;
     uint32_t number = number_of(s, is_unread ? l.source : l.label);

@@ -102,7 +102,7 @@ def bad_rows_wait_until_a_later_row_is_taken(place, guard):
     guarded = Guarded(place, guard).add(True)
     running = stepping.Stepped(place, guarded.start("--clock", "manual"), "data")
     running.try_advance()
-    running.wait_for_text("no row is taken.*--skip-epoch")
+    running.wait_for_text("no row is accepted.*--skip-epoch")
     guarded.add(*[True] * 50)
     check_equal(running.try_advance(3).get("records"), 50, "records that were read")
     check_equal(guarded.kept(), [], "the refused rows")
@@ -119,7 +119,7 @@ def a_table_that_takes_no_row_loses_none_though_deletes_work(place, guard):
     (place / "in").rmdir()
     job = Job(place, "keyed():" + target.to('key = "n"'))
     running = job.pairs((1, "b..ad"), (2, None), (3, "b..ad")).start()
-    running.wait_for_text("not this one.*no row is taken")
+    running.wait_for_text("not this one.*no row is accepted")
     target.sql("DROP TRIGGER g" + " ON t" * (guard == "trigger"))
     wait_until(lambda: target.sql("SELECT 1 FROM t"), "the rows have come")
     target.holds((1, "b..ad"), (3, "b..ad"))
@@ -185,7 +185,7 @@ def a_backlog_gives_the_same_table_as_single_batches(place, guard):
     (place / "in").rmdir()
     job = Job(place, "keyed():" + target.to('key = "n"'))
     running = job.pairs((0, "b..ad")).start()
-    running.wait_for_text("no row is taken")
+    running.wait_for_text("no row is accepted")
     running.signal(signal.SIGTERM).wait()
     table, refused = {}, [[0, "b..ad"]]
     for number in range(12):  # no key comes twice in a file, and each file is a batch

@@ -199,7 +199,7 @@ def a_restore_takes_back_newer_results_and_keeps_what_it_replaces(place):
     place.run("restore", "bk", "job").exits(0).says("with --publish-again")
     place.run("run", "--once", "job.lua").exits(3).says("--publish-again")
     newest = next(jobs.data_of(place).glob("replaced-*"))
-    place.run("restore", backup, "job", "--publish-again").exits(0).says("what it had is in")
+    place.run("restore", backup, "job", "--publish-again").exits(0).says("the previous data is in")
     work(place, 2).exits(0)
     check_lines(place, 3)
     check(tree(backup) == before, "the backup has changed")

@@ -317,7 +317,7 @@ def a_state_that_does_not_repeat_is_named_though_it_gives_no_row(place):
     job.check("--run-unsafe")
     place.write("word", "flood")
     job.ask("history", "--check", "--run-unsafe").exits(3).says(
-        "not repeatable: when batch 1 ", '2 of 2 keys of state "words" are not as they were',
+        "not repeatable: when batch 1 ", '2 of 2 keys of state "words" differ from the original run',
         "job.lua allows io")
 
 

@@ -160,10 +160,10 @@ WORKBOOK = zipped("[Content_Types].xml", "xl/workbook.xml")
 OTHERS = {
     "is an Excel workbook.*save its sheets as CSV": WORKBOOK,
     "is a zip archive.*unpack it": zipped("orders.csv"),
-    "is packed, and in it is a tar archive": tarred(),
+    "is compressed, and contains a tar archive": tarred(),
     "is a Parquet file.*convert it": b"PAR1\x15\x04\x15\x10" + bytes(50),
     "is a PDF document": b"%PDF-1.7\n%\xe2\xe3\n",
-    "is packed twice.*unpack it once": gzip.compress(gzip.compress(b"a\n")),
+    "is compressed twice.*unpack it once": gzip.compress(gzip.compress(b"a\n")),
     "is not a valid .xz file": lzma.compress(TEXT.encode())[:-9],
 }
 

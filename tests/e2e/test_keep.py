@@ -101,7 +101,7 @@ def a_past_that_others_have_outdated_begins_anew(place):
     check_equal([b.number for b in kept_past.check_whole(data)], [2], "batches")
     shutil.rmtree(data / "past")
     shutil.move(place / "old", data / "past")  # as if a release without a past had run batch 2
-    run("c").says("the past begins anew.*an older tidemill")
+    run("c").says("the past starts over.*an older tidemill")
     check_equal([b.number for b in kept_past.check_whole(data)], [3], "batches")
     run("d", "--fresh").says_not("the past")
     check_equal([b.records for b in kept_past.check_whole(data)], [40], "after --fresh")

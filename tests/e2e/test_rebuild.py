@@ -193,7 +193,7 @@ def other_code_that_gives_the_same_is_no_change(place, how):
         shop.job.stop() if how == "stopped" else shop.job.kill()
     shop.write(TOTAL.replace("e.cents", "math.max(e.cents, 0)"), 'on_change = "refuse"')
     end = (shop.reload() if how == "running" else shop.once()).exits(0)
-    check("gives the same on the latest records" in end.err + end.out.decode(), "{}", end.describe())
+    check("gives the same results on the latest records" in end.err + end.out.decode(), "{}", end.describe())
 
 
 @test
@@ -218,7 +218,7 @@ def reset_state_empties_only_at_the_first_start_that_has_it(place):
     shop = Shop(place, TOTAL)
     shop.step()
     shop.step("--reset-state", "total").says("total: its state is emptied")
-    shop.step("--reset-state", "total").says("the start before had it too")
+    shop.step("--reset-state", "total").says("the previous start had this option too")
     check_equal(shop.table(), {"early": 1, **shop.totals(first=4)}, "the totals")
     shop.write(doubled(TOTAL), 'on_change = "refuse"')
     shop.once("--reset-state", "total").exits(0).says("total: its state is emptied")
@@ -341,7 +341,7 @@ def windows_are_rebuilt_from_the_oldest_open_one(place):
         shop.feed()
     shop.write(doubled(WINDOWS))
     shop.reload("--rebuild").exits(0).says("from batch 5 ", "to_files out: gets no correction",
-                                           "earlier times stay")
+                                           "earlier rows stay")
     shop.feed()
     closed = shop.check_windows(2, 60000, from_ms=120000)
     check_equal(sum(value for _, value in closed), sum(range(1, 13)), "the closed windows")

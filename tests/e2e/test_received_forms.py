@@ -168,12 +168,12 @@ def a_text_may_begin_like_a_packing(place):
     check_equal(inlet.rows(place), ["BZh"], "rows")
 
 
-@test(each=["cut off", "other bytes"], sample=2)
+@test(each=["cut off", "other data"], sample=2)
 def packed_standard_input_that_ends_badly_fails_after_its_lines(place, how):
     packed = gzip.compress(PLAIN + b"\n")
     inlet.write(place, "stdin()")
     data = packed[:len(packed) // 2] if how == "cut off" else packed + b"and more\n"
-    piped(place, data).exits(1).says(f"packed by gzip.*{how}")
+    piped(place, data).exits(1).says(f"compressed with gzip.*{how}")
     rows = inlet.rows(place)
     check(len(rows) > 1000, "only {} rows", len(rows))
     check_equal(rows, NUMBERS[:len(rows)], "rows")

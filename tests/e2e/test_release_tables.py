@@ -127,7 +127,7 @@ def a_fix_of_the_same_name_keeps_its_table_at_a_start(place):
 def diff_and_a_repair_take_the_table_of_another_release(place):
     s, _ = begin(place)
     release(s, 1, 10)
-    has_note(diff(s).exits(1), "releases/1/w.json takes the place")
+    has_note(diff(s).exits(1), "releases/1/w.json is also used for")
     s.command("reload", "shop").exits(0)
     s.feed("a", 11)
     switch(s, 0)

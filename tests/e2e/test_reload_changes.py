@@ -137,6 +137,6 @@ def a_window_cannot_get_or_lose_its_inverse(place):
         jobs.script(place, body % (before, "old"))
         place.run("run", "--once", "--fresh", "job.lua").exits(0)
         jobs.script(place, body % (after, "old"))
-        jobs.run_once(place).exits(3).says("has got or lost its inverse")
+        jobs.run_once(place).exits(3).says("has gained or lost its inverse")
         jobs.script(place, body % (after, "new"))
         place.run("run", "--once", "--drop-state", "old", "job.lua").exits(0)

@@ -137,7 +137,7 @@ def input_that_flows_during_takeovers_counts_once(place, feed):
             live.goes_on()
             live.ask("--since", since, "--yes").exits(0)
         live.goes_on()
-        live.stop().says(r"held for \d+ ms")
+        live.stop().says(r"paused for \d+ ms")
     reloading.check_totals(place, live.check())
     place.run("history", "job", "--check").exits(0)
 
@@ -367,8 +367,8 @@ def a_job_does_not_wait_for_ever_for_a_repair(place):
     job = Ledger(place, program=DEBUG).start(env={"TIDEMILL_TEST_HOLD_MS": "1"})
     command = job.begin("reload", "job", "--since", job.spoil(), "--yes",
                         failpoint="repair_while_held:delay@1")
-    job.running.wait_for_text("a repair is given up")
-    command.wait().exits(3).says("has not waited")
+    job.running.wait_for_text("the repair was cancelled")
+    command.wait().exits(3).says("stopped waiting")
     check_is_spoiled(job)
 
 

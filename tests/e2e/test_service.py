@@ -205,7 +205,7 @@ def check_hangs(manager, running, what):
     """It has said so, and is silent from then on."""
     manager.wait_for_status(f"hangs: {what} has made no progress")
     running.wait_for_text(f"warning: batch \\d+ hangs: {what} has made no progress for \\d+ s; "
-                          "unless it goes on, the watchdog ends the job")
+                          "unless it recovers, the watchdog ends the job")
     pets = manager.read().count("WATCHDOG=1")
     status = manager.status()
     wait_until(lambda: manager.status() != status, "a second has passed")

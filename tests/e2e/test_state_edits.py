@@ -185,7 +185,7 @@ def a_file_with_wrong_lines_changes_nothing(place):
     place.write("in.jsonl", lines_of([{"key": "a", "value": 2}, "{", {"key": "b", "vlaue": 2},
                                       *["[]"] * 6]))
     job.ask("state", "--import", "in.jsonl").exits(2).says(
-        "in.jsonl:2: this is no JSON", "in.jsonl:3: a line with a key must", "8 lines are wrong",
+        "in.jsonl:2: this is not JSON", "in.jsonl:3: a line with a key must", "8 lines are wrong",
         "nothing was changed")
     with open(place / "large.jsonl", "wb") as file:
         file.truncate(257 << 20)

@@ -211,7 +211,7 @@ def break_own_files(place, authority, fault):
         return f'"CN=old" in server.pem expired on {old.expires:%F %T} UTC'
     name, data, message = {
         "another key": ("server.key", authority.root.key_pem(),
-                        'key in server.key is not that of the certificate "CN=server" in server.pem'),
+                        'key in server.key does not match the certificate "CN=server" in server.pem'),
         "encrypted": ("server.key", server.key_pem(b"sesame"), "key in server.key is encrypted"),
         "no key": ("server.key", server.pem, "server.key has no private key"),
         "empty": ("server.pem", b"", "server.pem has no certificate"),
@@ -334,7 +334,7 @@ def tls_to_a_plain_port_is_said(place, kind):
         client.sendall(hello.read())
         running.signal(signal.SIGCONT)
         check(not read_all(client).startswith(b"\x16"), "there was a handshake")
-    running.wait_for_text("a client begins TLS")
+    running.wait_for_text("a client tried to use TLS")
     inlet.finish(place, running, 0).says_not("dead letter")
     check_equal(inlet.rows(place), [], "rows")
 
@@ -357,7 +357,7 @@ def tls_clients_that_stall_keep_nobody_out_and_are_closed(place, kind):
         good.sendall(LISTENERS[kind][1])
         wait_until(lambda: inlet.rows(place) == ["tide"], "the row")
     check_equal([read_all(one) for one in stalled], [b""] * 3, "what they got")
-    inlet.finish(place, running, 1).says("when its slot was needed", "handshake of TLS in 10 s")
+    inlet.finish(place, running, 1).says("when its slot was needed", "TLS handshake in 10 s")
 
 
 @test(sample=0)
@@ -428,7 +428,7 @@ def tls_takes_no_part_of_a_line_however_the_connection_ends(place):
         client.socket.shutdown(socket.SHUT_WR)
         read_all(client.socket)
     wait_until(lambda: len(jobs.letters_of(place)) >= 4, "a dead letter of each connection")
-    inlet.finish(place, running, 4).says("cut within a record", "bad record mac")
+    inlet.finish(place, running, 4).says("cut within a TLS record", "bad record mac")
     check_equal(inlet.rows(place), ["close_notify", "close", "cut", "damage"], "rows")
     letters = b"".join(path.read_bytes() for path in place.folder.glob(".tidemill/job/dead*/[!.]*"))
     check_equal(letters.count(b'"half of '), 4, "dead letters")
@@ -528,7 +528,7 @@ def tls_takes_renewed_files_and_keeps_the_old_while_they_are_broken(place, kind)
     old.sendall(LISTENERS[kind][1])
     check(kind == "tcp" or b"200 OK" in read_all(old), "the old connection has ended")
     result = inlet.finish(place, running, len(LISTENERS[kind][2])).says('now with .*"CN=fourth"')
-    check_equal(result.err.count('not that of the certificate "CN=third"'), 1, "warnings")
+    check_equal(result.err.count('does not match the certificate "CN=third"'), 1, "warnings")
 
 
 @test(sample=0)

@@ -27,7 +27,7 @@ def undo_repair_takes_back_values_and_not_the_text(place, what):
         job.start().step()
         job.ask("reload", "job", "--set", "factor=3").exits(0)
         job.step()
-        job.ask("undo", "job", "--check").exits(0).says("goes to the previous text")
+        job.ask("undo", "job", "--check").exits(0).says("goes back to the previous script")
     elif what == "a start":
         job.write()
         job.run_once("--set", "factor=3")

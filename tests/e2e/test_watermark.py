@@ -193,7 +193,7 @@ def one_fast_device_makes_no_record_late(place, batch):
     place.write("in/2.json", lines(own))
     jobs.run_once(place, "job.lua", "--keep-open").exits(0).says_not("late")
     place.write("in/3.json", lines(times[97:]))
-    jobs.run_once(place).exits(0).says_not("late").says("may give them again")
+    jobs.run_once(place).exits(0).says_not("late").says("may emit them again")
     check_equal(counts(place), per_minute(times + own), "counts")
     place.write("in/4.json", lines([first - first % 60000 + 240000]))
     jobs.run_once(place).exits(0).says_not("late")
@@ -274,7 +274,7 @@ def the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place
     jobs.run_once(place, "job.lua", "--reset-time", "x").exits(2).says("choose from: event_time")
     reset = ("job.lua", "--keep-open", "--reset-time", "event_time")
     jobs.run_once(place, *reset).exits(0).says(
-        "end up to 2023-11-15T00:14:00Z may come again.*tumbling_count")
+        "end up to 2023-11-15T00:14:00Z may be emitted again.*tumbling_count")
     place.write("in/3.json", lines([OLD + 60000, OLD + 120000]))
     jobs.run_once(place, *reset).exits(0).says("has no effect").says_not("late")
     place.write("in/4.json", lines([OLD + 60000, OLD + 2 * HOUR]))
@@ -282,7 +282,7 @@ def the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place
     check_equal(counts(place), {OLD: 1, OLD + 60000: 1, OLD + 120000: 1, OLD + 2 * HOUR: 2}, "rows")
     place.write("in/5.json", lines([OLD + 3 * 60000]))
     jobs.run_once(place).exits(0).says("by the end of an earlier run with --once; --keep-open")
-    jobs.run_once(place, *reset).exits(0).says("is taken back")
+    jobs.run_once(place, *reset).exits(0).says("watermark is reset")
 
 
 @test(sample=0)
@@ -301,7 +301,7 @@ def a_reload_takes_the_watermark_back_and_a_kill_keeps_that(place):
     running = start(place)
     feed(running, lines([OLD + 2 * HOUR]))
     answer = place.run("reload", "--reset-time", "tumbling_count", "job").exits(0)
-    check("may come again" in answer.err + answer.out.decode(), "{}", answer.describe())
+    check("may be emitted again" in answer.err + answer.out.decode(), "{}", answer.describe())
     running.kill()
     running = stepping.start(place, "job.lua")
     feed(running, lines([OLD + 60000, OLD + 120000]))

@@ -309,7 +309,7 @@ def cluster_shard_that_takes_no_row_shows_in_monitoring_and_stops_no_other(place
     job = Delivering(place, to_totals(db))
     running = job.send(["bad"]).start("a", "--http", 0)
     del job.totals["bad"]
-    running.wait_for_text("no row is taken")
+    running.wait_for_text("no row is accepted")
     job.send(["w1", "w2"]).check_totals(db.totals)
     url = re.search(r"http://127.0.0.1:\d+/", running.err())[0] + "metrics"
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -197,7 +197,7 @@ def cluster_time_is_not_moved_by_a_stall_or_by_a_partition_that_is_ahead(place):
     job.send_events([(0, 1000, 0)])
     job.expect(0, 1, 1000).check()
     place.run("reload", "--data", "a", "--reset-time", "event_time").exits(2).says(
-        "the instances of a cluster have promised each other")
+        "the instances of a cluster rely on each other")
 
 
 @test

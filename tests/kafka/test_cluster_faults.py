@@ -275,7 +275,7 @@ def a_cluster_on_three_brokers_is_exact_in_kafka_and_postgres_through_all_faults
         faults.run(60 * MINUTES)
         minutes = (time.monotonic() - begin) / 60
         stored = fleet.finish()
-    rejoins = sum(one.err().count("joining anew") for one in place.started)
+    rejoins = sum(one.err().count("rejoining") for one in place.started)
     print(f"# {minutes:.1f} minutes, {len(fleet.events.all)} events; equal to the oracle: "
           f"{len(fleet.results.all())} rows in Kafka, {stored} in PostgreSQL\n"
           f"# faults: {dict(sorted(faults.counts.items()))}\n"

@@ -78,7 +78,7 @@ def cluster_marks_yield_to_an_older_backup_with_publish_again(place):
     job.command("a", "restore", "older").exits(0).says_not("another job")
     job.start("a")
     job.ended("a").exits(3).says("which went on afterwards")
-    job.command("a", "restore", "older", "--publish-again").exits(0).says("and come again")
+    job.command("a", "restore", "older", "--publish-again").exits(0).says("and are written again")
     job.start("a")
     expect(["x", "y", "y"])
     job.stop("a").says_not("no effect", "--adopt")

@@ -146,7 +146,7 @@ def cluster_move_that_is_killed_lets_only_one_side_run(place):
     write_single(job).run("a", [f"{word} -" for word in WORDS[::2]])
     shutil.copytree(place / "a", place / "copy")
     job.write()
-    adopt(job, "old").exits(3).says("rows would come twice")
+    adopt(job, "old").exits(3).says("rows would be written twice")
     check(adopt(job, "a", TIDEMILL_FAILPOINT="kafka_before_commit:kill@3").code < 0,
           "it was not killed before the notes")
     is_refused(write_single(job), "a", "belongs to an instance")

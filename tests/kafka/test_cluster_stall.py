@@ -40,7 +40,7 @@ def a_cluster_instance_joins_anew_if_its_group_does_not_answer(place):
     with Proxy(broker.shared()) as proxy:
         is_losing, proxy.on_request = True, lose_answers
         job = Counting(place, broker.shared(), address=proxy.address)
-        job.start("a", "--http", "0").wait_for_text(r"waited \d+ s for the group .*joining anew")
+        job.start("a", "--http", "0").wait_for_text(r"waited \d+ s for the group .*rejoining")
         job.wait_until(lambda: says("health") and says("why"), "it says what it waits for")
         is_losing = False
         check_rejoined(job)
@@ -58,7 +58,7 @@ def a_cluster_instance_joins_anew_if_the_leader_has_assigned_nothing(place):
     with Proxy(broker.shared()) as proxy:
         joined, proxy.on_request = [], hide_topic
         job = Counting(place, broker.shared(), address=proxy.address)
-        job.start("a", "--http", "0").wait_for_text("assigned to no instance; joining anew")
+        job.start("a", "--http", "0").wait_for_text("assigned to no instance; rejoining")
         check_rejoined(job)
 
 
@@ -76,6 +76,6 @@ def a_cluster_instance_joins_anew_if_the_leader_has_given_up_asking_for_metadata
     with Proxy(broker.shared()) as proxy:
         members, is_failing, proxy.on_request = set(), True, hang_up
         job = Counting(place, broker.shared(), address=proxy.address)
-        job.start("a", "--http", "0").wait_for_text("to assign the shards: .*joining anew")
+        job.start("a", "--http", "0").wait_for_text("to assign the shards: .*rejoining")
         is_failing = False
         check_rejoined(job)

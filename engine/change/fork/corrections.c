@@ -354,7 +354,7 @@ static char *reason_of(const struct corrections *c, const struct compared_output
     }
     return c->why_unknown != NULL
                ? text_format("the past before --since cannot be run again: %s", c->why_unknown)
-               : memory_text("the kept past does not tell what was there before");
+               : memory_text("the kept past does not show which rows it had before");
 }
 
 /*
@@ -393,10 +393,9 @@ static void describe(struct corrections *c, uint32_t index, const struct correct
         texts_add(lines, text_format("%s: gets no correction", o->name));
     }
     if (o->after != NULL && o->after->graph.rows_from_ms != 0) {
-        texts_add(lines,
-                  text_format("%s: its rows of earlier times stay as the old script gave them; "
-                              "`tidemill reload --since WHEN` corrects those too",
-                              o->name));
+        texts_add(lines, text_format("%s: its earlier rows stay as the old script wrote them; "
+                                     "`tidemill reload --since WHEN` corrects those too",
+                                     o->name));
     }
 }
 

@@ -140,9 +140,12 @@ static int read_message(struct fork *f, struct wire_head *head, struct slice *by
     int rc = wire_read(&f->frames, head, bytes, e);
     if (rc == MILL_EPIPE) {
         wait_for_end(f);
-        return f->signal == 0 ? error_set(e, MILL_EIO, "a fork has ended before its work was done")
-                              : error_set(e, MILL_EIO, "a fork was ended by signal %d%s", f->signal,
-                                          f->signal == SIGKILL ? "; is memory short?" : "");
+        return f->signal == 0
+                   ? error_set(e, MILL_EIO,
+                               "the process that runs past batches again (a fork) ended before it "
+                               "was done")
+                   : error_set(e, MILL_EIO, "a fork was ended by signal %d%s", f->signal,
+                               f->signal == SIGKILL ? "; the machine may be out of memory" : "");
     }
     return rc == 0 && head->kind == WIRE_ERROR
                ? error_set(e, -(int)head->count, "%.*s", (int)bytes->size, bytes->data)

@@ -26,7 +26,9 @@ static void wake_at(void *context, int64_t at_us)
 {
     struct error e;
     (void)at_us;
-    error_set(&e, MILL_ENOSPC, "the disk has no room for the files of a fork");
+    error_set(
+        &e, MILL_ENOSPC,
+        "the disk has no room for the temporary files of a fork, which runs past batches again");
     on_failed(context, &e);
 }
 
@@ -43,7 +45,7 @@ static void on_idle(void *context, enum driver_end why)
     struct error e = f->now->driver.fault;
     (void)why;
     if (e.code == 0) {
-        error_set(&e, MILL_EDOWN, "a server that the script asks cannot be reached");
+        error_set(&e, MILL_EDOWN, "a server that the script queries cannot be reached");
     }
     on_failed(f, &e);
 }

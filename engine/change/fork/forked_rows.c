@@ -233,7 +233,7 @@ static int send_correction(struct forked_out *out, struct commit *c, const struc
     if (s->bytes.size < sizeof(uint64_t)) {
         forked_note(out,
                     text_format("%s: the rebuild in batch %" PRIu64 " corrected more rows than "
-                                "the past keeps, so it may stay as that left it",
+                                "the past keeps, so this output may keep the rows of that rebuild",
                                 o->label, out->batch.number));
         return 0;
     }
@@ -272,9 +272,10 @@ int forked_send_corrections(struct forked_out *out, struct commit *c, const stru
         }
     }
     if (is_unsure) {
-        forked_note(out, text_format("the rebuild in batch %" PRIu64 " has corrected rows from "
-                                     "batch %" PRIu64 " on. This span begins later, so rows "
-                                     "without a key may be taken for wrong ones",
+        forked_note(out, text_format("the rebuild in batch %" PRIu64
+                                     " has corrected rows from batch %" PRIu64
+                                     " on. This span begins later, so rows without a key may be "
+                                     "reported as wrong although they are right",
                                      note->batch->number, rebuilt_from));
     }
     return rc;
@@ -286,8 +287,8 @@ static char *find_cause(const struct forked_script *s)
 {
     const char *version = s->driver.commit.recorded.script->version;
     if (s->driver.rerun.strikes > 0) {
-        return memory_text("A function ran past its deadline, and did not when the job ran it; try "
-                           "again when the machine is less busy");
+        return memory_text("A function ran past its deadline this time, but not in the original "
+                           "run; try again when the machine is less busy");
     }
     if (s->doubt != NULL) {
         return text_format("The cause is most likely that %s", s->doubt);
@@ -328,14 +329,17 @@ static char *compare_output(const struct commit *c, uint32_t output)
     if (o->operator_id == 0) {
         return now.count == then.count
                    ? NULL
-                   : text_format("%" PRIu64 " records %s, and %" PRIu64 " did", now.count,
-                                 output == g->dead_letters ? "fail" : "come late", then.count);
+                   : text_format("%" PRIu64 " records %s, but originally %" PRIu64 " did",
+                                 now.count, output == g->dead_letters ? "fail" : "come late",
+                                 then.count);
     }
     if (now.count != then.count) {
-        return text_format("%s gets %" PRIu64 " rows, and got %" PRIu64, o->label, now.count,
-                           then.count);
+        return text_format("%s gets %" PRIu64 " rows, but originally got %" PRIu64, o->label,
+                           now.count, then.count);
     }
-    return now.hash == then.hash ? NULL : text_format("%s gets other rows than it got", o->label);
+    return now.hash == then.hash
+               ? NULL
+               : text_format("%s gets other rows than it got originally", o->label);
 }
 
 int forked_check(const struct forked_script *s, struct error *e)

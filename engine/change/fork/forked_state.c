@@ -26,8 +26,8 @@ static int compare(const struct forked_script *s, struct store *recorded, struct
         uint64_t differing = difference_size(&d.states[i].counts);
         if (differing > 0) {
             OWNED char *what =
-                text_format("%" PRIu64 " of %" PRIu64 " keys of %s are not as they were", differing,
-                            differing + d.states[i].counts.same, d.states[i].name);
+                text_format("%" PRIu64 " of %" PRIu64 " keys of %s differ from the original run",
+                            differing, differing + d.states[i].counts.same, d.states[i].name);
             rc = forked_refuse(s, what, e);
         }
     }

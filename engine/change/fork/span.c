@@ -162,7 +162,7 @@ static int choose(struct span *s, struct choice *c, struct error *e)
     if (k == NULL) {
         return reach_refuse(&reach,
                             "--since reaches into a past that is no longer kept (the options keep "
-                            "and keep_max say how much is)",
+                            "and keep_max set how much is kept)",
                             e);
     }
     if (reach.gone > 0) {

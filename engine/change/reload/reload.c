@@ -110,8 +110,8 @@ static void say_bad_tls_files(const struct reload *x)
     for (const struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
         struct error e;
         if (tls_server_try_files(s, &e) != 0) {
-            OWNED char *text = text_format("warning: %s; the listener keeps the files as they were "
-                                           "before, but the next start will fail",
+            OWNED char *text = text_format("warning: %s; the listener keeps using the previous TLS "
+                                           "files, but the next start will fail",
                                            e.message);
             x->watcher.says(x->watcher.context, text);
         }

@@ -173,7 +173,8 @@ static int resolve(struct delivery *d, uint32_t shard, enum mark_verdict verdict
         d->refused |= 1u << shard;
         return shard_mark_refuse(verdict, target, d->route->topic, e);
     }
-    log_warn_once(d->route->topic, "%s: with %s, %s keeps its rows, and gets those that %s has",
+    log_warn_once(d->route->topic,
+                  "%s: with %s, %s keeps its rows, and also gets the rows in the topic %s",
                   label_of(d), override_option(override), target, d->route->topic);
     return destination_claim(&d->target, shard, range_of(d, shard), e);
 }

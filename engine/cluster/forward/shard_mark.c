@@ -67,6 +67,6 @@ int shard_mark_refuse(enum mark_verdict verdict, const char *target, const char 
               "messages";
     return error_set(e, MILL_EREFUSED,
                      "%s %s. Correct that, or restart one instance with --publish-again %s, which "
-                     "sends all that %s has, perhaps a second time",
+                     "sends all rows in %s, perhaps a second time",
                      word, what, word, topic);
 }

@@ -44,10 +44,10 @@ int descent_check(const struct data_folder *data, bool publishes_again, struct e
             data->path, id);
         return 0;
     }
-    return error_set(e, MILL_EREFUSED,
-                     "%s is a backup of the cluster \"%s\", which went on afterwards, so its later "
-                     "rows would come twice. `tidemill backup --end-cluster` makes one that is "
-                     "exact. To use this one, stop all instances, and restore it with `tidemill "
-                     "restore --publish-again`",
-                     data->path, id);
+    return error_set(
+        e, MILL_EREFUSED,
+        "%s is a backup of the cluster \"%s\", which went on afterwards, so its later rows would "
+        "be written twice. `tidemill backup --end-cluster` makes one that is exact. To use this "
+        "one, stop all instances, and restore it with `tidemill restore --publish-again`",
+        data->path, id);
 }

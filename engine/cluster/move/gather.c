@@ -51,7 +51,7 @@ static int check_cluster(struct mover *m, struct error *e)
     if (rc == 0 && members.count == 0 && !m->cut.is_final) {
         rc = error_set(e, MILL_EREFUSED,
                        "no instance of the %s runs, and a backup needs one to finish the records "
-                       "that are on their way; start one",
+                       "that are in flight; start one",
                        m->share.label);
     }
     members_deinit(&members);

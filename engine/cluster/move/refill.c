@@ -151,12 +151,12 @@ int refill_changelogs(struct mover *m, struct data_folder *data, bool accepts_st
     filler_close(&x.filler);
     if (rc == 0 && x.has_missing) {
         return error_set(e, MILL_EREFUSED,
-                         "%s is not whole yet; run `tidemill cluster refill` for the other "
+                         "%s is not complete yet; run `tidemill cluster refill` for the other "
                          "instances. If none has a current copy, --accept-stale takes an old one",
                          m->share.label);
     }
     if (rc == 0) {
-        log_info("%s: all changelogs are whole%s; start the instances", m->share.label,
+        log_info("%s: all changelogs are complete%s; start the instances", m->share.label,
                  x.has_filled ? " again" : ", so there was nothing to fill");
     }
     return rc;

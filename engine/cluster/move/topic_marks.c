@@ -45,7 +45,7 @@ static int check_one(const struct mover *m, const struct marker *marker, struct 
     }
     return error_set(e, MILL_EREFUSED,
                      "another data directory or a cluster has written there after %s, so rows "
-                     "would come twice; adopt the newest data, or add --publish-again",
+                     "would be written twice; adopt the newest data, or add --publish-again",
                      d->path);
 }
 

@@ -27,7 +27,7 @@ static int open_chart(struct output *o, struct error *e)
     if (o->env->sinks.show_rows == NULL) {
         log_warn_once(
             o->ops->name,
-            "%s: nobody sees its rows; to see them, run the job with --http 127.0.0.1:8080",
+            "%s: the dashboard is off; to see these rows, run the job with --http 127.0.0.1:8080",
             o->graph->label);
     }
     return 0;

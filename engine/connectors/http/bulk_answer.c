@@ -92,7 +92,7 @@ int bulk_answer_read(struct slice answer, struct bulk_item *items, size_t count,
         }
     }
     return error_set(e, MILL_EFAILED,
-                     "the answer is not that of a bulk request; the url must end in /INDEX/_bulk");
+                     "the answer is not a bulk response; the url must end in /INDEX/_bulk");
 }
 
 int bulk_answer_judge(const struct bulk_item *items, size_t count, struct error *e)

@@ -426,9 +426,10 @@ static int get_unstuck(struct attempt *a, struct error *e)
         return 0;
     }
     if (d->refusal.code == MILL_EDOWN) {
-        return error_set(e, MILL_EDOWN,
-                         "no other row shows that the server works, so none is set aside yet: %s",
-                         d->refusal.message);
+        return error_set(
+            e, MILL_EDOWN,
+            "the server has accepted no other row and may be down, so no row is set aside yet: %s",
+            d->refusal.message);
     }
     if (is_early) {
         return error_set(e, MILL_EDOWN, "the server refuses each row that was tried: %s",

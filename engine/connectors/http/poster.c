@@ -36,8 +36,8 @@ static void begin_pause(struct poster *p, int64_t asked_ms, struct error *e)
     int64_t pause_ms = asked_ms < PAUSE_MS_MAX ? asked_ms : PAUSE_MS_MAX;
     if (pause_ms < asked_ms) {
         error_prefix(e,
-                     "the server asks for a pause of %" PRId64 " s (Retry-After), and gets %" PRId64
-                     " s: ",
+                     "the server asks for a pause of %" PRId64
+                     " s (Retry-After), but the job waits only %" PRId64 " s: ",
                      asked_ms / 1000, pause_ms / 1000);
     } else {
         error_prefix(

@@ -143,7 +143,7 @@ static void resume(struct receive_http_stream *s)
         return;
     }
     if (memcmp(stored.data, s->bookmark, HASH_BYTES) != 0) {
-        log_warn("%s: the URL has changed, so the stream does not go on after its last event id",
+        log_warn("%s: the URL has changed, so the stream does not resume after its last event id",
                  s->thread.base.name);
         return;
     }
@@ -160,8 +160,8 @@ static void advise(struct receive_http_stream *s, struct error *e)
     s->has_stored_id = s->has_stored_id && status / 100 != 2;
     if (s->has_stored_id && (status == 400 || status == 404 || status == 409 || status == 410 ||
                              status == 416 || status == 422)) {
-        error_prefix(e, "asked with the last event id of an earlier run, which resume = false "
-                        "leaves out: ");
+        error_prefix(
+            e, "the request had the last event id of an earlier run (resume = false omits it): ");
     }
 }
 

@@ -46,8 +46,8 @@ static void notice_stall(const struct receive_lua *s)
 {
     if (clock_elapsed_us() - s->moved_us > s->stall_us) {
         figures_notice(s->connector.figures,
-                       "read keeps running, but gives nothing; if it only waits for news, let it "
-                       "call net.sleep now and then");
+                       "the connector's read keeps running, but gives no records; if it only waits "
+                       "for new data, let it call net.sleep now and then");
     }
 }
 

@@ -154,8 +154,8 @@ int mqtt_flight_send(struct mqtt_flight *f, struct mqtt *c, int64_t drop_timeout
     }
     if (f->ending == MQTT_DROPPED) {
         error_set(e, MILL_EDOWN,
-                  "the broker leaves messages without an answer, as it may for a "
-                  "full queue or a limit on their rate");
+                  "the broker does not acknowledge messages, perhaps because of a full queue or a "
+                  "rate limit");
         rc = 0;
     } else if (f->ending == MQTT_HUNG_UP) {
         rc = judge_disconnect(f);

@@ -268,8 +268,8 @@ bool mqtt_payload_next(struct mqtt_payload *p, struct slice *record)
 const char *mqtt_payload_advice(unsigned doubt)
 {
     if (doubt == MQTT_DOUBTS_PACKED) {
-        return "is packed, and the script gets these bytes; unpack = true gives it the text, and "
-               "unpack = false ends this warning";
+        return "is compressed, and the script gets these bytes; unpack = true gives it the text, "
+               "and unpack = false ends this warning";
     }
     if (doubt == MQTT_DOUBTS_NUL) {
         return "ends with a NUL, and the script gets that byte too; trim_nul = true removes it, "

@@ -198,8 +198,8 @@ static void compare_sessions(struct receive_mqtt *m)
         log_warn("%s: the client id is now %s; messages that wait for the previous id are not read",
                  x->name, id);
     } else if (!is_ours && terms->has_session && id != m->own_id) {
-        log_warn("%s: %s has an earlier session of %s, whose subscriptions go on beside these; "
-                 "another client_id begins without them",
+        log_warn("%s: %s has an earlier session of %s, whose subscriptions stay active in addition "
+                 "to the script's; use another client_id to start without them",
                  x->name, m->client.address.shown, id);
     }
     if (!is_ours || !terms->has_session) {

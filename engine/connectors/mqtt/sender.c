@@ -72,7 +72,8 @@ int mqtt_sender_log_in(struct mqtt_sender *s, struct error *e)
         return error_set(e, MILL_EIO, "the broker takes at most qos = %u", c->terms.qos_max);
     }
     if (rc == 0 && settings_flag(c->settings, "retain") && !c->terms.has_retain) {
-        return error_set(e, MILL_EIO, "the broker has no retained messages; remove retain = true");
+        return error_set(e, MILL_EIO,
+                         "the broker does not support retained messages; remove retain = true");
     }
     return rc;
 }
@@ -275,7 +276,7 @@ static bool must_repeat(struct attempt *a, uint32_t index, uint32_t first_waitin
         return false;
     }
     if (!f->is_retained && is_first_time(a->s, SAID_OVERTAKEN)) {
-        log_warn("%s: the broker has taken a message of %.*s before an earlier one; "
+        log_warn("%s: the broker has accepted a message of %.*s before an earlier one; "
                  "max_in_flight = 1 keeps the order",
                  a->remote->base.graph->label, (int)f->items[index].topic.size,
                  f->items[index].topic.data);
@@ -450,7 +451,7 @@ static int take_setback(struct attempt *a, uint32_t waiting, struct error *why, 
                   s->client.address.shown, mqtt_reason_text(f->items[waiting].reason));
     }
     if (f->ending == MQTT_HUNG_UP && is_first_time(s, SAID_LOST)) {
-        log_warn("%s: %s; messages without an answer are sent again", label, why->message);
+        log_warn("%s: %s; unacknowledged messages are sent again", label, why->message);
     } else if (f->ending != MQTT_HUNG_UP && is_first_time(s, SAID_WAITING)) {
         log_warn("%s: %s; the job sends more slowly (option max_messages_per_second)", label,
                  why->message);

@@ -138,7 +138,7 @@ static int shake_hands(struct mqtt_wire *w, const char *host, struct error *e)
             rc = rc == 1 ? send_encrypted(w, e) : mqtt_wire_expect(w, POLLIN, since_us, e);
         }
     }
-    return rc == MILL_EDOWN ? error_prefix(e, "no handshake of TLS; does the port have TLS? ") : rc;
+    return rc == MILL_EDOWN ? error_prefix(e, "no TLS handshake; does the port have TLS? ") : rc;
 }
 
 int mqtt_wire_open(struct mqtt_wire *w, const struct mqtt_address *a, const struct tls_files *files,

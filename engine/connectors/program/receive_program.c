@@ -241,7 +241,8 @@ static void end_rest(struct receive_program *x)
         look_for_group(x);
     }
     if (x->process == NULL && (x->group == 0 || x->ends_sent == 2)) {
-        log_warn("%s has ended; what it left in the background is not read any more", x->label);
+        log_warn("%s has ended; the output of its background processes is not read any more",
+                 x->label);
         x->output_has_ended = true;
         stream_peer_end(x->output);
         receiver_received(&x->base);

@@ -107,7 +107,7 @@ static void on_handshake_late(uv_timer_t *timer)
 {
     struct receive_socket *s = timer->data;
     if (!s->set.is_paused) {
-        broken(s->set.peers, "the server has not finished the handshake of TLS in 10 s");
+        broken(s->set.peers, "the server has not finished the TLS handshake in 10 s");
         stream_peer_end(s->set.peers);
     }
 }
@@ -116,8 +116,8 @@ static void begin_tls(struct receive_socket *s, struct stream_peer *p)
 {
     struct error e;
     if (tls_context_renew(s->tls, clock_now_ms(&clock_machine), &e) < 0) {
-        log_warn_once(e.message, "%s: %s; it goes on with the files as they were before",
-                      s->base.name, e.message);
+        log_warn_once(e.message, "%s: %s; it keeps using the previous TLS files", s->base.name,
+                      e.message);
     }
     p->tls = tls_session_create(s->tls, settings_text(&s->base.settings, "host"));
     uv_timer_start(&s->timer, on_handshake_late, TLS_HANDSHAKE_MS, TLS_HANDSHAKE_MS);

@@ -135,10 +135,11 @@ static void end_input(struct receive_stdin *s)
                   "only the frames before it were processed. Check the option frame",
                   (unsigned long long)s->text_bytes);
     } else if (s->packed.is_in_member) {
-        error_set(&fault, MILL_EFAILED,
-                  "standard input is packed by %s, and %s; the lines before that were processed",
-                  file_format_name(s->packed.kind),
-                  s->is_damaged ? "is damaged or goes on with other bytes" : "is cut off");
+        error_set(
+            &fault, MILL_EFAILED,
+            "standard input is compressed with %s, and %s; the lines before that were processed",
+            file_format_name(s->packed.kind),
+            s->is_damaged ? "is damaged or is followed by other data" : "is cut off");
     }
     if (fault.code != 0 && s->thread.base.all->options.once_ms == 0) {
         log_warn("%s", fault.message); /* a job with other sources goes on */

@@ -33,8 +33,8 @@ static int begin_table(struct file_sink *sink, const struct converted_file *file
     uint64_t head = file->head.size == 0 ? last_head : hash_bytes(file->head.data, file->head.size);
     if (last_head != 0 && head != last_head) {
         log_warn_once("another head",
-                      "%.*s: the columns have changed, so another head follows. For a single one, "
-                      "set the option columns",
+                      "%.*s: the columns have changed, so another header follows. For a single "
+                      "one, set the option columns",
                       (int)t->label.size, t->label.data);
     }
     t->skipped = head == last_head ? file->head.size : 0;

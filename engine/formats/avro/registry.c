@@ -64,7 +64,7 @@ static int32_t number_member(struct slice object, const char *name)
 
 static int refuse_answer(struct error *e)
 {
-    return error_set(e, MILL_EFAILED, "the answer is not that of a schema registry; check the URL");
+    return error_set(e, MILL_EFAILED, "the answer is not from a schema registry; check the URL");
 }
 
 static bool lacks_schema(const struct buffer *answer)

@@ -302,7 +302,7 @@ static void notice_repeat(struct csv_decoder *c, struct slice row)
 {
     if (c->base.base.notice[0] == '\0') {
         csv_head_notice_row(
-            c, "a line is skipped, as the beginning of a joined file", row,
+            c, "a line is skipped, as a repeated header", row,
             "if it is data, set columns = {...} to other names, and filter the header out");
     }
 }

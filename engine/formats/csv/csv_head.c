@@ -141,11 +141,10 @@ static void remark_on_form(struct csv_decoder *c, struct slice text)
                  shown_size(head, LINE_SHOWN), head.data);
     }
     if (c->form.guesses_blanks) {
-        snprintf(
-            c->remark, sizeof c->remark,
-            "blanks are taken for separators: \"%.*s\"; set separator = \" \" if they are, and "
-            "separator = \",\" if the file has one column",
-            shown_size(head, LINE_SHOWN), head.data);
+        snprintf(c->remark, sizeof c->remark,
+                 "blanks are read as separators: \"%.*s\"; set separator = \" \" if they are, and "
+                 "separator = \",\" if the file has one column",
+                 shown_size(head, LINE_SHOWN), head.data);
     }
     if (above.size > 0) {
         snprintf(
@@ -260,7 +259,7 @@ static void refuse_unclear(struct csv_decoder *c)
     struct csv_separator_name a = csv_separator_name(c->form.separator);
     struct csv_separator_name b = csv_separator_name(c->form.rival);
     decoder_refuse(&c->base.base,
-                   "its first lines have as many fields with \"%s\" between them as with \"%s\"; "
+                   "its first lines split into as many fields at \"%s\" as at \"%s\"; "
                    "choose with separator = \"%s\"",
                    a.text, b.text, a.text);
 }

@@ -103,8 +103,7 @@ static bool split_points(struct receive_webhook *w, struct http_call *call, stru
     if (is_query && creates_database(call, body)) {
         answer_json(call, 200, "{\"results\":[{\"statement_id\":0}]}\n");
     } else if (is_query) {
-        webhook_refuse(w, call, 400,
-                       "this is no database: it takes writes, and answers no queries");
+        webhook_refuse(w, call, 400, "this is not a database: it accepts writes, but no queries");
     } else if (unit_ns == 0) {
         webhook_refuse(w, call, 400, "precision must be ns, us, ms, s, m or h");
     } else if (influx_body_split(body, unit_ns, now_ns, messages) != 0) {

@@ -172,7 +172,7 @@ static void note_list(struct decoder *d)
         int size = (int)list.size;
         decoder_notice(d, sizeof ONE_RECORD - 1,
                        ONE_RECORD
-                       "; flat_map(function(e) return e[\"%.*s\"] end) gives those in it",
+                       "; flat_map(function(e) return e[\"%.*s\"] end) gives the records in it",
                        size, list.data);
     }
 }

@@ -25,9 +25,10 @@ static void say_watermarks(const struct times *times, int64_t now_ms)
         int64_t watermark_ms = times->marks[i].now_ms;
         if (watermark_ms > now_ms + JOB_CLOCK_JUMP_MS) {
             OWNED char *lead = describe(watermark_ms - now_ms);
-            log_warn("%s: records have moved the watermark %s ahead of the machine's clock, so "
-                     "those with the clock's time are late; --reset-time OPERATOR takes it back",
-                     g->operators[g->events[i].operator_id].label, lead);
+            log_warn(
+                "%s: records have moved the watermark %s ahead of the machine's clock, so records "
+                "with the current time are late; --reset-time OPERATOR resets the watermark",
+                g->operators[g->events[i].operator_id].label, lead);
         }
     }
 }

@@ -85,9 +85,9 @@ static void add_ways_from_record(const struct job *job, const struct watermark_c
 {
     if (cause->ahead_ms >= SMALL_LEAD_MS) {
         (void)!buffer_printf(b,
-                             "; that is %" PRId64 " s ahead of the machine's clock. A max_delay "
-                             "above such a lead covers it, and a max_ahead below it refuses such "
-                             "records",
+                             "; that is %" PRId64
+                             " s ahead of the machine's clock. Set max_delay above that to wait "
+                             "for the other records, or max_ahead below it to refuse such records",
                              cause->ahead_ms / 1000);
         return;
     }
@@ -102,7 +102,7 @@ static void add_ways_from_record(const struct job *job, const struct watermark_c
     if (job->options.share == NULL) {
         OWNED char *word = text_shell_word(
             identity_find(&job->identities, IDENTITY_EVENT, cause->event)->identity);
-        (void)!buffer_printf(b, ", and --reset-time %s takes it back", word);
+        (void)!buffer_printf(b, ", and --reset-time %s resets the watermark", word);
     }
 }
 
@@ -154,7 +154,8 @@ void times_warn_of_held(const struct job *job, uint32_t event, const struct wate
         "%s: %.*s is %s. Such records count in their windows, but do not move the watermark %s",
         label, (int)text.size, text.data,
         is_ahead ? "ahead of the machine's clock" : "more than max_jump ahead of the others",
-        is_ahead ? "while punctual ones come; max_ahead refuses them" : "until most follow");
+        is_ahead ? "while other records have the current time; max_ahead refuses them"
+                 : "until most records are that far ahead");
 }
 
 void times_warn_of_outages(const struct job *job, uint32_t event, const struct outages *o)
@@ -164,8 +165,8 @@ void times_warn_of_outages(const struct job *job, uint32_t event, const struct o
         uint16_t source = job->sources[g->sources[i]]->store_id;
         if (outages_is_passing(o, source, g->max_outage_ms)) {
             log_warn("%s: %s has been down for longer than max_outage, so event time goes on "
-                     "without it, and what it brings later may be late; max_outage = \"never\" "
-                     "waits for it",
+                     "without it, and its records may be late when it is back; max_outage = "
+                     "\"never\" waits for it",
                      label_of(job, event), times_label_source(job, source));
         }
     }
@@ -176,7 +177,7 @@ void times_warn_of_uncovered(const struct job *job, uint32_t event, const struct
     OWNED_BUFFER time = {.max = TEXT_BYTES_MAX};
     add_time(&time, w->next_ms);
     log_warn("%s: the windows of records that are ahead were closed, but the watermark stays at "
-             "%.*s. So another run may give them again; --keep-open leaves them open",
+             "%.*s. So another run may emit them again; --keep-open leaves them open",
              label_of(job, event), (int)time.size, time.data);
 }
 
@@ -186,13 +187,14 @@ void times_add_reset(const struct job *job, uint32_t event, int64_t watermark_ms
     (void)!buffer_printf(b, "%s: ", label_of(job, event));
     if (watermark_ms == WATERMARK_NONE) {
         (void)!buffer_append_text(b,
-                                  "there is no watermark to take back, and no window comes again");
+                                  "there is no watermark to reset, and no window is emitted again");
         return;
     }
-    (void)!buffer_append_text(b, "the watermark is taken back, and the next records set it. "
+    (void)!buffer_append_text(b, "the watermark is reset, and the next records set it. "
                                  "Windows and joins that end up to ");
     add_time(b, watermark_ms);
-    (void)!buffer_append_text(b, " may come again, with only the records that come from now on");
+    (void)!buffer_append_text(
+        b, " may be emitted again, with only the records that arrive from now on");
     const char *separator = ": ";
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (graph_stage_goes_by(&g->stages[i], event) && !g->stages[i].is_endless) {

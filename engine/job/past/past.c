@@ -200,8 +200,8 @@ static void recover(struct past *p)
         return;
     }
     if (had_any) {
-        log_warn("the past begins anew, so diff, replay and reload --since cannot reach what was "
-                 "before: %s",
+        log_warn("the past starts over, so diff, replay and reload --since cannot reach earlier "
+                 "batches: %s",
                  rc < 0
                      ? e.message
                      : "it does not end with the last batch, as after a power cut or a run of an "
@@ -293,8 +293,9 @@ static void note_cut(struct past *p, enum shortage why)
 {
     p->cuts++;
     if (why == SHORT_OF_DISK) {
-        log_warn_once("past disk", "the disk is nearly full, so the oldest of the past is dropped "
-                                   "before `keep` is over; tidemill history shows what is left");
+        log_warn_once("past disk",
+                      "the disk is nearly full, so the oldest part of the past is dropped before "
+                      "`keep` is over; tidemill history shows what is left");
     } else {
         log_warn_once("past size", "the past has reached keep_max, so its oldest part is dropped "
                                    "before `keep` is over; tidemill history shows what is left");

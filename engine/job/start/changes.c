@@ -211,8 +211,8 @@ static void describe_lost(const char *option, const struct named_texts *before,
         const struct named_text *t = &before->items[i];
         if (!has_value(now, t)) {
             ADD_LINE(into,
-                     "a reload gave the job %s %s=%s, but this start does not, so that ends here. "
-                     "To keep it, add it to the command, or start with --stored",
+                     "a reload gave the job %s %s=%s, but this start does not, so that value no "
+                     "longer applies. To keep it, add it to the command, or start with --stored",
                      option, t->name, t->text);
         }
     }
@@ -241,7 +241,7 @@ static void describe_other_file(const struct job *job, struct buffer *into)
         versions_read(job->data->store, 0, &newest, NULL) == 0) {
         if (!script_link_leads_to(o->source, newest.path)) {
             ADD_LINE(into,
-                     "this start changes the script: %s ran last, and %s has another text. "
+                     "this start changes the script: %s ran last, and %s differs from it. "
                      "`tidemill undo` goes back",
                      newest.path, o->source->path);
         }

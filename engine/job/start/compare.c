@@ -90,10 +90,10 @@ static int check_withdrawn(struct job *job, struct error *e)
         return rc;
     }
     job->changes.is_withdrawn = true;
-    return error_set(e, MILL_EREFUSED,
-                     "%s was withdrawn, and has not changed since; `tidemill reload` runs it all "
-                     "the same",
-                     job->options.source->path);
+    return error_set(
+        e, MILL_EREFUSED,
+        "%s was withdrawn, and has not changed since; `tidemill reload` runs it anyway",
+        job->options.source->path);
 }
 
 static int compare_script(struct job *job, struct error *e)
@@ -459,11 +459,11 @@ static int find_resets(struct job *job, struct error *e)
     for (uint32_t i = 0; list != NULL && i < list->count && rc == 0; i++) {
         struct override *c = &list->items[i];
         if (c->kind == OVERRIDE_RESET_TIME && job->graph->cluster.count > 0) {
-            return error_set(e, MILL_EINVAL,
-                             "--reset-time %s: the instances of a cluster have promised each other "
-                             "their watermarks, so none can be taken back. To start over, give the "
-                             "cluster a new id",
-                             c->name);
+            return error_set(
+                e, MILL_EINVAL,
+                "--reset-time %s: the instances of a cluster rely on each other's watermarks, so a "
+                "watermark cannot be reset. To start over, give the cluster a new id",
+                c->name);
         }
         rc = c->kind == OVERRIDE_RESET_TIME ? find_reset(job, c, e) : 0;
     }

@@ -204,9 +204,8 @@ int set_aside_finish(struct data_folder *d, const char *const *entries,
     if (rc == 0) {
         report_moved(d, &results->folders, &names, replaces);
     } else {
-        error_prefix(e,
-                     "--fresh cannot set the job's data aside; the next start goes on with that, "
-                     "and --fresh --discard deletes all: ");
+        error_prefix(e, "--fresh cannot set the job's data aside; the next start tries again, and "
+                        "--fresh --discard deletes everything: ");
     }
     texts_clear(&names);
     return rc;

@@ -141,8 +141,8 @@ char *state_report_remark(const struct job *job, uint32_t stage)
                            c->lineage.what != NULL ? c->lineage.what
                                                    : state_changes_predecessor(job, stage)->mixed);
     }
-    const char *tried = "its code has changed, but gives the same on the latest records. If older "
-                        "ones differ, `reload --since all` repairs it";
+    const char *tried = "its code has changed, but gives the same results on the latest records. "
+                        "If older ones differ, `reload --since all` repairs it";
     bool is_tried = c->outcome == STATE_TRIED;
     bool has_memory = state_memory_of(&job->graph->stages[stage]) != MEMORY_NONE;
     if (c->outcome <= STATE_TRIED && c->lineage.rules != NULL && has_memory) {

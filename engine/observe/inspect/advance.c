@@ -198,8 +198,8 @@ static bool await_lines(struct advance *a)
         return false;
     }
     if (rc == 0 && is_full) {
-        control_progress(a->call,
-                         "the job has no room for so many lines, so it goes on with fewer");
+        control_progress(a->call, "the job has no room for so many lines, so it advances without "
+                                  "waiting for all of them");
     }
     a->lines = rc == 1 || is_full ? 0 : a->lines;
     return a->lines == 0;
@@ -292,7 +292,7 @@ static void on_turn(uv_prepare_t *handle)
     struct runner *r = a->runner;
     struct output_backlog down;
     if (a->call != NULL && control_call_has_left(a->call)) {
-        give_up(a, MILL_ESTOPPED, "its client has left");
+        give_up(a, MILL_ESTOPPED, "its client has disconnected");
     }
     if (!runner_is_ending(r) && is_at_rest(r) && must_store_time(a)) {
         begin_batch(a, false);
@@ -378,7 +378,7 @@ void advance_begin(void *context, struct control_call *call, struct slice reques
         return;
     }
     if (a->call != NULL && control_call_has_left(a->call)) {
-        give_up(a, MILL_ESTOPPED, "its client has left");
+        give_up(a, MILL_ESTOPPED, "its client has disconnected");
     }
     if (check_job(r, &e) != 0 || read_request(a, request, &e) != 0) {
         control_answer(call, NULL, &e);

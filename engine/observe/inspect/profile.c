@@ -134,7 +134,8 @@ int inspect_profile(void *runner, struct slice request, struct buffer *answer, s
         return error_set(e, MILL_EREFUSED, "another profile of this job has begun");
     } else if (!sampler_extend(timeout_us)) {
         sampler_stop();
-        return error_set(e, MILL_EREFUSED, "the job was not asked for its samples for a minute");
+        return error_set(e, MILL_EREFUSED,
+                         "sampling has stopped, because the samples were not fetched for a minute");
     }
     pack_profile(run, answer);
     if (pack_has(request, "is_last")) {

@@ -37,8 +37,8 @@ static void serve(void *runner, struct survey_call *call, struct slice method, s
     } else if (question != NULL) {
         rc = question->answer(&r->now->job, shards, request, &answer, &e);
     } else {
-        rc =
-            error_set(&e, MILL_EINVAL, "tidemill " TIDEMILL_VERSION " does not know this question");
+        rc = error_set(&e, MILL_EINVAL,
+                       "tidemill " TIDEMILL_VERSION " does not support this request");
     }
     survey_reply(call, &answer, rc == 0 ? NULL : &e);
 }

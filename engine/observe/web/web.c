@@ -210,7 +210,7 @@ static void serve(void *context, struct http_call *call)
 static void refuse_tls(void *context)
 {
     static const char why[] =
-        "--http: a client begins TLS; use http://, or give the job --http-certificate";
+        "--http: a client tried to use TLS; use http://, or give the job --http-certificate";
     (void)context;
     log_warn_once(why, "%s", why);
 }

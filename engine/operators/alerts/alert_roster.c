@@ -205,7 +205,7 @@ void alert_roster_check_kind(const struct alert_roster *r, const struct stage_ch
     OWNED char *column = text_format(" in their column %u", i);
     log_warn_once(topic,
                   "%s: the keys of the option keys are %s%s, but the stream has %s, so they count "
-                  "as different keys; make them alike, in a file with the option types",
+                  "as different keys; give both the same type (for a file, with the option types)",
                   label, sort_names[__builtin_ctz(r->sorts[i])], i > 0 ? column : "",
                   sort_names[sorts[i]]);
 }

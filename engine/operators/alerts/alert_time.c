@@ -45,7 +45,7 @@ void alert_cut_repeats(const struct stage_chunk *c, struct alert_key *k,
     const char *label = dead_letter_label(c->h, c->stage->operator_id);
     OWNED char *topic = text_format("repeats of %s", label);
     log_warn_once(topic,
-                  "%s: event time made a leap of more than %d times repeat_every, so further "
+                  "%s: event time jumped by more than %d times repeat_every, so further "
                   "repeats in it were left out; if some records have wrong times, give event_time "
                   "the option max_jump",
                   label, ALERT_REPEATS_MAX);
@@ -68,7 +68,7 @@ void alert_skip_unset_clock(const struct stage_chunk *c, struct alert_key *k,
     const char *label = dead_letter_label(c->h, c->stage->operator_id);
     OWNED char *topic = text_format("unset clock of %s", label);
     log_warn_once(topic,
-                  "%s: event time made a leap of over ten years, as when a device sets its clock, "
+                  "%s: event time jumped by over ten years, as when a device sets its clock, "
                   "so the alert gives no %s for these years; filter out records whose clock is "
                   "not set before event_time",
                   label, leap == LEAP_FROM_1970 ? "rows" : "repeats");

@@ -420,7 +420,7 @@ static void skip_unset_clock(struct calls *c, struct timer_setting *setting)
         setting->time_ms = until_ms;
         log_warn_once(
             "timers of an unset clock",
-            "event time made a leap of over ten years, as when a device sets its clock, so timers "
+            "event time jumped by over ten years, as when a device sets its clock, so timers "
             "that set themselves again skip these years; filter out records whose clock "
             "is not set before event_time");
     }

@@ -639,12 +639,11 @@ static void report(const struct with_state *w)
     if (w->calls.cursor.out_of_order > 0) {
         const char *label = dead_letter_label(h, w->c->stage->operator_id);
         OWNED char *topic = text_format("order of %s", label);
-        log_warn_once(
-            topic,
-            "%s: a key's records came out of the order of their times, and the function "
-            "got them so; add { order = \"time\" } to sort them, or { order = \"arrival\" "
-            "} if the order does not matter",
-            label);
+        log_warn_once(topic,
+                      "%s: a key's records arrived out of time order, and the function got them in "
+                      "that order; add { order = \"time\" } to sort them, or { order = \"arrival\" "
+                      "} if the order does not matter",
+                      label);
     }
 }
 

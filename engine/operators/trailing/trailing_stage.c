@@ -231,9 +231,9 @@ static void report_shard(const struct trailing *t)
         OWNED char *topic = text_format("order of %s", label);
         log_warn_once(topic,
                       "%s: a record is older than one that its key has had, so the key forgets its "
-                      "earlier records; stats counts these as out of order. That follows "
-                      "--reset-time, or a run of --once with records that were ahead; for several "
-                      "runs over one input, add --keep-open",
+                      "earlier records; stats counts these as out of order. This happens after "
+                      "--reset-time, or after a run of --once with records that were ahead; for "
+                      "several runs over one input, add --keep-open",
                       label);
     }
 }

@@ -141,8 +141,9 @@ static int fail_by_code(const struct http_transfer *t, CURLcode code, struct err
         server->ca_option != NULL) {
         return error_set(
             e, MILL_EFAILED,
-            "%s; the server's authority is not in %s; set %s to a PEM file that has it", reason,
-            server->ca_file != NULL ? server->ca_file : "the system's list", server->ca_option);
+            "%s; the server's certificate authority is not in %s; set %s to a PEM file that has it",
+            reason, server->ca_file != NULL ? server->ca_file : "the system's list",
+            server->ca_option);
     }
     return error_set(e, is_permanent(code) ? MILL_EFAILED : MILL_EDOWN, "%s", reason);
 }

@@ -366,9 +366,8 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
         kafka.poll(p->handle, p->refusal.code != 0 ? 0 : KAFKA_STEP_MS);
     }
     if (code != 0 && p->failure == 0 && is_held_too_long(p)) {
-        return error_set(
-            e, MILL_EDOWN,
-            "a quota of the brokers holds a transaction up; the next ones are smaller");
+        return error_set(e, MILL_EDOWN,
+                         "a quota of the brokers delays a transaction; the next ones are smaller");
     }
     code = code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? RD_KAFKA_RESP_ERR__TIMED_OUT : code;
     w->action = p->failure != 0 ? p->failed_action : w->action;

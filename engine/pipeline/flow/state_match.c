@@ -223,11 +223,11 @@ static bool replaces(const struct matching *m, const struct identity *o, const s
 static char *describe_misfit(const struct identity *o, const struct identity *i)
 {
     if (!same(o->kind, i->kind)) {
-        return text_format("\"%s\" is a %s in the data directory; its state is not that of a %s",
+        return text_format("\"%s\" is a %s in the data directory; its state cannot be used by a %s",
                            i->identity, o->kind, i->kind);
     }
     if (identity_inverse_differs(o, i)) {
-        return text_format("\"%s\" has got or lost its inverse function, so the windows in the "
+        return text_format("\"%s\" has gained or lost its inverse function, so the windows in the "
                            "data directory cannot be used",
                            o->identity);
     }

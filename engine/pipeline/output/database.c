@@ -106,8 +106,8 @@ int database_blame_target(struct database *d, uint64_t epoch, struct error *e)
     d->remote.wants_later_rows = true;
     OWNED char *other_way = text_format(", or give them up with --skip-epoch %" PRIu64, epoch);
     error_set(e, MILL_EIO,
-              "%s; no row is taken, so the rows wait. Fix %s%s. If it takes a later row, those "
-              "that fail go to tidemill_refused",
+              "%s; no row is accepted, so the rows wait. Fix %s%s. Once it accepts a later row, "
+              "the rows that fail go to tidemill_refused",
               reason, d->remote.base.graph->target, d->remote.shared == NULL ? other_way : "");
     return database_judge_error(d, MILL_EIO, e);
 }

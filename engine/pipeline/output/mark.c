@@ -138,19 +138,18 @@ int mark_refuse(const struct mark *found, const struct mark_bounds *ours, const 
             ", but this data directory has sent none after batch %" PRIu64
             ": it is an old copy, or a job has run on a copy of it. If the other data "
             "directory is the one to keep, use only that. If it is a stray one, or is lost, "
-            "see that it does not run, and continue here with "
+            "make sure that it does not run, and continue here with "
             "--publish-again %s, which may send results a second time",
             word, found->epoch, ours->sent, word);
     }
     if (verdict == MARK_DIVERGED) {
-        return error_set(e, MILL_EREFUSED,
-                         "%s has rows of batch %" PRIu64
-                         " from a copy of this data directory, and the two have diverged. If that "
-                         "copy is the one to keep, use only it. "
-                         "If it is a stray one, see that it does not run, and continue here with "
-                         "--publish-again %s, which "
-                         "may send results a second time",
-                         word, found->epoch, word);
+        return error_set(
+            e, MILL_EREFUSED,
+            "%s has rows of batch %" PRIu64
+            " from a copy of this data directory, and the two have diverged. If that copy is the "
+            "one to keep, use only it. If it is a stray one, make sure that it does not run, and "
+            "continue here with --publish-again %s, which may send results a second time",
+            word, found->epoch, word);
     }
     return refuse_lost(found, ours, word, e);
 }

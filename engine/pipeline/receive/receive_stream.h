@@ -13,7 +13,7 @@
 #include "pipeline/client/tls/tls_session.h"
 #include "pipeline/receive/receiver.h"
 
-#define STREAM_NO_TLS "a client begins TLS, but the source has no option tls"
+#define STREAM_NO_TLS "a client tried to use TLS, but the source has no option tls"
 
 struct stream_set;
 

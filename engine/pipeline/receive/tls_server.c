@@ -54,7 +54,7 @@ static void say_certificate(const struct tls_server *s, const char *how)
     const struct tls_identity *we = tls_context_identity(s->context);
     log_info("%s: %s the certificate \"%s\" in %s, valid until %s%s%s", s->name, how,
              we->own.subject, we->file, we->own.expires.text,
-             we->ca_file != NULL ? "; clients need one by an authority in " : "",
+             we->ca_file != NULL ? "; clients need a certificate signed by an authority in " : "",
              we->ca_file != NULL ? we->ca_file : "");
 }
 
@@ -82,7 +82,7 @@ static void look(struct tls_server *s)
     int rc = tls_context_renew(s->context, now_ms, &e);
     const struct tls_identity *we = tls_context_identity(s->context);
     char *renewal = rc >= 0 ? NULL
-                            : text_format("%s; it goes on with the files as they were before, "
+                            : text_format("%s; it keeps using the previous TLS files, "
                                           "whose certificate is valid until %s",
                                           e.message, we->own.expires.text);
     bool is_new = replace(&s->renewal, renewal);

@@ -35,8 +35,8 @@ void tls_server_count_handshake(struct tls_server *s);
 /** Count a failure, and log it unless there were many. @param address  the client's */
 void tls_server_report(struct tls_server *s, const char *address, const char *why);
 
-#define TLS_WHY_LATE    "the client has not finished the handshake of TLS in 10 s"
-#define TLS_WHY_EVICTED "the client had not finished the handshake of TLS when its slot was needed"
+#define TLS_WHY_LATE    "the client has not finished the TLS handshake in 10 s"
+#define TLS_WHY_EVICTED "the client had not finished the TLS handshake when its slot was needed"
 
 /** The texts are borrowed until the next call for that server, but `listener` until the server is
  *  closed. */

@@ -324,7 +324,7 @@ static enum guest_turn serve_guest(struct guest *g, const struct guest_owner *ow
 static int fail_as_stuck(struct error *e)
 {
     return error_set(e, MILL_EFAILED,
-                     "it is stuck in a function of C, such as a search for a pattern, and does "
+                     "it is stuck in a C function, such as a pattern search, and does "
                      "not run again; correct it, and reload the job");
 }
 

@@ -202,7 +202,7 @@ static void doubt_fields(struct host *h, uint32_t stage)
         OWNED char *text = text_format(
             "%s: the field \"%s\" is missing or null in the first records, so they do not "
             "count in its aggregate; check its spelling. For a field that only some "
-            "records have, a function ends this warning",
+            "records have, pass a function instead of its name to end this warning",
             label, aggregate->field);
         doubts_suspect(topic, text, true);
     }

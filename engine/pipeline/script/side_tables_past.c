@@ -140,13 +140,15 @@ bool side_tables_is_replaced(struct side_tables *t, uint32_t index, const struct
     OWNED char *path = release_path(ran, g->format.target);
     uint64_t other = strcmp(path, table->path) == 0 ? own : look_at(&table->ran, path, g->encoding);
     if (other != 0 && other != own) {
-        log_warn_once(table->path, "fork: %s: %s takes the place of the table of other releases",
-                      g->label, table->path);
+        log_warn_once(
+            table->path,
+            "fork: %s: %s is also used for the batches that ran with the table of another release",
+            g->label, table->path);
         return true;
     }
     log_warn_once(g->path,
-                  "fork: %s: some batches had other rows than %s has now, and keep them; to run "
-                  "them with this file, give it another name",
+                  "fork: %s: some batches ran with other rows than %s has now, and use those "
+                  "again; to run them with this file, give it another name",
                   g->label, g->path);
     return false;
 }

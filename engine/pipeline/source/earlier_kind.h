@@ -9,7 +9,8 @@
 #include "pipeline/source/past_kind.h"
 
 /** Ends a message about input that a release without the count may have lost. */
-#define EARLIER_UNCOUNTED "may be gone: the data directory is older than this count"
+#define EARLIER_UNCOUNTED                                                                          \
+    "may be gone: the data directory is from a version that did not track this"
 
 /** First member of each kind's struct. */
 struct source_earlier {

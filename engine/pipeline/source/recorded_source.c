@@ -120,7 +120,7 @@ static void cut_anew(struct recorded_source *s)
     if (graph_joins_lines(s->finder->graph)) {
         log_warn_once(
             s->label,
-            "fork: %s: its lines were joined otherwise when they were read; a record that has "
+            "fork: %s: its lines were joined differently when they were read; a record that has "
             "lines in two batches counts as two",
             s->label);
     }

@@ -196,7 +196,7 @@ static int add_item(struct key_reader *r, struct key_item *p, struct error *e)
     return r->read.arena.bytes + r->read.count * sizeof *p <= READ_BYTES_MAX
                ? 0
                : error_set(e, MILL_ELIMIT,
-                           "a key has more than 2 GiB of state, which is too much to look at");
+                           "a key has more than 2 GiB of state, which is too much to show");
 }
 
 static int add_entry(struct key_reader *r, enum key_area area, size_t head_size, struct slice entry,

@@ -232,7 +232,7 @@ int state_form_damaged(const struct state_subject *s, struct error *e)
 int state_form_refuse_value(const struct state_subject *s, struct error *e)
 {
     return error_set(e, MILL_EINVAL,
-                     "the value of %s does not tell all that it keeps, so it cannot be set. Its "
+                     "the value of %s is only a part of its state, so it cannot be set. Its "
                      "keys can be deleted, and imported as they were exported",
                      s->kind);
 }

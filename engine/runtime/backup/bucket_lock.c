@@ -97,7 +97,7 @@ int bucket_lock_renew(struct bucket_lock *l, struct error *e)
     if (rc == S3_UNMET) {
         return error_set(e, MILL_EREFUSED,
                          "a copy of this data directory has taken over %s, since this command "
-                         "stood still for too long; run it again",
+                         "was stalled for too long; run it again",
                          s3_url(l->bucket->client));
     }
     return rc;

@@ -110,8 +110,8 @@ static int compare_contents(struct checkup *c)
     c->findings->has_contents = rc == 0;
     if (rc == MILL_ENOENT && is_of_series(c->path)) {
         findings_add(c->findings, FOUND_BACKUP, BACKUP_CONTENTS,
-                     "it is missing, or a job has used this backup. To do without, rename the "
-                     "backup's folder");
+                     "it is missing, or a job has used this backup. To use the backup anyway, "
+                     "rename the backup's folder");
     } else if (rc == MILL_ENOENT) {
         findings_add(c->findings, FOUND_NOTE, BACKUP_CONTENTS,
                      "there is no such list of files, as in backups of earlier versions. So a lost "
@@ -141,7 +141,7 @@ static int read_backup(struct checkup *c)
 {
     c->findings->is_backup = true;
     if (has(c->path, BACKUP_UNFINISHED)) {
-        findings_add(c->findings, FOUND_BACKUP, BACKUP_UNFINISHED, "the backup was broken off");
+        findings_add(c->findings, FOUND_BACKUP, BACKUP_UNFINISHED, "the backup was interrupted");
         return 0;
     }
     int rc = compare_contents(c);

@@ -247,7 +247,8 @@ static void compare_with_epochs(struct checkup *c, const char *store, struct dat
     uint64_t id = published_epoch_read_id(&disk_real, c->path);
     if (id != 0 && id != d->store_id) {
         findings_add(c->findings, FOUND_STORE, store,
-                     "it has lost its log, or " PUBLISHED_EPOCH " is of another data directory");
+                     "it has lost its log, or " PUBLISHED_EPOCH
+                     " belongs to another data directory");
         d->store_id = 0; /* nothing else can be compared with it */
     } else if (rc != 0) {
         findings_add(c->findings, FOUND_EPOCHS, PUBLISHED_EPOCH, "it is %s",

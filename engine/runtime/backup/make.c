@@ -268,8 +268,8 @@ static void report_closed(const struct making *m, uint32_t count)
     if (count > 0 && m->o->keep > 0) {
         OWNED char *user = owner_name(geteuid());
         OWNED char *folder = text_shell_word(m->o->folder);
-        log_warn("--keep leaves %" PRIu32 " %s alone that the user %s may not read. If all in "
-                 "that folder is this job's: sudo chown -R %s %s",
+        log_warn("--keep leaves %" PRIu32 " %s alone that the user %s may not read. If everything "
+                 "in that folder is this job's: sudo chown -R %s %s",
                  count, count == 1 ? "backup" : "backups", user, user, folder);
     }
 }

@@ -133,8 +133,8 @@ end
 local function check_frame(what, given)
    local can = format_kinds.can(given.format)
    if given.frame and not (can.frame and can.is_binary) then
-      options.fail("%s: frame is an option of binary formats whose records have no end of their "
-         .. "own, not of %s", what, options.show(given.format or "text"))
+      options.fail("%s: frame is an option of binary formats that do not mark the end of a record, "
+         .. "not of %s", what, options.show(given.format or "text"))
    elseif given.frame == "line" then
       options.fail('%s: a binary format cannot have frame = "line"', what)
    end
@@ -158,7 +158,7 @@ local function choose_framing(what, given)
    local has_messages = given.are_messages or given.takes_frames == "messages"
    local frame = given.frame or default_frame(given, has_messages)
    if frame == "message" and not has_messages then
-      options.fail('%s: this source has no messages, so frame = "message" cannot cut its input; '
+      options.fail('%s: this source has no messages, so frame = "message" cannot split its input; '
          .. "give it a frame such as { size = 8 } or { length = 4 }", what)
    elseif frame and (frame ~= "line" or given.are_messages) then
       given.framing = frames.check(what, frame)

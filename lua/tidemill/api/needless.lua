@@ -4,7 +4,7 @@ local options = require "tidemill.api.options"
 
 local M = {}
 
-local KEEPS = "a stream is computed once, however many read it"
+local KEEPS = "a stream is computed once, however many operators read it"
 
 M.OF_STREAM = { cache = KEEPS, persist = KEEPS }
 M.OF_JOB = {

@@ -48,7 +48,8 @@ local function make_watch(host, label, name, effect)
       guess = guess or ok and found
       if count >= RECORDS_MAX then close() end
       host.suspect(topic, ("%s: no record so far has the field %q, %s; %s For a field that is "
-         .. "rare, a function ends this warning"):format(label, name, effect,
+         .. "rare, pass a function instead of its name to end this warning")
+         :format(label, name, effect,
          guess and ("did you mean %q?"):format(guess) or "check its spelling."), not watch.is_open)
    end
 

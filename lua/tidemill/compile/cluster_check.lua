@@ -68,8 +68,8 @@ local function check_stage(node, notes)
    if way then refuse(node, "no instance has the whole batch; write %s", way) end
    local before = input.stage and input or input.last_stage
    if node.combines_batch and before and before.window then
-      notes[#notes + 1] = ("%s: in a cluster, the results of one window come in several batches; "
-         .. "to combine them all, use tumbling()"):format(graph.label(node))
+      notes[#notes + 1] = ("%s: in a cluster, the results of one window are emitted in several "
+         .. "batches; to combine them all, use tumbling()"):format(graph.label(node))
    end
 end
 
@@ -128,8 +128,8 @@ local function check_same_keys(plan)
       if is_forwarded(node) and settings.key then
          local place = (settings.url or settings.file) .. " " .. (settings.table or settings.key)
          if writers[place] then
-            plan.notes[#plan.notes + 1] = ("%s: in a cluster, its rows keep no order with those of "
-               .. "%s; if both write one key, use union() and one output")
+            plan.notes[#plan.notes + 1] = ("%s: in a cluster, its rows are not ordered relative to "
+               .. "those of %s; if both write one key, use union() and one output")
                :format(graph.label(node), graph.label(writers[place]))
          end
          writers[place] = node

@@ -173,7 +173,7 @@ local function tell_of_backup(options, made)
    if options.bucket then
       tell("sent %s of its %s", printing.size(made.bytes - made.shared), printing.size(made.bytes))
    elseif made.shared >= LARGE_BYTES and not options.into then
-      tell("it shares %s with the job by hard links, so damage to these files hits both; --into "
+      tell("it shares %s with the job by hard links, so damage to these files affects both; --into "
          .. "makes a copy", printing.size(made.shared))
    elseif made.shared >= LARGE_BYTES then
       tell("it shares %s of its %s with the backup before", printing.size(made.shared),
@@ -181,7 +181,7 @@ local function tell_of_backup(options, made)
    end
    if made.removed > 0 then tell("removed %s", count_of(made.removed, "old backup")) end
    if made.others > 0 and options.keep then
-      engine.log("warn", ("--keep leaves %s of this name in %s alone: of another data directory, "
+      engine.log("warn", ("--keep leaves %s of this name in %s alone: from another data directory, "
          .. "from before --fresh, or without a valid CONTENTS"):format(
          count_of(made.others, "backup"), options.into))
    end
@@ -304,7 +304,7 @@ local function tell_of_next_start(options, is_received)
    elseif is_received then
       engine.log("info", "the next start sets newer results in folders aside, in FOLDER/.newer-N")
    else
-      engine.log("info", "the next start takes back newer results in folders, and sends the rest "
+      engine.log("info", "the next start removes newer results in folders, and sends the rest "
          .. "again: S3, remote folders and servers then have them twice")
    end
 end
@@ -313,12 +313,14 @@ end
 ---@param result table
 local function tell_of_cluster(options, result)
    if result.aside then
-      engine.log("info", ("what it had, with any dead letters, is in %s"):format(result.aside))
+      engine.log("info", ("the previous data, with any dead letters, is in %s")
+         :format(result.aside))
    end
    engine.log("info", "this is the backup of a cluster: stop all instances. Then remove the option "
       .. "cluster from the script, or give it a new id and run `tidemill cluster adopt`")
    engine.log("info", options.publish_again
-      and "rows that the cluster wrote after the backup stay, also in folders, and come again"
+      and "rows that the cluster wrote after the backup stay, also in folders, and are "
+         .. "written again"
       or "if the cluster went on after the backup, restore with --publish-again")
 end
 
@@ -330,7 +332,8 @@ local function tell_of_restore(options, backup, result, is_other)
       or not is_other and has_received_input(result.aside)
    if is_received then warn_of_received_input(result, is_other) end
    if result.aside and (is_other or not is_received) then
-      engine.log(is_other and "warn" or "info", ("what it had is in %s%s"):format(result.aside,
+      engine.log(is_other and "warn" or "info", ("the previous data is in %s%s")
+         :format(result.aside,
          is_other and "; that is another job, one that was started afresh, or a cluster's instance"
             or "; remove that when the job runs well"))
    end

@@ -63,7 +63,7 @@ local function notes_on(jobs, options)
    local notes = {}
    if not jobs[1] then notes[1] = "no job has its data in " .. (options.data or ".tidemill") end
    for _, job in ipairs(jobs) do
-      if job.is_closed then notes[1] = "private jobs are those of other users; sudo shows them" end
+      if job.is_closed then notes[1] = "private jobs belong to other users; sudo shows them" end
    end
    local elsewhere = options.data and {} or finding.elsewhere()
    if elsewhere[1] then

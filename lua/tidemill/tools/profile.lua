@@ -146,7 +146,8 @@ local function run_sampled(launch, options, data)
    until not rows or ended or engine.now_ms() >= until_ms
    local answer = ask_launch(launch, { id = id, is_last = true })
    if not rows then error(err, 0) end
-   local notes = { ended ~= "finished" and "The run was ended before its input." or nil }
+   local notes = { ended ~= "finished" and "The run was stopped before the end of its input."
+      or nil }
    if answer.rejected > 0 then
       notes[#notes + 1] = ("%s of the records failed or were late, so the steps after them had "
          .. "less to do. Most in %s"):format(printing.count(answer.rejected), answer.reason)

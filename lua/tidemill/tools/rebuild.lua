@@ -52,7 +52,7 @@ end
 function M.reload(options, plan, choices)
    for _, choice in ipairs(M.other_choices(choices)) do
       if choice[1] ~= "--adopt" then
-         return 2, ("%s is about the job's present input or backlog, so it cannot be part of a "
+         return 2, ("%s applies to the job's current input or backlog, so it cannot be part of a "
             .. "rebuild; give it to a reload without this change, or to a start"):format(choice[1])
       end
    end

@@ -18,7 +18,7 @@ local function run(options, request, arguments)
    local choices = {}
    for _, choice in ipairs(request.choices) do
       if CHOICES[choice[1]] == nil then
-         return 2, ("%s is about the job's present input or backlog, so it cannot be part of a "
+         return 2, ("%s applies to the job's current input or backlog, so it cannot be part of a "
             .. "repair; give it to a reload or a start first"):format(choice[1])
       end
       local is_script = choice[1] == "--adopt" and choice[2] == request.script
@@ -97,15 +97,15 @@ end
 function M.warn_if_values_changed(data)
    local newest = (engine.ask(data, "history", {}) or {})[1]
    if not (newest and newest.values_before) then return end
-   engine.log("warn", describe_change(newest) .. ". `undo` does not take that back, but goes to "
-      .. "the previous text. For the values, use `undo --repair`, or reload with them")
+   engine.log("warn", describe_change(newest) .. ". `undo` does not revert that, but goes back to "
+      .. "the previous script. For the values, use `undo --repair`, or reload with them")
 end
 
 local function undo_values(options, choices, newest)
    local version, err, code = engine.ask(options.data, "history", { number = 1 })
    if not version then return code, err end
    local before = newest.values_before
-   engine.log("info", describe_change(newest) .. ". The repair takes that back")
+   engine.log("info", describe_change(newest) .. ". The repair reverts that")
    if newest.repair_from and newest.repair_from < before.replaced_in then
       engine.log("warn", ("it does not repair what the withdrawn script did from batch %.0f on; "
          .. "`undo 1 --repair` does"):format(newest.repair_from))

@@ -29,7 +29,7 @@ local MOVERS = {
 
 local OUTAGES = {
    holds = "it waits for %s, which is down, for at most max_outage",
-   connecting = "it waits for what %s may have kept while it was not connected",
+   connecting = "it waits for the records that %s may have buffered while it was not connected",
    passed = "it goes on without %s, which has been down for longer than max_outage",
 }
 
@@ -43,7 +43,8 @@ function M.print_basis(e)
       line("outages that lasted longer than max_outage: %s", count(e.passed_outages))
    end
    if (e.by_clock or 0) > 0 then
-      line("the input is idle: the clock closes what ends up to %s", printing.time(e.by_clock))
+      line("the input is idle: the clock closes windows that end up to %s",
+         printing.time(e.by_clock))
    end
    if (e.ahead_records or 0) > 0 then
       line("records that were too far ahead to move it: %s", count(e.ahead_records))
@@ -53,7 +54,7 @@ function M.print_basis(e)
          printing.time(e.ahead_time))
    end
    if e.feed_ahead == 1 then
-      line("the whole feed is ahead of the machine's clock, and is followed")
+      line("the whole feed is ahead of the machine's clock, and the watermark follows it")
    end
 end
 

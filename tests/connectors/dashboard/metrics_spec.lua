@@ -23,8 +23,8 @@ it("mistakes are refused", function()
    for arguments, wanted in pairs {
       ['"shop sales"'] = "needs a name",
       ['"9a"'] = "needs a name",
-      ['"tidemill_ready"'] = "is kept for",
-      ['"process_cpu_seconds_total"'] = "is kept for",
+      ['"tidemill_ready"'] = "is reserved for",
+      ['"process_cpu_seconds_total"'] = "is reserved for",
       ['"a") values:to_metrics("a"'] = "give each its own name",
       ['"a", { labels = "a-b" }'] = "cannot be a label",
       ['"a", { labels = "__name__" }'] = "cannot be a label",

@@ -10,7 +10,7 @@ it("wrong options are refused", function()
       ['url = "smtps://h", starttls = true'] = "starttls is for",
       ['to = "a@b, c@d"'] = "as a list",
       ["to = {}"] = "1 to 100",
-      ['user = "u"'] = "need each other",
+      ['user = "u"'] = "both user and password",
       ['user = "u", password = "p"'] = "mill.secret",
       ['user = "u", password = mill.secret("P"), starttls = false'] = "needs encryption",
       ['hello = "a\\r\\nb"'] = "name of a host",

@@ -221,7 +221,7 @@ def rows_that_roll_remotely_go_out_while_the_job_is_idle(place):
 def standard_output_has_a_head_for_each_set_of_columns(place):
     write_job(place, 'format = "csv"', output="to_stdout {%s}")
     feed(place, *({"a": n} for n in range(2000)), {"b": "=1"})
-    lines = once(place, "--option", "batch_bytes=4KiB").exits(0).says("another head").out.split()
+    lines = once(place, "--option", "batch_bytes=4KiB").exits(0).says("another header").out.split()
     check_equal([line for line in lines if line[:1] == b"a"], [b"a", b"a,b"], "heads")
     check_equal(len(lines), 2003, "lines")
 

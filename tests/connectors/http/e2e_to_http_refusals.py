@@ -196,7 +196,7 @@ def to_http_bounds_a_pause_and_says_how_long_it_is(place, at):
                ) as server:
         write_job(place, server)
         running = place.start(*ONCE)
-        running.wait_for_text(r"a pause of 1800000000 s \(Retry-After\), and gets 300 s")
+        running.wait_for_text(r"a pause of 1800000000 s \(Retry-After\), but the job waits only 300 s")
         running.signal(signal.SIGINT).wait()
     check_equal(len(server.requests), at, "requests")
 

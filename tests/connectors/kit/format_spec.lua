@@ -17,5 +17,5 @@ it("a record must come back, and fit its frame", function()
 end)
 
 it("cut frames that pass are counted", function()
-   assert.matches("2 of 3 cut frames", check("message", read))
+   assert.matches("2 of 3 truncated frames", check("message", read))
 end)

@@ -137,7 +137,7 @@ FAULTS = {
               r"job.lua:\d+: it has computed for more than 0.3 s"),
     "leaks": ("kept = {} for i = 1, 1e9 do kept[i] = ('x'):rep(1e5) .. i net.now() end",
               "more than 16 MiB of memory"),
-    "is stuck in C": ("('a'):rep(200):find(('a-'):rep(20) .. 'b')", "stuck in a function of C"),
+    "is stuck in C": ("('a'):rep(200):find(('a-'):rep(20) .. 'b')", "stuck in a C function"),
 }
 
 
@@ -169,7 +169,7 @@ def a_lua_connector_that_waits_for_ever_is_shown_and_can_be_replaced(place):
         return source(f"give('a', 1) {code} net.sleep('1h')") + f""":to(mill.connector {{
    name = "out", send = function(_, _, _, net) {code} end }})"""
     job = Watched(place, body("while true do net.pause(20) end"), options=NET + ', deadline = "200ms"')
-    job.shows("connector_notice", "read keeps running, but gives nothing")
+    job.shows("connector_notice", "read keeps running, but gives no records")
     job.write(body("net.gauge('depth', 2.5)"))
     job.command("reload", "job.lua").exits(0)
     job.is_rid_of("connector_notice")

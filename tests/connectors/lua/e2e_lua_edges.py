@@ -83,7 +83,7 @@ def a_lua_connector_begins_again_with_reread(place):
 @test
 def a_lua_connector_that_only_pauses_is_shown(place):
     job = Watched(place, source("net.pause(20)") + ":to_stdout()", options=NET + ', deadline = "100ms"')
-    job.shows("connector_notice", "gives nothing", is_ready=None)
+    job.shows("connector_notice", "gives no records", is_ready=None)
 
 
 COUNTING = source("""local n = (position or 0) + 1
@@ -128,7 +128,7 @@ def a_lua_connector_that_is_stuck_in_a_library_keeps_no_lock_of_malloc(place):
                   + source("ffi.load('./endless.so').endless()") + """:union(job:text_file_stream("in"))
    :map(function(line) ffi.C.malloc_trim(0) return line end):to_stdout() -- it takes all those locks""",
                   options='allow = { "net", "ffi" }, deadline = "300ms"')
-    job.running.wait_for_text("stuck in a function of C")
+    job.running.wait_for_text("stuck in a C function")
     place.write("in/a", "other\n")
     wait_until(lambda: b"other" in job.running.out(), "the other source is read")
     job.running.signal(signal.SIGINT).wait().exits(0)

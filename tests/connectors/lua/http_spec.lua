@@ -28,5 +28,5 @@ it("refuses null in a query, and rows that would be JSON twice", function()
    local s = played.open({
       send = function(_, rows, _, own) own.http { url = URL, json = { rows = rows } } end,
    }, { http = GONE })
-   assert.matches("JSON already", (select(2, s:send({ '{"a":1}' }, { prefix = "p" }))))
+   assert.matches("JSON text already", (select(2, s:send({ '{"a":1}' }, { prefix = "p" }))))
 end)

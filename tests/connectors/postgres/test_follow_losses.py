@@ -66,7 +66,7 @@ def a_slot_beyond_its_limit_and_then_another_server(place):
         for n in (10, 11, 12):
             db.run(f"INSERT INTO t VALUES ({n}); SELECT pg_switch_wal()")
         db.run("CHECKPOINT")
-        check_loss(job, "has given the slot up")
+        check_loss(job, "has invalidated the slot")
     job.database = Database(TABLE)
     job.database.slot = db.slot
     job.save(mirror("t"))

@@ -99,4 +99,4 @@ def the_job_is_no_synchronous_standby_and_says_when_it_waits_for_one(place):
             set_up("synchronized_standby_slots = 'away'")
             job.running.wait_for_text("a standby that is not connected")
         set_up("synchronous_standby_names = 'ANY 1 (*)'")
-        job.running.wait_for_text("take this job for a synchronous standby")
+        job.running.wait_for_text("treat this job as a synchronous standby")

@@ -156,7 +156,7 @@ until [ -e left ]; do sleep 0.01; done
 echo begin $!
 """)
     job_of(place, "'./receiver'")
-    jobs.run_once(place).exits(0).says("what it left in the background is not read any more")
+    jobs.run_once(place).exits(0).says("the output of its background processes is not read any more")
     (pid,) = begun(place)
     check(is_alive(pid), "it was ended, too")
     os.kill(pid, signal.SIGKILL)

@@ -123,7 +123,7 @@ def client_writes_to_a_bucket_with_object_lock(place, size):
 def client_does_not_blame_the_wrong_right(place, case):
     fault, cause = {
         "KMS": (error(403, "AccessDenied", "User: u is not authorized to perform: kms:Decrypt on"),
-                r"need the right kms:Decrypt \("),
+                r"need the permission kms:Decrypt \("),
         "quota": (error(403, "QuotaExceeded"), "the server refuses the request.*QuotaExceeded"),
         "region": (error(400, "IllegalLocationConstraintException"), "set region")}[case]
     bucket = Bucket()
@@ -166,7 +166,7 @@ def client_names_what_a_person_must_mend(place):
         good = {**bucket.env, "AWS_REGION": "eu-west-3"}
         for url, env, settings, cause in (
                 ("s3://missing", {}, {}, "the bucket does not exist"),
-                (bucket.url, {}, {"anonymous": True}, "forbidden; .* need the right s3:"),
+                (bucket.url, {}, {"anonymous": True}, "forbidden; .* need the permission s3:"),
                 (bucket.url, {}, {"region": "us-west-1"}, "region eu-west-3, not in us-west-1"),
                 (bucket.url, {"AWS_ACCESS_KEY_ID": "NOBODY"}, {}, "not know the access key"),
                 (bucket.url, {"AWS_SECRET_ACCESS_KEY": "0ther"}, {}, "the secret key is wrong"),
@@ -194,11 +194,11 @@ def client_names_the_faults_of_a_server(place):
         for fault, verb, *said in (
                 (BUSY, "put", DOWN, "busy.*503 SlowDown"), (LOST_REQUEST, "put", DOWN, "was lost"),
                 (CUT_ANSWER, "get", DOWN, "was lost"), (CUT_ANSWER, "list", DOWN, "was lost"),
-                ((200, b"<html>Login</html>"), "list", FAILED, "not one of S3"),
-                ((200, b"<html>Login</html>"), "put", FAILED, "not one of S3"),
-                ((200, b""), "head", FAILED, "not one of S3"),
-                ((200, b"<html>Login</html>"), "get", FAILED, "not one of S3"),
-                ((404, b"Not found"), "head", FAILED, "not one of S3"),
+                ((200, b"<html>Login</html>"), "list", FAILED, "not an S3 response"),
+                ((200, b"<html>Login</html>"), "put", FAILED, "not an S3 response"),
+                ((200, b""), "head", FAILED, "not an S3 response"),
+                ((200, b"<html>Login</html>"), "get", FAILED, "not an S3 response"),
+                ((404, b"Not found"), "head", FAILED, "not an S3 response"),
                 ((200, b"abcdefgh", ETAG), "get", FAILED, "does not serve ranges"),
                 ((200, endless), "list", FAILED, "malformed"),
                 (error(400, "Odd", f"a\n{SECRET}"), "get", FAILED, r"Odd: a \*\*\*\)")):

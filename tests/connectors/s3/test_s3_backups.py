@@ -169,7 +169,7 @@ def backup_is_not_called_damaged_when_another_server_answers(place):
     with Vault(place) as v:
         v.back_up().exits(0)
         v.fail((200, b"<html>Down for maintenance</html>"), "GET " + LIST)
-        v.back_up("--keep", 2).says_not("Until you remove it").exits(1).says("not one of S3")
+        v.back_up("--keep", 2).says_not("Until you remove it").exits(1).says("not an S3 response")
         v.verify().exits(1).says_not("damaged")
 
 

@@ -95,7 +95,7 @@ def zeek_names_its_fields_in_a_comment(place: Place) -> None:
 @test
 def files_may_be_joined(place: Place) -> None:
     plain = table(ROWS)
-    joined = "the beginning of a joined file"
+    joined = "as a repeated header"
     for later in (plain, table(ROWS, quoting=csv.QUOTE_ALL, lineterminator="\r\n"),
                   plain.replace("shop,qty", "SHOP,Qty"), MARK + "# note\n" + plain):
         gives(place, MARK + plain + later, ROWS * 2, says=joined)
@@ -135,7 +135,7 @@ def columns_of_one_name_get_numbers(place: Place) -> None:
 def blanks_separate(place: Place) -> None:
     flows = [{"version": "2", "srcaddr": f"192.0.2.{n}", "port": "22", "bytes": "-", "action": "OK"}
              for n in range(3)]
-    gives(place, table(flows, delimiter=" "), flows, says="blanks are taken for separators")
+    gives(place, table(flows, delimiter=" "), flows, says="blanks are read as separators")
     for text in ("shop qty\nnorth 3\nsouth 4\n", '  shop   qty \n north\t3\n"south"    4\n',
                  "# made by hand\n# shop qty\nnorth 3\n# a note\nsouth  4\n"):
         gives(place, text, ROWS, body=PICK)

@@ -241,7 +241,8 @@ static void a_file_without_the_fields_that_are_read_is_refused(void **state)
     says(reading(false), "a,y\n1,2\n", "", "there is no column \"b\"; ");
     says(reading(false), "x,y\n", "", "");
     says(reading(true), "x,y\n1,2\n", "there is no column \"a\"; ", "");
-    says(reading(false), "x,y;z\n1,2;3\n", "its first lines have as many fields with \",\"", "");
+    says(reading(false), "x,y;z\n1,2;3\n", "its first lines split into as many fields at \",\"",
+         "");
 }
 
 static void records_become_json(void **state)

@@ -85,11 +85,11 @@ describe("a cluster", function()
       local to = 'keyed:to_sqlite { file = "x", table = "t", key = "k", %s }\n'
       assert.same({}, plan_of(to:format("") .. 'records:to_files("out")').notes)
       assert.matches("does not limit", plan_of(to:format('backlog = "1GiB"')).notes[1])
-      assert.matches("keep no order", plan_of(to:format("") .. to:format('id = "b"')).notes[1])
+      assert.matches("are not ordered", plan_of(to:format("") .. to:format('id = "b"')).notes[1])
    end)
 
    it("warns of results of windows that are combined by batch", function()
       local made = plan_of("results:map_to_pair(f):reduce_by_key(f):print()")
-      assert.matches("come in several batches", made.notes[1])
+      assert.matches("are emitted in several batches", made.notes[1])
    end)
 end)

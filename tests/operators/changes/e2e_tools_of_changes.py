@@ -101,7 +101,7 @@ end)"""
 def expect_table_folds_the_rows_of_each_output(place):
     run_tests(place, TABLES % '{ { "a", 1 } }', "--workers", "3").exits(0)
     out = run_tests(place, TABLES % "{}").exits(1).out.decode()
-    check('extra     ["a",1]\n  this output is not told when a row goes' in out, "{}", out)
+    check('extra     ["a",1]\n  this output is not told when a row is withdrawn' in out, "{}", out)
 
 
 @test

@@ -19,7 +19,7 @@ it("results of windows meet in their window, for as long as they change", functi
 end)
 
 it("what cannot be told is refused", function()
-   changing.is_refused("rows():left_outer_join(keyed)", "never meet one. Make rows of them")
+   changing.is_refused("rows():left_outer_join(keyed)", "unmatched. Turn the events into rows")
    changing.is_refused("rows():left_outer_join(counts())", "would have no window")
    changing.is_refused("counts():join(keyed:tumbling('1h'):count():latest())", "different windows")
 end)

@@ -25,7 +25,7 @@ end)
 it("rows that would never come need a duration", function()
    for _, case in ipairs {
       { "", "partial = true", "partial gives" },
-      { "never = true", "", '"b", is never' },
+      { "never = true", "", '"b", has never = true' },
       { "optional = true", "one_at_a_time = true", "takes all it can" },
       { "times = {1, 2}", "one_at_a_time = true", "takes all it can" },
    } do

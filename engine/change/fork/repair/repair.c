@@ -178,8 +178,8 @@ static int check_script(struct repair *r, struct error *e)
     past_script_deinit(&now);
     return is_same ? 0
                    : error_set(e, MILL_EREFUSED,
-                               "the job has got another script meanwhile, so it was not repaired; "
-                               "run the command again");
+                               "the job switched to another script meanwhile, so it was not "
+                               "repaired; run the command again");
 }
 
 static int follow(struct repair *r, struct error *e)
@@ -252,7 +252,7 @@ static int hold(struct repair *r, struct takeover_plan *plan, struct error *e)
     rc = rc == 0 ? FAILPOINT_RESULT(repair_while_held, e) : rc;
     rc = rc == 0 ? follow(r, e) : rc;
     if (rc == 0 && r->span.last.index != plan->index) {
-        rc = error_set(e, MILL_EREFUSED, "the job has not waited for the repair; try again");
+        rc = error_set(e, MILL_EREFUSED, "the job stopped waiting for the repair; try again");
     }
     return rc == 0 ? disk_list(&disk_real, unsent, withdraw, &(struct withdrawal){r, unsent, e}, e)
                    : rc;

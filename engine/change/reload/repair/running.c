@@ -21,7 +21,7 @@
 #define LOOK_MS      100 /* between checks that the command still runs */
 #define LOOK_HELD_MS 5
 #define HOLD_MS_MAX  60000
-#define HELD_FOR     "; the job was held for %" PRId64 " ms"
+#define HELD_FOR     "; the job was paused for %" PRId64 " ms"
 #define ANSWER_BYTES ((size_t)16)
 
 enum repair_step { REPAIR_LOADING, REPAIR_READY, REPAIR_HOLDING, REPAIR_HELD, REPAIR_TAKING };
@@ -283,7 +283,7 @@ static void look(uv_timer_t *timer)
         end(x, 0, &x->error);
     } else if (check_held(x, &x->error) != 0) {
         if (x->step >= REPAIR_HELD) {
-            log_warn("a repair is given up: %s. Nothing has changed", x->error.message);
+            log_warn("the repair was cancelled: %s. Nothing has changed", x->error.message);
         }
         end(x, 0, &x->error);
     } else if (x->step == REPAIR_TAKING && d->view_count == 0 && !d->has_lookup) {
@@ -364,9 +364,9 @@ static int check_step(struct runner *r, struct slice step, struct error *e)
     }
     bool is_next =
         x != NULL && x->call == NULL && slice_is(step, x->step == REPAIR_READY ? "hold" : "take");
-    return is_next ? check_running(r, e)
-                   : error_set(e, MILL_EREFUSED,
-                               "the job has not waited for the repair any longer; try again");
+    return is_next
+               ? check_running(r, e)
+               : error_set(e, MILL_EREFUSED, "the job stopped waiting for the repair; try again");
 }
 
 void running_repair(void *runner, struct control_call *call, struct slice request)

@@ -113,7 +113,7 @@ static int begin_rebuild(struct job *job, uint64_t *number, struct error *e)
     job->options.members = NULL;
     job->changes.is_adopted = plan.scope.is_adopted;
     if (rc == 0 && job->changes.before.next_number != plan.scope.next_number) {
-        rc = error_set(e, MILL_EREFUSED, "the job has got other operators meanwhile; try again");
+        rc = error_set(e, MILL_EREFUSED, "the job's operators changed meanwhile; try again");
     }
     rebuild_plan_deinit(&plan);
     return rc;

@@ -33,7 +33,7 @@ const char *last_line_why_wait(const struct last_line *line)
         return "its JSON is not complete";
     }
     return line->writer == WRITER_UNKNOWN && line->is_at_block
-               ? "the file's size is that of a writer with a buffer"
+               ? "the file's size suggests that its writer has not flushed its buffer"
                : NULL;
 }
 
@@ -181,7 +181,7 @@ void last_line_say_split(const struct file_watch *w, struct known_file *f,
     f->split_at = at;
     OWNED char *path = file_watch_path(w, f);
     log_warn("%s, byte %" PRIu64 ": a line counts as two, because the file seemed finished there "
-             "and then went on. Let the writer write whole lines, or write to a name that ends "
-             "with .tmp and rename the file when it is complete",
+             "and then grew. Let the writer write whole lines, or write to a "
+             "name that ends with .tmp and rename the file when it is complete",
              path, at);
 }

@@ -54,10 +54,10 @@ static void say_unreadable(struct file_watch *w, const char *path, const struct 
     }
     known->was_warned = true;
     if (text->format.kind == FILE_OTHER) {
-        file_watch_say(w, path, "%s is packed, and in it is %s: %s", path, text->format.what,
+        file_watch_say(w, path, "%s is compressed, and contains %s: %s", path, text->format.what,
                        text->format.advice);
     } else if (file_format_is_packed(text->format.kind)) {
-        file_watch_say(w, path, "%s is packed twice, and is left out: unpack it once", path);
+        file_watch_say(w, path, "%s is compressed twice, and is left out: unpack it once", path);
     } else {
         file_watch_say(w, path,
                        "%s is not a valid %s file; nothing is read from it until it changes", path,
@@ -73,10 +73,11 @@ bool packed_file_done(struct file_watch *w, const struct file_range *range,
         return give_up(known);
     }
     if (text->rest > 0 && !known->was_warned) {
-        file_watch_say(w, range->path,
-                       "%s: its last %" PRIu64
-                       " bytes are not %s and are left out; what was packed before them is read",
-                       range->path, text->rest, file_format_name(text->packing));
+        file_watch_say(
+            w, range->path,
+            "%s: its last %" PRIu64
+            " bytes are not %s and are left out; the compressed data before them is read",
+            range->path, text->rest, file_format_name(text->packing));
         known->was_warned = true;
     }
     known->next_packed_size = known->is_live && next < text->end ? text->read_to : text->read;

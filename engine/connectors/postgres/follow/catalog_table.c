@@ -285,8 +285,8 @@ static int check_identity(const struct table_reading *r, char *const *v, struct 
     }
     if (t->is_partitioned && identity == 'i') {
         return error_set(e, MILL_EIO,
-                         "the rows of a partitioned table must be known by its primary key. Run: "
-                         "ALTER TABLE %s REPLICA IDENTITY DEFAULT;",
+                         "the rows of a partitioned table must be identified by its primary key. "
+                         "Run: ALTER TABLE %s REPLICA IDENTITY DEFAULT;",
                          name);
     }
     if (identity == 'n' || (!has_key && identity != 'f')) {

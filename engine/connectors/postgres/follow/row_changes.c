@@ -194,9 +194,9 @@ static int fetch_unchanged(struct pg_changes *c, uint32_t table, struct pg_tuple
         if (row->values[i].presence == PG_UNCHANGED && l->columns[i].label.size > 0) {
             log_warn_once(
                 name,
-                "%s: a row of %s has got another key, and the server has left out a large value of "
-                "it. The job takes the value that the table has now, which may be newer. To avoid "
-                "that, run: ALTER TABLE %s REPLICA IDENTITY FULL;",
+                "%s: the key of a row of %s has changed, and the server has left out a large "
+                "(TOAST) value of that row. The job takes the value that the table has now, which "
+                "may be newer. To avoid that, run: ALTER TABLE %s REPLICA IDENTITY FULL;",
                 f->thread.base.name, name, name);
             figures_add(&pg_source(f)->figures, "values_fetched", 1);
             rc = wait_until_visible(c, e);

@@ -86,7 +86,7 @@ int pg_slot_read(const struct pg_catalog *c, struct pg_slot *slot, struct error 
     };
     if (*v.items[IS_SYNCHRONOUS] == 't') {
         return error_set(e, MILL_EIO,
-                         "the server would take this job for a synchronous standby, and so report "
+                         "the server would treat this job as a synchronous standby, and so report "
                          "commits that no standby has. Name the standbys instead: ALTER SYSTEM SET "
                          "synchronous_standby_names = 'NAME'; SELECT pg_reload_conf();");
     }
@@ -137,7 +137,8 @@ int pg_slot_check(const struct pg_catalog *c, const struct pg_sender *s, const s
         why = s->timeline == p->timeline ? "the slot was dropped"
                                          : "the slot is gone after a failover or a restore";
     } else if (slot->is_invalid) {
-        why = "the server has given the slot up, as it does beyond max_slot_wal_keep_size";
+        why = "the server has invalidated the slot, as it does when its WAL exceeds "
+              "max_slot_wal_keep_size";
     } else if (slot->confirmed > p->lsn) {
         why = "the slot is ahead of the job: another job has used it, or the data directory is "
               "from a backup (if outputs have rows from after that backup, empty them and use "

@@ -63,9 +63,10 @@ static int give_way(struct copying *c, struct error *e)
     if (rows <= 0) {
         return rows;
     }
-    return error_set(e, MILL_EDOWN,
-                     "the snapshot of %s has given way to a statement that waits for its lock",
-                     c->table->name);
+    return error_set(
+        e, MILL_EDOWN,
+        "the snapshot of %s was cancelled, so that a statement that waits for its lock can run",
+        c->table->name);
 }
 
 static int store_rows(struct copying *c, struct error *e)

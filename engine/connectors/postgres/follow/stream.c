@@ -176,7 +176,7 @@ static int take_message(struct streaming *s, struct slice bytes, struct error *e
 {
     struct pg_message *m = &s->message;
     if (!pg_read_message(bytes, m)) {
-        return error_set(e, MILL_EDOWN, "the server has sent a message that is not of pgoutput");
+        return error_set(e, MILL_EDOWN, "the server has sent a message that is not valid pgoutput");
     }
     if ((m->kind == PG_KEEPALIVE || m->kind == PG_BEGIN || m->kind == PG_COMMIT) &&
         m->lsn > s->received) {

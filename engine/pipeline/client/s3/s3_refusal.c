@@ -56,8 +56,8 @@ static int blame_clock(int64_t ahead_ms, struct error *e)
     long long minutes = (llabs(ahead_ms) + MINUTE_MS / 2) / MINUTE_MS;
     OWNED char *by = text_format("%lld minutes %s", minutes, ahead_ms > 0 ? "ahead of" : "behind");
     return error_set(e, MILL_EFAILED,
-                     "this machine's clock is %s the server's, which is too wrong for signing; "
-                     "set the clock",
+                     "this machine's clock is %s the server's, which is too far off to sign "
+                     "requests; set the clock",
                      minutes > 0 ? by : "far from");
 }
 
@@ -72,7 +72,8 @@ static int blame_right(const struct s3_refusal *r, struct error *e)
         named += strlen(lead);
         *strchrnul(named, ' ') = '\0';
     }
-    return error_set(e, MILL_EFAILED, "access is forbidden; the credentials need the right %.100s",
+    return error_set(e, MILL_EFAILED,
+                     "access is forbidden; the credentials need the permission %.100s",
                      named != NULL ? named : r->right);
 }
 
@@ -109,7 +110,7 @@ static int explain_status(const struct s3_refusal *r, const char *name, struct e
     }
     return error_set(e, MILL_EFAILED, "%s",
                      has_name ? "the server refuses the request"
-                              : "the answer is not one of S3; check the endpoint");
+                              : "the answer is not an S3 response; check the endpoint");
 }
 
 static int find_cause(const struct s3_refusal *r, const char *name, struct error *e)

@@ -189,7 +189,7 @@ static int judge(const struct s3 *c, const struct exchange *x, int rc, struct er
     struct slice body = buffer_slice(&x->answer->body);
     bool has_object = rc == 0 && x->request->on_body != NULL;
     if (x->is_refused || (has_object && !is_of_s3(x))) {
-        return error_set(why, MILL_EFAILED, "the answer is not one of S3; check the endpoint");
+        return error_set(why, MILL_EFAILED, "the answer is not an S3 response; check the endpoint");
     }
     if (rc == MILL_ESTOPPED) {
         return rc;
@@ -208,8 +208,9 @@ static int judge(const struct s3 *c, const struct exchange *x, int rc, struct er
     }
     if (rc == 0 && x->request->result != NULL && !s3_xml_has(body, x->request->result)) {
         return s3_xml_has(body, "html") || x->response.is_json
-                   ? error_set(why, MILL_EFAILED, "the answer is not one of S3; check the endpoint")
-                   : error_set(why, MILL_EDOWN, "the answer is cut off, or is not one of S3");
+                   ? error_set(why, MILL_EFAILED,
+                               "the answer is not an S3 response; check the endpoint")
+                   : error_set(why, MILL_EDOWN, "the answer is cut off, or is not an S3 response");
     }
     return rc;
 }

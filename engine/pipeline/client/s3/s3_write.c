@@ -65,7 +65,7 @@ static int put_once(struct s3 *c, const struct s3_write *write, struct slice bod
     int rc = judge_write(c, write, s3_request_send(c, &request, &answer, e), e);
     if (rc == 0 && *answer.object.etag == '\0') {
         return s3_request_fail(c, write->key, MILL_EFAILED,
-                               "the answer is not one of S3; check the endpoint", e);
+                               "the answer is not an S3 response; check the endpoint", e);
     }
     if (rc == 0 && object != NULL) {
         *object = (struct s3_object){.size = body.size, .is_versioned = answer.object.is_versioned};

@@ -195,7 +195,7 @@ static int load_key(struct loading *l, struct error *e)
     }
     return fits ? 0
                 : error_set(e, MILL_EINVAL,
-                            "the key in %s is not that of the certificate \"%s\" in %s", name,
+                            "the key in %s does not match the certificate \"%s\" in %s", name,
                             l->identity.own.subject, l->identity.file);
 }
 
@@ -240,7 +240,8 @@ static void trust_machine(SSL_CTX *ssl)
     if (file == NULL) {
         openssl.SSL_CTX_set_default_verify_paths(ssl);
     } else if (openssl.SSL_CTX_load_verify_file(ssl, file) != 1) {
-        log_warn_once(file, "cannot read the authorities in %s: %s", file, openssl_take_error());
+        log_warn_once(file, "cannot read the CA certificates in %s: %s", file,
+                      openssl_take_error());
     }
 }
 

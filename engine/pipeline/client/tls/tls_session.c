@@ -151,7 +151,7 @@ static char *describe_error(const struct tls_session *s)
         return text_format("TLS with the %s has failed: %s", peer_of(s), words);
     }
     if (we->file == NULL) {
-        return text_format("the server refuses us (%s); if it wants a certificate, set "
+        return text_format("the server refuses the connection (%s); if it wants a certificate, set "
                            "certificate_file and key_file",
                            words);
     }
@@ -274,11 +274,11 @@ void tls_session_end_input(struct tls_session *s)
     bool is_probe = s->host == NULL && !s->has_received; /* the client only tries the port */
     if (s->state == TLS_HANDSHAKE && !is_probe) {
         s->was_cut = true;
-        fail(s, text_format("the %s has closed the connection during the handshake of TLS",
-                            peer_of(s)));
+        fail(s,
+             text_format("the %s has closed the connection during the TLS handshake", peer_of(s)));
     } else if (s->state == TLS_OPEN && openssl.SSL_has_pending(s->ssl)) {
         s->was_cut = true;
-        fail(s, memory_text("the connection was cut within a record of TLS, which is lost"));
+        fail(s, memory_text("the connection was cut within a TLS record, which is lost"));
     } else if (s->state != TLS_FAILED) {
         s->state = TLS_ENDED;
     }

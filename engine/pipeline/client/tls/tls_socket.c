@@ -91,7 +91,7 @@ int tls_socket_open(struct tls_socket *s, const struct tls_files *files, const c
         OWNED_BUFFER unasked = {.max = TLS_SOCKET_READ_BYTES};
         rc = tls_socket_read(s, s->greeting != NULL ? s->greeting : &unasked, e);
         if (rc == MILL_EDOWN) {
-            error_prefix(e, "no handshake of TLS; does the port have TLS? ");
+            error_prefix(e, "no TLS handshake; does the port have TLS? ");
         }
         rc = rc != 0 ? rc : flush(s, e);
     }

@@ -171,8 +171,8 @@ static void note_year(struct slice time, int year)
 {
     static atomic_bool is_told;
     if (!atomic_load_explicit(&is_told, memory_order_relaxed) && !atomic_exchange(&is_told, true)) {
-        log_info("times like \"%.*s\" are read as of the twelve months before they were written; "
-                 "choose with year = %d",
+        log_info("times like \"%.*s\" have no year, and are placed in the twelve months before "
+                 "they were written; choose with year = %d",
                  (int)time.size, time.data, year);
     }
 }

@@ -316,7 +316,7 @@ static bool advise_format(struct slice text, char *advice)
     struct file_format f =
         file_format_find(text.data, size - (size > 2 && size % 2 == 1), &reading);
     if (file_format_is_packed(f.kind)) {
-        snprintf(advice, ENCODING_ADVICE_BYTES, "it is packed by %s: unpack it first",
+        snprintf(advice, ENCODING_ADVICE_BYTES, "it is compressed with %s: unpack it first",
                  file_format_name(f.kind));
     } else if (f.kind == FILE_OTHER) {
         snprintf(advice, ENCODING_ADVICE_BYTES, "it is %s: %s", f.what, f.advice);
@@ -338,8 +338,8 @@ static void advise_bytes(struct slice text, char *advice)
     }
     if (share.valid >= 6 && share.valid >= 3 * share.invalid) {
         snprintf(advice, ENCODING_ADVICE_BYTES,
-                 "the text around it is, so it is damaged or has mixed encodings; mill.latin1 "
-                 "reads single texts of Windows-1252");
+                 "the text around it is UTF-8, so it is damaged or has mixed encodings; "
+                 "mill.latin1 converts a string from Windows-1252");
     } else if (memchr(raw.bytes, '\0', raw.size) == NULL && encoding_guess(slice_of(&raw), name)) {
         advise_option(name, &raw, advice);
     } else {
@@ -382,7 +382,7 @@ void encoding_explain(struct slice text, const char *given, struct error *e)
     }
     encoding_advise(fault, text, given, advice);
     if (utf8_is_valid(e->message, strlen(e->message))) {
-        error_prefix(e, "it %s; %s. As it is: ", encoding_fault_text(fault), advice);
+        error_prefix(e, "it %s; %s. Without that: ", encoding_fault_text(fault), advice);
     } else { /* nobody could read the names in the message */
         error_set(e, e->code, "it %s; %s", encoding_fault_text(fault), advice);
     }

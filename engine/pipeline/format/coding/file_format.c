@@ -31,7 +31,7 @@ struct magic {
     }
 
 #define UNPACK       "unpack it, and use the files in it"
-#define PACK_ANOTHER "unpack it, or pack it with gzip, xz, zstd or bzip2"
+#define PACK_ANOTHER "unpack it, or compress it with gzip, xz, zstd or bzip2"
 #define EXPORT       "export its tables as CSV"
 #define CONVERT      "convert it to CSV or JSON, for example with DuckDB"
 #define REMOVE       "move it to another folder, or choose files by their names"
@@ -49,10 +49,10 @@ static const struct magic others[] = {
     OTHER("7z\xbc\xaf\x27\x1c", "a 7z archive", UNPACK),
     OTHER("Rar!\x1a\x07", "a RAR archive", UNPACK),
     OTHER_AT(257, "ustar", "a tar archive", UNPACK),
-    OTHER("\x1f\x9d", "packed by compress", PACK_ANOTHER),
-    OTHER("\x04\x22\x4d\x18", "packed by lz4", PACK_ANOTHER),
-    OTHER("LZIP\x01", "packed by lzip", PACK_ANOTHER),
-    OTHER("\xff\x06\x00\x00sNaPpY", "packed by snappy", PACK_ANOTHER),
+    OTHER("\x1f\x9d", "compressed with compress (.Z)", PACK_ANOTHER),
+    OTHER("\x04\x22\x4d\x18", "compressed with lz4", PACK_ANOTHER),
+    OTHER("LZIP\x01", "compressed with lzip", PACK_ANOTHER),
+    OTHER("\xff\x06\x00\x00sNaPpY", "compressed with snappy", PACK_ANOTHER),
     OTHER("\x89PNG\r\n\x1a\n", "an image", REMOVE),
     OTHER("\xff\xd8\xff", "an image", REMOVE),
     WORD("GIF8", "an image", REMOVE),

@@ -36,11 +36,11 @@ int table_warnings_reject(const struct table_column *c, struct slice token, cons
         return error_set(why, MILL_EREJECTED, "column %s: %s %s", name_of(c).text, show(token).text,
                          wrong);
     }
-    return error_set(why, MILL_EREJECTED,
-                     "column %s: %s %s; its first values gave it the type \"%s\", and columns can "
-                     "give it another, as can types. A type that is given also takes strings that "
-                     "spell its values",
-                     name_of(c).text, show(token).text, wrong, table_type_name(c->type));
+    return error_set(
+        why, MILL_EREJECTED,
+        "column %s: %s %s; its first values gave it the type \"%s\", and columns can give it "
+        "another, as can types. With an explicit type, strings are converted to that type",
+        name_of(c).text, show(token).text, wrong, table_type_name(c->type));
 }
 
 void table_warnings_notes(const struct table_column *c, uint32_t notes, struct buffer *into)

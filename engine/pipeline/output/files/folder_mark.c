@@ -108,7 +108,7 @@ static int read_own(const struct target *t, struct folder_mark *mark, struct err
         "%s has rows of batch %" PRIu64
         " from a copy of this data directory: this one is older, as a backup is, or "
         "the two have diverged. If that copy is the one to keep, use only it. "
-        "If it is a stray one, or is lost, see that it does not run, and continue here "
+        "If it is a stray one, or is lost, make sure that it does not run, and continue here "
         "with --publish-again %s. That removes the results of later batches than "
         "this one has, or sets them aside if the input cannot be read again, and may write rows a "
         "second time",

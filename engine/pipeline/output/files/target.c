@@ -103,7 +103,7 @@ int target_check(const struct target *t, struct error *e)
                          "%s: this job has written here, but %s/" STORE_FILE
                          " is %s; not mounted? Restore the folder, or choose: --assume-published "
                          "%s or --publish-again %s. With remote = true, to_files waits for a "
-                         "folder that is away",
+                         "folder that is unavailable",
                          t->folder, t->hidden, what, t->folder, t->folder);
     }
     return rc;

@@ -106,9 +106,10 @@ static int ask_for(struct sql_output *o, const struct columns *c, const struct t
         error_prefix(e, " %s%s", changes->items[i - 1], is_continued ? "" : ";");
     }
     error_prefix(e, "%s create = true, or run:",
-                 c->has_table ? "the table lacks a column. If it was renamed, do not add it again: "
-                                "undo that. Else choose the columns with value or columns, set"
-                              : "the table does not exist. Set");
+                 c->has_table
+                     ? "the table lacks a column. If it was renamed, do not add it again: undo the "
+                       "rename. Otherwise choose the columns with value or columns, set"
+                     : "the table does not exist. Set");
     return waits ? database_judge_error(&o->database, MILL_EREJECTED, e) : MILL_EREJECTED;
 }
 

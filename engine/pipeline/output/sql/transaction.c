@@ -242,7 +242,7 @@ static void report_losses(const struct transaction *t)
         doubts_note(
             topic,
             "%s: a decimal has more than 15 digits, so the column \"%s\" keeps it as a text, "
-            "which SQL takes to be greater than any number; round it, as in d:round(4), "
+            "which SQL treats as greater than any number; round it, as in d:round(4), "
             "or give the column the type \"number\" or \"string\" in `columns`",
             label, t->row_batch.losses.as_text->name.data);
     }

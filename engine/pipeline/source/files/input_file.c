@@ -96,7 +96,7 @@ static void take_format(struct input_file *file, const char *path, struct known_
     if (file->format.kind == FILE_PLAIN && is_blank(name, head, size)) {
         file->format = (struct file_format){.kind = FILE_OTHER,
                                             .what = "damaged",
-                                            .advice = "it does not begin like a packed file"};
+                                            .advice = "it does not begin like a compressed file"};
     }
     file->is_open = file_format_is_open(head, size);
     known_file_take_format(known, file->format.kind);

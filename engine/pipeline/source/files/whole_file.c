@@ -61,9 +61,10 @@ static int read_stream(struct text_stream *s, const char *path, size_t size_max,
         return error_set(e, MILL_ELIMIT, "the text of %s has more than %zu MiB", path,
                          size_max >> 20);
     }
-    return rc == 0               ? 0
-           : rc == MILL_ECORRUPT ? error_set(e, MILL_EREFUSED, "%s is packed, and damaged", path)
-                                 : error_set_system(e, errno, "cannot read %s", path);
+    return rc == 0 ? 0
+           : rc == MILL_ECORRUPT
+               ? error_set(e, MILL_EREFUSED, "%s is a damaged compressed file", path)
+               : error_set_system(e, errno, "cannot read %s", path);
 }
 
 static int read_text(const struct input_file *file, const char *path, size_t size_max,
@@ -78,7 +79,7 @@ static int read_text(const struct input_file *file, const char *path, size_t siz
     } else if (format->kind == FILE_OTHER) {
         rc = error_set(e, MILL_EREFUSED, "%s is %s: %s", path, format->what, format->advice);
     } else if (file_format_is_packed(format->kind)) {
-        rc = error_set(e, MILL_EREFUSED, "%s is packed twice: unpack it once", path);
+        rc = error_set(e, MILL_EREFUSED, "%s is compressed twice: unpack it once", path);
     } else {
         rc = read_stream(s, path, size_max, into, e);
     }

@@ -42,8 +42,9 @@ static int read_value(struct slice json, struct buffer *into, struct error *e)
         return error_set(e, MILL_EINVAL, "its value is more than %d tables deep",
                          LIMIT_VALUE_DEPTH_MAX);
     }
-    return slice_is(json, "null") ? error_set(e, MILL_EINVAL, "null is no state; delete the key")
-                                  : 0;
+    return slice_is(json, "null")
+               ? error_set(e, MILL_EINVAL, "a state cannot be null; delete the key instead")
+               : 0;
 }
 
 /* @param k  in: what is kept beside the value; out: with the value */

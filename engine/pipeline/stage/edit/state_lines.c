@@ -49,7 +49,7 @@ int state_line_read(struct slice text, struct state_line *line, struct error *e)
     *line = (struct state_line){.other_digest = 0};
     const char *wrong = json_check(text, &at);
     if (wrong != NULL) {
-        return error_set(e, MILL_EINVAL, "this is no JSON: %s at byte %zu", wrong, at + 1);
+        return error_set(e, MILL_EINVAL, "this is not JSON: %s at byte %zu", wrong, at + 1);
     }
     text = json_trim(text);
     if (text.data[0] != '{' || !mill_json_begin(&c, text.data, text.size)) {
@@ -87,7 +87,7 @@ void state_line_end_stored(struct buffer *bytes, struct buffer *into)
 
 static int damaged(struct error *e)
 {
-    return error_set(e, MILL_EINVAL, "its \"stored\" is not as an export has written it");
+    return error_set(e, MILL_EINVAL, "its \"stored\" was changed after the export");
 }
 
 int state_line_read_stored(const struct state_line *line, struct buffer *into, struct error *e)

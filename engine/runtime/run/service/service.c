@@ -146,7 +146,7 @@ static void say_hang(bool hung)
 {
     OWNED char *hang = describe_hang();
     if (hang != NULL && !hung) {
-        OWNED char *next = text_format("; unless it goes on, the watchdog ends the job in %.0f s",
+        OWNED char *next = text_format("; unless it recovers, the watchdog ends the job in %.0f s",
                                        (double)service.limit_us / SECOND_US);
         log_warn("%s%s", hang, service_has_watchdog() ? next : "");
         if (service.failure != NULL) {

@@ -57,8 +57,8 @@ local function check_search(checked)
       end
    end
    if checked.up_to and checked.below then
-      options.fail("mill.table: takes up_to or below, not both; a range includes up_to, and ends "
-         .. "before below")
+      options.fail("mill.table: takes up_to or below, not both; up_to is an inclusive bound, and "
+         .. "below an exclusive one")
    elseif checked.network and (checked.from or checked.up_to or checked.below) then
       options.fail("mill.table: takes a network or a range, not both; with many = true, a "
          .. "function can choose among the rows of a network")

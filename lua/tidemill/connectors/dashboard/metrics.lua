@@ -32,8 +32,8 @@ local function check_name(name)
    end
    for _, pattern in ipairs(TAKEN) do
       if name:find(pattern) then
-         options.fail("to_metrics: %q is kept for the metrics of tidemill and of Prometheus; put a "
-            .. 'word of your own before it, as in "shop_%s"', name, name)
+         options.fail('to_metrics: %q is reserved for the metrics of tidemill and of Prometheus; '
+            .. 'put a word of your own before it, as in "shop_%s"', name, name)
       end
    end
 end

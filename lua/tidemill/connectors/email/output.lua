@@ -52,7 +52,7 @@ end
 local function check(o)
    check_url(o)
    check_encryption(o)
-   need(not o.user == not o.password, "user and password need each other")
+   need(not o.user == not o.password, "give both user and password, or neither")
    need(not o.password or o.password:find("${secret:", 1, true),
       'the data directory would save this password; write password = mill.secret("NAME")')
    o.sender, o.recipients = check_mailbox("from", o.from), {}

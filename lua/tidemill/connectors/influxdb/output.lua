@@ -50,7 +50,8 @@ local function open(o, net)
    if answer.status > 400 then net.fail(describe(answer)) end
    local is_influxdb = answer.headers["x-influxdb-build"] ~= nil
    if not o.is_victoria and not is_influxdb and answer.headers["x-server-hostname"] then
-      net.fail("the server is VictoriaMetrics, which has other escapes; use to_victoriametrics")
+      net.fail("the server is VictoriaMetrics, which escapes text differently; use "
+         .. "to_victoriametrics")
    end
 end
 

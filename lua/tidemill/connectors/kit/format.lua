@@ -39,7 +39,8 @@ local function check(format, records)
       end
    end
    return ("format %s: all records come back%s"):format(format.name, misread == 0 and ""
-      or ("; %d of %d cut frames give something else without an error"):format(misread, cuts))
+      or ("; %d of %d truncated frames decode to something else without an error")
+         :format(misread, cuts))
 end
 
 ---@param format table

@@ -22,8 +22,8 @@ local function stored_position(call, maker, target)
          .. "%s, so %s begins without one, and may give records again"):format(old_maker, maker) })
       return nil
    elseif position and old_target ~= target then
-      call("figure", { name = "moved_positions", value = 1, message = "it goes on from the "
-         .. "position of another target; to begin without one, give the source another name" })
+      call("figure", { name = "moved_positions", value = 1, message = "the source continues from "
+         .. "the position of another target; to begin without one, give the source another name" })
    end
    return position
 end

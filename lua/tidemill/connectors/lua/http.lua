@@ -14,7 +14,7 @@ local TYPES = {
 }
 local EXCERPT_BYTES = 300
 local REDIRECTS = { [301] = true, [302] = true, [303] = true, [307] = true, [308] = true }
-local ENCODED_TWICE = "net.http: each row is a text of JSON already, and `json` would send it as "
+local ENCODED_TWICE = "net.http: each row is JSON text already, and `json` would send it as "
    .. "a string; declare encode = function(o, row) return row end to get tables, or use `body`"
 local NOT_FOLLOWED = "only a GET follows redirects, at most 10, and never from https to http; "
    .. "use the new URL"

@@ -142,7 +142,8 @@ return function(session, given)
       if call == "start_tls" then name_files(request, session.secrets) end
       if request.socket then return (session:must(name, call, request)) end
       if call ~= "close" then
-         options.fail("%s: the socket is closed; keep it in net.state, which errors empty", name)
+         options.fail("%s: the socket is closed; keep it in net.state, which is cleared after "
+            .. "an error", name)
       end
    end
    if given.tls then s:start_tls(given.tls) end

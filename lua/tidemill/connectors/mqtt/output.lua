@@ -109,7 +109,7 @@ end
 ---@return string? reason
 local function refuse_cluster(node)
    return node.settings.client_id
-      and "instances with one id would throw each other out; remove client_id"
+      and "instances with the same id would disconnect each other; remove client_id"
 end
 
 ---@param given table

@@ -179,7 +179,7 @@ end
 local function check_circle(net, page)
    local state = net.state
    if page == state.landmark then
-      net.fail("the pages lead in a circle, so records have come twice; check the options that "
+      net.fail("the pages link in a circle, so records were read twice; check the options that "
          .. "name the next page")
    end
    state.pages = (state.pages or 0) + 1

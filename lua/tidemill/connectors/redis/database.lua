@@ -43,8 +43,8 @@ local function lookup_settings(what, checked)
    elseif checked.type then
       settings.command = checked.type == "hash" and "HGET" or "ZSCORE"
    else
-      options.fail('%s: write key = %q for the strings whose names begin so, or add type = "hash" '
-         .. "for the fields of the hash %q", what, key .. "{key}", key)
+      options.fail('%s: write key = %q for the strings whose names have that prefix, or add type = '
+         .. '"hash" for the fields of the hash %q', what, key .. "{key}", key)
    end
    settings.redis_key = key
    return settings

@@ -101,7 +101,7 @@ function M.set_up_output(what, settings, checked)
    settings.value_subject, settings.key_subject = checked.subject, checked.key_subject
    local value = add_schema(what .. ": schema", settings, "value", checked.schema)
    if not settings.is_avro and settings.value_schema:find('"type"%s*:%s*"record"') then
-      options.fail('%s: this is a schema of Avro; add format = "avro"', what)
+      options.fail('%s: this is an Avro schema; add format = "avro"', what)
    end
    local key = checked.key_schema
    return { value = value, key = key and add_schema(what .. ": key_schema", settings, "key", key) }

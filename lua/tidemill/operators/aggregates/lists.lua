@@ -25,8 +25,8 @@ local function cogroup(stream, other, part_of)
    inputs.check_pairs(name, left)
    inputs.check_pairs(name, right)
    if (left.windowed or false) ~= (right.windowed or false) then
-      options.fail("%s: one stream has results of windows, and the other has none. Make "
-         .. "them in both; map_keys changes a key and keeps the window, which map_to_pair drops",
+      options.fail("%s: one stream has results of windows, and the other has none. Use windows in "
+         .. "both; map_keys changes a key and keeps the window, which map_to_pair drops",
          name)
    end
    return {

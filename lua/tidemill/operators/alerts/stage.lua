@@ -81,7 +81,7 @@ local function note_silence(before, silent_after)
       local idle = event.options.idle
       if idle == options.NEVER then
          note(before.job, 'event_time at %s has idle = "never", so no key is reported while all '
-            .. "input is silent; give idle a duration to have that, too", event.line)
+            .. "input is silent; give idle a duration to report keys in that case too", event.line)
       elseif idle > silent_after then
          note(before.job, "if all input falls silent, keys are reported only after %s, since "
             .. "event_time at %s first waits for idle, which is %s; give it a shorter idle",
@@ -92,8 +92,8 @@ local function note_silence(before, silent_after)
    local window = #stages == 1 and before.event and stages[1].window
    local is_regular = window and window.kind ~= "session" and not window.is_endless
    if is_regular and window.slide > silent_after then
-      note(before.job, "%s at %s gives a result every %s, so each key is silent between any two; "
-         .. "raise silent_after", stages[1].kind, stages[1].line, shown(window.slide))
+      note(before.job, "%s at %s gives a result every %s, so each key is silent between two "
+         .. "results; raise silent_after", stages[1].kind, stages[1].line, shown(window.slide))
    end
 end
 

@@ -21,16 +21,17 @@ local function check_sides(name, left, right, keeps)
    for i, side in ipairs(sides) do
       local other = sides[3 - i]
       if keeps[i] and not other.changes then
-         options.fail("%s: %s at %s gives events, and no one can tell that a row will never meet "
-            .. "one. Make rows of them with latest(), or use join", name, other.kind, other.line)
+         options.fail("%s: %s at %s gives events, and a matching event may always arrive later, so "
+            .. "no row is known to be unmatched. Turn the events into rows with latest(), or "
+            .. "use join", name, other.kind, other.line)
       elseif keeps[i] and other.windowed and not side.windowed and side.changes then
          options.fail("%s: a row of %s at %s without a partner would have no window; drop the "
             .. "windows with map_to_pair, or use join", name, side.kind, side.line)
       end
    end
    if left.windowed and right.windowed and not timing.window_of { inputs = sides } then
-      options.fail("%s: the streams have different windows, so no rows would meet. Give them the "
-         .. "same, or put the window into the key with map_to_pair", name)
+      options.fail("%s: the streams have different windows, so no rows would match. Give them the "
+         .. "same windows, or put the window into the key with map_to_pair", name)
    end
 end
 

@@ -42,7 +42,7 @@ end
 ---@param right table
 local function note_batches(name, left, right)
    local changes = left.changes or right.changes
-   local text = "%s: only values of the same batch meet"
+   local text = "%s: only values of the same batch are joined"
    if changes then
       inference.note(left.job, text .. ", and %s gives only the rows that have changed in it; to "
          .. "join the current rows, write :latest() straight after it, or else updates()", name,

@@ -58,7 +58,7 @@ function M.methods.lookup(stream, field_or_f, given)
    local settings, checked = servers.check(given)
    if checked.into == "" or checked.into == "value" or checked.into:find("%z") then
       options.fail('lookup: into names the field for the answer, such as "customer"; "value" is '
-         .. "kept for a value that has no fields")
+         .. 'reserved for a value that has no fields')
    end
    settings.ttl_ms, settings.into, settings.on_error = checked.ttl, checked.into, checked.on_error
    if checked.types then

@@ -198,7 +198,7 @@ local HEAD = {
 local function needs_end(checked, last)
    if checked.partial then return "partial gives the matches that time out" end
    if last.never and not last.next then
-      return ("the last step, %q, is never, so a match is complete when its time is over")
+      return ("the last step, %q, has never = true, so a match is complete when its time is over")
          :format(last.name)
    end
    if checked.one_at_a_time and (last.optional or last.least < last.most and not last.next) then

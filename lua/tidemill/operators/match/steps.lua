@@ -59,7 +59,7 @@ local function check_times(what, times)
    local is_range = type(times) == "table" and #times == 2 and is_count(times[1], 0)
       and (times[2] == math.huge or is_count(times[2], math.max(1, times[1])))
    if not is_range then
-      options.fail("%s: times must be a whole number from 1 to %d, or the least and the most, "
+      options.fail("%s: times must be a whole number from 1 to %d, or a minimum and a maximum, "
          .. "such as {2, 5} or {1, math.huge}", what, TIMES_MAX)
    end
    return times[1], times[2]
@@ -110,15 +110,15 @@ end
 local function fault_of_never(steps, i)
    local before = steps[i - 1]
    if not before then
-      return "a match begins with a record, so the first step cannot be never; to find keys that "
-         .. "send nothing, use alert with silent_after"
+      return "a match begins with a record, so the first step cannot have never = true; to find "
+         .. "keys that send nothing, use alert with silent_after"
    elseif steps[i].times or steps[i].optional then
-      return "it takes no record, so never goes with neither times nor optional"
+      return "a step with never = true takes no record, so it cannot have times or optional"
    elseif before.never then
-      return "the step before it is never, too; make one step of both, with `or`"
+      return "the step before it has never = true too; combine both into one step with `or`"
    elseif before.optional then
-      return ("never cannot follow the optional step %q, since it would have no clear beginning; "
-         .. "write one match with that step and one without"):format(before.name)
+      return ("a step with never = true cannot follow the optional step %q, since it would have no "
+         .. "clear beginning; write one match with that step and one without"):format(before.name)
    elseif i < #steps and not has_required(steps, i + 1) then
       return "all steps after it are optional, so a match would be complete before it could "
          .. "count; make it the last step, or make a later one required"
@@ -149,7 +149,7 @@ local function check_list(given)
    end
    for name in pairs(given) do
       if type(name) ~= "number" or name > #given then
-         options.fail("match: %s stands among the steps; options are the second argument, as in "
+         options.fail("match: %s is in the list of steps; options are the second argument, as in "
             .. 'match({ ... }, { within = "30m" })', options.show(name))
       end
    end
@@ -171,8 +171,8 @@ function M.check(given)
       check_reads(step, names)
    end
    if steps[1].next and not steps[1].times then
-      options.fail("match: step %q: no record comes before the first step, so next means nothing; "
-         .. "put it on the step that must follow at once", steps[1].name)
+      options.fail("match: step %q: no record comes before the first step, so the option next has "
+         .. "no effect; put it on the step that must follow at once", steps[1].name)
    elseif not has_required(steps, 1) then
       options.fail("match: all steps are optional; a match needs one that is not")
    end

@@ -176,7 +176,7 @@ end
 
 local ON_GAP = "has had no reading for longer than max_gap (%s), so %s leaves out the time until "
    .. "its next one; if such pauses are usual, raise max_gap. `tidemill stats` counts the gaps"
-local ON_RESET = "has a counter that fell, so %s takes it to have begun again at 0%s. `tidemill "
+local ON_RESET = "has a counter that fell, so %s assumes that it was reset to 0%s. `tidemill "
    .. "stats` counts the resets"
 
 ---@param node table

@@ -68,9 +68,9 @@ function M.check(node)
    end
    for before in pairs(least < most and seen or {}) do
       if before.series then
-         options.fail("%s: only values of the same batch meet, and some of these windows close %s "
-            .. "after the others, since they wait for max_gap. Put the aggregates into one "
-            .. "summarize, or write :latest() after both streams and join those",
+         options.fail("%s: only values of the same batch are joined, and some of these windows "
+            .. "close %s after the others, since they wait for max_gap. Put the aggregates into "
+            .. "one summarize, or write :latest() after both streams and join those",
             node.part_of or node.kind, units.format_duration(most - least))
       end
    end

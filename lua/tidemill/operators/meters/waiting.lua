@@ -42,8 +42,8 @@ function M.inherit(node)
    local from = node.waits_for_gap
    if from and waits then
       node.waits_for_gap = nil
-      table.insert(from.job.notes, ("%s%s: its rows come %s after their time, since %s may wait so "
-         .. "long for a key's next reading; give it a max_gap that fits your readings"):format(
+      table.insert(from.job.notes, ("%s%s: its rows come %s after their time, since %s may wait "
+         .. "that long for a key's next reading; give it a max_gap that fits your readings"):format(
          options.where(), node.kind, units.format_duration(from.holds), from.series[1].kind))
    end
 end

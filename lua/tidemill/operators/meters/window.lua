@@ -29,7 +29,7 @@ function M.make(name, f, given) return aggregates.make(name, f, given, name) end
 ---@param input table
 local function check_window(kind, window, input)
    if window.kind == "session" then
-      options.fail("%s: shares the time between two readings out over windows, and sessions have "
+      options.fail("%s: divides the time between two readings among windows, and sessions have "
          .. "no fixed borders; use tumbling(), sliding() or running(), and max_gap for pauses",
          kind)
    elseif window.is_new then
@@ -106,8 +106,9 @@ local function check_row(name, given, window)
       end
    end
    if 2 * #series + #others > COLUMNS_MAX then
-      options.fail("%s: has too many aggregates: at most %d are possible beside %s, and each of "
-         .. "its sort counts twice; use a second window", name, COLUMNS_MAX, series[1].kind)
+      options.fail("%s: has too many aggregates: at most %d are possible in a window with %s, and "
+         .. "each aggregate of counters or gauges counts twice; use a second window",
+         name, COLUMNS_MAX, series[1].kind)
    end
    add_ids(series)
    return node, series, others

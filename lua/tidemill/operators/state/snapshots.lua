@@ -19,7 +19,8 @@ function methods.state_snapshots(stream)
    if of.kind ~= "map_with_state" then
       options.fail("state_snapshots: must come right after map_with_state, not after %s", of.kind)
    elseif of.shown_by then
-      options.fail("state_snapshots: the one at %s gives the same; keep its stream in a variable",
+      options.fail("state_snapshots: the one at %s gives the same rows; keep its stream in a "
+         .. "variable",
          of.shown_by.line)
    end
    of.shown_by = { keyed = true, shows = of, version = of.version }

@@ -20,7 +20,7 @@ local M = {}
 ---@return table node
 function M.add_order(name, node, before, order)
    if order == "time" and not before.event then
-      options.fail("%s: the order of time needs records with a time: call event_time() first; a "
+      options.fail("%s: time order needs records with a time: call event_time() first; a "
          .. "shuffle without a window, or a union with a stream without a time, loses the time%s",
          name, inputs.way_to_time(before))
    end
@@ -47,8 +47,9 @@ function M.refuse_updates(name, before)
    for _, stage in ipairs(before.changes and M.stages_before(before, {}) or {}) do
       if stage.window and stage.window.emit == "update" and not stage.window.is_endless then
          options.fail('%s: %s at %s has emit = "update", so it gives a window again after each '
-            .. "batch, and %s would take each for one more record. Leave emit out; for earlier "
-            .. "results, take sliding windows. Put updates() before it if each version is to count",
+            .. 'batch, and %s would count each version as one more record. Leave emit out; for '
+            .. 'earlier results, take sliding windows. Put updates() before it if each version is '
+            .. 'to count',
             name, stage.kind, stage.line, name)
       end
    end

@@ -212,8 +212,8 @@ function methods.map_with_state(stream, f, given)
    local emits = debug.getinfo(f, "u").nparams > 3
    local is_by_clock = checked.timeout and checked.order ~= "time"
    if is_by_clock and names_wake_at(f) then
-      options.fail("map_with_state: in the order of arrival, a key has a timeout or a timer; "
-         .. "without the option timeout, state:wake_at(time) does both")
+      options.fail("map_with_state: in arrival order, a key cannot have both a timeout and a "
+         .. "timer; without the option timeout, state:wake_at(time) does both")
    end
    local node = time_order.add_order("map_with_state", {
       fn = f, initial = checked.initial, timeout = checked.timeout,

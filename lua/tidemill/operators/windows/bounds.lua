@@ -56,8 +56,9 @@ local function refuse_tumbling_options(name, given)
    if given.zone ~= nil then
       fail(name, "zone is for tumbling windows: %s", name == "session"
          and "a session begins with its first record, in any zone"
-         or "sliding ones all have the same length and slide, which days on which the clocks "
-         .. 'change have not. A slide that divides "15m" fits the clocks of every zone without it')
+         or 'sliding windows have a fixed length and slide, but days vary in length when the '
+         .. 'clocks change. A slide that divides "15m" fits the clocks of every zone without '
+         .. 'the option')
    end
    if given.starts_at ~= nil then
       fail(name, "starts_at is for tumbling windows")
@@ -136,7 +137,7 @@ function M.by_window(self)
    local of = self.node.windowed and timing.window_of(self.node)
    if not of or of.kind == "session" then
       fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
-         .. "one size, and %s at %s gives others; use a window in its place", self.node.kind,
+         .. "one size, and %s at %s gives other rows; use a window in its place", self.node.kind,
          self.node.line)
    end
    return windows_of(self, {

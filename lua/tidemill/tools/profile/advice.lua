@@ -45,7 +45,7 @@ local BY_WORK = {
    packing = { 0.15, advise_packing },
    compiler = { 0.15, "this ends when the loops are warm, so profile for longer. If it stays, "
       .. "`tidemill explain` shows where LuaJIT gives up" },
-   shuffle = { 0.2, "filter before the operator that goes by key; sum, count and summarize "
+   shuffle = { 0.2, "filter before the operator that groups by key; sum, count and summarize "
       .. "combine records before they are sorted" },
    tables = { 0.3, "states are read from the store's files; make batches longer with the options "
       .. "batch and batch_bytes. A larger state_cache saves about a tenth" },
@@ -66,7 +66,7 @@ local BY_TEXT = {
    { "mill%.copy", "if only a few of the fields are needed, mill.pick is faster than mill.copy" },
    { "json%.decode", 'let the source parse it, with format = "json": it reads only the fields that '
       .. "are used", unless = "format%s*=%s*[\"']json" },
-   { "%^%%s%*%(%.%-%)%%s%*%$", "this pattern tries its end at each character; mill.trim does the "
+   { "%^%%s%*%(%.%-%)%%s%*%$", "this pattern backtracks at each character; mill.trim does the "
       .. "same faster" },
 }
 

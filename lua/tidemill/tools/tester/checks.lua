@@ -83,7 +83,7 @@ local function explain(step, wanted, rows, came, output_count)
    end
    if step.lacks_clock then
       out[#out + 1] = "  in a test, only records move event time; begin it with t:live() to let "
-         .. "the clock do so in silence"
+         .. "the clock do so while there is no input"
    end
    add_reasons(out, came.skipped or came[output_count + 1], "failed")
    add_reasons(out, came[output_count + 2], "came late")
@@ -147,8 +147,8 @@ function M.table(launch, step, came, output_count)
    local diff = current:difference(wanted, step.tolerance)
    if not diff then return nil end
    if current:misses_withdrawals() then
-      diff = diff .. "\n  this output is not told when a row goes, so each key keeps its last "
-         .. "row; put latest() before it"
+      diff = diff .. "\n  this output is not told when a row is withdrawn, so each key keeps its "
+         .. "last row; put latest() before it"
    end
    return ("%s: the table differs:\n%s%s"):format(step.line, diff,
       explain(step, wanted, current:rows(), came, output_count))

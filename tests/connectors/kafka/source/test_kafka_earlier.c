@@ -8,7 +8,9 @@
 #include "pipeline/source/earlier_given.h"
 #include "pipeline/state/keys.h"
 
-#define OLDER "older messages of in may be gone: the data directory is older than this count"
+#define OLDER                                                                                      \
+    "older messages of in may be gone: the data directory is from a version that did not track "   \
+    "this"
 
 /* A message is "PARTITION:NUMBER", and blanks up to `size`. */
 static void send_numbers(struct topic_world *w, int32_t partition, int from, int end, int size)

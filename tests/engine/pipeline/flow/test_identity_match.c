@@ -115,8 +115,8 @@ static void another_kind_under_one_identity_is_refused(void **state)
     struct world *w = *state;
     accepted(w, "update=total", "1new");
     refused(w, "map_with_state=total",
-            "\"total\" is a update in the data directory; its state is not that "
-            "of a map_with_state");
+            "\"total\" is a update in the data directory; its state cannot be used "
+            "by a map_with_state");
 }
 
 static void a_was_that_never_was_is_refused(void **state)

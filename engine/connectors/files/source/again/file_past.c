@@ -515,11 +515,10 @@ int file_past_take(struct source_finder *base, const struct recorded_block *b,
     }
     int64_t mtime_ns = file->is_unpacked ? file->mtime_ns : now.mtime_ns;
     if (!b->block.is_summed && !b->is_earlier && mtime_ns != w.mtime_ns) {
-        log_warn_once(
-            block->partition_name,
-            "fork: %s was written to after the job had read it; only samples show that the "
-            "part which it read is the same",
-            block->partition_name);
+        log_warn_once(block->partition_name,
+                      "fork: %s was written to after the job had read it; the part that was read "
+                      "seems unchanged, but only samples of it were compared",
+                      block->partition_name);
     }
     struct input_file *input = block->input = memory_alloc(sizeof *input);
     *input = (struct input_file){

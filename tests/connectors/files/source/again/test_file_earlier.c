@@ -360,7 +360,8 @@ static void store_old_record(struct files *f)
 static void an_older_store_says_what_it_cannot_know(void **state)
 {
     struct files *f = *state;
-    const char *doubt = "1 file of %s may be gone: the data directory is older than this count";
+    const char *doubt =
+        "1 file of %s may be gone: the data directory is from a version that did not track this";
     read_four_files(f);
     store_old_record(f);
     assert_all(f, 100);

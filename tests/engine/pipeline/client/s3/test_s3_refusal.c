@@ -17,7 +17,7 @@ static void each_answer_has_its_cause(void **state)
 {
     (void)state;
     expect(301, "PermanentRedirect", MILL_EFAILED, "region its, not in ours");
-    expect(403, "AccessDenied", MILL_EFAILED, "the right s3:X");
+    expect(403, "AccessDenied", MILL_EFAILED, "the permission s3:X");
     expect(403, "RequestTimeTooSkewed", MILL_EFAILED, "60 minutes ahead");
     expect(400, "ExpiredToken", MILL_EFAILED, "has expired");
     expect(400, "RequestTimeout", MILL_EDOWN, "too slowly");

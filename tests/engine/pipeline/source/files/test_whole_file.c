@@ -54,7 +54,7 @@ static void a_text_comes_in_one_form(void **state)
                    8, 0, "a\xc3\xa9\n");
     write_and_read("a,b\r1,2\r", 8, 0, "a,b\n1,2\n");
     write_and_read("SQLite format 3\0", 16, MILL_EREFUSED, "a is an SQLite database: export");
-    write_and_read("\x1f\x8b\x08 gzip", 8, MILL_EREFUSED, "a is packed, and damaged");
+    write_and_read("\x1f\x8b\x08 gzip", 8, MILL_EREFUSED, "a is a damaged compressed file");
 }
 
 static void a_file_comes_whole_with_bytes_behind_it(void **state)

@@ -49,7 +49,7 @@ static void wrong_lines_are_named(void **state)
 {
     (void)state;
     static const char *const cases[][2] = {
-        {"{", "this is no JSON"},
+        {"{", "this is not JSON"},
         {"[1]", "a line must be an object"},
         {"{\"operator\":\"x\",\"key\":1,\"value\":1}", "name an operator"},
         {"{\"operator\":\"m\",\"value\":1}", "it has no \"key\""},
@@ -57,13 +57,13 @@ static void wrong_lines_are_named(void **state)
         {"{\"operator\":\"m\",\"key\":1}", "a line with a key must have one of"},
         {"{\"operator\":\"m\",\"key\":1,\"value\":1,\"delete\":true}",
          "a line with a key must have one"},
-        {"{\"operator\":\"m\",\"key\":1,\"value\":null}", "null is no state"},
+        {"{\"operator\":\"m\",\"key\":1,\"value\":null}", "a state cannot be null"},
         {"{\"operator\":\"m\",\"key\":1,\"value\":1e999}", "too large"},
         {"{\"operator\":\"m\",\"key\":1,\"value\":{\"a\":1,\"a\":2}}", "a name twice"},
         {"{\"operator\":\"m\",\"key\":1,\"value\":{\"$map\":[[null,1]]}}", "a name in $map"},
         {"{\"operator\":\"m\",\"key\":1,\"value\":1,\"timers\":[]}", "\"timers\" cannot be given"},
         {"{\"operator\":\"m\",\"key\":1,\"value\":1,\"stored\":\"AAAAAAAA\"}",
-         "is not as an export"},
+         "was changed after the export"},
         {"{\"operator\":\"u\",\"key\":0,\"value\":1}", "line 1 has the same key"},
         {"{\"operator\":\"r\",\"key\":1,\"value\":\"1\"}", "must be a number"},
         {"{\"operator\":\"w\",\"key\":1,\"value\":1}", "must be a list of"},
