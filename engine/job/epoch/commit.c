@@ -8,7 +8,6 @@
 #include "base/profile/activity.h"
 #include "job/start/outputs.h"
 #include "pipeline/flow/accounting.h"
-#include "pipeline/flow/received_input.h"
 #include "pipeline/output/output.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/state/keys.h"
@@ -495,7 +494,7 @@ int commit_done(struct commit *c, struct error *e)
         return 0;
     }
     int rc = error_ratio_check(&c->record, c->totals.errors, c->job->graph->options.max_error_ratio,
-                               c->job->data->dead_letters, has_received_input(c->job->graph), e);
+                               c->job->data->dead_letters, error_ratio_input(c->job->graph), e);
     if (rc != 0) {
         rejects_add_main(&c->rejects, e);
     }

@@ -2,6 +2,8 @@
 
 #include <inttypes.h>
 
+#include "pipeline/flow/graph.h"
+
 /* The size of the window, and the least number of errors that can be too many. */
 #define WINDOW_RECORDS 10000
 #define ERRORS_MIN     100
@@ -58,29 +60,48 @@ int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_
     return error_set(e, MILL_EFAILED,
                      "the script is new, and its first batch fails for %" PRIu64 " of %" PRIu64
                      " records, more than the previous script: nothing was committed",
-                     errors, record->window_records);
+                     record->window_errors, record->window_records);
+}
+
+static const char *const advice[] = {
+    [RATIO_INPUT_STAYS] = ": with --fresh to read the input from its beginning, "
+                          "without it to go on after this batch",
+    [RATIO_INPUT_FETCHED] = ", to go on after this batch. `tidemill retry` feeds the dead letters "
+                            "in again, and --reread NAME fetches what the server has now; do not "
+                            "use --fresh, which sets the dead letters aside",
+    [RATIO_INPUT_GONE] = ", to go on after this batch. The job cannot read its input again, so the "
+                         "dead letters are the only copy of these records: `tidemill retry` feeds "
+                         "them in again; do not use --fresh, which sets them aside",
+};
+
+enum ratio_input error_ratio_input(const struct graph *g)
+{
+    enum ratio_input input = RATIO_INPUT_STAYS;
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        if (!g->sources[i].is_received) {
+            continue;
+        }
+        if (settings_text(&g->sources[i].settings, "rereads") == NULL) {
+            return RATIO_INPUT_GONE;
+        }
+        input = RATIO_INPUT_FETCHED;
+    }
+    return input;
 }
 
 int error_ratio_check(const struct epoch_record *record, uint64_t errors, double max,
-                      const char *dead_letters, bool is_received, struct error *e)
+                      const char *dead_letters, enum ratio_input input, struct error *e)
 {
     bool is_above = ratio(record->window_errors, record->window_records) > max;
     if (errors == 0 || record->window_errors < ERRORS_MIN || !is_above) {
         return 0;
     }
-    const char *advice =
-        is_received ? ", to go on after this batch. The job cannot read its input "
-                      "again, so the dead letters are "
-                      "the only copy of these records: `tidemill retry` feeds them in again; do "
-                      "not use --fresh, which sets them aside"
-                    : ": with --fresh to read the input from its beginning, "
-                      "without it to go on after this batch";
     return error_set(
         e, MILL_EFAILED,
         "%" PRIu64 " of the last %" PRIu64
         " records failed, more than max_error_ratio = %g allows; the batch was committed. Check "
         "%s, fix the script and start again%s. Or continue with --option max_error_ratio=1",
-        record->window_errors, record->window_records, max, dead_letters, advice);
+        record->window_errors, record->window_records, max, dead_letters, advice[input]);
 }
 
 void error_ratio_committed(struct error_ratio *r, const struct epoch_record *record)

@@ -46,14 +46,25 @@ bool error_ratio_is_worse(const struct error_ratio *r, uint64_t errors, uint64_t
  */
 int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_record *record,
                                 uint64_t errors, struct error *e);
+
+/** How a job can get its input a second time. */
+enum ratio_input {
+    RATIO_INPUT_STAYS,   /**< in files or topics, which --fresh reads again */
+    RATIO_INPUT_FETCHED, /**< from servers, which --reread asks again */
+    RATIO_INPUT_GONE,    /**< some of it was sent only once */
+};
+
+struct graph;
+enum ratio_input error_ratio_input(const struct graph *g);
+
 /**
  * Check that at most the share `max` of the last records has failed. An epoch without errors is
  * fine: the script may have been fixed since the earlier errors.
  * @param errors  of the epoch
  * @param dead_letters  the folder of dead letters, for the message
- * @param is_received  a source cannot read its input again. @return 0, MILL_EFAILED
+ * @param input  decides the advice in the message. @return 0, MILL_EFAILED
  */
 int error_ratio_check(const struct epoch_record *record, uint64_t errors, double max,
-                      const char *dead_letters, bool is_received, struct error *e);
+                      const char *dead_letters, enum ratio_input input, struct error *e);
 /** Take the window from the record of an epoch that is committed. */
 void error_ratio_committed(struct error_ratio *r, const struct epoch_record *record);

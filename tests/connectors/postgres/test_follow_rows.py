@@ -279,3 +279,15 @@ def a_column_that_the_script_reads_is_renamed_and_dropped_with(place, name):
     db.run("DELETE FROM t WHERE id = 3")
     job.agrees("sums", "SELECT sum(id) n FROM t")
     check_equal(job.letters(), [], "dead letters")
+
+
+@test
+def too_many_failed_rows_lead_to_retry_and_reread(place):
+    db = Database("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 200)")
+    body = 'db:table("t"):updates():map_values(function(row) return row.%s + 1 end):to_files("t")'
+    job = Follower(place, db, body % "absent")
+    job.run().exits(1).says("max_error_ratio.*retry.*--reread").says_not("cannot read its input")
+    job.save(body % "id")
+    job.run().exits(0)
+    place.run("retry", "job").exits(0)
+    check_equal(len(job.lines("t")), 200, "rows")

@@ -39,12 +39,13 @@ static void few_errors_are_never_too_many(void **state)
     struct error e;
     (void)state;
     struct epoch_record a = epoch(&r, 99, 99);
-    assert_int_equal(error_ratio_check(&a, 99, 0.1, "dead", false, &e), 0);
+    assert_int_equal(error_ratio_check(&a, 99, 0.1, "dead", RATIO_INPUT_STAYS, &e), 0);
     a = epoch(&r, 1000, 100);
-    assert_int_equal(error_ratio_check(&a, 100, 0.1, "dead", false, &e), 0);
-    assert_int_equal(error_ratio_check(&a, 100, 0.09, "dead", false, &e), MILL_EFAILED);
+    assert_int_equal(error_ratio_check(&a, 100, 0.1, "dead", RATIO_INPUT_STAYS, &e), 0);
+    assert_int_equal(error_ratio_check(&a, 100, 0.09, "dead", RATIO_INPUT_STAYS, &e), MILL_EFAILED);
     assert_non_null(strstr(e.message, "100 of the last 1000 records failed"));
-    assert_int_equal(error_ratio_check(&a, 0, 0.09, "dead", false, &e), 0); /* mended since */
+    assert_int_equal(error_ratio_check(&a, 0, 0.09, "dead", RATIO_INPUT_STAYS, &e),
+                     0); /* mended since */
 }
 
 static void a_new_script_is_compared_with_the_one_before(void **state)
@@ -67,6 +68,17 @@ static void a_new_script_is_compared_with_the_one_before(void **state)
     assert_false(r.on_probation);
 }
 
+static void no_more_records_fail_than_there_are(void **state)
+{
+    struct error_ratio r;
+    struct error e;
+    (void)state;
+    error_ratio_open(&r, &(struct epoch_record){.number = 4, .window_records = 1000}, true);
+    struct epoch_record a = epoch(&r, 119, 238);
+    assert_int_equal(error_ratio_check_probation(&r, &a, 238, &e), MILL_EFAILED);
+    assert_non_null(strstr(e.message, "119 of 119 records"));
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -74,6 +86,7 @@ TEST_SUITE()
         cmocka_unit_test(a_record_fails_once_however_often),
         cmocka_unit_test(few_errors_are_never_too_many),
         cmocka_unit_test(a_new_script_is_compared_with_the_one_before),
+        cmocka_unit_test(no_more_records_fail_than_there_are),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
