@@ -10,7 +10,7 @@ M.inputs_of = inputs_of
 --- What messages call a node: 'map "clean" at job.lua:7', or 'cogroup of join at job.lua:8' if the
 --- script called join.
 function M.label(node)
-   local of = node.part_of and " of " .. node.part_of or ""
+   local of = node.part_of and not node.title and " of " .. node.part_of or ""
    local name = node.name and (" %q"):format(node.name) or ""
    return ("%s%s%s at %s"):format(node.title or node.kind, of, name, node.line)
 end

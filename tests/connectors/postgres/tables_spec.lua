@@ -28,3 +28,11 @@ it("a time reaches only its own readers, and an alert is warned of it", function
    assert.not_matches("table", table.concat(plan.unused))
    assert.matches("need not say when a row has changed", plan.notes[1])
 end)
+
+it("the steps that a table adds are labelled with its name", function()
+   local labels = {}
+   for i, operator in ipairs(half.plan(DB .. 'db:table("t"):event_time("at"):print()').operators) do
+      labels[i] = operator.label
+   end
+   assert.matches("filter for the table t at .*event_time for the table t at", table.concat(labels))
+end)

@@ -64,12 +64,20 @@ local function test_input(name)
    end
 end
 
----@param lines table stream
+--- Mark a step that the script did not write. Its label begins with its kind, by which a retry
+--- finds the step of a dead letter.
+---@param node table
+---@param name string of the table
+local function mark_as_part(node, name)
+   node.part_of, node.title = "table", ("%s for the table %s"):format(node.kind, name)
+end
+
+---@param followed table
 ---@param keep fun(line: table): boolean
 ---@return table stream
-local function filter(lines, keep)
-   local kept = lines:filter(keep)
-   kept.node.part_of = "table"
+local function filter(followed, keep)
+   local kept = followed.lines:filter(keep)
+   mark_as_part(kept.node, followed.name)
    return kept
 end
 
@@ -125,7 +133,7 @@ end
 ---@return table stream
 local function add_copy(followed, state, node, timed)
    local name = followed.name
-   local own = filter(followed.lines, function(line) return line.table == name end)
+   local own = filter(followed, function(line) return line.table == name end)
    node.name, node.followed = state_name(own.job, state), followed
    node.keyed, node.changes, node.only_frees = true, { for_ms = math.huge }, true
    node.inputs = timed and { own.node, timed }
@@ -142,8 +150,9 @@ local function event_time(rows, field, given)
    local followed = rows.node.followed
    local name, count = followed.name, #followed.times + 1
    local function has_row(line) return line.table == name and line.row ~= nil end
-   local timed = filter(followed.lines, has_row):event_time(time_reader(field), given).node
-   timed.part_of, timed.time_warning = "table", TIME_WARNING
+   local timed = filter(followed, has_row):event_time(time_reader(field), given).node
+   mark_as_part(timed, name)
+   timed.time_warning = TIME_WARNING
    followed.times[count] = { field, given or false }
    followed.lines.node.hashed["times." .. name] = followed.times
    rows.node.is_optional, rows.node.input.is_optional = true, true
