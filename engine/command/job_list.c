@@ -18,6 +18,7 @@
 #include "pipeline/script/values.h"
 #include "runtime/control/client.h"
 #include "runtime/control/frame.h"
+#include "runtime/control/socket.h"
 
 #define ANSWER_MS     1000
 #define REQUEST_BYTES 64
@@ -28,6 +29,7 @@ struct listed_job {
     struct lock_status lock;
     struct control_client client;
     bool is_asked;
+    bool is_killed;
 };
 
 struct job_list {
@@ -89,6 +91,7 @@ static void ask(struct listed_job *job)
 {
     OWNED_BUFFER request = {.max = REQUEST_BYTES};
     control_request_begin(&request, "status", 0);
+    job->is_killed = !job->lock.is_held && control_socket_exists(job->data);
     job->is_asked = control_client_open_now(&job->client, job->data, NULL) == 0 &&
                     control_client_send(&job->client, &request, NULL) == 0;
 }
@@ -127,6 +130,8 @@ static void push_job(lua_State *L, struct listed_job *job, int64_t deadline_us)
     set_text(L, "script", job->lock.script);
     lua_pushboolean(L, job->lock.is_held);
     lua_setfield(L, -2, "held");
+    lua_pushboolean(L, job->is_killed);
+    lua_setfield(L, -2, "is_killed");
     lua_pushboolean(L, access(job->data, X_OK) != 0);
     lua_setfield(L, -2, "is_closed");
     if (job->lock.pid != 0) {

@@ -142,3 +142,28 @@ def a_new_data_directory_is_private_and_results_follow_the_umask(place):
     jobs.script(place, "lines:to_stdout()", path="other.lua")
     jobs.run_once(place, "other.lua", "--data", "a/b/c/", umask=0o022).exits(0)
     check_equal([mode_of(place / p) for p in ("a/b", "a/b/c")], [0o755, 0o700], "modes")
+
+
+@test(sample=0)
+def a_script_in_place_of_a_job_leads_to_the_name(place):
+    place.write("job.lua", text(name="sums"))
+    (place / "in").mkdir()
+    place.run("stats", "job.lua").exits(1).says("job.lua is a script.*`tidemill jobs` lists")
+    place.run("run", "--once", "job.lua").exits(0)
+    for command in ("stats", "state", "history", "errors", "stop", "attach"):
+        for path in ("job.lua", "./job.lua"):
+            place.run(command, path).says("job.lua is a script.*name of a job: sums")
+
+
+@test(sample=0)
+def a_job_that_was_killed_is_listed_as_killed(place):
+    s = Service(place)
+    job = s.start()
+    job.kill()
+    check(" killed " in jobs.listing(s.command), "it is not listed as killed")
+    shown = json.loads(jobs.listing(s.command, "--json"))
+    check_equal((shown["state"], shown["killed"]), ("ended", True), "its JSON")
+    job = s.start()
+    s.command("stop", "shop").exits(0)
+    job.wait().exits(0)
+    check(" ended " in jobs.listing(s.command), "it is not listed as ended")

@@ -8,6 +8,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/memory.h"
+#include "base/text.h"
+
 #define NAME "control.sock"
 
 /* @return the folder's descriptor, by which the address names it; -1: see errno */
@@ -94,4 +97,10 @@ int control_socket_connect(const char *folder, int64_t wait_ms, int *fd, struct 
         *fd = -1;
     }
     return rc;
+}
+
+bool control_socket_exists(const char *data_folder)
+{
+    OWNED char *path = text_path(data_folder, NAME);
+    return access(path, F_OK) == 0;
 }

@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"
@@ -32,3 +33,6 @@ void control_socket_remove(struct control_socket *s);
  *         closes it
  *  @return 0; MILL_ENOENT: nobody listens; MILL_EDEADLINE: there was no room; or why not */
 int control_socket_connect(const char *folder, int64_t wait_ms, int *fd, struct error *e);
+
+/** Whether the socket's file exists. A job removes it when it ends, unless it is killed. */
+bool control_socket_exists(const char *data_folder);

@@ -195,6 +195,25 @@ function M.must_not_load(name)
    return false
 end
 
+--- The message for a script's path in place of a job. The script is not loaded.
+---@param options table
+---@return string? nil if the command names no script
+local function explain_script(options)
+   local path, names = options.job, {}
+   local real = options.is_unknown and path:find("%.lua$") and engine.real_path(path)
+   if not real or engine.is_folder(options.data) then return nil end
+   for _, list in ipairs { jobs_in(HERE), M.services() } do
+      for _, data in ipairs(list) do
+         local script = M.notes(data).script
+         if script and engine.real_path(script) == real then
+            names[#names + 1] = data:match("[^/]*$")
+         end
+      end
+   end
+   return ("%s is a script, but this command needs the name of a job%s"):format(path,
+      names[1] and ": " .. table.concat(names, " or ") or "; `tidemill jobs` lists the jobs")
+end
+
 --- Set options.data from options.job. An unknown job gets the path that a new job would have.
 ---@return boolean? ok, string? message, integer? exit code
 function M.locate(options)
@@ -275,7 +294,7 @@ function M.run(options, f, prepare)
    local ok, text, code = M.open(options, prepare)
    if not ok then return code, text end
    code, text = f(options)
-   return code, text and M.explain(options, text)
+   return code, text and (explain_script(options) or M.explain(options, text))
 end
 
 return M

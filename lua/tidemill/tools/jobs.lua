@@ -20,6 +20,7 @@ local function describe(job)
    return {
       job = job.name, data = job.data, state = state_of(job),
       paused = status.paused and (status.waits or status.paused),
+      killed = state_of(job) == "ended" and job.is_killed or nil,
       since = job.since, pid = status.pid or job.pid or nil,
       script = status.script or job.script or nil, epoch = status.epoch or job.epoch,
       batch_time = status.batch_time, records = status.records,
@@ -30,7 +31,7 @@ local function shown(number) return number and ("%.0f"):format(number) or "-" en
 
 local function row_of(job)
    return {
-      job.job, job.paused and "paused: " .. job.paused or job.state,
+      job.job, job.paused and "paused: " .. job.paused or job.killed and "killed" or job.state,
       job.since and printing.time(job.since) or "-",
       shown(job.epoch), shown(job.records), shown(job.pid),
       job.script and printing.short_path(job.script) or "-",
