@@ -1,69 +1,35 @@
 #include "command/attach.h"
 
-#include <errno.h>
-#include <inttypes.h>
-#include <signal.h>
-#include <stdatomic.h>
 #include <stdio.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <lauxlib.h>
 
-#include "base/check.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "change/fork/fork.h"
+#include "change/fork/priority.h"
+#include "command/attach/interrupt.h"
+#include "command/attach/row_file.h"
+#include "command/attach/snapshot.h"
+#include "command/attach/tail.h"
 #include "command/comparing.h"
+#include "pipeline/data/json/json_exact.h"
 #include "pipeline/receive/process.h"
 
-#define FILES          "tidemill.past_files"
-#define STEP_PREFIX    "step-" /* as compile/steps.lua names its outputs */
-#define WRAPPER        "{\"tidemill.row\":"
-#define ROWS_BYTES_MAX ((uint64_t)4 << 30)
-#define WAIT_MS        100 /* between two looks for Ctrl-C */
-#define PROGRESS_US    ((int64_t)300 * 1000)
-
-/* --- Ctrl-C --- */
-
-static atomic_bool is_interrupted;
-
-static void on_interrupt(int number)
-{
-    (void)number;
-    atomic_store(&is_interrupted, true);
-}
-
-/* @return the action to put back */
-static struct sigaction hear_interrupts(void)
-{
-    struct sigaction before = {.sa_handler = SIG_DFL};
-    atomic_store(&is_interrupted, false);
-    (void)sigaction(SIGINT, &(struct sigaction){.sa_handler = on_interrupt}, &before);
-    return before;
-}
+#define FILES       "tidemill.past_files"
+#define STEP_PREFIX "step-" /* as compile/steps.lua names its outputs */
 
 /* --- the rows of the past --- */
 
 struct taking {
     struct span span;
     struct fork *fork;
-    FILE *file;
-    uint64_t room; /* bytes that the file may still get */
-    uint64_t wrapped;
+    struct row_file file;
     char *step;
     uint32_t output; /* of the step */
-    int64_t progress_due_us;
 };
-
-/* Allows at most half of the free space, because the job needs the same disk. */
-static uint64_t room_in(const char *folder)
-{
-    struct statvfs disk;
-    uint64_t half = statvfs(folder, &disk) == 0 ? disk.f_bavail * disk.f_frsize / 2 : UINT64_MAX;
-    return half < ROWS_BYTES_MAX ? half : ROWS_BYTES_MAX;
-}
 
 static void find_step(struct taking *t, const struct fork_script *script)
 {
@@ -76,40 +42,11 @@ static void find_step(struct taking *t, const struct fork_script *script)
     }
 }
 
-static int write_rows(struct taking *t, struct slice rows, struct error *e)
+static void show_progress(const struct span *s, uint64_t index)
 {
-    OWNED_BUFFER lines = {.max = SIZE_MAX / 2};
-    while (rows.size > 0) {
-        const char *end = memchr(rows.data, '\n', rows.size);
-        check(end != NULL);
-        size_t size = (size_t)(end - rows.data);
-        bool is_object = rows.data[0] == '{';
-        (void)!buffer_append_text(&lines, is_object ? "" : WRAPPER);
-        (void)!buffer_append(&lines, rows.data, size);
-        (void)!buffer_append_text(&lines, is_object ? "\n" : "}\n");
-        t->wrapped += is_object ? 0 : 1;
-        rows = (struct slice){end + 1, rows.size - size - 1};
-    }
-    if (lines.size > t->room) {
-        return error_set(e, MILL_ELIMIT,
-                         "these rows need more than 4 GiB, or than half of the disk's free space; "
-                         "take a shorter time, or a later step");
-    }
-    t->room -= lines.size;
-    return lines.size == 0 || fwrite(lines.data, 1, lines.size, t->file) == lines.size
-               ? 0
-               : error_set_system(e, errno, "cannot write the rows of the past");
-}
-
-static void show_progress(struct taking *t, uint64_t index)
-{
-    const struct span *s = &t->span;
-    if (clock_elapsed_us() >= t->progress_due_us && index > s->checkpoint) {
-        OWNED char *line =
-            text_format("running the past: %" PRIu64 " %%  (Ctrl-C stops)",
-                        (index - s->checkpoint) * 100 / (s->last.index - s->checkpoint));
-        comparing_show((struct slice){line, strlen(line)});
-        t->progress_due_us = clock_elapsed_us() + PROGRESS_US;
+    if (index > s->checkpoint) {
+        uint64_t percent = (index - s->checkpoint) * 100 / (s->last.index - s->checkpoint);
+        interrupt_show_progress("running the past", (int)percent);
     }
 }
 
@@ -121,10 +58,10 @@ static int take_frame(struct taking *t, const struct fork_frame *frame, struct e
         comparing_clear();
         log_warn("%.*s", (int)frame->bytes.size, frame->bytes.data);
     } else if (frame->kind == FORK_END || frame->kind == FORK_PROGRESS) {
-        show_progress(t, frame->batch.index);
+        show_progress(&t->span, frame->batch.index);
     }
     bool is_wanted = frame->kind == FORK_ROWS && t->step != NULL && frame->output == t->output;
-    return is_wanted ? write_rows(t, frame->bytes, e) : 0;
+    return is_wanted ? row_file_add(&t->file, frame->bytes, e) : 0;
 }
 
 static int run_fork(struct taking *t, const struct fork_options *options, struct error *e)
@@ -133,11 +70,11 @@ static int run_fork(struct taking *t, const struct fork_options *options, struct
     int rc = fork_start(&t->fork, &t->span, options, e);
     rc = rc == 0 ? fork_run_to(t->fork, t->span.last.index, e) : rc;
     while (rc == 0 && frame.kind != FORK_REACHED) {
-        if (fork_is_ready(t->fork, WAIT_MS)) {
+        if (fork_is_ready(t->fork, INTERRUPT_WAIT_MS)) {
             rc = fork_next(t->fork, &frame, e);
             rc = rc == 0 ? take_frame(t, &frame, e) : rc;
         }
-        rc = atomic_load(&is_interrupted) ? error_set(e, MILL_ESTOPPED, "stopped") : rc;
+        rc = interrupt_check(e) != 0 ? MILL_ESTOPPED : rc;
     }
     comparing_clear();
     fork_close(t->fork);
@@ -147,16 +84,8 @@ static int run_fork(struct taking *t, const struct fork_options *options, struct
 static int fill_folder(struct taking *t, const struct fork_options *options, const char *folder,
                        struct error *e)
 {
-    OWNED char *path = text_path(folder, "rows.jsonl");
-    t->file = fopen(path, "wbe");
-    if (t->file == NULL) {
-        return error_set_system(e, errno, "cannot make %s", path);
-    }
-    t->room = room_in(folder);
-    t->progress_due_us = isatty(STDERR_FILENO) == 1 ? clock_elapsed_us() + PROGRESS_US : INT64_MAX;
-    int rc = run_fork(t, options, e);
-    return fclose(t->file) != 0 && rc == 0 ? error_set_system(e, errno, "cannot write %s", path)
-                                           : rc;
+    int rc = row_file_open(&t->file, folder, e);
+    return row_file_close(&t->file, rc == 0 ? run_fork(t, options, e) : rc, e);
 }
 
 static int close_files(lua_State *L)
@@ -190,7 +119,7 @@ static int push_found(lua_State *L, const struct taking *t, const char *folder)
     lua_setfield(L, -2, "folder");
     lua_pushstring(L, t->step);
     lua_setfield(L, -2, "step");
-    lua_pushnumber(L, (double)t->wrapped);
+    lua_pushnumber(L, (double)t->file.wrapped);
     lua_setfield(L, -2, "wrapped");
     lua_pushnumber(L, (double)t->span.first.number);
     lua_setfield(L, -2, "batch");
@@ -212,7 +141,7 @@ static int past_rows(lua_State *L)
     int rc = since_parse(lua_tostring(L, -1), &since, &e);
     struct past_fork_folder *files = push_files(L);
 
-    struct sigaction before = hear_interrupts();
+    struct sigaction before = interrupt_begin();
     rc = rc == 0 ? span_open(&t.span, data, since, &e) : rc;
     span_warn_of_gone(&t.span);
     rc = rc == 0 ? past_fork_folder_open(files, t.span.data, &e) : rc;
@@ -220,13 +149,40 @@ static int past_rows(lua_State *L)
     int count = rc == 0 ? push_found(L, &t, files->path) : 2;
     span_close(&t.span);
     memory_free(t.step);
-    (void)sigaction(SIGINT, &before, NULL);
+    interrupt_end(&before);
     if (rc != 0) {
         past_fork_folder_close(files);
         lua_pushnil(L);
         lua_pushstring(L, e.message);
     }
     return count;
+}
+
+/* --- a folder for other rows --- */
+
+static int rows_folder(lua_State *L)
+{
+    struct error e = {0};
+    const char *data = luaL_checkstring(L, 1);
+    const char *linked = luaL_optstring(L, 2, NULL);
+    struct past_fork_folder *files = push_files(L);
+    int rc = data_folder_check(data, &e);
+    rc = rc == 0 ? past_fork_folder_open(files, data, &e) : rc;
+    OWNED char *folder = rc == 0 ? text_path(files->path, "rows") : NULL;
+    rc = rc == 0 && linked != NULL ? tree_link(linked, folder, &e) : rc;
+    rc = rc == 0 ? disk_make_folder(&disk_real, folder, &e) : rc;
+    if (rc != 0) {
+        past_fork_folder_close(files);
+        lua_pushnil(L);
+    }
+    lua_pushstring(L, rc == 0 ? folder : e.message);
+    return 2;
+}
+
+static int give_way(lua_State *L)
+{
+    priority_watch_threads(lua_toboolean(L, 1) != 0);
+    return 0;
 }
 
 /* --- other commands --- */
@@ -272,14 +228,24 @@ static int run_command(lua_State *L)
     texts_add(&arguments, NULL);
     int code = 0;
     (void)!fflush(stdout);
-    struct sigaction before = hear_interrupts();
+    struct sigaction before = interrupt_begin();
     int why = run_child(arguments.items, &code);
-    (void)sigaction(SIGINT, &before, NULL);
+    interrupt_end(&before);
     texts_clear(&arguments);
     if (why != 0) {
         return luaL_error(L, "cannot start the command: %s", strerror(why));
     }
     lua_pushinteger(L, code);
+    return 1;
+}
+
+static int exact_json(lua_State *L)
+{
+    struct slice packed = {NULL, 0};
+    packed.data = luaL_checklstring(L, 1, &packed.size);
+    OWNED_BUFFER text = {.max = SIZE_MAX / 2};
+    json_exact_write(packed, &text);
+    lua_pushlstring(L, text.data, text.size);
     return 1;
 }
 
@@ -292,10 +258,11 @@ static int change_folder(lua_State *L)
 void attach_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"past_rows", past_rows},
+        {"past_rows", past_rows},         {"rows_folder", rows_folder},
+        {"snapshot", snapshot_from_lua},  {"tail", tail_from_lua},
+        {"give_way", give_way},           {"exact_json", exact_json},
         {"run_command", run_command},
-        {"change_folder", change_folder},
-        {NULL, NULL},
+        {"change_folder", change_folder}, {NULL, NULL},
     };
     luaL_register(L, NULL, functions);
 }

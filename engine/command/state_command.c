@@ -257,9 +257,10 @@ static int export_store(struct state_export *x, struct store *store, const char 
 
 /* Also a stopped job's store is copied, so that the job can start meanwhile, and so that an export
  * can be piped into an import. */
-static int copy_store(const char *path, const struct past_fork_folder *folder, const char *to,
-                      struct error *e)
+int state_command_copy_store(const char *path, const struct past_fork_folder *folder,
+                             struct error *e)
 {
+    OWNED char *to = text_path(folder->path, "store");
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     struct data_folder data;
     int rc = ask_job(path, folder, NULL, &answer, e);
@@ -284,7 +285,7 @@ static int export_job(const char *data, struct state_export *x, const char *file
         return rc;
     }
     OWNED char *copy = text_path(folder.path, "store");
-    rc = copy_store(data, &folder, copy, e);
+    rc = state_command_copy_store(data, &folder, e);
     rc = rc == 0 ? store_open_rocksdb(copy, false, &store, e) : rc;
     if (rc == 0) {
         rc = export_store(x, store, file, e);

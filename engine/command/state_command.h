@@ -11,5 +11,11 @@
 
 #include <lua.h>
 
+#include "job/past/folder.h"
+
 int state_command_edit(lua_State *L);
 int state_command_export(lua_State *L);
+
+/** Copy the store of a data directory, as of its newest batch, to `store` in a command's folder. */
+int state_command_copy_store(const char *path, const struct past_fork_folder *folder,
+                             struct error *e);

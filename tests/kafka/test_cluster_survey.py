@@ -69,6 +69,16 @@ class Asked(Counting):
         for listed in (self.by_pages, self.by_http):
             self.wait_until(lambda: listed() == sorted(self.counts.items()), listed.__name__)
 
+    def check_prompt(self):
+        """Nothing answers with the part of one instance."""
+        check(b"400 records" in self.ask("attach", "-e", "stats()").exits(0).out, "no totals")
+        self.wait_until(lambda: self.ask("attach", "-e", "state(nil, nil, 999)").out.count(b"\n")
+                        == len(WORDS), "the prompt lists all keys")
+        for code, way_on in {"state():count()": r"scan\(", "dead_letters()": "mill.file",
+                             'tail("counts")': r"peek\(", "retry()": "cluster",
+                             'set_state("counts", "w1", 1)': "input record"}.items():
+            self.ask("attach", "-e", code).exits(1).says("cluster", way_on)
+
     def check_without_b(self, why):
         """@return a key of b"""
         own = dict(self.states("--limit", "1000"))
@@ -105,6 +115,7 @@ def any_instance_answers_for_the_whole_cluster_or_names_a_silent_one(place):
     job.wait_until(has_totals, "the totals are right")
     job.wait_until(lambda: b"400 records came" in job.ask("why", "counts").out, "why adds up")
     job.ask("state", "nothing", "w1").exits(2)
+    job.check_prompt()
 
     job.running["b"].signal(signal.SIGSTOP)
     key = job.check_without_b("does not answer")

@@ -33,12 +33,17 @@ static void choose_outputs(const struct rebuild_scope *scope, struct job *job, b
 static void choose_stages(const struct rebuild_scope *scope, struct job *job, bool *runs)
 {
     struct graph *g = job->own_graph;
-    OWNED uint32_t *order = graph_order(g);
     for (uint32_t i = 0; i < g->stage_count; i++) {
         runs[g->stages[i].operator_id] =
             g->stages[i].has_state &&
             has_state(scope, identity_find(&job->identities, IDENTITY_STATE, i)->number);
     }
+}
+
+/* Add all that leads to the operators that run, and leave out the other stages. */
+static void follow_inputs(struct graph *g, bool *runs)
+{
+    OWNED uint32_t *order = graph_order(g);
     for (uint32_t k = g->operator_count; k > 0; k--) {
         const struct graph_operator *o = &g->operators[order[k - 1]];
         for (uint32_t i = 0; i < o->input_count && runs[order[k - 1]]; i++) {
@@ -69,6 +74,18 @@ void forked_scope_apply(const struct rebuild_scope *scope, struct job *job)
     g->is_partial = true;
     choose_outputs(scope, job, runs);
     choose_stages(scope, job, runs);
+    follow_inputs(g, runs);
+    for (uint32_t i = 0; i < g->segment_count; i++) {
+        g->segments[i].is_left_out = !is_needed(g, &g->segments[i], runs);
+    }
+}
+
+void forked_scope_keep_output(struct graph *g, uint32_t output)
+{
+    OWNED bool *runs = memory_zero(g->operator_count + 1, sizeof *runs);
+    g->is_partial = true;
+    runs[g->outputs[output].operator_id] = true;
+    follow_inputs(g, runs);
     for (uint32_t i = 0; i < g->segment_count; i++) {
         g->segments[i].is_left_out = !is_needed(g, &g->segments[i], runs);
     }

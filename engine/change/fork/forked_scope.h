@@ -19,3 +19,6 @@ void forked_scope_apply(const struct rebuild_scope *scope, struct job *job);
 /** Give the watermarks of the next batch. @param is_new  the plan's script runs it */
 void forked_scope_give_times(const struct rebuild_scope *scope, struct times *t,
                              const struct past_batch *b, bool is_new);
+
+/** Leave out all that does not lead to one output, in a graph that no job has opened yet. */
+void forked_scope_keep_output(struct graph *g, uint32_t output);

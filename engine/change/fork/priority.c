@@ -1,6 +1,7 @@
 #include "change/fork/priority.h"
 
 #include <sched.h>
+#include <semaphore.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -9,6 +10,7 @@
 #include "base/disk.h"
 #include "base/log.h"
 #include "base/machine/environment.h"
+#include "base/thread.h"
 
 /* Processor time at normal priority. With a sanitizer, the same span takes many times as much. */
 #ifdef TIDEMILL_DEBUG
@@ -46,13 +48,59 @@ static int64_t share_ms(void)
     return ms;
 }
 
+static int64_t used_ms(void)
+{
+    struct timespec used = {0, 0};
+    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
+    return used.tv_sec * 1000 + used.tv_nsec / 1000000;
+}
+
 bool priority_lower_when_due(void)
 {
-    struct timespec used;
-    if (clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used) != 0 ||
-        used.tv_sec * 1000 + used.tv_nsec / 1000000 < share_ms()) {
+    if (used_ms() < share_ms()) {
         return false;
     }
     (void)disk_list(&disk_real, "/proc/self/task", lower_thread, NULL, NULL);
     return true;
+}
+
+/* --- a process that goes on afterwards --- */
+
+#define WATCH_NS 10000000L
+
+static int lower_other_thread(void *context, const char *name)
+{
+    pid_t thread = (pid_t)strtol(name, NULL, 10);
+    return thread == getpid() || thread == thread_id() ? 0 : lower_thread(context, name);
+}
+
+static void *watch_threads(void *end)
+{
+    int64_t begin_ms = used_ms();
+    struct timespec until;
+    do {
+        if (used_ms() - begin_ms >= share_ms()) {
+            (void)disk_list(&disk_real, "/proc/self/task", lower_other_thread, NULL, NULL);
+        }
+        (void)clock_gettime(CLOCK_REALTIME, &until);
+        until.tv_sec += (until.tv_nsec + WATCH_NS) / 1000000000;
+        until.tv_nsec = (until.tv_nsec + WATCH_NS) % 1000000000;
+    } while (sem_timedwait(end, &until) != 0);
+    return NULL;
+}
+
+void priority_watch_threads(bool is_on)
+{
+    static bool was_on;
+    static pthread_t watcher;
+    static sem_t end;
+    if (is_on && !was_on) {
+        sem_init(&end, 0, 0);
+        thread_start(&watcher, watch_threads, &end);
+    } else if (was_on && !is_on) {
+        sem_post(&end);
+        pthread_join(watcher, NULL);
+        sem_destroy(&end);
+    }
+    was_on = is_on;
 }

@@ -17,3 +17,9 @@
  * @return whether the priority was lowered
  */
 bool priority_lower_when_due(void);
+
+/**
+ * The same for a prompt: while this is on, the time is counted, and threads are lowered as they
+ * appear. The main thread keeps its priority, because only root could raise it again.
+ */
+void priority_watch_threads(bool is_on);

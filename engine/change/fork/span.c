@@ -84,6 +84,8 @@ static bool is_wanted(const struct choice *c, const struct past_batch *b)
         return b->time_ms >= c->since.value;
     case SINCE_BATCH:
         return b->number >= (uint64_t)c->since.value;
+    case SINCE_INDEX:
+        return b->index >= (uint64_t)c->since.value;
     case SINCE_NOW:
         return false;
     case SINCE_ALL:
@@ -106,6 +108,8 @@ static bool is_early_enough(const struct choice *c, const struct checkpoint *k)
         return k->number == 0 || k->time_ms < c->since.value;
     case SINCE_BATCH:
         return k->number < (uint64_t)c->since.value;
+    case SINCE_INDEX:
+        return k->index < (uint64_t)c->since.value;
     case SINCE_NOW:
         return true;
     case SINCE_ALL:

@@ -32,6 +32,7 @@ enum since_kind {
     SINCE_AGO,   /**< `value` milliseconds before now; on a virtual clock, before the last batch */
     SINCE_TIME,  /**< `value` is a time, in milliseconds */
     SINCE_BATCH, /**< `value` is the number of a batch */
+    SINCE_INDEX, /**< `value` is the index of a batch */
     SINCE_NOW    /**< after the newest batch: the span is empty until the job goes on */
 };
 

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <math.h>
 
+#include "base/kinds.h"
 #include "job/epoch/error_ratio.h"
 #include "pipeline/flow/accounting.h"
 #include "pipeline/state/store.h"
@@ -23,6 +24,8 @@ struct trial {
     struct script_run run;
     enum trial_state state;
     struct error error;
+    bool has_no_input;
+    bool closes_windows;
 };
 
 /* --- the driver's callbacks: all work is done at once, in this thread --- */
@@ -89,13 +92,16 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     for (uint32_t i = 0; i < o->graph->source_count; i++) {
         t->sources[i] = o->graph->sources[i];
         t->sources[i].records_max = MADE_RECORDS_MAX; /* for sources that make their records */
+        if (t->has_no_input && kind_can(t->sources[i].kind, CAPABILITY_MAKES_OWN_INPUT)) {
+            t->sources[i].is_received = true; /* a trial receives nothing */
+        }
     }
     t->graph.handler_count = 0;
     t->graph.options.workers = 1;
     t->graph.options.max_strikes = 0;
     t->graph.options.max_error_ratio = 1;
     t->graph.options.dead_letters_max = DEAD_LETTERS_MAX;
-    if (t->graph.options.deadline_ms > DEADLINE_MS) {
+    if (t->graph.options.deadline_ms > DEADLINE_MS && !t->has_no_input) {
         t->graph.options.deadline_ms = DEADLINE_MS;
     }
     options.graph = &t->graph;
@@ -106,7 +112,8 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     options.exchange_ops = NULL;
     options.manual_clock = false;
     options.is_quiet = true;
-    options.once = options.keep_open = options.capture = options.queues_only = true;
+    options.keep_open = !t->closes_windows;
+    options.once = options.capture = options.queues_only = true;
     return script_run_open(&t->run, &t->data, &options, &callbacks, e);
 }
 
@@ -275,6 +282,38 @@ int trial_run(struct trials *all, const struct job_options *options,
         inspector->inspect(inspector->context, &t.run.driver);
     } else if (rc == 0) {
         rc = judge(&t, &data->last, options->graph->options.max_error_ratio, e);
+    }
+    inspector->failed = t.run.driver.commit.totals.errors;
+    script_run_close(&t.run);
+    store_close(t.data.store);
+    return rc;
+}
+
+int trial_run_without_input(struct trials *all, const struct job_options *options,
+                            const struct data_folder *data, bool closes_windows,
+                            struct trial_inspector *inspector, struct error *e)
+{
+    const struct job_queue nothing[LIMIT_SOURCES_MAX] = {{0}};
+    struct trial t = {.data = *data, .has_no_input = true, .closes_windows = closes_windows};
+    struct job_options own = *options;
+    own.virtual_clock = true; /* the time since the store's batch must not expire anything */
+    t.data.store = store_create_view(data->store);
+    t.data.in_memory = true;
+    int rc = open_run(&t, &own, nothing, e);
+    if (rc == 0) {
+        t.run.job.changes.is_decided = true; /* so an epoch runs without records */
+        t.run.driver.commit.ratio.on_probation = false;
+        t.entry.workers = &t.run.driver.pool;
+        rc = trials_add(all, &t.entry) ? run_epoch(&t, e) : 0;
+        rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "stopped");
+    }
+    if (rc == 0 && t.run.driver.epochs_run == 0) {
+        rc = error_set(e, MILL_EFAILED,
+                       "the batch was not finished: the disk is full, or a server that the script "
+                       "asks is down");
+    }
+    if (rc == 0) {
+        inspector->inspect(inspector->context, &t.run.driver);
     }
     inspector->failed = t.run.driver.commit.totals.errors;
     script_run_close(&t.run);

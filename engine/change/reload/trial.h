@@ -40,3 +40,13 @@ int trial_run(struct trials *all, const struct job_options *options,
 int trial_run_empty(struct trials *all, const struct job_options *options,
                     const struct slice *records, int64_t batch_ms,
                     const struct trial_inspector *inspector, struct error *e);
+
+/**
+ * Run one epoch without records on the state of `data`. New readers of changing rows get all
+ * current rows in it.
+ * @param closes_windows  the input ends, so each open window gives its result
+ * @return 0, or why the script has failed; MILL_ESTOPPED
+ */
+int trial_run_without_input(struct trials *all, const struct job_options *options,
+                            const struct data_folder *data, bool closes_windows,
+                            struct trial_inspector *inspector, struct error *e);

@@ -105,6 +105,11 @@ static int show_latest(const struct state_subject *s, const struct key_state *k,
     return 0;
 }
 
+static bool has_no_windows(const struct state_subject *s)
+{
+    return s->detail[0] == '\0';
+}
+
 /* A row keeps its times. A new one has the time of the watermark. */
 static int set_latest(const struct state_subject *s, const struct key_state *k, struct slice value,
                       struct key_items *into, struct error *e)
@@ -113,7 +118,7 @@ static int set_latest(const struct state_subject *s, const struct key_state *k, 
                                  s->watermark_ms > 0 ? (uint64_t)s->watermark_ms : 0};
     OWNED_BUFFER version = {.max = BYTES_MAX};
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
-    if (s->detail[0] != '\0') {
+    if (!has_no_windows(s)) {
         return error_set(e, MILL_EINVAL,
                          "the rows of %s have windows, so they cannot be set. Its keys can be "
                          "deleted, and imported as they were exported",
@@ -192,6 +197,7 @@ const struct state_form *changes_form_of_latest(const char *kind)
                                              .show = show_latest};
     static const struct state_form form = {.areas = AREA_BIT(AREA_GROUP),
                                            .show = show_latest,
+                                           .shows_rows = has_no_windows,
                                            .set = set_latest,
                                            .follow = follow_latest};
     return is(kind, "latest") || is(kind, "debezium") ? &form

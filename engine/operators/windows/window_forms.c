@@ -384,9 +384,16 @@ static int follow_running(struct state_change *c, const struct key_state *k, boo
     return 0;
 }
 
+static bool is_number(const struct state_subject *s)
+{
+    enum window_aggregate aggregate = window_aggregate_of(s);
+    return aggregate == AGGREGATE_NUMBER || aggregate == AGGREGATE_AVG;
+}
+
 static const struct state_form form_of_running = {
     .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_PANE) | AREA_BIT(AREA_ELEMENT),
     .show = show_running,
+    .shows_rows = is_number,
     .detach = window_places_detach,
     .set = set_running,
     .follow = follow_running,

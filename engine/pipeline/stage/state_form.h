@@ -68,6 +68,8 @@ struct state_form {
      * has no state. */
     int (*show)(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
                 struct error *e);
+    /** Whether the value that `show` gives is exactly the key's current row. NULL: it is not. */
+    bool (*shows_rows)(const struct state_subject *s);
     /** Add items that mean the same in any store: no numbers of batches are in them. NULL: the
      * key's items need no change. */
     int (*detach)(const struct state_subject *s, const struct key_state *k, struct key_items *into,

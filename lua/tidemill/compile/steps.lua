@@ -13,6 +13,9 @@ M.PREFIX = "step-"
 --- the shape of its rows in place of a number: "records", "pairs" or "windows".
 M.ONE = "one:"
 
+--- As ONE, but all changing rows are shown as changes, so the first batch has all current rows.
+M.CURRENT = "current:"
+
 --- Follows the shape if the rows are those of changes(), from which the current rows can be made.
 M.CHANGES = "-changes"
 
@@ -68,10 +71,11 @@ end
 --- withdrawals. A fork that runs the past of one step may have such a stage.
 ---@param node table
 ---@param id integer? of the step; nil: it is the only one
-local function show(node, id)
+---@param wants_current boolean?
+local function show(node, id, wants_current)
    local shown, changes, name = stream.new(node), node.changes, id or M.shape_of(node)
-   if changes and not id and not changes.is_released then
-      shown, name = shown:changes(), name .. M.CHANGES
+   if changes and not id and (wants_current or not changes.is_released) then
+      shown, name = shown:changes():named("changes-of-a-step"), name .. M.CHANGES
    end
    local output = rooms.code_of(rooms.METHODS.Stream.to_stdout)()
    output.kind, output.output, output.shows_versions, output.is_step = "to_stdout", true, true, true
@@ -90,12 +94,13 @@ end
 --- @param wanted string a step's name, kind or label, or "#" and its node's number; "" for all
 function M.add(job, wanted)
    local count, nodes, givers = 0, running_nodes(job)
-   local only = wanted:match("^" .. M.ONE .. "(.*)$")
+   local current = wanted:match("^" .. M.CURRENT .. "(.*)$")
+   local only = current or wanted:match("^" .. M.ONE .. "(.*)$")
    wanted = only or wanted
    for _, node in ipairs(only and { find_one(nodes, only) } or nodes) do
       -- Windows without an aggregate give nothing yet, so `show` fails for them.
       if (only or is_wanted(node, wanted))
-         and pcall(show, givers[node] or node, not only and node.id or nil) then
+         and pcall(show, givers[node] or node, not only and node.id or nil, current ~= nil) then
          count = count + 1
       end
    end

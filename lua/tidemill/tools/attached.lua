@@ -1,6 +1,7 @@
 --- The prompt of `tidemill attach`. It offers all of `tidemill repl` with the running script, and
 --- functions that inspect the job and its past, or change its script. The prompt's Lua runs in this
 --- process; the job only answers requests, so typed code cannot harm the job.
+local edits = require "tidemill.tools.attached.edits"
 local engine = require "tidemill.engine"
 local forked = require "tidemill.tools.forked"
 local job_answers = require "tidemill.tools.job_answers"
@@ -8,7 +9,10 @@ local json = require("tidemill.values.records").json
 local looking = require "tidemill.tools.looking"
 local msgpack = require("tidemill.values.records").msgpack
 local playground = require "tidemill.tools.playground"
+local printing = require "tidemill.tools.printing"
 local public_names = require("tidemill.tools.completion").public_names
+local questions = require "tidemill.tools.attached.questions"
+local reader_module = require "tidemill.tools.attached.reader"
 local reload = require "tidemill.tools.reload"
 local session_commands = require "tidemill.tools.session_commands"
 local steps = require "tidemill.compile.steps"
@@ -16,21 +20,30 @@ local steps = require "tidemill.compile.steps"
 local M = {}
 
 local HELP = {
+   { "state", 'state("total")', "keys, open windows or current rows, as a stream" },
+   { "state", 'state("total", "ann")', "the state of one key, as a value" },
+   { "state_details", 'state_details("total")', "all that is stored of each key, such as timers" },
+   { "dead_letters", "dead_letters()", "the records that failed, as a stream" },
+   { "late_records", "late_records()", "the records that came too late, as a stream" },
+   { "tail", 'tail("map")', 'a step\'s new rows until Ctrl-C; tail("map", 5) shows five' },
    { "past", 'past("map", "10m")', "what a step gave in that time, as a stream to go on from" },
    { "describe", "describe(stream)", "its fields, with their types, nulls and examples" },
    { "diff", 'diff("new.lua", "1h")', "what a script would have changed; diff() takes the file" },
    { "replay", 'replay("ann", "1h")', "a key's records, states and rows" },
-   { "stats", "stats()", "what each operator does with its records, and the last batch" },
+   { "stats", "stats()", "the figures of each operator and the last batch, as a table" },
    { "errors", "errors()", "why records failed or were late" },
    { "why", "why()", "why windows stay open or batches are slow" },
    { "why", 'why("map")', "what happens to an operator's records" },
    { "peek", 'peek("map", 5)', "what a step gives for the latest records; peek() shows all" },
    { "trace", 'trace("a line")', "what each step gives for one record" },
    { "trace", 'trace("log", "a line")', "the same, for the source with this name" },
-   { "state", 'state("total", "ann")',
-      "the state of a key, as a value; without a key, the first states" },
    { "explain", "explain()", "the job's loops, and what LuaJIT compiles of them" },
    { "scan", 'scan("total", "ann", 5)', "the states after a key; scan() shows the first" },
+   { "set_state", 'set_state("x", key, 5)', "sets the state of a key of the operator x" },
+   { "delete_state", 'delete_state("x", key)', "deletes it" },
+   { "export_state", "export_state(path)", "writes all states to a file; add a name for only one" },
+   { "import_state", "import_state(path)", "sets the states that such a file has" },
+   { "retry", "retry()", "retries the dead letters; retry { check = true } only tries" },
    { "pause", "pause()", "stops taking input after the current batch" },
    { "resume", "resume()", "takes input again" },
    { "reload", "reload()", 'reloads the script; reload("other.lua") loads another one' },
@@ -48,14 +61,9 @@ local function print_answer(f, options, ...)
 end
 
 --- Make the prompt's functions that ask the job, by name.
-local function make_functions(data, answers)
-   local function ask(method, request)
-      local answer, err = engine.ask(data, method, request)
-      if answer == nil then error(err, 0) end
-      return answer
-   end
+local function make_functions(data)
    local f = {}
-   for _, name in ipairs { "stats", "errors", "why", "pause", "resume" } do
+   for _, name in ipairs { "errors", "why", "pause", "resume" } do
       f[name] = function(operator)
          print_answer(looking[name], { data = data, operator = operator })
       end
@@ -67,17 +75,6 @@ local function make_functions(data, answers)
    function f.trace(record, source)
       if type(source) == "string" then record, source = source, record end
       print_answer(looking.trace, { data = data, record = tostring(record), source = source or 1 })
-   end
-   function f.state(operator, key, limit)
-      if key == nil then
-         answers:add("state", {})
-         return print_answer(looking.state, { data = data, operator = operator,
-            limit = limit or 10 })
-      end
-      local found = ask("state", { operator = operator, key = key })
-      local value = found[1] and found[1].value
-      answers:add("state", { value = msgpack.decode(msgpack.encode { value })[1] }) -- a copy
-      return value
    end
    function f.scan(operator, after, limit)
       print_answer(looking.state, { data = data, operator = operator,
@@ -125,13 +122,15 @@ local INTERRUPTED = 130
 --- undo() if they have options.
 local function add_commands(f, data, run_unsafe)
    local function run(name, given, code_max, ...)
-      local words = { name, "--data=" .. data, run_unsafe and "--run-unsafe" or nil }
+      local needs_consent = run_unsafe and name ~= "state" and name ~= "retry"
+      local words = { name, "--data=" .. data, needs_consent and "--run-unsafe" or nil }
       add_options(words, name, type(given) == "string" and { since = given } or given)
       for _, word in ipairs { ... } do words[#words + 1] = word end
       local code = engine.run_command(words)
       if code == INTERRUPTED then error("stopped", 0) end
       if code > code_max then error(("%s has ended with exit code %d"):format(name, code), 0) end
    end
+   edits.add(f, data, run)
    function f.diff(script, given)
       if type(script) == "table" then script, given = nil, script end
       run("diff", given, 1, script and "--", script and tostring(script))
@@ -162,23 +161,26 @@ local function has_other_script(world, data)
 end
 
 --- Turn a name, or a stream of the script, into the text by which compile/steps.lua finds a step.
-local function step_of(world, data, operator)
+---@param called "past"|"tail"
+local function step_of(world, data, called, operator)
+   local function refuse(text) error(called .. ": " .. text:gsub("CALLED", called), 0) end
    local variable = type(operator) == "string" and world.attached.streams[operator]
    local node = world:is_stream(operator) and operator.node or variable
    if not node then
       if type(operator) == "string" and operator ~= "" then return operator end
-      error('past: write past("operator", "10m"), with a step\'s name or a stream of the script', 0)
+      refuse('write CALLED("operator"), with a step\'s name or a stream of the script')
    end
    if node.id > world.attached.node_count then
-      error("past: the job does not have this stream; begin with one of the script's, and add "
-         .. "the other steps after past(...)", 0)
+      refuse("the job does not have this stream; begin with one of the script's, and add the "
+         .. "other steps after past(...)")
    end
+   local step = steps.step_of(node.output and node.input or node)
+   if called == "tail" and step.name then return step.name end -- a name outlasts reloads
    if has_other_script(world, data) then
       if variable then return operator end
-      error("past: the job has another script than this prompt; attach again, or write the "
-         .. "step's name", 0)
+      refuse("the job has another script than this prompt; attach again, or write the step's name")
    end
-   return "#" .. steps.step_of(node.output and node.input or node).id
+   return "#" .. step.id
 end
 
 local function warn_about_reloads(data, first_batch)
@@ -204,7 +206,10 @@ local function read_past(world, data, step, since, run_unsafe)
    local found, err = engine.past_rows(data, { since = since, run_unsafe = run_unsafe,
       request = msgpack.encode { steps = steps.ONE .. step } })
    if err == "stopped" then error(err, 0) end
-   if not found then error("past: " .. add_variables(world, err), 0) end
+   if not found then
+      local advice = err:find("these rows need") and "; take a shorter time, or a later step" or ""
+      error("past: " .. add_variables(world, err) .. advice, 0)
+   end
    warn_about_reloads(data, found.batch)
    local shape, ending = (found.step or ""):sub(#steps.PREFIX + 1):match("^(%l*)(.*)$")
    return { files = found.files, value = { folder = found.folder, is_wrapped = found.wrapped > 0,
@@ -218,7 +223,7 @@ local function make_past(world, data, run_unsafe)
       if since ~= nil and type(since) ~= "string" then
          error('past: the time must be a string, such as "10m" or "2026-03-01 14:00"', 0)
       end
-      local step = step_of(world, data, operator)
+      local step = step_of(world, data, "past", operator)
       local question = step .. "\n" .. (since or "all")
       collectgarbage() -- removes the files of rows that nothing needs
       local answer = answers:find_past(question) or read_past(world, data, step, since, run_unsafe)
@@ -228,25 +233,52 @@ local function make_past(world, data, run_unsafe)
    end
 end
 
---- Make the spec of the running script, for tools/playground.lua.
----@return table? spec, string the script's hash, or the error
-local function running_script(data, run_unsafe)
-   local now, err = engine.ask(data, "history", { number = 1 })
-   if not now then return nil, err end
-   local spec = { path = now.path, text = now.text, modules = now.modules, args = now.set or {},
-      overrides = now.option or {}, allow = {} }
-   for name in pairs(playground.OVERRIDES) do spec.overrides[name] = nil end
-   for _, name in ipairs(now.allow or {}) do spec.allow[name] = true end
-   forked.adapt(spec, { is_again = true, has_consent = run_unsafe }, { time_ms = now.time })
-   return spec, now.hash
+local function make_tail(world, data, run_unsafe)
+   return function(operator, count)
+      if count ~= nil and not (type(count) == "number" and count >= 1 and count % 1 == 0) then
+         error('tail: the number of rows must be 1 or more, as in tail("name", 5)', 0)
+      end
+      local step, left = step_of(world, data, "tail", operator), count or math.huge
+      local function print_rows(lines)
+         for line in lines:gmatch("[^\n]+") do
+            if left == 0 then break end
+            printing.line(line)
+            left = left - 1
+         end
+         return io.stdout:flush() and left > 0
+      end
+      local why, err = engine.tail(data, { request = msgpack.encode { steps = steps.ONE .. step },
+         run_unsafe = run_unsafe, is_for_one_script = step:find("^#") ~= nil }, print_rows)
+      if not why then
+         local lacks_past = err:find("no past") or err:find("cluster")
+         error("tail: " .. add_variables(world, err) .. (lacks_past
+            and ". tail needs the past; peek() shows a step's latest rows without it" or ""), 0)
+      elseif why == "ended" then
+         engine.log("info", "tail: the job has stopped, and all its rows were shown")
+      end
+   end
+end
+
+--- Make the spec of a version of the script, as the job's `history` describes it.
+---@param version table
+---@param run_unsafe boolean?
+---@return table spec
+local function spec_of(version, run_unsafe)
+   local spec = { path = version.path, text = version.text, modules = version.modules,
+      args = version.set or {}, overrides = version.option or {}, allow = {} }
+   for _, name in ipairs(version.allow or {}) do spec.allow[name] = true end
+   forked.adapt(spec, { is_again = true, has_consent = run_unsafe }, { time_ms = version.time })
+   return spec
 end
 
 --- If the script cannot be loaded, the prompt opens without the script's variables.
 local function open_world(data, run_unsafe, attached)
    local ok, world = pcall(function()
-      local spec, hash = running_script(data, run_unsafe)
-      if not spec then error(hash, 0) end
-      attached.hash = hash
+      local now, err = engine.ask(data, "history", { number = 1 })
+      if not now then error(err, 0) end
+      local spec = spec_of(now, run_unsafe)
+      for name in pairs(playground.OVERRIDES) do spec.overrides[name] = nil end
+      attached.hash = now.hash
       return playground.new(spec, nil, nil, attached)
    end)
    if ok then return world end
@@ -290,8 +322,33 @@ local function help(name)
    return (is_all or lines[1]) and lines or session_commands.help(name)
 end
 
+-- After these, the same entry must see the job's new state.
+local CHANGING = { "set_state", "delete_state", "import_state", "retry", "reload", "undo" }
+
+--- @return table<string, function>
+local function all_functions(world, data, how)
+   local f = make_functions(data)
+   local reader = reader_module.new {
+      data = engine.real_path(data) or data, folder = world.attached.folder,
+      in_cluster = how.in_cluster,
+      spec_of = function(version) return spec_of(version, how.run_unsafe) end,
+   }
+   add_commands(f, data, how.run_unsafe)
+   questions.add(f, world, data, reader)
+   f.past, f.tail = make_past(world, data, how.run_unsafe), make_tail(world, data, how.run_unsafe)
+   for _, name in ipairs(CHANGING) do
+      local change = f[name]
+      f[name] = function(...)
+         reader:release()
+         return change(...)
+      end
+   end
+   if how.in_cluster then edits.refuse_in_cluster(f) end
+   return f
+end
+
 --- @param data string the job's data directory
---- @param how table? {folder = the job's working folder, run_unsafe =}
+--- @param how table? {folder = the job's working folder, run_unsafe =, in_cluster =}
 --- @return table the world of tools/prompt.lua
 function M.new(data, how)
    how = how or {}
@@ -300,9 +357,7 @@ function M.new(data, how)
       open = setmetatable({}, { __mode = "k" }) }
    local world = open_world(data, how.run_unsafe, attached)
    attached.streams, attached.node_count = find_streams(world), #world.job.nodes
-   local f = make_functions(data, attached.answers)
-   add_commands(f, data, how.run_unsafe)
-   f.past = make_past(world, data, how.run_unsafe)
+   local f = all_functions(world, data, how)
    local names = public_names(f)
    local renaming = make_room(world, names)
    function attached.text() return renaming .. attached.answers:text(names) end
@@ -327,7 +382,9 @@ function M.main(options)
    if not status then return code, err end
    engine.log("info", ("%s runs %s, at batch %.0f. ? lists the commands"):format(status.job,
       status.script, status.epoch))
-   local world = M.new(options.data, { folder = status.folder, run_unsafe = options.run_unsafe })
+   local figures = engine.ask(options.data, "stats", {})
+   local world = M.new(options.data, { folder = status.folder, run_unsafe = options.run_unsafe,
+      in_cluster = figures ~= nil and figures.instance ~= nil })
    code = require("tidemill.tools.repl").converse(world, options)
    for files in pairs(world.attached.open) do files:close() end
    return code

@@ -174,7 +174,7 @@ end
 local function prepare(spec)
    for _, field in ipairs { "modules", "args", "overrides" } do spec[field] = spec[field] or {} end
    spec.read_file = M.read_file
-   spec.call = engine.call_loader
+   spec.call = spec.own_call or engine.call_loader
    local made = script.plan(spec)
    if made.cluster then spec.allow = spec.allowed end -- what scripts of other instances may use
    spec.canonical = spec.read_from and engine.real_path(spec.read_from)

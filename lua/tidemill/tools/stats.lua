@@ -341,9 +341,12 @@ local function print_cluster(cluster, own)
    printing.line("\nthis instance alone; KEYS and STATE include its copies of other shards:")
 end
 
-M.stats = command("stats", function(answer)
+--- @param answer table of overview.ask
+function M.print(answer)
    if answer.cluster then print_cluster(answer.cluster, answer) end
    print_stats(answer)
-end)
+end
+
+M.stats = command("stats", M.print)
 
 return M

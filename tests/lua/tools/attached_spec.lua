@@ -4,6 +4,8 @@ local half = require "half"
 local engine = require "fake_engine"
 local attached = require "tidemill.tools.attached"
 
+function engine.give_way() end
+
 local function new()
    return (half.capture(half.with_own_strings, function() return attached.new("d") end))
 end
@@ -21,9 +23,11 @@ describe("the functions of a running job", function()
       assert.is_nil((call("state", { {} }, "total", "bob")))
    end)
 
-   it("print what is a table", function()
-      local value, out = call("state", { { { key = '"ann"', value = 2 } } }, "total")
-      assert.is_nil(value)
+   it("print the first states if nothing else is typed", function()
+      engine.answers = { ask = { { { key = '"ann"', value = 2 } } } }
+      local world = new()
+      world:rewrite('state("total")')
+      local _, out = half.capture(world.show, world, world.env.state "total")
       assert.equal('"ann"  2\n', out)
    end)
 
@@ -100,7 +104,7 @@ describe("the prompt", function()
       assert.equal(#new().topics() - of_the_manual, #new().help())
       assert.matches("^undo%(%)", new().help("undo")[1])
       assert.matches("the reference has no nope", new().help("nope")[1])
-      assert.matches("without a key, the first states$", new().help("state")[1])
+      assert.matches("as a stream$", new().help("state")[1])
       local world = new()
       assert.equal("two", world:line_of(world.line + 1, "one\ntwo"))
    end)

@@ -259,9 +259,16 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
     return 0;
 }
 
+static bool shows_rows(const struct state_subject *s)
+{
+    (void)s;
+    return true;
+}
+
 static const struct state_form *form_of(const char *kind)
 {
-    static const struct state_form form = {.areas = AREA_BIT(AREA_GROUP), .show = show};
+    static const struct state_form form = {
+        .areas = AREA_BIT(AREA_GROUP), .show = show, .shows_rows = shows_rows};
     return strcmp(kind, "postgres_table") == 0 ? &form : NULL;
 }
 

@@ -1,0 +1,291 @@
+#include "command/attach/snapshot.h"
+
+#include <poll.h>
+
+#include <lauxlib.h>
+
+#include "base/text.h"
+#include "base/thread.h"
+#include "change/fork/forked_scope.h"
+#include "change/reload/trial.h"
+#include "command/attach/interrupt.h"
+#include "command/attach/state_rows.h"
+#include "command/state_command.h"
+#include "job/epoch/edit_batch.h"
+#include "pipeline/script/values.h"
+#include "runtime/control/history.h"
+#include "runtime/run/launch.h"
+
+#define SNAPSHOT "tidemill.snapshot"
+#define POLL_MS  5
+
+struct snapshot {
+    struct past_fork_folder folder;
+    struct data_folder data;
+    struct identity_set members;
+};
+
+static int push_error(lua_State *L, const struct error *e)
+{
+    lua_pushnil(L);
+    lua_pushstring(L, e->message);
+    return 2;
+}
+
+static struct snapshot *check_snapshot(lua_State *L)
+{
+    struct snapshot *s = luaL_checkudata(L, 1, SNAPSHOT);
+    luaL_argcheck(L, s->data.store != NULL, 1, "the snapshot is closed");
+    return s;
+}
+
+/* --- work in another thread --- */
+
+struct reading {
+    struct snapshot *snapshot;
+    int (*work)(struct reading *r, struct error *e);
+    atomic_bool is_done;
+    struct error error;
+    struct row_file file;
+
+    const struct identity *member; /* whose keys are read... */
+    struct state_rows keys;
+
+    struct job_options options; /* ...or the script that is run */
+    struct trials trials;
+    uint32_t output;
+    bool closes_windows;
+    uint64_t failed;
+    struct error of_rows;
+};
+
+static void *run_reading(void *context)
+{
+    struct reading *r = context;
+    r->error.code = r->work(r, &r->error);
+    atomic_store(&r->is_done, true);
+    return NULL;
+}
+
+/* The disk is watched here too, because a script may spill to it. */
+static int supervise(struct reading *r, struct error *e)
+{
+    const char *folder = r->snapshot->folder.path;
+    uint64_t reserve = row_file_free_space(folder) / 2;
+    pthread_t thread;
+    int rc = 0;
+    atomic_store(&r->keys.percent, -1);
+    trials_init(&r->trials);
+    thread_start(&thread, run_reading, r);
+    while (rc == 0 && !atomic_load(&r->is_done)) {
+        (void)poll(NULL, 0, POLL_MS);
+        interrupt_show_progress("reading the state", atomic_load(&r->keys.percent));
+        rc = row_file_free_space(folder) < reserve
+                 ? error_set(e, MILL_ELIMIT, "this needs more than half of the disk's free space")
+                 : interrupt_check(e);
+    }
+    atomic_store(&r->keys.is_over, true);
+    trials_stop(&r->trials);
+    pthread_join(thread, NULL);
+    if (rc == 0) {
+        *e = r->error;
+    }
+    return e->code;
+}
+
+static void set_count(lua_State *L, const char *name, uint64_t count)
+{
+    lua_pushnumber(L, (double)count);
+    lua_setfield(L, -2, name);
+}
+
+static int write_file(lua_State *L, struct reading *r)
+{
+    struct error e = {0};
+    int rc = row_file_open(&r->file, luaL_checkstring(L, 2), &e);
+    struct sigaction before = interrupt_begin();
+    rc = row_file_close(&r->file, rc == 0 ? supervise(r, &e) : rc, &e);
+    interrupt_end(&before);
+    if (rc != 0) {
+        return push_error(L, &e);
+    }
+    lua_newtable(L);
+    set_count(L, "rows", r->file.rows);
+    set_count(L, "wrapped", r->file.wrapped);
+    set_count(L, "only_held", r->keys.only_held);
+    set_count(L, "failed", r->failed);
+    return 1;
+}
+
+/* --- the keys of an operator --- */
+
+static const struct identity *find_member(lua_State *L, int index, struct error *e)
+{
+    struct slice name = {NULL, 0};
+    name.data = luaL_optlstring(L, index, "", &name.size);
+    return state_form_find(&check_snapshot(L)->members, name, e);
+}
+
+static int find_operator(lua_State *L)
+{
+    struct error e = {0};
+    struct state_subject s;
+    const struct identity *member = find_member(L, 2, &e);
+    if (member == NULL) {
+        return push_error(L, &e);
+    }
+    int rc = state_subject_init(&s, check_snapshot(L)->data.store, member, &e);
+    bool shows_rows = s.form->has_values || (s.form->shows_rows != NULL && s.form->shows_rows(&s));
+    state_subject_deinit(&s);
+    lua_pushstring(L, member->identity);
+    lua_pushboolean(L, shows_rows);
+    return rc == 0 ? 2 : push_error(L, &e);
+}
+
+static int read_keys(struct reading *r, struct error *e)
+{
+    struct state_subject s;
+    int rc = state_subject_init(&s, r->snapshot->data.store, r->member, e);
+    rc = rc == 0 ? state_rows_write(&r->keys, &s, &r->file, e) : rc;
+    state_subject_deinit(&s);
+    return rc;
+}
+
+static int write_keys(lua_State *L)
+{
+    struct error e = {0};
+    struct reading r = {check_snapshot(L), read_keys, .member = find_member(L, 3, &e),
+                        .keys.has_details = lua_toboolean(L, 4) != 0};
+    return r.member != NULL ? write_file(L, &r) : push_error(L, &e);
+}
+
+/* --- the rows of a step --- */
+
+static int push_script(lua_State *L)
+{
+    static const char newest[] = "\x81\xa6number\x01"; /* msgpack of {number = 1} */
+    const struct snapshot *s = check_snapshot(L);
+    struct error e = {0};
+    OWNED_BUFFER answer = {.max = SIZE_MAX / 2};
+    int rc = history_answer(&s->data, (struct slice){newest, sizeof newest - 1}, &answer, &e);
+    if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) != 0) {
+        rc = error_set(&e, MILL_ECORRUPT, "the stored script is damaged");
+    }
+    return rc == 0 ? 1 : push_error(L, &e);
+}
+
+static int node_of(lua_State *L)
+{
+    const struct graph *g = &launch_check(L, 2)->graph;
+    const char *name = luaL_checkstring(L, 3);
+    struct error e = {0};
+    struct identity_set set = {.count = 0};
+    const struct identity *member =
+        identity_set_of_graph(g, &set, &e) == 0 ? identity_named(&set, IDENTITY_STATE, name) : NULL;
+    uint32_t id = member != NULL ? g->stages[member->index].operator_id : 0;
+    identity_set_deinit(&set);
+    lua_pushnumber(L, id);
+    return id != 0;
+}
+
+static void copy_rows(void *context, const struct driver *d)
+{
+    struct reading *r = context;
+    struct rows_reader reader;
+    struct slice bytes;
+    int rc = 0;
+    commit_open_rows(&d->commit, r->output, &reader);
+    while (rc == 0 && !atomic_load(&r->keys.is_over) &&
+           (rc = rows_reader_bytes(&reader, &bytes, &r->of_rows)) == 1) {
+        rc = row_file_add(&r->file, bytes, &r->of_rows);
+    }
+    rows_reader_close(&reader);
+    r->of_rows.code = rc;
+}
+
+static int run_script(struct reading *r, struct error *e)
+{
+    struct trial_inspector inspector = {.inspect = copy_rows, .context = r};
+    int rc = trial_run_without_input(&r->trials, &r->options, &r->snapshot->data, r->closes_windows,
+                                     &inspector, e);
+    r->failed = inspector.failed;
+    if (rc == 0) {
+        *e = r->of_rows;
+    }
+    return rc != 0 ? rc : e->code;
+}
+
+static int write_step(lua_State *L)
+{
+    struct reading r = {check_snapshot(L), run_script, .closes_windows = lua_toboolean(L, 4) != 0};
+    struct launch *launch = launch_check(L, 3);
+    struct graph *g = &launch->graph;
+    while (r.output + 1 < g->output_count && g->outputs[r.output + 1].operator_id != 0) {
+        r.output++; /* the step's output is the script's last */
+    }
+    forked_scope_keep_output(g, r.output);
+    launch_set_options(launch, &r.options);
+    return write_file(L, &r);
+}
+
+/* --- opening and closing --- */
+
+static void release(struct snapshot *s)
+{
+    identity_set_deinit(&s->members);
+    s->members = (struct identity_set){.count = 0};
+    data_folder_close(&s->data);
+    past_fork_folder_close(&s->folder);
+}
+
+static int close_snapshot(lua_State *L)
+{
+    release(luaL_checkudata(L, 1, SNAPSHOT));
+    return 0;
+}
+
+static struct snapshot *push_snapshot(lua_State *L)
+{
+    static const luaL_Reg methods[] = {{"find", find_operator},    {"script", push_script},
+                                       {"node_of", node_of},       {"write_keys", write_keys},
+                                       {"write_step", write_step}, {"close", close_snapshot},
+                                       {"__gc", close_snapshot},   {NULL, NULL}};
+    struct snapshot *s = lua_newuserdata(L, sizeof *s);
+    *s = (struct snapshot){.folder.lock = -1, .data.lock = -1};
+    if (luaL_newmetatable(L, SNAPSHOT) != 0) {
+        luaL_register(L, NULL, methods);
+        lua_pushvalue(L, -1);
+        lua_setfield(L, -2, "__index");
+    }
+    lua_setmetatable(L, -2);
+    return s;
+}
+
+static int open_copy(struct reading *r, struct error *e)
+{
+    struct snapshot *s = r->snapshot;
+    data_folder_init(&s->data, s->folder.path);
+    int rc = data_folder_open_store(&s->data, e);
+    rc = rc == 0 ? edit_batch_check_alone(s->data.store, e) : rc;
+    return rc == 0 ? state_subject_identities(s->data.store, &s->members, e) : rc;
+}
+
+int snapshot_from_lua(lua_State *L)
+{
+    struct error e = {0};
+    const char *data = luaL_checkstring(L, 1);
+    struct snapshot *s = push_snapshot(L);
+    struct reading r = {.snapshot = s, .work = open_copy};
+    struct sigaction before = interrupt_begin();
+    int rc = data_folder_check(data, &e);
+    rc = rc == 0 ? past_fork_folder_open(&s->folder, data, &e) : rc;
+    rc = rc == 0 ? state_command_copy_store(data, &s->folder, &e) : rc;
+    rc = rc == 0 ? supervise(&r, &e) : rc;
+    interrupt_end(&before);
+    if (rc != 0) {
+        release(s);
+        return push_error(L, &e);
+    }
+    lua_pushnumber(L, (double)s->data.last.number);
+    return 2;
+}

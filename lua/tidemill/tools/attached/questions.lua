@@ -1,0 +1,182 @@
+--- The functions of `tidemill attach` that return a job's figures, states and rejected records.
+---
+--- An entry that is only `state("x")` prints the first keys, which the job answers at once. Its
+--- value is a *glance*, which becomes the stream when a later entry uses it.
+local display = require "tidemill.tools.display"
+local engine = require "tidemill.engine"
+local msgpack = require("tidemill.values.records").msgpack
+local overview = require "tidemill.tools.overview"
+local printing = require "tidemill.tools.printing"
+local reader_module = require "tidemill.tools.attached.reader"
+local statements = require "tidemill.tools.attached.statements"
+local states = require "tidemill.tools.states"
+local stats = require "tidemill.tools.stats"
+
+local M = {}
+
+local PRINTING = "__printing" -- the global that wraps statements
+
+local function copy(value) return msgpack.decode(msgpack.encode { value })[1] end
+
+local function must(answer, err)
+   if answer == nil then error(err, 0) end
+   return answer
+end
+
+--- Read rows, and note in the answer how other Lua states make their stream.
+---@param read fun(reader: AttachedReader): table, userdata
+---@return table stream
+local function fill(self, name, answer, read)
+   if not answer.files then
+      collectgarbage() -- removes the files of rows that nothing needs
+      local ok, found, files = pcall(read, self.reader)
+      if not ok then error(found == "stopped" and found or ("%s: %s"):format(name, found), 0) end
+      answer.value, answer.files, answer.make = found, files, reader_module.STREAM
+      self.world.attached.open[files] = true
+   end
+   return self.make(self.world.job, answer.value)
+end
+
+local function ask_stream(self, name, question, read)
+   local answer = self.answers:find(name, question) or { question = question }
+   local stream = fill(self, name, answer, read)
+   self.answers:add(name, answer)
+   return stream
+end
+
+--- @param operator string|table|nil a name, or a named stream of the script
+--- @return string?
+local function name_of(self, called, operator)
+   if operator == nil or type(operator) == "string" then return operator end
+   local node = self.world:is_stream(operator) and operator.node
+   return node and (node.stands_for or node).name
+      or error(('%s: write %s("total"), with the name of an operator'):format(called, called), 0)
+end
+
+local function print_state(self, name, limit)
+   local code, text = states.state { data = self.data, operator = name, limit = limit or 10 }
+   if code ~= 0 then error(text or "the job did not answer", 0) end
+   if text then printing.line(text) end
+end
+
+local function print_stats(answer)
+   if display.mode() == "json" then printing.json(answer) else stats.print(answer) end
+end
+
+--- Whether the job itself can list the first keys. Of a step without state, it cannot.
+local function can_glance(self, name)
+   return name == nil or self.reader.in_cluster
+      or engine.ask(self.data, "state", { operator = name, limit = 0 }) ~= nil
+end
+
+local function new_glance(self, name, limit, read)
+   local answer = { question = name or "" }
+   self.answers:add("state", answer)
+   self.glance = setmetatable({}, {
+      print = function() print_state(self, name, limit) end,
+      __index = function(glance, field)
+         local stream = fill(self, "state", answer, read)
+         for key, value in next, stream do glance[key] = value end
+         return setmetatable(glance, getmetatable(stream))[field]
+      end,
+   })
+   self.glances[self.glance] = true
+   return self.glance
+end
+
+local function add_functions(self, f)
+   function f.state(operator, key, limit)
+      local name = name_of(self, "state", operator)
+      if key ~= nil then
+         local found = must(engine.ask(self.data, "state", { operator = name, key = key }))[1]
+         self.answers:add("state", { value = copy(found and found.value) })
+         return found and found.value
+      end
+      local function read(reader) return reader:state(name) end
+      if self.is_only_state and not display.is_for_programs() and can_glance(self, name) then
+         return new_glance(self, name, limit, read)
+      end
+      return ask_stream(self, "state", name or "", read)
+   end
+   function f.state_details(operator)
+      local name = name_of(self, "state_details", operator)
+      return ask_stream(self, "state_details", name or "",
+         function(reader) return reader:state(name, true) end)
+   end
+   for name, folder in pairs { dead_letters = "dead_letters", late_records = "late" } do
+      f[name] = function(extra)
+         if extra ~= nil then
+            error(("%s: it takes no arguments; add :filter(...) to choose some"):format(name), 0)
+         end
+         return ask_stream(self, name, "", function(reader) return reader:rejected(folder) end)
+      end
+   end
+   function f.stats()
+      local answer = must(overview.ask(self.data, "stats"))
+      self.figures[answer] = copy(answer)
+      self.answers:add("stats", { value = self.figures[answer] })
+      return answer
+   end
+end
+
+--- @return table<function, function> for a function, what a statement calls in its place
+local function printing_forms(self, f)
+   return {
+      [f.state] = function(operator, key, limit)
+         if key ~= nil then return f.state(operator, key) end
+         self.answers:add("state", {})
+         print_state(self, name_of(self, "state", operator), limit)
+      end,
+      [f.stats] = function()
+         self.answers:add("stats", {})
+         print_stats(must(overview.ask(self.data, "stats")))
+      end,
+   }
+end
+
+local function extend_world(self, world, forms)
+   local show, is_stream = world.show, world.is_stream
+   world.env[PRINTING] = function(called) return forms[called] or called end
+   function world.rewrite(_, text)
+      engine.give_way(true)
+      self.glance, self.is_only_state = nil, statements.is_only_call(text, "state")
+      return statements.wrap(text, { state = true, stats = true }, PRINTING)
+   end
+   function world.end_text()
+      self.reader:release()
+      engine.give_way(false)
+   end
+   function world.is_stream(_, value)
+      if not self.glances[value] then return is_stream(world, value) end
+      return value == self.glance or value.node ~= nil
+   end
+   function world.show(_, value, ...)
+      if forms[value] then
+         forms[value]()
+      elseif self.figures[value] then
+         print_stats(copy(self.figures[value]))
+      elseif value ~= nil and rawequal(value, self.glance) then
+         getmetatable(value).print()
+      else
+         return show(world, value, ...)
+      end
+      return {}
+   end
+end
+
+--- Add state, state_details, dead_letters, late_records and stats to the prompt's functions.
+---@param f table<string, function>
+---@param world table of tools/playground.lua
+---@param data string the data directory, as messages name it
+---@param reader AttachedReader
+function M.add(f, world, data, reader)
+   local self = {
+      world = world, data = data, reader = reader, answers = world.attached.answers,
+      glances = setmetatable({}, { __mode = "k" }), figures = setmetatable({}, { __mode = "k" }),
+      make = assert(load("return " .. reader_module.STREAM, "=state", "t", world.env))(),
+   }
+   add_functions(self, f)
+   extend_world(self, world, printing_forms(self, f))
+end
+
+return M

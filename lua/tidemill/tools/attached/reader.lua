@@ -1,0 +1,174 @@
+--- Writes a job's states, windows and rejected records into folders that streams of the prompt read
+--- (docs/internals/attach.md). All states come from one snapshot until `release` is called.
+local engine = require "tidemill.engine"
+local launch_module = require "tidemill.tools.launch"
+local printing = require "tidemill.tools.printing"
+local steps = require "tidemill.compile.steps"
+
+local M = {}
+
+--- Lua text that makes the stream of such a folder, in each Lua state.
+M.STREAM = [[
+function(job, found)
+   local rows, null = job:file_stream(found.folder, { format = "json" }), require("tidemill").null
+   local field = found.has_changes and "new" or "value"
+   local function present(v) if v == nil then return null end return v end
+   if found.is_wrapped then
+      return rows:map(function(e)
+         local r = e["tidemill.row"]
+         return { key = r[1], value = r[2], window = r[3] }
+      end)
+   elseif found.shape == "pairs" then
+      return rows:map_to_pair(function(e) return e.key, present(e[field]) end)
+   elseif found.shape == "windows" then
+      return rows:map(function(e) return { key = e.key, value = e[field], window = e.window } end)
+   end
+   return found.has_changes and rows:map(function(e) return present(e.new) end) or rows
+end]]
+
+---@class AttachedReader
+---@field data string the job's data directory
+---@field folder string? the job's working folder, if the prompt has another
+---@field in_cluster boolean
+---@field spec_of fun(version: table): table makes the spec of a stored script
+---@field snapshot userdata?
+---@field batch number? of the snapshot
+local Reader = {}
+Reader.__index = Reader
+
+---@param fields table data, folder, in_cluster and spec_of
+---@return AttachedReader
+function M.new(fields) return setmetatable(fields, Reader) end
+
+local NO_ROOM = '; free some space, or ask for single keys with state("name", key) and scan("name")'
+
+--- Pass on the results of a function of the engine, or raise its message.
+local function must(result, other)
+   if result then return result, other end
+   error(other .. ((other:find(" space") or other:find("disk")) and NO_ROOM or ""), 0)
+end
+
+--- The next question gets a new snapshot.
+function Reader:release()
+   if self.snapshot then self.snapshot:close() end
+   self.snapshot = nil
+end
+
+local function open_snapshot(self)
+   if self.in_cluster then
+      error("a cluster has no snapshot of all its keys, so its state is not a stream. "
+         .. 'state("name", key) and scan("name", after, count) ask the whole cluster', 0)
+   end
+   if not self.snapshot then self.snapshot, self.batch = must(engine.snapshot(self.data)) end
+   return self.snapshot
+end
+
+local function in_job_folder(self, f, ...)
+   local here = self.folder and engine.real_path(".")
+   local has_moved = here and engine.change_folder(self.folder)
+   local ok, result, other = pcall(f, ...)
+   if has_moved then engine.change_folder(here) end
+   if not ok then error(result, 0) end
+   return result, other
+end
+
+--- Load the script of the snapshot's batch, which need not be the prompt's.
+---@param step string? as compile/steps.lua takes it
+local function load_script(self, step)
+   local ok, launch, plan = pcall(function()
+      local spec = self.spec_of(must(self.snapshot:script()))
+      spec.steps = step
+      function spec.own_call(chunk, handler) -- the guard of the typed entry covers it
+         getfenv(chunk).print = function() end
+         return xpcall(chunk, handler)
+      end
+      return launch_module.prepare(spec)
+   end)
+   if ok then return launch, plan end
+   error(("%s. state_details() reads what is stored without the script"):format(launch), 0)
+end
+
+--- The node of an operator or a named step, if the script must compute its rows.
+---@return table? node
+local function find_computed(self, name)
+   local launch, plan = load_script(self)
+   local id = self.snapshot:node_of(launch, name)
+   for _, operator in ipairs(plan.operators) do
+      local node = operator.node
+      local has_open_windows = node.id == id and node.windowed and not node.derived_name
+      if (node.id == id or node.name == name) and (node.changes or has_open_windows) then
+         return node
+      end
+   end
+end
+
+local function write_step(self, node, found)
+   found.shape, found.has_changes = steps.shape_of(node), node.changes ~= nil
+   local launch = load_script(self, steps.CURRENT .. "#" .. node.id)
+   local counts = must(self.snapshot:write_step(found.folder, launch, node.windowed))
+   found.is_wrapped = counts.wrapped > 0
+   return counts
+end
+
+--- @return table counts, string the operator's name
+local function write_state(self, name, has_details, found)
+   local own, shows_rows = self.snapshot:find(name)
+   local node = not has_details and not (own and shows_rows) and (own or name)
+      and find_computed(self, own or name)
+   if node then return write_step(self, node, found), own or name end
+   found.shape = has_details and "records" or "pairs"
+   return must(self.snapshot:write_keys(found.folder, name, has_details)), own
+end
+
+local function plural(count, noun)
+   return ("%s %s%s"):format(printing.count(count), noun, count == 1 and "" or "s")
+end
+
+local function report(self, name, counts)
+   engine.log("info", ("state %q: %s after batch %.0f"):format(name, plural(counts.rows, "row"),
+      self.batch))
+   if counts.only_held > 0 then
+      engine.log("warn", ("left out: %s without a value, whose records wait for the watermark; see "
+         .. "state_details(%q)"):format(plural(counts.only_held, "key"), name))
+   end
+   if counts.failed > 0 then
+      engine.log("warn", ("left out: %s for which a function of the script failed; "
+         .. "state_details(%q) has what is stored"):format(plural(counts.failed, "row"), name))
+   end
+end
+
+--- @param name string? of an operator with state, or of a step with changing rows
+--- @param has_details boolean? all that is stored of each key, in place of the rows
+--- @return table found for M.STREAM
+--- @return userdata files the folder exists until this is collected
+function Reader:state(name, has_details)
+   open_snapshot(self)
+   local files, folder = must(engine.rows_folder(self.data))
+   local found = { folder = folder }
+   local ok, counts, own = pcall(in_job_folder, self, write_state, self, name, has_details, found)
+   if not ok then
+      files:close()
+      error(counts, 0)
+   end
+   report(self, own, counts)
+   return found, files
+end
+
+--- The files are linked, so a retry does not take them from the stream.
+---@param name "dead_letters"|"late" a folder of the data directory
+---@return table found, userdata files
+function Reader:rejected(name)
+   local path = self.data .. "/" .. name
+   if self.in_cluster then
+      error(("each instance of a cluster keeps its own records. mill.file(%q) reads those of this "
+         .. "instance; stats() counts those of all"):format(path), 0)
+   end
+   local files, folder = engine.rows_folder(self.data, path)
+   if not files then error(("%s; mill.file(%q) needs no space"):format(folder, path), 0) end
+   for _, file in ipairs(engine.names(folder)) do
+      if not file:find("^part%-") then os.remove(folder .. "/" .. file) end
+   end
+   return { folder = folder, shape = "records" }, files
+end
+
+return M

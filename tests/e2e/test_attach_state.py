@@ -1,0 +1,326 @@
+"""At the prompt of `tidemill attach`, states, windows, current rows and rejected records are
+streams; tail follows a step; states can be edited."""
+import collections
+import json
+import runpy
+import signal
+
+import control
+import state_kinds
+import stepping
+from harness import REPOSITORY, check, check_equal, test, wait_until
+from past_jobs import Job, SteppedJob
+from terminal import Terminal
+from test_space import fill, small_disk
+
+TOTAL = 'events:key_by("user"):running():sum("price"):named("total"):to_files("totals")\n'
+ROWS = 'events:key_by("user"):latest():named("rows"):changes():to_files("rows")\n'
+
+
+def sales(first, count):
+    return [{"user": f"u{i % 3}", "price": i} for i in range(first, first + count)]
+
+
+def typed(job, code):
+    return job.ask("attach", "-e", code)
+
+
+def in_order(rows):
+    return sorted(json.dumps(row, sort_keys=True) for row in rows)
+
+
+def parsed(text):
+    return [json.loads(line) for line in text.splitlines()]
+
+
+def rows_of(job, code):
+    """The rows of the stream with which the code ends."""
+    *before, last = code.split("\n")
+    lines = [*before, 'mode "json"', 'print("ROWS")', last + ":take(9999)"]
+    out = typed(job, "\n".join(lines)).exits(0).out
+    return parsed(out.split(b"ROWS\n")[1])
+
+
+def left_over(job):
+    return list(job.data.glob("past/forks/*"))
+
+
+# --- states ---
+
+def as_list(row):
+    return [row["key"], row.get("value"), row["window"]] if isinstance(row, dict) else row
+
+
+def newest(lines):
+    return {json.dumps([row[0], *row[2:]]): row for row in map(json.loads, lines)}
+
+
+def current(lines):
+    """The rows that the events of changes() leave."""
+    counts = collections.Counter()
+    for c in map(json.loads, lines):
+        for side, sign in ("old", -1), ("new", 1):
+            if side in c:
+                row = [c["key"], c[side]] + ([c["window"]] if "window" in c else [])
+                counts[json.dumps(row, sort_keys=True)] += sign
+    return sorted(counts.elements())
+
+
+@test(each=tuple(state_kinds.GROUPS), sample=1)
+def each_kind_of_state_is_a_stream(place, group):
+    """Windows are compared with what the job writes when its input ends, current rows with what
+    it has written, and the other states with an export."""
+    state_kinds.write_script(place, group)
+    home = state_kinds.Home(place, "a")
+    running = stepping.start(place, *home.options, "job.lua")
+    for piece in state_kinds.cut(state_kinds.records(400, 200), 3):
+        home.write(piece)
+        running.drain()
+    names = [name for name in state_kinds.GROUPS[group] if name != "events_again"]
+    code = "".join(f'print("ROWS")\n{function}("{name}"):take(9999)\n'
+                   for name in names for function in ("state", "state_details"))
+    end = place.run("attach", *home.data, "-e", 'mode "json"\n' + code).exits(0).says_not("failed")
+    answers = map(parsed, end.out.split(b"ROWS\n")[1:])
+    stored, before = home.shown(), {name: home.rows(name) for name in names}
+    running.stop()
+    place.run("run", "--once", "--clock", "virtual", *home.options, "job.lua").exits(0)
+
+    for name in names:
+        rows = [as_list(row) for row in next(answers)]
+        keys = {key: shown for (operator, key), shown in stored.items() if operator == name}
+        details = {json.dumps(row.pop("key")): set(row) for row in next(answers)}
+        check_equal(details, {key: set(shown) for key, shown in keys.items()}, f"details of {name}")
+        check(rows or name == "order", "{} has no rows", name)
+        has_windows = rows and len(rows[0]) == 3
+        if group == "changes" and name not in ("events", "alert"):
+            wanted = current(home.rows(name) if has_windows else before[name])
+        elif name in ("counted", "corrected", "filled", "kept"):
+            wanted = in_order(newest(home.rows(name)).values())
+        elif has_windows:
+            wanted = in_order(map(json.loads, home.rows(name)[len(before[name]):]))
+        elif group in ("running", "meters"):
+            wanted = in_order(r for r in newest(before[name]).values() if json.dumps(r[0]) in keys)
+        else:
+            wanted = in_order([json.loads(k), s["value"]] for k, s in keys.items() if "value" in s)
+        if has_windows:  # older windows have expired
+            first = min(row[2]["end_ms"] for row in rows)
+            check(first <= state_kinds.START + 240_000 or name == "max", "{} begins late", name)
+            wanted = [row for row in wanted if json.loads(row)[2]["end_ms"] >= first
+                      and json.loads(row)[1] is not None]
+        if name != "timers":  # an export has its own form for bytes
+            came = in_order(rows)
+            check(came == wanted, "{}: extra {}, missing {}", name,
+                  sorted(set(came) - set(wanted))[:2], sorted(set(wanted) - set(came))[:2])
+
+
+@test
+def open_windows_have_their_results_so_far(place):
+    job = SteppedJob(place, 'local timed = events:event_time("t", { unit = "ms" }):key_by("user")\n'
+                     'timed:sliding("2m", "1m"):avg("price"):to_files("a") '
+                     'timed:sliding("2m", "1m"):avg("t"):to_files("b")\n'
+                     'job:rate_stream { rows_per_second = 1000 }:to_files("ticks")\n'
+                     'print("loaded")').start()
+    check_equal(rows_of(job, 'state("sliding_avg")'), [], "rows before any input")
+    records = [{**e, "t": 600_000 + e["price"] * 7000} for e in sales(0, 30)]
+    job.feed(records[:20])
+    job.feed(records[20:])
+    for name, field in ("sliding_avg", "price"), ("sliding_avg#2", "t"):
+        wanted = []
+        for user, start in ((u, s) for u in ("u0", "u1", "u2") for s in (720_000, 780_000)):
+            values = [e[field] for e in records if e["user"] == user and e["t"] >= start]
+            wanted.append((user, start, sum(values) / len(values)))
+        rows = rows_of(job, f'state("{name}")')
+        check_equal(sorted((r["key"], r["window"]["start_ms"], r["value"]) for r in rows), wanted,
+                    name)
+    typed(job, 'state("sliding_avg"):count()').exits(0).says_not("loaded")
+    typed(job, 'state("nope"):count()').exits(1).says("sliding_avg#2")
+    check_equal(left_over(job), [], "files that are left")
+
+
+@test(sample=0)
+def shown_alone_state_and_stats_print_as_the_commands(place):
+    job = SteppedJob(place, TOTAL).start()
+    job.feed(sales(0, 6))
+    state = job.ask("state").exits(0).out
+    for code in 'state()', 'state', 'state "total";', 'do state("total") end':
+        check_equal(typed(job, code).exits(0).says_not("after batch").out, state, code)
+    check_equal(typed(job, 'for i = 1, 2 do print(i) state() end').out,
+                b"1\n" + state + b"2\n" + state, "statements")
+    for code in "stats()", "stats", "stats() n = 1", "s = stats()\ns":
+        check_equal(typed(job, code).exits(0).out.count(b"OPERATOR "), 1, code)
+    check_equal(typed(job, "stats().operators[1].out").exits(0).out, b"6\n", "a figure")
+    for code in ('state()\n_', 'state()\ns = _\ns', 'do stats() state() end\nstats()\nstate()'):
+        check_equal(sorted(rows_of(job, code)), [["u0", 3], ["u1", 5], ["u2", 7]], code)
+
+
+@test(sample=0)
+def the_states_of_an_entry_are_of_one_batch(place):
+    job = Job(place, 'local n = job:rate_stream { rows_per_second = 1000 }\n'
+              '   :map_to_pair(function(e) return { "k", e.value % 2 }, 1 end)\n'
+              'n:running():count():named("a"):to_files("a")\n'
+              'n:running():summarize { n = mill.count() }:named("b"):to_files("b")').start()
+    wait_until(lambda: job.status()["records"] > 1, "both keys have come")
+    rows = rows_of(job, 'a1 = state("a") local n = state("a", { "k", 0 }) '
+                   'while state("a", { "k", 0 }) == n do end a1:union(state("b"):map_values("n"))')
+    check_equal(list(collections.Counter(in_order(rows)).values()), [2, 2], f"pairs of {rows}")
+
+
+@test(sample=0)
+def states_can_be_edited(place):
+    job = SteppedJob(place, TOTAL + ROWS).start()
+    job.feed(sales(0, 6))
+    rows = rows_of(job, 'export_state("all.jsonl", "total") old = state("total") '
+                   'set_state("total", 5, 1) set_state("total", "5", 2) '
+                   'delete_state("total", "u0") state("total")')
+    check_equal(in_order(rows), in_order([[5, 1], ["5", 2], ["u1", 5], ["u2", 7]]), "after edits")
+    check('"rows"' not in (place / "all.jsonl").read_text(), "the export has another operator")
+    check_equal(typed(job, 'import_state("all.jsonl")\nstate("total", "u0")').out, b"3\n", "import")
+    end = typed(job, 'set_state("rows", "x", { b = "\\255", d = mill.decimal("1.10") })\n'
+                'r = state("rows", "x")\nr.b == "\\255", tostring(r.d * 2)').exits(0)
+    check_equal(end.out, b'true\n"2.20"\n', "values that JSON lacks")
+    typed(job, 'set_state("total", "u1", "text")').exits(1).says("set_state: .*number")
+    typed(job, 'set_state("total", "u1", print)').exits(1).says("cannot be stored")
+    typed(job, 'delete_state("total", "nobody")').exits(0).says("nothing was changed")
+    typed(job, 'import_state("none")').exits(1).says("none")
+
+
+@test(sample=0)
+def rejected_records_are_streams_and_can_be_retried(place):
+    body = ('events:event_time("t", { unit = "ms" }):map_to_pair(function(e) '
+            'return "k", e.price + 0 end):tumbling("1m"):sum():named("sum"):to_files("out")')
+    job = SteppedJob(place, body).start()
+    check_equal(rows_of(job, "dead_letters()") + rows_of(job, "late_records()"), [], "at first")
+    job.feed([{"t": 600_000, "price": 1}, {"t": 600_001}])
+    job.feed([{"t": 1000, "price": 2}, {"t": 600_002}])
+    for function, folder, count in ("dead_letters", "dead_letters", 2), ("late_records", "late", 1):
+        kept = [json.loads(line) for path in sorted((job.data / folder).glob("part-*"))
+                for line in path.read_text().splitlines()]
+        check_equal((len(kept), rows_of(job, function + "()")), (count, kept), function)
+    job.reload(body.replace("e.price + 0", "e.price or 10"))
+    check(b"2 dead letters would be" in typed(job, "retry { check = true }").out, "no check")
+    check_equal(len(rows_of(job, "old = dead_letters()\nretry()\nold")), 2, "a variable's letters")
+    check_equal(rows_of(job, "dead_letters()"), [], "after the retry")
+    check_equal([row["value"] for row in rows_of(job, 'state("sum")')], [21], "the window")
+
+
+SLOW = """events:event_time("price", { unit = "ms" }):key_by("user"):tumbling("1h"):aggregate {
+   init = function() return 0 end, add = function(n) return n + 1 end,
+   merge = function(a, b) return a + b end, result = function() while true do end end,
+}:named("slow"):to_files("slow")\n"""
+
+
+@test(sample=0)
+def reading_shows_progress_and_leaves_nothing_behind(place):
+    job = Job(place, TOTAL + SLOW, 'batch = "20ms", deadline = "1h"').start()
+    job.feed(sales(1, 6))
+    terminal = Terminal(place, "attach", "job").shows("mill> ")
+    terminal.type('state("slow"):count()\r').shows("reading the state", "Ctrl-C stops")
+    job.feed(sales(7, 3))
+    terminal.type("\x03").shows("stopped", "mill> ")
+    check_equal(left_over(job), [], "files after Ctrl-C")
+    terminal.type('state("total")\r').shows('"u0"  18', "mill> ")
+    terminal.type(':count()\r').shows("3 rows after batch", "mill> ")
+    terminal.type('state("slow"):count()\r').shows("reading the state")
+    terminal.running.kill()
+    check(left_over(job), "the killed prompt had no files")
+    rows_of(job, 'state("total")')
+    check_equal(left_over(job), [], "files after the next question")
+
+
+@test(sample=0)
+def a_question_does_not_fill_the_disk(place):
+    with small_disk(place / ".tidemill", 256) as disk:
+        job = SteppedJob(place, 'events:key_by("price"):running():aggregate { init = function() '
+                         'return 0 end, add = function() return 1 end, merge = math.max, result = '
+                         'function() return ("x"):rep(10000) end }:named("wide"):updates():count()'
+                         ':to_files("out")').start()
+        job.feed(sales(0, 1000))
+        for keep in 12 << 20, 0:
+            fill(disk, keep)
+            typed(job, 'state("wide"):count()').exits(1).says("free some space")
+            check_equal(left_over(job), [], "files that are left")
+        (disk / "filler").unlink()
+        job.feed(sales(1000, 1))
+        check_equal(rows_of(job, 'state("wide"):count()'), [1001], "with room")
+        job.stop()
+
+
+@test(sample=0)
+def five_questions_about_a_million_keys(place):
+    keys = 1_000_000
+    bench = runpy.run_path(str(REPOSITORY / "bench/attach_questions.py"))
+    bench["write_sales"](place.folder, keys)
+    place.write("shop.lua", (REPOSITORY / "bench/attach.lua").read_text())
+    place.run("run", "--once", "--keep-open", "--set", "rows=1", "shop.lua").exits(0)
+    job = place.start("run", "shop.lua")
+    job.wait_for_text("batch took")
+    control.wait_for_job(place / ".tidemill/shop")
+    terminal = Terminal(place, "attach", "shop").shows("mill> ")
+    terminal.type('mode "json"\r').shows(" ms\n", "mill> ")
+    for question, rows in bench["with_answers"](keys).items():
+        begin = terminal.type(question + "\r").shows("1,000,000 rows after batch", "\n").seen
+        shown = terminal.shows("mill> ").text()[begin:]
+        answer = "".join(json.dumps(row, separators=(",", ":")) + "\n" for row in rows)
+        check(answer in shown, "{} shows {}, not {}", question, shown, answer)
+
+
+# --- tail ---
+
+def follow(job, code):
+    running = job.place.start("attach", "job", "-e", code)
+    running.wait_for_text("waiting for new rows")
+    return running
+
+
+@test
+def tail_follows_through_reloads_and_edits_to_the_end(place):
+    job = SteppedJob(place, TOTAL).start()
+    job.feed(sales(0, 3))
+    every, two = follow(job, 'tail("total")'), follow(job, "tail(events, 2)")
+    unnamed = follow(job, "tail(events)")
+    job.feed(sales(3, 3))
+    check_equal(parsed(two.wait().exits(0).out), sales(3, 2), "two rows")
+    every.signal(signal.SIGSTOP)  # it falls behind by several scripts
+    for factor in 10, 100:
+        job.reload(TOTAL.replace('"price"', f"function(e) return e.price * {factor} end"))
+        job.feed(sales(1, 1))
+    job.ask("state", "total", "u1", "--set", "1000").exits(0)
+    job.feed(sales(1, 1))
+    job.reload(TOTAL, "--reset-state", "total")
+    job.feed(sales(1, 1))
+    every.signal(signal.SIGCONT)
+    unnamed.wait().exits(1).says("give it a name")
+    job.stop()
+    rows = parsed(every.wait().exits(0).says("another script", "the job has stopped").out)
+    check_equal(sorted(rows[:3]) + rows[3:], [["u0", 3], ["u1", 5], ["u2", 7], ["u1", 15],
+                                              ["u1", 115], ["u1", 1100], ["u1", 1]], "rows")
+    check_equal(left_over(job), [], "files that are left")
+
+
+@test(sample=0)
+def tail_shows_changes_and_goes_on_after_a_repair(place):
+    job = Job(place, TOTAL + ROWS).start()
+    job.feed(sales(0, 3))
+    terminal = Terminal(place, "attach", "job").shows("mill> ")
+    terminal.type('tail("rows")\r').shows("waiting for new rows")
+    job.feed(sales(3, 1))
+    terminal.shows('"new":{"user": "u0", "price": 3}').type("\x03").shows("mill> ")
+    check('"old":' in terminal.text() and "u1" not in terminal.text(), "{}", terminal.text())
+    terminal.type('tail("total")\r').shows("waiting for new rows")
+    job.reload(TOTAL.replace('"price"', "function(e) return e.price * 2 end") + ROWS,
+               "--since", "all", "--yes")
+    job.feed(sales(6, 1))
+    terminal.shows("repaired", '["u0",18]')
+    job.feed(sales(9, 1))
+    job.kill()
+    terminal.shows('["u0",36]', "the job has stopped", "mill> ")
+    terminal.type('state("total"):count()\r').shows("3 rows after batch")
+
+
+@test(sample=0)
+def tail_says_what_it_needs(place):
+    job = SteppedJob(place, TOTAL, "keep = false").start()
+    job.feed(sales(0, 3))
+    typed(job, 'tail("total")').exits(1).says(r"keep = false.*peek\(\)")
+    typed(job, 'tail("total", 0)').exits(1).says("1 or more")
+    check_equal(len(rows_of(job, 'state("total")')), 3, "rows without a past")
