@@ -91,8 +91,8 @@ local function find_in_messages(tree)
 end
 
 local function is_page(path)
-   return path == "docs/tidemill.1.in" or path:find("^docs/reference/.*%.md$") ~= nil
-      or path:find("^docs/guides/operating/.*%.md$") ~= nil
+   local part = path:match("^docs/(%l+)/.*%.md$")
+   return path == "docs/tidemill.1.in" or part ~= nil and part ~= "internals"
 end
 
 --- The scripts of a page are code: they may name a variable after the field that it holds.
