@@ -10,12 +10,12 @@ return {
          options = {
             backlog = {
                type = "size", otherwise = '`"1GiB"`',
-               help = "How many bytes may wait for this output in the data directory.",
+               help = "The maximum size of this output's unsent rows in the data directory.",
             },
             when_full = {
                type = "choice", "pause", "drop_oldest", otherwise = '`"pause"`',
-               help = 'What a full backlog does. `"pause"` takes no more input. `"drop_oldest"` '
-                  .. "drops the oldest rows, and counts them.",
+               help = 'What happens when the backlog is full. `"pause"` stops reading input. '
+                  .. '`"drop_oldest"` drops the oldest rows, and counts them.',
             },
          },
       },
@@ -26,41 +26,42 @@ return {
             password = {
                type = "secret",
                help = "A [`mill.secret`](jobs.md#secrets). A plain password is refused, here and "
-                  .. "in the URL, because the data directory keeps the script.",
+                  .. "in the URL, because the script is stored in the data directory.",
             },
             timeout = {
                type = "duration", default = "1m",
-               help = "How long the database may be silent, or its file locked. Then the job "
-                  .. "warns, and connects again.",
+               help = "How long to wait for a response or for a locked database file. After that, "
+                  .. "the job warns and reconnects.",
             },
          },
       },
       sql = {
-         summary = "How rows go into a table of an SQL database.",
+         summary = "How rows are written to an SQL table.",
          page = "databases.md#sql-tables",
          groups = { "backlog" },
          options = {
-            table = { type = "string", required = true, help = "The table's name, in exact case." },
+            table = { type = "string", required = true, help = "The case-sensitive table name." },
             key = {
                type = "any", shape = "string|string[]", otherwise = "rows are appended",
-               help = "A column, or a list of columns, with a primary key or a unique index. A row "
-                  .. "replaces the one with the same key.",
+               help = "The column or columns of a primary key or unique index. A new row replaces "
+                  .. "the stored row with the same key.",
             },
             value = {
-               type = "string", help = "A column that gets each value whole, even one with fields.",
+               type = "string",
+               help = "Writes the whole value to this column, instead of one column per field.",
             },
             columns = {
                type = "table", otherwise = "from the rows",
                shape = 'table<string, "string"|"integer"|"number"|"decimal"|"boolean"|"time"|'
                   .. '"json"|"bytes">',
-               help = "Names with [types](databases.md#types), such as "
-                  .. '`{ item = "string", count = "integer" }`. Other fields are left out.',
+               help = "The columns to write, with their [types](databases.md#types), such as `{ "
+                  .. 'item = "string", count = "integer" }`. Other fields are ignored.',
             },
             units = {
                type = "table", shape = 'table<string, "days"|"s"|"ms"|"us"|"ns">',
-               otherwise = "by size",
-               help = "The [unit of numbers](databases.md#numbers-as-times) in columns of times, "
-                  .. 'such as `{ joined = "days", seen = "us" }`.',
+               otherwise = "guessed",
+               help = "The [unit of numbers](databases.md#numbers-as-times) written to time "
+                  .. 'columns, such as `{ joined = "days", seen = "us" }`.',
             },
             nulls = {
                type = "choice", "default", "keep", otherwise = '`"default"`',
@@ -69,8 +70,8 @@ return {
             },
             missing = {
                type = "choice", "default", "keep", otherwise = '`"default"`',
-               help = 'With `"keep"`, a row changes only the columns [that it has fields for]('
-                  .. NULLS .. "). That needs `key`.",
+               help = 'With `"keep"`, a row changes only the columns [for which it has fields]('
+                  .. NULLS .. "). Requires `key`.",
             },
             create = {
                type = "boolean", otherwise = "`false`",
@@ -80,7 +81,7 @@ return {
             },
             id = {
                type = "string",
-               help = "Tells two outputs of a job apart whose tables have the same name.",
+               help = "Distinguishes two outputs of a job whose tables have the same name.",
             },
          },
       },
@@ -89,11 +90,11 @@ return {
          page = "databases.md#a-query-as-a-table",
          groups = { "table_lookup", "database" },
          options = {
-            query = { type = "string", help = "A SELECT that gives the rows. It runs read-only." },
+            query = { type = "string", help = "The SELECT statement. It runs read-only." },
             refresh = {
                type = "duration", otherwise = "never",
-               help = "The pause before the query runs again. The job keeps running meanwhile, and "
-                  .. "switches to the new rows between two batches.",
+               help = "How long to wait before running the query again. The job keeps running "
+                  .. "during the query, and switches to the new rows between two batches.",
             },
             sample = {
                type = "string",

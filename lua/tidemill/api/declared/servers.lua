@@ -93,18 +93,18 @@ return {
          options = {
             certificate_file = {
                type = "secret",
-               help = "The job's own certificate, followed by its chain. A listener needs it, and "
-                  .. "a client only if the server asks for it.",
+               help = "The job's certificate, followed by its chain. Required for a listener. A "
+                  .. "client needs it only if the server requests one.",
             },
             key_file = {
                type = "secret", otherwise = "the key in `certificate_file`",
-               help = "The key of the certificate, without a passphrase.",
+               help = "The certificate's private key, without a passphrase.",
             },
             ca_file = {
                type = "secret",
-               help = "For a client, the authorities to trust instead of the system's. For a "
-                  .. "listener, each client must have a certificate that one of these has signed; "
-                  .. "a source then needs no `token`.",
+               help = "CA certificates. A client trusts these instead of the system's. A listener "
+                  .. "requires a client certificate signed by one of them, so a source then needs "
+                  .. "no `token`.",
             },
          },
       },
