@@ -26,7 +26,8 @@ local rows = {
       page = PAGE,
    },
    count = {
-      summary = "Returns the number of rows.",
+      summary = "Per batch: returns the number of rows. Across batches, use "
+         .. "`key_by(f):running():count()` on the stream.",
       parameters = {}, result = "integer",
       example = reading("lines", "print(rows:count())"), page = PAGE,
    },
@@ -52,7 +53,8 @@ local rows = {
       example = reading("amounts", "print(rows:to_table().ann)"), page = PAGE,
    },
    reduce = {
-      summary = "Folds records into one value, two at a time. Returns `nil` without rows.",
+      summary = "Per batch: folds the records into one value, or returns `nil` if there are none. "
+         .. "Across batches, use `key_by(f):running():reduce(f)` on the stream.",
       parameters = {
          { "f", "tidemill.Native|fun(a: tidemill.Value, b: tidemill.Value): tidemill.Value",
             "Combines two values. `mill.sum` and the like can replace it." },
@@ -78,11 +80,13 @@ local rows = {
       example = making("events", "filter(function(e) return e.amount > 100 end)"), page = PAGE,
    },
    distinct = {
-      summary = "Returns each row of this batch once. Across batches, use `drop_duplicates`.",
+      summary = "Per batch: returns the first occurrence of each row. Across batches, use "
+         .. "`drop_duplicates()` on the stream.",
       parameters = {}, result = ROWS, example = making("lines", "distinct()"), page = PAGE,
    },
    sort_by = {
-      summary = "Returns the rows sorted by a key. Rows with equal keys keep their order.",
+      summary = "Per batch: returns the rows sorted by a key; rows with equal keys keep their "
+         .. "order. Across batches, use `top_keys(n)` or `in_time_order()` on the stream.",
       parameters = {
          { "f", "string|string[]|" .. READER,
             "A function that returns the key, the name of a field, or a list of names." },
@@ -97,8 +101,8 @@ local rows = {
       example = making("events", 'sort_by("amount", { descending = true })'), page = PAGE,
    },
    group = {
-      summary = "Returns pairs, sorted by key: each key with the list of its values, or with `f`, "
-         .. "of its rows.",
+      summary = "Per batch: returns pairs sorted by key, each with the list of the key's values "
+         .. "(with `f`, of its rows). Across batches, use `tumbling(size):list()` on the stream.",
       parameters = {
          { "f?", "string|string[]|" .. READER, "A function that returns the key, the name of a "
             .. "field, or a list of names. Pairs need none." },
@@ -106,8 +110,9 @@ local rows = {
       result = ROWS, example = making("events", 'group("user")'), page = PAGE,
    },
    join = {
-      summary = "Returns (key, `{left =, right =}`) for each left and right value of a key, sorted "
-         .. "by key. Both sides must be pairs.",
+      summary = "Per batch: returns (key, `{left =, right =}`) for each left and right value of a "
+         .. "key, sorted by key. Across batches, use `join` with `within` on the streams. Both "
+         .. "sides must be pairs.",
       parameters = { { "other", ROWS, "The right rows." } }, result = ROWS,
       example = making("amounts", "join(rows:group())"), page = PAGE,
    },
