@@ -28,8 +28,8 @@ def with_answers(keys: int) -> dict[str, list[object]]:
             [list(pair) for pair in totals.most_common(10)],
         'state("sales"):filter(function(_, v) return v > 1e9 end):count()':
             [sum(total > 10**9 for total in totals.values())],
-        'state("sales"):values():summarize { n = mill.count(), all = mill.sum() }':
-            [{"n": keys, "all": sum(totals.values())}],
+        'state("sales"):values():summarize { all = mill.sum(), n = mill.count() }':
+            [{"all": sum(totals.values()), "n": keys}],
         'state("sales"):values():map(v -> math.floor(v / 5e8)):count_by_value()':
             [list(pair) for pair in sorted(bands.items())],
         'state("sales"):filter(k -> k:find("777$")):sort_by("key"):take(3)':

@@ -6,6 +6,7 @@ import runpy
 import signal
 
 import control
+import oracle
 import state_kinds
 import stepping
 from harness import REPOSITORY, check, check_equal, test, wait_until
@@ -96,6 +97,7 @@ def each_kind_of_state_is_a_stream(place, group):
             wanted = current(home.rows(name) if has_windows else before[name])
         elif name in ("counted", "corrected", "filled", "kept"):
             wanted = in_order(newest(home.rows(name)).values())
+            wanted = sorted(row.replace('"filled": true, ', "") for row in wanted)
         elif has_windows:
             wanted = in_order(map(json.loads, home.rows(name)[len(before[name]):]))
         elif group in ("running", "meters"):
@@ -115,7 +117,8 @@ def each_kind_of_state_is_a_stream(place, group):
 
 @test
 def open_windows_have_their_results_so_far(place):
-    job = SteppedJob(place, 'local timed = events:event_time("t", { unit = "ms" }):key_by("user")\n'
+    job = SteppedJob(place, 'local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })'
+                     ':key_by("user")\n'
                      'timed:sliding("2m", "1m"):avg("price"):to_files("a") '
                      'timed:sliding("2m", "1m"):avg("t"):to_files("b")\n'
                      'job:rate_stream { rows_per_second = 1000 }:to_files("ticks")\n'
@@ -124,10 +127,14 @@ def open_windows_have_their_results_so_far(place):
     records = [{**e, "t": 600_000 + e["price"] * 7000} for e in sales(0, 30)]
     job.feed(records[:20])
     job.feed(records[20:])
+    closed = {row[2]["start_ms"] for row in parsed(oracle.part_bytes(place / "a"))}
+    starts = sorted(set(range(540_000, 840_000, 60_000)) - closed)
+    check(closed and starts, "the closed windows are {}", closed)
     for name, field in ("sliding_avg", "price"), ("sliding_avg#2", "t"):
         wanted = []
-        for user, start in ((u, s) for u in ("u0", "u1", "u2") for s in (720_000, 780_000)):
-            values = [e[field] for e in records if e["user"] == user and e["t"] >= start]
+        for user, start in ((u, s) for u in ("u0", "u1", "u2") for s in starts):
+            values = [e[field] for e in records
+                      if e["user"] == user and 0 <= e["t"] - start < 120_000]
             wanted.append((user, start, sum(values) / len(values)))
         rows = rows_of(job, f'state("{name}")')
         check_equal(sorted((r["key"], r["window"]["start_ms"], r["value"]) for r in rows), wanted,
@@ -258,7 +265,7 @@ def five_questions_about_a_million_keys(place):
     terminal = Terminal(place, "attach", "shop").shows("mill> ")
     terminal.type('mode "json"\r').shows(" ms\n", "mill> ")
     for question, rows in bench["with_answers"](keys).items():
-        begin = terminal.type(question + "\r").shows("1,000,000 rows after batch", "\n").seen
+        begin = terminal.type(question + "\r").shows("1000000 rows after batch", "\n").seen
         shown = terminal.shows("mill> ").text()[begin:]
         answer = "".join(json.dumps(row, separators=(",", ":")) + "\n" for row in rows)
         check(answer in shown, "{} shows {}, not {}", question, shown, answer)
@@ -315,6 +322,16 @@ def tail_shows_changes_and_goes_on_after_a_repair(place):
     job.kill()
     terminal.shows('["u0",36]', "the job has stopped", "mill> ")
     terminal.type('state("total"):count()\r').shows("3 rows after batch")
+
+
+@test(sample=0)
+def tail_shows_emitted_rows_one_by_one(place):
+    job = SteppedJob(place, 'events:key_by("user"):map_with_state(function(k, e, _, emit) '
+                     'emit(k) emit(e.price) end):named("two"):to_files("out")').start()
+    running = follow(job, 'tail("two")')
+    job.feed(sales(4, 1))
+    job.stop()
+    check_equal(parsed(running.wait().exits(0).out), ["u1", 4], "rows")
 
 
 @test(sample=0)

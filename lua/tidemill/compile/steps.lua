@@ -39,6 +39,19 @@ function M.shape_of(node)
    return node.windowed and "windows" or node.keyed and "pairs" or "records"
 end
 
+--- The node whose rows the step's readers get. A method may add nodes after its stage, such as the
+--- one that turns an emitted list into rows.
+---@param job table
+---@param step table
+---@return table
+function M.last_node(job, step)
+   local last = step
+   for _, node in ipairs(job.nodes) do
+      if node.stands_for == step then last = node end
+   end
+   return last
+end
+
 --- Find the only step that matches. A match by name wins over a match by kind.
 local function find_one(nodes, wanted)
    local found, labels = nil, {}
@@ -98,9 +111,10 @@ function M.add(job, wanted)
    local only = current or wanted:match("^" .. M.ONE .. "(.*)$")
    wanted = only or wanted
    for _, node in ipairs(only and { find_one(nodes, only) } or nodes) do
+      local giver = only and M.last_node(job, node) or givers[node] or node
       -- Windows without an aggregate give nothing yet, so `show` fails for them.
       if (only or is_wanted(node, wanted))
-         and pcall(show, givers[node] or node, not only and node.id or nil, current ~= nil) then
+         and pcall(show, giver, not only and node.id or nil, current ~= nil) then
          count = count + 1
       end
    end

@@ -62,7 +62,8 @@ local function look_at_steps(options, request)
    local answer, err, code = engine.ask(options.data, "steps", request)
    if not answer then return code, err end
    if answer.in_cluster then
-      engine.log("info", "this ran on one instance: keys of the others had an old state, or none")
+      engine.log("info",
+         "this ran on one instance: keys of other instances had an old state, or none")
    end
    if options.json then printing.json(answer) else print_steps(answer, options.record) end
    return 0

@@ -11,14 +11,14 @@ local M = {}
 --- Why letters are left, in the order of printing. %s is the advice of repair_of().
 local LEFT = {
    { "gone", "the script does not have the operator or source that rejected them. %s" },
-   { "ambiguous", "an earlier release wrote them, and several operators or branches may be "
-      .. "theirs. Put the operator on the line that they name" },
+   { "ambiguous", "an earlier release wrote them, and they fit several operators or branches. "
+      .. "Move the operator to the script line that they name" },
    { "changed", "the lists or branches before or beside their operator have changed. %s" },
    { "cut", "they have only a part of their record. Give the record to the job as new input" },
-   { "incomplete", "they do not have all that their operator got. %s" },
+   { "incomplete", "they contain only a part of their operator's input. %s" },
    { "passed", "their operator takes records in the order of time, and the watermark has passed "
       .. "them; or they are of windows that have expired. %s" },
-   { "foreign", "these lines are no dead letters. Remove them" },
+   { "foreign", "these lines are not dead letters. Remove them" },
 }
 
 local function letters(n) return n == 1 and "1 dead letter" or count(n) .. " dead letters" end

@@ -55,7 +55,8 @@ local function print_order(operators)
       end
       if (o.out_of_order or 0) > 0 then
          printing.line(("%s: %s came after a later one of the same key; %s"):format(o.operator,
-            records(o.out_of_order), o.held and 'order = "time" sorts them' or "that one stays"))
+            records(o.out_of_order),
+            o.held and 'order = "time" sorts them' or "the later one is kept"))
       end
    end
 end
@@ -256,8 +257,12 @@ local function print_past(past)
    if not past or past.checkpoints == 0 and past.drops == 0 then return end
    local text = past.checkpoints == 0 and "none is kept" or ("%s, from batch %s on, in %s"):format(
       duration(past.span), count(past.first_batch), printing.size(past.bytes))
-   if past.cuts > 0 then text = ("%s; cuts for want of room: %s"):format(text, count(past.cuts)) end
-   if past.drops > 0 then text = ("%s; drops of all: %s"):format(text, count(past.drops)) end
+   if past.cuts > 0 then
+      text = ("%s; times shortened for lack of space: %s"):format(text, count(past.cuts))
+   end
+   if past.drops > 0 then
+      text = ("%s; times dropped entirely: %s"):format(text, count(past.drops))
+   end
    printing.line("the past: " .. text)
 end
 
@@ -270,7 +275,7 @@ end
 
 local function print_rejoins(answer)
    if (answer.rejoins or 0) > 0 then
-      printing.line("times that the instance has joined its group anew: " .. count(answer.rejoins))
+      printing.line("times that the instance has rejoined its group: " .. count(answer.rejoins))
    end
 end
 

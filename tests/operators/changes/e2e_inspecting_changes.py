@@ -287,7 +287,7 @@ def stats_count_corrections_late_changes_disorder_and_lacking_fields(place):
     check_equal([figures["sums"][name] for name in ("corrections", "late", "lacking")], [1, 1, 6],
                 "corrections, late, lacking")
     text = job.ask("stats").exits(0).out.decode()
-    check("1 record came after a later one of the same key; that one stays" in text, "{}", text)
+    check("1 record came after a later one of the same key; the later one is kept" in text, "{}", text)
     job.feed([{"id": i, "k": "a", "t": 20002, "cents": 1} for i in range(10, 5000)])
     job.running.wait_for_text('no record so far has the field "cnets".*did you mean "cents"')
 

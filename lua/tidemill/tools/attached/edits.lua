@@ -1,12 +1,12 @@
 --- The functions of `tidemill attach` that edit state and retry dead letters. An edit is a line of
 --- an import, whose JSON loses nothing of a Lua value (docs/reference/state-edits.md).
 local engine = require "tidemill.engine"
-local msgpack = require("tidemill.values.records").msgpack
+local records = require "tidemill.values.records"
 
 local M = {}
 
 local function exact_json(called, what, value)
-   local ok, packed = pcall(msgpack.encode, value)
+   local ok, packed = pcall(records.pack_request, value)
    if not ok then error(("%s: this %s cannot be stored: %s"):format(called, what, packed), 0) end
    return engine.exact_json(packed)
 end

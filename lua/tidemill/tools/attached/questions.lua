@@ -4,10 +4,10 @@
 --- value is a *glance*, which becomes the stream when a later entry uses it.
 local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
-local msgpack = require("tidemill.values.records").msgpack
 local overview = require "tidemill.tools.overview"
 local printing = require "tidemill.tools.printing"
 local reader_module = require "tidemill.tools.attached.reader"
+local records = require "tidemill.values.records"
 local statements = require "tidemill.tools.attached.statements"
 local states = require "tidemill.tools.states"
 local stats = require "tidemill.tools.stats"
@@ -16,7 +16,7 @@ local M = {}
 
 local PRINTING = "__printing" -- the global that wraps statements
 
-local function copy(value) return msgpack.decode(msgpack.encode { value })[1] end
+local function copy(value) return records.msgpack.decode(records.pack_request { value })[1] end
 
 local function must(answer, err)
    if answer == nil then error(err, 0) end

@@ -94,17 +94,18 @@ local function find_computed(self, name)
    local launch, plan = load_script(self)
    local id = self.snapshot:node_of(launch, name)
    for _, operator in ipairs(plan.operators) do
-      local node = operator.node
-      local has_open_windows = node.id == id and node.windowed and not node.derived_name
-      if (node.id == id or node.name == name) and (node.changes or has_open_windows) then
-         return node
+      local step = operator.node
+      if not step.derived_name and (step.id == id or step.name == name) then
+         local last = steps.last_node(step.job, step)
+         if last.changes or step.id == id and last.windowed then return step end
       end
    end
 end
 
-local function write_step(self, node, found)
+local function write_step(self, step, found)
+   local node = steps.last_node(step.job, step)
    found.shape, found.has_changes = steps.shape_of(node), node.changes ~= nil
-   local launch = load_script(self, steps.CURRENT .. "#" .. node.id)
+   local launch = load_script(self, steps.CURRENT .. "#" .. step.id)
    local counts = must(self.snapshot:write_step(found.folder, launch, node.windowed))
    found.is_wrapped = counts.wrapped > 0
    return counts
