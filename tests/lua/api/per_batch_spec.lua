@@ -65,6 +65,15 @@ it("their summary names existing methods to use across batches", function()
    end
 end)
 
+it("the methods that combine the rows of a batch say so too", function()
+   for name, method in pairs(rooms.METHODS.Rows) do
+      local namesake = rooms.METHODS.Stream[name] or {}
+      if per_batch[namesake] or method.result == "tidemill.Rows" and namesake.is ~= "operator" then
+         assert.matches("^Per batch: .*%. Across batches, use `", method.summary)
+      end
+   end
+end)
+
 it("help and the editor show that summary first", function()
    local editor = definitions.text()
    for method in pairs(per_batch) do
