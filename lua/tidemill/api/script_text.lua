@@ -125,6 +125,27 @@ function M.full_width_message(text, path)
    return hint and ("%s:%d: %s"):format(path, line, hint)
 end
 
+--- Find a short function in the form of another language: `(k, v) -> v` or `e => e`.
+---@param text string
+---@return string? hint
+---@return integer? line
+function M.find_other_arrow(text)
+   local at = (text:find("=>", 1, true) or text:find("%)%s*%->")) and 1
+   while at do
+      local to = skip(text, at)
+      local names = text:match("^%(([%w_, ]*)%)%s*[-=]>", at) or text:match("^%(([%w_]+)%s*=>", at)
+      if names then
+         return ("a short function is written |%s| -> ..."):format(names), (place_of(text, at))
+      end
+      at = text:find("[\"'%-%[(]", (to or at) + 1)
+   end
+end
+
+local function check_arrows(text, path)
+   local hint, line = M.find_other_arrow(text)
+   if hint and not loadstring(text) then error(("%s:%d: %s"):format(path, line, hint), 0) end
+end
+
 local function check_full_width(text, path)
    local message = M.full_width_message(text, path)
    if message and not loadstring(text) then error(message, 0) end
@@ -134,6 +155,7 @@ end
 ---@param path string for the message
 function M.check(text, path)
    check_full_width(text, path)
+   check_arrows(text, path)
    local at = text:find("^\239\187\191") and 4 or 1
    while at do
       at = text:find("[\"'%-%[\194\226\227\239]", at)

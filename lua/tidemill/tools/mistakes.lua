@@ -1,6 +1,7 @@
 --- Finds options and patterns that a script has in the wrong place or language. They are allowed,
 --- but have no effect, so the job would silently give wrong results or no results.
 local attachments = require "tidemill.api.attachments"
+local bytecode = require "tidemill.compile.bytecode"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
@@ -175,11 +176,54 @@ local function add_ignored(job, list)
    end
 end
 
+-- --- keys ---
+
+local GETS_KEY_FIRST = { filter = true, map = true, flat_map = true, map_to_pair = true }
+
+---@param f any
+---@return table[] instructions; none unless the script has written the function
+local function instructions_of(f)
+   return bytecode.reach(f)[1] and bytecode.instructions(f) or {}
+end
+
+--- Whether a function on the way to some pairs makes a table, which may be their key.
+---@param node table
+---@return boolean
+local function may_have_table_key(node)
+   for _, f in ipairs(node.kind ~= "map_values" and bytecode.reach(node.fn) or {}) do
+      for _, ins in ipairs(bytecode.instructions(f)) do
+         if ins.op == "TNEW" or ins.op == "TDUP" then return true end
+      end
+   end
+   local before = node.input or (node.inputs or {})[1]
+   return before and before.keyed and may_have_table_key(before) or false
+end
+
+--- Any field of a string is nil, so `e -> e.ms == 5` would drop all pairs without an error.
+---@param node table a step that gets pairs
+---@param list string[]
+local function check_key_as_value(node, list)
+   for _, ins in ipairs(instructions_of(node.fn)) do
+      if ins.op == "TGETS" and ins.b == 0 and not string[ins.constant] then
+         local has_one = debug.getinfo(node.fn, "u").nparams == 1
+         if not has_one or may_have_table_key(node.input) then return end
+         local name = debug.getlocal(node.fn, 1)
+         list[#list + 1] = ("%s: its function gets a key and a value, so %s is the key, and %s.%s "
+            .. "is not a field of the value; write function(key, %s)")
+            :format(graph.label(node), name, name, ins.constant, name)
+         return
+      end
+   end
+end
+
 --- @return table list of texts
 function M.warnings(plan, spec)
    local list, files = {}, {}
    add_ignored(plan.job, list)
    check_times(plan, list)
+   for _, node in ipairs(plan.job.nodes) do
+      if GETS_KEY_FIRST[node.kind] and node.input.keyed then check_key_as_value(node, list) end
+   end
    for _, source in ipairs(plan.sources) do
       check_name_pattern(source.node, list)
       check_loop(source.node, plan, list)

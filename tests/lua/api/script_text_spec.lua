@@ -46,3 +46,13 @@ describe("a script", function()
       assert.truthy(message('x = "a\ny = “b”'):find("^job.lua:2"))
    end)
 end)
+
+it("the short functions of other languages get the right form", function()
+   for text, right in pairs { ["f((k, v) -> v)"] = "|k, v| ->", ["f(e => e.a)"] = "|e| ->",
+      ["f(() => 1)"] = "|| ->" } do
+      local _, err = pcall(script_text.check, "-- (a) -> b\n" .. text, "a.lua")
+      assert.equal("a.lua:2: a short function is written " .. right .. " ...", err)
+   end
+   assert.is_nil(script_text.find_other_arrow "f(e -> '(a) => b')")
+   assert.is_nil(script_text.find_other_arrow "if a => 1 then end")
+end)

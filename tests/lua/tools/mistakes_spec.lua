@@ -67,3 +67,14 @@ it("results for a URL of another kind do not stay on this disk unnoticed", funct
    assert.equal("", warnings(job:format("./s3a://b")) .. warnings(job:format("s3://b")))
    assert.equal("", warnings('local s = job:stdin() s:to_http{url = "http://127.0.0.1/"} s'))
 end)
+
+it("a function that takes the key of a pair for its value", function()
+   local keyed = csv "" .. ':key_by("user")'
+   says(warnings(keyed .. ":filter(e -> e.ms == 5)"), "so e is the key")
+   says(warnings(keyed .. ":running():count():map(function(r) return r.value end)"), "(key, r)")
+   for _, right in ipairs { ":filter(|_, e| -> e.ms == 5)", ":map_values(e -> e.ms)",
+      ':filter(k -> k:sub(1, 1) == "a")', ':filter("ok")', ":values():map(e -> e.ms)",
+      ":map_keys(k -> { name = k }):filter(k -> k.name)" } do
+      assert.equal("", warnings(keyed .. right))
+   end
+end)
