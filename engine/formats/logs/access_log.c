@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "pipeline/data/scan.h"
 
 enum {
@@ -362,10 +363,23 @@ static struct slice take_name(struct cursor *c)
     return name;
 }
 
+/* Free values[from]: move each unnamed value from there on to the next field that was not named. */
+static void shift_unnamed(struct slice *values, uint64_t named, uint32_t from, uint32_t empty)
+{
+    for (uint32_t i = empty; i-- > from;) {
+        if ((named >> i & 1) == 0) {
+            values[empty] = values[i];
+            empty = i;
+        }
+    }
+}
+
 void access_log_split_extra(struct slice extra, const struct field *fields, uint32_t count,
                             struct slice *values)
 {
     struct cursor c = {.at = extra.data, .end = extra.data + extra.size};
+    uint64_t named = 0; /* a bit for each field that was given as name=value */
+    check(count <= 64);
     memset(values, 0, count * sizeof *values);
     for (uint32_t next = 0; next < count && c.at < c.end;) {
         if (take_text(&c, " ")) {
@@ -377,12 +391,17 @@ void access_log_split_extra(struct slice extra, const struct field *fields, uint
         }
         struct slice name = take_name(&c);
         struct slice value = take_extra(&c);
-        int32_t place = name.size > 0 ? field_find(fields, count, name) : (int32_t)next;
-        if (place >= 0) {
+        int32_t place = name.size > 0 ? field_find(fields, count, name) : -1;
+        if (name.size == 0) {
+            values[next++] = value;
+        } else if (place >= 0) {
+            if (place < (int32_t)next && (named >> place & 1) == 0) {
+                shift_unnamed(values, named, (uint32_t)place, next++);
+            }
             values[place] = value;
-            next += place == (int32_t)next;
+            named |= (uint64_t)1 << place;
         }
-        while (next < count && values[next].data != NULL) {
+        while (next < count && (named >> next & 1) != 0) {
             next++;
         }
     }

@@ -38,7 +38,8 @@ const char *access_log_split(struct slice line, struct slice *values, size_t *st
 /**
  * Split the fields that a server has added. Each is a word, a text in quotes, or a list such as
  * "0.1, 0.2". A value written as name=value goes to the field of that name, and other values to the
- * fields in order. A field with the name "rest" takes all that is left.
+ * remaining fields in order. A field with the name "rest" takes all that is left.
+ * @param count   at most 64
  * @param values  out, one for each field
  */
 void access_log_split_extra(struct slice extra, const struct field *fields, uint32_t count,

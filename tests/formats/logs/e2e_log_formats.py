@@ -109,6 +109,23 @@ def an_access_log_keeps_what_the_server_adds(place):
 
 
 @test
+def a_named_field_of_an_access_log_overwrites_no_unnamed_one(place):
+    wanted = {
+        "7 rt=1": ["1", "7", None, None],
+        "7 8 rt=1 more": ["1", "7", "8", "more"],
+        "7 8 x=1": ["7", "1", "8", None],
+        "- 8 rt=1": ["1", None, "8", None],
+        "7 x=2 rt=1": ["1", "2", "7", None],
+        "x=- 7 8": ["7", None, "8", None],
+        "rt=1 rt=2 7": ["2", "7", None, None],
+    }
+    text = "".join(f'::1 - - [10/Oct/2000:13:55:36 -0700] "GET /" 200 5 {a}\n' for a in wanted)
+    _, rows = read(place, 'format = "access_log", extra = { "rt", "x", "y", "rest" }', text)
+    check_equal([[row.get(name) for name in ("rt", "x", "y", "rest")] for row in rows],
+                list(wanted.values()), "fields")
+
+
+@test
 def whole_records_of_an_access_log_gain_no_field_unasked(place):
     text = '::1 - - [10/Oct/2000:13:55:36 -0700] "GET / HTTP/1.1" 200 5 "-" "curl" 0.125\n' * 3
     hint = 'extra = {"request_time"} names them'
