@@ -26,6 +26,6 @@ function alertCard({ operator, label, firing, silent, pending, keys }) {
   return card("half", /^alert(#\d+)?$/.test(operator) ? label : operator,
     counts.join(" · "),
     keys.length > 0 ? table(["key", "status", "since", "value"], keys.map(row))
-      : empty("Nothing fires."),
+      : empty("No alerts are firing."),
     more > 0 && h("p.faint", {}, `And ${format.number(more)} more, which began later.`));
 }

@@ -48,7 +48,7 @@ function exampleLines({ change, key, before, after, count }) {
 
 function resultsView(results) {
   const remark = (one) => [one.presence !== "both" && one.presence,
-    one.settings_differ && "other settings", one.starts_empty && "starts empty"].filter(Boolean);
+    one.settings_differ && "settings differ", one.starts_empty && "starts empty"].filter(Boolean);
   const named = (one) => [one.name, ...remark(one)].join(", ");
   const rejects = Object.entries({ "failed records": results.failed, "late records": results.late })
     .filter(([, one]) => one.before + one.after > 0)
@@ -63,7 +63,7 @@ function resultsView(results) {
       h("b", {}, results.differs ? "The results differ" : "The results are the same"),
       ` for the ${format.number(results.records)} records since `,
       `${format.time(results.first.time)}.`),
-    table(["of", "same", "new", "gone", "changed"],
+    table(["result", "same", "new", "gone", "changed"],
       all.map((one) => [named(one), one.same, one.new, one.gone, one.changed ?? 0])),
     examples.length > 0 && markedLines("examples", examples),
     results.notes.map((note) => h("p.faint", {}, note)),
@@ -79,10 +79,10 @@ function changesView() {
   const { text, results } = changes;
   if (text === null) return h("p.faint", {}, "Reading the file…");
   if (text instanceof Error) return h("pre.problem", {}, text.message);
-  if (text === "") return h("p.faint", {}, "The file has the text of the script that runs.");
+  if (text === "") return h("p.faint", {}, "The file matches the running script.");
   return [
     markedLines("text", text.trimEnd().split("\n")),
-    results === null && h("p.faint", {}, "Running the job's past with this text…"),
+    results === null && h("p.faint", {}, "Replaying past input with this script…"),
     results instanceof Error ? h("pre.problem", {}, `No results to compare: ${results.message}`)
       : results && resultsView(results),
   ];

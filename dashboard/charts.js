@@ -89,7 +89,7 @@ const CHART_KINDS = { line: lineChart, bar: barChart, number: numberChart, table
 function chartCard(settings) {
   const { rows, is_cut: isCut, fault } = charts.get(settings.title) ?? { rows: [] };
   const newest = rows.reduce((most, [time]) => Math.max(most, time), -Infinity);
-  const cut = settings.kind === "line" ? "the largest · " : `${rows.length} shown · `;
+  const cut = settings.kind === "line" ? "largest series only · " : `${rows.length} shown · `;
   const remark = rows.length > 0 && (isCut ? cut : "") + format.time(newest);
   return card(settings.kind, settings.title, remark,
     rows.length > 0 ? CHART_KINDS[settings.kind](rows, settings) : empty("No rows yet."),

@@ -53,5 +53,5 @@ function clusterCard({ cluster }) {
 
 /** Says that what follows is not the whole cluster's. */
 function onlyHere(report, what) {
-  return isInstance(report) && h("p.faint", {}, `${what} below are those of this instance alone.`);
+  return isInstance(report) && h("p.faint", {}, `${what} below cover only this instance.`);
 }

@@ -70,7 +70,7 @@ function box({ x, y, label }, stats, errors) {
 
 function changesCard(report) {
   const readers = report.stats.operators.filter((o) => o.changes);
-  const note = `remembered to take changes back${isInstance(report) ? ", on this instance" : ""}`;
+  const note = `stored to retract changed rows${isInstance(report) ? ", on this instance" : ""}`;
   return readers.length > 0 && card("wide", "Changing rows", note,
     table(["operator", "rows", "size", "largest fan-out"], readers.map(({ operator, changes }) =>
       [operator, changes.ledger_rows, format.bytes(changes.ledger_bytes), changes.fan_out])));

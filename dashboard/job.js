@@ -82,7 +82,7 @@ function errorCard(error) {
   return card("wide", placeOf(error), "",
     h("div.failure", {}, figure(format.number(error.count), "", ERROR_KINDS[error.kind]),
       h("div", {}, h("pre", {}, error.reason),
-        firstPlace(error) && h("p.faint", {}, `The first: ${firstPlace(error)}`),
+        firstPlace(error) && h("p.faint", {}, `First occurrence: ${firstPlace(error)}`),
         error.kept_in && h("p.faint", {}, `Kept in ${error.kept_in}`))));
 }
 

@@ -63,7 +63,7 @@ function tokenView() {
     enterTab();
   };
   return card("narrow", "This needs the job's token", "",
-    h("p.faint", {}, "It is the job's ", h("code", {}, "TIDEMILL_HTTP_TOKEN"),
+    h("p.faint", {}, "Find it in the job's ", h("code", {}, "TIDEMILL_HTTP_TOKEN"),
       ", or else in the file ", h("code", {}, "http.token"), " of its data directory."),
     form("unlock", unlock, h("input", { name: "token", type: "password", "aria-label": "Token" }),
       h("button.primary", {}, "Unlock")),

@@ -13,15 +13,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer."
           remedy: >-
-            `systemctl status tidemill@{{ $labels.instance }}` shows why it ended. If it runs, the
-            page Targets of Prometheus shows why it cannot be scraped.
+            `systemctl status tidemill@{{ $labels.instance }}` shows why it exited. If it is running,
+            the Targets page of Prometheus shows why it cannot be scraped.
 
       - alert: TidemillNotScraped
         expr: absent(up{job="tidemill"})
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: No scrape job has the name "tidemill", so a job that ends raises no alert.
+          summary: No scrape job has the name "tidemill", so a job that exits raises no alert.
           remedy: Give the scrape job that name, or change the name in the rules.
 
       - alert: TidemillRestarts
@@ -29,7 +29,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has started three times or more in 30 minutes."
-          remedy: "`journalctl -u tidemill@{{ $labels.instance }}` has the reason of each end."
+          remedy: "`journalctl -u tidemill@{{ $labels.instance }}` shows the reason for each exit."
 
       - alert: TidemillHangs
         expr: >-
@@ -41,7 +41,7 @@ groups:
           summary: "{{ $labels.instance }} has not finished a batch for minutes."
           remedy: >-
             Run `tidemill health {{ $labels.instance }}`, and look for disk errors in `dmesg`.
-            A restart loses nothing that was committed. If the job is well, its machine's clock is
+            A restart loses nothing that was committed. If the job is healthy, its machine's clock is
             behind that of Prometheus.
 
       - alert: TidemillNotReady
@@ -49,10 +49,10 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} cannot do its work."
+          summary: "{{ $labels.instance }} is running, but has not been ready for five minutes."
           remedy: >-
             `tidemill why {{ $labels.instance }}` names the source, output or disk that it waits for.
-            Fix that, and the job goes on by itself.
+            Fix that, and the job resumes automatically.
 
       - alert: TidemillPaused
         expr: tidemill_paused == 1
@@ -66,9 +66,9 @@ groups:
         expr: tidemill_troubles{kind="reload_withdrawn"} > 0
         labels: { severity: warning }
         annotations:
-          summary: "The new script of {{ $labels.instance }} failed, and the previous one runs again."
+          summary: "The new script of {{ $labels.instance }} failed, and the previous one was restored."
           remedy: >-
-            `tidemill undo --repair {{ $labels.instance }}` repairs what the new one did. Then fix
+            `tidemill undo --repair {{ $labels.instance }}` repairs the new script's results. Then fix
             the script, and reload it.
 
       - alert: TidemillReloadRefused
@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has refused a new script. Its next start may fail."
           remedy: >-
-            `tidemill errors {{ $labels.instance }}` has the reason. Fix the file or put the old one
+            `tidemill errors {{ $labels.instance }}` shows the reason. Fix the file or put the old one
             back, and reload.
 
       - alert: TidemillOtherScript
@@ -86,22 +86,22 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} runs a script from another file than it starts with."
+          summary: "{{ $labels.instance }} runs a script file other than the one in its start command."
           remedy: >-
-            `tidemill why {{ $labels.instance }}` names both. Copy the script to the job's own file,
+            `tidemill why {{ $labels.instance }}` names both files. Copy the script to the job's own file,
             and reload the job with that file.
 
       - alert: TidemillClockJumped
         expr: increase(tidemill_clock_jumps_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The clock of the machine of {{ $labels.instance }} has jumped."
-          remedy: Check `timedatectl`. The job's log says if a watermark must be taken back.
+          summary: "The system clock of {{ $labels.instance }} has jumped."
+          remedy: Check `timedatectl`. The job's log shows whether a watermark must be reset.
 
   - name: tidemill-input
     rules:
-      # More than five minutes of input wait. The floors leave out an unfinished last line, and the
-      # offsets that Kafka's transactions take.
+      # Over five minutes of input is unread. The minimums ignore an unfinished last line, and the
+      # offsets that Kafka's transaction markers use.
       - alert: TidemillFallsBehind
         expr: >-
           (tidemill_source_file_lag_bytes > 1e6) > on (job, instance) group_left ()
@@ -132,18 +132,18 @@ groups:
 
       - alert: TidemillInputRefused
         expr: increase(tidemill_source_refused_total[15m]) > 0
-        for: 20m # so not for a single stranger
+        for: 20m # so that a single rejected client does not fire it
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps refusing input on {{ $labels.id }}."
-          remedy: The job's log has each reason once, such as a wrong token or too many clients.
+          remedy: The job logs each reason once, such as a wrong token or too many clients.
 
       - alert: TidemillFileUnreadable
         expr: tidemill_troubles{kind="file_unreadable"} > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} leaves out input files that it cannot read."
+          summary: "{{ $labels.instance }} skips input files that it cannot read."
           remedy: "`tidemill why {{ $labels.instance }}` names one. Check its permissions."
 
       - alert: TidemillRecordsFail
@@ -152,15 +152,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: >-
-            More than 1 % of the records of {{ $labels.instance }} fail. At max_error_ratio it stops.
-          remedy: "`tidemill errors {{ $labels.instance }}` has the reasons. Fix the script or the sender."
+            More than 1 % of the records of {{ $labels.instance }} fail. The job stops at max_error_ratio.
+          remedy: "`tidemill errors {{ $labels.instance }}` shows the reasons. Fix the script or the sender."
 
       - alert: TidemillDeadLetters
         expr: tidemill_kept_dead_letters > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "Dead letters of {{ $labels.instance }} wait."
+          summary: "{{ $labels.instance }} has dead letters: records that failed."
           remedy: >-
             Read `tidemill errors {{ $labels.instance }}`, fix and reload the script, and run
             `tidemill retry {{ $labels.instance }}`. Or move their files away.
@@ -169,7 +169,7 @@ groups:
         expr: tidemill_kept_dead_letter_bytes > 0.8 * tidemill_kept_dead_letter_limit_bytes
         labels: { severity: critical }
         annotations:
-          summary: "The dead letters of {{ $labels.instance }} are near dead_letters_max, where it stops."
+          summary: "The dead letters of {{ $labels.instance }} are near dead_letters_max. The job stops at that limit."
           remedy: Retry them, move their files out of dead_letters/, or raise the option.
 
       - alert: TidemillLateRecords
@@ -177,7 +177,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "More than 0.1 % of the records of {{ $labels.instance }} are too late to count."
+          summary: "More than 0.1 % of the records of {{ $labels.instance }} arrive too late to be counted."
           remedy: >-
             `tidemill errors {{ $labels.instance }}` shows them. Fix the sender's clock, raise
             max_delay, or set correct_for.
@@ -190,9 +190,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: >-
-            Records reach {{ $labels.id }} of {{ $labels.instance }}, but its watermark stands
-            still, so no window closes.
-          remedy: "`tidemill why {{ $labels.instance }}` names the file, client or partition that holds it."
+            Records reach {{ $labels.id }} of {{ $labels.instance }}, but its watermark is not
+            advancing, so no window closes.
+          remedy: "`tidemill why {{ $labels.instance }}` names the file, client or partition that holds it back."
 
       - alert: TidemillRecordsAhead
         expr: increase(tidemill_ahead_records_total[15m]) > 0 or tidemill_feed_ahead == 1
@@ -216,8 +216,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} gets no new answers from {{ $labels.id }}."
-          remedy: "`tidemill why {{ $labels.instance }}` has the reason. Fix the server or the file."
+          summary: "{{ $labels.instance }} cannot query or refresh {{ $labels.id }}."
+          remedy: "`tidemill why {{ $labels.instance }}` shows the reason. Fix the server or the file."
 
   - name: tidemill-output
     rules:
@@ -228,8 +228,8 @@ groups:
         annotations:
           summary: "Rows of {{ $labels.instance }} have waited five minutes for {{ $labels.id }}."
           remedy: >-
-            `tidemill why {{ $labels.instance }}` has the target's answer. The rows go out by
-            themselves when it is back.
+            `tidemill why {{ $labels.instance }}` shows the target's error. The rows are sent
+            automatically when the target recovers.
 
       - alert: TidemillBacklogNearLimit
         expr: tidemill_output_backlog_bytes > 0.8 * (tidemill_output_backlog_limit_bytes > 0)
@@ -237,8 +237,8 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: >-
-            The backlog of {{ $labels.id }} is nearly full. Then {{ $labels.instance }} takes no
-            more input, or drops rows.
+            The backlog of {{ $labels.id }} is nearly full. When it is full, {{ $labels.instance }}
+            stops reading input, or drops rows.
           remedy: Fix the target. To gain time, raise the output's backlog and reload.
 
       - alert: TidemillRowsDropped
@@ -259,8 +259,8 @@ groups:
         expr: tidemill_troubles{kind=~"values_doubted|metrics_left_out|log_lost"} > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has the trouble {{ $labels.kind }}."
-          remedy: "`tidemill errors {{ $labels.instance }}` has the cause. Fix it, and restart the job."
+          summary: "{{ $labels.instance }} reports a problem of the kind {{ $labels.kind }}."
+          remedy: "`tidemill errors {{ $labels.instance }}` shows the cause. Fix it, and restart the job."
 
   - name: tidemill-machine
     rules:
@@ -281,21 +281,21 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "At this pace, the disk of {{ $labels.instance }} is full within a day."
+          summary: "At this pace, the disk of {{ $labels.instance }} will be full within a day."
           remedy: >-
-            `tidemill stats {{ $labels.instance }}` has the size of each state and backlog. A state
+            `tidemill stats {{ $labels.instance }}` shows the size of each state and backlog. A state
             that only grows needs a ttl or a timeout.
 
       - alert: TidemillPastShortened
         expr: increase(tidemill_past_cuts_total[1h]) > 0 or increase(tidemill_past_drops_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps less of its past than it should, so repairs reach less far."
-          remedy: Make room on the disk, raise keep_max, or lower keep.
+          summary: "{{ $labels.instance }} keeps less of its past than configured, which limits how far back it can be repaired."
+          remedy: Free disk space, raise keep_max, or lower keep.
 
   - name: tidemill-tls
     rules:
-      # The job judges what is soon, because some certificates last only for days.
+      # The job decides when to warn, because some certificates last only for days.
       - alert: TidemillCertificateNotRenewed
         expr: tidemill_troubles{kind="certificate"} > 0
         for: 15m
@@ -303,7 +303,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires soon, or its new files are unusable."
           remedy: >-
-            `tidemill why {{ $labels.instance }}` names it. Renew the files. If they come by
+            `tidemill why {{ $labels.instance }}` names it. Renew the files. If they are loaded with
             LoadCredential=, restart the job too.
 
       - alert: TidemillCertificateExpires
@@ -313,7 +313,7 @@ groups:
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "The certificate of {{ $labels.listener }} of {{ $labels.instance }} has less than a day."
+          summary: "The certificate of {{ $labels.listener }} of {{ $labels.instance }} expires within a day."
           remedy: Renew it now. Clients refuse an expired one, and the job does not start with it.
 
       - alert: TidemillHandshakesFail

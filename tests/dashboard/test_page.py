@@ -75,7 +75,7 @@ def look_up_states(browser, job):
 def reload_script(place, browser):
     browser.click("nav a", "Script")
     browser.reads(".listing", 'unit = "EUR"')
-    browser.reads("#changes", "has the text of the script that runs")
+    browser.reads("#changes", "The file matches the running script")
     place.write("shop.lua", "return nothing(")
     browser.click("button", "Reload")
     browser.reads("[role=status] .problem", "shop.lua:1")
@@ -189,7 +189,7 @@ def a_change_is_shown_before_its_reload_and_marked_after_it(place):
         browser.reads(".examples .c0", MARKUP)
         check_equal(browser.value("document.images.length"), 0, "elements made of text")
         browser.click("button", "Reload")
-        browser.reads("#changes", "has the text of the script that runs")
+        browser.reads("#changes", "The file matches the running script")
         [mark] = job.wait_for("job", lambda report: report["reloads"])["reloads"]
         check_equal(mark["batch"], job.ask("/script")[0]["epoch"], "the batch of the mark")
         browser.press("2")

@@ -2,9 +2,9 @@
 #include "observe/web/metrics.h"
 
 static const struct metric of_readings[] = {
-    {"tidemill_readings_gaps_total", "readings.gaps", "Pauses that were longer than max_gap.",
+    {"tidemill_readings_gaps_total", "readings.gaps", "Gaps between readings longer than max_gap.",
      AS_IS},
-    {"tidemill_readings_resets_total", "readings.resets", "Falls of counters taken for resets.",
+    {"tidemill_readings_resets_total", "readings.resets", "Counter decreases treated as resets.",
      AS_IS},
     {"tidemill_readings_roll_overs_total", "readings.roll_overs", "Roll-overs of counters.", AS_IS},
     {0},

@@ -26,8 +26,8 @@ end
 
 M.TLS_OPTIONS = {
    { "--http-certificate", "With --http: serve TLS with this certificate and its chain (PEM)." },
-   { "--http-key", "The key of that certificate; secret:NAME reads it as mill.secret does." },
-   { "--http-ca", "With TLS: clients need a certificate by one of these authorities." },
+   { "--http-key", "The certificate's private key; secret:NAME reads it as mill.secret does." },
+   { "--http-ca", "With TLS: clients need a certificate signed by one of these authorities." },
 }
 
 --- Read a path, or "secret:NAME".

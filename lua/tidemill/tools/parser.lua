@@ -9,7 +9,7 @@ local units = require "tidemill.api.units"
 local M = {}
 
 local function describe_state()
-   local text = "Show, change or move an operator's state, in a job that runs or has stopped."
+   local text = "Show, edit, export or import an operator's state, in a running or stopped job."
    for _, room in ipairs(rooms.code "inspecting") do text = text .. " " .. room.state_help end
    return text
 end
@@ -36,7 +36,8 @@ local function start_ms_of(text)
 end
 
 local function add_values(command, default)
-   command:option("--set", "Give the script an argument, NAME=VALUE: mill.arg(\"NAME\")" .. default
+   command:option("--set", "Set an argument that the script reads with "
+      .. "mill.arg(\"NAME\")" .. default
       .. "."):count("*"):argname("NAME=VALUE")
    command:option("--option", "Override an option of mill.job, NAME=VALUE" .. default .. ".")
       :count("*"):argname("NAME=VALUE")
@@ -46,54 +47,55 @@ end
 local function add_script_options(command, count)
    command:argument("script", "The job's Lua script."):args(count or 1)
    add_values(command, "")
-   command:option("--allow", "Let the script use what is restricted: io, os, require, ffi, net.")
+   command:option("--allow", "Let the script use a restricted feature: io, os, require, ffi, net.")
       :count("*")
       :choices { "io", "os", "require", "ffi", "net" }
-   command:option("--jit", "on, or off: interpret everything."):choices { "on", "off" }
+   command:option("--jit", "Turn the JIT compiler on or off."):choices { "on", "off" }
       :default("on")
 end
 
 --- Options that answer a refused start: name, argument, help text; in the order of the help.
 local CHOICES = {
    { "--adopt", "PATH", "Assign the job's data directory to the script PATH. Or take over PATH, an "
-      .. "output's folder or target that was written from another data directory. Also runs a "
-      .. "script file that was withdrawn." },
+      .. "output's folder or target that was written from another data directory. Also allows a "
+      .. "script to run again after its reload was withdrawn." },
    { "--assume-published", "FOLDER", "Continue although an output's folder or target was emptied "
       .. "or is gone. Treat the missing rows as published." },
    { "--publish-again", "FOLDER", "Continue although an output's folder or target was emptied or "
-      .. "is gone, if no unpublished rows are lost. After restoring a backup: remove newer results "
-      .. "from the folder, and compute them again; if the input cannot be read again, set them "
-      .. "aside." },
-   { "--drop-output", "NAME", "Give up the unpublished rows of an output that the script no longer "
+      .. "is gone, but only if no unpublished rows are lost. After restoring a backup: remove "
+      .. "newer results from the folder, and compute them again; if the input cannot be read "
+      .. "again, set them aside." },
+   { "--drop-output", "NAME", "Skip the unpublished rows of an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },
    { "--reset-state", "NAME", "Empty the state of an operator that the script still has." },
    { "--keep-state", "NAME", "Keep a state although its meaning has changed, and accept that it "
       .. "mixes old values with new ones." },
-   { "--skip-epoch", "[NAME=]N", "Give up the rows of batch N that cannot be published, for all "
+   { "--skip-epoch", "[NAME=]N", "Skip the rows of batch N that cannot be published, for all "
       .. "outputs or for one. They are kept in the data directory's given_up/." },
    { "--reread", "FILE", "Read a file again from its start, if it shrank or was mistaken for a "
-      .. "known file. It also takes the name of a connector in Lua, or of a followed table." },
-   { "--reset-time", "OPERATOR", "Take back the watermark of an event_time(), or of a window. The "
-      .. "next records set it, and windows that were closed may come again." },
-   { "--was", "NAME=OLD", "Let the source, operator or output NAME continue from the one that was "
-      .. "named OLD." },
+      .. "known file. FILE may also name a Lua connector or a followed table." },
+   { "--reset-time", "OPERATOR", "Reset the watermark of an event_time(), or of a window. The next "
+      .. "records set it, and closed windows may be emitted again." },
+   { "--was", "NAME=OLD", "Declare that the source, operator or output OLD was renamed to NAME, so "
+      .. "that it keeps its position or state." },
    { "--skip-file", "FILE", "Skip a file that shrank or is refused." },
    { "--accept-loss", "TOPIC", "Continue with the oldest message if a topic has lost unread "
       .. "messages or was recreated." },
 }
 
 local function add_repair_options(command)
-   command:flag("--yes", "Repair without asking.")
+   command:flag("--yes", "Repair without asking for confirmation.")
    command:option("--resend", "In a repair, send this webhook or function the rows that it has "
       .. "missed."):argname("OUTPUT"):count("*")
-   command:flag("--skip-edits", "In a repair or rebuild, do not repeat the edits of state.")
-   command:flag("--run-unsafe", "In a repair or rebuild, run scripts that allow io, os or ffi "
-      .. "again.")
+   command:flag("--skip-edits", "In a repair or rebuild, discard manual state edits instead of "
+      .. "replaying them.")
+   command:flag("--run-unsafe", "In a repair or rebuild, also run scripts that allow io, os or "
+      .. "ffi. Their side effects are repeated.")
 end
 
-local REBUILD = "Build the states whose meaning has changed again from the past, as with "
-   .. 'on_change = "rebuild". Also those that an earlier script has left mixed.'
+local REBUILD = "If the meaning of a state has changed, recompute it from the job's past input, as "
+   .. "with on_change = \"rebuild\". Also recompute states that mix values from different scripts."
 
 local function add_choices(command)
    for _, choice in ipairs(CHOICES) do
@@ -123,8 +125,8 @@ end
 --- A command about a job, by its name or its data directory.
 local function add_job_command(parser, name, text)
    local command = parser:command(name, text)
-   command:argument("job", "The job's name: one in .tidemill, or a service."):args("?")
-   command:option("--data", "Its data directory, in place of the name.")
+   command:argument("job", "The name of a job in .tidemill, or of a service."):args("?")
+   command:option("--data", "The data directory, instead of the job's name.")
    return command
 end
 
@@ -135,34 +137,38 @@ local function live_ms_of(text)
 end
 
 local function add_replay(parser)
-   local replay = add_job_command(parser, "replay", "Tell the story of a key: its records, its "
-      .. "states, and the rows that came of them. Nothing is changed.")
-   replay:option("--key", "The key: a text, or JSON such as 17 or [\"a\",1]."):argname("KEY")
-   replay:option("--since", "The first batch: 2h, a time, batch:17 or all (default: all).")
+   local replay = add_job_command(parser, "replay", "Show the history of a key: its records, its "
+      .. "states, and the resulting rows. Nothing is changed.")
+   replay:option("--key", "The key: a string, or JSON such as 17 or [\"a\",1]."):argname("KEY")
+   replay:option("--since", "Where to start: a duration ago (2h), a time, batch:17 or all "
+      .. "(default: all).")
       :argname("WHEN")
-   replay:option("--operator", "Tell only of the operator with this name or kind."):argname("NAME")
-   replay:option("--save-test", "Also write the story to a new file, as a test."):argname("FILE")
+   replay:option("--operator", "Show only the operator with this name or kind."):argname("NAME")
+   replay:option("--save-test", "Also write the history to a new file, as a test."):argname("FILE")
    replay:option("--save-through", "For root: a file for the test, and the folder that it is for.")
       :args(2):hidden(true)
    replay:flag("--json", "Print a JSON object for each event.")
-   replay:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
+   replay:flag("--run-unsafe", "Also run scripts that allow io, os or ffi. Their side effects are "
+      .. "repeated.")
    add_log_options(replay)
 end
 
 local function add_diff(parser)
-   local diff = add_job_command(parser, "diff", "Show what another script would have made of a "
-      .. "job's batches. Nothing is changed.")
-   diff:argument("script", "The script (default: the job's, as its file is now). It may also be "
-      .. "given in place of JOB."):args("?")
+   local diff = add_job_command(parser, "diff", "Run another script on a job's past input, and "
+      .. "show how the results differ. Nothing is changed.")
+   diff:argument("script", "The script (default: the current contents of the job's script file). "
+      .. "It may also be given instead of JOB."):args("?")
    diff:mutex(
-      diff:option("--since", "The first batch: 2h, a time, batch:17 or all (default: that of the "
-         .. "job's newest script)."):argname("WHEN"),
-      diff:option("--live", "Compare the batches that the job runs from now on, for so long: 10m.")
+      diff:option("--since", "Where to start: a duration ago (2h), a time, batch:17 or all "
+         .. "(default: the first batch of the job's newest script)."):argname("WHEN"),
+      diff:option("--live", "Compare the batches that the job runs from now on, for a duration "
+         .. "such as 10m.")
          :argname("DURATION"):convert(live_ms_of))
    add_values(diff, " (default: the current values)")
    diff:flag("--all", "Show all rows, keys and records that differ, in full.")
    diff:flag("--json", "Print the difference as a JSON object.")
-   diff:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
+   diff:flag("--run-unsafe", "Also run scripts that allow io, os or ffi. Their side effects are "
+      .. "repeated.")
    add_log_options(diff)
 end
 
@@ -173,9 +179,9 @@ local function keep_of(text)
 end
 
 local function add_s3_options(command)
-   command:option("--endpoint", "For s3://: the server, if it is not AWS or AWS_ENDPOINT_URL. The "
-      .. "keys are AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."):argname("URL")
-   command:option("--region", "For s3://: the bucket's region, in place of AWS_REGION.")
+   command:option("--endpoint", "For s3://: the server, if it is not AWS or AWS_ENDPOINT_URL. "
+      .. "Credentials are read from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."):argname("URL")
+   command:option("--region", "For s3://: the bucket's region, instead of AWS_REGION.")
    command:option("--s3-option", "For s3://: timeout, ca_file, metadata_url, bucket_in_host or "
       .. "anonymous."):count("*"):argname("NAME=VALUE")
 end
@@ -184,33 +190,33 @@ local function add_backups(parser)
    local backup = add_job_command(parser, "backup",
       "Copy a job's data directory as it is between two batches, even while the job runs.")
    backup:argument("folder", "The copy: a new folder, or an empty one. Or s3://BUCKET/PREFIX, a "
-      .. "folder of backups that is sent only what it lacks."):args("?")
+      .. "folder of backups; only data that is missing there is uploaded."):args("?")
    backup:option("--into", "Add the copy to this folder of backups, named after the job and the "
       .. "time."):argname("FOLDER")
    backup:option("--keep", "With --into or s3://: then remove all but the job's newest N "
       .. "backups."):argname("N"):convert(keep_of)
-   backup:flag("--verify", "Read the copy back, and check it. Without a folder, JOB is a backup, "
-      .. "or a folder of them, which is only verified.")
-   backup:flag("--end-cluster", "Of a cluster: end all instances for good, exactly at the backup, "
-      .. "so that a single job or a new cluster can go on from it.")
-   backup:flag("--instance-only", "Of a cluster: copy only this instance's data directory, which "
+   backup:flag("--verify", "Read the copy back, and check it. To verify without copying, pass a "
+      .. "backup or a folder of backups as the only argument.")
+   backup:flag("--end-cluster", "In a cluster: stop all instances permanently, exactly at the "
+      .. "backup, so that a single job or a new cluster can continue from it.")
+   backup:flag("--instance-only", "In a cluster: copy only this instance's data directory, which "
       .. "needs no brokers. That does not save the cluster's state.")
    add_s3_options(backup)
    add_log_options(backup)
 
    local restore = parser:command("restore",
-      "Put a backup in place of a stopped job's data, which is set aside.")
-   restore:argument("backup", "A backup, or a folder of them: then the job's newest. Both may be "
-      .. "on S3: s3://BUCKET/PREFIX.")
+      "Replace a stopped job's data with a backup. The old data is set aside.")
+   restore:argument("backup", "A backup, or a folder of backups to restore the job's newest from. "
+      .. "Either may be on S3: s3://BUCKET/PREFIX.")
    restore:argument("job", "The job's name."):args("?")
-   restore:option("--data", "The data directory, in place of the job's name.")
-   restore:flag("--publish-again", "Let the next start act as with --publish-again for each "
-      .. "folder and target: newer results are made again.")
+   restore:option("--data", "The data directory, instead of the job's name.")
+   restore:flag("--publish-again", "Let the next start act as with --publish-again for each folder "
+      .. "and target: results newer than the backup are computed again.")
    add_s3_options(restore)
    add_log_options(restore)
 
    local check = add_job_command(parser, "check",
-      "Read all of a job's data directory, and say whether it is sound. Nothing is changed.")
+      "Check a job's whole data directory for damage. Nothing is changed.")
    check:flag("--json", "Print the answer as JSON.")
    add_log_options(check)
 end
@@ -219,7 +225,7 @@ local function add_advance(parser)
    local advance = add_job_command(parser, "advance", "Move the clock of a job that runs with "
       .. "--clock manual, and wait until the batches that are due are published.")
    advance:argument("duration", "How far, such as 5s (default: to the next batch)."):args("?")
-   advance:option("--batches", "Run N batches, in place of a duration."):argname("N")
+   advance:option("--batches", "Run N batches, instead of a duration."):argname("N")
       :convert(tonumber)
    advance:option("--lines", "First wait until N lines have been received since the last batch, "
       .. "or the input has ended."):argname("N"):convert(tonumber)
@@ -228,19 +234,19 @@ local function add_advance(parser)
 end
 
 local function add_cluster(parser)
-   local cluster = parser:command("cluster", "Give a job's state to a new cluster, or fill a "
-      .. "cluster's damaged changelogs again.")
-   cluster:argument("action", "adopt: stop a single job, and give its state to the cluster that "
-      .. "its script now names. refill: fill changelogs that were deleted or cut, from a stopped "
-      .. "instance."):choices { "adopt", "refill" }
-   cluster:argument("job", "The job's name: one in .tidemill, or a service."):args("?")
+   local cluster = parser:command("cluster", "Move a job's state to a new cluster, or restore a "
+      .. "cluster's damaged changelogs.")
+   cluster:argument("action", "adopt: stop a single job, and move its state to the cluster that "
+      .. "its script now names. refill: restore deleted or truncated changelogs from a stopped "
+      .. "instance's data."):choices { "adopt", "refill" }
+   cluster:argument("job", "The name of a job in .tidemill, or of a service."):args("?")
    cluster:argument("script", "adopt: the script, if it is not the job's own file."):args("?")
-   cluster:option("--data", "The data directory, in place of the job's name.")
+   cluster:option("--data", "The data directory, instead of the job's name.")
    cluster:option("--set", "adopt: give the script an argument, NAME=VALUE; the others stay as "
       .. "they were."):count("*"):argname("NAME=VALUE")
    cluster:flag("--publish-again", "adopt: accept data that is older than the results; the newer "
       .. "rows are written again.")
-   cluster:flag("--accept-stale", "refill: also use copies that may be out of date.")
+   cluster:flag("--accept-stale", "refill: also use copies of the state that may be out of date.")
    add_log_options(cluster)
 end
 
@@ -263,10 +269,10 @@ function M.make(has_failpoints)
    run:option("--cut", "With --once: `time` also ends batches at the batch interval.")
       :choices { "time" }
    run:option("--clock", "machine: real time; virtual: time advances without waiting; or manual: "
-      .. "time stands until `tidemill advance`."):choices { "machine", "virtual", "manual" }
+      .. "time is frozen until `tidemill advance`."):choices { "machine", "virtual", "manual" }
       :default("machine")
    run:option("--clock-start", "With --clock manual: start the clock at this time, such as "
-      .. "2026-01-01T00:00:00Z, unless the job is further already."):argname("TIME")
+      .. "2026-01-01T00:00:00Z, unless the job's last batch is later."):argname("TIME")
       :convert(start_ms_of)
    run:option("--data", "The data directory (default: .tidemill/<job>).")
    run:option("--stored", "Run a stored version of the script instead of its file: 1 (the newest, "
@@ -283,7 +289,8 @@ function M.make(has_failpoints)
    run:option("--supervised", "The process that runs this script beside others."):hidden(true)
       :convert(tonumber)
    run:flag("--rebuild", REBUILD)
-   run:flag("--run-unsafe", "In a rebuild, run scripts that allow io, os or ffi again.")
+   run:flag("--run-unsafe", "In a rebuild, also run scripts that allow io, os or ffi. Their side "
+      .. "effects are repeated.")
    add_choices(run)
    add_log_options(run)
 
@@ -293,13 +300,13 @@ function M.make(has_failpoints)
    for _, template in ipairs(new.templates()) do made:flag("--" .. template.flag, template.help) end
 
    local explain = parser:command("explain",
-      "Show a job's graph, its generated code, and what was compiled.")
+      "Show a job's graph, its generated code, and what LuaJIT compiled.")
    add_script_options(explain)
 
    add_script_options(parser:command("lint",
       "Find likely mistakes in scripts, without running them."), "+")
 
-   local repl = parser:command("repl", "Try streams at a prompt, and see their first rows.")
+   local repl = parser:command("repl", "Query data and try out streams at an interactive prompt.")
    add_script_options(repl, "?")
    repl:epilog("SCRIPT may also be a data file, such as orders.csv. Its records are in `rows`.")
    repl:option("-e --execute", "Run this code and exit."):argname("CODE")
@@ -313,10 +320,9 @@ function M.make(has_failpoints)
    jobs:flag("--json", "Print a JSON object for each job.")
 
    for _, command in ipairs {
-      { "stats", "Show what each operator of a running job does with its records, and the last "
-         .. "batch." },
-      { "errors", "Show why records of a running job failed or were late, and where the first "
-         .. "was." },
+      { "stats", "Show a running job's statistics, for each operator and for the last batch." },
+      { "errors", "Show why records of a running job failed or were late, and where each problem "
+         .. "first occurred." },
    } do
       add_job_command(parser, unpack(command)):flag("--json", "Print the answer as JSON.")
    end
@@ -343,18 +349,19 @@ function M.make(has_failpoints)
       "Inspect a running job at a prompt, and change its script.")
    attach:option("-e --execute", "Run this code and exit."):argname("CODE")
    attach:flag("--plain", "Turn off colours and line editing.")
-   attach:flag("--run-unsafe", "Run scripts that allow io, os or ffi: what they do is done again.")
+   attach:flag("--run-unsafe", "Also run scripts that allow io, os or ffi. Their side effects are "
+      .. "repeated.")
    add_log_options(attach)
 
    local peek = add_job_command(parser, "peek",
-      "Show what the steps of a running job give for its latest records. "
-         .. "No output or state is changed.")
+      "Show what the steps of a running job emit for its latest records. No output or state is "
+         .. "changed.")
    peek:argument("step", "The name or the method of a step (default: all)."):args("?")
-   peek:option("--limit", "Rows of each step.", "10"):convert(tonumber)
+   peek:option("--limit", "How many rows to show for each step.", "10"):convert(tonumber)
    peek:flag("--json", "Print the answer as JSON.")
 
    local trace = add_job_command(parser, "trace",
-      "Show what each step of a running job gives for a record. No output or state is changed.")
+      "Show what each step of a running job emits for a record. No output or state is changed.")
    trace:argument("record", "The record, as a line of the input."):args("?")
    trace:option("--source", "Its source: the name, or the number in the script.", "1")
       :convert(function(text) return tonumber(text) or text end)
@@ -367,18 +374,20 @@ function M.make(has_failpoints)
       :convert(tonumber)
    state:option("--after", "Start after this key, such as the last key of the previous page.")
       :argname("KEY")
-   state:option("--set", "Give the key this value, as JSON. Its timers stay."):argname("VALUE")
-   state:flag("--delete", "Remove all that the operator keeps of the key.")
+   state:option("--set", "Set the key's state to this JSON value. Its timers are "
+      .. "unchanged."):argname("VALUE")
+   state:flag("--delete", "Delete the key's whole state in this operator.")
    state:option("--export", "Write all states, or the operator's, to a file as JSON lines "
       .. "(-: standard output)."):argname("FILE")
-   state:option("--import", "Give keys the states in such a file, all or none (-: standard input).")
+   state:option("--import", "Load states atomically from a file in the format of --export (-: "
+      .. "standard input).")
       :argname("FILE")
    state:flag("--json", "Print a JSON object for each state.")
 
    local health = add_job_command(parser, "health",
-      "Exit with 0 if a job runs and its batches do not hang, and else with 1. Without a name: "
-      .. "all jobs that you run, of which there must be one.")
-   health:option("--timeout", "How many seconds the job has to answer.", "5")
+      "Exit with 0 if a job runs and its batches do not hang, otherwise with 1. Without a name, "
+      .. "check all of your running jobs, and fail if there are none.")
+   health:option("--timeout", "How many seconds to wait for the job's answer.", "5")
       :argname("SECONDS"):convert(timeout_of)
    health:flag("--json", "Print the answer as a JSON object.")
 
@@ -398,10 +407,11 @@ function M.make(has_failpoints)
    local history = add_job_command(parser, "history",
       "List the stored versions of a job's script, and which batches of its past they ran.")
    history:option("--diff", "Show how version N (default: 1, the newest) and its modules differ "
-      .. "from the previous version; 0 is the files as they are now."):argname("[N]")
+      .. "from the previous version; 0 means the current files on disk."):argname("[N]")
       :convert(tonumber)
-   history:flag("--check", "Run the past again, and check that it gives the same rows.")
-   history:option("--since", "With --check: begin at 2h, 14:30 or batch:17 (default: all).")
+   history:flag("--check", "Replay the job's past input, and check that it produces the same rows.")
+   history:option("--since", "With --check: start a duration ago (2h), at a time (14:30) or at "
+      .. "batch:17 (default: all).")
       :argname("WHEN")
    history:flag("--run-unsafe", "With --check: also run scripts that allow io, os, ffi or require.")
    history:flag("--json", "Print a JSON object for each version.")
@@ -412,11 +422,12 @@ function M.make(has_failpoints)
    local reload = add_job_command(parser, "reload", "Reload a running job's script. The job keeps "
       .. "its state.")
    reload:argument("script", "The script to load (default: the current one). It may also be given "
-      .. "in place of JOB."):args("?")
+      .. "instead of JOB."):args("?")
    reload:flag("--check", "Only print what would change.")
    reload:flag("--test", "Run the script's tests first, and reload it if they pass.")
-   reload:option("--since", "Go on as if the script had run since then: 2h, a time, batch:N or "
-      .. "all. It prints the difference, and asks."):argname("WHEN")
+   reload:option("--since", "Repair state and results as if the script had run since WHEN: a "
+      .. "duration ago (2h), a time, batch:N or all. Prints the difference and asks for "
+      .. "confirmation."):argname("WHEN")
    reload:flag("--rebuild", REBUILD)
    reload:option("--plan"):hidden(true) -- a job gives it: engine/change/reload/rebuild_child.h
    add_repair_options(reload)
@@ -429,8 +440,8 @@ function M.make(has_failpoints)
    undo:argument("number", "Its number in `tidemill history` (default: 2, the previous version).")
       :args("?"):convert(tonumber)
    undo:flag("--check", "Only print what would change.")
-   undo:flag("--repair", "Go on as if the versions after it had never run. It prints the "
-      .. "difference, and asks.")
+   undo:flag("--repair", "Repair state and results as if the later versions had never run. Prints "
+      .. "the difference and asks for confirmation.")
    undo:flag("--rebuild", REBUILD)
    add_repair_options(undo)
    add_choices(undo)
@@ -442,13 +453,13 @@ function M.make(has_failpoints)
    local test = parser:command("test", "Run the tests in job scripts and golden cases.")
    test:argument("files", "Job scripts (*.lua) and cases (*.case)."):args("+")
    test:option("--workers", "How many workers run each job."):default("1"):convert(tonumber)
-   test:option("--jit", "on, or off: interpret everything."):choices { "on", "off" }:default("on")
+   test:option("--jit", "Turn the JIT compiler on or off."):choices { "on", "off" }:default("on")
    test:option("--set", "Give the scripts an argument, NAME=VALUE."):count("*")
       :argname("NAME=VALUE")
-   test:option("--allow", "Let the scripts use what is restricted: io, os, require, ffi, net.")
+   test:option("--allow", "Let the scripts use a restricted feature: io, os, require, ffi, net.")
       :count("*")
       :choices { "io", "os", "require", "ffi", "net" }
-   test:option("--filter", "Run only tests whose name has this text, or matches it as a Lua "
+   test:option("--filter", "Run only tests whose name contains this text, or matches it as a Lua "
       .. "pattern."):count("*"):argname("PATTERN")
    test:flag("--tap", "Report each test in the Test Anything Protocol.")
    test:option("--junit", "Also write the report to this file, as JUnit XML."):argname("FILE")

@@ -3,7 +3,8 @@ local options = require "tidemill.api.options"
 
 local M = {
    flag = "connector",
-   help = "Make a rock instead: a source and an output in Lua, with tests.",
+   help = "Make a connector package for LuaRocks instead: a source and an output in Lua, "
+      .. "with tests.",
 }
 
 local FILES = {}
@@ -16,7 +17,7 @@ return mill.connector {
    name = "@NAME@",
    options = {
       url = { type = "url", required = true, help = "The address of the API." },
-      token = { type = "secret", help = "Is sent as a bearer token." },
+      token = { type = "secret", help = "The bearer token for the API." },
    },
 
    -- Reads one page. The engine calls it again with the last position, also after a crash.
@@ -29,7 +30,7 @@ return mill.connector {
       give(items, items[#items].id)
    end,
 
-   -- Sends lines of JSON. After an error or a crash, the same rows come with the same batch.id.
+   -- Each row is a JSON string. A retry after an error or a crash has the same rows and batch.id.
    send = function(o, rows, batch, net)
       net.http {
          method = "POST", url = o.url .. "/results", token = o.token,
@@ -41,8 +42,8 @@ return mill.connector {
 ]]
 
 FILES["@NAME@_test.lua"] = [[
--- Runs the connector through a failure and a kill at each call. The servers here are fakes: make
--- them behave as yours does.
+-- Tests the connector by injecting an error and a crash at each network call.
+-- The servers here are fakes: make them behave like your real server.
 local mill = require "tidemill"
 local connector = require "@NAME@"
 
@@ -82,7 +83,7 @@ return job
 ]]
 
 FILES["@NAME@_job.lua"] = [[
--- Prints the items of the server that --set url=URL names.
+-- Prints the items from a server. Pass its address with --set url=URL.
 local mill = require "tidemill"
 local connector = require "@NAME@"
 
@@ -124,7 +125,7 @@ Or copy `@NAME@.lua` beside your script. The job needs `allow = { "net" }`.
 | `job:from(require "@NAME@", options)` | `GET URL/items?after=ID` | exactly once |
 | `stream:to(require "@NAME@", options)` | `POST URL/results` | at least once |
 
-The output is exactly once if the server drops a request whose `Idempotency-Key` it knows.
+The output is exactly once if the server ignores requests that repeat an `Idempotency-Key`.
 
 | option | meaning |
 |---|---|

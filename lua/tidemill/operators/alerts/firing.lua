@@ -2,7 +2,7 @@
 --- The commands pass `printing`, which is tools/printing.lua.
 local json = require("tidemill.values.records").json
 
-local M = { question = "alerts", state_help = "Of alerts, show what fires." }
+local M = { question = "alerts", state_help = "For an alert, list the keys that are firing." }
 
 local SHOWN_BYTES_MAX = 100
 
