@@ -44,3 +44,10 @@ def mode_csv_keeps_each_value_and_guards_formulas(place):
     check_equal(list(csv.reader(io.StringIO(shown_as(place, "csv")))), [
         ["id", "text", "more"], [str(2**60 + 1), ODD[0]["text"], '{"tags":[1,"x"]}'],
         ["-5", "'" + ODD[1]["text"], ""], ["0.1", ODD[2]["text"], ""]], "rows")
+
+
+@test
+def the_saved_test_keeps_an_empty_object(place):
+    place.write("a.json", '{"a":{},"b":[]}\n')
+    end = place.run("repl", "a.json", "-e", 'rows\nsave "a.lua"').exits(0)
+    check(b"1 passed, 0 failed" in end.out, "{}", end.out)

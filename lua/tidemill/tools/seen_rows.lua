@@ -61,7 +61,7 @@ end
 --- The input of one source, as t:input wants it.
 local function write_input(name, list)
    local texts = {}
-   for i, record in ipairs(list) do texts[i] = literal.write(record) end
+   for i, record in ipairs(list) do texts[i] = literal.write(record, true) end
    local begin = name == "" and "t:input(" or ("t:input_to(%s, "):format(literal.write(name))
    return ("   %s%s)\n"):format(begin, table.concat(texts, ",\n      "))
 end
@@ -69,7 +69,7 @@ end
 local function write_test(job, inputs, rows)
    local texts = {}
    for i, row in ipairs(rows) do
-      texts[i] = ("      %s,\n"):format(literal.write(exact_rows.reduced(row)))
+      texts[i] = ("      %s,\n"):format(literal.write(exact_rows.reduced(row), true))
    end
    return ('\n%s:test("rows that were seen", function(t)\n%s   t:advance()\n   t:expect {\n%s   }\n'
       .. "end)\n"):format(job, table.concat(inputs), table.concat(texts))
