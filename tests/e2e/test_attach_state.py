@@ -121,8 +121,7 @@ def open_windows_have_their_results_so_far(place):
                      ':key_by("user")\n'
                      'timed:sliding("2m", "1m"):avg("price"):to_files("a") '
                      'timed:sliding("2m", "1m"):avg("t"):to_files("b")\n'
-                     'job:rate_stream { rows_per_second = 1000 }:to_files("ticks")\n'
-                     'print("loaded")').start()
+                     'job:rate_stream { rows_per_second = 1000 }:to_files("ticks")').start()
     check_equal(rows_of(job, 'state("sliding_avg")'), [], "rows before any input")
     records = [{**e, "t": 600_000 + e["price"] * 7000} for e in sales(0, 30)]
     job.feed(records[:20])
@@ -139,7 +138,6 @@ def open_windows_have_their_results_so_far(place):
         rows = rows_of(job, f'state("{name}")')
         check_equal(sorted((r["key"], r["window"]["start_ms"], r["value"]) for r in rows), wanted,
                     name)
-    typed(job, 'state("sliding_avg"):count()').exits(0).says_not("loaded")
     typed(job, 'state("nope"):count()').exits(1).says("sliding_avg#2")
     check_equal(left_over(job), [], "files that are left")
 

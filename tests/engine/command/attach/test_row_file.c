@@ -1,8 +1,10 @@
 /* Goal: each row becomes one object, wherever the bytes are cut; a failure leaves no file. */
 #include "base/buffer.h"
 #include "base/disk.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "command/attach/row_file.h"
+#include "testing.h"
 
 static const char rows[] = "{\"a\":[1]}\n[1,{}]\n7\n";
 
