@@ -159,8 +159,8 @@ return {
                shape = 'table<string, "string"|"number"|"decimal"|"boolean"|"time">',
                help = 'The types of fields, by name: `{ price = "decimal" }`. For `csv`, '
                   .. '`logfmt`, and the `extra` fields of `access_log`, a type is `"string"`, '
-                  .. '`"number"`, `"decimal"`, `"boolean"` or `"time"`. JSON, msgpack and Avro '
-                  .. 'accept only [`"decimal"`](numbers.md#decimals).',
+                  .. '`"number"`, `"decimal"`, `"boolean"` or `"time"`. JSON, msgpack, Avro '
+                  .. 'and Protobuf accept only [`"decimal"`](numbers.md#decimals).',
             },
          },
       },

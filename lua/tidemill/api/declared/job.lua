@@ -35,8 +35,8 @@ local JOB_OPTIONS = {
       help = "Enables [parts of Lua](jobs.md#what-a-script-may-use) that scripts cannot use by "
          .. "default." },
    shuffle_memory = { type = "size", default = "64MiB", min = MIB,
-      help = "The memory that each worker may use for tables and shuffled records before it "
-         .. "spills them to disk." },
+      help = "The memory that each worker may use for hash tables and shuffled records before "
+         .. "it spills them to disk." },
    state_cache = { type = "size", default = "16MiB", min = MIB,
       fixed = "a change takes effect at the next start",
       help = "The size of the read cache for state. Each operator with expiring keys may also "
