@@ -187,7 +187,8 @@ end
 ---@return string
 local function literal(value)
    if type(value) == "table" then return "{}" end
-   return type(value) == "string" and ("%q"):format(value) or ("%.15g"):format(value)
+   if type(value) == "string" then return ("%q"):format(value) end
+   return (value % 1 == 0 and "%.16g" or "%.15g"):format(value)
 end
 
 --- What applies without an option, in Markdown; "" if there is nothing to say.

@@ -1,4 +1,4 @@
-local NEW_LOG = "The source gets a new log, and unread events stay in the old one."
+local NEW_LOG = "A source without a name gets a new log, and unread events stay in the old one."
 
 return {
    summary = "Receives events from Apache Flume.",
