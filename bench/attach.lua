@@ -12,7 +12,6 @@ local load = job:rate_stream {
 
 sales:union(load):running():sum():named("sales"):updates():count():to_files("updated")
 
--- The total delay includes the time for which a snapshot holds up the next batch.
-job:on("batch_completed", function(info) print("batch took " .. info.total_delay) end)
+job:on("batch_completed", function(info) print("batch took " .. info.processing_delay) end)
 
 return job

@@ -11,6 +11,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -18,6 +19,9 @@ sys.dont_write_bytecode = True
 import attach_questions  # noqa: E402
 from harness.places import BENCH, ROOT  # noqa: E402
 from harness.programs import Failure, say, scratch  # noqa: E402
+
+FIGURES: dict[str, Callable[[list[float]], float]] = {
+    "mean": statistics.fmean, "median": statistics.median, "longest": max}
 
 
 def ask_all(program: Path, folder: Path, questions: dict[str, list[object]]) -> None:
@@ -48,7 +52,7 @@ def measure(program: Path, folder: Path, keys: int, rounds: int) -> None:
             time.sleep(max(times[-1], 1))
             quiet += new_batches()
     print(f"five questions about {keys:,} keys: {statistics.median(times):.1f} s")
-    for name, figure in (("mean", statistics.fmean), ("median", statistics.median), ("longest", max)):
+    for name, figure in FIGURES.items():
         alone, meanwhile = figure(quiet), figure(asked)
         print(f"{name} batch: {alone:.1f} ms alone, {meanwhile:.1f} ms meanwhile, "
               f"ratio {meanwhile / alone:.2f}")
@@ -57,7 +61,7 @@ def measure(program: Path, folder: Path, keys: int, rounds: int) -> None:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("keys", type=int, nargs="?", default=1_000_000)
-    parser.add_argument("--rate", type=int, default=50_000, help="records a second")
+    parser.add_argument("--rate", type=int, default=20_000, help="records a second")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--program", type=Path, default=ROOT / "build/tidemill")
     given = parser.parse_args()

@@ -121,6 +121,8 @@ static int push_found(lua_State *L, const struct taking *t, const char *folder)
     lua_setfield(L, -2, "step");
     lua_pushnumber(L, (double)t->file.wrapped);
     lua_setfield(L, -2, "wrapped");
+    lua_pushnumber(L, (double)t->file.rows);
+    lua_setfield(L, -2, "rows");
     lua_pushnumber(L, (double)t->span.first.number);
     lua_setfield(L, -2, "batch");
     return 1;

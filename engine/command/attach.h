@@ -5,7 +5,7 @@
  *         A fork runs a span with the script of `request` (change/fork/fork.h), which has one step
  *         that is to be seen (compile/steps.lua). That step's rows go into a file of JSON lines. A
  *         row that is not an object is wrapped as the field "tidemill.row". Ctrl-C ends the fork.
- *         found: {folder =, step = the name of the output, wrapped = how many were not objects,
+ *         found: {folder =, step = the name of the output, rows =, wrapped = those not objects,
  *         batch = the number of the first batch, files = a value that holds the folder until it is
  *         collected, or until files:close()}
  *     rows_folder(data, linked)  ->  files as above and a folder, or nil and a message

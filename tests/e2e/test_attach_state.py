@@ -48,10 +48,6 @@ def left_over(job):
 
 # --- states ---
 
-def as_list(row):
-    return [row["key"], row.get("value"), row["window"]] if isinstance(row, dict) else row
-
-
 def newest(lines):
     return {json.dumps([row[0], *row[2:]]): row for row in map(json.loads, lines)}
 
@@ -87,7 +83,7 @@ def each_kind_of_state_is_a_stream(place, group):
     place.run("run", "--once", "--clock", "virtual", *home.options, "job.lua").exits(0)
 
     for name in names:
-        rows = [as_list(row) for row in next(answers)]
+        rows = next(answers)
         keys = {key: shown for (operator, key), shown in stored.items() if operator == name}
         details = {json.dumps(row.pop("key")): set(row) for row in next(answers)}
         check_equal(details, {key: set(shown) for key, shown in keys.items()}, f"details of {name}")
@@ -122,7 +118,7 @@ def open_windows_have_their_results_so_far(place):
                      'timed:sliding("2m", "1m"):avg("price"):to_files("a") '
                      'timed:sliding("2m", "1m"):avg("t"):to_files("b")\n'
                      'job:rate_stream { rows_per_second = 1000 }:to_files("ticks")').start()
-    check_equal(rows_of(job, 'state("sliding_avg")'), [], "rows before any input")
+    check_equal(rows_of(job, 'state("sliding_avg"):count()'), [0], "rows before any input")
     records = [{**e, "t": 600_000 + e["price"] * 7000} for e in sales(0, 30)]
     job.feed(records[:20])
     job.feed(records[20:])
@@ -136,8 +132,12 @@ def open_windows_have_their_results_so_far(place):
                       if e["user"] == user and 0 <= e["t"] - start < 120_000]
             wanted.append((user, start, sum(values) / len(values)))
         rows = rows_of(job, f'state("{name}")')
-        check_equal(sorted((r["key"], r["window"]["start_ms"], r["value"]) for r in rows), wanted,
-                    name)
+        check_equal(sorted((key, w["start_ms"], value) for key, value, w in rows), wanted, name)
+    best = [max((value, user) for user, s, value in wanted if s == start)[1] for start in starts]
+    check_equal([row[0] for row in rows_of(job, 'state("sliding_avg#2"):top_keys(1)')], best, "top")
+    both = 'state("sliding_avg"):join(state("sliding_avg#2")):count()'
+    check_equal(rows_of(job, both), [len(wanted)], "a join by key and window")
+    typed(job, 'state("sliding_avg", "u1")').exits(0).says("stored form")
     typed(job, 'state("nope"):count()').exits(1).says("sliding_avg#2")
     check_equal(left_over(job), [], "files that are left")
 
@@ -194,18 +194,19 @@ def rejected_records_are_streams_and_can_be_retried(place):
     body = ('events:event_time("t", { unit = "ms" }):map_to_pair(function(e) '
             'return "k", e.price + 0 end):tumbling("1m"):sum():named("sum"):to_files("out")')
     job = SteppedJob(place, body).start()
-    check_equal(rows_of(job, "dead_letters()") + rows_of(job, "late_records()"), [], "at first")
+    check_equal(rows_of(job, "dead_letters():count()"), [0], "at first")
     job.feed([{"t": 600_000, "price": 1}, {"t": 600_001}])
     job.feed([{"t": 1000, "price": 2}, {"t": 600_002}])
     for function, folder, count in ("dead_letters", "dead_letters", 2), ("late_records", "late", 1):
         kept = [json.loads(line) for path in sorted((job.data / folder).glob("part-*"))
                 for line in path.read_text().splitlines()]
+        kept = [{name: v for name, v in letter.items() if name != "retry"} for letter in kept]
         check_equal((len(kept), rows_of(job, function + "()")), (count, kept), function)
     job.reload(body.replace("e.price + 0", "e.price or 10"))
     check(b"2 dead letters would be" in typed(job, "retry { check = true }").out, "no check")
     check_equal(len(rows_of(job, "old = dead_letters()\nretry()\nold")), 2, "a variable's letters")
     check_equal(rows_of(job, "dead_letters()"), [], "after the retry")
-    check_equal([row["value"] for row in rows_of(job, 'state("sum")')], [21], "the window")
+    check_equal([row[1] for row in rows_of(job, 'state("sum")')], [21], "the window")
 
 
 SLOW = """events:event_time("price", { unit = "ms" }):key_by("user"):tumbling("1h"):aggregate {

@@ -26,16 +26,17 @@ local HELP = {
    { "dead_letters", "dead_letters()", "the records that failed, as a stream" },
    { "late_records", "late_records()", "the records that came too late, as a stream" },
    { "tail", 'tail("map")', 'a step\'s new rows until Ctrl-C; tail("map", 5) shows five' },
-   { "past", 'past("map", "10m")', "what a step gave in that time, as a stream to go on from" },
+   { "past", 'past("map", "10m")', "a step's rows of the last 10 minutes, as a stream" },
    { "describe", "describe(stream)", "its fields, with their types, nulls and examples" },
-   { "diff", 'diff("new.lua", "1h")', "what a script would have changed; diff() takes the file" },
+   { "diff", 'diff("new.lua", "1h")',
+      "what a script would have changed; default: the job's file" },
    { "replay", 'replay("ann", "1h")', "a key's records, states and rows" },
    { "stats", "stats()", "the figures of each operator and the last batch, as a table" },
    { "errors", "errors()", "why records failed or were late" },
    { "why", "why()", "why windows stay open or batches are slow" },
    { "why", 'why("map")', "what happens to an operator's records" },
-   { "peek", 'peek("map", 5)', "what a step gives for the latest records; peek() shows all" },
-   { "trace", 'trace("a line")', "what each step gives for one record" },
+   { "peek", 'peek("map", 5)', "what a step emits for the latest records; peek() shows all" },
+   { "trace", 'trace("a line")', "what each step emits for one record" },
    { "trace", 'trace("log", "a line")', "the same, for the source with this name" },
    { "explain", "explain()", "the job's loops, and what LuaJIT compiles of them" },
    { "scan", 'scan("total", "ann", 5)', "the states after a key; scan() shows the first" },
@@ -213,7 +214,7 @@ local function read_past(world, data, step, since, run_unsafe)
    warn_about_reloads(data, found.batch)
    local shape, ending = (found.step or ""):sub(#steps.PREFIX + 1):match("^(%l*)(.*)$")
    return { files = found.files, value = { folder = found.folder, is_wrapped = found.wrapped > 0,
-      shape = shape, has_changes = ending == steps.CHANGES or nil } }
+      is_empty = found.rows == 0, shape = shape, has_changes = ending == steps.CHANGES or nil } }
 end
 
 local function make_past(world, data, run_unsafe)

@@ -15,11 +15,23 @@ M.map = {
    end,
 }
 
+--- The prompt reads a job's open windows from a file. The function `bounds_of` of such a node finds
+--- the window in a row's value.
+---@param w table
+---@param node table
+local function restore_window(w, node)
+   local first, last, time = w:fresh("ws"), w:fresh("we"), w:fresh("time")
+   w:add("local %s, %s = %s(%s) local %s = %s - 1", first, last,
+      w:constant("bounds_of" .. node.id, node.bounds_of), w.value, time, last)
+   w.window, w.time = { first = first, last = last }, time
+end
+
 M.map_values = {
    takes = "pairs",
    gives = "same",
    method = function(_, f) return { fn = field_names.check("map_values", f) } end,
    write = function(w, node)
+      if node.bounds_of then restore_window(w, node) end
       if not node.nulls_from then
          w.value = w:call(node, w:value_arguments(node.fn), "v")
          return

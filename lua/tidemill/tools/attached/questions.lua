@@ -53,10 +53,28 @@ local function name_of(self, called, operator)
       or error(('%s: write %s("total"), with the name of an operator'):format(called, called), 0)
 end
 
+--- What is stored for windows may differ from their results. Say so once for each operator.
+---@param name string?
+local function note_stored_form(self, name)
+   if self.noted[name or ""] or self.reader.in_cluster then return end
+   self.noted[name or ""] = true
+   for _, o in ipairs(not name and engine.ask(self.data, "state", { operators = true }) or {}) do
+      name = o.is_default and o.operator or name
+   end
+   for _, node in ipairs(name and self.world.job.nodes or {}) do
+      if node.windowed and (node.name or node.kind) == name:gsub("#%d+$", "") then
+         return engine.log("info", ("this is the stored form, without records that wait in earlier "
+            .. "steps; state(%q):take(10) shows the windows' results so far"):format(name))
+      end
+   end
+end
+
 local function print_state(self, name, limit)
    local code, text = states.state { data = self.data, operator = name, limit = limit or 10 }
    if code ~= 0 then error(text or "the job did not answer", 0) end
    if text then printing.line(text) end
+   io.stdout:flush()
+   note_stored_form(self, name)
 end
 
 local function print_stats(answer)
@@ -90,6 +108,7 @@ local function add_functions(self, f)
       if key ~= nil then
          local found = must(engine.ask(self.data, "state", { operator = name, key = key }))[1]
          self.answers:add("state", { value = copy(found and found.value) })
+         note_stored_form(self, name)
          return found and found.value
       end
       local function read(reader) return reader:state(name) end
@@ -171,7 +190,7 @@ end
 ---@param reader AttachedReader
 function M.add(f, world, data, reader)
    local self = {
-      world = world, data = data, reader = reader, answers = world.attached.answers,
+      world = world, data = data, reader = reader, answers = world.attached.answers, noted = {},
       glances = setmetatable({}, { __mode = "k" }), figures = setmetatable({}, { __mode = "k" }),
       make = assert(load("return " .. reader_module.STREAM, "=state", "t", world.env))(),
    }

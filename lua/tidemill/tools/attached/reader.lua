@@ -4,26 +4,39 @@ local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
 local steps = require "tidemill.compile.steps"
+local timing = require "tidemill.api.timing"
 
 local M = {}
 
 --- Lua text that makes the stream of such a folder, in each Lua state.
 M.STREAM = [[
 function(job, found)
-   local rows, null = job:file_stream(found.folder, { format = "json" }), require("tidemill").null
-   local field = found.has_changes and "new" or "value"
-   local function present(v) if v == nil then return null end return v end
+   local mill = require "tidemill"
+   local rows = found.is_empty and job:queue_stream { {} }
+      or job:file_stream(found.folder, { format = "json" })
+   local key, value, window = "key", found.has_changes and "new" or "value", "window"
+   local function value_of(e) local v = e[value] if v == nil then return mill.null end return v end
    if found.is_wrapped then
-      return rows:map(function(e)
-         local r = e["tidemill.row"]
-         return { key = r[1], value = r[2], window = r[3] }
-      end)
-   elseif found.shape == "pairs" then
-      return rows:map_to_pair(function(e) return e.key, present(e[field]) end)
-   elseif found.shape == "windows" then
-      return rows:map(function(e) return { key = e.key, value = e[field], window = e.window } end)
+      rows, key, value, window = rows:map(function(e) return e["tidemill.row"] end), 1, 2, 3
    end
-   return found.has_changes and rows:map(function(e) return present(e.new) end) or rows
+   if found.shape == "pairs" then
+      return rows:map_to_pair(function(e) return e[key], value_of(e) end)
+   elseif found.shape == "windows" then
+      rows = rows:event_time(function(e) return e[window].start_ms end, { unit = "ms" })
+         :key_by(function(e) return e[key] end):map_values(value_of)
+      local node = rows.node
+      node.windowed, node.window, node.last_stage = true, found.window, node.input
+      function node.bounds_of(e) local w = e[window] return w.start_ms, w.end_ms end
+      return rows
+   elseif found.hidden then
+      return rows:map(function(e)
+         local shown = {}
+         for _, name in ipairs(mill.fields(e)) do shown[name] = e[name] end
+         shown[found.hidden] = nil
+         return shown
+      end)
+   end
+   return found.has_changes and rows:map(value_of) or rows
 end]]
 
 ---@class AttachedReader
@@ -102,12 +115,24 @@ local function find_computed(self, name)
    end
 end
 
+--- The size and zone of a node's windows, as plain data.
+---@return table?
+local function describe_window(node)
+   local window, plain = node.windowed and timing.window_of(node), {}
+   if not window then return nil end
+   for name, value in pairs(window) do
+      if type(value) ~= "function" and type(value) ~= "table" then plain[name] = value end
+   end
+   plain.emit, plain.correct_for = "final", nil
+   return plain
+end
+
 local function write_step(self, step, found)
    local node = steps.last_node(step.job, step)
    found.shape, found.has_changes = steps.shape_of(node), node.changes ~= nil
    local launch = load_script(self, steps.CURRENT .. "#" .. step.id)
    local counts = must(self.snapshot:write_step(found.folder, launch, node.windowed))
-   found.is_wrapped = counts.wrapped > 0
+   found.is_wrapped, found.window = counts.wrapped > 0, describe_window(node)
    return counts
 end
 
@@ -152,6 +177,7 @@ function Reader:state(name, has_details)
       error(counts, 0)
    end
    report(self, own, counts)
+   found.is_empty = counts.rows == 0 -- an empty file gives no batch, and so no count of 0
    return found, files
 end
 
@@ -166,10 +192,11 @@ function Reader:rejected(name)
    end
    local files, folder = engine.rows_folder(self.data, path)
    if not files then error(("%s; mill.file(%q) needs no space"):format(folder, path), 0) end
+   local is_empty = true
    for _, file in ipairs(engine.names(folder)) do
-      if not file:find("^part%-") then os.remove(folder .. "/" .. file) end
+      if file:find("^part%-") then is_empty = false else os.remove(folder .. "/" .. file) end
    end
-   return { folder = folder, shape = "records" }, files
+   return { folder = folder, hidden = "retry", is_empty = is_empty }, files
 end
 
 return M
