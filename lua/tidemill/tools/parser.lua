@@ -90,8 +90,8 @@ local function add_repair_options(command)
       .. "missed."):argname("OUTPUT"):count("*")
    command:flag("--skip-edits", "In a repair or rebuild, discard manual state edits instead of "
       .. "replaying them.")
-   command:flag("--run-unsafe", "In a repair or rebuild, also run scripts that allow io, os or "
-      .. "ffi. Their side effects are repeated.")
+   command:flag("--run-unsafe", "In a repair or rebuild, also run scripts that allow io, os, ffi "
+      .. "or require. Their side effects are repeated.")
 end
 
 local REBUILD = "If the meaning of a state has changed, recompute it from the job's past input, as "
@@ -148,8 +148,8 @@ local function add_replay(parser)
    replay:option("--save-through", "For root: a file for the test, and the folder that it is for.")
       :args(2):hidden(true)
    replay:flag("--json", "Print a JSON object for each event.")
-   replay:flag("--run-unsafe", "Also run scripts that allow io, os or ffi. Their side effects are "
-      .. "repeated.")
+   replay:flag("--run-unsafe", "Also run scripts that allow io, os, ffi or require. Their side "
+      .. "effects are repeated.")
    add_log_options(replay)
 end
 
@@ -167,8 +167,8 @@ local function add_diff(parser)
    add_values(diff, " (default: the current values)")
    diff:flag("--all", "Show all rows, keys and records that differ, in full.")
    diff:flag("--json", "Print the difference as a JSON object.")
-   diff:flag("--run-unsafe", "Also run scripts that allow io, os or ffi. Their side effects are "
-      .. "repeated.")
+   diff:flag("--run-unsafe", "Also run scripts that allow io, os, ffi or require. Their side "
+      .. "effects are repeated.")
    add_log_options(diff)
 end
 
@@ -289,8 +289,8 @@ function M.make(has_failpoints)
    run:option("--supervised", "The process that runs this script beside others."):hidden(true)
       :convert(tonumber)
    run:flag("--rebuild", REBUILD)
-   run:flag("--run-unsafe", "In a rebuild, also run scripts that allow io, os or ffi. Their side "
-      .. "effects are repeated.")
+   run:flag("--run-unsafe", "In a rebuild, also run scripts that allow io, os, ffi or require. "
+      .. "Their side effects are repeated.")
    add_choices(run)
    add_log_options(run)
 
@@ -349,8 +349,8 @@ function M.make(has_failpoints)
       "Inspect a running job at a prompt, and change its script.")
    attach:option("-e --execute", "Run this code and exit."):argname("CODE")
    attach:flag("--plain", "Turn off colours and line editing.")
-   attach:flag("--run-unsafe", "Also run scripts that allow io, os or ffi. Their side effects are "
-      .. "repeated.")
+   attach:flag("--run-unsafe", "Also run scripts that allow io, os, ffi or require. Their side "
+      .. "effects are repeated.")
    add_log_options(attach)
 
    local peek = add_job_command(parser, "peek",
