@@ -74,10 +74,12 @@ static int check_path(struct job *job, const struct source_text *newest, struct 
     uint8_t slot = 0;
     int rc = versions_find(job->data->store, job->script_hash, &slot, e);
     if (rc == 0 && slot == VERSIONS_KEPT && !adopts_script(job)) {
+        OWNED char *word = text_shell_word(job->options.source->path);
         rc = error_set(e, MILL_EREFUSED,
                        "%s belongs to the script %s, and %s is another one with the same job name; "
-                       "give this job another name or --data, or take it over with --adopt %s",
-                       job->data->path, newest->path, path, job->options.source->path);
+                       "give this job another name or --data, or take it over with --adopt %s, "
+                       "as in: tidemill run %s --adopt %s",
+                       job->data->path, newest->path, path, word, word, word);
     }
     return rc;
 }

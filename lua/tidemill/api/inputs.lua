@@ -12,7 +12,7 @@ end
 
 function M.check_pairs(name, node)
    if not node.keyed then
-      options.fail("%s: works on pairs; make them with map_to_pair first", name)
+      options.fail("%s: works on pairs; make them with map_to_pair first, or with key_by", name)
    end
 end
 

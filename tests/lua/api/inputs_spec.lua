@@ -21,5 +21,6 @@ it("nothing reads an output", function()
 end)
 
 it("some operators work on pairs only", function()
-   assert.equal("keys: works on pairs; make them with map_to_pair first", refusal "values:keys()")
+   assert.equal("keys: works on pairs; make them with map_to_pair first, or with key_by",
+      refusal "values:keys()")
 end)

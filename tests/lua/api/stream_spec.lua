@@ -66,7 +66,7 @@ describe("an operator", function()
 
    it("of pairs is refused on records", function()
       for name in ("map_values keys values reduce_by_key update_state_by_key"):gmatch("%S+") do
-         assert.equal(name .. ": works on pairs; make them with map_to_pair first",
+         assert.equal(name .. ": works on pairs; make them with map_to_pair first, or with key_by",
             refusal(("values:%s(f)"):format(name)))
       end
    end)

@@ -29,7 +29,7 @@ it("records and pairs are not mixed up", function()
       [PAIRS .. "count_by_value()"] =
          "count_by_value: works on records; take keys() or values() first",
       ["values:reduce_by_key(print)"] =
-         "reduce_by_key: works on pairs; make them with map_to_pair first",
+         "reduce_by_key: works on pairs; make them with map_to_pair first, or with key_by",
    } do
       assert.equal("job.lua:1: " .. wrong, half.plan_refusal(text))
    end

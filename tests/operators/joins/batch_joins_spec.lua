@@ -12,7 +12,8 @@ it("a join comes after a cogroup of both streams", function()
       local node = half.last_node(("local p = %s p:%s(p)"):format(PAIRS, name))
       assert.same({ name, "cogroup" }, { node.kind, node.input.kind })
       assert.same(keeps, { node.keeps_left, node.keeps_right })
-      assert.equal(("job.lua:1: %s: works on pairs; make them with map_to_pair first"):format(name),
+      assert.equal(("job.lua:1: %s: works on pairs; make them with map_to_pair first, "
+         .. "or with key_by"):format(name),
          half.plan_refusal(("values:%s(values)"):format(name)))
    end
 end)

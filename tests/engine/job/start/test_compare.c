@@ -96,7 +96,7 @@ static void another_script_s_directory_is_refused(void **state)
                      (struct slice){"return 1", 8});
     assert_int_equal(run_once(x), MILL_EREFUSED);
     assert_non_null(strstr(x->error.message, "belongs to the script job.lua, and"));
-    assert_non_null(strstr(x->error.message, "--adopt"));
+    assert_non_null(strstr(x->error.message, "tidemill run other.lua --adopt other.lua"));
 }
 
 /* The path changed, the text is one that the store knows. */
