@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/profile/activity.h"
 #include "base/text.h"
+#include "pipeline/data/dotted_name.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/flow/ranks.h"
 #include "pipeline/script/dead_letter.h"
@@ -199,11 +200,15 @@ static void doubt_fields(struct host *h, uint32_t stage)
     const struct summary_aggregate *aggregate = NULL;
     while ((aggregate = summaries_take_unread(&h->stages[stage].summaries)) != NULL) {
         OWNED char *topic = text_format("%s %s", label, aggregate->field);
+        char advice[DOTTED_ADVICE_BYTES];
+        bool is_path = mill_dotted_advice(aggregate->field, false, true, advice, sizeof advice);
         OWNED char *text = text_format(
             "%s: the field \"%s\" is missing or null in the first records, so they do not "
-            "count in its aggregate; check its spelling. For a field that only some "
-            "records have, pass a function instead of its name to end this warning",
-            label, aggregate->field);
+            "count in its aggregate; %s",
+            label, aggregate->field,
+            is_path ? advice
+                    : "check its spelling. For a field that only some records have, "
+                      "pass a function instead of its name to end this warning");
         doubts_suspect(topic, text, true);
     }
 }

@@ -3,13 +3,20 @@
 ---
 --- Each name gets a function of its own text. So LuaJIT compiles it for that field, and what looks
 --- at a script's bytecode finds the field as if the script had spelled it out.
+local abi = require "tidemill.abi"
 local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local similar = require "tidemill.api.similar"
 local views = require "tidemill.values.views"
 
+abi.ffi.cdef [[
+bool mill_dotted_advice(const char *name, bool of_pairs, bool may_lack, char *into, size_t size);
+]]
+
 local M = {}
+
+local ADVICE_BYTES = 400 -- DOTTED_ADVICE_BYTES
 
 local names_by_function = setmetatable({}, { __mode = "k" })
 local only_by_function = setmetatable({}, { __mode = "k" })
@@ -29,12 +36,23 @@ local function find_field(record, name)
    return last_found
 end
 
+--- For a name such as "left.sold": the advice with the function that reads the nested field.
+---@param name string
+---@param of_pairs boolean? as for M.check
+---@param may_lack boolean? as for M.check
+---@return string?
+function M.dotted_advice(name, of_pairs, may_lack)
+   local text = abi.ffi.new("char[?]", ADVICE_BYTES)
+   return abi.C.mill_dotted_advice(name, of_pairs or false, may_lack or false, text, ADVICE_BYTES)
+      and abi.ffi.string(text) or nil
+end
+
 --- Raise the error of a record that has no value in a field.
-function M.no_value(record, name)
+function M.no_value(record, name, of_pairs)
    local found = find_field(record, name)
    if found == name then error(("the field %q is empty"):format(name), 0) end
-   local guess = name:find(".", 1, true) and "; for a field of a field, write a function"
-      or found and ("; did you mean %q?"):format(found) or ""
+   local advice = M.dotted_advice(name, of_pairs)
+   local guess = advice and "; " .. advice or found and ("; did you mean %q?"):format(found) or ""
    error(("the record has no field %q%s"):format(name, guess), 0)
 end
 
@@ -67,7 +85,8 @@ local function compile(names, is_list, how)
       how.skips_strings and SKIPS_STRINGS or "", names[1], table.concat(reads, " "),
       is_list and "{" .. table.concat(results, ", ") .. "}" or results[1])
    local make = assert(loadstring(text, "=tidemill.field " .. table.concat(names, " ")))
-   local f = make(type, rawequal, null, views.is_view, no_record, M.no_value)
+   local function no_value(record, name) M.no_value(record, name, how.of_pairs) end
+   local f = make(type, rawequal, null, views.is_view, no_record, no_value)
    names_by_function[f] = names
    only_by_function[f] = not is_list and names[1] or nil
    return f

@@ -25,8 +25,19 @@ local function search(record, name)
    return similar.find(name, names) or shorter
 end
 
+---@param name string
+---@param guess string|false|nil the most similar field
+---@param of_pairs boolean
+---@return string
+local function advice(name, guess, of_pairs)
+   local is_flat = guess and guess:find(".", 1, true) -- the record's own names have dots
+   return not is_flat and field_names.dotted_advice(name, of_pairs, true)
+      or (guess and ("did you mean %q?"):format(guess) or "check its spelling.")
+      .. " For a field that is rare, pass a function instead of its name to end this warning"
+end
+
 --- Makes {is_open=, look=}: while is_open, the loop calls look with each record.
-local function make_watch(host, label, name, effect)
+local function make_watch(host, label, name, effect, of_pairs)
    local watch, count, next_search, guess = { is_open = true }, 0, 1, nil
    local topic = label .. " " .. name
 
@@ -47,10 +58,8 @@ local function make_watch(host, label, name, effect)
       if ok and found == name then return dismiss() end
       guess = guess or ok and found
       if count >= RECORDS_MAX then close() end
-      host.suspect(topic, ("%s: no record so far has the field %q, %s; %s For a field that is "
-         .. "rare, pass a function instead of its name to end this warning")
-         :format(label, name, effect,
-         guess and ("did you mean %q?"):format(guess) or "check its spelling."), not watch.is_open)
+      host.suspect(topic, ("%s: no record so far has the field %q, %s; %s")
+         :format(label, name, effect, advice(name, guess, of_pairs)), not watch.is_open)
    end
 
    function watch.look(v)
@@ -71,7 +80,8 @@ function M.write(w, node, f, value, role, effect)
          node.watches = node.watches or {} -- the loops of one worker share them
          local key = role .. i
          node.watches[key] = node.watches[key]
-            or make_watch(linker.host, ("%s at %s"):format(node.kind, node.line), name, effect)
+            or make_watch(linker.host, ("%s at %s"):format(node.kind, node.line), name, effect,
+               debug.getinfo(f, "u").nparams == 2)
          return node.watches
       end, role .. i)
       w:add("if %s.is_open then %s.look(%s) end", watch, watch, value)

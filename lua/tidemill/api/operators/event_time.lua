@@ -123,7 +123,7 @@ local function to_time(v, form)
 end
 
 --- The time in a record's field.
-local function time_field(record, name, form)
+local function time_field(record, name, form, of_pairs)
    local text, size = text_field(record, name)
    if text then
       local ms = C.mill_text_time(text, size, form)
@@ -133,7 +133,7 @@ local function time_field(record, name, form)
    end
    local v = record[name]
    if type(v) == "number" then return of_number(v, form) end
-   if v == nil or v == null then no_value(record, name) end
+   if v == nil or v == null then no_value(record, name, of_pairs) end
    return to_time(v, form)
 end
 
@@ -160,7 +160,8 @@ local function read_field(w, node, form)
    w:add("local %s = type(%s)", kind, w.value)
    w:add("if %s ~= 'table' and %s ~= 'cdata' then no_field(%s, %q) end", kind, kind, kind,
       node.field)
-   return ("time_field(%s, %q, %s)"):format(w.value, node.field, form)
+   local of_pairs = node.input.keyed and ", true" or ""
+   return ("time_field(%s, %q, %s%s)"):format(w.value, node.field, form, of_pairs)
 end
 
 local function write_limit(w, event, time)
