@@ -216,6 +216,24 @@ static const char *split_excel(struct named_decoder *d, struct slice row, struct
     return reason;
 }
 
+/* Only a script that tests fields for nil pays for the check. */
+static const char *split_watched(struct named_decoder *d, struct slice row,
+                                 struct csv_field *values)
+{
+    struct csv_decoder *c = (struct csv_decoder *)d;
+    const char *reason = c->is_excel ? split_excel(d, row, values) : split(d, row, values);
+    if (reason == NULL && c->empties.placed > 0) {
+        csv_empties_check(&c->empties, values);
+    }
+    return reason;
+}
+
+void csv_decoder_watch(struct decoder *d, struct slice tested)
+{
+    csv_empties_init(&of(d)->empties, &of(d)->columns, tested);
+    of(d)->base.split = split_watched;
+}
+
 static void to_json(struct decoder *d, struct slice row, struct buffer *into)
 {
     struct arena arena;

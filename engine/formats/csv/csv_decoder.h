@@ -14,3 +14,5 @@
 
 /** @param options  copied  @owns the caller, until ops->destroy */
 struct decoder *csv_decoder_create(const struct csv_options *options);
+/** Makes a new decoder warn of empty fields. @param tested  as for csv_empties_init */
+void csv_decoder_watch(struct decoder *d, struct slice tested);

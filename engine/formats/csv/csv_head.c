@@ -20,6 +20,7 @@ void csv_head_set_columns(struct csv_decoder *c, struct slice head, csv_separato
     dialect.separator = separator;
     csv_columns_set(&c->columns, head, &dialect, c->base.values);
     named_decoder_set_fields(&c->base, c->columns.fields, c->columns.count);
+    csv_empties_place(&c->empties, &c->columns);
 }
 
 /* Whether a text in one of the first rows is \N, which databases write where there is no value. */
@@ -196,6 +197,7 @@ static void order_columns(struct csv_decoder *c, struct slice first)
     bool follows = order == CSV_OTHER_ORDER && c->base.base.is_file && !c->has_header;
     csv_columns_order(&c->columns, follows ? c->base.values : NULL);
     named_decoder_set_fields(&c->base, c->columns.fields, c->columns.count);
+    csv_empties_place(&c->empties, &c->columns);
     if (!follows && (order == CSV_OTHER_ORDER || order == CSV_MISPLACED)) {
         csv_head_remark_on_order(c, first);
     }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "formats/csv/csv_columns.h"
+#include "formats/csv/csv_empties.h"
 #include "formats/csv/csv_format.h"
 #include "formats/csv/csv_repeats.h"
 #include "pipeline/format/named_decoder.h"
@@ -20,6 +21,7 @@ struct csv_decoder {
     struct csv_dialect dialect; /* of the file's rows; in a W3C log, of the current row */
     char w3c_names;             /* the separator of the names in a W3C log */
     struct csv_repeats repeats;
+    struct csv_empties empties;
     const char *comment; /* of the script, or NULL */
     bool is_excel;
     struct arena *arena; /* for the values of the row that is split */

@@ -6,7 +6,11 @@
 
 static struct decoder *create_decoder(const struct format_options *options)
 {
-    return csv_decoder_create(&options->csv);
+    struct decoder *d = csv_decoder_create(&options->csv);
+    if (options->prepared.size > 0) {
+        csv_decoder_watch(d, options->prepared);
+    }
+    return d;
 }
 
 static bool is_stream(const struct format_options *options, struct slice head)

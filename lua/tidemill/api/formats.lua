@@ -7,7 +7,7 @@
 ---     describe(given, names)        returns the columns for C: typed_fields.describe
 ---     field_names(given)            returns the set of all fields, if the options decide them
 ---     follow(stream, given)         returns the source's stream with the operators of its options
----     prepare(given)                returns any bytes for its decoder: format_options.prepared
+---     prepare(given, names)         returns any bytes for its decoder: format_options.prepared
 ---     encode_input(given, record)   returns the line or payload for a table that a test gives
 ---
 --- A source that converts its input to JSON may name the format that it came in as `sent_as`. A
@@ -232,13 +232,14 @@ end
 
 --- Add the format to a source's description for C (script/plan_read.c).
 ---@param names table? {reads = fields that are surely read, spelled = names in the script's
----       functions, aggregated = those in its aggregates}
+---       functions, aggregated = those in its aggregates, tested = those that it tests for nil
+---       (compile/presence.lua), label = of the source}
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
    source.padded, source.repeats = given.padded, given.repeats ~= nil or nil
    local prepare = CODE[source.format].prepare
    source.layout, source.frame = given.layout, frames.text(given.framing)
-   source.prepared = prepare and prepare(given)
+   source.prepared = prepare and prepare(given, names)
    joining.describe(given, source)
    for _, name in ipairs(VALUE_OPTIONS) do source[name] = given[name] end
    local describe = CODE[source.format].describe

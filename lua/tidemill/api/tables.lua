@@ -353,13 +353,14 @@ end
 
 --- The tables as plain values, for C.
 ---@param spelled table list of names of fields in the script
-function M.describe(tables, spelled)
+---@param tested table? those that it tests for nil (compile/presence.lua)
+function M.describe(tables, spelled, tested)
    local list = {}
    for i, t in ipairs(tables) do
       list[i] = formats.describe(t.options, {
          path = t.path, shape = t.shape, label = t.label, encoding = t.options.encoding,
          settings = t.settings, beside = t.beside,
-      }, { reads = shapes.columns(t.shape), spelled = spelled })
+      }, { reads = shapes.columns(t.shape), spelled = spelled, tested = tested, label = t.label })
    end
    return list
 end

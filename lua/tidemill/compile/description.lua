@@ -9,6 +9,7 @@ local ledgers = require "tidemill.compile.ledgers"
 local lineage = require "tidemill.compile.lineage"
 local migration = require "tidemill.api.migration"
 local operators = require "tidemill.api.operators"
+local presence = require "tidemill.compile.presence"
 local stages = require "tidemill.api.stages"
 local tables = require "tidemill.api.tables"
 local tombstones = require "tidemill.compile.tombstones"
@@ -216,6 +217,7 @@ local function names_of(plan, node, spelled)
    return {
       reads = fields.read_of(plan.job, node), spelled = spelled,
       aggregated = fields.aggregated(plan.job),
+      tested = presence.tested(plan.job, node), label = graph.label(node),
    }
 end
 
@@ -245,10 +247,11 @@ function M.of(plan)
       handlers[i] = { event = handler.event, label = handler.label }
    end
    local spelled, traced = fields.spelled(plan.job), lineage.new(plan)
+   local sides = plan.tables or {}
    return {
       handlers = handlers, name = plan.name, options = plan.options, settings = plan.cluster,
       operators = describe_operators(plan, traced),
-      sides = tables.describe(plan.tables or {}, spelled),
+      sides = tables.describe(sides, spelled, sides[1] and presence.tested(plan.job)),
       sources = describe_sources(plan, spelled), stages = describe_stages(plan, traced),
       segments = describe_segments(plan), outputs = describe_outputs(plan), splitters = splitters,
       tees = plan.tee_count, events = describe_events(plan), ledgers = ledgers.describe(plan),

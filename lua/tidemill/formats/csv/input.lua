@@ -69,4 +69,25 @@ local function check_csv(what, given, is_file)
    end
 end
 
-return { csv = { check = check_csv, describe = typed_fields.describe } }
+local EMPTY = '%s: the column %q has an empty field, which is read as "", not nil, so it counts as '
+   .. 'present at %s; add the option null = "" to read unquoted empty fields as nil, or compare '
+   .. 'the field with ""'
+
+--- The columns in which an empty field gets a warning (csv_empties.h).
+---@param given table
+---@param names table? as for formats.describe
+---@return string?
+local function prepare(given, names)
+   if given.null or not (names and names.tested) then return nil end
+   local texts = {}
+   for _, test in ipairs(names.tested) do
+      if (given.types and given.types[test.name] or "string") == "string"
+         and not test.name:find("%z") then
+         local warning = EMPTY:format(names.label, test.name, test.place)
+         texts[#texts + 1] = test.name .. "\0" .. warning .. "\0"
+      end
+   end
+   return texts[1] and table.concat(texts)
+end
+
+return { csv = { check = check_csv, prepare = prepare, describe = typed_fields.describe } }

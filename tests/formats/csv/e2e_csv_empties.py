@@ -1,0 +1,34 @@
+"""An empty field of CSV is "", which is true. A script that tests it for nil gets a warning."""
+import jobs
+from harness import Place, check_equal, test
+
+DEFAULT = ':map(e -> e.ward or "unknown")'
+FULL = "id,ward,note\n" + "1,a,\n" * 3000
+
+
+def warnings(place: Place, steps: str, options: str = "", before: str = "") -> int:
+    source = f'job:file_stream("in", {{ format = "csv", {options} }})'
+    jobs.script(place, f"{before}\n{source}{steps}:to_stdout()")
+    return jobs.run_once(place, "job.lua", "--fresh").exits(0).err.count('null = ""')
+
+
+@test
+def an_empty_field_that_is_tested_warns_once(place: Place) -> None:
+    place.write("in/a.csv", FULL)
+    check_equal(warnings(place, DEFAULT), 0, "without an empty field")
+    place.write("in/b.csv", "Ward,id,note\n" + "a,1,x\n" * 3000 + ",2,x\n,3,x\n")
+    count = ':key_by("id"):summarize_by_key { n = mill.count("ward") }'
+    for steps in DEFAULT, ':filter("ward")', count:
+        check_equal(warnings(place, steps), 1, steps)
+    check_equal(warnings(place, ":filter(e -> e.id and e.ward and e.note)"), 2, "two columns")
+    check_equal(warnings(place, DEFAULT, 'null = ""'), 0, "with null")
+    check_equal(warnings(place, ':filter(e -> e.ward ~= "")' + DEFAULT), 0, "compared")
+
+
+@test
+def an_empty_field_of_a_side_table_warns(place: Place) -> None:
+    place.write("in/a.csv", "id,n\n1,2\n")
+    place.write("t.csv", "id,ward\n1,\n")
+    for options, count in ("", 1), ('null = ""', 0), ('types = { ward = "number" }', 0):
+        table = f'local t = mill.table("t.csv", {{ key = "id", {options} }})'
+        check_equal(warnings(place, ":map(e -> t[e.id].ward or 0)", before=table), count, options)
