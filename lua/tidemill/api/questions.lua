@@ -12,6 +12,9 @@ local M = { has_key_order = steps.has_key_order, tallies = tallies, unpack = end
 --- The metatable of what describe() and plot() return: {kind =, stream =, options =}.
 M.Picture = {}
 
+--- The tables that collect() and first() have returned, as a set.
+M.COLLECTED = setmetatable({}, { __mode = "k" })
+
 --- Get the answer to a call that needs its rows at once.
 ---@param method string
 ---@param stream table
@@ -30,19 +33,22 @@ end
 ---@param method string
 ---@param stream table
 ---@param extra any
----@return any[]
+---@return any
 local function fetch(method, stream, extra)
    if extra ~= nil then
       options.fail("%s: takes no argument; for n rows, write take(n):collect()", method)
    end
-   return endings.unpack(ask(method, stream))
+   local result = endings.unpack(ask(method, stream))
+   if method == "first" then result = result[1] end
+   if type(result) == "table" then M.COLLECTED[result] = true end
+   return result
 end
 
 ---@type table<string, function>
 M.METHODS = {
    take = steps.take, sort_by = steps.sort_by, select = steps.select, summarize = steps.summarize,
    collect = function(stream, extra) return fetch("collect", stream, extra) end,
-   first = function(stream, extra) return fetch("first", stream, extra)[1] end,
+   first = function(stream, extra) return fetch("first", stream, extra) end,
    export = function(stream, path, given) ask("export", stream, path, given) end,
    plot = function(stream, given)
       return setmetatable({ kind = "plot", stream = stream, options = given }, M.Picture)

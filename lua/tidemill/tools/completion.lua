@@ -89,6 +89,14 @@ end
 
 --- Whether a function that begins with a token has a parameter.
 local function has_parameter(list, i, name)
+   if list[i].text == name and (list[i + 1] or {}).text == "->" then return true end
+   if list[i].text == "|" then
+      local j, is_found = i + 1, false
+      while list[j] and (list[j].kind == "name" or list[j].text == ",") do
+         j, is_found = j + 1, is_found or list[j].text == name
+      end
+      return is_found and (list[j] or {}).text == "|"
+   end
    if list[i].text ~= "function" or (list[i + 1] or {}).text ~= "(" then return false end
    for j = i + 2, #list do
       if list[j].text == name then return true end
@@ -96,11 +104,36 @@ local function has_parameter(list, i, name)
    end
 end
 
+--- Find the innermost call of a method whose arguments contain a token.
+---@return string? stream the text before the method's colon
+---@return string? method
+local function method_around(text, list, i)
+   local closed = 0
+   for j = i - 1, 4, -1 do
+      if CLOSING[list[j].text] then
+         closed = closed + 1
+      elseif list[j].text:find("^[({[]$") then
+         if closed == 0 and list[j - 2].text == ":" then
+            return chain_text(text, list, j - 3), list[j - 1].text
+         end
+         closed = math.max(closed - 1, 0)
+      end
+   end
+end
+
+-- Each text and function in the arguments of these methods reads the rows.
+local READS_FIELDS = {
+   key_by = true, plot = true, select = true, sort_by = true, summarize = true,
+   summarize_by_key = true,
+}
+
 --- Return the text of the stream whose records a parameter gets: for the name e in
 --- `s:map(function(e) return e.`, that is s.
 local function stream_of_parameter(text, list, name)
    for i = #list, 1, -1 do
       if has_parameter(list, i, name) then
+         local stream, method = method_around(text, list, i)
+         if READS_FIELDS[method] then return stream end
          local is_method = i > 4 and list[i - 1].text == "(" and list[i - 3].text == ":"
          return is_method and chain_text(text, list, i - 4) or nil
       end
@@ -247,9 +280,10 @@ local function quoted_names(world, text, list, start)
    if i > 1 and list[i].text == "[" then
       local chain = chain_text(text, list, i - 1)
       fields = chain and fields_of_chain(world, text, list, chain)
-   elseif i > 3 and list[i].text == "(" and list[i - 1].text == "event_time" then
-      local stream = chain_text(text, list, i - 3)
-      fields = stream and world:fields(stream)
+   else
+      local stream, method = method_around(text, list, #list)
+      local names_field = READS_FIELDS[method] or method == "event_time" and list[i].text == "("
+      fields = stream and names_field and world:fields(stream)
    end
    return fields or world:paths(start)
 end

@@ -39,7 +39,8 @@ end
 
 function Summary:part_of(field, name)
    if not field.by_name[name] and #self.tallies < FIELDS_MAX + #self.roots then
-      field[#field + 1] = self:new_field(path_of(field.path, name), name ~= ELEMENTS and name or nil)
+      field[#field + 1] = self:new_field(path_of(field.path, name),
+         name ~= ELEMENTS and name or nil)
       field.by_name[name] = field[#field]
    end
    self.is_cut = self.is_cut or not field.by_name[name]
@@ -150,15 +151,17 @@ end
 --- @param places integer how many records or list elements could have the field
 function Summary:add_rows(rows, field, places)
    local tally = self.tallies[field.number]
+   if not self.is_blank_null then tallies.accept_blanks(tally) end
+   self.has_blanks = self.has_blanks or tally.blanks > 0
    local types, count = types_of(tally)
    local distinct, is_estimate = tallies.distinct(tally)
+   local least, greatest = tallies.extremes(tally)
    self.has_estimate = self.has_estimate or is_estimate
    if field.path ~= "" or types ~= "record" or count < places then
       rows[#rows + 1] = {
          field.path == "" and "(the row)" or field.path, types, nulls_of(places - count, places),
          is_estimate and ("~%d"):format(distinct) or distinct > 0 and distinct or nil,
-         shorten(tally.least or tally.first, CELL_MAX),
-         shorten(tally.last or tally.greatest, CELL_MAX), examples_of(field),
+         shorten(least, CELL_MAX), shorten(greatest, CELL_MAX), examples_of(field),
       }
    end
    for _, part in ipairs(field) do
@@ -184,9 +187,11 @@ end
 
 --- On a narrow terminal, the examples give way first.
 ---@param width integer of the terminal
+---@param is_blank_null boolean? the format writes a missing value as an empty string
 ---@return string[] lines
-function Summary:lines(width)
+function Summary:lines(width, is_blank_null)
    local rows = {}
+   self.is_blank_null = is_blank_null
    for _, root in ipairs(self.roots) do self:add_rows(rows, root, self.count) end
    local lines = display.lines(write_rows(rows, #COLUMNS), "records", width)
    if display.mode() == "table" and #lines > #rows + 2 then
@@ -194,6 +199,9 @@ function Summary:lines(width)
    end
    if self.is_cut then
       display.note(lines, ("only the first %d fields are listed"):format(FIELDS_MAX))
+   end
+   if self.has_blanks then
+      display.note(lines, 'empty strings count as nulls here; a function sees them as ""')
    end
    if self.has_estimate then
       display.note(lines, "~ marks an estimate, usually within 5%; mill.distinct counts exactly")

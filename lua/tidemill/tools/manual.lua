@@ -11,9 +11,36 @@ local WIDTH = 80
 local SIMILAR_MAX = 8
 local OWNERS_MAX = 6
 
---- The functions that only a prompt has: their signature and summary.
+--- The functions that only a prompt has: their signature, summary and example.
 local OF_THE_PROMPT = {
-   describe = { "describe(stream)", "Shows its fields, with their types, nulls and examples." },
+   _ = { "_", "The last result: a stream or a value. A function keeps the `_` that it was typed "
+      .. "with.", "_:take(100)" },
+   collect = { "stream:collect()", "Returns all rows as a Lua list. A pair becomes a table with "
+      .. "`key` and `value`.", "rows:take(3):collect()" },
+   describe = { "describe(stream)", "Shows each field with its types, nulls, number of different "
+      .. "values, least and greatest value, and examples." },
+   export = { "stream:export(path, [options])", "Writes all rows to one file. Its name chooses the "
+      .. "format: .json, .jsonl, .csv, .tsv or .parquet. `replace = true` allows overwriting; the "
+      .. "other options are those of the format in `to_files`.", 'rows:export("rows.parquet")' },
+   first = { "stream:first()", "Returns the first row as a Lua value, or nil if there is none.",
+      "rows:count():first()" },
+   mode = { "mode([name])", 'Sets how rows are shown: "table", "lines" (one field a line), "json" '
+      .. 'or "csv". Without a name, it shows the current mode.', 'mode "csv"',
+      page = "prompt-display.md" },
+   plot = { "stream:plot([options])", "Draws lines over time for windows, and bars for keys and "
+      .. "histograms. It takes a field's name, or the options `x`, `y` and `height`.",
+      'rows:key_by("city"):count_by_key():plot()', page = "prompt-display.md" },
+   select = { "stream:select(columns...)", "Returns records with these columns, in this order. A "
+      .. "table adds renamed or computed columns.",
+      'rows:select("id", "user.name", { total = e -> e.price * e.count })' },
+   sort_by = { "stream:sort_by(column, [direction])", "Sorts all rows by a field, a path, `key`, "
+      .. '`value`, a function, or a list of these. "desc" puts the largest first. Nulls come last.',
+      'rows:sort_by("price", "desc"):take(10)' },
+   summarize = { "stream:summarize(aggregates)", "Returns one row of aggregates about all rows. "
+      .. "With `by`, it returns a row for each group.",
+      'rows:summarize { n = mill.count(), high = mill.max("price"), by = "city" }' },
+   take = { "stream:take(n)", "Returns a stream of the first n rows, and shows all of them.",
+      "rows:take(100)" },
    explain = { "explain()", "Shows how the last stream runs, as `tidemill explain` does." },
    file = { "mill.file(path, [options])", "The records of a file, or of the files in a folder. The "
       .. "name tells the format. The options are those of `file_stream`." },
@@ -200,6 +227,16 @@ local function joined(paragraphs)
    return #lines > 0 and lines or nil
 end
 
+---@param topic table of OF_THE_PROMPT
+---@return string[] lines
+local function tell_of_prompt(topic)
+   local lines = { topic[1] .. ", at a prompt" }
+   add_text(lines, "   ", topic[2])
+   if not topic[3] then return lines end
+   return joined { lines, { "   " .. topic[3] },
+      { "see docs/reference/" .. (topic.page or "prompt.md") } }
+end
+
 --- Return the manual's lines for a name; nil if the name is unknown.
 ---@param text string
 ---@param is_full boolean? a method comes with all its options
@@ -207,9 +244,8 @@ end
 function M.lines(text, is_full)
    local name, paragraphs = text:match("([%w_]*)[%s(]*%)?$") or "", methods_for(text, is_full)
    if #paragraphs == 0 then paragraphs = methods_for(name, is_full) end
-   if OF_THE_PROMPT[name] and not (is_full and #paragraphs > 0) then
-      paragraphs[#paragraphs + 1] = { OF_THE_PROMPT[name][1] .. ", at a prompt" }
-      add_text(paragraphs[#paragraphs], "   ", OF_THE_PROMPT[name][2])
+   if OF_THE_PROMPT[name] and (#paragraphs == 0 or not is_full or OF_THE_PROMPT[name][3]) then
+      paragraphs[#paragraphs + 1] = tell_of_prompt(OF_THE_PROMPT[name])
    end
    for _, paragraph in ipairs(text == name and meanings_of(name) or {}) do
       paragraphs[#paragraphs + 1] = paragraph

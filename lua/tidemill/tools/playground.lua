@@ -290,7 +290,7 @@ function Playground:source_rows(text, name, id)
    return runs.script(self, text .. "\n" .. SHOW_SOURCE:gsub("%u+", { JOB = name, ID = id })).rows
 end
 
---- The lines that show a value; nil if it is neither a stream nor a job.
+--- The lines that show a value; nil if it is to be shown as Lua text.
 ---@param expression string the text that gave it
 ---@param width integer of the terminal
 function Playground:show(value, expression, width)
@@ -312,7 +312,7 @@ function Playground:show(value, expression, width)
       end
       return showing[value.kind](self, value, expression, width)
    end
-   if not self:is_stream(value) then return nil end
+   if not self:is_stream(value) then return showing.value(value, width) end
    self.last = { value = value, expression = expression }
    local ok, lines = pcall(showing.rows, self, value, expression, width)
    if ok then return lines end

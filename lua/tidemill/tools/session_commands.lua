@@ -18,8 +18,16 @@ mill.stream{1, 2, 3}       a stream of values
 mill.file("orders.csv")    the records of a file, or of the files in a folder
 mill.file("a.csv", {       options follow: Tab lists them, and ?types tells of one
 orders:filter(f)           each step shows its first rows; Tab lists steps and fields
-describe(orders)           its fields, with their types, nulls and examples
-?filter                    what the reference says of a name, also of one that Spark has
+describe(orders)           its fields: types, nulls, distinct, least, greatest
+?filter                    explains a name, also one from Spark
+
+orders:sort_by("price", "desc"):select("user", "price"):take(20)
+orders:summarize { n = mill.count(), total = mill.sum("price"), by = "user" }
+_                          the last result, as in _:take(100)
+_:collect(), _:first()     all rows, or the first one, as Lua values
+_:plot()                   draws lines for windows, and bars for keys
+_:export("rows.csv")       writes all rows to a .json, .csv or .parquet file
+mode "json"                shows rows as "table", "lines", "json" or "csv"
 
 Windows need a time, then a key and a value:
    orders:event_time("time"):map_to_pair(function(e) return e.user, e.price end)

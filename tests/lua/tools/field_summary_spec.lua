@@ -17,7 +17,7 @@ end)
 it("values that are no records, and pairs, have names", function()
    assert.same({ '(the row)|number or string|0|4|1|x|1, "x", 2' },
       lines_of { "1", '"x"', "1", "2", "3" })
-   assert.same({ 'key|string|0|1|k|k|"k"', "value|boolean|0|1|||false" },
+   assert.same({ 'key|string|0|1|k|k|"k"', "value|boolean|0|1|false|false|false" },
       lines_of({ '["k",false]' }, "pairs"))
 end)
 

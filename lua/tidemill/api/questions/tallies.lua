@@ -23,7 +23,8 @@ M.KINDS = { "number", "string", "boolean", "record", "list", "empty" }
 ---@return table tally
 function M.new(hashes_max)
    return { number = 0, string = 0, boolean = 0, record = 0, list = 0, empty = 0, elements = 0,
-      hashes = {}, size = 0, size_max = hashes_max or HASHES_MAX, limit = HASH_END }
+      trues = 0, blanks = 0, hashes = {}, size = 0, size_max = hashes_max or HASHES_MAX,
+      limit = HASH_END }
 end
 
 ---@param t table
@@ -67,7 +68,9 @@ local cell = ffi.new("union { double number; char bytes[8]; }")
 ---@return string? kind "record" or "list" if the value has parts
 function M.add(t, x)
    local kind = type(x)
-   if kind == "string" then
+   if kind == "string" and x == "" then
+      t.blanks = t.blanks + 1
+   elseif kind == "string" then
       t.string = t.string + 1
       widen_strings(t, x)
       add_hash(t, C.mill_hash(x, #x))
@@ -77,7 +80,7 @@ function M.add(t, x)
       local text = kind == "cdata" and math.abs(cell.number) >= HASH_END and "\0" .. tostring(x)
       add_hash(t, text and C.mill_hash(text, #text) or C.mill_hash(cell.bytes, 8))
    elseif kind == "boolean" then
-      t.boolean = t.boolean + 1
+      t.boolean, t.trues = t.boolean + 1, t.trues + (x and 1 or 0)
       add_hash(t, HASH_END - (x and 1 or 2))
    elseif kind ~= "nil" and not rawequal(x, null) then
       kind = kind == "cdata" and "record" or next(x) == nil and "empty"
@@ -88,11 +91,21 @@ function M.add(t, x)
    end
 end
 
+--- Empty strings are counted apart, since in CSV they stand for nulls. Count them as strings.
+---@param t table
+function M.accept_blanks(t)
+   if t.blanks == 0 then return end
+   t.string, t.blanks = t.string + t.blanks, 0
+   widen_strings(t, "")
+   add_hash(t, HASH_END - 3)
+end
+
 ---@param t table gets the counts of the other one
 ---@param other table
 function M.merge(t, other)
    for _, kind in ipairs(M.KINDS) do t[kind] = t[kind] + other[kind] end
-   t.elements = t.elements + other.elements
+   t.elements, t.trues = t.elements + other.elements, t.trues + other.trues
+   t.blanks = t.blanks + other.blanks
    for _, x in ipairs { other.least, other.greatest } do widen_numbers(t, x) end
    for _, x in ipairs { other.first, other.last } do widen_strings(t, x) end
    lower_limit(t, math.min(t.limit, other.limit))
@@ -105,6 +118,15 @@ end
 function M.distinct(t)
    return math.min(t.size * (HASH_END / t.limit), t.number + t.string + t.boolean),
       t.limit < HASH_END
+end
+
+--- Numbers come before strings. Booleans count only in a field that has neither.
+---@param t table
+---@return any least
+---@return any greatest
+function M.extremes(t)
+   if t.least or t.first or t.boolean == 0 then return t.least or t.first, t.last or t.greatest end
+   return t.trues == t.boolean, t.trues > 0
 end
 
 ---@class Outline the fields to count

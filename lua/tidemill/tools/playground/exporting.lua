@@ -14,9 +14,11 @@ local sample = require "tidemill.tools.sample"
 
 local M = {}
 
+local DRAFT_FORMAT = "json" -- in which the engine captures rows
+
 local WRITER = [[
 local job = require("tidemill").job("export", { batch_bytes = %q, keep = false, on_error = "fail" })
-job:file_stream(%s, { format = "json", files = "draft" }):to_files(%s, %s)
+job:file_stream(%s, { format = %q, files = "draft" }):to_files(%s, %s)
 return job]]
 
 local SPLITTING = { "partition_by", "roll", "remote" } -- options for several files
@@ -38,7 +40,7 @@ local function choose_options(path, given)
    if ending == "tsv" and not given.format then
       chosen.format, chosen.separator = found_format.of_ending("csv"), chosen.separator or "\t"
    end
-   if chosen.format ~= "json" and not format_kinds.TABLES[chosen.format] then
+   if chosen.format ~= DRAFT_FORMAT and not format_kinds.TABLES[chosen.format] then
       fail("the name must end in .json, .jsonl, .csv, .tsv or .parquet, and %s does not",
          options.show(path))
    end
@@ -60,7 +62,7 @@ end
 ---@return userdata launch
 local function prepare_writer(folder, chosen)
    local ok, launch = pcall(launch_module.prepare, { path = "export", text = WRITER:format(
-      sample.WHOLE_BATCH, literal.write(folder), literal.write(folder .. "/out"),
+      sample.WHOLE_BATCH, literal.write(folder), DRAFT_FORMAT, literal.write(folder .. "/out"),
       literal.write(chosen)) })
    if not ok then fail("%s", (launch:gsub("^export:%d+: to_files: ", ""))) end
    return launch
@@ -131,7 +133,7 @@ end
 local function write(folder, path, given, run)
    local chosen = choose_options(path, given)
    prepare_writer(folder, chosen) -- checks the options before the input is read
-   local needs_columns = chosen.format ~= "json" and not chosen.columns
+   local needs_columns = format_kinds.TABLES[chosen.format] ~= nil and not chosen.columns
    local found = write_draft(folder, needs_columns, run)
    if found.count == 0 and not format_kinds.INPUTS[chosen.format] then
       fail("there are no rows, and so no columns; %s was not written", path)

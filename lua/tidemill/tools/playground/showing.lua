@@ -1,10 +1,15 @@
 --- The lines that show a stream, its description or its plot.
 local display = require "tidemill.tools.display"
+local field_order = require "tidemill.values.field_order"
 local field_summary = require "tidemill.tools.field_summary"
+local format_kinds = require "tidemill.api.format_kinds"
+local inspect = require "tidemill.tools.inspect"
+local json = require("tidemill.values.records").json
 local plot = require "tidemill.tools.plot"
 local questions = require "tidemill.api.questions"
 local runs = require "tidemill.tools.playground.runs"
 local sample = require "tidemill.tools.sample"
+local values = require "tidemill.values.values"
 
 local M = {}
 
@@ -52,6 +57,27 @@ function M.rows(world, stream, expression, width)
    return lines
 end
 
+--- A table is shown as rows in the other modes, and if it was collected and is too long for a line.
+---@param value any
+---@param width integer
+---@return string[]? lines
+function M.value(value, width)
+   if type(value) ~= "table" or rawequal(value, values.null) then return nil end
+   if display.mode() == "table" then
+      local text = questions.COLLECTED[value] and inspect.show(value)
+      if not text or #text <= width and not text:find("...", 1, true) then return nil end
+   end
+   local count, texts = values.list_length(value), {}
+   for i, row in ipairs(count and value or { value }) do
+      local ok, text = pcall(function() return json.encode(field_order.to_view(row)) end)
+      if not ok then return nil end
+      texts[i] = text
+   end
+   local lines = display.lines(texts, "records", width)
+   if count then display.note(lines, ("(a list of %d)"):format(count)) end
+   return lines
+end
+
 --- The first n rows of a picture's stream, and one more if there is one.
 ---@param world table
 ---@param expression string
@@ -64,10 +90,11 @@ end
 
 --- The first rows tell which fields there are. If there are more rows, a second run counts all.
 ---@param world table
+---@param picture table
 ---@param expression string
 ---@param width integer
 ---@return string[]
-function M.describe(world, _, expression, width)
+function M.describe(world, picture, expression, width)
    local found, describe = first_rows(world, expression, OUTLINE_ROWS),
       runs.describer(world, expression)
    if not found.rows[1] then return sample.lines(found, width, describe) end
@@ -80,7 +107,9 @@ function M.describe(world, _, expression, width)
       if not found.rows[1] then return sample.lines(found, width, describe) end
       summary:replace_tallies(questions.unpack(found.rows[1])[1])
    end
-   local lines = summary:lines(width)
+   local lines = summary:lines(width, find_back(picture.stream.node, function(node)
+      return node.source and format_kinds.can(node.options.format).has_fixed_fields
+   end))
    display.note(lines, ("(of %d row%s%s%s)"):format(summary.count, summary.count == 1 and "" or "s",
       found.has_ended and "" or sample.read_text(found),
       has_more and ("; only fields that occur in the first %d are listed"):format(seen) or ""))
