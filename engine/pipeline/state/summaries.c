@@ -12,6 +12,19 @@
 #define SLOTS_MIN    64   /* this many slots of the widest form fit into the least budget */
 #define ROOM_KEPT    8192 /* elements */
 
+#define LARGE_SET     4096 /* keys, from which a lookup often misses the processor's cache */
+#define GROUP         32   /* lookups whose misses overlap */
+#define WAITING_BYTES 64   /* a longer element is looked up at once */
+
+/* Elements that are not in the set yet. They are looked up together. */
+struct waiting_elements {
+    uint32_t count;
+    uint64_t hashes[GROUP];
+    uint64_t bits[GROUP];
+    uint32_t sizes[GROUP];
+    char keys[GROUP][WAITING_BYTES];
+};
+
 struct kept_entry {
     double place[4];
     char *value;
@@ -45,6 +58,7 @@ void summaries_deinit(struct summaries *s)
     memory_free(s->newest);
     memory_free(s->bits);
     memory_free(s->before);
+    memory_free(s->waiting);
     memory_free(s->entries);
     memory_free(s->sketches);
     memory_free(s->apart);
@@ -137,21 +151,82 @@ static void link_element(struct summaries *s, uint32_t element, uint32_t slot)
     check_memory(s);
 }
 
+/* The key ends with the slot. */
+static void put_element(struct summaries *s, uint64_t hash, struct slice key, uint64_t bits)
+{
+    uint32_t known = s->elements.count;
+    uint32_t element =
+        keyset_add(&s->elements, hash, (uint8_t)key.data[0], key.data + 1, key.size - 1);
+    check(element != 0);
+    if (element > known) {
+        uint32_t slot = 0;
+        memcpy(&slot, key.data + key.size - sizeof slot, sizeof slot);
+        link_element(s, element, slot);
+    }
+    s->bits[element] |= bits;
+}
+
+static void put_waiting(struct summaries *s)
+{
+    struct waiting_elements *w = s->waiting;
+    if (w == NULL) {
+        return;
+    }
+    uint32_t numbers[GROUP];
+    keyset_prefetch(&s->elements, w->hashes, w->count, numbers);
+    for (uint32_t i = 0; i < w->count; i++) {
+        put_element(s, w->hashes[i], (struct slice){w->keys[i], w->sizes[i]}, w->bits[i]);
+    }
+    w->count = 0;
+}
+
 /* The value is in s->key. The slot is appended, because equal values of two slots are two elements.
  */
 static void add_element(struct summaries *s, uint32_t slot, uint64_t bits)
 {
     int rc = buffer_append(&s->key, &slot, sizeof slot);
     check(rc == 0);
-    const char *key = s->key.data;
-    uint32_t known = s->elements.count;
-    uint32_t element = keyset_add(&s->elements, hash_key(key, s->key.size), (uint8_t)key[0],
-                                  key + 1, s->key.size - 1);
-    check(element != 0);
-    if (element > known) {
-        link_element(s, element, slot);
+    uint64_t hash = hash_key(s->key.data, s->key.size);
+    if (s->elements.count < LARGE_SET || s->key.size > WAITING_BYTES) {
+        put_element(s, hash, buffer_slice(&s->key), bits);
+        return;
     }
-    s->bits[element] |= bits;
+    if (s->waiting == NULL) {
+        s->waiting = memory_zero(1, sizeof *s->waiting);
+    }
+    struct waiting_elements *w = s->waiting;
+    w->hashes[w->count] = hash;
+    w->bits[w->count] = bits;
+    w->sizes[w->count] = (uint32_t)s->key.size;
+    memcpy(w->keys[w->count], s->key.data, s->key.size);
+    if (++w->count == GROUP) {
+        put_waiting(s);
+    }
+}
+
+void mill_summary_prefetch(const struct mill_summaries *shared, const struct mill_table *table,
+                           const struct mill_cell *keys, uint32_t count)
+{
+    const struct summaries *s = (const struct summaries *)shared;
+    const struct keyset *known = &((const struct table *)table)->keys;
+    if (known->count < LARGE_SET) {
+        return;
+    }
+    uint64_t hashes[GROUP] = {0};
+    uint32_t slots[GROUP];
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < count && i < GROUP; i++) {
+        if (keys[i].kind == MILL_STRING) {
+            hashes[n++] = hash_tagged(KEY_STRING, keys[i].ptr, keys[i].len);
+        }
+    }
+    keyset_prefetch(known, hashes, n, slots);
+    for (uint32_t i = 0; i < n; i++) {
+        __builtin_prefetch(&table->slots[slots[i]]);
+        if (slots[i] < s->slot_capacity) {
+            __builtin_prefetch(&shared->columns[(size_t)slots[i] * s->form->count]);
+        }
+    }
 }
 
 void mill_summary_number(struct mill_summaries *shared, uint32_t slot, uint64_t bits, double v)
@@ -412,6 +487,7 @@ static void write_slot(struct summaries *s, uint32_t slot, struct buffer *set)
 void summaries_seal(struct summaries *s, struct table *t)
 {
     OWNED_BUFFER set = {.max = SIZE_MAX / 2};
+    put_waiting(s);
     for (uint32_t i = 0; i < t->touched_count; i++) {
         uint32_t slot = t->touched[i];
         write_slot(s, slot, &set);
@@ -447,6 +523,9 @@ static void forget_values(struct summaries *s)
 {
     arena_reset(&s->arena);
     s->entry_bytes = 0;
+    if (s->waiting != NULL) {
+        s->waiting->count = 0;
+    }
 }
 
 void summaries_clear(struct summaries *s)

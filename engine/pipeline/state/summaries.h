@@ -35,6 +35,8 @@ struct summaries {
     uint64_t *bits;   /**< by element */
     uint32_t *before; /**< by element: the previous element of its slot */
     uint32_t element_capacity;
+    struct waiting_elements *waiting; /**< NULL until the set is large */
+
     struct kept_entry *entries; /**< by slot and aggregate; NULL: the form has no entries */
     union sketch *sketches;     /**< by slot and aggregate; NULL: the form has no sketches */
     union number_apart *apart;  /**< by slot and aggregate; NULL until a column needs it */
@@ -51,6 +53,14 @@ struct summaries {
 /** @param form  borrowed; NULL: nothing is ever added */
 void summaries_init(struct summaries *s, const struct summary_schema *form, size_t bytes_max);
 void summaries_deinit(struct summaries *s);
+
+#pragma GCC visibility push(default)
+/** Fetch into the processor's cache what the next records will change, if the table is large.
+ *  api/questions/totals.lua declares this function too.
+ *  @param keys  of these records. Only strings among the first 32 count */
+void mill_summary_prefetch(const struct mill_summaries *shared, const struct mill_table *table,
+                           const struct mill_cell *keys, uint32_t count);
+#pragma GCC visibility pop
 
 /** Give all touched slots of a table their values as bytes. Values above LIMIT_RECORD_BYTES_MAX are
  * lost (table_lose). */

@@ -184,7 +184,7 @@ function M.summarize(stream, given, extra)
    for _, name in ipairs(names) do
       if parts[name] then options.fail("summarize: the column %q is named twice", name) end
    end
-   local groups, finish = totals.summarize(input, parts, names, readers)
+   local groups, finish = totals.summarize(input, parts, names, readers, by)
    groups.node.ignores_key = not by and input.node.kind == "key_by"
    groups.node.has_own_order = not readers[1]
    return offer("summarize", function(n, in_any_order)

@@ -10,6 +10,8 @@ local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 
+ffi.cdef 'int tallies_memcmp(const char *, const char *, size_t) asm("memcmp");'
+
 local M = {}
 
 local HASH_END = 2 ^ 53
@@ -91,6 +93,26 @@ function M.add(t, x)
    end
 end
 
+--- Count the field of a view if it is a string. Most strings are no new extreme, and so need not
+--- become Lua strings.
+---@param t table
+---@param record any
+---@param name string
+---@return boolean whether it was counted
+local function add_text(t, record, name)
+   local text, size = views.text_field(record, name)
+   if not size or size == 0 or not t.first then return false end
+   local hash = C.mill_hash(text, size)
+   t.string = t.string + 1
+   if hash < t.limit and t.hashes[hash] then return true end
+   add_hash(t, hash)
+   if C.tallies_memcmp(text, t.first, math.min(size, #t.first)) <= 0
+      or C.tallies_memcmp(text, t.last, math.min(size, #t.last)) >= 0 then
+      widen_strings(t, ffi.string(text, size))
+   end
+   return true
+end
+
 --- Empty strings are counted apart, since in CSV they stand for nulls. Count them as strings.
 ---@param t table
 function M.accept_blanks(t)
@@ -140,8 +162,10 @@ end
 local function write_field(field, value)
    local code = { ("do local x = %s local kind = add(all[%d], x)"):format(value, field.number) }
    for _, part in ipairs(field) do
-      code[#code + 1] = part.name and ("if kind == 'record' then %s end"):format(
-         write_field(part, "x[" .. columns.quote(part.name) .. "]"))
+      local name = part.name and columns.quote(part.name)
+      code[#code + 1] = name
+         and ("if kind == 'record' and not add_text(all[%d], x, %s) then %s end")
+            :format(part.number, name, write_field(part, "x[" .. name .. "]"))
          or ("if kind == 'list' then for i = 1, #x do %s end end"):format(write_field(part, "x[i]"))
    end
    return table.concat(code, " ") .. " end"
@@ -158,7 +182,7 @@ function M.of_stream(stream, roots)
       code[i + 1] = write_field(root, node.keyed and ("v[%d]"):format(i) or "v")
    end
    local add = columns.compile({ keyed = true }, table.concat(code, " ") .. " return all",
-      { add = M.add })
+      { add = M.add, add_text = add_text })
    local function create(row)
       local all = {}
       for i = 1, size do all[i] = M.new() end

@@ -1,9 +1,18 @@
 --- `summarize` at the prompt: aggregates of all rows, or of groups of them. It runs as
 --- summarize_by_key.
+local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local columns = require "tidemill.api.questions.columns"
+local encoded = require "tidemill.values.encoded"
 local null = require("tidemill.values.marks").null
 local ordering = require "tidemill.api.questions.ordering"
+local stages = require "tidemill.api.stages"
+local views = require "tidemill.values.views"
+
+local ffi, C = abi.ffi, abi.C
+
+ffi.cdef [[void mill_summary_prefetch(const struct mill_summaries *shared,
+   const struct mill_table *table, const struct mill_cell *keys, uint32_t count);]]
 
 local M = {}
 
@@ -24,13 +33,15 @@ end
 ---@return table aggregate
 local function adapt(node, aggregate)
    local f, field = aggregate.by, aggregate.field
-   if aggregate.name == "count" and not f or not node.keyed and (not field or is_plain(field)) then
+   if not f and (aggregate.name == "count" or not node.keyed)
+      or field and is_plain(field) and not node.keyed then
       return aggregate
    end
    local read = field and columns.reader("summarize", node, field)
-   local call = read and "f(v[1], v[2], v[3])" or f and "f(v[2], v[1])" or "v[2]"
-   local adapted = aggregates.make(aggregate.name, not node.keyed and read
-      or columns.compile({}, "return (" .. call .. ")", { f = read or f }), aggregate.asked)
+   local call = not node.keyed and "f(v)" or read and "f(v[1], v[2], v[3])"
+      or f and "f(v[2], v[1])" or "v[2]"
+   local adapted = aggregates.make(aggregate.name,
+      columns.compile({}, "return (" .. call .. ")", { f = read or f }), aggregate.asked)
    adapted.field, adapted.ignored = field, aggregate.ignored
    return adapted
 end
@@ -38,8 +49,9 @@ end
 --- Make pairs whose key is the group.
 ---@param stream table
 ---@param readers function[] of the group's columns
+---@param field string? the only column, if it is a field of records. It makes no Lua strings then
 ---@return table stream
-local function group(stream, readers)
+local function group(stream, readers, field)
    local node, code, parts = stream.node, "", {}
    for i in ipairs(readers) do
       parts[i] = "x" .. i
@@ -48,9 +60,36 @@ local function group(stream, readers)
    code = code .. "return " .. (parts[2] and "{" .. table.concat(parts, ", ") .. "}"
       or parts[1] or "'all'")
    local tools = { readers = readers, none = NO_VALUE }
+   if field then
+      tools.text_field, tools.key = views.text_field, encoded.text()
+      code = ("local text, size = text_field(v, %s) if size then key.text, key.len = text, size "
+         .. "return key end %s"):format(columns.quote(field), code)
+   end
    if not node.keyed then return stream:key_by(columns.compile(node, code, tools)) end
    code = code .. (node.windowed and ", { k, v, w }" or ", { k, v }")
    return stream:map_to_pair(columns.compile(node, code, tools))
+end
+
+--- With many groups, most time goes to waiting for memory. So the loop announces its next keys.
+---@param node table of summarize_by_key
+---@param field string
+local function look_ahead(node, field)
+   local function make(linker)
+      local stage, column = linker.plan.stage_of[node], nil
+      local summaries = ffi.cast("struct mill_summaries *", linker.host.summaries[stage])
+      local keys, control = linker:table(stage).pointer, linker.control
+      return { announce = function(row)
+         column = column or views.column_of(field)
+         if column then C.mill_summary_prefetch(summaries, keys, column + row, control.n - row) end
+      end }
+   end
+   local kind = stages.of(node)
+   node.variant = setmetatable({ gather = function(w, ...)
+      if w.value == w.own_view and w.origin == "i" then
+         w:add("if i %% 32 == 0 then %s(i) end", w:made("ahead" .. node.id, node, make, "announce"))
+      end
+      kind.gather(w, ...)
+   end }, { __index = kind })
 end
 
 --- Aggregate the rows.
@@ -58,9 +97,10 @@ end
 ---@param given table<string, table> the aggregates
 ---@param names string[] of the group's columns; empty for one row about all
 ---@param readers function[] of these columns
+---@param by any the columns as they were given
 ---@return table pairs a stream with the group as its key
 ---@return fun(pairs: table): table finish makes records of these pairs
-function M.summarize(stream, given, names, readers)
+function M.summarize(stream, given, names, readers, by)
    local adapted, of_nothing, getters = {}, {}, {}
    for i in ipairs(readers) do
       getters[i] = function(key)
@@ -74,7 +114,9 @@ function M.summarize(stream, given, names, readers)
       of_nothing[name] = COUNTS[part.kind] and 0 or null
       names[#names + 1], getters[#getters + 1] = name, function(_, row) return row[name] end
    end
-   local totals = group(stream, readers):summarize_by_key(adapted)
+   local field = type(by) == "string" and is_plain(by) and not stream.node.keyed and by or nil
+   local totals = group(stream, readers, field):summarize_by_key(adapted)
+   if field then look_ahead(totals.node, field) end
    if not readers[1] then
       totals = totals:transform(function(rows)
          return rows:first() and rows or { { "all", of_nothing } }
