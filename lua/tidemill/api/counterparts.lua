@@ -17,10 +17,11 @@ M.IN_A_JOB = {
    export = 'to_files("folder", { format = "csv" })',
    first = "print(1) to see a row of each batch, or drop_duplicates() for the first of each key",
    plot = 'chart("title"), and start the job with --http',
-   select = 'map(function(r) return mill.pick(r, "name", "number") end)',
+   select = 'map(r -> mill.pick(r, "name", "number")); on pairs, map_values with that function',
    sort_by = SORT,
-   summarize = 'key_by("name"):running():summarize{...} for totals so far, or summarize after a '
-      .. 'window such as tumbling("1h"). For one total, use key_by(function() return "all" end)',
+   summarize = 'key_by("city"):running():summarize { n = mill.count() } for the totals so far, '
+      .. 'with key_by in place of `by`. For one total, use key_by(r -> "all"); for totals by the '
+      .. 'hour, event_time("time"):key_by("city"):tumbling("1h"):summarize{...}',
    take = "print(10) to see rows of each batch, or top_keys(10) after a window or running() for "
       .. "the largest",
 }

@@ -6,8 +6,10 @@ local field_order = require "tidemill.values.field_order"
 local options = require "tidemill.api.options"
 local steps = require "tidemill.api.questions.steps"
 local tallies = require "tidemill.api.questions.tallies"
+local totals = require "tidemill.api.questions.totals"
 
-local M = { has_key_order = steps.has_key_order, tallies = tallies, unpack = endings.unpack }
+local M = { has_key_order = steps.has_key_order, tallies = tallies, unpack = endings.unpack,
+   ALL_ROWS = totals.ALL }
 
 --- The metatable of what describe() and plot() return: {kind =, stream =, options =}.
 M.Picture = {}

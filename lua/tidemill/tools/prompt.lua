@@ -123,8 +123,9 @@ function Prompt:run_entry(text, is_last)
    if world.begin_entry then world:begin_entry(self.goes_on) end
    local result = evaluation.run(world, text)
    if result.err then
-      local full_width = not result.is_stopped and script_text.find_full_width(text)
-      if full_width then result.err = result.err .. "; " .. full_width end
+      local hint = not result.is_stopped and script_text.find_full_width(text)
+         or result.at and script_text.find_other_arrow(text)
+      if hint then result.err = result.err .. "; " .. hint end
       return self:fail(evaluation.describe_error(result, text, world.name, function(number)
          return world:line_of(number, text)
       end))

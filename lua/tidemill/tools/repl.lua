@@ -37,9 +37,8 @@ function M.converse(world, options)
    local session = prompt.new(world, make_screen(options))
    local is_live = not options.execute and engine.is_interactive()
    if options.rows then
-      -- Only an assignment to one name shows its rows.
-      local entry = ("rows%s = mill.file(%q)"):format(is_live and "" or ", _", options.rows)
-      if not session:run(entry) then return 1 end
+      local entry = ("rows = mill.file(%q)"):format(options.rows)
+      if not (is_live and session.run or session.run_entry)(session, entry) then return 1 end
    end
    if not is_live then
       local text = options.execute or io.stdin:read(TEXT_MAX + 1) or ""

@@ -288,7 +288,8 @@ function M.failures(found, describe)
       local kind = kind_of(letter.reason)
       local count = counts[kind]
       listed = listed + count
-      lines[#lines + 1] = ("%d record%s failed: %s"):format(count, count == 1 and "" or "s",
+      lines[#lines + 1] = ("%s%d record%s failed: %s"):format(
+         found.failed > #found.letters and "at least " or "", count, count == 1 and "" or "s",
          describe(letter.reason))
       if REMEDIES[kind] then lines[#lines + 1] = "   " .. REMEDIES[kind] end
       if letter.record ~= nil then

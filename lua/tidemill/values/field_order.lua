@@ -94,12 +94,19 @@ local DEPTH_MAX = 32 -- LIMIT_VALUE_DEPTH_MAX
 ---@param depth integer?
 ---@return any
 function M.to_view(t, depth)
-   local names = (depth or 1) < DEPTH_MAX and M.names(t)
-   if not names then return t end
+   depth = depth or 1
+   if type(t) ~= "table" or depth >= DEPTH_MAX then return t end
+   local names = M.names(t)
+   if not names then
+      if depth == 1 or not rawget(t, 1) then return t end
+      local list = setmetatable({}, getmetatable(t))
+      for i, element in next, t do list[i] = M.to_view(element, depth + 1) end
+      return list
+   end
    local b = M.new_buffer()
    for _, name in ipairs(names) do
       M.write_name(b, name)
-      M.write_field(b, M.to_view(t[name], (depth or 1) + 1), t, name)
+      M.write_field(b, M.to_view(t[name], depth + 1), t, name)
    end
    return views.of_string(M.finish(b))
 end

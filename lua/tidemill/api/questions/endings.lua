@@ -5,6 +5,7 @@
 ---     head     the number of rows that a `take` got, if the result needs no input after them
 ---     count    the number of rows in the result
 ---     columns  their columns (schema.lua)
+---     batch    nothing. Its source makes a batch run even without input, so that a count is 0
 local abi = require "tidemill.abi"
 local base64 = require("tidemill.api.text").base64
 local columns = require "tidemill.api.questions.columns"
@@ -57,6 +58,11 @@ local function finish(stream)
       local taken = setmetatable({ node = head, job = job }, getmetatable(stream))
       add_output(taken:count(), "head").head_count = head.head_count
    end
+   local node = stream.node
+   while node and not (node.emits_if_empty or node.combine == "summary" and node.combines_batch) do
+      node = node.input
+   end
+   if node then add_output(job:queue_stream { { 0 } }, "batch") end
    return job, output
 end
 

@@ -2,7 +2,7 @@
 ---
 ---     readers     of the columns to sort by (columns.lua)
 ---     descending  whether the largest comes first. Nulls are last either way
----     name        of the first column, if it has one
+---     name        of the first column, for a warning if no row has it
 local abi = require "tidemill.abi"
 local columns = require "tidemill.api.questions.columns"
 local doubts = require "tidemill.api.doubts"
@@ -94,7 +94,7 @@ local function check_column(rows, order)
       has_rows = true
    end
    if has_rows then
-      local text = ("sort_by: no row has a value for %q, so the rows are not sorted; "
+      local text = ("sort_by: no row has a value for %s, so the rows are not sorted; "
          .. "describe(stream) lists the fields"):format(order.name)
       doubts.say(text, text)
    end

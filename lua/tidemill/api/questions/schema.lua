@@ -27,7 +27,7 @@ end
 
 ---@param all table {size =, columns = by name}
 ---@param name string
----@param place integer in its record
+---@param place integer the widest record that has a column decides its place
 ---@return table column
 local function column_of(all, name, place)
    local column = all.columns[name]
@@ -35,7 +35,7 @@ local function column_of(all, name, place)
       column = { name = name, place = place, places = 0, kinds = {} }
       if all.size <= COLUMNS_MAX then all.size, all.columns[name] = all.size + 1, column end
    end
-   if place > column.place then column.place = place end
+   if place < column.place then column.place = place end
    return column
 end
 
@@ -45,13 +45,13 @@ end
 local function add(all, record)
    local names = records.fields(record)
    for place, name in ipairs(names) do
-      local column = column_of(all, tostring(name), place)
+      local column = column_of(all, tostring(name), place - #names * COLUMNS_MAX)
       local kind = kind_of(column, record[name])
       if kind then column.kinds[kind] = true end
    end
    local texts = not views.is_view(record) and spelling.texts_of(record)
    for name in next, texts or null do -- nulls that a copy keeps unseen
-      if record[name] == nil then column_of(all, name, #names + 1) end
+      if record[name] == nil then column_of(all, name, 0) end
    end
    return all
 end

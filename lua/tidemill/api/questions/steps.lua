@@ -119,7 +119,8 @@ function M.sort_by(stream, by, how)
       options.fail('sort_by: the direction follows the list: sort_by({ "a", "b" }, "desc")')
    end
    local order = { readers = {}, descending = is_descending(how),
-      name = type(list[1]) == "string" and list[1] or nil }
+      name = type(list[1]) == "string" and options.show(list[1])
+         or node.keyed and "the function, which gets (key, value)" or "the function" }
    for i, column in ipairs(list) do order.readers[i] = columns.reader("sort_by", node, column) end
    local input = node.question == "summarize" and M.rows(stream, nil, true) or current(stream)
    return offer("sort_by", function(n) return keep_order(ordering.sort(input, order, n)) end)

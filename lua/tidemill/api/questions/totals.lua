@@ -16,6 +16,9 @@ ffi.cdef [[void mill_summary_prefetch(const struct mill_summaries *shared,
 
 local M = {}
 
+--- The key of the only group, if there is no `by`.
+M.ALL = "(all rows)"
+
 local NO_VALUE = "\255null" -- a key cannot be null; this is no UTF-8, and sorts last
 local COUNTS = { count = true, distinct = true, approx_distinct = true }
 
@@ -58,7 +61,7 @@ local function group(stream, readers, field)
       code = code .. ("local x# = readers[#](ROW) if x# == nil then x# = none end "):gsub("#", i)
    end
    code = code .. "return " .. (parts[2] and "{" .. table.concat(parts, ", ") .. "}"
-      or parts[1] or "'all'")
+      or parts[1] or columns.quote(M.ALL))
    local tools = { readers = readers, none = NO_VALUE }
    if field then
       tools.text_field, tools.key = views.text_field, encoded.text()
@@ -119,7 +122,7 @@ function M.summarize(stream, given, names, readers, by)
    if field then look_ahead(totals.node, field) end
    if not readers[1] then
       totals = totals:transform(function(rows)
-         return rows:first() and rows or { { "all", of_nothing } }
+         return rows:first() and rows or { { M.ALL, of_nothing } }
       end, ordering.PATIENT)
    end
    return totals, function(s) return s:map(columns.record_maker(s.node, names, getters)) end

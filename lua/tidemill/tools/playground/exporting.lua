@@ -90,7 +90,7 @@ local function write_draft(folder, is_table, run)
    if not ok then error(found, 0) end
    check(is_closed, err)
    found.count = count
-   local lost = tonumber(found.others.count[1]) - count
+   local lost = tonumber(found.others.count[1] or 0) - count
    if lost > found.failed then fail("%d rows could not be read back from TMPDIR", lost) end
    return found
 end
@@ -100,12 +100,17 @@ end
 ---@param found table
 local function set_columns(chosen, found)
    local columns, types = json.decode(found.others.columns[1]), chosen.types or {}
-   chosen.units = chosen.units or {}
-   if found.has_window then chosen.units.window_start, chosen.units.window_end = "ms", "ms" end
+   local is_time = { window_start = found.has_window, window_end = found.has_window }
+   for name in pairs(chosen.units or {}) do is_time[name] = true end
+   local is_known = {}
    for _, column in ipairs(columns) do
-      column[2] = types[column[1]] or chosen.units[column[1]] and "time" or column[2]
+      is_known[column[1]] = true
+      column[2] = types[column[1]] or is_time[column[1]] and "time" or column[2]
    end
-   chosen.columns, chosen.types, chosen.units = columns, nil, next(chosen.units) and chosen.units
+   for name in pairs(types) do
+      if not is_known[name] then fail("types: no row has the field %s", options.show(name)) end
+   end
+   chosen.columns, chosen.types = columns, nil
 end
 
 ---@param folder string

@@ -3,6 +3,7 @@ local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local launch_module = require "tidemill.tools.launch"
 local mistakes = require "tidemill.tools.mistakes"
+local questions = require "tidemill.api.questions"
 local records = require "tidemill.values.records"
 local sample = require "tidemill.tools.sample"
 local saving = require "tidemill.tools.saving"
@@ -94,6 +95,19 @@ local function warn(world, warnings)
    end
 end
 
+--- If the only row of `summarize` fails, its result would look like that of no input.
+---@param found table
+local function check_total(found)
+   for _, text in ipairs(found.letters) do
+      local letter = text:find(questions.ALL_ROWS, 1, true) and records.json.decode(text)
+      if letter and letter.key == questions.ALL_ROWS then
+         error(("summarize: %s%s"):format(letter.reason, letter.reason:find("MiB") and "; to count "
+            .. 'many different values, write summarize { n = mill.count(), by = "id" }:count(), or '
+            .. "use mill.approx_distinct" or ""), 0)
+      end
+   end
+end
+
 --- Run the session for a stream. If rows fail for the guessed type of a column that the stream does
 --- not read, run again without that type.
 ---@param world table
@@ -114,6 +128,7 @@ function M.stream(world, expression, ending, wanted)
          end
       end
    end
+   check_total(found)
    warn(world, found.warnings)
    return found
 end

@@ -1,5 +1,6 @@
 --- The lines that show a stream, its description or its plot.
 local display = require "tidemill.tools.display"
+local engine = require "tidemill.engine"
 local field_order = require "tidemill.values.field_order"
 local field_summary = require "tidemill.tools.field_summary"
 local format_kinds = require "tidemill.api.format_kinds"
@@ -24,6 +25,18 @@ local function find_back(node, f)
    return node and f(node)
 end
 
+--- Call a function that may take long, so that Ctrl-C stops the call and not the prompt.
+---@param f function
+---@return any
+local function stoppable(f, ...)
+   local arguments, count, result = { ... }, select("#", ...), nil
+   local ok, err, is_stopped = engine.call_typed(function()
+      result = f(unpack(arguments, 1, count))
+   end, tostring)
+   if not ok then error(is_stopped and "stopped" or err, 0) end
+   return result
+end
+
 --- How many rows the user has asked to see, by print(n) or take(n).
 ---@param node table
 ---@return integer?
@@ -36,7 +49,9 @@ end
 ---@param node table
 ---@return boolean
 local function is_question(node)
-   return find_back(node, function(one) return one.question and one.question ~= "select" end) ~= nil
+   return find_back(node, function(one)
+      return one.question and (one.stage or one.last_stage)
+   end) ~= nil
 end
 
 ---@param world table
@@ -49,7 +64,7 @@ function M.rows(world, stream, expression, width)
    local is_exact = count ~= sample.ROWS_SHOWN
    local found = runs.stream(world, expression, { "show", count + 1, is_exact },
       { rows = is_exact and count or nil, is_one_batch = is_exact or is_question(stream.node) })
-   local lines = sample.lines(found, width, runs.describer(world, expression), count)
+   local lines = stoppable(sample.lines, found, width, runs.describer(world, expression), count)
    if #found.rows > SHOWN_MAX or found.is_cut and #found.rows < count then
       display.note(lines, ('the prompt shows at most %d rows or %d MiB; :export("rows.json") '
          .. "writes all"):format(SHOWN_MAX, sample.BYTES_MAX / 2 ^ 20))
@@ -73,7 +88,7 @@ function M.value(value, width)
       if not ok then return nil end
       texts[i] = text
    end
-   local lines = display.lines(texts, "records", width)
+   local lines = stoppable(display.lines, texts, "records", width)
    if count then display.note(lines, ("(a list of %d)"):format(count)) end
    return lines
 end
@@ -100,7 +115,7 @@ function M.describe(world, picture, expression, width)
    if not found.rows[1] then return sample.lines(found, width, describe) end
    local has_more = #found.rows > OUTLINE_ROWS or found.is_cut
    found.rows[OUTLINE_ROWS + 1] = nil
-   local summary, seen = field_summary.new(found.rows, found.shape), #found.rows
+   local summary, seen = stoppable(field_summary.new, found.rows, found.shape), #found.rows
    if has_more then
       found = runs.stream(world, "(" .. expression .. "\n).stream",
          { "describe", summary:outline() }, { rows = 1, is_one_batch = true })
@@ -134,7 +149,8 @@ function M.plot(world, picture, expression, width)
    local is_ordered = find_back(picture.stream.node, function(node)
       return node.question == "sort_by" or node.ranks_batch or node.taken
    end)
-   local lines = plot.lines(found.rows, found.shape, picture.options, width, is_ordered ~= nil)
+   local lines = stoppable(plot.lines, found.rows, found.shape, picture.options, width,
+      is_ordered ~= nil)
    if not found.has_ended then
       display.note(lines, ("(%d rows%s)"):format(#found.rows, sample.read_text(found)))
    end
