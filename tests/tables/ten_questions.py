@@ -17,7 +17,8 @@ FORMATS = {"json": 170, "csv": 88}  # about how many bytes a row takes
 REQUESTS = """
 SELECT i AS id, 1700000000000 + i * 172800000 // {count} AS ts,
        'user' || hash(i, 'u') % 99991 AS visitor,
-       ['Bern', 'Oslo', 'Lima', 'Köln', 'Pune', 'Kyiv', 'Baku'][1 + (hash(i, 'c') % 7)::INT] AS city,
+       ['Bern', 'Oslo', 'Lima', 'Köln', 'Pune', 'Kyiv', 'Baku'][1 + (hash(i, 'c') % 7)::INT]
+           AS city,
        '/shop/items/' || hash(i, 'p') % 997 AS path,
        CASE hash(i, 's') % 53 WHEN 0 THEN 500 WHEN 1 THEN 404 ELSE 200 END AS status,
        round(exp((hash(i, 'm') % 70001) / 10000), 2) AS ms,

@@ -80,6 +80,16 @@ function M.open(job, answers)
    return self
 end
 
+--- A job refuses count, top and the like on changing rows. Here they get the current rows.
+---@param node table a new one
+---@param stream table that it is added to
+---@return table stream
+function Prompt.input_for(node, stream)
+   local changes = (node.combines_batch or node.ranks_batch) and stream.node.changes
+   local is_refused = changes and (not changes.is_released or changes.is_corrected)
+   return is_refused and not node.reads_changes and stream:updates() or stream
+end
+
 --- mill.stream: a stream of a list, or of the arguments.
 ---@return table stream
 function Prompt:stream_of(...)

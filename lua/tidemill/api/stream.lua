@@ -29,7 +29,8 @@ end
 local function add(self, node)
    if not node.inputs then
       inputs.check_open(node.kind, self.node)
-      node.input = self.node
+      local prompt = rawget(self.job, "prompt")
+      node.input = (prompt and prompt.input_for(node, self) or self).node
    end
    timing.inherit(node, operators.of(node))
    for _, room in ipairs(EXTENSIONS) do room.inherit(node) end

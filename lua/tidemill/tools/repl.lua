@@ -51,7 +51,8 @@ end
 --- The command. @return integer exit code
 function M.main(options)
    local spec, err
-   if options.script and found_format.is_data(options.script) then
+   if options.script and (found_format.is_data(options.script) or engine.is_folder(options.script))
+   then
       options.script, options.rows = nil, options.script
    end
    if options.script then

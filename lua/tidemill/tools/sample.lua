@@ -216,7 +216,8 @@ function M.take(launch, plan, jit_off, how)
    })
    if ok then ok, err = pcall(run_batches, launch, plan, found, how) end
    launch:close()
-   if not ok then error(err, 0) end
+   -- The user does not know that sort_by runs in a transform.
+   if not ok then error(tostring(err):match("sort_by: no row [^\n]*fields") or err, 0) end
    list_current(found)
    if questions.has_key_order(node) then sort_by_key(found.rows) end
    return found

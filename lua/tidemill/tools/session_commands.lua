@@ -3,6 +3,7 @@
 local cli = require "tidemill.tools.cli"
 local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
+local engine = require "tidemill.engine"
 local explain = require "tidemill.tools.explain"
 local launch = require "tidemill.tools.launch"
 local manual = require "tidemill.tools.manual"
@@ -16,7 +17,7 @@ local M = {}
 local HELP = [[
 mill.stream{1, 2, 3}       a stream of values
 mill.file("orders.csv")    the records of a file, or of the files in a folder
-mill.file("a.csv", {       options follow: Tab lists them, and ?types tells of one
+mill.file("a.csv", {       Tab lists the options; ?types explains the option types
 orders:filter(f)           each step shows its first rows; Tab lists steps and fields
 describe(orders)           its fields: types, nulls, distinct, least, greatest
 ?filter                    explains a name, also one from Spark
@@ -33,10 +34,10 @@ Windows need a time, then a key and a value:
    orders:event_time("time"):map_to_pair(function(e) return e.user, e.price end)
       :tumbling("1h"):sum()
 
-save "job.lua"             writes the last stream as a script, with a test of rows that were seen
-run()                      starts that script; run "--once" ends with the input
+save "job.lua"             writes the last stream as a script, with a test made from its rows
+run()                      starts that script; run "--once" exits at the end of the input
 explain()                  shows how the last stream runs
-Tab completes, Ctrl-C stops what runs, Ctrl-D leaves]]
+Tab completes, Ctrl-C interrupts, Ctrl-D exits]]
 
 local function split_lines(text)
    local lines = {}
@@ -111,6 +112,11 @@ local function save(world, path, replaces)
    write_file(path, text .. (test or "") .. "\nreturn " .. job .. "\n",
       replaces or world.saved == path)
    world.saved = path
+   if world.is_script then
+      engine.log("info", ("%s contains all of %s, with its job's name and outputs, and this "
+         .. "stream%s"):format(path, world.name, world.attached
+         and ". To use it, put it in place of the job's script, and call reload()" or ""))
+   end
    for _, warning in ipairs(warnings) do engine.log("warn", warning) end
    if not test then return { path .. " is saved, without a test" } end
    io.stdout:write(path, " is saved; its test: ")

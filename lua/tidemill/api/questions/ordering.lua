@@ -2,10 +2,9 @@
 ---
 ---     readers     of the columns to sort by (columns.lua)
 ---     descending  whether the largest comes first. Nulls are last either way
----     name        of the first column, for a warning if no row has it
+---     name        of the first column, for the error if no row has it
 local abi = require "tidemill.abi"
 local columns = require "tidemill.api.questions.columns"
-local doubts = require "tidemill.api.doubts"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -83,7 +82,7 @@ function M.sieve(n, order)
    end
 end
 
---- Warn if the first of the sorted rows, and so each row, lacks the column.
+--- Raise an error if each row lacks the column, since the rows would only seem sorted.
 ---@param rows table of api/rows.lua
 ---@param order table
 local function check_column(rows, order)
@@ -94,9 +93,8 @@ local function check_column(rows, order)
       has_rows = true
    end
    if has_rows then
-      local text = ("sort_by: no row has a value for %s, so the rows are not sorted; "
-         .. "describe(stream) lists the fields"):format(order.name)
-      doubts.say(text, text)
+      error(("sort_by: no row has a value for %s; describe(stream) lists the fields")
+         :format(order.name), 0)
    end
 end
 

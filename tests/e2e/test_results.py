@@ -1,0 +1,181 @@
+"""Results at the prompt are values: `_`, take, sort_by, select, summarize, collect and export."""
+import json
+import random
+import signal
+
+from harness import check, check_equal, test, wait_until
+from terminal import Terminal
+from test_space import small_disk
+
+SMALL = '{"t":1700000000000,"u":"b","p":1.50}\n{"t":1700004000000,"u":"a","p":3}\n' \
+        '{"t":1700009000000,"u":"b","p":2}\n'
+
+
+def ask(place, *entries, text=SMALL):
+    place.write("in.json", text)
+    return place.run("repl", "in.json", "-e", "\n".join(['mode "json"', *entries]))
+
+
+def rows_of(end):
+    return [json.loads(line) for line in end.exits(0).out.splitlines()]
+
+
+def random_step(chance, rows):
+    """Returns a step, and what it makes of the rows."""
+    kind = chance.choice(["take", "sort", "sort", "filter", "select"])
+    if kind == "take":
+        n = chance.choice([0, 1, 7, 300, 21000])
+        return f":take({n})", rows[:n]
+    if kind == "filter":
+        n = chance.randint(2, 5)
+        return f":filter(e -> e.id % {n} > 0)", [row for row in rows if row["id"] % n > 0]
+    if kind == "select":
+        return ':select("s", "n", "id")', rows
+    names = chance.sample(["n", "s", "id"], chance.randint(1, 2))
+    is_descending = chance.random() < .5
+    if all(row[names[0]] is None for row in rows):  # which is refused
+        return "", rows
+    for name in reversed(names):
+        rows = (sorted((row for row in rows if row[name] is not None), key=lambda row: row[name],
+                       reverse=is_descending) + [row for row in rows if row[name] is None])
+    return f':sort_by({{{str(names)[1:-1]}}}, "{"desc" if is_descending else "asc"}")', rows
+
+
+@test(each=["on", "off"])
+def chains_of_steps_equal_python(place, jit):
+    chance = random.Random(jit)
+    rows = [{"id": i, "n": chance.choice([None, chance.randint(-9, 9) / 2]), "pad": "x" * 100,
+             "s": chance.choice([None, "", "a" * chance.randint(1, 40), f"é{i % 50}"])}
+            for i in range(24000)]
+    text = "".join(json.dumps(row) + "\n" for row in rows)
+    place.write("job.lua", 'local job = require("tidemill").job("j", { workers = 3 })\n'
+                'local rows = job:file_stream("in", { format = "json" })\nreturn job')
+    place.write("in/a.json", text)
+    for _ in range(12 if jit == "on" else 3):
+        line, wanted = "rows", rows
+        for _ in range(chance.randint(1, 4)):
+            step, wanted = random_step(chance, wanted)
+            line += step
+        n = chance.choice([10, 500, 30000])
+        end = place.run("repl", "job.lua", "--jit", jit, "-e", f'mode "json"\n{line}:print({n})')
+        check_equal([row["id"] for row in rows_of(end)], [row["id"] for row in wanted[:n]], line)
+
+
+HOURS = 'rows:event_time("t"):key_by("u"):tumbling("1h"):sum("p")'
+SHAPES = {
+    'rows:key_by("u"):latest():count()': [2],
+    'rows:key_by("u"):count_by_key():take(1)': [["a", 1]],
+    'rows:key_by("u"):count_by_key():sort_by("value", "desc")': [["b", 2], ["a", 1]],
+    'rows:key_by("u"):sort_by(|k, v| -> -v.p):select("key"):first()': [{"key": "a"}],
+    'rows:key_by("u"):latest():sort_by("p"):select("key", "p")':
+        [{"key": "b", "p": 2}, {"key": "a", "p": 3}],
+    'rows:key_by("u"):latest():filter(|k, v| -> v.p < 2):collect()': [],
+    'rows:key_by("u"):running():count():summarize { s = mill.sum(), k = mill.distinct("key") }':
+        [{"k": 2, "s": 3}],
+    HOURS + ':sort_by("value", { descending = true }):first().window.start_ms': [1700002800000],
+    HOURS + ':summarize { high = mill.max(), by = "key" }':
+        [{"key": "a", "high": 3}, {"key": "b", "high": 2}],
+    'rows:summarize { n = mill.count(), by = { "u", low = e -> e.p < 2 or nil } }:take(2)':
+        [{"u": "a", "low": None, "n": 1}, {"u": "b", "low": True, "n": 1}],
+    'rows:event_time("t"):take(2):key_by("u"):tumbling("1d"):count():values():summarize'
+    ' { n = mill.sum() }': [{"n": 2}],
+}
+
+
+@test
+def pairs_windows_and_changing_rows_can_be_asked(place):
+    for line, wanted in SHAPES.items():
+        check_equal(rows_of(ask(place, line)), wanted, line)
+
+
+@test
+def a_function_keeps_the_result_that_it_was_typed_with(place):
+    end = ask(place, 'rows:summarize { mean = mill.avg("p") }:first().mean',
+              "rows:filter(e -> e.p < _):map(e -> e.p)", "rows = nil", "_:count()", "_:first()",
+              "n = 0 for _, x in ipairs { _, _ } do n = n + x end", "mill.stream { n, _ }")
+    check_equal(rows_of(end), [6.5 / 3, 1.5, 2, 2, 2, 4, 2], "the results")
+
+
+@test
+def collected_rows_come_out_as_they_went_in(place):
+    row = '{"z":12345678901234567890123,"n":null,"o":{"y":1.10,"b":[{"q":1,"c":9007199254740993}]}}'
+    end = ask(place, "all = rows:collect()", "mill.stream(all)", "all[1].n == mill.null",
+              'mill.stream { { d = mill.decimal("0.10") } }:select("d"):first().d * 3', text=row)
+    check_equal(end.exits(0).out.decode().split(), [row, "true", "0.30"], "the values")
+
+
+@test
+def an_answer_is_not_asked_again(place):
+    end = ask(place, 'n = rows:count():first() rows:take(1):export("in.json", true)',
+              "pcall(rows.export, rows, 'in.json') and 0",
+              "mill.stream { n, rows:count():first() }")
+    check_equal(rows_of(end), [False, 3, 1], "the counts")
+    end.says_not("(?s)wrote.*wrote")
+
+
+@test
+def empty_input_has_answers(place):
+    end = ask(place, "rows:count()", 'rows:summarize { n = mill.count(), s = mill.sum("p") }',
+              "rows:first() == nil", 'rows:export("a.csv")', text="")
+    check_equal(rows_of(end), [0, {"n": 0, "s": None}, True], "the answers")
+    check_equal((place / "a.csv").read_text(), "", "the file")
+
+
+@test
+def no_answer_is_partial_in_silence(place):
+    many = '{"n":1}\n' * 150000 + '{"n":2}\n'
+    check_equal(rows_of(ask(place, "rows:filter(e -> e.n > 1):first().n", text=many)), [2], "last")
+    ask(place, "rows:collect()", text=many).exits(1).says("more than 100000 rows", ":export")
+    ask(place, 'rows:summarize { p = mill.percentile("n", 50, { exact = true }) }', text=many) \
+        .exits(1).says("leave exact out")
+    ask(place, "rows:count():first()", text=SMALL + "x\n" * 12000).says("12000 records failed")
+    ask(place, "job:queue_stream { {1}, {2} }:collect()").exits(1).says("rows would be missing")
+    ask(place, 'job:queue_stream { {1}, {2} }:sort_by("value")').exits(0).says("so far")
+    ask(place, 'rows:sort_by("q")').exits(1).says('no row has a value for "q"')
+
+
+@test
+def outputs_write_nothing_and_export_replaces_nothing(place):
+    ask(place, 'rows:to_files("out")').exits(0).says("to_files writes nothing", ":export")
+    check(not (place / "out").exists(), "it wrote")
+    ask(place, 'rows:take(1):export("in.json")').exits(1).says("in.json exists")
+    check_equal((place / "in.json").read_text(), SMALL, "the file")
+
+
+SLOW_ROWS = "rows:map(function(e) local x = 0 for i = 1, 1e6 do x = x + i % 7 end return x end)"
+
+
+@test(each=[':export("out.csv")', ":sort_by():first()"])
+def ctrl_c_stops_a_question(place, ending):
+    place.write("in.json", SMALL * 100000)
+    t = Terminal(place, "repl", "in.json").shows("mill> ")
+    t.type(f"x = 1 x = {SLOW_ROWS}{ending}\r").shows("(Ctrl-C stops)")
+    t.type("\x03").shows("error: stopped", "mill> ")
+    t.type("x or rows:first().p\r").shows("\n1.5\n", "mill> ").type("\x04").ends()
+    check_equal([*place.folder.glob("out*"), *place.folder.glob(".tidemill*")], [], "files")
+
+
+@test
+def a_killed_export_leaves_the_old_file(place):
+    place.write("in.json", SMALL * 100000)
+    place.write("out.csv", "old")
+    running = place.start("repl", "in.json", "-e", SLOW_ROWS + ':export("out.csv", true)')
+    wait_until(lambda: list(place.folder.glob(".tidemill-export-*/draft")), "it has begun")
+    running.signal(signal.SIGKILL).wait(may_die=True)
+    check_equal((place / "out.csv").read_text(), "old", "the file")
+    ask(place, 'rows:select("p"):export("out.csv", true)').exits(0)
+    check_equal((place / "out.csv").read_text(), "p\n1.50\n3\n2\n", "the next export")
+
+
+@test(each=[100000, 30000])  # the draft does not fit; the file does not fit beside it
+def an_export_to_a_full_disk_leaves_nothing(place, count):
+    with small_disk(place / "disk", 4) as disk:
+        ask(place, 'rows:export("disk/a.json")', text=SMALL * count) \
+            .exits(1).says("export: .*space")
+        check_equal(list(disk.iterdir()), [], "files")
+
+
+@test
+def a_folder_opens_as_rows(place):
+    place.write("in/a.json", SMALL)
+    check_equal(rows_of(place.run("repl", "in", "-e", "rows:count():first()")), [3], "the count")
