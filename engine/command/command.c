@@ -45,6 +45,8 @@ struct command_run {
     struct auto_reload *reload; /* NULL: the script is not watched */
     struct web *web;            /* NULL: without --http */
     bool is_tested;             /* the script's own tests run before a reload */
+    bool is_export;             /* of the prompt: it does not wait for space on a full disk */
+    bool lacked_space;
 };
 
 static void end(struct launch *l)
@@ -119,6 +121,18 @@ static void on_tick(void *context)
     struct command_run *run = context;
     status_greet(&run->status, &run->runner);
     status_show(&run->status, &run->runner);
+}
+
+static void on_export_tick(void *context)
+{
+    struct command_run *run = context;
+    struct runner *r = &run->runner;
+    if (r->now->driver.status == DRIVER_WAITS_FOR_SPACE || r->publishing.lacks_space) {
+        run->lacked_space = true;
+        runner_stop(r);
+    } else if (run->status.is_live) {
+        status_show_progress(&run->status, r);
+    }
 }
 
 /* A plan ends this start: the caller carries it out, and starts again. */
@@ -207,7 +221,7 @@ static int create_web(lua_State *L, struct command_run *run, struct job_options 
 static int run_watched(struct command_run *run, const struct runner_options *options,
                        const char *started, bool is_watched, struct error *e)
 {
-    int rc = space_wait_open(&run->runner, options, e);
+    int rc = (run->is_export ? runner_open : space_wait_open)(&run->runner, options, e);
     if (rc == 0 && started != NULL) {
         lock_file_note(run->runner.data.lock, "started", started);
     }
@@ -221,6 +235,7 @@ static int run_watched(struct command_run *run, const struct runner_options *opt
         advance_start(&run->advance, &run->runner);
         rc = runner_run(&run->runner, e);
         advance_stop(&run->advance, rc == 0 ? NULL : e);
+        rc = run->lacked_space ? error_set(e, MILL_ENOSPC, "no space is left on the disk") : rc;
     }
     auto_reload_stop(run->reload);
     web_stop(run->web);
@@ -242,7 +257,8 @@ static int launch_run(lua_State *L)
     run->review.keeps = values_flag(L, 2, "keeps");
     log_write_without_waiting();
     status_open(&run->status, values_flag(L, 2, "show_status"));
-    options.on_tick = run->status.is_live ? on_tick : NULL;
+    run->is_export = values_flag(L, 2, "is_export");
+    options.on_tick = run->is_export ? on_export_tick : run->status.is_live ? on_tick : NULL;
     int rc = create_web(L, run, &options.job, &e);
     lua_getfield(L, 2, "started");
     const char *started = lua_tostring(L, -1);
@@ -264,7 +280,7 @@ static int launch_run(lua_State *L)
         error_clear(&e); /* an instance was waiting for its brokers */
     }
     bool is_withdrawn = run->runner.now != NULL && run->runner.now->job.changes.is_withdrawn;
-    bool was_stopped = run->runner.ending.stop_wanted;
+    bool was_stopped = run->runner.ending.stop_wanted && !run->lacked_space;
     if (was_stopped) {
         log_queue_hurry();
     }

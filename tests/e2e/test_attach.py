@@ -159,11 +159,15 @@ def describe_lists_the_fields(place):
     found = {row[0]: row[1:] for row in cells(end)}
     check_equal(found.pop("user.name")[:2], ["string", "0"], "a nested field")
     check_equal(found, {
-        "id": ["number or string", "0", '1, "two"'], "user": ["record", "1", ""],
-        'user["home town"]': ["string", "1", '"Bern"'], "tags": ["list", "1", ""],
-        "tags[]": ["string", "0", '"a", "b"'], "x": ["unknown", "3", ""]}, "fields")
+        "id": ["number or string", "0", "2", "1", "two", '1, "two"'],
+        "user": ["record", "1 (33%)", "", "", "", ""],
+        'user["home town"]': ["string", "1 (50%)", "1", "Bern", "Bern", '"Bern"'],
+        "tags": ["list", "1 (33%)", "", "", "", ""],
+        "tags[]": ["string", "0", "2", "a", "b", '"a", "b"'],
+        "x": ["unknown", "3 (100%)", "", "", "", ""]}, "fields")
     end = place.run("repl", "-e", 'describe(mill.stream{"a", "a"}:count_by_value())').exits(0)
-    check_equal(cells(end), [["key", "string", "0", '"a"'], ["value", "number", "0", "2"]], "pairs")
+    check_equal(cells(end), [["key", "string", "0", "1", "a", "a", '"a"'],
+                             ["value", "number", "0", "1", "2", "2", "2"]], "pairs")
     place.run("repl", "-e", "describe(5)").exits(1).says("it takes a stream")
 
 
@@ -181,7 +185,7 @@ def aggregates_are_of_the_whole_file(place):
     end = place.run("repl", "-e", file + ":map(function(e) return e.t end):count_by_value()")
     check(end.exits(0).out.endswith(b"(the first 10 rows)\n"), "it shows {}", end.out)
     end = place.run("repl", "-e", f"describe({file})").exits(0)
-    check(b"(of the first " in end.out, "it shows {}", end.out)
+    check(b"(of 15000 rows; " in end.out, "it shows {}", end.out)
 
 
 SLOW = "function(e) local n = 0 for i = 1, 1e6 do n = n + math.sin(i) end return n end"

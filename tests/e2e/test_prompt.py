@@ -187,7 +187,7 @@ def any_terminal_will_do(place, kind):
     place.write("a.csv", "first,second,third\n" + "x" * 200 + ",2,3\n")
     t = Terminal(place, "repl", *(["--plain"] if kind == "plain" else []), columns=20,
                  env={"TERM": "dumb" if kind == "dumb" else "xterm", "NO_COLOR": "1"})
-    t.shows(PROMPT).type('mill.file("a.csv")' + ENTER).shows("first", "xx..", "(1 row)", PROMPT)
+    t.shows(PROMPT).type('mill.file("a.csv")' + ENTER).shows("first", "third", "(1 row)", PROMPT)
     check("\x1b[3" not in t.raw.decode(), "it uses colours")
     if kind == "closed":
         os.close(t.keyboard)
