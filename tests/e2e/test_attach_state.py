@@ -143,6 +143,19 @@ def open_windows_have_their_results_so_far(place):
 
 
 @test(sample=0)
+def decimals_stay_exact(place):
+    job = SteppedJob(place, """local d = events:event_time("t", { unit = "s" })
+        :map_to_pair(function(e) return "k", mill.decimal(e.d) end)
+        d:running():sum():named("a"):to_files("a")
+        d:running():reduce(function(x, y) return x + y end):named("b"):to_files("b")
+        d:tumbling("1h"):sum():named("c"):to_files("c")""").start()
+    job.feed([{"t": 1_700_000_000, "d": d} for d in ("12345678901234567.10", "0.20")])
+    for name in "abc":
+        check_equal(rows_of(job, f'state("{name}"):values():map(d -> tostring(d + 1))'),
+                    ["12345678901234568.30"], name)
+
+
+@test(sample=0)
 def shown_alone_state_and_stats_print_as_the_commands(place):
     job = SteppedJob(place, TOTAL).start()
     job.feed(sales(0, 6))

@@ -6,6 +6,7 @@
 
 #include "base/buffer.h"
 #include "base/text.h"
+#include "pipeline/data/json/json_decimals.h"
 
 #define WRAPPER        "{\"tidemill.row\":"
 #define ROWS_BYTES_MAX ((uint64_t)4 << 30)
@@ -28,14 +29,16 @@ int row_file_open(struct row_file *f, const char *folder, struct error *e)
 static void wrap(struct row_file *f, struct slice rows, struct buffer *lines)
 {
     while (rows.size > 0) {
+        const char *end = memchr(rows.data, '\n', rows.size);
+        size_t size = end != NULL ? (size_t)(end - rows.data) : rows.size;
         if (!f->is_in_row) {
-            f->is_wrapping = rows.data[0] != '{';
+            bool may_have_mark =
+                end == NULL || memchr(rows.data, JSON_DECIMAL_MARK[0], size) != NULL;
+            f->is_wrapping = rows.data[0] != '{' || may_have_mark;
             f->wrapped += f->is_wrapping;
             f->rows++;
             (void)!buffer_append_text(lines, f->is_wrapping ? WRAPPER : "");
         }
-        const char *end = memchr(rows.data, '\n', rows.size);
-        size_t size = end != NULL ? (size_t)(end - rows.data) : rows.size;
         (void)!buffer_append(lines, rows.data, size);
         f->is_in_row = end == NULL;
         if (end == NULL) {

@@ -1,6 +1,7 @@
 /*
  * The file of JSON lines from which a stream of the prompt reads. A source reads only objects, so
- * any other row is wrapped as the field "tidemill.row".
+ * any other row is wrapped as the field "tidemill.row". So is a row that may have the mark of a
+ * decimal, because a source sees marks only in nested values.
  *
  * @thread one at a time
  */

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_decimals.h"
 
 #define WRITE_BYTES (64 * KIB)
 
@@ -17,24 +18,23 @@ struct writing {
 
 static bool add_row(struct writing *w, struct slice key)
 {
-    size_t used = 0;
     size_t begin = w->lines.size;
     json_add_text(&w->lines, "{\"key\":");
     int rc = json_add_key(&w->lines, key.data, key.size);
     if (rc == 0 && w->shown.value.size > 0) {
         json_add_text(&w->lines, ",\"value\":");
-        rc = cell_msgpack_to_json(buffer_slice(&w->shown.value), &used, &w->lines);
+        rc = json_add_with_marks(buffer_slice(&w->shown.value), &w->lines);
     }
     if (rc == 0 && w->rows->has_details && w->shown.more_count > 0) {
         size_t brace = w->lines.size;
-        if (cell_msgpack_to_json(buffer_slice(&w->more), &used, &w->lines) != 0) {
+        if (json_add_with_marks(buffer_slice(&w->more), &w->lines) != 0) {
             return false;
         }
         w->lines.data[brace] = ',';
     } else {
         json_add_text(&w->lines, "}");
     }
-    (void)json_make_utf8(&w->lines, begin);
+    (void)json_make_utf8_with_marks(&w->lines, begin);
     json_add_text(&w->lines, "\n");
     return rc == 0;
 }

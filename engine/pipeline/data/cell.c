@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "pipeline/data/decimal.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/long_integer.h"
 #include "pipeline/data/msgpack.h"
 
@@ -290,7 +291,7 @@ static bool is_whole_float(const struct mill_cell *cell, struct slice packed)
 }
 
 /* Adds the value at *at, and moves *at to its end. msgpack_scan has limited the depth. */
-static void add_value(struct slice bytes, size_t *at, struct buffer *into)
+static void add_value(struct slice bytes, size_t *at, bool has_marks, struct buffer *into)
 {
     struct msgpack_item item = msgpack_step(bytes, at);
     if (item.scalar.data != NULL) {
@@ -302,6 +303,9 @@ static void add_value(struct slice bytes, size_t *at, struct buffer *into)
             cell_add_json(&cell, into);
         } else {
             struct slice text = msgpack_spelling(item.scalar, &cell.num);
+            if (has_marks && (cell.known & MILL_IS_DECIMAL) != 0) {
+                json_add_text(into, JSON_DECIMAL_MARK);
+            }
             mill_json_raw(into, text.data, text.size);
         }
         return;
@@ -315,7 +319,7 @@ static void add_value(struct slice bytes, size_t *at, struct buffer *into)
             add_name(bytes, at, into);
             mill_json_raw(into, ":", 1);
         }
-        add_value(bytes, at, into);
+        add_value(bytes, at, has_marks, into);
     }
     mill_json_raw(into, item.is_map ? "}" : "]", 1);
 }
@@ -323,7 +327,18 @@ static void add_value(struct slice bytes, size_t *at, struct buffer *into)
 void cell_scanned_to_json(struct slice value, struct buffer *into)
 {
     size_t at = 0;
-    add_value(value, &at, into);
+    add_value(value, &at, false, into);
+}
+
+int json_add_with_marks(struct slice value, struct buffer *into)
+{
+    size_t at = 0;
+    size_t size = 0;
+    int rc = msgpack_scan(value.data, value.size, &size);
+    if (rc == 0) {
+        add_value(value, &at, true, into);
+    }
+    return rc;
 }
 
 int cell_msgpack_to_json(struct slice bytes, size_t *used, struct buffer *into)

@@ -89,9 +89,9 @@ static void create_outputs(struct host *h)
         const struct graph_output *o = &g->outputs[i];
         rows_init(&h->rows[i], rows_framing_of(h, o), h->options.spill_folder, share);
         h->rows[i].is_json = h->options.capture || strcmp(o->format, "json") == 0;
-        h->rows[i].has_marks = !h->options.capture &&
-                               settings_text(&o->settings, "schema") != NULL &&
-                               output_ops_of(o)->framing == ROWS_LINES;
+        h->rows[i].has_marks = h->options.capture ? settings_flag(&o->settings, "keeps_decimals")
+                                                  : settings_text(&o->settings, "schema") != NULL &&
+                                                        output_ops_of(o)->framing == ROWS_LINES;
         h->rows[i].is_hashed = g->options.keep_ms > 0 && g->cluster.count == 0;
         if (o->operator_id == 0) {
             rows_allow(&h->rows[i], LETTER_BYTES_MAX);

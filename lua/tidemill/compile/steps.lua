@@ -92,6 +92,7 @@ local function show(node, id, wants_current)
    end
    local output = rooms.code_of(rooms.METHODS.Stream.to_stdout)()
    output.kind, output.output, output.shows_versions, output.is_step = "to_stdout", true, true, true
+   if wants_current then output.settings = { keeps_decimals = true } end
    stream.add(shown, output):named(M.PREFIX .. name)
 end
 

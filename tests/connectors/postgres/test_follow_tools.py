@@ -65,6 +65,18 @@ def a_state_that_is_reset_is_read_again(place):
 
 
 @test
+def tables_are_streams_at_the_prompt(place):
+    db = Database(f"""{TABLES}; CREATE TABLE v (n int); ALTER TABLE v REPLICA IDENTITY FULL;
+        INSERT INTO v VALUES (4), (4)""")
+    job = Follower(place, db, mirror("v") + '\ndb:table("t"):map_values("n"):named("n")'
+                   ':changes():to_files("n")').start()
+    job.agrees("v")
+    wait_until(lambda: len(job.lines("n")) == 2, "the snapshot")
+    end = job.ask("attach", "-e", 'mode "json"\nstate("v"):values()\nstate("n"):sort_by("key")')
+    check_equal(end.exits(0).out.split(), [b'{"n":4}', b'{"n":4}', b"[1,1.50]", b"[2,2]"], "rows")
+
+
+@test
 def a_reload_that_is_refused_reads_nothing_again(place):
     db = Database(f"{TABLES}; INSERT INTO t SELECT generate_series(3, 9000)")
     body = 'db:table("t"):map_keys(function(id) return %s end):running():count():to_files("n")'

@@ -16,9 +16,8 @@ function(job, found)
       or job:file_stream(found.folder, { format = "json" })
    local key, value, window = "key", found.has_changes and "new" or "value", "window"
    local function value_of(e) local v = e[value] if v == nil then return mill.null end return v end
-   if found.is_wrapped then
-      rows, key, value, window = rows:map(function(e) return e["tidemill.row"] end), 1, 2, 3
-   end
+   if found.shape == "windows" and not found.has_changes then key, value, window = 1, 2, 3 end
+   if found.is_wrapped then rows = rows:map(function(e) return e["tidemill.row"] or e end) end
    if found.shape == "pairs" then
       return rows:map_to_pair(function(e) return e[key], value_of(e) end)
    elseif found.shape == "windows" then
@@ -131,9 +130,8 @@ local function write_step(self, step, found)
    local node = steps.last_node(step.job, step)
    found.shape, found.has_changes = steps.shape_of(node), node.changes ~= nil
    local launch = load_script(self, steps.CURRENT .. "#" .. step.id)
-   local counts = must(self.snapshot:write_step(found.folder, launch, node.windowed))
-   found.is_wrapped, found.window = counts.wrapped > 0, describe_window(node)
-   return counts
+   found.window = describe_window(node)
+   return must(self.snapshot:write_step(found.folder, launch, node.windowed))
 end
 
 --- @return table counts, string the operator's name
@@ -177,6 +175,7 @@ function Reader:state(name, has_details)
       error(counts, 0)
    end
    report(self, own, counts)
+   found.is_wrapped = counts.wrapped > 0
    found.is_empty = counts.rows == 0 -- an empty file gives no batch, and so no count of 0
    return found, files
 end

@@ -6,7 +6,7 @@ local reader = require "tidemill.tools.attached.reader"
 
 local snapshots, folders, written
 before_each(function()
-   snapshots, folders, written = 0, 0, { { rows = 1, only_held = 0, failed = 0 } }
+   snapshots, folders, written = 0, 0, { { rows = 1, wrapped = 0, only_held = 0, failed = 0 } }
 end)
 
 function engine.snapshot()
