@@ -15,6 +15,7 @@
 #include "command/attach/snapshot.h"
 #include "command/attach/tail.h"
 #include "command/comparing.h"
+#include "job/start/data_folder.h"
 #include "pipeline/data/json/json_exact.h"
 #include "pipeline/receive/process.h"
 
@@ -260,11 +261,15 @@ static int change_folder(lua_State *L)
 void attach_register(lua_State *L)
 {
     static const luaL_Reg functions[] = {
-        {"past_rows", past_rows},         {"rows_folder", rows_folder},
-        {"snapshot", snapshot_from_lua},  {"tail", tail_from_lua},
-        {"give_way", give_way},           {"exact_json", exact_json},
+        {"past_rows", past_rows},
+        {"rows_folder", rows_folder},
+        {"snapshot", snapshot_from_lua},
+        {"tail", tail_from_lua},
+        {"give_way", give_way},
+        {"exact_json", exact_json},
         {"run_command", run_command},
-        {"change_folder", change_folder}, {NULL, NULL},
+        {"change_folder", change_folder},
+        {NULL, NULL},
     };
     luaL_register(L, NULL, functions);
 }

@@ -110,12 +110,14 @@ function M.add(job, wanted)
    local count, nodes, givers = 0, running_nodes(job)
    local current = wanted:match("^" .. M.CURRENT .. "(.*)$")
    local only = current or wanted:match("^" .. M.ONE .. "(.*)$")
-   wanted = only or wanted
-   for _, node in ipairs(only and { find_one(nodes, only) } or nodes) do
-      local giver = only and M.last_node(job, node) or givers[node] or node
-      -- Windows without an aggregate give nothing yet, so `show` fails for them.
-      if (only or is_wanted(node, wanted))
-         and pcall(show, giver, not only and node.id or nil, current ~= nil) then
+   -- Windows without an aggregate give nothing yet, so `show` fails for them.
+   if only then
+      local step = find_one(nodes, only)
+      if step and pcall(show, M.last_node(job, step), nil, current ~= nil) then return end
+      refuse(nodes, only)
+   end
+   for _, node in ipairs(nodes) do
+      if is_wanted(node, wanted) and pcall(show, givers[node] or node, node.id) then
          count = count + 1
       end
    end

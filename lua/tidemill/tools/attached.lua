@@ -161,6 +161,8 @@ local function has_other_script(world, data)
    return versions and versions[1] and versions[1].hash ~= world.attached.hash
 end
 
+local function step_before(node) return steps.step_of(node.output and node.input or node) end
+
 --- Turn a name, or a stream of the script, into the text by which compile/steps.lua finds a step.
 ---@param called "past"|"tail"
 local function step_of(world, data, called, operator)
@@ -175,7 +177,7 @@ local function step_of(world, data, called, operator)
       refuse("the job does not have this stream; begin with one of the script's, and add the "
          .. "other steps after past(...)")
    end
-   local step = steps.step_of(node.output and node.input or node)
+   local step = step_before(node)
    if called == "tail" and step.name then return step.name end -- a name outlasts reloads
    if has_other_script(world, data) then
       if variable then return operator end

@@ -53,14 +53,19 @@ local function name_of(self, called, operator)
       or error(('%s: write %s("total"), with the name of an operator'):format(called, called), 0)
 end
 
+--- @return string?
+local function default_operator(self)
+   for _, o in ipairs(engine.ask(self.data, "state", { operators = true }) or {}) do
+      if o.is_default then return o.operator end
+   end
+end
+
 --- What is stored for windows may differ from their results. Say so once for each operator.
 ---@param name string?
 local function note_stored_form(self, name)
    if self.noted[name or ""] or self.reader.in_cluster then return end
    self.noted[name or ""] = true
-   for _, o in ipairs(not name and engine.ask(self.data, "state", { operators = true }) or {}) do
-      name = o.is_default and o.operator or name
-   end
+   name = name or default_operator(self)
    for _, node in ipairs(name and self.world.job.nodes or {}) do
       if node.windowed and (node.name or node.kind) == name:gsub("#%d+$", "") then
          return engine.log("info", ("this is the stored form, without records that wait in earlier "
