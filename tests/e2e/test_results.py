@@ -77,8 +77,8 @@ SHAPES = {
         [{"key": "a", "high": 3}, {"key": "b", "high": 2}],
     'rows:summarize { n = mill.count(), by = { "u", low = e -> e.p < 2 or nil } }:take(2)':
         [{"u": "a", "low": None, "n": 1}, {"u": "b", "low": True, "n": 1}],
-    'rows:event_time("t"):take(2):key_by("u"):tumbling("1d"):count():values():summarize'
-    ' { n = mill.sum() }': [{"n": 2}],
+    'rows:sort_by("p"):take(2):event_time("t"):key_by("u"):tumbling("1d"):count()'
+    ':summarize { n = mill.sum() }': [{"n": 2}],
 }
 
 

@@ -12,7 +12,7 @@ local totals = require "tidemill.api.questions.totals"
 
 local M = {}
 
-local COLUMNS_MAX = 150 -- each is a local variable of generated code
+local COLUMNS_MAX = 150 -- those of `by` are local variables of generated code
 
 --- A later step can often do with less than all rows in their order. So a step leaves a recipe with
 --- its node: make(n) builds its first n rows, and make(nil, true) all rows in any order.
@@ -88,6 +88,8 @@ function M.take(stream, n)
    end
    local taken = offer("take", function(fewer) return M.rows(stream, math.min(n, fewer or n)) end)
    taken.node.taken = n
+   -- event_time must come before any stage, and here the order makes no difference.
+   function taken.event_time(_, ...) return M.take(stream:event_time(...), n) end
    return taken
 end
 
@@ -123,7 +125,11 @@ function M.sort_by(stream, by, how)
          or node.keyed and "the function, which gets (key, value)" or "the function" }
    for i, column in ipairs(list) do order.readers[i] = columns.reader("sort_by", node, column) end
    local input = node.question == "summarize" and M.rows(stream, nil, true) or current(stream)
-   return offer("sort_by", function(n) return keep_order(ordering.sort(input, order, n)) end)
+   local sorted = offer("sort_by", function(n)
+      return keep_order(ordering.sort(input, order, n))
+   end)
+   function sorted.event_time(_, ...) return M.sort_by(stream:event_time(...), by, how) end
+   return sorted
 end
 
 --- Read columns that are given as names, lists of names, and tables { name = field or function }.
