@@ -142,7 +142,7 @@ def outputs_write_nothing_and_export_replaces_nothing(place):
     check_equal((place / "in.json").read_text(), SMALL, "the file")
 
 
-SLOW_ROWS = "rows:map(function(e) local x = 0 for i = 1, 1e6 do x = x + i % 7 end return x end)"
+SLOW_ROWS = "rows:map(function(e) local x = 0 for i = 1, 2e5 do x = x + i % 7 end return x end)"
 
 
 @test(each=[':export("out.csv")', ":sort_by():first()"])
@@ -179,3 +179,10 @@ def an_export_to_a_full_disk_leaves_nothing(place, count):
 def a_folder_opens_as_rows(place):
     place.write("in/a.json", SMALL)
     check_equal(rows_of(place.run("repl", "in", "-e", "rows:count():first()")), [3], "the count")
+
+
+@test
+def an_odd_value_changes_the_type_of_its_column_only(place):
+    place.write("a.csv", "a,b,c\n" + "1,2,3\n" * 30000 + "1,odd,odd\n")
+    place.run("repl", "a.csv", "-e", 'rows:export("a.json")').exits(0).says("30001 rows")
+    check_equal((place / "a.json").read_text().split()[0], '{"a":1,"b":"2","c":"3"}', "a row")

@@ -87,16 +87,19 @@ function M.public_names(t)
    return names
 end
 
+--- Whether a short function that begins with a token has a parameter: `e ->`, or `|k, v|`.
+local function has_short_parameter(list, i, name)
+   if list[i].text ~= "|" then return list[i].text == name and (list[i + 1] or {}).text == "->" end
+   local j, is_found = i + 1, false
+   while list[j] and (list[j].kind == "name" or list[j].text == ",") do
+      j, is_found = j + 1, is_found or list[j].text == name
+   end
+   return is_found and (list[j] or {}).text == "|"
+end
+
 --- Whether a function that begins with a token has a parameter.
 local function has_parameter(list, i, name)
-   if list[i].text == name and (list[i + 1] or {}).text == "->" then return true end
-   if list[i].text == "|" then
-      local j, is_found = i + 1, false
-      while list[j] and (list[j].kind == "name" or list[j].text == ",") do
-         j, is_found = j + 1, is_found or list[j].text == name
-      end
-      return is_found and (list[j] or {}).text == "|"
-   end
+   if has_short_parameter(list, i, name) then return true end
    if list[i].text ~= "function" or (list[i + 1] or {}).text ~= "(" then return false end
    for j = i + 2, #list do
       if list[j].text == name then return true end
@@ -276,7 +279,8 @@ end
 --- What the text in quotes at the end names: a field, as in `e["pri` and `s:event_time("ti`, or a
 --- path.
 local function quoted_names(world, text, list, start)
-   local i, fields = #list - 1, nil
+   local i = #list - 1
+   local fields
    if i > 1 and list[i].text == "[" then
       local chain = chain_text(text, list, i - 1)
       fields = chain and fields_of_chain(world, text, list, chain)

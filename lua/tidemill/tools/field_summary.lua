@@ -148,19 +148,25 @@ local function examples_of(field)
    return text ~= "" and shorten(text, 2 * CELL_MAX) or nil
 end
 
+---@param tally table
+---@return string|integer|nil
+function Summary:distinct_of(tally)
+   local count, is_estimate = tallies.distinct(tally)
+   self.has_estimate = self.has_estimate or is_estimate
+   return is_estimate and ("~%d"):format(count) or count > 0 and count or nil
+end
+
 --- @param places integer how many records or list elements could have the field
 function Summary:add_rows(rows, field, places)
    local tally = self.tallies[field.number]
    if not self.is_blank_null then tallies.accept_blanks(tally) end
    self.has_blanks = self.has_blanks or tally.blanks > 0
    local types, count = types_of(tally)
-   local distinct, is_estimate = tallies.distinct(tally)
    local least, greatest = tallies.extremes(tally)
-   self.has_estimate = self.has_estimate or is_estimate
    if field.path ~= "" or types ~= "record" or count < places then
       rows[#rows + 1] = {
          field.path == "" and "(the row)" or field.path, types, nulls_of(places - count, places),
-         is_estimate and ("~%d"):format(distinct) or distinct > 0 and distinct or nil,
+         self:distinct_of(tally),
          shorten(least, CELL_MAX), shorten(greatest, CELL_MAX), examples_of(field),
       }
    end

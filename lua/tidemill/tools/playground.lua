@@ -226,13 +226,18 @@ end
 
 local ONLY_ASKS = { collect = true, first = true, export = true }
 
+--- Whether an expression is a call that may have changed a variable.
+local function may_change(self, text, value)
+   local only_asks = self.answers.now.ask[1] and ONLY_ASKS[text:match(":(%l+)%b()%s*$")]
+   return loadstring(text) and not (self:is_stream(value) or is_picture(value) or only_asks)
+end
+
 --- Add an entry that succeeded to the session, unless the entry only gave a value.
 function Playground:keep(text, result)
    if #self.asked > 0 then return end
    report_outputs(self)
    local value, is_expression = result.values[1], result.kind == "expression"
-   local only_gives = is_expression and (not loadstring(text) or self:is_stream(value)
-      or is_picture(value) or self.answers.now.ask[1] and ONLY_ASKS[text:match(":(%l+)%b()%s*$")])
+   local only_gives = is_expression and not may_change(self, text, value)
    local entry = not only_gives and self.session:keep((tokens.split_return(text))) or nil
    if is_expression and type(value) ~= "nil" and not is_picture(value)
       and not self.commands[value] then
@@ -290,6 +295,16 @@ function Playground:source_rows(text, name, id)
    return runs.script(self, text .. "\n" .. SHOW_SOURCE:gsub("%u+", { JOB = name, ID = id })).rows
 end
 
+--- For `save`, the stream of a picture becomes the last stream.
+local function show_picture(self, picture, expression, width)
+   local inner = expression:match("^(.-)%s*:plot%s*[({\"']")
+      or expression:match("^%s*describe%s*%((.*)%)$")
+   if inner and loadstring("return " .. inner) then
+      self.last = { value = picture.stream, expression = inner }
+   end
+   return showing[picture.kind](self, picture, expression, width)
+end
+
 --- The lines that show a value; nil if it is to be shown as Lua text.
 ---@param expression string the text that gave it
 ---@param width integer of the terminal
@@ -304,14 +319,7 @@ function Playground:show(value, expression, width)
       self.session:offer(value, expression) -- an assignment shows its variable
    end
    if hint then return { hint } end
-   if is_picture(value) then
-      local inner = expression:match("^(.-)%s*:plot%s*[({\"']")
-         or expression:match("^%s*describe%s*%((.*)%)$")
-      if inner and loadstring("return " .. inner) then
-         self.last = { value = value.stream, expression = inner }
-      end
-      return showing[value.kind](self, value, expression, width)
-   end
+   if is_picture(value) then return show_picture(self, value, expression, width) end
    if not self:is_stream(value) then return showing.value(value, width) end
    self.last = { value = value, expression = expression }
    local ok, lines = pcall(showing.rows, self, value, expression, width)

@@ -115,6 +115,18 @@ local function make_reader(plan, found)
    end
 end
 
+--- A `take` that has its rows counts as the end of the input.
+local function read_other_outputs(plan, found, lines_of)
+   local letters, failed = lines_of("letters")
+   split_lines(letters, found.letters, SORT_MAX)
+   found.failed, found.late = found.failed + failed, found.late + select(2, lines_of("late"))
+   for _, purpose in ipairs { "head", "count", "columns" } do
+      found.others[purpose] = split_lines(lines_of(purpose), {}, 1)
+   end
+   local head = M.output_for(plan, "head")
+   if head and tonumber(found.others.head[1]) == head.head_count then found.has_ended = true end
+end
+
 --- Run a batch. @return boolean whether it was the last batch
 local function run_batch(launch, plan, found, batches_max)
    local reader, lines_of = make_reader(plan, found)
@@ -129,16 +141,9 @@ local function run_batch(launch, plan, found, batches_max)
       return true
    end
    if found.changes then count_rows(found, text) else split_lines(text, found.rows, found.max) end
-   local letters, failed = lines_of("letters")
-   split_lines(letters, found.letters, SORT_MAX)
-   found.failed, found.late = found.failed + failed, found.late + select(2, lines_of("late"))
-   for _, purpose in ipairs { "head", "count", "columns" } do
-      found.others[purpose] = split_lines(lines_of(purpose), {}, 1)
-   end
-   local head = M.output_for(plan, "head")
-   if head and tonumber(found.others.head[1]) == head.head_count then found.has_ended = true end
+   read_other_outputs(plan, found, lines_of)
    found.shown = found.batches
-   return found.has_ended or is_cut and not found.changes and not found.is_whole
+   return found.has_ended or is_cut and found.is_lazy
 end
 
 ---@param plan table
@@ -186,6 +191,18 @@ local function find_received(plan)
    end
 end
 
+local function run(launch, plan, found, how, jit_off)
+   -- Called by pcall itself, so that a message does not begin with a line of this file.
+   local ok, err = pcall(launch.open, launch, {
+      capture = true, once = true, virtual_clock = true, hear_signals = true, jit_off = jit_off,
+      show_status = how.is_whole,
+   })
+   if ok then ok, err = pcall(run_batches, launch, plan, found, how) end
+   launch:close()
+   -- The user does not know that sort_by runs in a transform.
+   if not ok then error(tostring(err):match("sort_by: no row [^\n]*fields") or err, 0) end
+end
+
 --- Run a job that was prepared (tools/launch.lua).
 ---@param how SampleWish?
 ---@return table {rows = list of JSON, letters = the same, of records that failed,
@@ -209,15 +226,7 @@ function M.take(launch, plan, jit_off, how)
       bytes_max = how.rows and M.BYTES_MAX or ROWS_BYTES_MAX,
       sink = how.open_sink and how.open_sink(),
    }
-   -- Called by pcall itself, so that a message does not begin with a line of this file.
-   local ok, err = pcall(launch.open, launch, {
-      capture = true, once = true, virtual_clock = true, hear_signals = true, jit_off = jit_off,
-      show_status = how.is_whole,
-   })
-   if ok then ok, err = pcall(run_batches, launch, plan, found, how) end
-   launch:close()
-   -- The user does not know that sort_by runs in a transform.
-   if not ok then error(tostring(err):match("sort_by: no row [^\n]*fields") or err, 0) end
+   run(launch, plan, found, how, jit_off)
    list_current(found)
    if questions.has_key_order(node) then sort_by_key(found.rows) end
    return found
@@ -254,7 +263,7 @@ local function count_text(found, shown)
    local count = math.min(#found.rows, shown)
    local has_more = #found.rows > shown or found.is_cut
    local text = has_more and ("the first %d rows"):format(count)
-      or count == 1 and "1 row" or ("%s rows"):format(count == 0 and "no" or count)
+      or ({ [0] = "no rows", "1 row" })[count] or count .. " rows"
    local is_all = found.has_ended or has_more and (found.is_lazy or found.has_whole_windows)
    return is_all and text or text .. M.read_text(found)
 end
@@ -272,19 +281,28 @@ local REMEDIES = {
 --- A reason without the value that it shows.
 local function kind_of(reason) return reason:match("^needs numbers, not a string") or reason end
 
---- Say why records failed: the count and the first record for each reason.
----@param found table
----@param describe fun(message: string): string
----@return string[] lines
-function M.failures(found, describe)
-   local lines, reasons, counts, listed = {}, {}, {}, 0
-   for _, text in ipairs(found.letters) do
+---@param letters string[]
+---@return table[] reasons the first letter of each of the first few kinds
+---@return table<string, integer> counts by kind
+local function count_reasons(letters)
+   local reasons, counts = {}, {}
+   for _, text in ipairs(letters) do
       local letter = records.json.decode(text)
       local kind = kind_of(letter.reason)
       local is_new = not counts[kind] and #reasons < REASONS_MAX
       reasons[#reasons + 1] = is_new and letter or nil
       counts[kind] = (counts[kind] or 0) + 1
    end
+   return reasons, counts
+end
+
+--- Say why records failed: the count and the first record for each reason.
+---@param found table
+---@param describe fun(message: string): string
+---@return string[] lines
+function M.failures(found, describe)
+   local lines, listed = {}, 0
+   local reasons, counts = count_reasons(found.letters)
    for _, letter in ipairs(reasons) do
       local kind = kind_of(letter.reason)
       local count = counts[kind]

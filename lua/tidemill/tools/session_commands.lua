@@ -3,7 +3,6 @@
 local cli = require "tidemill.tools.cli"
 local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
-local engine = require "tidemill.engine"
 local explain = require "tidemill.tools.explain"
 local launch = require "tidemill.tools.launch"
 local manual = require "tidemill.tools.manual"

@@ -58,6 +58,8 @@ local function key_maker(node, order)
       { encode = encode, readers = order.readers })
 end
 
+local IS_SIEVED = { number = true, string = true }
+
 --- Make a test that rejects most values that cannot be among the first n. The worst of any n values
 --- is a bound for them, so it keeps no list. It judges only numbers, or only strings.
 ---@param n integer
@@ -72,7 +74,7 @@ function M.sieve(n, order)
    end
    return function(x)
       if x == nil then return bound == nil end
-      if not kind and (type(x) == "number" or type(x) == "string") then kind = type(x) end
+      if not kind and IS_SIEVED[type(x)] then kind = type(x) end
       if type(x) ~= kind or x ~= x then return true end
       if bound and not is_before(x, bound) then return keeps_ties and x == bound end
       if count == 0 or is_before(worst, x) then worst = x end

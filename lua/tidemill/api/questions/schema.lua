@@ -12,17 +12,24 @@ local M = {}
 local COLUMNS_MAX = 1024 -- of a table that an output writes
 
 ---@param column table
+---@param x ffi.cdata*
+---@return string kind
+local function kind_of_cdata(column, x)
+   if integers.is_one(x) then return x > 0x7fffffffffffffffLL and "string" or "long" end
+   if not decimals.is_one(x) then return longs.is_one(x) and "string" or "json" end
+   column.places = math.max(column.places, #(tostring(x):match("%.(%d+)") or ""))
+   return "decimal"
+end
+
+---@param column table
 ---@param x any
 ---@return string? kind nil for a null
 local function kind_of(column, x)
    local kind = type(x)
    if kind == "number" then return x % 1 == 0 and math.abs(x) <= 2 ^ 53 and "integer" or kind end
-   if kind == "string" or kind == "boolean" then return kind end
    if kind == "nil" or rawequal(x, null) then return nil end
-   if integers.is_one(x) then return x > 0x7fffffffffffffffLL and "string" or "long" end
-   if not decimals.is_one(x) then return longs.is_one(x) and "string" or "json" end
-   column.places = math.max(column.places, #(tostring(x):match("%.(%d+)") or ""))
-   return "decimal"
+   if kind == "cdata" then return kind_of_cdata(column, x) end
+   return kind == "table" and "json" or kind
 end
 
 ---@param all table {size =, columns = by name}

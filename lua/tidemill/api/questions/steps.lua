@@ -110,12 +110,11 @@ local function is_descending(how)
    return descending
 end
 
----@param stream table
----@param by string|function|table|nil a column or a list of them; by default the value
----@param how string|table|nil
----@return table stream
-function M.sort_by(stream, by, how)
-   local node = current(stream).node
+---@param node table
+---@param by any
+---@param how any
+---@return table order of ordering.lua
+local function check_order(node, by, how)
    local list = type(by) == "table" and by[1] and by or { by or "value" }
    if next(list, #list) then
       options.fail('sort_by: the direction follows the list: sort_by({ "a", "b" }, "desc")')
@@ -124,6 +123,16 @@ function M.sort_by(stream, by, how)
       name = type(list[1]) == "string" and options.show(list[1])
          or node.keyed and "the function, which gets (key, value)" or "the function" }
    for i, column in ipairs(list) do order.readers[i] = columns.reader("sort_by", node, column) end
+   return order
+end
+
+---@param stream table
+---@param by string|function|table|nil a column or a list of them; by default the value
+---@param how string|table|nil
+---@return table stream
+function M.sort_by(stream, by, how)
+   local node = current(stream).node
+   local order = check_order(node, by, how)
    local input = node.question == "summarize" and M.rows(stream, nil, true) or current(stream)
    local sorted = offer("sort_by", function(n)
       return keep_order(ordering.sort(input, order, n))

@@ -64,33 +64,59 @@ end
 
 local cell = ffi.new("union { double number; char bytes[8]; }")
 
+--- How a value of each Lua type is counted.
+---@type table<string, fun(t: table, x: any): string?>
+local ADD = {}
+
+function ADD.string(t, x)
+   if x == "" then
+      t.blanks = t.blanks + 1
+      return
+   end
+   t.string = t.string + 1
+   widen_strings(t, x)
+   add_hash(t, C.mill_hash(x, #x))
+end
+
+function ADD.number(t, x)
+   t.number, cell.number = t.number + 1, x
+   if x == x then widen_numbers(t, x) end
+   add_hash(t, C.mill_hash(cell.bytes, 8))
+end
+
+function ADD.boolean(t, x)
+   t.boolean, t.trues = t.boolean + 1, t.trues + (x and 1 or 0)
+   add_hash(t, HASH_END - (x and 1 or 2))
+end
+
+function ADD.table(t, x)
+   if rawequal(x, null) then return nil end
+   local kind = next(x) == nil and "empty" or values.list_length(x) and "list" or "record"
+   t[kind] = t[kind] + 1
+   if kind == "list" then t.elements = t.elements + #x end
+   return kind
+end
+
+--- A small decimal has the hash of the nearest Lua number, so that 1.50 and 1.5 are one value.
+function ADD.cdata(t, x)
+   if views.is_view(x) then
+      t.record = t.record + 1
+      return "record"
+   end
+   local text = tostring(x) .. " "
+   t.number, cell.number = t.number + 1, tonumber(text)
+   widen_numbers(t, x)
+   add_hash(t, math.abs(cell.number) < HASH_END and C.mill_hash(cell.bytes, 8)
+      or C.mill_hash(text, #text))
+end
+
 --- Count a value.
 ---@param t table
 ---@param x any
----@return string? kind "record" or "list" if the value has parts
+---@return string? kind "record", "list" or "empty" for a view or a table
 function M.add(t, x)
-   local kind = type(x)
-   if kind == "string" and x == "" then
-      t.blanks = t.blanks + 1
-   elseif kind == "string" then
-      t.string = t.string + 1
-      widen_strings(t, x)
-      add_hash(t, C.mill_hash(x, #x))
-   elseif kind == "number" or kind == "cdata" and not views.is_view(x) then
-      t.number, cell.number = t.number + 1, kind == "number" and x or tonumber(tostring(x))
-      if x == x then widen_numbers(t, x) end
-      local text = kind == "cdata" and math.abs(cell.number) >= HASH_END and "\0" .. tostring(x)
-      add_hash(t, text and C.mill_hash(text, #text) or C.mill_hash(cell.bytes, 8))
-   elseif kind == "boolean" then
-      t.boolean, t.trues = t.boolean + 1, t.trues + (x and 1 or 0)
-      add_hash(t, HASH_END - (x and 1 or 2))
-   elseif kind ~= "nil" and not rawequal(x, null) then
-      kind = kind == "cdata" and "record" or next(x) == nil and "empty"
-         or values.list_length(x) and "list" or "record"
-      t[kind] = t[kind] + 1
-      if kind == "list" then t.elements = t.elements + #x end
-      return kind
-   end
+   local add = ADD[type(x)]
+   return add and add(t, x)
 end
 
 --- Count the field of a view if it is a string. Most strings are no new extreme, and so need not

@@ -29,6 +29,14 @@ local function is_plain(name)
    return not name:find("[.[]") and name ~= "key" and name ~= "value" and name ~= "window"
 end
 
+---@param node table
+---@param aggregate table
+---@return boolean?
+local function needs_adapting(node, aggregate)
+   if not aggregate.by then return node.keyed and aggregate.name ~= "count" end
+   return node.keyed or not (aggregate.field and is_plain(aggregate.field))
+end
+
 --- A function of an aggregate gets the value and the key. The group replaces the key of a pair, so
 --- there the value is wrapped as {key, value, window}.
 ---@param node table
@@ -36,10 +44,7 @@ end
 ---@return table aggregate
 local function adapt(node, aggregate)
    local f, field = aggregate.by, aggregate.field
-   if not f and (aggregate.name == "count" or not node.keyed)
-      or field and is_plain(field) and not node.keyed then
-      return aggregate
-   end
+   if not needs_adapting(node, aggregate) then return aggregate end
    local read = field and columns.reader("summarize", node, field)
    local call = not node.keyed and "f(v)" or read and "f(v[1], v[2], v[3])"
       or f and "f(v[2], v[1])" or "v[2]"

@@ -108,6 +108,32 @@ local function check_total(found)
    end
 end
 
+--- The session's files without the guessed types that failed rows, unless the stream reads them.
+---@param world table
+---@param expression string
+---@param letters string[]
+---@param dropped table the names of such columns so far, as a list and as a set
+---@return table? files nil if there is no further one
+local function without_misfits(world, expression, letters, dropped)
+   local files, unread = saving.files_for({ entries = world.entries, files = world.files,
+      begin = world.begin, modules = world.spec.modules }, expression)
+   local count = #dropped
+   for _, letter in ipairs(letters) do
+      local name = records.json.decode(letter).reason:match('^(.-): "')
+      if unread[name] and not dropped[name] then
+         dropped[name], dropped[#dropped + 1] = true, name
+      end
+   end
+   for path, file in pairs(files) do
+      local types = {}
+      for name, kind in pairs(world.files[path].options.types or {}) do
+         if not dropped[name] then types[name] = kind end
+      end
+      file.options.types = next(types) and types
+   end
+   return #dropped > count and files or nil
+end
+
 --- Run the session for a stream. If rows fail for the guessed type of a column that the stream does
 --- not read, run again without that type.
 ---@param world table
@@ -118,15 +144,15 @@ end
 function M.stream(world, expression, ending, wanted)
    wanted.is_exact = true
    local found = M.script(world, world:script_of(expression, nil, ending), wanted)
-   if found.letters[1] then
-      local files, unread = saving.files_for({ entries = world.entries, files = world.files,
-         begin = world.begin, modules = world.spec.modules }, expression)
-      for _, letter in ipairs(found.letters) do
-         if unread[records.json.decode(letter).reason:match('^(.-): "') or ""] then
-            found = M.script(world, world:script_of(expression, files, ending), wanted)
-            break
-         end
-      end
+   local dropped = {}
+   while found.letters[1] do
+      local files = without_misfits(world, expression, found.letters, dropped)
+      if not files then break end
+      found = M.script(world, world:script_of(expression, files, ending), wanted)
+   end
+   for _, name in ipairs(wanted.is_one_batch and dropped or {}) do
+      table.insert(found.warnings, ("the column %q is read as strings here, because some of its "
+         .. "values are not numbers"):format(name))
    end
    check_total(found)
    warn(world, found.warnings)

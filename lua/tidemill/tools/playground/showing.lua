@@ -75,13 +75,19 @@ end
 --- A table is shown as rows in the other modes, and if it was collected and is too long for a line.
 ---@param value any
 ---@param width integer
----@return string[]? lines
+---@return boolean?
+local function needs_rows(value, width)
+   if type(value) ~= "table" or rawequal(value, values.null) then return false end
+   if display.mode() ~= "table" then return true end
+   local text = questions.COLLECTED[value] and inspect.show(value)
+   return text and (#text > width or text:find("...", 1, true) ~= nil)
+end
+
+---@param value any
+---@param width integer
+---@return string[]? lines nil if the value is to be shown as Lua text
 function M.value(value, width)
-   if type(value) ~= "table" or rawequal(value, values.null) then return nil end
-   if display.mode() == "table" then
-      local text = questions.COLLECTED[value] and inspect.show(value)
-      if not text or #text <= width and not text:find("...", 1, true) then return nil end
-   end
+   if not needs_rows(value, width) then return nil end
    local count, texts = values.list_length(value), {}
    for i, row in ipairs(count and value or { value }) do
       local ok, text = pcall(function() return json.encode(field_order.to_view(row)) end)
