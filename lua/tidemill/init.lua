@@ -121,7 +121,8 @@ function M.make(spec)
 
    return setmetatable(mill, {
       __index = function(_, name)
-         options.fail("mill has no %q", tostring(name))
+         options.fail("mill has no %q%s", tostring(name),
+            require("tidemill.api.similar").advice(tostring(name), rooms.METHODS.mill))
       end,
    })
 end

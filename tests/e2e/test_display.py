@@ -51,3 +51,9 @@ def the_saved_test_keeps_an_empty_object(place):
     place.write("a.json", '{"a":{},"b":[]}\n')
     end = place.run("repl", "a.json", "-e", 'rows\nsave "a.lua"').exits(0)
     check(b"1 passed, 0 failed" in end.out, "{}", end.out)
+
+
+@test
+def each_entry_of_the_command_line_runs(place):
+    end = place.run("repl", "-e", 'mode "json"', "-e", "mill.stream{1, 2}").exits(0)
+    check_equal(end.out, b"1\n2\n", "rows")

@@ -86,8 +86,10 @@ it("a name that it has not is an error, on the script's line", function()
       return half.failure(half.as_script, "local mill, name = ...\nlocal x = mill[name] return x",
          mill, name)
    end
-   assert.equal('job.lua:2: mill has no "wrods"', failure("wrods"))
-   assert.equal('job.lua:2: mill has no "1"', failure(1))
+   assert.equal('job.lua:2: mill has no "wrods"; did you mean words?', failure("wrods"))
+   assert.equal('job.lua:2: mill has no "1"; docs/reference/index.md lists all names', failure(1))
+   assert.matches("did you mean .* or distinct%?", failure("count_distinct"))
+   assert.matches("did you mean percentile%?", failure("median"))
 end)
 
 it("each run of a script has its own", function()

@@ -38,4 +38,45 @@ function M.find(word, names)
    return found
 end
 
+local RELATED_MAX = 6
+
+-- What SQL and other libraries call our aggregates.
+local SYNONYMS = { average = "avg", mean = "avg", median = "percentile", quantile = "percentile",
+   std = "stddev", variance = "stddev", unique = "distinct", uniq = "distinct", total = "sum" }
+
+---@param word string
+---@param names string[]
+---@return string[]
+local function related_to(word, names)
+   local words, related = {}, {}
+   for part in word:lower():gmatch("%w%w%w+") do words[SYNONYMS[part] or part] = true end
+   for _, name in ipairs(names) do
+      for part in name:gmatch("%w+") do
+         if words[part] then
+            related[#related + 1] = name
+            break
+         end
+      end
+   end
+   return related
+end
+
+--- The end of a message about an unknown name: a name that is spelled like it, or else those that
+--- have a word in common with it.
+---@param word string
+---@param known table<string, table> declarations by name
+---@return string
+function M.advice(word, known)
+   local names = {}
+   for name, declared in pairs(known) do
+      if not declared.is_hidden then names[#names + 1] = name end
+   end
+   table.sort(names)
+   local related = related_to(word, names)
+   local meant = not SYNONYMS[word] and M.find(word, names)
+      or #related <= RELATED_MAX and table.concat(related, " or ")
+   return meant and meant ~= "" and ("; did you mean %s?"):format(meant)
+      or "; docs/reference/index.md lists all names"
+end
+
 return M

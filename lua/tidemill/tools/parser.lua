@@ -8,6 +8,14 @@ local units = require "tidemill.api.units"
 
 local M = {}
 
+---@param command table of argparse
+local function add_execute(command)
+   command:option("-e --execute", "Run this code and exit. Can be repeated."):argname("CODE")
+      :count("*"):init(false):action(function(args, name, code)
+         args[name] = args[name] and args[name] .. "\n" .. code or code
+      end)
+end
+
 local function describe_state()
    local text = "Show, edit, export or import an operator's state, in a running or stopped job."
    for _, room in ipairs(rooms.code "inspecting") do text = text .. " " .. room.state_help end
@@ -309,7 +317,7 @@ function M.make(has_failpoints)
    local repl = parser:command("repl", "Query data and try out streams at an interactive prompt.")
    add_script_options(repl, "?")
    repl:epilog("SCRIPT may also be a data file, such as orders.csv. Its records are in `rows`.")
-   repl:option("-e --execute", "Run this code and exit."):argname("CODE")
+   add_execute(repl)
    repl:flag("--plain", "Turn off colours and line editing.")
 
    local jobs = parser:command("jobs", "List the jobs: their status, start time and progress.")
@@ -347,7 +355,7 @@ function M.make(has_failpoints)
 
    local attach = add_job_command(parser, "attach",
       "Inspect a running job at a prompt, and change its script.")
-   attach:option("-e --execute", "Run this code and exit."):argname("CODE")
+   add_execute(attach)
    attach:flag("--plain", "Turn off colours and line editing.")
    attach:flag("--run-unsafe", "Also run scripts that allow io, os, ffi or require. Their side "
       .. "effects are repeated.")
