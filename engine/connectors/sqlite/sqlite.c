@@ -150,6 +150,21 @@ int sqlite_check_version(int number, struct error *e)
                            number / 1000000, number / 1000 % 1000);
 }
 
+/* The switch upgrades a read lock to a write lock. Waiting there could deadlock, so SQLite fails at
+ * once, without the busy handler. The failure releases the read lock, so a retry is safe. */
+static int switch_to_wal(struct sqlite *s, struct error *e)
+{
+    int64_t since_us = clock_elapsed_us();
+    for (;;) {
+        int rc = sqlite_run(s, "PRAGMA journal_mode = WAL", NULL, 0, NULL, e);
+        if (rc == 0 || lite.errcode(s->database) != SQLITE_BUSY ||
+            timeout_check(&s->timeout, since_us, NULL) != 0) {
+            return rc;
+        }
+        lite.sleep(LOCK_PAUSE_MS);
+    }
+}
+
 int sqlite_open(struct sqlite **result, const struct settings *settings,
                 const atomic_bool *is_stopped, struct error *e)
 {
@@ -159,7 +174,7 @@ int sqlite_open(struct sqlite **result, const struct settings *settings,
     rc = rc == 0 ? sqlite_run(*result, "PRAGMA synchronous = EXTRA", NULL, 0, NULL, e) : rc;
     rc = rc == 0 ? sqlite_run(*result, "PRAGMA page_count", NULL, 0, &pages, e) : rc;
     if (pages.count == 1 && strcmp(pages.items[0], "0") == 0) { /* readers need not wait for us */
-        rc = sqlite_run(*result, "PRAGMA journal_mode = WAL", NULL, 0, NULL, e);
+        rc = switch_to_wal(*result, e);
     }
     texts_clear(&pages);
     return rc;
