@@ -37,13 +37,41 @@ end
 --- needs more advice.
 ---@param node table whose records have no time
 ---@return string what to add to the message
-function M.way_to_time(node)
-   if node.row_time then return ". Put updates() before it, whose events have a time" end
+local function way_to_time(node)
    local stage = node.stage and node or node.last_stage
    if not stage then return "" end
    if M.time_advice(stage) then return "; " .. M.time_advice(stage) end
    return (". Put event_time before %s at %s; if that works on whole batches, use a window in its "
       .. 'place, such as :tumbling("10s"):count()'):format(stage.kind, stage.line)
+end
+
+--- The stage that reads records with a time, and emits them without one.
+---@param node table whose records have no time
+---@return table? nil if the records never had a time
+local function find_time_loss(node)
+   local before = node.inputs or { node.input }
+   for _, input in ipairs(before) do
+      if not (input.event or input.row_time) then return find_time_loss(input) end
+   end
+   return before[1] and node.stage and node or nil
+end
+
+--- Refuse records without a time. If they had one, name the step that dropped it.
+---@param name string of the operator that needs the time
+---@param node table whose records have no time
+---@param request string the message for a script that lacks event_time()
+function M.refuse_untimed(name, node, request)
+   if node.row_time then
+      options.fail("%s: needs events with a time, but gets changing rows, such as the totals of "
+         .. "running(). Put updates() before this step, to make each change an event", name)
+   end
+   local stage = find_time_loss(node)
+   if stage then
+      options.fail("%s: the records have no time, because %s at %s drops their event time; use a "
+         .. 'window in its place, such as :tumbling("10s"):count(), or move %s before it',
+         name, stage.part_of or stage.kind, stage.line, name)
+   end
+   options.fail("%s: %s%s", name, request, way_to_time(node))
 end
 
 --- The node of another stream that an operator of `stream` reads, too.

@@ -20,9 +20,8 @@ local M = {}
 ---@return table node
 function M.add_order(name, node, before, order)
    if order == "time" and not before.event then
-      options.fail("%s: time order needs records with a time: call event_time() first; a "
-         .. "shuffle without a window, or a union with a stream without a time, loses the time%s",
-         name, inputs.way_to_time(before))
+      inputs.refuse_untimed(name, before, "time order needs records with a time: call "
+         .. "event_time() first, on every stream that leads here")
    end
    inputs.keep_times(before)
    node.event = before.event

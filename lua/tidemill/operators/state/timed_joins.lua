@@ -30,8 +30,8 @@ function M.node(name, stream, other)
    for _, node in ipairs { left, right } do
       inputs.check_pairs(name, node)
       if not node.event then
-         options.fail("%s: both streams need event_time(), before their first shuffle%s", name,
-            inputs.way_to_time(node))
+         inputs.refuse_untimed(name, node,
+            "both streams need event_time(), before their first shuffle")
       end
       inputs.keep_times(node)
    end

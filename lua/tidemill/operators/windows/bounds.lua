@@ -37,9 +37,8 @@ local function windows_of(self, window, checked)
    local name = window.kind
    inputs.check_pairs(name, self.node)
    if not inference.time_of(self.node) then
-      fail(name, "the records have no time: call event_time() first; a shuffle without a window, "
-         .. "or a union with a stream without a time, loses the time%s",
-         inputs.way_to_time(self.node))
+      inputs.refuse_untimed(name, self.node, "the records have no time: call event_time() first, "
+         .. "on every stream that leads here")
    end
    if (window.correct_for or 0) > SIZE_MAX then
       fail(name, "correct_for must be at most %s", units.format_duration(SIZE_MAX))
