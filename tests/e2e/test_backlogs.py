@@ -100,6 +100,14 @@ def once_does_all_its_input_and_then_waits_for_an_output_that_is_down(place):
 
 
 @test(sample=0)
+def one_waiting_row_is_named_in_the_singular(place):
+    with hook("down") as server:
+        job = Job(place, server.to()).add(1)
+        job.start("--once").wait_for_text("1 row waits for it")
+        job.running.signal(signal.SIGTERM).wait().exits(1).says("1 row is not published yet")
+
+
+@test(sample=0)
 def outputs_that_hang_hold_up_no_commit_no_reload_and_no_stop(place):
     """They are more than libuv's pool has threads."""
     with hook("silent") as silent, hook() as working:

@@ -428,7 +428,7 @@ static int get_unstuck(struct attempt *a, struct error *e)
     if (d->refusal.code == MILL_EDOWN) {
         return error_set(
             e, MILL_EDOWN,
-            "the server has accepted no other row and may be down, so no row is set aside yet: %s",
+            "the server accepts no other row and may be down, so no row is set aside yet: %s",
             d->refusal.message);
     }
     if (is_early) {

@@ -440,9 +440,10 @@ void publishing_drain(struct publishing *p)
         publisher_backlog(&p->job->publisher, i, &b);
         if (b.is_down && b.rows > 0 && (l->remote != NULL || l->is_patient)) {
             p->said_waiting = true;
-            log_warn("%s: %" PRIu64 " rows wait for it in the data directory%s", b.label, b.rows,
+            log_warn("%s: %" PRIu64 " %s for it in the data directory%s", b.label, b.rows,
+                     b.rows == 1 ? "row waits" : "rows wait",
                      p->stop_us != 0 ? ""
-                                     : "; all input is done, and the job ends when they are "
+                                     : "; all input is done, and the job ends when all rows are "
                                        "published. Ctrl-C leaves them for the next start");
         }
     }

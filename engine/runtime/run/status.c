@@ -280,10 +280,12 @@ void status_describe_end(struct runner *r, struct error *e)
 {
     uint64_t epochs = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
     if (r->ending.end == RUNNER_STOPPED && epochs > 0) {
+        uint64_t rows = publisher_waiting_rows(&r->now->job.publisher);
         error_set(e, MILL_ESTOPPED,
                   "stopped at batch %" PRIu64 "; %" PRIu64
-                  " rows are not published yet. The next start publishes them",
-                  r->now->driver.last.number, publisher_waiting_rows(&r->now->job.publisher));
+                  " %s not published yet. The next start publishes %s",
+                  r->now->driver.last.number, rows, rows == 1 ? "row is" : "rows are",
+                  rows == 1 ? "it" : "them");
     } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
                publishing_is_connecting(&r->publishing)) {
         error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to continue");

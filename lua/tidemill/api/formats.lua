@@ -47,7 +47,8 @@ local function check_binary(what, given, is_file)
    if given.framing and not is_file then
       options.fail("%s: this source reads only formats of text", what)
    elseif not is_file then
-      options.fail('%s: format = "%s" is read from files only', what, given.format)
+      options.fail('%s: this source cannot read format = "%s"; it works with '
+         .. "files and some message brokers", what, given.format)
    elseif given.max_records_per_batch then
       options.fail("%s: max_records_per_batch counts lines, and %s has none; "
          .. "max_bytes_per_batch limits it", what,

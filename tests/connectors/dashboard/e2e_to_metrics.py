@@ -116,7 +116,8 @@ def to_metrics_outlives_a_stop_and_a_reload_but_is_never_outdated(place):
     check_equal(job.series("sums"), {("key", "a"): 1}, "after a stop")
     job.stop()
     job.send({"k": "a", "n": 1})
-    place.run("run", "--once", "job.lua").exits(0).says("to_metrics at job.lua:4: nobody sees")
+    place.run("run", "--once", "job.lua").exits(0).says(
+        "to_metrics at job.lua:4: the dashboard is off")
     job.start()
     check_equal(job.series("sums"), {}, "after a run without --http")
     job.send({"k": "a", "n": 1})

@@ -192,7 +192,7 @@ def a_lua_connector_ends_with_ctrl_c_while_it(place, wait):
            send = function(_, _, _, net) print("sending") {code} end }})""", NET + ', deadline = "1h"')
         running = place.start(*RUN)
         running.wait_for_text("sending")
-        running.signal(signal.SIGINT).wait().exits(1).says("The next start publishes them")
+        running.signal(signal.SIGINT).wait().exits(1).says("The next start publishes it")
 
 
 @test

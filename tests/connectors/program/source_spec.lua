@@ -32,7 +32,8 @@ describe("program", function()
          refusal 'job:program{ "a", true }')
       assert.truthy(refusal('job:program{ "a", restart = true }')
          :find('^program: unknown option "restart"; known are: columns, '))
-      assert.equal('program: format = "msgpack" is read from files only',
+      assert.equal('program: this source cannot read format = "msgpack"; it works with '
+         .. "files and some message brokers",
          refusal 'job:program{ "a", format = "msgpack" }')
    end)
 end)

@@ -58,7 +58,8 @@ it("options of values are for formats whose fields have types", function()
 end)
 
 it("msgpack is read from files", function()
-   assert.equal('stdin: format = "msgpack" is read from files only',
+   assert.equal('stdin: this source cannot read format = "msgpack"; it works with '
+      .. "files and some message brokers",
       refusal 'job:stdin { format = "msgpack" }')
    assert.equal("msgpack", described('file_stream("in", { format = "msgpack" })').format)
    assert.equal("file_stream: max_records_per_batch counts lines, and msgpack has none; "

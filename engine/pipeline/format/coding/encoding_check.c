@@ -382,7 +382,7 @@ void encoding_explain(struct slice text, const char *given, struct error *e)
     }
     encoding_advise(fault, text, given, advice);
     if (utf8_is_valid(e->message, strlen(e->message))) {
-        error_prefix(e, "it %s; %s. Without that: ", encoding_fault_text(fault), advice);
+        error_prefix(e, "it %s; %s. The resulting error: ", encoding_fault_text(fault), advice);
     } else { /* nobody could read the names in the message */
         error_set(e, e->code, "it %s; %s", encoding_fault_text(fault), advice);
     }
