@@ -1,7 +1,9 @@
 """At the prompt of `tidemill attach`, states, windows, current rows and rejected records are
 streams; tail follows a step; states can be edited."""
 import collections
+import contextlib
 import json
+import os
 import runpy
 import signal
 
@@ -244,6 +246,21 @@ def reading_shows_progress_and_leaves_nothing_behind(place):
     check(left_over(job), "the killed prompt had no files")
     rows_of(job, 'state("total")')
     check_equal(left_over(job), [], "files after the next question")
+
+
+@test(sample=0)
+def a_long_question_gives_way_to_the_job(place):
+    def has_idle_thread():
+        with contextlib.suppress(ProcessLookupError):
+            return any(os.sched_getscheduler(int(thread)) == os.SCHED_IDLE
+                       for thread in os.listdir(f"/proc/{pid}/task"))
+
+    job = SteppedJob(place, SLOW, 'deadline = "1h"').start()
+    job.feed(sales(1, 1))
+    pid = place.start("attach", "job", "-e", 'state("slow"):count()',
+                      env={"TIDEMILL_FORK_SHARE_MS": "250"}).process.pid
+    wait_until(has_idle_thread, "the priority is lowered")
+    check_equal(os.sched_getscheduler(pid), os.sched_getscheduler(0), "the main thread's class")
 
 
 @test(sample=0)
