@@ -1,5 +1,6 @@
 --- Makes a script of what was built at the prompt: only the entries that the last stream needs,
 --- with the job's sources instead of mill.stream and mill.file, which scripts do not have.
+local effects = require "tidemill.tools.saving.effects"
 local layout = require "tidemill.tools.saving.layout"
 local literal = require "tidemill.tools.literal"
 local read_columns = require "tidemill.tools.read_columns"
@@ -38,6 +39,7 @@ end
 --- Whether an entry affects the needed names. An entry that assigns nothing may still change what a
 --- variable holds: table.insert(t, 1).
 local function is_needed(entry, needed)
+   if has_common(entry.changes, needed) then return true end
    if next(entry.writes) then return has_common(entry.writes, needed) end
    return entry.first ~= "print" and has_common(entry.reads, needed)
 end
@@ -47,7 +49,7 @@ end
 local function without_replaced(texts)
    local list, is_replaced = {}, {}
    for i = #texts, 1, -1 do
-      local name, value = texts[i]:match("^([%a_][%w_]*)%s*=([^=].*)$")
+      local name, value = effects.definition(texts[i])
       local is_stream = value and (value:find(":", 1, true) or value:find("^%s*mill%."))
       if not (name and is_replaced[name] and is_stream) then
          table.insert(list, 1, texts[i])
@@ -63,10 +65,10 @@ end
 local function needed_entries(texts, expression)
    texts = without_replaced(texts)
    local _, needed = look_at(expression)
-   local entries, list = {}, {}
+   local entries, list, changes = {}, {}, effects.of(texts)
    for i, text in ipairs(texts) do
       local writes, reads, first = look_at(text)
-      entries[i] = { writes = writes, reads = reads, first = first }
+      entries[i] = { writes = writes, reads = reads, first = first, changes = changes[i] }
    end
    repeat -- a function may use what was defined after it
       local has_grown = false
