@@ -15,6 +15,7 @@ local values = require "tidemill.values.values"
 local M = {}
 
 local WIDTH_MIN, CELL_MAX = 8, 60
+local PADDED_MAX = 200 -- a wider cell does not widen the other rows
 local STRING_MAX = 4000 -- bytes of a value that is shown whole
 
 --- The names of an object's fields, in the order of its text.
@@ -182,7 +183,7 @@ end
 local function write_row(row, widths, count, is_number)
    local cells = {}
    for j = 1, count do
-      local text = fit(row[j], widths[j])
+      local text = widths[j] < PADDED_MAX and fit(row[j], widths[j]) or row[j]
       local blanks = (" "):rep(widths[j] - width_of(text))
       cells[j] = is_number(j) and blanks .. text or text .. blanks
    end
@@ -221,7 +222,7 @@ end
 function M.whole_lines(heads, cells, width)
    local texts = texts_of(heads, cells)
    local widths, used = widths_of(texts, math.huge), -1
-   for _, one in ipairs(widths) do used = used + one + 3 end
+   for j, one in ipairs(widths) do used, widths[j] = used + one + 3, math.min(one, PADDED_MAX) end
    if used > width and #heads > 1 then return nil end
    local lines = write_table(texts, cells, widths, #heads)
    lines[2] = lines[2]:sub(1, math.min(used, width))

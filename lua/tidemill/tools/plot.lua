@@ -1,13 +1,15 @@
 --- `stream:plot()`: chooses a picture for the rows of a result.
 ---
----     windows, or `x` is a number     a line for each key
+---     windows, or `x` is a number     a line for each key; a time counts as a number
 ---     pairs, or `x` is a text         a bar for each row
 ---     results of histogram()          a bar for each bucket
 ---     other numbers                   a histogram of them
+local C = require("tidemill.abi").C
 local drawing = require "tidemill.tools.plot.drawing"
 local grid = require "tidemill.tools.grid"
 local inspect = require "tidemill.tools.inspect"
 local json = require("tidemill.values.records").json
+local times = require "tidemill.api.times"
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -71,7 +73,10 @@ local function field_of(row, name)
    local value = row.value
    if is_record(value) and value[name] ~= nil then return value[name] end
    if name == "key" or name == "value" then return row[name] end
-   for step in name:gmatch("[^.]+") do value = is_record(value) and value[step] or nil end
+   for step in name:gmatch("[^.]+") do
+      if not is_record(value) then return nil end
+      value = value[step]
+   end
    return value
 end
 
@@ -80,6 +85,16 @@ end
 local function number_of(value)
    local n = type(value) == "cdata" and tonumber((tostring(value):gsub("U?LL$", ""))) or value
    return type(n) == "number" and n - n == 0 and n or nil
+end
+
+local TIME_FORM = times.form("plot", {})
+
+--- The place of a number, or of a date or time in ISO 8601, on an axis.
+---@param value any
+---@return number?
+local function position_of(value)
+   local is_time = type(value) == "string" and value:find("^%d%d%d%d%-%d%d%-%d%d")
+   return number_of(is_time and C.mill_text_time(value, #value, TIME_FORM) or value)
 end
 
 ---@param value any
@@ -123,14 +138,14 @@ local function add_note(lines, format, ...) lines[#lines + 1] = "(" .. format:fo
 
 -- --- bars ---
 
---- Numbers as keys are in their order, and other keys by size, unless the user has sorted the rows.
+--- Numbers and times are in their order, and other keys by size, unless the user has sorted them.
 local function sort_bars(points, how)
    local by_label = #points <= BARS_MAX
    for i, p in ipairs(points) do
-      p.place, by_label = i, by_label and number_of(p.name) ~= nil
+      p.place, by_label = i, by_label and position_of(p.name) ~= nil
    end
    for _, p in ipairs(points) do
-      p.rank = how.is_ordered and p.place or by_label and number_of(p.name) or -p.y
+      p.rank = how.is_ordered and p.place or by_label and position_of(p.name) or -p.y
    end
    table.sort(points, function(a, b)
       if a.rank ~= b.rank then return a.rank < b.rank end
@@ -251,10 +266,24 @@ local function frame_of(list, how)
          frame.low, frame.high = math.min(frame.low, p.y), math.max(frame.high, p.y)
       end
    end
-   frame.margin = 1 + math.max(#drawing.number(frame.low), #drawing.number(frame.high))
+   local low, high = drawing.ends(frame.low, frame.high)
+   frame.margin = 1 + math.max(#low, #high)
    frame.columns = math.max(2, how.width - frame.margin - 3)
    frame.rows = how.height or math.max(4, math.floor(10 / #list))
    return frame
+end
+
+--- A time that was a text is shown as it was written.
+---@return string first
+---@return string last
+local function axis_labels(points, frame, how)
+   if not how.x then return time_text(frame.left), time_text(frame.right) .. " UTC" end
+   local first, last = drawing.ends(frame.left, frame.right)
+   for _, p in ipairs(points) do
+      if type(p.name) == "string" and p.x == frame.left then first = label_of(p.name) end
+      if type(p.name) == "string" and p.x == frame.right then last = label_of(p.name) end
+   end
+   return first, last
 end
 
 local function draw_lines(lines, points, how)
@@ -265,9 +294,7 @@ local function draw_lines(lines, points, how)
       lines[#lines + 1] = list[i].title
       drawing.add_line(lines, list[i], frame)
    end
-   local text_of = how.x and drawing.number or time_text
-   drawing.add_axis(lines, frame, text_of(frame.left),
-      text_of(frame.right) .. (how.x and "" or " UTC"))
+   drawing.add_axis(lines, frame, axis_labels(points, frame, how))
    if #list > SERIES_MAX then
       add_note(lines, "the %d of %d keys with the highest peaks; filter chooses others", SERIES_MAX,
          #list)
@@ -285,7 +312,7 @@ local function point_of(row, y, how)
    local p = { row = row, y = y, name = row.key }
    if how.x then
       p.name = field_of(row, how.x)
-      p.x = number_of(p.name)
+      p.x = not how.has_labels and position_of(p.name) or nil
    elseif row.window then
       p.x, p.reach = number_of(row.window.start_ms), number_of(row.window.end_ms)
    end
@@ -329,7 +356,7 @@ local function choose_fields(rows, how)
    local drawn, texts = find_fields(rows, how.x)
    local all = inspect.clean(table.concat(drawn, ", "))
    if rows[1].key == nil and not rows[1].window and #texts == 1 and #rows <= BARS_MAX then
-      how.x = how.x or texts[1]
+      how.x, how.has_labels = how.x or texts[1], not how.x
    end
    if how.y then return { how.y }, all end
    if #drawn == 0 then
@@ -338,6 +365,20 @@ local function choose_fields(rows, how)
       fail('choose a field, as in plot("%s"); these have numbers: %s', inspect.clean(drawn[1]), all)
    end
    return drawn, all
+end
+
+--- A single record of numbers, such as the result of summarize, has a bar for each field.
+---@param rows tidemill.PlotRow[]
+---@param how table
+---@return table[]? bars
+local function bars_of_fields(rows, how)
+   if #rows > 1 or rows[1].key ~= nil or how.x then return nil end
+   local bars, drawn, texts = {}, find_fields(rows)
+   for i, field in ipairs(how.y and { how.y } or drawn) do
+      bars[i] = { label = label_of(field), y = number_of(field_of(rows[1], field)) }
+      if not bars[i].y then return nil end
+   end
+   return bars[1] and #bars <= BARS_MAX and #texts ~= 1 and bars or nil
 end
 
 ---@param texts string[] the rows, as JSON
@@ -352,6 +393,11 @@ function M.lines(texts, shape, given, width, is_ordered)
       is_ordered = is_ordered }
    for i, text in ipairs(texts) do rows[i] = read_row(text, shape) end
    if #rows == 0 then return lines end
+   local bars = bars_of_fields(rows, how)
+   if bars then
+      drawing.add_bars(lines, bars, width)
+      return lines
+   end
    local fields, all = choose_fields(rows, how)
    for _, field in ipairs(fields) do
       local points = points_of(rows, field, how)

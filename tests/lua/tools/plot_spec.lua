@@ -59,3 +59,24 @@ it("a field is chosen by its path, and a wrong one lists the others", function()
    assert.matches("count them first", half.failure(labels, { '"a"' }, "records"))
    assert.matches("write plot", half.failure(labels, rows, "records", { colour = "red" }))
 end)
+
+it("times are in the order of time, not of size", function()
+   local rows = { '{"t":"2026-03-01T09:00:00Z","n":5}', '{"t":"2026-03-01T10:00:00+02:00","n":1}' }
+   assert.equal("n:; 5; 1; 2026-03-01T10:00:00+02:00 2026-03-01T09:00:00Z",
+      labels(rows, "records", { x = "t" }))
+   assert.equal("2026-03-01 1; 2026-03-02 9",
+      labels({ '["2026-03-02",9]', '["2026-03-01",1]' }, "pairs"))
+end)
+
+it("the numbers of a single record are bars, not bins with a count of 1", function()
+   assert.equal("low 0; mean 24.5", labels({ '{"low":0,"mean":24.5}' }, "records"))
+end)
+
+it("false at the end of a path is a label", function()
+   assert.equal("n:; false 2", labels({ '{"r":{"ok":false},"n":2}' }, "records", { x = "r.ok" }))
+end)
+
+it("the ends of an axis have enough digits to differ", function()
+   assert.equal("y:; 52.520009; 52.520001; 13.404951 13.404952", labels(
+      { '{"x":13.404951,"y":52.520001}', '{"x":13.404952,"y":52.520009}' }, "records", { x = "x" }))
+end)

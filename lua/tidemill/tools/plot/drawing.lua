@@ -16,6 +16,16 @@ function M.number(n)
    return (n % 1 == 0 and "%d" or math.abs(n) >= 1e4 and "%.2f" or "%.6g"):format(n)
 end
 
+--- The labels of the ends of an axis. Numbers that are close get more digits.
+---@param low number
+---@param high number
+---@return string low
+---@return string high
+function M.ends(low, high)
+   if low == high or M.number(low) ~= M.number(high) then return M.number(low), M.number(high) end
+   return ("%.15g"):format(low), ("%.15g"):format(high)
+end
+
 ---@param text string
 ---@param width integer
 ---@return string
@@ -110,8 +120,8 @@ function M.add_line(lines, points, frame)
       draw_line(cells, frame.columns, p.x <= reach and before or dot, dot)
       before, reach = dot, p.reach or math.huge
    end
-   local labels = { [0] = frame.high > frame.low and M.number(frame.high) or nil }
-   labels[frame.rows - 1] = M.number(frame.low)
+   local low, high = M.ends(frame.low, frame.high)
+   local labels = { [0] = frame.high > frame.low and high or nil, [frame.rows - 1] = low }
    for row = 0, frame.rows - 1 do
       local label = labels[row] or ""
       local parts = { blanks_for(label, frame.margin), label, labels[row] and " ┤" or " │" }
