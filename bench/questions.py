@@ -46,7 +46,7 @@ def compare(place: Any, path: Path, options: argparse.Namespace) -> float:
         rounds = [measure(lambda: ten.ask_prompt(terminal, question.line), terminal.running.pid)
                   + measure(lambda: ten.ask_duckdb(database, sql, path), os.getpid())
                   for _ in range(options.rounds)]
-        ours, our_cpu, theirs, their_cpu = map(min, zip(*rounds))
+        ours, our_cpu, theirs, their_cpu = (min(one[i] for one in rounds) for i in range(4))
         worst = max(worst, ours / theirs)
         print(f"| {question.name} | {ours:.2f} | {theirs:.2f} | {ours / theirs:.2f} "
               f"| {our_cpu / max(their_cpu, 0.01):.2f} |", flush=True)

@@ -29,12 +29,23 @@ local function is_plain(name)
    return not name:find("[.[]") and name ~= "key" and name ~= "value" and name ~= "window"
 end
 
+--- Code that returns a string field of the record v as a key, without making a Lua string.
+---@param field string
+---@param tools table gets the names that the code needs
+---@return string
+local function return_text(field, tools)
+   tools.text_field, tools.key = views.text_field, encoded.text()
+   return ("local text, size = text_field(v, %s) if size then key.text, key.len = text, size "
+      .. "return key end "):format(columns.quote(field))
+end
+
 ---@param node table
 ---@param aggregate table
 ---@return boolean?
 local function needs_adapting(node, aggregate)
    if not aggregate.by then return node.keyed and aggregate.name ~= "count" end
-   return node.keyed or not (aggregate.field and is_plain(aggregate.field))
+   return node.keyed or aggregate.name == "distinct"
+      or not (aggregate.field and is_plain(aggregate.field))
 end
 
 --- A function of an aggregate gets the value and the key. The group replaces the key of a pair, so
@@ -45,11 +56,12 @@ end
 local function adapt(node, aggregate)
    local f, field = aggregate.by, aggregate.field
    if not needs_adapting(node, aggregate) then return aggregate end
-   local read = field and columns.reader("summarize", node, field)
-   local call = not node.keyed and "f(v)" or read and "f(v[1], v[2], v[3])"
-      or f and "f(v[2], v[1])" or "v[2]"
-   local adapted = aggregates.make(aggregate.name,
-      columns.compile({}, "return (" .. call .. ")", { f = read or f }), aggregate.asked)
+   local tools, code = { f = field and columns.reader("summarize", node, field) or f }, "f(v)"
+   if node.keyed then code = field and "f(v[1], v[2], v[3])" or f and "f(v[2], v[1])" or "v[2]" end
+   code = "return (" .. code .. ")"
+   if field and aggregate.name == "distinct" then code = return_text(field, tools) .. code end
+   local adapted = aggregates.make(aggregate.name, columns.compile({}, code, tools),
+      aggregate.asked)
    adapted.field, adapted.ignored = field, aggregate.ignored
    return adapted
 end
@@ -57,7 +69,7 @@ end
 --- Make pairs whose key is the group.
 ---@param stream table
 ---@param readers function[] of the group's columns
----@param field string? the only column, if it is a field of records. It makes no Lua strings then
+---@param field string? the only column, if it is a field of records
 ---@return table stream
 local function group(stream, readers, field)
    local node, code, parts = stream.node, "", {}
@@ -68,11 +80,7 @@ local function group(stream, readers, field)
    code = code .. "return " .. (parts[2] and "{" .. table.concat(parts, ", ") .. "}"
       or parts[1] or columns.quote(M.ALL))
    local tools = { readers = readers, none = NO_VALUE }
-   if field then
-      tools.text_field, tools.key = views.text_field, encoded.text()
-      code = ("local text, size = text_field(v, %s) if size then key.text, key.len = text, size "
-         .. "return key end %s"):format(columns.quote(field), code)
-   end
+   if field then code = return_text(field, tools) .. code end
    if not node.keyed then return stream:key_by(columns.compile(node, code, tools)) end
    code = code .. (node.windowed and ", { k, v, w }" or ", { k, v }")
    return stream:map_to_pair(columns.compile(node, code, tools))
