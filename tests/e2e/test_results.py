@@ -63,6 +63,7 @@ def chains_of_steps_equal_python(place, jit):
 
 HOURS = 'rows:event_time("t"):key_by("u"):tumbling("1h"):sum("p")'
 SHAPES = {
+    'rows:key_by("u"):summarize { n = mill.count() }': [{"key": "a", "n": 1}, {"key": "b", "n": 2}],
     'rows:key_by("u"):latest():count()': [2],
     'rows:key_by("u"):count_by_key():take(1)': [["a", 1]],
     'rows:key_by("u"):count_by_key():sort_by("value", "desc")': [["b", 2], ["a", 1]],
@@ -131,6 +132,7 @@ def no_answer_is_partial_in_silence(place):
     ask(place, "rows:count():first()", text=SMALL + "x\n" * 12000).says("12000 records failed")
     ask(place, "job:queue_stream { {1}, {2} }:collect()").exits(1).says("rows would be missing")
     ask(place, 'job:queue_stream { {1}, {2} }:sort_by("value")').exits(0).says("so far")
+    ask(place, 'mill.stream { "9", "10" }:sort_by()').exits(0).says("sort as text")
     ask(place, 'rows:sort_by("q")').exits(1).says('no row has a value for "q"')
 
 

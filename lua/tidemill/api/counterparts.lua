@@ -28,7 +28,6 @@ M.IN_A_JOB = {
 
 local COUNTERPARTS = {
    agg = "an aggregate of windows, such as count(), avg(f) or aggregate{...}",
-   avg = "reduce_by_key(mill.avg) on pairs",
    deduplicate = "drop_duplicates() for the first record of each key, or latest() for the last",
    dense_rank = RANK,
    distinct = "drop_duplicates(), or count_by_value() with how often each occurs",
@@ -64,6 +63,12 @@ local COUNTERPARTS = {
    with_watermark = 'event_time("field", { max_delay = "10m" })',
    write_stream = 'to_files("folder") or print()',
 }
+
+for _, name in ipairs { "avg", "count_distinct", "max", "min", "stddev", "sum" } do
+   local own = name:gsub("^count_", "")
+   COUNTERPARTS[name] = ('running():%s("field") for all input so far, or tumbling("1h"):%s("field")'
+      .. " for each hour, after key_by"):format(own, own)
+end
 
 --- As names are written here: groupByKey is group_by_key.
 local function snake_case(name)

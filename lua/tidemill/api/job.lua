@@ -5,6 +5,7 @@ local counterparts = require "tidemill.api.counterparts"
 local needless = require "tidemill.api.needless"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local similar = require "tidemill.api.similar"
 local sources = require "tidemill.api.sources"
 
 local M = {}
@@ -96,7 +97,8 @@ setmetatable(Job, {
    __index = function(_, name)
       if name ~= "is_planned" and type(name) == "string" then
          local instead = counterparts.find(name, Job)
-         options.fail("a job has no source %q%s", name, instead and "; write " .. instead or "")
+         options.fail("a job has no source %q%s", name,
+            instead and "; write " .. instead or similar.advice(name, rooms.METHODS.Job))
       end
    end,
 })

@@ -8,6 +8,7 @@ local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local outputs = require "tidemill.api.outputs"
 local rooms = require "tidemill.api.rooms"
+local similar = require "tidemill.api.similar"
 local stages = require "tidemill.api.stages"
 local timing = require "tidemill.api.timing"
 
@@ -114,7 +115,7 @@ setmetatable(Stream, {
       if type(name) == "string" then
          local instead = counterparts.find(name, Stream)
          options.fail("a stream has no operator %q%s", name,
-            instead and "; write " .. instead or "")
+            instead and "; write " .. instead or similar.advice(name, rooms.METHODS.Stream))
       end
    end,
 })

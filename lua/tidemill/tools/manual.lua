@@ -37,7 +37,7 @@ local OF_THE_PROMPT = {
       .. '`value`, a function, or a list of these. "desc" puts the largest first. Nulls come last.',
       'rows:sort_by("price", "desc"):take(10)' },
    summarize = { "stream:summarize(aggregates)", "Returns one row of aggregates about all rows. "
-      .. "With `by`, it returns a row for each group.",
+      .. "With `by`, or after `key_by`, it returns a row for each group.",
       'rows:summarize { n = mill.count(), high = mill.max("price"), by = "city" }' },
    take = { "stream:take(n)", "Returns a stream of the first n rows, and shows all of them.",
       "rows:take(100)" },

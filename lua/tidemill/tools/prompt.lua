@@ -45,9 +45,10 @@ local function write(text) io.stdout:write(text, "\n") end
 --- If a message is about an unknown name, append the name that was probably meant.
 local function add_guess(world, text)
    local first, rest = text:match("^([^\n]*)(.*)$")
-   if first:find("; write ", 1, true) then return text end
+   if first:find("; write ", 1, true) or first:find("did you mean", 1, true) then return text end
    local word = first:match("has no [%l ]*\"([%w_]+)\"") or first:match("global '([%w_]+)'")
    if not word then return text end
+   first = first:gsub("; %S+ lists all names$", "")
    if word == "describe" and first:find("a stream has no operator", 1, true) then
       return ("%s; write describe(stream)%s"):format(first, rest)
    end

@@ -112,8 +112,8 @@ local function save(world, path, replaces)
       replaces or world.saved == path)
    world.saved = path
    if world.is_script then
-      engine.log("info", ("%s contains all of %s, with its job's name and outputs, and this "
-         .. "stream%s"):format(path, world.name, world.attached
+      io.stdout:write(("%s contains all of %s, with its job's name and outputs, and this "
+         .. "stream%s\n"):format(path, world.name, world.attached
          and ". To use it, put it in place of the job's script, and call reload()" or ""))
    end
    for _, warning in ipairs(warnings) do engine.log("warn", warning) end

@@ -5,6 +5,7 @@ local counterparts = require "tidemill.api.counterparts"
 
 it("names of Spark lead to what is written here", function()
    assert.matches("^key_by", counterparts.find("groupBy"))
+   assert.matches("^running%(%):sum", counterparts.find("sum"))
    assert.equal(counterparts.find("foreach_rdd"), counterparts.find("foreachRDD"))
    assert.equal("flat_map", counterparts.find("flatMap", { flat_map = print }))
    assert.is_nil(counterparts.find("flat_map", { flat_map = print }))

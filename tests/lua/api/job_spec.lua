@@ -124,7 +124,7 @@ it("on notes a handler with its line, and takes nothing else", function()
 end)
 
 it("a source that there is not, now or ever, is named", function()
-   assert.equal('a job has no source "text_files"', refusal('job:text_files("in")'))
+   assert.matches('^a job has no source "text_files"; d', refusal('job:text_files("in")'))
    assert.equal('a job has no source "textFileStream"; write text_file_stream',
       refusal('job:textFileStream("in")'))
    assert.equal('a job has no source "receiverStream"; write program{"./receiver.py"}, which reads '

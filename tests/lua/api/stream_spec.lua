@@ -72,7 +72,8 @@ describe("an operator", function()
    end)
 
    it("that there is not is named", function()
-      assert.equal('a stream has no operator "flatmap"', refusal("values:flatmap(f)"))
+      assert.equal('a stream has no operator "flatmap"; did you mean flat_map?',
+         refusal("values:flatmap(f)"))
       assert.equal('a stream has no operator "reduceByKey"; write reduce_by_key',
          refusal("values:reduceByKey(f)"))
    end)

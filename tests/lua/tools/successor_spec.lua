@@ -51,6 +51,7 @@ describe("the script that takes over", function()
    it("shows where it is wrong", function()
       local text = SCRIPT:gsub("print", "prin")
       local err = half.failure(prepare, { stored = 2 }, { path = "job.lua", text = text })
-      assert.matches('job.lua:1: a stream has no operator "prin"\n  .*:prin%(%).*\n +%^$', err)
+      assert.matches('job.lua:1: a stream has no operator "prin"; did.*\n  .*:prin%(%).*\n +%^$',
+         err)
    end)
 end)

@@ -5,6 +5,7 @@
 ---     name        of the first column, for the error if no row has it
 local abi = require "tidemill.abi"
 local columns = require "tidemill.api.questions.columns"
+local doubts = require "tidemill.api.doubts"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -84,6 +85,15 @@ function M.sieve(n, order)
    end
 end
 
+---@param x any a value of the first column
+---@param order table
+local function doubt_text(x, order)
+   if type(x) ~= "string" or not x:find("^%-?%d+%.?%d*$") then return end
+   local text = ('sort_by: %s has strings, which sort as text: "10" is less than "9". To sort them '
+      .. "as numbers, write a function, as in sort_by(e -> tonumber(e.price))"):format(order.name)
+   doubts.say(text, text)
+end
+
 --- Raise an error if each row lacks the column, since the rows would only seem sorted.
 ---@param rows table of api/rows.lua
 ---@param order table
@@ -91,7 +101,8 @@ local function check_column(rows, order)
    if not order.name then return end
    local has_rows = false
    for a, b, window in rows:each() do
-      if order.readers[1](a, b, window) ~= nil then return end
+      local x = order.readers[1](a, b, window)
+      if x ~= nil then return doubt_text(x, order) end
       has_rows = true
    end
    if has_rows then

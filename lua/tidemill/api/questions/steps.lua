@@ -5,6 +5,7 @@
 ---     taken     of take: its n
 local aggregates = require "tidemill.api.aggregates"
 local columns = require "tidemill.api.questions.columns"
+local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local ordering = require "tidemill.api.questions.ordering"
 local rooms = require "tidemill.api.rooms"
@@ -184,6 +185,14 @@ function M.select(stream, ...)
    end)
 end
 
+--- Keys that key_by has made, and that no stage has used yet, can only be meant as groups.
+---@param node table
+---@return string[] columns
+local function default_groups(node)
+   while node.input and (operators.of(node) or {}).gives == "same" do node = node.input end
+   return { node.kind == "key_by" and "key" or nil }
+end
+
 ---@param stream table
 ---@param given table aggregates by name, and `by`
 ---@return table stream
@@ -196,12 +205,11 @@ function M.summarize(stream, given, extra)
    for name, aggregate in pairs(given) do parts[name] = aggregate end
    if aggregates.is_aggregate(by) then by = nil else parts.by = nil end
    local names, readers = check_columns("summarize: by", input.node,
-      type(by) == "function" and { key = by } or by or {})
+      type(by) == "function" and { key = by } or by or default_groups(input.node))
    for _, name in ipairs(names) do
       if parts[name] then options.fail("summarize: the column %q is named twice", name) end
    end
    local groups, finish = totals.summarize(input, parts, names, readers, by)
-   groups.node.ignores_key = not by and input.node.kind == "key_by"
    groups.node.has_own_order = not readers[1]
    return offer("summarize", function(n, in_any_order)
       return finish(M.rows(groups, n, in_any_order))

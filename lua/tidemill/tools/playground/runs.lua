@@ -51,10 +51,6 @@ local function take(world, prepared, wanted)
    wanted.is_whole = prepared.spec.overrides.batch_bytes == sample.WHOLE_BATCH
    local found = sample.take(prepared.launch, prepared.plan, world.jit_off, wanted)
    found.warnings = mistakes.warnings(prepared.plan, prepared.spec)
-   for _, stage in ipairs(prepared.plan.stages) do
-      found.warnings[#found.warnings + 1] = stage.node.ignores_key and "summarize returns one row "
-         .. 'about all keys; for a row for each key, add by = "key" inside the braces' or nil
-   end
    return found
 end
 
