@@ -146,6 +146,16 @@ def what_fails_after_a_shuffle_says_its_key(place):
 
 
 @test
+def the_key_of_an_earlier_operator_is_named_as_such(place):
+    place.write("in/a.txt", "tide\n")
+    pairs = "lines:map_to_pair(function(s) return s, 1 end)"
+    jobs.script(place, pairs + ":reduce_by_key(mill.sum):map(function() error('no') end):to_stdout()")
+    jobs.run_once(place).says('key "tide": .*no; the key shown is from reduce_by_key at ')
+    jobs.script(place, pairs + ":update_state_by_key(function() error('no') end):to_stdout()")
+    jobs.run_once(place, "job.lua", "--fresh").says('key "tide"').says_not("the key shown")
+
+
+@test
 def what_fails_behind_a_count_says_its_batch(place):
     """It has neither a place in the input nor a key."""
     place.write("in/a.txt", "tide\nmill\n")

@@ -1,5 +1,6 @@
 #include "pipeline/script/record_location.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/buffer.h"
@@ -46,6 +47,7 @@ struct record_location record_location_find(const struct host *h, uint32_t index
         break;
     case INPUT_GROUPS:
         p.key = (struct slice){h->chunk.groups[index].key, h->chunk.groups[index].key_len};
+        p.key_operator = h->graph->stages[at->source].operator_id;
         break;
     case INPUT_TEE:
         break;
@@ -223,8 +225,16 @@ void record_location_count(struct host *h, enum reason_kind kind, uint32_t opera
                                                         : h->graph->sources[from].operator_id;
     }
     struct reason *reason = reasons_count(&h->counts.reasons, kind, operator_id, message, NULL);
-    if (reason != NULL) {
-        fill_in(h, place, &reason->first);
+    if (reason == NULL) {
+        return;
+    }
+    fill_in(h, place, &reason->first);
+    /* The script may have changed the key since the last shuffle. */
+    bool has_failed = kind == REASON_DEAD_LETTER || kind == REASON_SKIPPED;
+    bool is_earlier = place->key_operator != 0 && place->key_operator != operator_id;
+    if (has_failed && is_earlier && place->key.size > 0) {
+        snprintf(reason->first.advice, sizeof reason->first.advice, "the key shown is from %s",
+                 h->graph->operators[place->key_operator].label);
     }
 }
 

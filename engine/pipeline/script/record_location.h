@@ -16,9 +16,10 @@
 struct record_location {
     uint64_t offset; /**< in the partition */
     bool has_ordinal;
-    uint32_t ordinal;    /**< among the words of the line, or the values of the block */
-    struct slice record; /**< its text; empty for values */
-    struct slice key;    /**< after a shuffle: encoded, and all other fields are 0 */
+    uint32_t ordinal;      /**< among the words of the line, or the values of the block */
+    struct slice record;   /**< its text; empty for values */
+    struct slice key;      /**< after a shuffle: encoded, and the fields above are 0 */
+    uint32_t key_operator; /**< the operator that grouped by `key`; 0 if not known */
 };
 
 /** Returns the offset of the record that begins at `byte`: `byte` itself, or the offset of its
