@@ -154,7 +154,7 @@ def a_window_without_records_counts_as_zero(place: Place, case: tuple[int, int, 
             (":tumbling('1m', {fill = 0}):avg('v')", "", None),
             (":tumbling('1m', {fill = 0}):count():map_values(tonumber)", "", None),
             (":tumbling('1m', {fill = 0}):count():filter(tostring):map_values(tonumber)", "",
-             "not resolved when filter at"),
+             "if filter at"),
             (":tumbling('1m', {fill = 0, fill_gaps_only = true}):count()", "", "give the alert forget_after"),
             (":tumbling('1m'):count_distinct('v')", "", None),
             (":tumbling('1m'):avg('v')", "forget_after = '1h'", None)), sample=0)
@@ -166,7 +166,16 @@ def the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str, str
     if case[2]:
         result.says(case[2])
     else:
-        result.says_not("is not resolved")
+        result.says_not("stays firing")
+
+
+@test
+def the_warnings_about_joined_windows_name_the_join(place: Place) -> None:
+    jobs.script(place, f"""local input = job:file_stream('in', {{format = 'json'}})
+        local function counts() return input:event_time('t'):key_by('k'):tumbling('1m'):count() end
+        counts():join(counts()):map_values(v -> v.left):alert{{{JUDGED}}}:to_files('out')""")
+    add(place)
+    jobs.run_once(place).exits(0).says("join: rows will be lost", "alert: if join at .* stays firing")
 
 
 @test(each=((0, True), (1, False)), sample=0)

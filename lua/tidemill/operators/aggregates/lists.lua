@@ -26,8 +26,9 @@ local function cogroup(stream, other, part_of)
    inputs.check_pairs(name, right)
    if (left.windowed or false) ~= (right.windowed or false) then
       options.fail("%s: one stream has results of windows, and the other has none. Use windows in "
-         .. "both; map_keys changes a key and keeps the window, which map_to_pair drops",
-         name)
+         .. "both; map_keys changes a key and keeps the window, which map_to_pair drops%s", name,
+         part_of and ". To add the other stream's last value to each result, write "
+            .. "results:join_latest(other)" or "")
    end
    return {
       keyed = true, inputs = { left, right }, windowed = left.windowed, part_of = part_of,

@@ -151,9 +151,10 @@ local function note_unresolved(before)
       or before.last_stage
    local can_fill = stage == before and stage.window and stage.window.kind ~= "session"
       and not stage.changes and not stage.fill
-   note(before.job, "a key that fires is not resolved when %s at %s gives no more results for "
-      .. "it, so its next bad result gives no row; give %sthe alert forget_after or silent_after",
-      stage.kind, stage.line, can_fill and "the window fill, or " or "")
+   note(before.job, "if %s at %s stops emitting results for a firing key, the key stays firing, "
+      .. "and a later problem raises no new alert; give %sthe alert forget_after or silent_after, "
+      .. "with a duration longer than the usual time between results",
+      stage.part_of or stage.kind, stage.line, can_fill and "the window fill, or " or "")
 end
 
 --- Decide what becomes of a key that fires and gets no more results of windows. Warn if nothing.

@@ -6,6 +6,7 @@ local inputs = require "tidemill.api.inputs"
 local lists = require "tidemill.operators.aggregates.lists"
 local stage = require "tidemill.operators.joins.stage"
 local stages = require "tidemill.api.stages"
+local timing = require "tidemill.api.timing"
 
 local M = {}
 
@@ -36,6 +37,18 @@ local function write(w, node)
    w.value = v
 end
 
+---@param left table
+---@param right table
+---@return boolean whether both have windows of a known size, and the sizes differ
+local function have_different_sizes(left, right)
+   local function size_of(node)
+      local window = node.windowed and timing.window_of(node)
+      return window and window.kind ~= "session" and not window.is_regrouped and window.size
+   end
+   local a, b = size_of(left), size_of(right)
+   return a and b and a ~= b or false
+end
+
 --- Warn where a join of each batch is probably meant to be one of all data.
 ---@param name string
 ---@param left table
@@ -52,8 +65,13 @@ local function note_batches(name, left, right)
          .. ":latest() after both streams to join their current rows", name)
    elseif left.windowed and #inputs.unite_events { left, right } > math.min(#left.event,
       #right.event) then
-      inference.note(left.job, text .. ", and these windows close by different event times; write "
-         .. ":latest() after both streams", name)
+      inference.note(left.job, "%s: rows will be lost: the streams have separate event_time calls, "
+         .. "so a window may close in a different batch on each side, and only values of the same "
+         .. "batch are joined; write a:latest():%s(b:latest())", name, name)
+   elseif have_different_sizes(left, right) then
+      inference.note(left.job, "%s: the streams have windows of different sizes, so no rows will "
+         .. "match. Give them the same windows; or on both sides, put the longer period in the key "
+         .. "with map_to_pair, and join with the option within", name)
    end
 end
 

@@ -15,6 +15,13 @@ it("T114 is a join of timed events without within", function()
    assert.equal("T114:2", findings(PAIRS .. "\np:join(p):print()"))
 end)
 
+it("T114 is a join of windows that do not close together", function()
+   local join = PAIRS .. '\np:tumbling("1h"):count():named("a"):join(%s:count():named("b")):print()'
+   assert.equal("T114:2", findings(join:format 'values:event_time("u"):key_by("k"):tumbling("1h")'))
+   assert.equal("T114:2", findings(join:format 'p:tumbling("1d")'))
+   assert.equal("", findings(join:format 'p:tumbling("1h")'))
+end)
+
 it("T114 is an alert that waits for updated windows", function()
    assert.equal("T114:2", findings(PAIRS .. 'p:tumbling("1m", { emit = "update" }):count()'
       .. ':named("a"):in_time_order():named("b")\n'
