@@ -50,6 +50,7 @@ local ADVICE = {
    { "both streams need event_time", add(TIME) },
    { "move it before that", function(pair) put_time_first(pair) drop_second(pair) end },
    { "write :event_time%(%.%.%.%):", drop_second }, -- the example of the first has done so
+   { "Remove this call", drop_second },
    { "remove one of the two", drop_second },
    { "give their windows the same slide",
       change("second", "others", 'others:window("30s", "10s")') },

@@ -10,6 +10,8 @@ it("each mistake is named", function()
       [":over('0s'):count()"] = "the size must be a duration",
       [":over('40000d'):count()"] = "the size must be at most 36500d",
       [":over('1h', { emit = 'update' }):count()"] = "emit",
+      [":over('1h'):stddev()"] = "Use sliding",
+      [":over('1h'):values()"] = "needs an aggregate first",
       [":over('1h'):median()"] = 'trailing windows have no aggregate "median"; there are count',
       [":over('1h'):count('n > 1')"] = "write a condition as a function",
       [":over('1h'):sum(1)"] = "sum: needs a function",

@@ -49,14 +49,31 @@ local function check_waiting(checked)
    end
 end
 
-local function refuse_after(stage)
+--- Refuse a second event_time after a stage, and say which time the rows have.
+---@param before table
+local function refuse_new_time(before)
+   local node = before
+   while node.input and not node.window do node = node.input end
+   local time = node.windowed and before.event
+      and ("the end of their window from %s at %s"):format(node.part_of or node.kind, node.line)
+      or "based on the earlier event_time"
+   options.fail("event_time: these rows already have a time, %s, and it cannot be changed. Remove "
+      .. "this call. To group by another time, put its period in the key, in place of a window: "
+      .. ':key_by(%s -> { r.card, mill.format_time(r.start_ms, "%%Y-%%m-%%d") })'
+      .. ":running():count()%s",
+      time, before.keyed and "|_, r|" or "r", before.changes and ""
+         or '. Unless another aggregate follows, running { ttl = "2d" } can delete old days')
+end
+
+local function refuse_after(stage, before)
    if inputs.time_advice(stage) then options.fail("event_time: %s", inputs.time_advice(stage)) end
+   if before.event or before.row_time then refuse_new_time(before) end
    if stage.asks_server then
       options.fail("event_time: must come before %s at %s; write :event_time(...):%s(...), and "
          .. "the records keep their time", stage.kind, stage.line, stage.kind)
    end
-   options.fail("event_time: must come before the first shuffle, and %s at %s is one; move it "
-      .. "before that", stage.kind, stage.line)
+   options.fail("event_time: must come before the first shuffle, and %s at %s is one (a step "
+      .. "that groups records); move it before that", stage.part_of or stage.kind, stage.line)
 end
 
 --- Check the arguments of event_time(), and return the fields of its node.
@@ -68,7 +85,7 @@ local function method(stream, field, given)
    local before = stream.node
    local stage = before.stage and before or before.last_stage
    if stage then
-      refuse_after(stage)
+      refuse_after(stage, before)
    elseif before.event then
       options.fail("event_time: the stream already has a time, from %s; remove one of the two",
          before.event[1].line)

@@ -6,6 +6,7 @@ local ignored_arguments = require "tidemill.api.ignored_arguments"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local reading = require "tidemill.operators.trailing.reading"
+local rooms = require "tidemill.api.rooms"
 local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
 
@@ -113,9 +114,12 @@ ignored_arguments.watch(Trailing, "Trailing", ignored_arguments.note)
 
 setmetatable(Trailing, {
    __index = function(_, name)
-      if type(name) == "string" then
-         options.fail("trailing windows have no aggregate %q; there are %s and summarize", name,
-            KINDS)
+      local is_of_windows = (rooms.METHODS.Windows or {})[name]
+      if rooms.METHODS.Stream[name] and not is_of_windows then
+         options.fail("%s: over() needs an aggregate first, as in :count():%s(...)", name, name)
+      elseif type(name) == "string" then
+         options.fail("trailing windows have no aggregate %q; there are %s and summarize%s", name,
+            KINDS, is_of_windows and '. Use sliding("1h", "1m") in place of over("1h")' or "")
       end
    end,
 })

@@ -299,7 +299,10 @@ ignored_arguments.watch(Windows, "Windows", ignored_arguments.note)
 
 setmetatable(Windows, {
    __index = function(_, name)
-      if type(name) == "string" then
+      if rooms.METHODS.Stream[name] then
+         options.fail("%s: a window or running() needs an aggregate first, as in :count():%s(...)",
+            name, name)
+      elseif type(name) == "string" then
          options.fail("windows have no aggregate %q; there are count, sum, min, max, avg, "
             .. "distinct, approx_distinct, stddev, percentile, percentiles, histogram, first, "
             .. "last, %stop, list, summarize, reduce and aggregate", name, more_names)
