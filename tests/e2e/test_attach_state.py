@@ -121,6 +121,7 @@ def open_windows_have_their_results_so_far(place):
                      'timed:sliding("2m", "1m"):avg("t"):to_files("b")\n'
                      'job:rate_stream { rows_per_second = 1000 }:to_files("ticks")').start()
     check_equal(rows_of(job, 'state("sliding_avg"):count()'), [0], "rows before any input")
+    check_equal(rows_of(job, 'past("key_by"):count()'), [0], "an empty past")
     records = [{**e, "t": 600_000 + e["price"] * 7000} for e in sales(0, 30)]
     job.feed(records[:20])
     job.feed(records[20:])
@@ -139,7 +140,7 @@ def open_windows_have_their_results_so_far(place):
     check_equal([row[0] for row in rows_of(job, 'state("sliding_avg#2"):top_keys(1)')], best, "top")
     both = 'state("sliding_avg"):join(state("sliding_avg#2")):count()'
     check_equal(rows_of(job, both), [len(wanted)], "a join by key and window")
-    typed(job, 'state("sliding_avg", "u1")').exits(0).says("stored form")
+    job.ask("attach", "-q", "-e", 'state("sliding_avg", "u1")').exits(0).says("stored form")
     typed(job, 'state("nope"):count()').exits(1).says("sliding_avg#2")
     check_equal(left_over(job), [], "files that are left")
 

@@ -68,8 +68,9 @@ local function note_stored_form(self, name)
    name = name or default_operator(self)
    for _, node in ipairs(name and self.world.job.nodes or {}) do
       if node.windowed and (node.name or node.kind) == name:gsub("#%d+$", "") then
-         return engine.log("info", ("this is the stored form, without records that wait in earlier "
-            .. "steps; state(%q):take(10) shows the windows' results so far"):format(name))
+         -- Not through the log: with -q too, the form must not pass for the result.
+         return io.stderr:write(("(this is the stored form, without records that wait in earlier "
+            .. "steps; state(%q):take(10) shows the windows' results so far)\n"):format(name))
       end
    end
 end
