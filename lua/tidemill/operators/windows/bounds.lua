@@ -50,7 +50,8 @@ end
 --- Refuse the options that only tumbling windows have, each with its reason, as many will try them.
 local function refuse_tumbling_options(name, given)
    if given.emit == "update" then
-      fail(name, "emit = \"update\" is for tumbling windows")
+      fail(name, 'emit = "update" is for tumbling windows; remove it, or use over("1h") for a '
+         .. "result after each record")
    end
    if given.zone ~= nil then
       fail(name, "zone is for tumbling windows: %s", name == "session"
@@ -136,7 +137,8 @@ function M.by_window(self)
    local of = self.node.windowed and timing.window_of(self.node)
    if not of or of.kind == "session" then
       fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
-         .. "one size, and %s at %s gives other rows; use a window in its place", self.node.kind,
+         .. "one size, and %s at %s gives other rows; use a window in its place. To change the "
+         .. "key of results, use map_keys: key_by and map_to_pair drop the window", self.node.kind,
          self.node.line)
    end
    return windows_of(self, {
