@@ -12,6 +12,7 @@ local load = job:rate_stream {
 
 sales:union(load):running():sum():named("sales"):updates():count():to_files("updated")
 
-job:on("batch_completed", function(info) print("batch took " .. info.processing_delay) end)
+-- The total includes the wait before a batch, such as for a snapshot.
+job:on("batch_completed", function(info) print("batch took " .. info.total_delay) end)
 
 return job
