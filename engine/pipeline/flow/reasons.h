@@ -50,7 +50,7 @@ struct reason_location {
     char *name;       /**< of the partition, e.g. a path; after a shuffle the key as JSON; owned */
     char head[REASON_HEAD_BYTES]; /**< how the record begins */
     uint32_t head_size;
-    char advice[ENCODING_ADVICE_BYTES]; /**< if the encoding of the text there is to blame; or "" */
+    char advice[ENCODING_ADVICE_BYTES]; /**< about the encoding, or whose key is shown; or "" */
 };
 
 struct reason {
