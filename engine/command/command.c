@@ -22,6 +22,7 @@
 #include "observe/web/showing.h"
 #include "observe/web/web.h"
 #include "pipeline/script/host_lua.h"
+#include "pipeline/script/typed_call.h"
 #include "pipeline/script/values.h"
 #include "runtime/run/launch.h"
 #include "runtime/run/log_queue.h"
@@ -47,6 +48,7 @@ struct command_run {
     bool is_tested;             /* the script's own tests run before a reload */
     bool is_export;             /* of the prompt: it does not wait for space on a full disk */
     bool lacked_space;
+    bool is_typed; /* at a prompt that notes Ctrl-C (typed_call.h) */
 };
 
 static void end(struct launch *l)
@@ -54,6 +56,9 @@ static void end(struct launch *l)
     if (l->run != NULL) {
         if (l->run->runner.now != NULL) { /* it was opened */
             runner_close(&l->run->runner);
+        }
+        if (l->run->is_typed && !typed_call_notes_interrupts()) { /* libuv has reset the signal */
+            typed_call_note_interrupts();
         }
         auto_reload_destroy(l->run->reload);
         web_destroy(l->run->web);
@@ -129,6 +134,8 @@ static void on_export_tick(void *context)
     struct runner *r = &run->runner;
     if (r->now->driver.status == DRIVER_WAITS_FOR_SPACE || r->publishing.lacks_space) {
         run->lacked_space = true;
+        runner_stop(r);
+    } else if (typed_call_take_interrupt()) {
         runner_stop(r);
     } else if (run->status.is_live) {
         status_show_progress(&run->status, r);
@@ -257,6 +264,7 @@ static int launch_run(lua_State *L)
     run->review.keeps = values_flag(L, 2, "keeps");
     log_write_without_waiting();
     status_open(&run->status, values_flag(L, 2, "show_status"));
+    run->is_typed = typed_call_notes_interrupts();
     run->is_export = values_flag(L, 2, "is_export");
     options.on_tick = run->is_export ? on_export_tick : run->status.is_live ? on_tick : NULL;
     int rc = create_web(L, run, &options.job, &e);
@@ -408,7 +416,11 @@ static void take_rows(void *context, uint32_t output, struct slice rows)
 static void on_step_tick(void *context)
 {
     struct command_run *run = context;
-    status_show_progress(&run->status, &run->runner);
+    if (typed_call_take_interrupt()) {
+        run->runner.loop.calls.signalled(&run->runner);
+    } else if (run->status.is_live) {
+        status_show_progress(&run->status, &run->runner);
+    }
 }
 
 static int launch_open(lua_State *L)
@@ -422,7 +434,8 @@ static int launch_open(lua_State *L)
     options.on_rows = take_rows;
     options.on_epoch = NULL;
     status_open(&run->status, values_flag(L, 2, "show_status"));
-    options.on_tick = run->status.is_live ? on_step_tick : NULL;
+    run->is_typed = typed_call_notes_interrupts();
+    options.on_tick = run->status.is_live || run->is_typed ? on_step_tick : NULL;
     if (runner_open(&run->runner, &options, &e) != 0) {
         end(l);
         return luaL_error(L, "%s", e.message);
@@ -430,7 +443,9 @@ static int launch_open(lua_State *L)
     lua_getfield(L, 2, "rows_max");
     run->rows_max = (size_t)lua_tonumber(L, -1);
     lua_pop(L, 1);
-    if (values_flag(L, 2, "hear_signals")) {
+    if (run->is_typed) {
+        loop_hear_termination(&run->runner.loop);
+    } else if (values_flag(L, 2, "hear_signals")) {
         loop_hear_signals(&run->runner.loop);
     }
     return 0;
@@ -449,7 +464,9 @@ static int launch_step(lua_State *L)
     run->L = L;
     int rc = runner_step(&run->runner, &e);
     status_close(&run->status);
-    if (rc == 0 && lua_isstring(L, STEP_READER)) {
+    if (rc == 0 && typed_call_take_interrupt()) {
+        rc = error_set(&e, MILL_ESTOPPED, "stopped");
+    } else if (rc == 0 && lua_isstring(L, STEP_READER)) {
         rc = error_set(&e, MILL_EFAILED, "%s", lua_tostring(L, STEP_READER));
     }
     if (rc != 0) {

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -14,6 +13,7 @@
 #include "base/clock.h"
 #include "base/disk.h"
 #include "command/line_editor.h"
+#include "pipeline/script/typed_call.h"
 #include "runtime/run/terminal.h"
 
 #define WIDTH_DEFAULT  80
@@ -172,8 +172,9 @@ static int read_line(lua_State *L)
     OWNED_BUFFER line = {.max = LINE_BYTES_MAX};
     x->L = L;
     (void)!fflush(stdout);
+    (void)typed_call_take_interrupt(); /* it was not meant for what Tab runs */
     enum line_end end = line_editor_read(x->editor, luaL_checkstring(L, 2), &line);
-    signal(SIGINT, SIG_IGN); /* Ctrl-C ends what runs, but never the program */
+    typed_call_note_interrupts(); /* Ctrl-C ends what runs, but never the program */
     if (end == LINE_READ) {
         lua_pushlstring(L, line.data == NULL ? "" : line.data, line.size);
     } else if (end == LINE_ENDED) {

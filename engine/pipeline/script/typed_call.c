@@ -10,6 +10,31 @@
 /* A signal handler gets no context. */
 static _Atomic(struct watch *) running;
 static atomic_bool is_interrupted;
+static atomic_bool is_noted;
+
+static void note_interrupt(int number)
+{
+    (void)number;
+    atomic_store(&is_noted, true);
+}
+
+void typed_call_note_interrupts(void)
+{
+    struct sigaction action = {.sa_handler = note_interrupt, .sa_flags = SA_RESTART};
+    atomic_store(&is_noted, false);
+    sigaction(SIGINT, &action, NULL);
+}
+
+bool typed_call_notes_interrupts(void)
+{
+    struct sigaction now;
+    return sigaction(SIGINT, NULL, &now) == 0 && now.sa_handler == note_interrupt;
+}
+
+bool typed_call_take_interrupt(void)
+{
+    return atomic_exchange(&is_noted, false);
+}
 
 /* Does only what a signal handler may do: it sets `hurry`, which the watchdog polls during the
  * call. */
@@ -36,8 +61,15 @@ static int call_interruptible(lua_State *L, struct loading_guard *g)
     atomic_store(&is_interrupted, false);
     atomic_store(&running, &g->watch);
     sigaction(SIGINT, &action, &before);
+    if (typed_call_take_interrupt()) {
+        atomic_store(&is_interrupted, true);
+        watchdog_hurry(&g->watch);
+    }
     int rc = lua_pcall(L, 0, LUA_MULTRET, 1);
     sigaction(SIGINT, &before, NULL);
+    if (rc == 0 && atomic_load(&is_interrupted) && before.sa_handler == note_interrupt) {
+        atomic_store(&is_noted, true); /* the call ended before the watchdog looked */
+    }
     atomic_store(&running, NULL);
     return rc;
 }

@@ -14,3 +14,13 @@
  *  limit as a script that is being loaded.
  *  @param g  the guard of the state (script/loading.h) */
 void typed_call_push(struct loading_guard *g, lua_State *L);
+
+/**
+ * From now on, a SIGINT outside of a call is only noted, and stops the next call. Forgets an
+ * earlier one.
+ */
+void typed_call_note_interrupts(void);
+/** Whether that handler of SIGINT is the current one. */
+bool typed_call_notes_interrupts(void);
+/** Whether a SIGINT was noted. Forgets it. */
+bool typed_call_take_interrupt(void);

@@ -63,6 +63,11 @@ void loop_close(struct loop *l)
 void loop_hear_signals(struct loop *l)
 {
     uv_signal_start(&l->signals[0], on_signal, SIGINT);
+    loop_hear_termination(l);
+}
+
+void loop_hear_termination(struct loop *l)
+{
     uv_signal_start(&l->signals[1], on_signal, SIGTERM);
 }
 

@@ -42,6 +42,8 @@ void loop_close(struct loop *l);
 
 /** From now on signals do not end the process. */
 void loop_hear_signals(struct loop *l);
+/** The same for SIGTERM alone. */
+void loop_hear_termination(struct loop *l);
 /** @return a text such as "stopped by SIGTERM", if was_signalled is set */
 const char *loop_describe_signal(const struct loop *l);
 /** @thread any */
