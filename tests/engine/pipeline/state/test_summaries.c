@@ -183,6 +183,28 @@ static void a_value_above_the_limit_is_lost(void **state)
     close(&w);
 }
 
+static void a_large_set_has_its_last_values_and_none_of_a_dropped_epoch(void **state)
+{
+    (void)state;
+    struct world w;
+    open(&w, ROOMY);
+    for (int epoch = 1; epoch <= 3; epoch++) {
+        uint32_t slots[2] = {0};
+        for (int i = 0; i < 10006; i++) {
+            slots[i % 2] = add(&w, i % 2 == 0 ? "a" : "b", epoch * 100000 + i);
+        }
+        if (epoch != 2) {
+            summaries_seal(&w.s, &w.t);
+            for (int i = 0; i < 2; i++) {
+                read_slot(&w, slots[i]);
+                assert_true(w.r[1].num == 5003 && w.r[2].num == 5003);
+            }
+        }
+        clear(&w);
+    }
+    close(&w);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +213,7 @@ TEST_SUITE()
         cmocka_unit_test(the_budget_has_room_for_what_sealing_copies),
         cmocka_unit_test(what_one_large_epoch_needed_is_given_back),
         cmocka_unit_test(a_value_above_the_limit_is_lost),
+        cmocka_unit_test(a_large_set_has_its_last_values_and_none_of_a_dropped_epoch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
