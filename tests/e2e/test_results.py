@@ -188,3 +188,50 @@ def an_odd_value_changes_the_type_of_its_column_only(place):
     place.write("a.csv", "a,b,c\n" + "1,2,3\n" * 30000 + "1,odd,odd\n")
     place.run("repl", "a.csv", "-e", 'rows:export("a.json")').exits(0).says("30001 rows")
     check_equal((place / "a.json").read_text().split()[0], '{"a":1,"b":"2","c":"3"}', "a row")
+
+
+@test
+def ctrl_c_between_two_questions_stops_the_entry(place):
+    t = Terminal(place, "repl").shows("mill> ")
+    for _ in range(5):
+        t.type("for i = 1, 1e9 do print(-mill.stream { i }:first()) end\r").shows("\n-2\n")
+        t.type("\x03").shows("error: stopped", "mill> ")
+    check_equal(t.type("\x04").ends(), 0, "exit code")
+
+
+SESSIONS = {
+    "own": (["_ = 5", "1", "_", "_ = nil", "2", "_"], [1, 5, 2, 2]),
+    "placeholder": (["local _, n = 1, 2", "3", "_ = _ + 1", "mill.stream { _ }"], [3, 4]),
+    "numbered": (["_1 = 7", "3", "_ + 1", "_1"], [3, 4, 7]),
+    "effect": (["i = 0 function more() i = i + 1 return i end",
+                *["rows:take(more()):count():first()"] * 2], [1, 2]),
+}
+
+
+@test(each=list(SESSIONS))
+def variables_keep_their_values(place, name):
+    check_equal(rows_of(ask(place, *SESSIONS[name][0])), SESSIONS[name][1], "the results")
+
+
+@test(each=["mode", "line"])
+def a_script_keeps_its_names_and_lines(place, what):
+    place.write("m.lua", 'local mode = 7\nlocal job = require("tidemill").job("m")\nreturn job')
+    if what == "mode":
+        check_equal(rows_of(place.run("repl", "m.lua", "-e", "mode + 1")), [8], "the variable")
+    else:
+        place.run("repl", "m.lua", "-e", 'mill.stream { { a = 1 } }:summarize { s = mill.sum("b") }'
+                  ).says('"b" is missing').says_not("m.lua")
+
+
+@test
+def a_misspelt_column_is_reported(place):
+    for ending in ["", ':sort_by("u"):take(2)', ":collect()", ':export("a.csv")']:
+        ask(place, 'rows:select("u", "q")' + ending).exits(0).says('"q" is null').says_not('"u" is')
+    ask(place, 'rows:summarize { n = mill.count(), by = "q" }').says('"q" is null')
+
+
+@test
+def csv_mode_has_no_blank_row_and_no_header_twice(place):
+    end = ask(place, 'mode "csv"', 'rows:key_by("u")', 'rows:select("key")',
+              text='{"u":1,"key":null}\n')
+    check_equal(end.out.decode(), 'key,u,value.key\n1,1,\nkey\n""\n', "the tables")

@@ -59,6 +59,7 @@ M.METHODS = {
 
 ---@class QuestionPrompt
 ---@field job table
+---@field script_nodes integer how many nodes the job had before the first entry
 ---@field ask fun(method: string, stream: table, ...): { rows: string?, err: string? }
 ---@field on_end fun()? is called when the session has run
 local Prompt = {}
@@ -69,7 +70,7 @@ Prompt.__index = Prompt
 ---@param answers table[]|function the recorded answers, or the function that finds an answer
 ---@return QuestionPrompt
 function M.open(job, answers)
-   local self, count = setmetatable({ job = job }, Prompt), 0
+   local self, count = setmetatable({ job = job, script_nodes = #job.nodes }, Prompt), 0
    self.ask = type(answers) == "function" and answers or function(_, stream)
       count = count + 1
       if answers[count] then return answers[count].value end
@@ -115,7 +116,11 @@ end
 ---@return table job
 function Prompt:finish(ending, stream)
    if self.on_end then self.on_end() end
-   return (endings[ending[1]](stream, unpack(ending, 2)))
+   local job = endings[ending[1]](stream, unpack(ending, 2))
+   for i = self.script_nodes + 1, #job.nodes do -- their lines are not in the script's file
+      job.nodes[i].line = job.nodes[i].line:gsub("^.*:", "prompt:")
+   end
+   return job
 end
 
 return M

@@ -126,7 +126,12 @@ local function cut_into_cells(rows, shape, fields_of)
       for j, name in ipairs(columns) do cells[i][first + j] = body[name] end
       if #columns == 0 then cells[i][first + 1] = body end
    end
-   for j, name in ipairs(columns) do heads[first + j] = name end
+   for j, name in ipairs(columns) do
+      heads[first + j] = name
+      for i = 1, first do
+         if heads[i] == name then heads[first + j] = "value." .. name end
+      end
+   end
    if #columns == 0 then heads[first + 1] = "value" end
    return heads, cells
 end

@@ -226,9 +226,25 @@ end
 
 local ONLY_ASKS = { collect = true, first = true, export = true }
 
+local CHANGES = { ["table.insert"] = true, ["table.remove"] = true, ["math.random"] = true }
+
+--- Whether a text calls a function of the user, or one of Lua's that has an effect.
+---@param text string
+---@return boolean
+local function calls_with_effect(self, text)
+   for name in text:gmatch("([%w_.:]+)%s*%f[({\"']") do
+      local f = self.env
+      for part in name:gmatch("[^.:]+") do f = type(f) == "table" and rawget(f, part) end
+      local is_own = type(f) == "function" and debug.getinfo(f, "S").source == "@" .. self.name
+      if is_own or CHANGES[name] then return true end
+   end
+   return false
+end
+
 --- Whether an expression is a call that may have changed a variable.
 local function may_change(self, text, value)
    local only_asks = self.answers.now.ask[1] and ONLY_ASKS[text:match(":(%l+)%b()%s*$")]
+      and not calls_with_effect(self, text)
    return loadstring(text) and not (self:is_stream(value) or is_picture(value) or only_asks)
 end
 

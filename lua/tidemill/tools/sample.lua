@@ -26,7 +26,7 @@ M.ROWS_SHOWN, M.BYTES_MAX = ROWS_MAX, 64 * 2 ^ 20
 ---@field is_exact boolean? aggregates must be of all files
 ---@field is_one_batch boolean? the rows are only right if one batch reads all input
 ---@field is_whole boolean? a batch may read all input
----@field open_sink (fun(): fun(text: string))? gets the text of the rows, which are then not kept
+---@field open_sink (fun(): fun(text: string))? gets the text of the rows; only the first are kept
 
 --- Find an output by its purpose (api/questions/endings.lua).
 ---@param plan table
@@ -104,7 +104,10 @@ local function make_reader(plan, found)
    return function(output, text)
       local purpose = output > #plan.outputs and ({ "letters", "late" })[output - #plan.outputs]
          or plan.outputs[output].node.purpose or "rows"
-      if purpose == "rows" and found.sink then return found.batches == 0 and found.sink(text) end
+      if purpose == "rows" and found.sink then
+         if not found.rows[1] then split_lines(text, found.rows, SORT_MAX) end
+         return found.batches == 0 and found.sink(text)
+      end
       local part = parts[purpose] or { size = 0, count = 0 }
       parts[purpose], part.count = part, part.count + M.count_lines(text)
       part.is_cut = part.size > (purpose == "rows" and found.bytes_max or ROWS_BYTES_MAX)

@@ -153,7 +153,8 @@ function M.add(world)
       explain = explain_last, mode = mode, run = run, save = save,
       help = function(_, about) return M.help(world:topic_of(about)) end,
    } do
-      world:add_command(name, f)
+      local is_taken = name == "mode" and rawget(world.env, name) ~= nil -- by the script
+      if not is_taken then world:add_command(name, f) end
    end
 end
 

@@ -36,3 +36,11 @@ it("the steps that a table adds are labelled with its name", function()
    end
    assert.matches("filter for the table t at .*event_time for the table t at", table.concat(labels))
 end)
+
+it("the prompt says why a followed table has no rows", function()
+   require("prompt_world").with(nil, function(enter)
+      enter(DB)
+      assert.matches("does not follow postgres.*past%(stream%)", enter 'db:table("t")')
+      assert.matches("collect: .*replication slot", enter 'db:table("t"):collect()')
+   end)
+end)

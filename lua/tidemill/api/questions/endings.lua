@@ -106,8 +106,10 @@ local function finish_packed(stream)
    end
    local row = node.windowed and "{ key = k, value = v, window = w }"
       or node.keyed and "{ key = k, value = v }" or "v"
-   return (finish(stream:map(columns.compile(node,
-      ("if v == nil then v = null end return (pack(%s))"):format(row), { pack = pack }))))
+   local job, output = finish(stream:map(columns.compile(node,
+      ("if v == nil then v = null end return (pack(%s))"):format(row), { pack = pack })))
+   output.is_packed = true
+   return job
 end
 
 --- The values of packed rows.

@@ -3,6 +3,7 @@
 ---
 ---     question  the method's name
 ---     taken     of take: its n
+---     copied    of select and summarize: the names of the columns that they copy
 local aggregates = require "tidemill.api.aggregates"
 local columns = require "tidemill.api.questions.columns"
 local operators = require "tidemill.api.operators"
@@ -181,7 +182,9 @@ function M.select(stream, ...)
    local names, readers = check_columns("select", node, ...)
    if not names[1] then options.fail('select: needs fields, as in select("user", "price")') end
    return offer("select", function(n, in_any_order)
-      return M.rows(stream, n, in_any_order):map(columns.record_maker(node, names, readers))
+      local rows = M.rows(stream, n, in_any_order):map(columns.record_maker(node, names, readers))
+      rows.node.copied = names
+      return rows
    end)
 end
 
@@ -210,7 +213,7 @@ function M.summarize(stream, given, extra)
       if parts[name] then options.fail("summarize: the column %q is named twice", name) end
    end
    local groups, finish = totals.summarize(input, parts, names, readers, by)
-   groups.node.has_own_order = not readers[1]
+   groups.node.has_own_order, groups.node.copied = not readers[1], { unpack(names, 1, #readers) }
    return offer("summarize", function(n, in_any_order)
       return finish(M.rows(groups, n, in_any_order))
    end)

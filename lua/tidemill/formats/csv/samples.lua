@@ -87,7 +87,8 @@ local function table_lines(heads, rows, show)
    for i = 0, #rows do
       local cells = {}
       for j = 1, #heads do cells[j] = guarded_cell((rows[i] or heads)[j], show) end
-      lines[i + 1] = table.concat(cells, ",")
+      local line = table.concat(cells, ",")
+      lines[i + 1] = line == "" and '""' or line -- readers skip a blank line
    end
    return lines
 end

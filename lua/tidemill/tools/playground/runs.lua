@@ -1,4 +1,5 @@
 --- Runs the script of a session, and chooses how much of the input a batch reads.
+local base64 = require("tidemill.api.text").base64
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local launch_module = require "tidemill.tools.launch"
@@ -41,6 +42,28 @@ local function prepare(world, text, batch_bytes)
    return { launch = launch, plan = plan, spec = spec }
 end
 
+--- Add a warning for each column of `select` or `by` that is null in all rows that were found.
+---@param found table
+---@param output table its node
+local function doubt_nulls(found, output)
+   local function is_always_null(name)
+      local member = records.json.encode(name) .. ":null"
+      for _, row in ipairs(found.rows) do
+         local text = output.is_packed and base64.decode(row:sub(2, -2)) or row -- has the JSON
+         if not text:find(member, 1, true) then return false end
+      end
+      return true
+   end
+   local node = found.rows[1] and output
+   while node and not node.copied do node = node.input end
+   for _, name in ipairs(node and node.copied or {}) do
+      if is_always_null(name) then
+         table.insert(found.warnings, ("the column %q is null in the first rows of the result; "
+            .. "check its spelling. describe(stream) lists the fields"):format(name))
+      end
+   end
+end
+
 ---@param world table
 ---@param prepared table
 ---@param wanted SampleWish
@@ -51,6 +74,7 @@ local function take(world, prepared, wanted)
    wanted.is_whole = prepared.spec.overrides.batch_bytes == sample.WHOLE_BATCH
    local found = sample.take(prepared.launch, prepared.plan, world.jit_off, wanted)
    found.warnings = mistakes.warnings(prepared.plan, prepared.spec)
+   doubt_nulls(found, sample.output_for(prepared.plan, "rows"))
    return found
 end
 
@@ -161,6 +185,7 @@ end
 ---@return fun(message: string): string
 function M.describer(world, text)
    return function(message)
+      message = message:gsub("%f[%S]prompt:%f[%d]", function() return world.name .. ":" end)
       return evaluation.describe_error({ err = message }, "", world.name, function(number)
          return world:line_of(number, text)
       end)

@@ -37,10 +37,15 @@ function Session:append(entry)
    self.line_count = self.line_count + select(2, entry.text:gsub("\n", "")) + 1
 end
 
---- Keep an entry that may have changed a variable.
+--- Keep an entry that may have changed a variable. If it has set `_`, that is now a usual variable.
 ---@param text string
 ---@return SessionEntry
 function Session:keep(text)
+   local own = rawget(self.env, "_")
+   local is_placeholder = text:find("%f[%w_]_%s*,[%w_%s,]*=") or text:find(",%s*_%s*=")
+   if not rawequal(own, self.before_entry) and not is_placeholder then
+      self.is_name_taken = type(own) ~= "nil"
+   end
    self.answers:keep()
    self:append { text = text }
    return self.list[#self.list]
@@ -97,7 +102,10 @@ end
 ---@return string
 local function rename(text, name)
    local uses = count_uses(text)
-   if uses.GGET == 0 or uses.GSET > 0 then return text end
+   if uses.GGET == 0 then return text end
+   if uses.GSET > 0 then
+      return loadstring("return " .. text) and text or ("_ = %s; %s"):format(name, text)
+   end
    local list, left = tokens.of(text), uses.GGET
    for i = #list, 1, -1 do
       local t = list[i]
@@ -112,8 +120,10 @@ end
 ---@return string
 function Session:resolve(text)
    self:settle()
+   self.before_entry = rawget(self.env, "_")
    local result = self.result
-   if not (result and rawequal(rawget(self.env, "_"), result.value)) then return text end
+   if not (result and rawequal(self.before_entry, result.value)) then return text end
+   while type(rawget(self.env, "_" .. self.used + 1)) ~= "nil" do self.used = self.used + 1 end
    local entry = result.entry
    local name = entry.name or "_" .. self.used + 1
    local resolved = text:find("%f[%w_]_%f[^%w_]") and rename(text, name) or text
