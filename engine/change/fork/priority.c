@@ -3,6 +3,7 @@
 #include <sched.h>
 #include <semaphore.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -48,11 +49,16 @@ static int64_t share_ms(void)
     return ms;
 }
 
+static int64_t read_ms(clockid_t clock)
+{
+    struct timespec t = {0, 0};
+    (void)clock_gettime(clock, &t);
+    return t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
 static int64_t used_ms(void)
 {
-    struct timespec used = {0, 0};
-    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
-    return used.tv_sec * 1000 + used.tv_nsec / 1000000;
+    return read_ms(CLOCK_PROCESS_CPUTIME_ID);
 }
 
 bool priority_lower_when_due(void)
@@ -66,26 +72,59 @@ bool priority_lower_when_due(void)
 
 /* --- a process that goes on afterwards --- */
 
-#define WATCH_NS 10000000L
+#define WATCH_NS   10000000L
+#define NICE_STEP  10 /* a tenth of a processor that another thread wants too; see sched(7) */
+#define MEASURE_MS 200
+
+struct priority_watch {
+    sem_t end;
+    clockid_t main_clock;
+    int nice;
+    bool has_spare_time; /* the machine had, in the last measurement */
+    int64_t since_ms;    /* the start of this measurement; 0: none */
+    int64_t used_ms;     /* by the lowered threads, until then */
+};
 
 static int lower_other_thread(void *context, const char *name)
 {
+    const struct priority_watch *w = context;
     pid_t thread = (pid_t)strtol(name, NULL, 10);
-    return thread == getpid() || thread == thread_id() ? 0 : lower_thread(context, name);
+    if (thread == getpid() || thread == thread_id()) {
+        return 0;
+    }
+    (void)setpriority(PRIO_PROCESS, (id_t)thread, w->nice);
+    return w->has_spare_time ? lower_thread(NULL, name) : 0;
 }
 
-static void *watch_threads(void *end)
+/* Time is spare if the threads get far more than their nice value secures: half of a processor,
+ * and a fifth of all. */
+static void measure(struct priority_watch *w)
 {
+    int64_t now_ms = read_ms(CLOCK_MONOTONIC);
+    int64_t passed_ms = now_ms - w->since_ms;
+    if (passed_ms >= MEASURE_MS) {
+        int64_t got_ms = used_ms() - read_ms(w->main_clock) - w->used_ms;
+        w->has_spare_time = w->since_ms != 0 && got_ms * 2 >= passed_ms &&
+                            got_ms * 5 >= passed_ms * sysconf(_SC_NPROCESSORS_ONLN);
+        w->since_ms = now_ms;
+        w->used_ms += got_ms;
+    }
+}
+
+static void *watch_threads(void *context)
+{
+    struct priority_watch *w = context;
     int64_t begin_ms = used_ms();
     struct timespec until;
     do {
         if (used_ms() - begin_ms >= share_ms()) {
-            (void)disk_list(&disk_real, "/proc/self/task", lower_other_thread, NULL, NULL);
+            measure(w);
+            (void)disk_list(&disk_real, "/proc/self/task", lower_other_thread, w, NULL);
         }
         (void)clock_gettime(CLOCK_REALTIME, &until);
         until.tv_sec += (until.tv_nsec + WATCH_NS) / 1000000000;
         until.tv_nsec = (until.tv_nsec + WATCH_NS) % 1000000000;
-    } while (sem_timedwait(end, &until) != 0);
+    } while (sem_timedwait(&w->end, &until) != 0);
     return NULL;
 }
 
@@ -93,14 +132,16 @@ void priority_watch_threads(bool is_on)
 {
     static bool was_on;
     static pthread_t watcher;
-    static sem_t end;
+    static struct priority_watch w;
     if (is_on && !was_on) {
-        sem_init(&end, 0, 0);
-        thread_start(&watcher, watch_threads, &end);
+        w = (struct priority_watch){.nice = getpriority(PRIO_PROCESS, 0) + NICE_STEP};
+        (void)pthread_getcpuclockid(pthread_self(), &w.main_clock);
+        sem_init(&w.end, 0, 0);
+        thread_start(&watcher, watch_threads, &w);
     } else if (was_on && !is_on) {
-        sem_post(&end);
+        sem_post(&w.end);
         pthread_join(watcher, NULL);
-        sem_destroy(&end);
+        sem_destroy(&w.end);
     }
     was_on = is_on;
 }
