@@ -11,10 +11,11 @@ import control
 import oracle
 import state_kinds
 import stepping
-from harness import REPOSITORY, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
 from past_jobs import Job, SteppedJob
 from terminal import Terminal
 from test_space import fill, small_disk
+from web_server import serve
 
 TOTAL = 'events:key_by("user"):running():sum("price"):named("total"):to_files("totals")\n'
 ROWS = 'events:key_by("user"):latest():named("rows"):changes():to_files("rows")\n'
@@ -225,6 +226,55 @@ def rejected_records_are_streams_and_can_be_retried(place):
     check_equal([row[1] for row in rows_of(job, 'state("sum")')], [21], "the window")
 
 
+@test(sample=0)
+def dead_letters_are_of_the_batch_of_the_states(place):
+    job = Job(place, 'local n = job:rate_stream { rows_per_second = 200 }\n'
+              'n:key_by(e -> "k"):running():count():named("n"):to_files("n")\n'
+              'n:map(function() error("no") end):to_files("none")',
+              'batch = "20ms", max_error_ratio = 1').start()
+    wait_until(lambda: job.status()["records"] > 0, "a record has come")
+    states, letters = 'state("n"):values()', "dead_letters():count()"
+    for first, second in (states, letters), (letters, states):
+        a, b = rows_of(job, f'a = {first} local seen = state("n", "k") '
+                       f'while state("n", "k") < seen + 20 do end a:union({second})')
+        check_equal(a, b, "records and letters")
+
+
+@test(sample=0)
+def dead_letters_include_those_that_wait_for_their_name(place):
+    job = Job(place, TOTAL, 'batch = "20ms", max_error_ratio = 1')
+    job.start(program=DEBUG, env={"TIDEMILL_FAILPOINT": "publish_before:hang@1"})
+    job.feed([{"user": "a", "price": "free"}])
+    check_equal(rows_of(job, "dead_letters():count()"), [1], "letters")
+    check_equal(list(job.data.glob("dead_letters/part-*")), [], "published files")
+
+
+@test(sample=0)
+def a_join_shows_all_rows_that_it_keeps(place):
+    job = SteppedJob(place, 'local rows = events:key_by("price"):latest():values():key_by("user")\n'
+                     'events:filter(e -> e.asks):key_by("user"):join(rows):named("j")'
+                     ':to_files("out")').start()
+    job.feed(sales(0, 450))
+    kept = [row for _, side in rows_of(job, 'state("j")') for row in side["values"]]
+    check_equal(sorted(row["price"] for row in kept), list(range(450)), "the kept rows")
+
+
+@test(sample=0)
+def a_question_asks_no_server_and_the_script_prints_nothing(place):
+    with serve(lambda request: request.answer(200, "1")) as server:
+        job = SteppedJob(place, f"""print("loading")
+            events:event_time("price", {{ unit = "ms", max_delay = "1s" }}):key_by("user")
+               :in_time_order():values()
+               :lookup("user", {{ url = "{server.url}/{{key}}", ttl = "1h", timeout = "1h" }})
+               :key_by("user"):tumbling("1h"):count():named("n"):to_files("out")""").start()
+        job.feed(sales(3, 1) + sales(6000, 2))
+        end = job.ask("attach", "-q", "-e", 'mode "json"\nstate("n")').exits(0)
+        check_equal(len(server.requests), 1, "requests")
+    end.says("left out: .*no cached answer")
+    typed(job, 'type(state("n"))').exits(0).says_not("loading")
+    check_equal([row[:2] for row in parsed(end.out)], [["u0", 2]], "rows")
+
+
 SLOW = """events:event_time("price", { unit = "ms" }):key_by("user"):tumbling("1h"):aggregate {
    init = function() return 0 end, add = function(n) return n + 1 end,
    merge = function(a, b) return a + b end, result = function() while true do end end,
@@ -251,16 +301,16 @@ def reading_shows_progress_and_leaves_nothing_behind(place):
 
 @test(sample=0)
 def a_long_question_gives_way_to_the_job(place):
-    def has_idle_thread():
+    def has_lowered_thread():
         with contextlib.suppress(ProcessLookupError):
-            return any(os.sched_getscheduler(int(thread)) == os.SCHED_IDLE
+            return any(os.getpriority(os.PRIO_PROCESS, int(thread)) == min(os.nice(0) + 10, 19)
                        for thread in os.listdir(f"/proc/{pid}/task"))
 
     job = SteppedJob(place, SLOW, 'deadline = "1h"').start()
     job.feed(sales(1, 1))
     pid = place.start("attach", "job", "-e", 'state("slow"):count()',
                       env={"TIDEMILL_FORK_SHARE_MS": "250"}).process.pid
-    wait_until(has_idle_thread, "the priority is lowered")
+    wait_until(has_lowered_thread, "the priority is lowered")
     check_equal(os.sched_getscheduler(pid), os.sched_getscheduler(0), "the main thread's class")
 
 
@@ -362,6 +412,17 @@ def tail_shows_emitted_rows_one_by_one(place):
     job.feed(sales(4, 1))
     job.stop()
     check_equal(parsed(running.wait().exits(0).out), ["u1", 4], "rows")
+
+
+@test(sample=0)
+def a_quiet_tail_says_what_it_leaves_out(place):
+    job = SteppedJob(place, ROWS).start()
+    running = place.start("attach", "-q", "job", "-e", 'tail("rows")')
+    wait_until(lambda: job.feed(sales(job.given, 1)) or running.out(), "tail shows rows")
+    job.reload(ROWS + TOTAL)
+    job.feed(sales(0, 1))
+    job.stop()
+    running.wait().exits(0).says("are not shown").says_not("waiting")
 
 
 @test(sample=0)

@@ -146,6 +146,7 @@ static int read_keys(struct reading *r, struct error *e)
 {
     struct state_subject s;
     int rc = state_subject_init(&s, r->snapshot->data.store, r->member, e);
+    s.shows_all_rows = true;
     rc = rc == 0 ? state_rows_write(&r->keys, &s, &r->file, e) : rc;
     state_subject_deinit(&s);
     return rc;

@@ -65,7 +65,7 @@ static int add_set(const struct group_view *g, struct slice tag, struct slice se
         buffer_clear(&one);
         rc = fn(w.cursor.row, &one) ? 0 : state_form_damaged(g->subject, e);
         digest = hash_bytes_seeded(one.data, one.size, digest);
-        if (shown < ROWS_SHOWN) {
+        if (shown < ROWS_SHOWN || g->subject->shows_all_rows) {
             (void)!buffer_append(&first, one.data, one.size);
             shown++;
         }

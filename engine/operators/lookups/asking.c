@@ -81,7 +81,7 @@ int asking_open(struct asking *a, struct stage_server *server, const struct sett
         .options = *options,
         .on_error = on_error_of(settings),
         .has_given = given != NULL && settings_flag(settings, "is_test"),
-        .trial_keys = LIMIT_LOOKUP_TRIAL_KEYS,
+        .trial_keys = settings_flag(settings, "is_question") ? 0 : LIMIT_LOOKUP_TRIAL_KEYS,
         .trial_us = LIMIT_LOOKUP_TRIAL_MS * INT64_C(1000),
     };
     arena_init(&a->arena);
@@ -457,7 +457,7 @@ static int ask_briefly(struct work *w, struct error *e)
 {
     struct asking *a = w->a;
     uint32_t at_once = (uint32_t)settings_count_or_zero(&a->settings, "concurrency");
-    int rc = a->asker == NULL ? open_asker(a, e) : 0;
+    int rc = a->asker == NULL && a->trial_keys > 0 ? open_asker(a, e) : 0;
     while (rc == 0 && w->count > 0 && a->trial_keys > 0 && a->trial_us > 0) {
         uint32_t count = at_once > 0 && at_once < w->count ? at_once : w->count;
         count = count < a->trial_keys ? count : a->trial_keys;

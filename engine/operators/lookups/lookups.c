@@ -385,7 +385,12 @@ static int sort_by_number(struct lookup *l, struct error *e)
 static void leave_out(const struct lookup *l, struct stage_chunk *c)
 {
     struct mill_counter *head = &c->h->counts.heads[c->task->stage];
-    if (head->filtered++ == 0) {
+    bool is_first = head->filtered++ == 0;
+    if (is_first && settings_flag(&l->asking.settings, "is_question")) {
+        log_warn("left out: the records for which %s has no cached answer, because state() asks "
+                 "no server; past() has the rows that the job has emitted",
+                 l->asking.options.label);
+    } else if (is_first) {
         log_warn("%s: a trial asks for at most %d keys, for %d seconds; it leaves out the records "
                  "of other keys, unless their answer is cached",
                  l->asking.options.label, LIMIT_LOOKUP_TRIAL_KEYS, LIMIT_LOOKUP_TRIAL_MS / 1000);

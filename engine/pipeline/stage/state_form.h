@@ -31,6 +31,7 @@ struct state_subject {
     int64_t time_ms;      /**< of the newest batch, as windows over batches have it */
     int64_t clock_ms;     /**< of that batch, as timeouts have it */
     bool is_brief;        /**< for a person's glance: `value` may be shorter, or as it is stored */
+    bool shows_all_rows;  /**< sets of changing rows are not cut short */
 };
 
 /** What a key has, as msgpack. */

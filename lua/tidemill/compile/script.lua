@@ -162,6 +162,7 @@ function M.load(spec)
    local mill = api.make(spec)
    local env = environment.make(spec, mill)
    environment.set_string_methods(env)
+   if steps.is_question(spec.steps) then env.print = function() end end
    spec.env = env
    local chunk, err = load(spec.text, "@" .. spec.path, "t", env)
    if not chunk then error(err, 0) end
@@ -225,6 +226,7 @@ function M.plan(spec)
    local made = plan.make(job)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    made.is_offline, made.answers = spec.is_offline, spec.answers
+   made.is_question = steps.is_question(spec.steps)
    made.texts = { spec.text }
    for _, module in pairs(attachments.lua_modules(spec)) do
       table.insert(made.texts, module.text)

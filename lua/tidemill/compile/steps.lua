@@ -19,6 +19,12 @@ M.CURRENT = "current:"
 --- Follows the shape if the rows are those of changes(), from which the current rows can be made.
 M.CHANGES = "-changes"
 
+--- Whether the script is loaded to read a state for `tidemill attach`. Then it prints nothing, and
+--- its lookups ask no server.
+---@param wanted string?
+---@return boolean
+function M.is_question(wanted) return wanted ~= nil and wanted:sub(1, #M.CURRENT) == M.CURRENT end
+
 --- The step of the script whose rows a node gives. The planner's own stages are no steps.
 ---@param node table
 ---@return table

@@ -1,5 +1,5 @@
 --- Writes a job's states, windows and rejected records into folders that streams of the prompt read
---- (docs/internals/attach.md). All states come from one snapshot until `release` is called.
+--- (docs/internals/attach.md). All come from one snapshot until `release` is called.
 local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
@@ -45,6 +45,7 @@ end]]
 ---@field spec_of fun(version: table): table makes the spec of a stored script
 ---@field snapshot userdata?
 ---@field batch number? of the snapshot
+---@field older table<string, boolean>? the files of dead letters from before the snapshot
 local Reader = {}
 Reader.__index = Reader
 
@@ -66,13 +67,25 @@ function Reader:release()
    self.snapshot = nil
 end
 
+--- @return userdata? snapshot, string? why there is none
+local function try_snapshot(self)
+   if self.snapshot then return self.snapshot end
+   self.older = {}
+   for _, file in ipairs(engine.names(self.data .. "/dead_letters")) do
+      self.older[file] = true
+   end
+   local snapshot, batch = engine.snapshot(self.data)
+   if not snapshot then return nil, batch end
+   self.snapshot, self.batch = snapshot, batch
+   return snapshot
+end
+
 local function open_snapshot(self)
    if self.in_cluster then
       error("a cluster has no snapshot of all its keys, so its state is not a stream. "
          .. 'state("name", key) and scan("name", after, count) ask the whole cluster', 0)
    end
-   if not self.snapshot then self.snapshot, self.batch = must(engine.snapshot(self.data)) end
-   return self.snapshot
+   must(try_snapshot(self))
 end
 
 local function in_job_folder(self, f, ...)
@@ -180,6 +193,27 @@ function Reader:state(name, has_details)
    return found, files
 end
 
+--- Letters that were moved here from another job have that job's batch numbers.
+local function is_in_snapshot(self, file)
+   local batch = tonumber(file:match("^part%-%x+%-(%d+)%-")) or 0
+   return file:find("^part%-") and (batch <= self.batch or self.older[file])
+end
+
+--- The job gives a batch's file its name only after the commit (pipeline/output/files/part.h). Do
+--- that now for the links, so that none of the snapshot's batches is missing.
+local function name_waiting_files(folder)
+   for _, hidden in ipairs(engine.names(folder)) do
+      local store = hidden:match("^%.tidemill%-(%x+)")
+      for _, file in ipairs(store and engine.names(folder .. "/" .. hidden) or {}) do
+         local batch = file:match("^epoch%-%d+%-(%d+)$")
+         if batch then
+            assert(os.rename(("%s/%s/%s"):format(folder, hidden, file),
+               ("%s/part-%s-%s-0000.json"):format(folder, store, batch)))
+         end
+      end
+   end
+end
+
 --- The files are linked, so a retry does not take them from the stream.
 ---@param name "dead_letters"|"late" a folder of the data directory
 ---@return table found, userdata files
@@ -189,11 +223,17 @@ function Reader:rejected(name)
       error(("each instance of a cluster keeps its own records. mill.file(%q) reads those of this "
          .. "instance; stats() counts those of all"):format(path), 0)
    end
-   local files, folder = engine.rows_folder(self.data, path)
-   if not files then error(("%s; mill.file(%q) needs no space"):format(folder, path), 0) end
+   local function need(result, other)
+      if result then return result, other end
+      error(other == "stopped" and other
+         or ("%s; mill.file(%q) reads the files without a snapshot"):format(other, path), 0)
+   end
+   need(try_snapshot(self))
+   local files, folder = need(engine.rows_folder(self.data, path))
+   name_waiting_files(folder)
    local is_empty = true
    for _, file in ipairs(engine.names(folder)) do
-      if file:find("^part%-") then is_empty = false else os.remove(folder .. "/" .. file) end
+      if is_in_snapshot(self, file) then is_empty = false else os.remove(folder .. "/" .. file) end
    end
    return { folder = folder, hidden = "retry", is_empty = is_empty }, files
 end

@@ -18,6 +18,8 @@ function engine.snapshot()
    }, 7
 end
 
+function engine.names() return {} end
+
 function engine.rows_folder()
    folders = folders + 1
    return { close = function() folders = folders - 1 end }, "rows"
