@@ -250,6 +250,17 @@ def dead_letters_include_those_that_wait_for_their_name(place):
 
 
 @test(sample=0)
+def the_stored_form_leads_to_the_rows(place):
+    job = SteppedJob(place, TOTAL + 'events:key_by("user"):running():distinct("price"):named("d")'
+                     ':map_values(n -> n):named("v"):to_files("v")').start()
+    job.feed(sales(0, 6))
+    typed(job, 'state("d")').exits(0).says("stored form")
+    typed(job, 'state("total")').exits(0).says_not("stored form")
+    advice = typed(job, 'state("v", "u1")').exits(1).err.split(", write ")[1].strip()
+    check_equal([row[0] for row in rows_of(job, advice)], ["u1"], advice)
+
+
+@test(sample=0)
 def a_join_shows_all_rows_that_it_keeps(place):
     job = SteppedJob(place, 'local rows = events:key_by("price"):latest():values():key_by("user")\n'
                      'events:filter(e -> e.asks):key_by("user"):join(rows):named("j")'

@@ -370,7 +370,8 @@ local function all_functions(world, data, how)
 end
 
 --- @param data string the job's data directory
---- @param how table? {folder = the job's working folder, run_unsafe =, in_cluster =, quiet_format =}
+--- @param how table? {folder = the job's working folder, run_unsafe =,
+--- in_cluster =, quiet_format =}
 --- @return table the world of tools/prompt.lua
 function M.new(data, how)
    how = how or {}

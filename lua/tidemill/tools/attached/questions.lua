@@ -4,6 +4,7 @@
 --- value is a *glance*, which becomes the stream when a later entry uses it.
 local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
+local literal = require "tidemill.tools.literal"
 local overview = require "tidemill.tools.overview"
 local printing = require "tidemill.tools.printing"
 local reader_module = require "tidemill.tools.attached.reader"
@@ -11,6 +12,7 @@ local records = require "tidemill.values.records"
 local statements = require "tidemill.tools.attached.statements"
 local states = require "tidemill.tools.states"
 local stats = require "tidemill.tools.stats"
+local steps = require "tidemill.compile.steps"
 
 local M = {}
 
@@ -60,18 +62,35 @@ local function default_operator(self)
    end
 end
 
---- What is stored for windows may differ from their results. Say so once for each operator.
+-- Operators with changing rows whose stored values are these rows.
+local STORES_ROWS = { latest = true, debezium = true, postgres_table = true, running_sum = true,
+   running_count = true, running_min = true, running_max = true, running_avg = true,
+   running_reduce = true }
+
+--- @param name string?
+--- @return table? step, table? last the node that gives the step's rows
+local function find_step(self, name)
+   for _, node in ipairs(name and self.world.job.nodes or {}) do
+      if (node.name or node.kind) == name:gsub("#%d+$", "") then
+         return node, steps.last_node(self.world.job, node)
+      end
+   end
+end
+
+--- What an operator stores may differ from its results. Say so once for each operator.
 ---@param name string?
 local function note_stored_form(self, name)
    if self.noted[name or ""] or self.reader.in_cluster then return end
    self.noted[name or ""] = true
    name = name or default_operator(self)
-   for _, node in ipairs(name and self.world.job.nodes or {}) do
-      if node.windowed and (node.name or node.kind) == name:gsub("#%d+$", "") then
-         -- Not through the log: with -q too, the form must not pass for the result.
-         return io.stderr:write(("(this is the stored form, without records that wait in earlier "
-            .. "steps; state(%q):take(10) shows the windows' results so far)\n"):format(name))
-      end
+   local step, last = find_step(self, name)
+   -- Not through the log: with -q too, the form must not pass for the result.
+   if step and (step.windowed or last.windowed) then
+      io.stderr:write(("(this is the stored form, without records that wait in earlier "
+         .. "steps; state(%q):take(10) shows the windows' results so far)\n"):format(name))
+   elseif step and last.changes and not STORES_ROWS[step.kind] then
+      io.stderr:write(("(this is the stored form; state(%q):take(10) shows the current rows)\n")
+         :format(name))
    end
 end
 
@@ -93,6 +112,19 @@ local function can_glance(self, name)
       or engine.ask(self.data, "state", { operator = name, limit = 0 }) ~= nil
 end
 
+--- @return table? found
+local function ask_key(self, name, key)
+   local list, err = engine.ask(self.data, "state", { operator = name, key = key })
+   if list then return list[1] end
+   local _, last = find_step(self, name)
+   if last and last.changes and err:find("^name an operator") and not self.reader.in_cluster then
+      err = ("state: the step %q stores no keys. To find one among its rows, write "
+         .. "state(%q):filter(function(key) return key == %s end)")
+         :format(name, name, type(key) == "table" and "..." or literal.write(key))
+   end
+   error(err, 0)
+end
+
 local function new_glance(self, name, limit, read)
    local answer = { question = name or "" }
    self.answers:add("state", answer)
@@ -112,7 +144,7 @@ local function add_functions(self, f)
    function f.state(operator, key, limit)
       local name = name_of(self, "state", operator)
       if key ~= nil then
-         local found = must(engine.ask(self.data, "state", { operator = name, key = key }))[1]
+         local found = ask_key(self, name, key)
          self.answers:add("state", { value = copy(found and found.value) })
          note_stored_form(self, name)
          return found and found.value
