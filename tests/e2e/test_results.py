@@ -235,3 +235,23 @@ def csv_mode_has_no_blank_row_and_no_header_twice(place):
     end = ask(place, 'mode "csv"', 'rows:key_by("u")', 'rows:select("key")',
               text='{"u":1,"key":null}\n')
     check_equal(end.out.decode(), 'key,u,value.key\n1,1,\nkey\n""\n', "the tables")
+
+
+@test
+def a_question_does_not_repeat_what_the_script_printed(place):
+    place.write("m.lua", '#!/bin/x\nlocal print = print\nprint("TOP")\n'
+                'return require("tidemill").job("m")')
+    place.run("repl", "m.lua", "-e", 'mill.stream { 1 }:map(e -> print("ROW") or e)') \
+        .exits(0).says("ROW").says_not("TOP")
+
+
+@test
+def a_stream_may_be_the_second_value(place):
+    end = ask(place, "pcall(mill.stream, { rows:first().p })")
+    check_equal(rows_of(end), [True, 1.5], "the values")
+
+
+@test
+def local_windows_say_that_they_are_shown_in_utc(place):
+    ask(place, HOURS.replace('"1h"', '"1d", { zone = "Asia/Tokyo" }')).says("Asia/Tokyo.*UTC")
+    ask(place, HOURS.replace("1h", "month")).exits(0).says_not("UTC")

@@ -40,16 +40,18 @@ local OVERRIDES = {
 
 local EMPTY = 'local mill = require "tidemill" local job = mill.job("playground") return job'
 
--- The job's Lua states cannot look at files, so they are told what was found. `print` is silent
--- until the session has run, as it printed when it was typed.
+-- `print` is silent until the session has run, as it printed when it was loaded or typed.
+local SILENCE = "do local say, is_on = print function __unmute() is_on = true end "
+   .. "function print(...) if is_on then return say(...) end end end "
+
+-- The job's Lua states cannot look at files, so they are told what was found.
 local HELPERS = [[
 do
    local mill, returned, files = require "tidemill", (JOB), FILES
    job, _G.mill = job or returned, mill
-   local source, say = returned:queue_stream {}, print
+   local source = returned:queue_stream {}
    local prompt = source.__questions.open(returned, ANSWERS)
-   mill.shown_job, print = returned, function() end
-   function prompt.on_end() print = say end
+   mill.shown_job, prompt.on_end = returned, __unmute
    describe = describe or function(s) return { stream = s } end
    function mill.stream(...) return prompt:stream_of(...) end
    function mill.file(path, given)
@@ -242,7 +244,12 @@ local function calls_with_effect(self, text)
 end
 
 --- Whether an expression is a call that may have changed a variable.
-local function may_change(self, text, value)
+local function may_change(self, text, values)
+   -- A stream is shown by running its expression, which can get its recorded answers only once.
+   for i = 2, values.n do
+      if self:is_stream(values[i]) and not calls_with_effect(self, text) then return false end
+   end
+   local value = values[1]
    local only_asks = self.answers.now.ask[1] and ONLY_ASKS[text:match(":(%l+)%b()%s*$")]
       and not calls_with_effect(self, text)
    return loadstring(text) and not (self:is_stream(value) or is_picture(value) or only_asks)
@@ -253,7 +260,7 @@ function Playground:keep(text, result)
    if #self.asked > 0 then return end
    report_outputs(self)
    local value, is_expression = result.values[1], result.kind == "expression"
-   local only_gives = is_expression and not may_change(self, text, value)
+   local only_gives = is_expression and not may_change(self, text, result.values)
    local entry = not only_gives and self.session:keep((tokens.split_return(text))) or nil
    if is_expression and type(value) ~= "nil" and not is_picture(value)
       and not self.commands[value] then
@@ -285,7 +292,8 @@ function Playground:script_of(expression, files, ending)
       NAMED = literal.write(self.named), ANSWERS = self.answers:list_text("ask"),
    })
    local texts = self.session:statements(true)
-   table.insert(texts, 1, ("%s\n%s %s"):format(self.begin, helpers,
+   local begin = SILENCE .. self.begin:gsub("^\239\187\191", ""):gsub("^#", "-- ")
+   table.insert(texts, 1, ("%s\n%s %s"):format(begin, helpers,
       self.attached and self.attached.text(self):gsub("\n%s*", " ") or ""))
    texts[#texts + 1] = ('return (require("tidemill").shown_job.prompt:finish(%s, (%s\n)))')
       :format(literal.write(ending or { "show" }), expression)

@@ -54,6 +54,17 @@ local function is_question(node)
    end) ~= nil
 end
 
+---@param lines string[]
+---@param stream table
+---@param found table
+local function note_zone(lines, stream, found)
+   local zone = found.shape == "windows" and found.rows[1]
+      and (find_back(stream.node, function(node) return node.window end) or {}).zone
+   if zone and zone ~= "UTC" then
+      display.note(lines, ("the windows follow %s, but their times are shown in UTC"):format(zone))
+   end
+end
+
 ---@param world table
 ---@param stream table
 ---@param expression string
@@ -65,6 +76,7 @@ function M.rows(world, stream, expression, width)
    local found = runs.stream(world, expression, { "show", count + 1, is_exact },
       { rows = is_exact and count or nil, is_one_batch = is_exact or is_question(stream.node) })
    local lines = stoppable(sample.lines, found, width, runs.describer(world, expression), count)
+   note_zone(lines, stream, found)
    if #found.rows > SHOWN_MAX or found.is_cut and #found.rows < count then
       display.note(lines, ('the prompt shows at most %d rows or %d MiB; :export("rows.json") '
          .. "writes all"):format(SHOWN_MAX, sample.BYTES_MAX / 2 ^ 20))
