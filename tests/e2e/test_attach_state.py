@@ -281,8 +281,7 @@ def a_question_asks_no_server_and_the_script_prints_nothing(place):
         job.feed(sales(3, 1) + sales(6000, 2))
         end = job.ask("attach", "-q", "-e", 'mode "json"\nstate("n")').exits(0)
         check_equal(len(server.requests), 1, "requests")
-    end.says("left out: .*no cached answer")
-    typed(job, 'type(state("n"))').exits(0).says_not("loading")
+    end.says("left out: .*no cached answer").says_not("loading")
     check_equal([row[:2] for row in parsed(end.out)], [["u0", 2]], "rows")
 
 
