@@ -88,7 +88,7 @@ it("a name that it has not is an error, on the script's line", function()
    end
    assert.equal('job.lua:2: mill has no "wrods"; did you mean words?', failure("wrods"))
    assert.equal('job.lua:2: mill has no "1"; docs/reference/index.md lists all names', failure(1))
-   assert.matches("did you mean .* or distinct%?", failure("count_distinct"))
+   assert.matches("did you mean distinct or ", failure("count_distinct"))
    assert.matches("did you mean percentile%?", failure("median"))
 end)
 

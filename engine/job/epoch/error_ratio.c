@@ -65,7 +65,7 @@ int error_ratio_check_probation(const struct error_ratio *r, const struct epoch_
 
 static const char *const advice[] = {
     [RATIO_INPUT_STAYS] = ": with --fresh to read the input from its beginning, "
-                          "without it to go on after this batch",
+                          "without it to go on after this batch (then use `tidemill retry`)",
     [RATIO_INPUT_FETCHED] = ", to go on after this batch. `tidemill retry` feeds the dead letters "
                             "in again, and --reread NAME fetches what the server has now; do not "
                             "use --fresh, which sets the dead letters aside",

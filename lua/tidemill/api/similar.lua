@@ -53,7 +53,7 @@ local function related_to(word, names)
    for _, name in ipairs(names) do
       for part in name:gmatch("%w+") do
          if words[part] then
-            related[#related + 1] = name
+            table.insert(related, part == name and 1 or #related + 1, name)
             break
          end
       end

@@ -15,7 +15,7 @@ local views = require "tidemill.tools.lint.views"
 local M = {}
 
 local RULES = {
-   functions.globals, functions.captured, functions.patterns, functions.orders,
+   functions.globals, functions.of_mill, functions.captured, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
    operators.plain_tokens, changes.doubts,
    views.kept, views.in_states, literals.long_numbers, luacheck.findings,
@@ -24,6 +24,7 @@ local RULES = {
 -- Each start and reload warns of these rules' findings anyway.
 local WARNED = {
    [functions.captured] = true, [literals.long_numbers] = true, [changes.doubts] = true,
+   [functions.of_mill] = true,
 }
 
 --- The name of a file as messages have it: the beginning of a long one is left out.

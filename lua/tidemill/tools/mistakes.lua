@@ -8,6 +8,7 @@ local graph = require "tidemill.compile.graph"
 local read_columns = require "tidemill.tools.read_columns"
 local rooms = require "tidemill.api.rooms"
 local s3 = require "tidemill.api.s3"
+local similar = require "tidemill.api.similar"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -216,11 +217,37 @@ local function check_key_as_value(node, list)
    end
 end
 
+-- --- functions of mill ---
+
+--- Find the names that a job's functions read of `mill`, and that it does not have.
+---@param job table
+---@param report fun(place: { path: string, line: integer }, text: string)
+function M.find_unknown_functions(job, report)
+   for _, f in ipairs(fields.functions_of(job)) do
+      local before = {}
+      for _, ins in ipairs(bytecode.instructions(f)) do
+         if ins.op == "TGETS" and before.op == "UGET" and before.a == ins.b then
+            local name, mill = debug.getupvalue(f, before.d + 1)
+            if name == "mill" and type(mill) == "table"
+               and not pcall(function() return mill[ins.constant] end) then
+               report(ins, ("mill has no %q%s"):format(ins.constant,
+                  similar.advice(ins.constant, rooms.METHODS.mill)))
+            end
+         end
+         before = ins
+      end
+   end
+end
+
 --- @return table list of texts
 function M.warnings(plan, spec)
    local list, files = {}, {}
    add_ignored(plan.job, list)
    check_times(plan, list)
+   M.find_unknown_functions(plan.job, function(place, text)
+      list[#list + 1] = ("%s:%d: records that reach this line will fail: %s"):format(place.path,
+         place.line, text)
+   end)
    for _, node in ipairs(plan.job.nodes) do
       if GETS_KEY_FIRST[node.kind] and node.input.keyed then check_key_as_value(node, list) end
    end

@@ -69,3 +69,8 @@ it("the rules look into short functions", function()
    assert.equal("T105:1", findings('lines:map(x -> x:gsub("a", c -> c)):print()'))
    assert.equal("T107:1", findings("values:reduce(|a, b| -> a - b):print()"))
 end)
+
+it("a function that mill does not have is found before a record reaches it", function()
+   assert.equal("T101:2", findings("lines\n:map(x -> mill.parse_time(x)):print()"))
+   assert.equal("", findings("local t = {} lines:map(x -> t.a or mill.time(x)):print()"))
+end)

@@ -78,3 +78,7 @@ it("a function that takes the key of a pair for its value", function()
       assert.equal("", warnings(keyed .. right))
    end
 end)
+
+it("a function that mill does not have", function()
+   says(warnings(csv "" .. ":map(e -> mill.parse_time(e.t))"), '"parse_time"; did you mean time or')
+end)

@@ -1,5 +1,6 @@
 --- The lint rules for the functions of a script.
 local bytecode = require "tidemill.compile.bytecode"
+local mistakes = require "tidemill.tools.mistakes"
 local upvalues = require "tidemill.api.upvalues"
 
 local M = {}
@@ -33,6 +34,11 @@ function M.globals(script, report)
             :format(ins.constant))
       end
    end
+end
+
+--- T101 too: a function that `mill` does not have.
+function M.of_mill(script, report)
+   mistakes.find_unknown_functions(script.job, function(...) report("T101", ...) end)
 end
 
 --- T103: state in a captured variable.

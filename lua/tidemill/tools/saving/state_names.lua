@@ -90,6 +90,19 @@ local function find_stages(script, plan)
    return unnamed, per_batch
 end
 
+--- In one batch no record is late, so the prompt did not show what disorder does.
+---@param script tidemill.SavedScript
+---@param plan table
+---@return string? warning
+local function check_delays(script, plan)
+   for _, event in ipairs(plan.events) do
+      if script.colon_of(event.node) and not script.text:find("max_delay", 1, true) then
+         return "save: event_time has no max_delay, so in a job, records that arrive out of order "
+            .. 'can be late; add an option such as { max_delay = "1m" }'
+      end
+   end
+end
+
 --- A call in a function or a loop may make several states, which cannot share a name.
 ---@param text string a script without its end
 ---@param offset integer the text up to here is of an existing script, and stays as it is
@@ -122,6 +135,7 @@ function M.add(text, offset, plan_of)
          .. "prompt, all input was one batch. For a result over all batches, see ?%s")
          :format(per_batch[1], per_batch[1])
    end
+   warnings[#warnings + 1] = check_delays(script, plan)
    return with_names(), warnings
 end
 

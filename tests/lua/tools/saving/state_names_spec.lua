@@ -17,8 +17,8 @@ end
 for _, wanted in ipairs {
    's:key_by("user"):running():sum("n"):named("sum_by_user"):print()',
    'local visits = s:key_by("user"):running():count():named("visits") visits:print()',
-   's:event_time("t"):key_by(e -> e.shop):tumbling("1h"):summarize {\nn = mill.count(),\n}'
-      .. ':named("summary_by_shop"):print()',
+   's:event_time("t", { max_delay = "1m" }):key_by(e -> e.shop):tumbling("1h")'
+      .. ':summarize {\nn = mill.count(),\n}:named("summary_by_shop"):print()',
    's:key_by("a"):latest():named("latest_by_a"):join(s:key_by("a"):latest():named("latest_by_a_2"))'
       .. ':named("join"):print()',
    's:key_by("a"):map_keys(tostring):running():count():named("count"):print()',
@@ -38,4 +38,8 @@ end)
 
 it("a step that works on one batch gets a warning", function()
    assert.matches("count_by_value works on each", select(2, named "s:count_by_value():print()"))
+end)
+
+it("an event time without a delay gets a warning", function()
+   assert.matches("has no max_delay", select(2, named 's:event_time("t"):print()'))
 end)
