@@ -71,7 +71,7 @@ def cluster_refill_takes_each_shard_from_its_last_owner(place):
     place.run(*backup, "--instance-only", program=DEBUG).exits(0)
     shutil.rmtree(place / "b")
     place.run("restore", "copy", "--data", "b", program=DEBUG).exits(0)
-    refill(job, "b").exits(0).says("whole again")
+    refill(job, "b").exits(0).says("complete again")
     job.run("c").says_not("ignoring")
     job.run("a").says("from before the changelog was filled again")
 
