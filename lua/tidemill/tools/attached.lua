@@ -328,23 +328,6 @@ end
 -- After these, the same entry must see the job's new state.
 local CHANGING = { "set_state", "delete_state", "import_state", "retry", "reload", "undo" }
 
---- Let a function log warnings in spite of -q, because they say what its answer lacks.
----@param f function
----@param quiet_format string? the log's format, if the log shows only errors
----@return function
-local function with_warnings(f, quiet_format)
-   if not quiet_format then return f end
-   local function finish(ok, ...)
-      engine.log_as("error", quiet_format)
-      if not ok then error(..., 0) end
-      return ...
-   end
-   return function(...)
-      engine.log_as("warn", quiet_format)
-      return finish(pcall(f, ...))
-   end
-end
-
 --- @return table<string, function>
 local function all_functions(world, data, how)
    local f = make_functions(data)
@@ -355,9 +338,8 @@ local function all_functions(world, data, how)
    }
    add_commands(f, data, how.run_unsafe)
    questions.add(f, world, data, reader)
-   reader.state = with_warnings(reader.state, how.quiet_format)
    f.past = make_past(world, data, how.run_unsafe)
-   f.tail = with_warnings(make_tail(world, data, how.run_unsafe), how.quiet_format)
+   f.tail = make_tail(world, data, how.run_unsafe)
    for _, name in ipairs(CHANGING) do
       local change = f[name]
       f[name] = function(...)
@@ -370,8 +352,7 @@ local function all_functions(world, data, how)
 end
 
 --- @param data string the job's data directory
---- @param how table? {folder = the job's working folder, run_unsafe =,
---- in_cluster =, quiet_format =}
+--- @param how table? {folder = the job's working folder, run_unsafe =, in_cluster =}
 --- @return table the world of tools/prompt.lua
 function M.new(data, how)
    how = how or {}
@@ -406,10 +387,12 @@ function M.main(options)
    engine.log("info", ("%s runs %s, at batch %.0f. ? lists the commands"):format(status.job,
       status.script, status.epoch))
    local figures = engine.ask(options.data, "stats", {})
-   local is_quiet = options.quiet or options.log_level == "error"
    local world = M.new(options.data, { folder = status.folder, run_unsafe = options.run_unsafe,
-      quiet_format = is_quiet and options.log_format or nil,
       in_cluster = figures ~= nil and figures.instance ~= nil })
+   -- From here on, a warning says that an answer is doubtful, so -q must not hide it.
+   if options.quiet or options.log_level == "error" then
+      engine.log_as("warn", options.log_format)
+   end
    code = require("tidemill.tools.repl").converse(world, options)
    for files in pairs(world.attached.open) do files:close() end
    return code

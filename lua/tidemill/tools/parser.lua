@@ -122,8 +122,8 @@ function M.choices_of(options)
    return list
 end
 
-local function add_log_options(command)
-   command:flag("-q --quiet", "Print only errors: --log-level error.")
+local function add_log_options(command, quiet_help)
+   command:flag("-q --quiet", quiet_help or "Print only errors: --log-level error.")
    command:option("--log-level", "The lowest level to print on standard error: error, warn, info "
       .. "or debug."):choices { "error", "warn", "info", "debug" }:default("info")
    command:option("--log-format", "text, or json: one object per line on standard error.")
@@ -359,7 +359,7 @@ function M.make(has_failpoints)
    attach:flag("--plain", "Turn off colours and line editing.")
    attach:flag("--run-unsafe", "Also run scripts that allow io, os, ffi or require. Their side "
       .. "effects are repeated.")
-   add_log_options(attach)
+   add_log_options(attach, "Print only errors and, once the prompt is open, warnings.")
 
    local peek = add_job_command(parser, "peek",
       "Show what the steps of a running job emit for its latest records. No output or state is "
