@@ -114,6 +114,43 @@ def each_kind_of_state_is_a_stream(place, group):
                   sorted(set(came) - set(wanted))[:2], sorted(set(wanted) - set(came))[:2])
 
 
+NEXT_BATCH = {
+    "join": 'slow:left_outer_join(slow:filter(function() return false end), { within = "1s" })',
+    "timeout": 'keyed:map_with_state(function(k, e, state) if e then state:update(1) end '
+               'return { user = k } end, { timeout = "1500ms" }):key_by("user")',
+    "expiry": 'keyed:latest { ttl = "1500ms" }',
+    "each_batch": 'keyed:update_state_by_key(function() return 1 end)',
+    "due": 'keyed:window("2s", "2s"):map_values("price"):reduce_by_key(math.max)',
+    "not_due": 'keyed:window("3s", "3s"):map_values("price"):reduce_by_key(math.max)',
+    "ttl": 'events:event_time(function(e) return e.price ^ 2 end, { unit = "s" }):key_by("user")',
+}
+
+
+@test
+def reading_current_rows_does_not_move_time(place):
+    body = ('local keyed = events:key_by("user")\n'
+            'local slow = events:event_time("price", { unit = "s", idle = "never" })'
+            ':key_by("user")\n')
+    for name, before in NEXT_BATCH.items():
+        options = '{ ttl = "1s" }' if name == "ttl" else "()"
+        body += (f'{before}:running{options}:count():named("{name}"):map_values(math.abs)'
+                 f':named("{name}_rows"):changes():to_files("{name}")\n')
+    job = SteppedJob(place, body, 'batch = "1s"').start()
+    job.write(sales(10, 1) + sales(40, 1))
+    job.feed(sales(12, 1) + sales(20, 1))  # this file holds the watermark back
+    code = "".join(f'print("ROWS")\nstate("{name}_rows"):take(99)\n' for name in NEXT_BATCH)
+    wrong = []
+    for batch in range(2):
+        out = typed(job, 'mode "json"\n' + code).exits(0).out
+        for name, rows in zip(NEXT_BATCH, out.split(b"ROWS\n")[1:]):
+            wanted = current(oracle.part_bytes(place / name).splitlines())
+            check(wanted or (batch, name) == (0, "not_due"), "{} has no rows", name)
+            if in_order(parsed(rows)) != wanted:
+                wrong.append((batch, name, rows, wanted))
+        job.wait_for_batches(1)
+    check(not wrong, "rows that the job has not emitted: {}", wrong)
+
+
 @test
 def open_windows_have_their_results_so_far(place):
     job = SteppedJob(place, 'local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })'
@@ -422,6 +459,16 @@ def tail_shows_emitted_rows_one_by_one(place):
     job.feed(sales(4, 1))
     job.stop()
     check_equal(parsed(running.wait().exits(0).out), ["u1", 4], "rows")
+
+
+@test
+def a_quiet_prompt_warns_of_doubtful_answers(place):
+    job = SteppedJob(place, ROWS).start()
+    job.feed(sales(8, 3))
+    job.ask("attach", "-q", "-e", 'state("rows"):select("prise")\n'
+            'state("rows"):values():map(e -> tostring(e.price)):sort_by("value")\n'
+            'state("rows"):values():map(e -> e.price > 8 or error("che" .. "ap")):collect()') \
+        .says("prise").says("strings").says("cheap").says_not("after batch").says_not("at batch")
 
 
 @test(sample=0)

@@ -122,6 +122,18 @@ static bool is_by_time(const struct graph *g, uint32_t stage)
     return settings_flag(&g->stages[stage].settings, "is_by_time");
 }
 
+/* Keep the watermarks and the clock of the store's batch in the epoch that has begun. */
+static void stop_time(struct driver *d)
+{
+    struct times *times = &d->commit.times;
+    for (uint32_t i = 0; i < times->count; i++) {
+        times->given[i] = (struct times_given){true, WATERMARK_NONE, WATERMARK_NONE};
+    }
+    d->epoch.clock_ms = d->last.clock_ms;
+    d->epoch.elapsed_ms = 0;
+    times->batch.previous_ms = 0; /* so the stages after a window over batches are due */
+}
+
 static int run_epoch(struct trial *t, struct error *e)
 {
     struct driver *d = &t->run.driver;
@@ -133,6 +145,9 @@ static int run_epoch(struct trial *t, struct error *e)
     int rc = driver_begin(d, e);
     if (rc <= 0) {
         return rc;
+    }
+    if (t->has_no_input && !t->closes_windows) {
+        stop_time(d);
     }
     driver_on(d);
     while (t->state == TRIAL_RUNS && d->pool.out > 0) {

@@ -44,7 +44,8 @@ int trial_run_empty(struct trials *all, const struct job_options *options,
 /**
  * Run one epoch without records on the state of `data`. New readers of changing rows get all
  * current rows in it.
- * @param closes_windows  the input ends, so each open window gives its result
+ * @param closes_windows  the input ends, so each open window gives its result. Otherwise event
+ *                        time and the clock stand still
  * @return 0, or why the script has failed; MILL_ESTOPPED
  */
 int trial_run_without_input(struct trials *all, const struct job_options *options,

@@ -12,7 +12,9 @@
 #include "command/attach/state_rows.h"
 #include "command/state_command.h"
 #include "job/epoch/edit_batch.h"
+#include "pipeline/flow/graph_order.h"
 #include "pipeline/script/values.h"
+#include "pipeline/stage/stage.h"
 #include "runtime/control/history.h"
 #include "runtime/run/launch.h"
 
@@ -216,6 +218,37 @@ static int run_script(struct reading *r, struct error *e)
     return rc != 0 ? rc : e->code;
 }
 
+/* Mark the operators that produce changing rows for a reader, and all that follow them. */
+static void follow_producers(const struct graph *g, bool *runs)
+{
+    OWNED uint32_t *order = graph_order(g);
+    for (const struct graph_ledger *l = g->ledgers; l < g->ledgers + g->ledger_count; l++) {
+        uint32_t owner = stage_state_owner(g, l->producer);
+        const struct graph_stage *first = &g->stages[owner != STAGE_NONE ? owner : l->producer];
+        runs[first->operator_id] |= !g->stages[l->reader].is_left_out;
+    }
+    for (uint32_t k = 0; k < g->operator_count; k++) {
+        const struct graph_operator *o = &g->operators[order[k]];
+        for (uint32_t i = 0; i < o->input_count; i++) {
+            runs[order[k]] |= runs[o->inputs[i]];
+        }
+    }
+}
+
+/* Some stages emit or forget rows in any batch, even while time stands still. Prevent that. */
+static void keep_current_rows(struct graph *g)
+{
+    OWNED bool *runs = memory_zero(g->operator_count + 1, sizeof *runs);
+    follow_producers(g, runs);
+    for (struct graph_stage *s = g->stages; s < g->stages + g->stage_count; s++) {
+        s->is_left_out |= !runs[s->operator_id] || (s->is_by_batch && !s->is_endless);
+        if (s->is_endless && !s->reads_changes) {
+            /* Its ttl applies a watermark one batch later, so hide the watermark. */
+            s->behind_ms = WATERMARK_END / 2;
+        }
+    }
+}
+
 static int write_step(lua_State *L)
 {
     struct reading r = {check_snapshot(L), run_script, .closes_windows = lua_toboolean(L, 4) != 0};
@@ -225,6 +258,9 @@ static int write_step(lua_State *L)
         r.output++; /* the step's output is the script's last */
     }
     forked_scope_keep_output(g, r.output);
+    if (!r.closes_windows) {
+        keep_current_rows(g);
+    }
     launch_set_options(launch, &r.options);
     return write_file(L, &r);
 }
