@@ -1,6 +1,7 @@
 """Results at the prompt are values: `_`, take, sort_by, select, summarize, collect and export."""
 import json
 import random
+import re
 import signal
 
 from harness import check, check_equal, test, wait_until
@@ -255,3 +256,27 @@ def a_stream_may_be_the_second_value(place):
 def local_windows_say_that_they_are_shown_in_utc(place):
     ask(place, HOURS.replace('"1h"', '"1d", { zone = "Asia/Tokyo" }')).says("Asia/Tokyo.*UTC")
     ask(place, HOURS.replace("1h", "month")).exits(0).says_not("UTC")
+
+
+@test
+def results_are_grouped_by_their_window(place):
+    text = "".join(f'{{"t":{1700002800000 + hour * 3600000},"u":"{u}","p":1}}\n'
+                   for hour, u in [(0, "a"), (0, "b"), (1, "a")])
+    first, second = ({"start_ms": ms, "end_ms": ms + 3600000}
+                     for ms in (1700002800000, 1700006400000))
+    end = ask(place, HOURS + ':summarize { n = mill.count(), by = "window" }',
+              HOURS + ':summarize { n = mill.count(), by = { "key", w = "window" } }'
+              ':sort_by("w", "desc"):take(1)', text=text)
+    check_equal(rows_of(end), [{"window": first, "n": 2}, {"window": second, "n": 1},
+                               {"key": "a", "w": second, "n": 1}], "the groups")
+
+
+@test
+def the_advice_for_numbers_in_strings_works(place):
+    place.write("in.csv", "u,p\na,01\nb,2.5\n")
+    total = ':summarize { n = mill.sum("p") }'
+    end = ask(place, "rows" + total, text='{"p":"1"}\n{"p":"2.5"}\n')
+    advice = re.search(r"types = \{.*\}", end.err)[0].replace("its name", "p")
+    for name in "in.json", "in.csv":
+        end = place.run("repl", "-e", f'mode "json"\nmill.file("{name}", {{ {advice} }}){total}')
+        check_equal(rows_of(end), [{"n": 3.5}], name)

@@ -276,7 +276,7 @@ local REASONS_MAX = 3
 -- What a person can do about reasons that are common with files.
 local REMEDIES = {
    ["needs numbers, not a string"] =
-      'a column is read as numbers with the option types = { ["its name"] = "number" }',
+      'a column is read as numbers with the option types = { ["its name"] = "decimal" }',
    ["returned a key without a value"] =
       "these records have no such value: take `or 0` after it, or filter them out before",
 }

@@ -20,6 +20,7 @@ local M = {}
 M.ALL = "(all rows)"
 
 local NO_VALUE = "\255null" -- a key cannot be null; this is no UTF-8, and sorts last
+local WINDOW = "\255window" -- begins a list that stands for a window
 local COUNTS = { count = true, distinct = true, approx_distinct = true }
 
 --- Whether summarize_by_key reads a field's name as a question does.
@@ -108,6 +109,17 @@ local function look_ahead(node, field)
    end }, { __index = kind })
 end
 
+--- A record cannot be a key, so a window is grouped by the list of its bounds.
+---@param read function of a column
+---@return function
+local function with_bounds(read)
+   return function(k, v, w)
+      local x = read(k, v, w)
+      if rawequal(x, w) then return { WINDOW, w.start_ms, w.end_ms } end
+      return x
+   end
+end
+
 --- Aggregate the rows.
 ---@param stream table
 ---@param given table<string, table> the aggregates
@@ -119,8 +131,12 @@ end
 function M.summarize(stream, given, names, readers, by)
    local adapted, of_nothing, getters = {}, {}, {}
    for i in ipairs(readers) do
+      if stream.node.windowed then readers[i] = with_bounds(readers[i]) end
       getters[i] = function(key)
          if readers[2] then key = key[i] end
+         if type(key) == "table" and key[1] == WINDOW then
+            return { start_ms = key[2], end_ms = key[3] }
+         end
          if key ~= NO_VALUE then return key end
       end
    end
