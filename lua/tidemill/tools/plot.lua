@@ -142,10 +142,11 @@ local function add_note(lines, format, ...) lines[#lines + 1] = "(" .. format:fo
 local function sort_bars(points, how)
    local by_label = #points <= BARS_MAX
    for i, p in ipairs(points) do
-      p.place, by_label = i, by_label and position_of(p.name) ~= nil
+      p.position = p.name == values.null and math.huge or position_of(p.name)
+      p.place, by_label = i, by_label and p.position ~= nil
    end
    for _, p in ipairs(points) do
-      p.rank = how.is_ordered and p.place or by_label and position_of(p.name) or -p.y
+      p.rank = how.is_ordered and p.place or by_label and p.position or -p.y
    end
    table.sort(points, function(a, b)
       if a.rank ~= b.rank then return a.rank < b.rank end
@@ -329,7 +330,7 @@ local function points_of(rows, field, how)
       local value = field_of(row, field)
       local y = number_of(value) or is_histogram(value) and value
       local p = y and point_of(row, y, how)
-      local lacks_x = p and how.x and (p.name == nil or p.name == values.null)
+      local lacks_x = p and how.x and p.name == nil
       if p and not lacks_x and type(y) == type((points[1] or p).y) then points[#points + 1] = p end
    end
    return points
@@ -337,14 +338,18 @@ end
 
 ---@param points table[]
 ---@return fun(lines: string[], points: table[], how: table)
+---@return table[] points those that it can draw: null labels a bar, but has no place on a line
 local function picture_for(points)
-   if type(points[1].y) == "table" then return draw_histograms end
-   local all_have_x, x_varies = true, false
+   if type(points[1].y) == "table" then return draw_histograms, points end
+   local all_have_x, x_varies, placed = true, false, {}
    for _, p in ipairs(points) do
-      all_have_x, x_varies = all_have_x and p.x ~= nil, x_varies or p.x ~= points[1].x
+      if p.x or p.name ~= values.null then
+         placed[#placed + 1] = p
+         all_have_x, x_varies = all_have_x and p.x ~= nil, x_varies or p.x ~= placed[1].x
+      end
    end
-   if all_have_x and x_varies then return draw_lines end
-   return points[1].name == nil and draw_bins or draw_bars
+   if all_have_x and x_varies then return draw_lines, placed end
+   return points[1].name == nil and draw_bins or draw_bars, points
 end
 
 --- The fields to draw. A few records with one text each are bars with that label.
@@ -407,9 +412,10 @@ function M.lines(texts, shape, given, width, is_ordered)
          fail("no row has %s; the fields with numbers: %s", needs, all ~= "" and all or "none")
       end
       if field ~= "value" then lines[#lines + 1] = inspect.clean(field) .. ":" end
-      picture_for(points)(lines, points, how)
-      if #points < #rows then
-         add_note(lines, "%d of %d rows are left out: they need %s", #rows - #points, #rows, needs)
+      local draw, drawn = picture_for(points)
+      draw(lines, drawn, how)
+      if #drawn < #rows then
+         add_note(lines, "%d of %d rows are left out: they need %s", #rows - #drawn, #rows, needs)
       end
    end
    return lines

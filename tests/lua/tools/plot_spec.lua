@@ -80,3 +80,10 @@ it("the ends of an axis have enough digits to differ", function()
    assert.equal("y:; 52.520009; 52.520001; 13.404951 13.404952", labels(
       { '{"x":13.404951,"y":52.520001}', '{"x":13.404952,"y":52.520009}' }, "records", { x = "x" }))
 end)
+
+it("null labels a bar, but is no point of a line", function()
+   assert.equal("n:; null 5; a 2", labels({ '{"c":"a","n":2}', '{"c":null,"n":5}' }, "records"))
+   local rows = { '{"t":null,"n":5}', '{"t":"2026-03-01","n":1}', '{"t":"2026-03-02","n":2}' }
+   assert.equal("n:; 2026-03-01 1; 2026-03-02 2; null 5", labels(rows, "records"))
+   assert.matches("^n:; 2; 1; .*1 of 3 rows are left out", labels(rows, "records", { x = "t" }))
+end)
