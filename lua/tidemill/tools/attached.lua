@@ -333,7 +333,6 @@ local function all_functions(world, data, how)
    local f = make_functions(data)
    local reader = reader_module.new {
       data = engine.real_path(data) or data, folder = world.attached.folder,
-      in_cluster = how.in_cluster,
       spec_of = function(version) return spec_of(version, how.run_unsafe) end,
    }
    add_commands(f, data, how.run_unsafe)
@@ -347,12 +346,12 @@ local function all_functions(world, data, how)
          return change(...)
       end
    end
-   if how.in_cluster then edits.refuse_in_cluster(f) end
+   edits.refuse_in_cluster(f, reader)
    return f
 end
 
 --- @param data string the job's data directory
---- @param how table? {folder = the job's working folder, run_unsafe =, in_cluster =}
+--- @param how table? {folder = the job's working folder, run_unsafe =}
 --- @return table the world of tools/prompt.lua
 function M.new(data, how)
    how = how or {}
@@ -386,9 +385,7 @@ function M.main(options)
    if not status then return code, err end
    engine.log("info", ("%s runs %s, at batch %.0f. ? lists the commands"):format(status.job,
       status.script, status.epoch))
-   local figures = engine.ask(options.data, "stats", {})
-   local world = M.new(options.data, { folder = status.folder, run_unsafe = options.run_unsafe,
-      in_cluster = figures ~= nil and figures.instance ~= nil })
+   local world = M.new(options.data, { folder = status.folder, run_unsafe = options.run_unsafe })
    -- From here on, a warning says that an answer is doubtful, so -q must not hide it.
    if options.quiet or options.log_level == "error" then
       engine.log_as("warn", options.log_format)

@@ -60,11 +60,14 @@ function M.add(f, data, run)
 end
 
 --- @param f table<string, function> as M.add has left it
-function M.refuse_in_cluster(f)
+--- @param reader AttachedReader
+function M.refuse_in_cluster(f, reader)
    for _, called in ipairs { "set_state", "delete_state", "import_state", "export_state" } do
       local way_on = called == "export_state" and "`tidemill backup` saves the whole state"
          or "send an input record that the script treats as a command"
-      f[called] = function()
+      local allowed = f[called]
+      f[called] = function(...)
+         if not reader:in_cluster() then return allowed(...) end
          error(("%s: an instance of a cluster has only some of the keys; %s")
             :format(called, way_on), 0)
       end

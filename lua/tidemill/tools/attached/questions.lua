@@ -80,15 +80,16 @@ end
 --- What an operator stores may differ from its results. Say so once for each operator.
 ---@param name string?
 local function note_stored_form(self, name)
-   if self.noted[name or ""] or self.reader.in_cluster then return end
+   if self.noted[name or ""] then return end
    self.noted[name or ""] = true
    name = name or default_operator(self)
    local step, last = find_step(self, name)
+   if not step or self.reader:in_cluster() then return end
    -- Not through the log: with -q too, the form must not pass for the result.
-   if step and (step.windowed or last.windowed) then
+   if step.windowed or last.windowed then
       io.stderr:write(("(this is the stored form, without records that wait in earlier "
          .. "steps; state(%q):take(10) shows the windows' results so far)\n"):format(name))
-   elseif step and last.changes and not STORES_ROWS[step.kind] then
+   elseif last.changes and not STORES_ROWS[step.kind] then
       io.stderr:write(("(this is the stored form; state(%q):take(10) shows the current rows)\n")
          :format(name))
    end
@@ -108,8 +109,8 @@ end
 
 --- Whether the job itself can list the first keys. Of a step without state, it cannot.
 local function can_glance(self, name)
-   return name == nil or self.reader.in_cluster
-      or engine.ask(self.data, "state", { operator = name, limit = 0 }) ~= nil
+   return name == nil or engine.ask(self.data, "state", { operator = name, limit = 0 }) ~= nil
+      or self.reader:in_cluster()
 end
 
 --- @return table? found
@@ -117,7 +118,7 @@ local function ask_key(self, name, key)
    local list, err = engine.ask(self.data, "state", { operator = name, key = key })
    if list then return list[1] end
    local _, last = find_step(self, name)
-   if last and last.changes and err:find("^name an operator") and not self.reader.in_cluster then
+   if last and last.changes and err:find("^name an operator") and not self.reader:in_cluster() then
       err = ("state: the step %q stores no keys. To find one among its rows, write "
          .. "state(%q):filter(function(key) return key == %s end)")
          :format(name, name, type(key) == "table" and "..." or literal.write(key))

@@ -41,7 +41,7 @@ end]]
 ---@class AttachedReader
 ---@field data string the job's data directory
 ---@field folder string? the job's working folder, if the prompt has another
----@field in_cluster boolean
+---@field is_instance boolean? nil until the job has been asked
 ---@field spec_of fun(version: table): table makes the spec of a stored script
 ---@field snapshot userdata?
 ---@field batch number? of the snapshot
@@ -49,9 +49,18 @@ end]]
 local Reader = {}
 Reader.__index = Reader
 
----@param fields table data, folder, in_cluster and spec_of
+---@param fields table data, folder and spec_of
 ---@return AttachedReader
 function M.new(fields) return setmetatable(fields, Reader) end
+
+---@return boolean
+function Reader:in_cluster()
+   if self.is_instance == nil then
+      local figures = engine.ask(self.data, "stats", {})
+      self.is_instance = figures and figures.instance ~= nil
+   end
+   return self.is_instance == true
+end
 
 local NO_ROOM = '; free some space, or ask for single keys with state("name", key) and scan("name")'
 
@@ -81,7 +90,7 @@ local function try_snapshot(self)
 end
 
 local function open_snapshot(self)
-   if self.in_cluster then
+   if self:in_cluster() then
       error("a cluster has no snapshot of all its keys, so its state is not a stream. "
          .. 'state("name", key) and scan("name", after, count) ask the whole cluster', 0)
    end
@@ -219,7 +228,7 @@ end
 ---@return table found, userdata files
 function Reader:rejected(name)
    local path = self.data .. "/" .. name
-   if self.in_cluster then
+   if self:in_cluster() then
       error(("each instance of a cluster keeps its own records. mill.file(%q) reads those of this "
          .. "instance; stats() counts those of all"):format(path), 0)
    end

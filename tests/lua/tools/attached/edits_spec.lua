@@ -25,7 +25,7 @@ it("shows the right form of a call", function()
 end)
 
 it("refuses edits in a cluster", function()
-   edits.refuse_in_cluster(f)
+   edits.refuse_in_cluster(f, { in_cluster = function() return true end })
    assert.matches("input record", half.failure(f.import_state, "a.jsonl"))
    assert.matches("backup", half.failure(f.export_state, "a.jsonl"))
 end)

@@ -26,7 +26,7 @@ function engine.rows_folder()
 end
 
 it("takes one snapshot for several states", function()
-   local r = reader.new { data = "d" }
+   local r = reader.new { data = "d", is_instance = false }
    assert.equal("pairs", half.capture(r.state, r, "a").shape)
    assert.equal("records", half.capture(r.state, r, "b", true).shape)
    assert.same({ 1, 2 }, { snapshots, folders })
@@ -35,14 +35,14 @@ it("takes one snapshot for several states", function()
 end)
 
 it("removes the folder if the disk is full", function()
-   local r = reader.new { data = "d" }
+   local r = reader.new { data = "d", is_instance = false }
    written = { nil, "No space left on device" }
    assert.matches("free some space", half.failure(r.state, r, "a"))
    assert.equal(0, folders)
 end)
 
 it("reads no part of a cluster", function()
-   local r = reader.new { data = "d", in_cluster = true }
+   local r = reader.new { data = "d", is_instance = true }
    assert.matches("scan%(", half.failure(r.state, r, "a"))
    assert.matches('mill.file%("d/late"%)', half.failure(r.rejected, r, "late"))
 end)
