@@ -275,7 +275,9 @@ static void keep_value(struct summaries *s, struct kept_entry *entry, struct sli
         entry->value = arena_alloc(&s->arena, entry->capacity);
         check_memory(s);
     }
-    memcpy(entry->value, value.data, value.size);
+    if (value.size > 0) {
+        memcpy(entry->value, value.data, value.size);
+    }
     entry->size = (uint32_t)value.size;
 }
 
