@@ -359,6 +359,7 @@ def a_long_question_gives_way_to_the_job(place):
                       env={"TIDEMILL_FORK_SHARE_MS": "250"}).process.pid
     wait_until(has_lowered_thread, "the priority is lowered")
     check_equal(os.sched_getscheduler(pid), os.sched_getscheduler(0), "the main thread's class")
+    check_equal(len(os.sched_getaffinity(pid)), (len(os.sched_getaffinity(0)) + 1) // 2, "its cores")
 
 
 @test(sample=0)

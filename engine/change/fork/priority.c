@@ -75,10 +75,12 @@ bool priority_lower_when_due(void)
 #define WATCH_NS   10000000L
 #define NICE_STEP  10 /* a tenth of a processor that another thread wants too; see sched(7) */
 #define MEASURE_MS 200
+#define TRUSTED_MS 60000 /* the next entry begins with a measurement that is younger */
 
 struct priority_watch {
     sem_t end;
     clockid_t main_clock;
+    cpu_set_t cores; /* that the main thread may use otherwise */
     int nice;
     bool has_spare_time; /* the machine had, in the last measurement */
     int64_t since_ms;    /* the start of this measurement; 0: none */
@@ -97,15 +99,19 @@ static int lower_other_thread(void *context, const char *name)
 }
 
 /* Time is spare if the threads get far more than their nice value secures: half of a processor,
- * and a fifth of all. */
+ * and a fifth of all. It stays so until they starve. */
 static void measure(struct priority_watch *w)
 {
     int64_t now_ms = read_ms(CLOCK_MONOTONIC);
     int64_t passed_ms = now_ms - w->since_ms;
     if (passed_ms >= MEASURE_MS) {
         int64_t got_ms = used_ms() - read_ms(w->main_clock) - w->used_ms;
-        w->has_spare_time = w->since_ms != 0 && got_ms * 2 >= passed_ms &&
-                            got_ms * 5 >= passed_ms * sysconf(_SC_NPROCESSORS_ONLN);
+        if (w->since_ms != 0 && w->has_spare_time) {
+            w->has_spare_time = got_ms * 50 >= passed_ms;
+        } else if (w->since_ms != 0) {
+            w->has_spare_time =
+                got_ms * 2 >= passed_ms && got_ms * 5 >= passed_ms * sysconf(_SC_NPROCESSORS_ONLN);
+        }
         w->since_ms = now_ms;
         w->used_ms += got_ms;
     }
@@ -114,10 +120,9 @@ static void measure(struct priority_watch *w)
 static void *watch_threads(void *context)
 {
     struct priority_watch *w = context;
-    int64_t begin_ms = used_ms();
     struct timespec until;
     do {
-        if (used_ms() - begin_ms >= share_ms()) {
+        if (used_ms() >= share_ms()) {
             measure(w);
             (void)disk_list(&disk_real, "/proc/self/task", lower_other_thread, w, NULL);
         }
@@ -128,20 +133,36 @@ static void *watch_threads(void *context)
     return NULL;
 }
 
+/* A low priority is not enough: a job's threads wake more slowly if no core is idle. Threads that
+ * start from now on inherit the set. */
+static void leave_half_of(cpu_set_t cores)
+{
+    int kept = (CPU_COUNT(&cores) + 1) / 2;
+    for (size_t i = 0; CPU_COUNT(&cores) > kept; i++) {
+        CPU_CLR(i, &cores);
+    }
+    (void)sched_setaffinity(0, sizeof cores, &cores);
+}
+
 void priority_watch_threads(bool is_on)
 {
     static bool was_on;
     static pthread_t watcher;
     static struct priority_watch w;
     if (is_on && !was_on) {
-        w = (struct priority_watch){.nice = getpriority(PRIO_PROCESS, 0) + NICE_STEP};
+        w.nice = getpriority(PRIO_PROCESS, 0) + NICE_STEP;
+        w.has_spare_time &= read_ms(CLOCK_MONOTONIC) - w.since_ms < TRUSTED_MS;
+        w.since_ms = 0;
         (void)pthread_getcpuclockid(pthread_self(), &w.main_clock);
+        (void)sched_getaffinity(0, sizeof w.cores, &w.cores);
+        leave_half_of(w.cores);
         sem_init(&w.end, 0, 0);
         thread_start(&watcher, watch_threads, &w);
     } else if (was_on && !is_on) {
         sem_post(&w.end);
         pthread_join(watcher, NULL);
         sem_destroy(&w.end);
+        (void)sched_setaffinity(0, sizeof w.cores, &w.cores);
     }
     was_on = is_on;
 }

@@ -19,8 +19,9 @@
 bool priority_lower_when_due(void);
 
 /**
- * The same for a prompt: while this is on, the time is counted, and threads are lowered as they
+ * The same for a prompt: while this is on, and after that time, threads are lowered as they
  * appear. The main thread keeps its priority, because only root could raise it again. Somebody
  * waits for the answer, so on a busy machine the threads only get a higher nice value.
+ * They all use at most half of the cores, rounded up.
  */
 void priority_watch_threads(bool is_on);
