@@ -135,6 +135,10 @@ def any_instance_answers_for_the_whole_cluster_or_names_a_silent_one(place):
 
 @test
 def why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
+    def why():
+        fleet.diary[1:] = [place.run("why", "--data", "a/data").out.decode()]
+        return fleet.diary[1]
+
     with Fleet(place, broker.shared()) as fleet:
         for name in "ab":
             fleet.start(name)
@@ -143,9 +147,7 @@ def why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
         place.run("pause", "--data", "b/data").exits(0)
         wanted = (rf"{b} has 8 shards\nit takes no input: it is paused.*no window closes.*"
                   rf"-in-\d, on {b}, holds it back")
-        fleet.wait_until(
-            lambda: re.search(wanted, place.run("why", "--data", "a/data").out.decode(), re.S),
-            "why names b and its partition")
+        fleet.wait_until(lambda: re.search(wanted, why(), re.S), "why names b and its partition")
 
 
 @test(slow=True)
