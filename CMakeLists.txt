@@ -1,8 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
-project(tidemill VERSION 0.4.0 LANGUAGES C CXX)
+set(GIVEN_CC "$ENV{CC}") # project() replaces it, but only in a new build folder
+project(tidemill VERSION 0.5.0 LANGUAGES C CXX)
 
 option(TIDEMILL_FAILPOINTS "compile the failpoints in: test builds only" OFF)
 option(TIDEMILL_TESTS "build the unit tests" ON)
+option(TIDEMILL_COVERAGE "count the lines of C and Lua that run (clang)" OFF)
 set(TIDEMILL_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -31,6 +33,10 @@ include(cmake/unity.cmake)
 set(TIDEMILL_LUAJIT_FOLDER ${CMAKE_SOURCE_DIR}/build/luajit CACHE PATH "where LuaJIT is built")
 set(LUAJIT_FOLDER ${TIDEMILL_LUAJIT_FOLDER})
 set(LUAJIT ${CMAKE_CROSSCOMPILING_EMULATOR} ${LUAJIT_FOLDER}/bin/luajit)
+# The presets share this LuaJIT, so one with another compiler must not build it again.
+if(NOT CMAKE_TOOLCHAIN_FILE)
+   set(ENV{CC} "${GIVEN_CC}")
+endif()
 execute_process(COMMAND ${CMAKE_SOURCE_DIR}/tools/luajit/get ${LUAJIT_FOLDER}
    ${CROSS_PREFIX} ${CMAKE_CROSSCOMPILING_EMULATOR} COMMAND_ERROR_IS_FATAL ANY)
 file(GLOB LUAJIT_RECIPE CONFIGURE_DEPENDS tools/luajit/* engine/pipeline/script/jit_settings.h)
@@ -103,6 +109,9 @@ target_link_libraries(tidemill_abi PRIVATE tidemill_flags)
 
 # --- the Lua half, inside the program ----------------------------------------------------------
 file(GLOB_RECURSE LUA_MODULES CONFIGURE_DEPENDS lua/tidemill/*.lua)
+if(TIDEMILL_COVERAGE)
+   include(cmake/coverage.cmake)
+endif()
 list(APPEND LUA_MODULES ${MADE}/tidemill/declarations.lua)
 file(GLOB_RECURSE EXAMPLES CONFIGURE_DEPENDS scripts/*)
 list(FILTER EXAMPLES EXCLUDE REGEX "/scripts/nexmark/") # not for `tidemill new`
@@ -139,3 +148,11 @@ if(TIDEMILL_TESTS)
    add_subdirectory(tests)
 endif()
 make_groups()
+
+set(TIDEMILL_WANTED "" CACHE STRING "the targets that the chosen tests need: tests/tiers/builds.py")
+add_custom_target(wanted)
+foreach(target ${TIDEMILL_WANTED})
+   if(TARGET ${target}) # the cache may name one that is gone
+      add_dependencies(wanted ${target})
+   endif()
+endforeach()

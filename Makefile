@@ -1,6 +1,6 @@
 # The commands of this project. `make` builds build/tidemill; the rest is in CONTRIBUTING.md.
-.PHONY: all run test test-rest test-all test-slow test-bare bench check setup install uninstall
-.PHONY: package image archive release pages clean
+.PHONY: all run test test-rest test-all test-slow test-bare coverage bench check setup
+.PHONY: install uninstall package image archive release pages clean
 
 MAKEFLAGS += --no-print-directory
 JOBS := $(shell nproc)
@@ -24,10 +24,14 @@ test-rest:
 	@tools/test rest
 
 test-all:
-	@tools/test all
+	@tools/test full
 
 test-slow:
 	@tools/test slow
+
+# The lines of C and Lua that the gate reaches. TESTS=full compares it with the full tier.
+coverage:
+	@tools/coverage $(TESTS)
 
 test-bare:
 	@tools/bare $(if $(RELEASE),--release $(RELEASE))

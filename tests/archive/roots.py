@@ -7,7 +7,6 @@ import os
 import pathlib
 import shutil
 import subprocess
-import tempfile
 import threading
 
 from harness import REPOSITORY
@@ -18,14 +17,6 @@ DEBIANS = ("Debian 11", "Debian 12", "Debian 13")
 OLDEST = "glibc 2.28"  # and nothing else: no shell, /etc, locale, terminals or time zones
 ALL = (OLDEST, *DEBIANS)
 LOCKS, MADE = {name: threading.Lock() for name in ALL}, set()
-
-
-def unpack(archive):
-    (FOLDER / "tmp").mkdir()
-    (FOLDER / "tmp").chmod(0o1777)
-    os.environ["TMPDIR"] = tempfile.tempdir = str(FOLDER / "tmp")
-    UNPACKED.mkdir()
-    subprocess.run(["tar", "-x", "--strip-components=1", "-C", UNPACKED, "-f", archive], check=True)
 
 
 def make_oldest(root):

@@ -28,7 +28,6 @@ import windows_oracle
 from harness import DEBUG, REPOSITORY, check, check_equal
 
 JOBS = pathlib.Path(__file__).resolve().parent / "jobs"
-REACHED = None  # file that collects the failpoints that were reached; set by run
 UNPUBLISHED_MAX = 16  # epochs that may be published again after a kill
 
 
@@ -75,10 +74,8 @@ class Scenario:
         return ("run", *more, "--option", f"batch_bytes={self.batch_bytes}",
                 "--option", f"workers={self.workers}", *given, *self.options, self.script)
 
-    def start(self, *more, failpoint=None, log=True):
+    def start(self, *more, failpoint=None):
         environment = dict(self.environment)
-        if REACHED and log:
-            environment["TIDEMILL_FAILPOINT_LOG"] = str(REACHED)
         if failpoint:
             environment["TIDEMILL_FAILPOINT"] = failpoint
         return self.place.start(*self.command(*more), program=self.program, env=environment)

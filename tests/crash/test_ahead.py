@@ -1,6 +1,8 @@
 """A commit goes wrong while the workers fill the next batch: it is delayed, so that they come far.
 """
-from harness import test, wait_until
+import pytest
+
+from harness import wait_until
 from scenarios import Stdout, Totals, Windows
 from test_taking_over import is_ready
 
@@ -22,24 +24,24 @@ def prepared(place, make):
     return scenario
 
 
-@test(each=[Totals, Windows, LargeRows], sample=0)
-def a_kill_while_the_next_batch_fills_loses_and_doubles_nothing(place, make):
+@pytest.mark.parametrize("make", [Totals, Windows, LargeRows])
+def test_a_kill_while_the_next_batch_fills_loses_and_doubles_nothing(place, make):
     scenario = prepared(place, make)
     scenario.run_and_kill(f"{SLOW},commit_after_write:kill@2")
     scenario.finish()
     scenario.check()
 
 
-@test(each=[Totals, Windows, LargeRows], sample=0)
-def a_commit_of_unknown_outcome_discards_what_was_filled(place, make):
+@pytest.mark.parametrize("make", [Totals, Windows, LargeRows])
+def test_a_commit_of_unknown_outcome_discards_what_was_filled(place, make):
     scenario = prepared(place, make)
     scenario.run_once(failpoint=f"{SLOW},commit_after_write:enospc@2").exits(0).says(
         "waiting for space")
     scenario.check()
 
 
-@test(each=[Totals, LargeRows], sample=0)
-def a_failed_commit_leaves_nothing_of_the_next_batch(place, make):
+@pytest.mark.parametrize("make", [Totals, LargeRows])
+def test_a_failed_commit_leaves_nothing_of_the_next_batch(place, make):
     scenario = prepared(place, make)
     scenario.run_once(failpoint=f"{SLOW},commit_after_write:eio@2").exits(1, 3)
     scenario.finish()
@@ -55,8 +57,7 @@ class Commanded(Totals):
             self.add_file()
 
 
-@test(sample=0)
-def commands_may_come_while_the_next_batch_fills(place):
+def test_commands_may_come_while_the_next_batch_fills(place):
     """The job spends nearly all its time in commits, and has a backlog."""
     scenario = prepared(place, Commanded)
     running = scenario.start(failpoint="commit_before_write:delay@1+")

@@ -2,9 +2,11 @@
 import collections
 import json
 
+import pytest
+
 import alerts_oracle
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 from scenarios import JOBS, Scenario
 
 
@@ -35,8 +37,8 @@ class Alerts(Scenario):
             check_equal(came[key], rows, f"the rows of {key}")
 
 
-@test(each=["commit_before_write", "commit_after_write", "redo_after_part"], sample=0)
-def a_kill_loses_and_doubles_no_row_of_an_alert(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
+def test_a_kill_loses_and_doubles_no_row_of_an_alert(place, failpoint):
     scenario = Alerts(place, workers=2)
     scenario.prepare()
     for _ in range(2):

@@ -6,8 +6,9 @@ import re
 import signal
 import time
 
-import scenarios
-from harness import DEBUG, SLOW, Wrong, check, check_equal, test
+import pytest
+
+from harness import DEBUG, SLOW, Wrong, check, check_equal
 from receiving import Received
 from scenarios import BulkTotals, Stdout, Totals
 from test_damage import (AtRest, Backup, Unpublished, UnpublishedParts, UnpublishedRows, WithChanges,
@@ -18,8 +19,6 @@ MAKING = ("backup_write", "backup_before_rename", "backup_after_rename", "backup
 
 def tool(scenario, *words, failpoint=None):
     environment = {"TIDEMILL_FAILPOINT": failpoint} if failpoint else {}
-    if scenarios.REACHED:
-        environment["TIDEMILL_FAILPOINT_LOG"] = str(scenarios.REACHED)
     return scenario.place.run(*words, program=DEBUG, env=environment, may_die=bool(failpoint))
 
 
@@ -34,9 +33,9 @@ def backed_up(place):
     return scenario
 
 
-@test(each=[f"{name}:{how}@1" for name in MAKING for how in ("kill", "enospc")
-            if SLOW or how == "kill"])
-def a_backup_that_fails_leaves_a_whole_one(place, failpoint):
+@pytest.mark.parametrize("failpoint", [f"{name}:{how}@1" for name in MAKING for how in ("kill", "enospc")
+                                       if SLOW or how == "kill"])
+def test_a_backup_that_fails_leaves_a_whole_one(place, failpoint):
     scenario = backed_up(place)
     into = ("backup", "totals", "--into", "bk", "--keep", "1")
     tool(scenario, *into, failpoint=failpoint).exits(-signal.SIGKILL if "kill" in failpoint else 1)
@@ -46,10 +45,11 @@ def a_backup_that_fails_leaves_a_whole_one(place, failpoint):
     scenario.check()
 
 
-@test(each=[*(f"restore_after_move:kill@{hit}" for hit in (range(1, 12) if SLOW else (2, 9))),
-            "backup_write:enospc@3", "restore_before_decision:kill@1",
-            *(["backup_write:kill@3", "restore_after_move:eio@3"] if SLOW else [])])
-def a_restore_takes_effect_whole_or_not_at_all(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    *(f"restore_after_move:kill@{hit}" for hit in (range(1, 12) if SLOW else (2, 9))),
+    "backup_write:enospc@3", "restore_before_decision:kill@1",
+    *(["backup_write:kill@3", "restore_after_move:eio@3"] if SLOW else [])])
+def test_a_restore_takes_effect_whole_or_not_at_all(place, failpoint):
     scenario = backed_up(place)
     tool(scenario, "restore", "bk", "totals", "--publish-again", failpoint=failpoint) \
         .exits(-signal.SIGKILL if "kill" in failpoint else 1)
@@ -132,18 +132,19 @@ def damage_and_judge(place, make, count=None):
 SMALL = [WithChanges, Unpublished, UnpublishedRows, Unread, UnpublishedParts]
 
 
-@test(each=SMALL, sample=0)
-def a_job_that_is_called_sound_goes_on_rightly(place, make):
+@pytest.mark.parametrize("make", SMALL)
+def test_a_job_that_is_called_sound_goes_on_rightly(place, make):
     damage_and_judge(place, make, 3)
 
 
-@test(each=[*SMALL, AtRest, WithTables], slow=True)
-def whichever_file_is_damaged_the_verdict_is_right(place, make):
+@pytest.mark.slow
+@pytest.mark.parametrize("make", [*SMALL, AtRest, WithTables])
+def test_whichever_file_is_damaged_the_verdict_is_right(place, make):
     damage_and_judge(place, make)
 
 
-@test(each=["the oldest is cut", "the next is gone"], sample=0)
-def an_older_log_that_lost_writes_is_found_and_refused(place, how):
+@pytest.mark.parametrize("how", ["the oldest is cut", "the next is gone"])
+def test_an_older_log_that_lost_writes_is_found_and_refused(place, how):
     scenario = AtRest(place)
     scenario.prepare()
     scenario.run_once().exits(0)
@@ -163,8 +164,8 @@ def an_older_log_that_lost_writes_is_found_and_refused(place, how):
     scenario.check_output()
 
 
-@test(each=[Totals, Received, BulkTotals, Stdout], sample=0, slow=SLOW)
-def what_a_kill_leaves_is_sound(place, make):
+@pytest.mark.parametrize("make", [Totals, Received, BulkTotals, Stdout])
+def test_what_a_kill_leaves_is_sound(place, make):
     scenario = make(place)
     scenario.prepare()
     chance = random.Random(make.__name__)

@@ -1,8 +1,10 @@
 """The checks find what they must find: output of a good run is tampered with, in one way each."""
 import shutil
 
+import pytest
+
 import oracle
-from harness import check, test
+from harness import check
 from scenarios import Batches, Folders, Stdout, Totals, WordCount
 from test_damage import Backup
 
@@ -89,8 +91,8 @@ def set_out(scenario, change):
     scenario.ends[-1].out = change(scenario.ends[-1].out)
 
 
-@test(each=[s.__name__ for s in TAMPERINGS])
-def the_checks_find_each_tampering(place, name):
+@pytest.mark.parametrize("name", [s.__name__ for s in TAMPERINGS])
+def test_the_checks_find_each_tampering(place, name):
     make, tamperings = next((s, t) for s, t in TAMPERINGS.items() if s.__name__ == name)
     scenario = make(place)
     scenario.prepare()

@@ -5,8 +5,10 @@ import re
 import shutil
 import struct
 
+import pytest
+
 import oracle
-from harness import REPOSITORY, SLOW, Wrong, check, test
+from harness import REPOSITORY, SLOW, Wrong, check
 from scenarios import Fresh, SpillingTotals, Stdout, Totals, WordCount
 
 TRIES = 150 if SLOW else 6  # for each kind of file
@@ -180,19 +182,19 @@ def damage(place, kind, how, tries):
         start_damaged(scenario, how(chance.choice(files), chance))
 
 
-@test(each=KINDS)
-def a_flipped_bit_is_refused_or_harmless(place, kind):
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_flipped_bit_is_refused_or_harmless(place, kind):
     damage(place, kind, flip, TRIES)
 
 
-@test(each=[k for k in KINDS if k != "LOCK"])
-def a_file_that_lost_its_end_is_refused_or_harmless(place, kind):
+@pytest.mark.parametrize("kind", [k for k in KINDS if k != "LOCK"])
+def test_a_file_that_lost_its_end_is_refused_or_harmless(place, kind):
     """The manifest more often: between its records it ends well."""
     damage(place, kind, cut, 5 * TRIES if kind == "the manifest" else TRIES)
 
 
-@test(each=[k for k in KINDS if k not in GONE_IS_KNOWN])
-def a_file_that_is_gone_is_refused_or_harmless(place, kind):
+@pytest.mark.parametrize("kind", [k for k in KINDS if k not in GONE_IS_KNOWN])
+def test_a_file_that_is_gone_is_refused_or_harmless(place, kind):
     damage(place, kind, remove, 2)
 
 
@@ -204,8 +206,8 @@ EPOCHS = {
 }
 
 
-@test(each=EPOCHS)
-def a_rewound_store_is_refused_although_epochs_is_damaged(place, how):
+@pytest.mark.parametrize("how", EPOCHS)
+def test_a_rewound_store_is_refused_although_epochs_is_damaged(place, how):
     """The parts that would tell were taken away."""
     scenario = WordCount(place)
     scenario.prepare()
@@ -250,8 +252,7 @@ def set_format_version(log, version):
     log.write_bytes(data)
 
 
-@test
-def a_data_directory_of_a_newer_format_is_refused(place):
+def test_a_data_directory_of_a_newer_format_is_refused(place):
     scenario = Totals(place)
     scenario.prepare()
     scenario.run_once().exits(0)

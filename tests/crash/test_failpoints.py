@@ -1,5 +1,5 @@
 """A kill, an input/output error and a full disk at every failpoint; then a restart and the five
-checks. TABLE says which job reaches which failpoint; that each is there and was reached is a test.
+checks. TABLE says which job reaches which failpoint; a test fails if its job does not.
 """
 import contextlib
 import dataclasses
@@ -7,11 +7,13 @@ import pathlib
 import signal
 import time
 
+import pytest
+
 import oracle
-import scenarios
 import stepping
 from converting import Converted, RemotelyConverted
-from harness import DEBUG, Place, check, check_equal, test, wait_until
+from harness import DEBUG, Place, check, check_equal, wait_until
+from programs import PYTEST
 from receiving import Printed, Received, TornReceived
 from scenarios import (ArrayTotals, Batches, BigBatches, BulkJoins, BulkTotals, Corrections,
                        Folders, Fresh, GivingUp, InterruptedTotals, Joins, Migrating, Ordered,
@@ -30,8 +32,6 @@ OPENING = ("store_after_create", "store_before_create", "marker_after_sync", "op
            "open_after_sweep")
 HANDOVER = ("handover_after_marks", "handover_after_open",
             "handover_before_close")  # test_taking_over.py reaches them
-PAST = ("past_after_copy", "past_after_drop", "past_write")  # test_past.py reaches them
-FOLDER = ("folder_after_end",)  # test_folder_saves.py reaches it
 
 # The first job of a failpoint is the one whose faults are tried too.
 TABLE = {
@@ -97,18 +97,20 @@ def kill_and_check(case, place, hit, **options):
     scenario.check()
 
 
-@test(each=CASES)
-def a_kill_at_the_first_hit_loses_and_doubles_nothing(place, case):
+@pytest.mark.parametrize("case", CASES)
+def test_a_kill_at_the_first_hit_loses_and_doubles_nothing(place, case):
     kill_and_check(case, place, 1)
 
 
-@test(each=CASES, slow=True)
-def a_kill_with_four_workers_loses_and_doubles_nothing(place, case):
+@pytest.mark.slow
+@pytest.mark.parametrize("case", CASES)
+def test_a_kill_with_four_workers_loses_and_doubles_nothing(place, case):
     kill_and_check(case, place, 1, workers=4)
 
 
-@test(each=CASES, slow=True)
-def a_kill_at_later_hits_loses_and_doubles_nothing(place, case):
+@pytest.mark.slow
+@pytest.mark.parametrize("case", CASES)
+def test_a_kill_at_later_hits_loses_and_doubles_nothing(place, case):
     """The second, then others up to the last one: each that is tried is checked."""
     def is_reached(hit):
         inner = Place(place / str(hit))
@@ -129,9 +131,11 @@ def a_kill_at_later_hits_loses_and_doubles_nothing(place, case):
             beyond = middle
 
 
-@test(each=[c for c in FIRST_CASES if c.scenario in (Totals, Stdout, Received)] +
-      [Case(Folders, "file_output_after_rename"), Case(Folders, "commit_after_write")])
-def after_a_kill_fresh_starts_over(place, case):
+@pytest.mark.parametrize(
+    "case",
+    [c for c in FIRST_CASES if c.scenario in (Totals, Stdout, Received)] +
+    [Case(Folders, "file_output_after_rename"), Case(Folders, "commit_after_write")])
+def test_after_a_kill_fresh_starts_over(place, case):
     """Whatever the kill has left, --fresh removes it, though a store may not know yet of a folder
     that it has begun to write to."""
     scenario = case.make(place)
@@ -141,8 +145,8 @@ def after_a_kill_fresh_starts_over(place, case):
     scenario.check()
 
 
-@test(each=[Totals, WordCount, Folders, Stdout, BigBatches])
-def what_was_not_committed_is_removed_and_not_published(place, make):
+@pytest.mark.parametrize("make", [Totals, WordCount, Folders, Stdout, BigBatches])
+def test_what_was_not_committed_is_removed_and_not_published(place, make):
     """The input is gone at the restart: no epoch comes that would write over what is left."""
     scenario = make(place)
     scenario.prepare()
@@ -152,8 +156,8 @@ def what_was_not_committed_is_removed_and_not_published(place, make):
     scenario.check()
 
 
-@test(each=[Stdout, Batches])
-def only_the_last_batches_come_again(place, make):
+@pytest.mark.parametrize("make", [Stdout, Batches])
+def test_only_the_last_batches_come_again(place, make):
     """A commit marks what was published before it. So only the fourth batch has no mark."""
     scenario = make(place)
     scenario.prepare()
@@ -171,8 +175,8 @@ def only_the_last_batches_come_again(place, make):
     check(scenario.repeated <= 1, "{} batches came again", scenario.repeated)
 
 
-@test(each=FIRST_CASES)
-def after_an_input_output_error_a_restart_is_right(place, case):
+@pytest.mark.parametrize("case", FIRST_CASES)
+def test_after_an_input_output_error_a_restart_is_right(place, case):
     scenario = case.make(place)
     end = scenario.run_once(failpoint=f"{case.failpoint}:eio@1")
     end.exits(1, 3).says("Input/output error|EIO")
@@ -182,8 +186,7 @@ def after_an_input_output_error_a_restart_is_right(place, case):
     scenario.check()
 
 
-@test
-def a_job_that_fails_ends_with_exit_code_1_each_time(place):
+def test_a_job_that_fails_ends_with_exit_code_1_each_time(place):
     """Workers are busy when the publishing of an earlier epoch fails: twenty times, for chance."""
     for n in range(20):
         inner = Place(place / str(n))
@@ -192,17 +195,17 @@ def a_job_that_fails_ends_with_exit_code_1_each_time(place):
         scenario.run_once(failpoint="epochs_after_sync:eio@1").exits(1)
 
 
-@test(each=[c for c in FIRST_CASES if c.failpoint not in ENDS_WHEN_FULL] +
-      [Case(BulkJoins, name) for name in BULK])  # where a worker writes ahead
-def a_full_disk_is_waited_for(place, case):
+@pytest.mark.parametrize("case", [c for c in FIRST_CASES if c.failpoint not in ENDS_WHEN_FULL] +
+                         [Case(BulkJoins, name) for name in BULK])  # where a worker writes ahead
+def test_a_full_disk_is_waited_for(place, case):
     scenario = case.make(place)
     end = scenario.run_once(failpoint=f"{case.failpoint}:enospc@1")
     end.exits(0).says("No space left on device; waiting for space")
     scenario.check()
 
 
-@test(each=[c for c in FIRST_CASES if c.failpoint in ENDS_WHEN_FULL])
-def a_full_disk_at_the_end_is_said(place, case):
+@pytest.mark.parametrize("case", [c for c in FIRST_CASES if c.failpoint in ENDS_WHEN_FULL])
+def test_a_full_disk_at_the_end_is_said(place, case):
     scenario = case.make(place)
     end = scenario.run_once(failpoint=f"{case.failpoint}:enospc@1")
     end.exits(0, 1, 3).says("No space left on device")
@@ -210,8 +213,8 @@ def a_full_disk_at_the_end_is_said(place, case):
     scenario.check()
 
 
-@test(each=range(1, 14))  # those of a start first
-def a_disk_that_is_full_at_a_commit_is_waited_for(place, hit):
+@pytest.mark.parametrize("hit", range(1, 14))  # those of a start first
+def test_a_disk_that_is_full_at_a_commit_is_waited_for(place, hit):
     scenario = Case(Totals, "commit_write").make(place)
     end = scenario.run_once(failpoint=f"commit_write:enospc@{hit}")
     end.exits(0).says("No space left on device; waiting for space")
@@ -226,8 +229,8 @@ return job
 """
 
 
-@test(each=range(4, 12))
-def a_full_disk_while_a_skip_is_noted_skips_nothing_else(place, hit):
+@pytest.mark.parametrize("hit", range(4, 12))
+def test_a_full_disk_while_a_skip_is_noted_skips_nothing_else(place, hit):
     place.write("in/a", "".join(f"{n}\n" for n in range(60)))
     place.write("job.lua", ENDLESS)
     end = place.run("run", "--once", "job.lua", program=DEBUG,
@@ -249,8 +252,7 @@ def has_open(running, folder):
     return False
 
 
-@test
-def a_signal_while_no_store_is_open_ends_well(place):
+def test_a_signal_while_no_store_is_open_ends_well(place):
     """The disk is full at a commit, and then also when the store is opened anew."""
     scenario = Case(Totals, "commit_write").make(place)
     running = scenario.start(
@@ -262,8 +264,7 @@ def a_signal_while_no_store_is_open_ends_well(place):
     scenario.check()
 
 
-@test
-def a_disk_that_stays_full_stops_the_job_until_it_is_stopped(place):
+def test_a_disk_that_stays_full_stops_the_job_until_it_is_stopped(place):
     scenario = Case(Totals, "file_output_write").make(place)
     running = scenario.start("--once", failpoint="file_output_write:enospc@3+")
     running.wait_for_text("waiting for space")
@@ -276,17 +277,13 @@ def a_disk_that_stays_full_stops_the_job_until_it_is_stopped(place):
     scenario.check()
 
 
-@test(last=True)
-def every_failpoint_was_reached(place):
+@pytest.mark.gate
+def test_the_gate_stops_a_job_at_every_failpoint(place):
+    """Each of these tests fails unless its job gets there."""
     names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
     names = [n for n in names if not n.startswith(("cluster_", "kafka_"))]  # tests/kafka has those
-    repairs = {n for n in names if n.startswith(("repair_", "swap_"))}  # test_repairs.py
-    repairs |= {n for n in names if n.startswith("rebuild_")}  # test_rebuilds.py
-    repairs |= {n for n in names if n.startswith("retry_")}  # test_retries.py
-    repairs |= {n for n in names if n.startswith(("backup_", "restore_"))}  # test_backups.py
     check(len(names) > 20, "the build lists only {} failpoints: {}", len(names), names)
-    elsewhere = {*HANDOVER, *PAST, *FOLDER, *repairs}
-    check_equal(sorted(set(names) - {c.failpoint for c in CASES} - elsewhere), [],
-                "failpoints that no job of TABLE is said to reach")
-    reached = set(scenarios.REACHED.read_text().split())
-    check_equal(sorted(set(names) - reached), [], "failpoints that no job has reached")
+    listed = place.run(*PYTEST[1:], "--collect-only", "--tier=gate", pathlib.Path(__file__).parent,
+                       program=PYTEST[0]).exits(0).out.decode()
+    check_equal([name for name in names if f"[{name}" not in listed], [],
+                "failpoints that are the parameter of no test of the gate")

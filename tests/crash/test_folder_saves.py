@@ -2,8 +2,9 @@
 import signal
 import time
 
-import scenarios
-from harness import DEBUG, test, wait_until
+import pytest
+
+from harness import DEBUG, wait_until
 
 SCRIPT = """local job = require("tidemill").job("a", {{ batch = "100ms" }})
 job:rate_stream({{ rows_per_second = 10 }}):map(function() return "{}" end):to_stdout()
@@ -11,12 +12,10 @@ return job
 """
 
 
-@test(sample=0)
-def a_save_just_after_the_end_of_a_job_starts_it_again(place):
+@pytest.mark.parametrize("failpoint", ["folder_after_end"])
+def test_a_save_just_after_the_end_of_a_job_starts_it_again(place, failpoint):
     place.write("jobs/a.lua", SCRIPT.format("first"))
-    running = place.start("run", "jobs", program=DEBUG, env={
-        "TIDEMILL_FAILPOINT": "folder_after_end:stop@1",
-        "TIDEMILL_FAILPOINT_LOG": str(scenarios.REACHED)})
+    running = place.start("run", "jobs", program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{failpoint}:stop@1"})
     wait_until(lambda: b"first" in running.out(), "the job runs")
     place.run("stop", "a").exits(0)
     running.wait_until_frozen()

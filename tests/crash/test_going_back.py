@@ -5,10 +5,12 @@ import json
 import os
 import signal
 
+import pytest
+
 import control
 import jobs
 import oracle
-from harness import DEBUG, check_equal, test, wait_until
+from harness import DEBUG, check_equal, wait_until
 
 AROUND_THE_COMMIT = ["commit_before_write", "commit_after_write"]
 
@@ -44,8 +46,8 @@ def has_run_a_batch(place):
     return end.code == 0 and json.loads(end.out).get("batches", 0) > 0
 
 
-@test(each=AROUND_THE_COMMIT, sample=0)
-def an_undo_and_its_note_of_the_withdrawn_text_are_one_commit(place, failpoint):
+@pytest.mark.parametrize("failpoint", AROUND_THE_COMMIT)
+def test_an_undo_and_its_note_of_the_withdrawn_text_are_one_commit(place, failpoint):
     for line, version in (("a", "good"), ("b", "bad")):
         save(place, version)
         run(place, line).exits(0)
@@ -66,8 +68,8 @@ def release(place, version):
     os.replace(place / "link", place / "current")
 
 
-@test(each=AROUND_THE_COMMIT, sample=0)
-def a_first_batch_and_the_link_to_its_script_are_one_commit(place, failpoint):
+@pytest.mark.parametrize("failpoint", AROUND_THE_COMMIT)
+def test_a_first_batch_and_the_link_to_its_script_are_one_commit(place, failpoint):
     release(place, "one")
     end = run(place, "a", "current/job.lua", may_die=True,
               env={"TIDEMILL_FAILPOINT": f"{failpoint}:kill@1"})

@@ -3,8 +3,10 @@ import collections
 import itertools
 import json
 
+import pytest
+
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from scenarios import JOBS, Patterns, Scenario
 
 
@@ -31,8 +33,8 @@ class Growing(Scenario):
         check_equal(dict(map(json.loads, oracle.part_bytes(self.out).splitlines())), wanted, "rows")
 
 
-@test(each=["commit_before_write", "commit_after_write", "redo_after_part"], sample=0)
-def a_kill_loses_and_doubles_no_value_of_a_large_set(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
+def test_a_kill_loses_and_doubles_no_value_of_a_large_set(place, failpoint):
     scenario = Growing(place, workers=2)
     scenario.prepare()
     for _ in range(2):
@@ -50,8 +52,8 @@ class LongSteps(Patterns):
         return b"k %s %s %d" % (time, number, value)
 
 
-@test(each=["commit_before_write", "commit_after_write", "redo_after_part"], sample=0)
-def a_kill_loses_and_doubles_no_record_of_a_long_step(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
+def test_a_kill_loses_and_doubles_no_record_of_a_long_step(place, failpoint):
     scenario = LongSteps(place, workers=2)
     scenario.prepare()
     for _ in range(2):

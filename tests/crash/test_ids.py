@@ -2,8 +2,10 @@
 import collections
 import signal
 
+import pytest
+
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 from scenarios import JOBS, Scenario
 
 
@@ -27,8 +29,8 @@ class Ids(Scenario):
                     {key: {b"id": min(own)} for key, own in ids.items()}, "min")
 
 
-@test(each=("commit_before_write", "commit_after_write", "redo_after_part"))
-def the_largest_id_is_exact_after_a_kill(place, failpoint):
+@pytest.mark.parametrize("failpoint", ("commit_before_write", "commit_after_write", "redo_after_part"))
+def test_the_largest_id_is_exact_after_a_kill(place, failpoint):
     scenario = Ids(place, workers=2)
     scenario.prepare()
     scenario.run_once(failpoint=f"{failpoint}:kill@4", may_die=True).exits(-signal.SIGKILL)

@@ -1,12 +1,14 @@
 """Kills in the first batch after a jump of the machine's clock."""
+import pytest
+
 import oracle
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 from jobs import run_once, script
 from wrong_clock import Clock
 
 
-@test(each=["commit_after_write", "commit_before_write"])
-def a_kill_after_a_jump_of_the_clock_loses_no_batch_of_a_window(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_after_write", "commit_before_write"])
+def test_a_kill_after_a_jump_of_the_clock_loses_no_batch_of_a_window(place, failpoint):
     place.write("in/a", "")
     script(place, """lines:map_to_pair(function() return "all", 1 end)
         :reduce_by_key_and_window(function(a, b) return a + b end, "1h"):to_files("out")""")

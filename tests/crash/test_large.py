@@ -5,8 +5,10 @@ import random
 import re
 import time
 
+import pytest
+
 import oracle
-from harness import RELEASE, check, test
+from harness import RELEASE, check
 from scenarios import WordCount
 
 FILES, FILE_BYTES = 8, 25 * 10**6
@@ -49,8 +51,8 @@ def watch_resident(running):
     return most
 
 
-@test(slow=True)
-def two_hundred_megabytes_are_counted_within_96_mib(place):
+@pytest.mark.slow
+def test_two_hundred_megabytes_are_counted_within_96_mib(place):
     scenario = Large(place, workers=2, program=RELEASE)
     scenario.prepare()
     running = scenario.start("--once")
@@ -60,8 +62,8 @@ def two_hundred_megabytes_are_counted_within_96_mib(place):
     check(0 < most <= RESIDENT_MAX_KIB, "{} KiB were resident", most)
 
 
-@test(slow=True)
-def two_hundred_megabytes_survive_twenty_kills(place):
+@pytest.mark.slow
+def test_two_hundred_megabytes_survive_twenty_kills(place):
     scenario = Large(place, workers=2, program=RELEASE)
     scenario.prepare()
     chance, kills, starts = random.Random(5), 0, 0

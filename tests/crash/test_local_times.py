@@ -4,8 +4,10 @@ import datetime
 import os
 import zoneinfo
 
+import pytest
+
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 from scenarios import JOBS, Scenario
 
 FALL = 1729990800  # 2024-10-27: 03:00 in Berlin becomes 02:00
@@ -21,8 +23,8 @@ class LocalTimes(Scenario):
         os.utime(self.place.write("in/log", text), (FALL + 100 * 86400,) * 2)
 
 
-@test(each=(3, 5, 7))
-def a_crash_within_the_repeated_hour_changes_no_time(place, batch):
+@pytest.mark.parametrize("batch", (3, 5, 7))
+def test_a_crash_within_the_repeated_hour_changes_no_time(place, batch):
     scenario = LocalTimes(place, workers=2)
     scenario.prepare()
     for failpoint in f"commit_after_write:kill@{batch}", "commit_write:kill@1":

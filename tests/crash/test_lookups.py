@@ -2,8 +2,10 @@
 import contextlib
 import sqlite3
 
+import pytest
+
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 from scenarios import JOBS, Scenario
 
 NAMES = {f"k{n}": f"name{n * n}" for n in range(100) if n % 7}
@@ -26,8 +28,9 @@ class Lookups(Scenario):
                     [f"{line} {NAMES.get(line.split()[0], '-')}" for line in lines], "the rows")
 
 
-@test(each=("commit_before_write", "commit_after_write", "redo_after_part", "redo_before_apply"))
-def a_kill_loses_no_record_of_a_lookup(place, failpoint):
+@pytest.mark.parametrize("failpoint", (
+    "commit_before_write", "commit_after_write", "redo_after_part", "redo_before_apply"))
+def test_a_kill_loses_no_record_of_a_lookup(place, failpoint):
     scenario = Lookups(place, workers=2)
     scenario.prepare()
     for hit in 2, 1, 2:

@@ -2,8 +2,10 @@
 import collections
 import json
 
+import pytest
+
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 from meters_oracle import Meter, aligned, rounded
 from scenarios import JOBS, Scenario
 
@@ -38,8 +40,8 @@ class Meters(Scenario):
         check_equal(sorted(came, key=str), sorted(wanted, key=str), "the rows")
 
 
-@test(each=["commit_before_write", "commit_after_write", "redo_after_part"], sample=0)
-def a_kill_loses_and_doubles_no_share_of_a_counter(place, failpoint: str) -> None:
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
+def test_a_kill_loses_and_doubles_no_share_of_a_counter(place, failpoint: str) -> None:
     scenario = Meters(place, workers=2)
     scenario.prepare()
     for _ in range(2):

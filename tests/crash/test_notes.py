@@ -3,9 +3,11 @@ webhook's request, and the id from which http_stream goes on."""
 import itertools
 import signal
 
+import pytest
+
 import inlet
 import oracle
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from test_webhooks import post
 from web_server import serve
 
@@ -15,8 +17,8 @@ KILLS = ["received_after_remove:kill@2", "received_write:kill@9", "received_afte
 SMALL = {"TIDEMILL_TEST_LOG_FILE_BYTES": "300"}
 
 
-@test(each=KILLS, sample=0)
-def a_killed_stream_of_events_loses_and_doubles_nothing(place, failpoint):
+@pytest.mark.parametrize("failpoint", KILLS)
+def test_a_killed_stream_of_events_loses_and_doubles_nothing(place, failpoint):
     """The stream has no end until the job was killed twice."""
     sent, last = [0], []
 
@@ -42,8 +44,8 @@ def a_killed_stream_of_events_loses_and_doubles_nothing(place, failpoint):
     check_equal(oracle.dead_letters(place / ".tidemill/job"), [], "dead letters")
 
 
-@test(each=KILLS, sample=0)
-def a_killed_webhook_keeps_each_record_with_its_headers(place, failpoint):
+@pytest.mark.parametrize("failpoint", KILLS)
+def test_a_killed_webhook_keeps_each_record_with_its_headers(place, failpoint):
     inlet.write(place, "listen('http://127.0.0.1:0/hooks'):map(function(e) local o = mill.origin() "
                        "return {e.n, o.headers['x-n'], o.query.n} end)")
     running = inlet.start(place, program=DEBUG, env={**SMALL, "TIDEMILL_FAILPOINT": failpoint})

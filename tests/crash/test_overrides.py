@@ -3,8 +3,10 @@ next start without it is refused as before or goes on mended, and with it it goe
 import os
 import shutil
 
+import pytest
+
 import jobs
-from harness import DEBUG, Place, check, check_equal, test
+from harness import DEBUG, Place, check, check_equal
 
 POINTS = ("commit_before_write", "commit_write", "commit_after_write", "give_up_before_write",
           "give_up_after_write", "marker_after_sync", "open_after_sweep", "publish_before")
@@ -80,8 +82,8 @@ ENDS = {adopt_script: [b"1", b"2", b"3"], adopt_folder: [b"1", b"2", b"3", b"1",
         reread: [b"1", b"2", b"1", b"3"], skip_file: [b"1", b"2", b"3"], assume_published: [b"3"]}
 
 
-@test(each=ENDS)
-def a_kill_while_mending_leaves_the_refusal_or_the_mended_job(place, prepare):
+@pytest.mark.parametrize("prepare", ENDS)
+def test_a_kill_while_mending_leaves_the_refusal_or_the_mended_job(place, prepare):
     reached = [point for point in POINTS if is_reached_and_right(place, prepare, point)]
     check(len(reached) > 1, "only {} were reached", reached)
 

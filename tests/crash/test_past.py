@@ -1,6 +1,8 @@
 """A kill loses nothing of the past, and a past that cannot be written costs the job nothing."""
+import pytest
+
 import kept_past
-from harness import check, test
+from harness import check
 from scenarios import Totals
 
 
@@ -13,10 +15,11 @@ class Forgetting(Totals):
             self.add_file()
 
 
-@test(each=["past_write:kill@6", "past_after_copy:kill@1", "past_after_copy:kill@3",
-            "past_after_drop:kill@1", "commit_before_write:kill@5", "commit_after_write:kill@4",
-            "commit_after_write:kill@5", "redo_after_part:kill@9"])
-def a_kill_leaves_the_past_whole(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "past_write:kill@6", "past_after_copy:kill@1", "past_after_copy:kill@3",
+    "past_after_drop:kill@1", "commit_before_write:kill@5", "commit_after_write:kill@4",
+    "commit_after_write:kill@5", "redo_after_part:kill@9"])
+def test_a_kill_leaves_the_past_whole(place, failpoint):
     scenario = Forgetting(place)
     scenario.prepare()
     scenario.run_and_kill(failpoint)
@@ -26,10 +29,10 @@ def a_kill_leaves_the_past_whole(place, failpoint):
     scenario.check()
 
 
-@test(sample=0,
-      each=["past_write:eio@3", "past_write:enospc@1+", "past_after_copy:eio@2",
-            "past_after_copy:enospc@1+", "past_after_drop:eio@1"])
-def a_fault_of_the_past_fails_no_batch(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "past_write:eio@3", "past_write:enospc@1+", "past_after_copy:eio@2",
+    "past_after_copy:enospc@1+", "past_after_drop:eio@1"])
+def test_a_fault_of_the_past_fails_no_batch(place, failpoint):
     scenario = Forgetting(place)
     scenario.prepare()
     end = scenario.run_once(failpoint=failpoint).exits(0)

@@ -5,9 +5,11 @@ import signal
 import threading
 import time
 
+import pytest
+
 import oracle
 from converting import Converted, RemotelyConverted
-from harness import DEBUG, RELEASE, SLOW, check, test, wait_until
+from harness import DEBUG, RELEASE, SLOW, check, wait_until
 from receiving import Printed, Received
 from scenarios import (Ahead, Batches, BatchWindows, Corrections, Filled, Fresh, Joins, Migrating,
                        Ordered, Stdout, Totals, Untouched, Windows, WordCount)
@@ -47,11 +49,13 @@ def kill_soon(scenario, running, chance, seconds):
     return False
 
 
-@test(each=seeds((Totals, 1), (Totals, 4), (WordCount, 1), (WordCount, 4), (Stdout, 2),
-                 (Batches, 2), (BatchWindows, 2), (Windows, 1), (Windows, 4), (Migrating, 2),
-                 (Corrections, 2), (Filled, 2), (Joins, 2), (Ordered, 2), (Ahead, 2),
-                 (Untouched, 2), (Converted, 2), (RemotelyConverted, 2)))
-def random_kills_lose_and_double_nothing(place, chance):
+@pytest.mark.parametrize(
+    "chance",
+    seeds((Totals, 1), (Totals, 4), (WordCount, 1), (WordCount, 4), (Stdout, 2),
+          (Batches, 2), (BatchWindows, 2), (Windows, 1), (Windows, 4), (Migrating, 2),
+          (Corrections, 2), (Filled, 2), (Joins, 2), (Ordered, 2), (Ahead, 2),
+          (Untouched, 2), (Converted, 2), (RemotelyConverted, 2)))
+def test_random_kills_lose_and_double_nothing(place, chance):
     """When a run ends before its kill there is more input for the next, so that files grow in
     number between two starts."""
     scenario = chance.make(place)
@@ -65,15 +69,15 @@ def random_kills_lose_and_double_nothing(place, chance):
     scenario.check()
 
 
-@test(each=seeds((Received, 1), (Received, 3), (Printed, 1)))
-def random_kills_of_a_receiver_lose_and_double_nothing(place, chance):
+@pytest.mark.parametrize("chance", seeds((Received, 1), (Received, 3), (Printed, 1)))
+def test_random_kills_of_a_receiver_lose_and_double_nothing(place, chance):
     """What was in the log when it was killed counts once, also when it is killed while it reads
     that; then comes the input behind it."""
     scenario = chance.make(place)
     scenario.program = DEBUG  # its segments are small
     kills = 0
     while kills < KILLS:
-        if kill_soon(scenario, scenario.start("--once", log=False), chance, 0.3):
+        if kill_soon(scenario, scenario.start("--once"), chance, 0.3):
             kills += 1
         else:
             scenario.add_lines(1500)
@@ -82,8 +86,8 @@ def random_kills_of_a_receiver_lose_and_double_nothing(place, chance):
     scenario.check()
 
 
-@test(each=seeds((Fresh, 1), (Fresh, 4)))
-def random_kills_of_starting_over_leave_no_mixture(place, chance):
+@pytest.mark.parametrize("chance", seeds((Fresh, 1), (Fresh, 4)))
+def test_random_kills_of_starting_over_leave_no_mixture(place, chance):
     """Whatever is begun by --fresh is ended by a start that may or may not say --fresh."""
     scenario = chance.make(place)
     for _ in range(KILLS):
@@ -124,8 +128,8 @@ def wait_until_read(scenario):
     wait_until(is_read, "the last file is read")
 
 
-@test(each=seeds((Totals, 1), (Totals, 4)))
-def kills_of_a_run_without_end_lose_and_double_nothing(place, chance):
+@pytest.mark.parametrize("chance", seeds((Totals, 1), (Totals, 4)))
+def test_kills_of_a_run_without_end_lose_and_double_nothing(place, chance):
     scenario = chance.make(place)
     continuous = ("--option", "batch=50ms")
     mover = Mover(scenario, count=60, seconds=6)

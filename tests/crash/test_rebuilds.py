@@ -1,8 +1,9 @@
 """Kills and failures in the takeover of a rebuild. It has then taken effect whole or not at all,
 and no dead letter is lost or doubled."""
+import pytest
+
 import oracle
-import scenarios
-from harness import DEBUG, check_equal, test
+from harness import DEBUG, check_equal
 from repairing import Ledger
 
 UNDECIDED = ("rebuild_after_graft", "swap_before_decision")
@@ -18,8 +19,7 @@ KEPT = """lines:map(function(line) return line:sub(-1) ~= "7" and line or error(
 
 def spoil(place):
     """The job is stopped, and has dead letters of both branches."""
-    log = {"TIDEMILL_FAILPOINT_LOG": str(scenarios.REACHED)} if scenarios.REACHED else {}
-    job = Ledger(place, more=KEPT, program=DEBUG, env=log)
+    job = Ledger(place, more=KEPT, program=DEBUG)
     job.save(REJECTS)
     job.step()
     job.step()
@@ -52,16 +52,17 @@ def finish(job, mistake):
     check_equal((job.data / "swap").exists(), False, "whether the takeover has left its folder")
 
 
-@test(each=[*DECIDED, *UNDECIDED])
-def a_killed_rebuild_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
+@pytest.mark.parametrize("failpoint", [*DECIDED, *UNDECIDED])
+def test_a_killed_rebuild_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
     """The edit repairs some letters, and causes others."""
     job = spoil(place)
     rebuild(job, OTHER_REJECTS, failpoint=f"{failpoint}:kill@1", may_die=True).exits(-9, 137)
     finish(job, OTHER_REJECTS if failpoint in DECIDED else REJECTS)
 
 
-@test(each=["rebuild_after_graft", "rebuild_between_letters", "rebuild_after_note"], sample=0)
-def a_job_that_is_killed_in_a_takeover_is_rebuilt_whole_or_not(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "rebuild_after_graft", "rebuild_between_letters", "rebuild_after_note"])
+def test_a_job_that_is_killed_in_a_takeover_is_rebuilt_whole_or_not(place, failpoint):
     job = spoil(place)
     job.start(failpoint=f"{failpoint}:kill@1").step()
     rebuild(job, OTHER_REJECTS).exits(1)
@@ -70,16 +71,14 @@ def a_job_that_is_killed_in_a_takeover_is_rebuilt_whole_or_not(place, failpoint)
     finish(job, OTHER_REJECTS if failpoint in DECIDED else REJECTS)
 
 
-@test(sample=0)
-def a_rebuild_is_tried_again_after_a_kill_between_the_stores(place):
+def test_a_rebuild_is_tried_again_after_a_kill_between_the_stores(place):
     job = spoil(place)
     rebuild(job, "", failpoint="swap_between_stores:kill@1", may_die=True).exits(-9, 137)
     rebuild(job, "").exits(0)
     job.check()
 
 
-@test(sample=0)
-def letters_that_an_edit_causes_get_their_files_after_a_kill(place):
+def test_letters_that_an_edit_causes_get_their_files_after_a_kill(place):
     job = Ledger(place, program=DEBUG)
     job.step()
     job.step()
@@ -89,8 +88,8 @@ def letters_that_an_edit_causes_get_their_files_after_a_kill(place):
                 sum(value % 5 == 0 for _, _, value in job.events), "the number of dead letters")
 
 
-@test(slow=True)
-def a_job_goes_on_after_a_graft_that_fails(place):
+@pytest.mark.slow
+def test_a_job_goes_on_after_a_graft_that_fails(place):
     job = spoil(place)
     job.start(failpoint="rebuild_after_graft:enospc@1").step()
     rebuild(job, OTHER_REJECTS).exits(1, 3).says("No space left")
@@ -99,8 +98,8 @@ def a_job_goes_on_after_a_graft_that_fails(place):
     finish(job, REJECTS)
 
 
-@test(slow=True)
-def a_note_that_fails_costs_only_the_past(place):
+@pytest.mark.slow
+def test_a_note_that_fails_costs_only_the_past(place):
     job = spoil(place)
     end = rebuild(job, "", failpoint="rebuild_after_note:eio@1")
     end.exits(0).says("past before it is dropped")

@@ -3,9 +3,10 @@ has then taken effect whole or not at all, and a second try ends as if nothing h
 import os
 import re
 
+import pytest
+
 import oracle
-import scenarios
-from harness import DEBUG, Skip, check, check_equal, test
+from harness import DEBUG, Skip, check, check_equal
 from repairing import REJECTS, Ledger
 
 UNDECIDED = ("repair_while_held", "swap_after_take", "swap_between_stores", "repair_after_merge",
@@ -14,8 +15,7 @@ DECIDED = ("swap_after_decision", "repair_after_removal", "swap_before_end")
 
 
 def ledger(place):
-    log = {"TIDEMILL_FAILPOINT_LOG": str(scenarios.REACHED)} if scenarios.REACHED else {}
-    return Ledger(place, program=DEBUG, env=log)
+    return Ledger(place, program=DEBUG)
 
 
 def spoil(place):
@@ -37,8 +37,8 @@ def finish(job, since, is_repaired):
     job.check_past()
 
 
-@test(each=[*DECIDED, *UNDECIDED])
-def a_killed_repair_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
+@pytest.mark.parametrize("failpoint", [*DECIDED, *UNDECIDED])
+def test_a_killed_repair_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
     job, since = spoil(place)
     job.repair(since, failpoint=f"{failpoint}:kill@1", may_die=True).exits(-9, 137)
     if failpoint in DECIDED:
@@ -46,8 +46,9 @@ def a_killed_repair_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
     finish(job, since, failpoint in DECIDED)
 
 
-@test(each=["repair_after_hold", "swap_between_stores", "swap_before_decision", *DECIDED], sample=0)
-def a_job_that_is_killed_in_a_takeover_is_repaired_whole_or_not(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "repair_after_hold", "swap_between_stores", "swap_before_decision", *DECIDED])
+def test_a_job_that_is_killed_in_a_takeover_is_repaired_whole_or_not(place, failpoint):
     job, since = spoil(place)
     job.save(REJECTS)
     job.start(failpoint=f"{failpoint}:kill@1").step()
@@ -58,25 +59,27 @@ def a_job_that_is_killed_in_a_takeover_is_repaired_whole_or_not(place, failpoint
     finish(job, since, failpoint in DECIDED)
 
 
-@test(sample=0)
-def a_stored_script_is_found_after_a_kill_between_the_stores(place):
+def test_a_stored_script_is_found_after_a_kill_between_the_stores(place):
     job, since = spoil(place)
     job.repair(since, failpoint="swap_between_stores:kill@1", may_die=True).exits(-9, 137)
     job.ask("run", "--once", "--keep-open", "--stored", "1", "job").exits(0)
     finish(job, since, False)
 
 
-@test(sample=0)
-def a_kill_while_a_takeover_is_taken_back_does_no_harm(place):
+@pytest.mark.parametrize("failpoint", ["swap_going_back"])
+def test_a_kill_while_a_takeover_is_taken_back_does_no_harm(place, failpoint):
     job, since = spoil(place)
-    job.repair(since, failpoint="swap_before_decision:eio@1,swap_going_back:kill@1", may_die=True)
+    job.repair(since, failpoint=f"swap_before_decision:eio@1,{failpoint}:kill@1",
+               may_die=True).exits(-9, 137)
     job.ask("history", "job").exits(0)
     finish(job, since, False)
 
 
-@test(each=["repair_while_held:kill", "repair_after_hold:enospc", "swap_between_stores:eio",
-            "repair_after_merge:enospc", "swap_before_decision:eio"], slow=True)
-def a_job_goes_on_after_a_takeover_that_fails(place, failpoint):
+@pytest.mark.slow
+@pytest.mark.parametrize("failpoint", [
+    "repair_while_held:kill", "repair_after_hold:enospc", "swap_between_stores:eio",
+    "repair_after_merge:enospc", "swap_before_decision:eio"])
+def test_a_job_goes_on_after_a_takeover_that_fails(place, failpoint):
     job, since = spoil(place)
     job.save(REJECTS)
     job.start(failpoint=f"{failpoint}@1").step()
@@ -91,8 +94,8 @@ def a_job_goes_on_after_a_takeover_that_fails(place, failpoint):
     job.check_past()
 
 
-@test(slow=True)
-def a_job_that_cannot_finish_a_takeover_ends_and_a_start_does_it(place):
+@pytest.mark.slow
+def test_a_job_that_cannot_finish_a_takeover_ends_and_a_start_does_it(place):
     job, since = spoil(place)
     job.save(REJECTS)
     job.start(failpoint="repair_after_removal:eio@1").step()
@@ -103,8 +106,8 @@ def a_job_that_cannot_finish_a_takeover_ends_and_a_start_does_it(place):
     finish(job, since, True)
 
 
-@test(slow=True)
-def an_output_of_a_repair_that_failed_can_be_opened_again(place):
+@pytest.mark.slow
+def test_an_output_of_a_repair_that_failed_can_be_opened_again(place):
     job, since = spoil(place)
     job.save(more="events:to_files('new')")
     job.repair(since, failpoint="swap_before_decision:kill@1", may_die=True).exits(-9, 137)
@@ -113,8 +116,7 @@ def an_output_of_a_repair_that_failed_can_be_opened_again(place):
                 [time for _, time, _ in job.events[30:]], "the times of its rows")
 
 
-@test(sample=0)
-def a_power_cut_after_a_takeover_costs_only_the_past(place):
+def test_a_power_cut_after_a_takeover_costs_only_the_past(place):
     """Records of batches and corrections in the command's folder are not synced."""
     job, since = spoil(place)
     job.repair(since, failpoint="swap_after_decision:kill@1", may_die=True)
@@ -125,8 +127,7 @@ def a_power_cut_after_a_takeover_costs_only_the_past(place):
     check_equal(oracle.dead_letters(job.data), [], "the dead letters")
 
 
-@test(sample=0)
-def each_step_of_a_takeover_is_safe_before_the_next(place):
+def test_each_step_of_a_takeover_is_safe_before_the_next(place):
     """So a power cut leaves what one of the kills above does."""
     job, since = spoil(place)
     job.save("if value == 50 then error('another bug') end\n" + REJECTS)

@@ -2,9 +2,11 @@
 import collections
 import json
 
+import pytest
+
 import oracle
 import sketch_oracle
-from harness import check_equal, test
+from harness import check_equal
 from scenarios import JOBS, Scenario
 
 
@@ -28,8 +30,8 @@ class Sketches(Scenario):
             sketch_oracle.check_row(row, values[key], key)
 
 
-@test(each=["commit_before_write", "commit_after_write", "redo_after_part"], sample=0)
-def a_kill_loses_and_doubles_no_value_of_a_sketch(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
+def test_a_kill_loses_and_doubles_no_value_of_a_sketch(place, failpoint):
     scenario = Sketches(place, workers=2)
     scenario.prepare()
     for _ in range(2):

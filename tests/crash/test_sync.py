@@ -1,7 +1,9 @@
 """A failed sync: what is on disk is not known, so the process ends at once and syncs no more."""
 import re
 
-from harness import RELEASE, Skip, check, test
+import pytest
+
+from harness import RELEASE, Skip, check
 from scenarios import Batches, Totals, WordCount
 
 SYNCS = "fsync,fdatasync,sync_file_range"
@@ -20,8 +22,8 @@ def run_with_failing_syncs(scenario, first):
     return end, len(re.findall(r"INJECTED", trace.read_text()))
 
 
-@test(each=[WordCount, Totals, Batches])
-def a_failed_sync_ends_the_process_at_once(place, make):
+@pytest.mark.parametrize("make", [WordCount, Totals, Batches])
+def test_a_failed_sync_ends_the_process_at_once(place, make):
     scenario = make(place, program=RELEASE)
     scenario.prepare()
     scenario.run_once().exits(0)

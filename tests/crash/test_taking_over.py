@@ -7,11 +7,13 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 import control
 import jobs
 import oracle
 import reloading
-from harness import DEBUG, SLOW, check, check_equal, test, wait_until
+from harness import DEBUG, SLOW, check, check_equal, wait_until
 from reloading import STATES, Live, check_totals, check_windows
 from scenarios import Totals
 from test_failpoints import EPOCH, FILES, HANDOVER, REDO
@@ -116,13 +118,14 @@ def kill_and_check(place, case):
     scenario.check()
 
 
-@test(each=CASES[::2])
-def a_kill_while_a_script_takes_over_loses_and_doubles_nothing(place, case):
+@pytest.mark.parametrize("case", CASES[::2])
+def test_a_kill_while_a_script_takes_over_loses_and_doubles_nothing(place, case):
     kill_and_check(place, case)
 
 
-@test(each=CASES[1::2], slow=True)
-def a_kill_while_a_script_takes_over_does_not_either(place, case):
+@pytest.mark.slow
+@pytest.mark.parametrize("case", CASES[1::2])
+def test_a_kill_while_a_script_takes_over_does_not_either(place, case):
     kill_and_check(place, case)
 
 
@@ -140,18 +143,18 @@ def meet_a_fault(place, name, what):
     return end
 
 
-@test(each=FAULTS)
-def an_input_output_error_while_a_script_takes_over(place, name):
+@pytest.mark.parametrize("name", FAULTS)
+def test_an_input_output_error_while_a_script_takes_over(place, name):
     meet_a_fault(place, name, "eio").exits(0, 1)
 
 
-@test(each=FAULTS, slow=True)
-def a_full_disk_while_a_script_takes_over(place, name):
+@pytest.mark.slow
+@pytest.mark.parametrize("name", FAULTS)
+def test_a_full_disk_while_a_script_takes_over(place, name):
     meet_a_fault(place, name, "enospc").exits(0)
 
 
-@test
-def a_script_waits_until_the_store_is_open_again(place):
+def test_a_script_waits_until_the_store_is_open_again(place):
     """After a commit that failed it is closed for a second, if the disk is still full then."""
     faults = {"TIDEMILL_FAILPOINT": "commit_after_write:enospc@20,store_before_create:enospc@2"}
     with Live(place, STATES, program=DEBUG, env=faults) as job:
@@ -164,8 +167,8 @@ def a_script_waits_until_the_store_is_open_again(place):
 
 # --- what peers send ------------------------------------------------------------------------------
 
-@test(each=HANDOVER)
-def what_a_client_sent_counts_once_when_the_next_script_is_killed(place, name):
+@pytest.mark.parametrize("name", HANDOVER)
+def test_what_a_client_sent_counts_once_when_the_next_script_is_killed(place, name):
     environment = {"TIDEMILL_FAILPOINT": f"{name}:kill@1"}
     with Live(place, feed=reloading.Client, program=DEBUG, env=environment) as job:
         job.save()
@@ -178,8 +181,7 @@ def what_a_client_sent_counts_once_when_the_next_script_is_killed(place, name):
     check(set(logged) <= set(came), "{} lines in the log did not come", len(set(logged) - set(came)))
 
 
-@test
-def a_job_ends_when_it_cannot_keep_its_input_while_a_script_takes_over(place):
+def test_a_job_ends_when_it_cannot_keep_its_input_while_a_script_takes_over(place):
     """Neither script could go on: what comes would be lost."""
     script = """local mill = require "tidemill"
     local job = mill.job("job", {batch = "20ms"})
@@ -206,8 +208,8 @@ def a_job_ends_when_it_cannot_keep_its_input_while_a_script_takes_over(place):
 KILLS = 15
 
 
-@test(each=range(4 if SLOW else 1))
-def random_kills_while_scripts_take_over_lose_and_double_nothing(place, seed):
+@pytest.mark.parametrize("seed", range(4 if SLOW else 1))
+def test_random_kills_while_scripts_take_over_lose_and_double_nothing(place, seed):
     """The next start has the script that was to take over, or the one before."""
     chance = random.Random(seed)
     with Live(place, STATES, feed=reloading.File) as job:

@@ -1,13 +1,15 @@
 """Other commands come to a job whose repair was killed after it had taken effect."""
 import shutil
 
+import pytest
+
 import oracle
-from harness import DEBUG, check_equal, test
+from harness import DEBUG, check_equal
 from repairing import REJECTS, Ledger
 
 
-@test(each=["an edit", "a backup"], sample=0)
-def a_decided_repair_is_finished_before(place, what):
+@pytest.mark.parametrize("what", ["an edit", "a backup"])
+def test_a_decided_repair_is_finished_before(place, what):
     job = Ledger(place, program=DEBUG)
     job.repair(job.spoil(REJECTS), failpoint="swap_after_decision:kill@1", may_die=True)
     if what == "an edit":

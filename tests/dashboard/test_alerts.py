@@ -13,7 +13,7 @@ import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from certificates import Authority
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 from served import NOON_MS, Served
 
 RULES = REPOSITORY / "deploy/alerts.yml"
@@ -198,8 +198,7 @@ def checks_of(instance, alerts):
                      + "".join(f', {label}!=""' for label in labels), [rule["alert"]])
 
 
-@test
-def each_alert_fires_when_it_should_and_only_then(place):
+def test_each_alert_fires_when_it_should_and_only_then(place):
     """Each story is a job of one Prometheus, so a rule that mixes two jobs fails too."""
     samples, series, checks = scrape(place), [], [expect('instance=""', [])]
     for number, (alerts, changes) in enumerate(STORIES):
@@ -213,8 +212,7 @@ def each_alert_fires_when_it_should_and_only_then(place):
     promtool(place, "test", "rules", "stories.yml")
 
 
-@test
-def each_alert_has_a_story_a_severity_and_a_remedy(place):
+def test_each_alert_has_a_story_a_severity_and_a_remedy(place):
     promtool(place, "check", "rules", "--lint-fatal", str(RULES))
     told = {"Tidemill" + name for alerts, _ in STORIES for name in alerts.split()}
     check_equal({rule["alert"] for rule in rules()}, {*told, "TidemillNotScraped"}, "the alerts")
@@ -223,8 +221,7 @@ def each_alert_has_a_story_a_severity_and_a_remedy(place):
         check_equal(sorted(rule["annotations"]), ["remedy", "summary"], rule["alert"])
 
 
-@test
-def the_scrape_configuration_of_the_manual_loads_the_alerts(place):
+def test_the_scrape_configuration_of_the_manual_loads_the_alerts(place):
     page = (REPOSITORY / "docs/guides/operating/monitoring.md").read_text()
     text = re.search(r"```yaml\n(.*?)```", page, re.S)[1]
     check_equal([job["job_name"] for job in yaml.safe_load(text)["scrape_configs"]], ["tidemill"], "jobs")

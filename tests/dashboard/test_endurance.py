@@ -4,8 +4,10 @@ import re
 import statistics
 import time
 
+import pytest
+
 from browser import Browser
-from harness import Skip, check, test
+from harness import Skip, check
 from served import Served
 
 # Keys never repeat, so whatever kept one of each would grow. The job itself keeps no state.
@@ -32,8 +34,8 @@ def first_paint(browser, url):
                               ".getEntriesByName('first-contentful-paint')[0].startTime"))
 
 
-@test(slow=True)
-def the_first_paint_takes_at_most_200_ms(place):
+@pytest.mark.slow
+def test_the_first_paint_takes_at_most_200_ms(place):
     job = Served(place, place.write("churn.lua", CHURN))
     pages, words = [], []
     with Browser(place) as browser:
@@ -60,8 +62,8 @@ def measure(browser, running, twin):
     return {**sizes, "engine": resident(running), "over twin": resident(running) - resident(twin)}
 
 
-@test(slow=True)
-def an_hour_of_updates_grows_neither_page_nor_engine(place):
+@pytest.mark.slow
+def test_an_hour_of_updates_grows_neither_page_nor_engine(place):
     job = Served(place, place.write("churn.lua", CHURN))
     twin = place.start("run", place.write("twins.lua", TWIN))
     samples = []

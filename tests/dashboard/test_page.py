@@ -1,7 +1,7 @@
 """The page as a person uses it: clicks and keys go in, and what it shows is compared with the
 input. One browser serves all steps, because starting it takes longer than they do."""
 from browser import Browser
-from harness import check, check_equal, test
+from harness import check, check_equal
 from served import SHOP, Served, sell, shop
 
 MARKUP = "<img src=x onerror=alert(1)></script>"
@@ -125,8 +125,7 @@ def open_from_elsewhere(place, browser):
     check_equal(browser.value("location.href"), job.url, "the address bar")
 
 
-@test
-def a_person_clicks_through_the_page(place):
+def test_a_person_clicks_through_the_page(place):
     job = shop(place, [(0, "tea", 10), (0, "salt", 7), (0, "tea", 20), (1, "tea", 1200)])
     with Browser(place) as browser:
         browser.open(job.url)
@@ -152,8 +151,7 @@ return job
 """
 
 
-@test
-def thresholds_are_in_the_scale_of_their_chart(place):
+def test_thresholds_are_in_the_scale_of_their_chart(place):
     def styles(selector, name):
         return browser.value(f"[...document.querySelectorAll({selector!r})]"
                              f".map((e) => e.style.getPropertyValue({name!r}))")
@@ -173,8 +171,7 @@ def thresholds_are_in_the_scale_of_their_chart(place):
     job.stop()
 
 
-@test
-def a_change_is_shown_before_its_reload_and_marked_after_it(place):
+def test_a_change_is_shown_before_its_reload_and_marked_after_it(place):
     job = shop(place, [(0, "tea", 4), (0, MARKUP, 9)])
     job.wait_for_records(2)
     line = f"   state:update((state:get() or 0) + math.min(price, 5)) -- {MARKUP}"
@@ -206,8 +203,7 @@ return job
 """
 
 
-@test
-def the_page_lists_what_fires_also_after_a_crash(place):
+def test_the_page_lists_what_fires_also_after_a_crash(place):
     sell(place, (0, MARKUP, 1500), (1, "tea", 200), (1, "salt", 5), (2, "salt", 5))
     job = Served(place, place.write("shop.lua", ALERTS).name)
     first = f"{MARKUP} firing 2020-01-01 12:00:00 1,500"

@@ -11,7 +11,7 @@ import urllib.parse
 
 from prometheus_client.parser import text_string_to_metric_families
 
-from harness import REPOSITORY, check, check_equal, test, wait_until
+from harness import REPOSITORY, check, check_equal, wait_until
 from served import NOON_MS, SHOP, Served, sell, shop
 
 OPEN = ["/", "/health", "/metrics"]
@@ -32,8 +32,7 @@ def in_forks(place, pattern):
     return glob.glob("data/past/forks/" + pattern, root_dir=place.folder)
 
 
-@test
-def on_loopback_state_and_script_need_the_token(place):
+def test_on_loopback_state_and_script_need_the_token(place):
     job = shop(place, TEA)
     job.wait_for_records(1)
     for path in OPEN:
@@ -46,8 +45,7 @@ def on_loopback_state_and_script_need_the_token(place):
     job.stop().says_not(job.token)
 
 
-@test
-def a_changed_file_is_compared_but_not_loaded(place):
+def test_a_changed_file_is_compared_but_not_loaded(place):
     job = shop(place, TEA + [(0, "salt", 9)])
     job.wait_for_records(2)
     check_equal(job.ask("/changes")["diff"], "", "changes of the same text")
@@ -65,8 +63,7 @@ def a_changed_file_is_compared_but_not_loaded(place):
     job.stop()
 
 
-@test
-def a_comparison_without_end_holds_up_neither_the_next_nor_a_stop(place):
+def test_a_comparison_without_end_holds_up_neither_the_next_nor_a_stop(place):
     job = shop(place, TEA)
     job.wait_for_records(1)
     endless = SHOP.replace("workers = 1", 'workers = 1, deadline = "10m"').replace(
@@ -88,8 +85,7 @@ def a_comparison_without_end_holds_up_neither_the_next_nor_a_stop(place):
     wait_until(lambda: not in_forks(place, "*"), "the comparison ends")
 
 
-@test
-def from_other_machines_everything_needs_the_token(place):
+def test_from_other_machines_everything_needs_the_token(place):
     job = shop(place, TEA, "--http-host", "mill.example", token="sesame")
     for path in OPEN + ["/events", "/ready", "/state", "/nothing"]:
         job.ask(path, 401, Authorization="")
@@ -97,8 +93,7 @@ def from_other_machines_everything_needs_the_token(place):
     job.ask("/health", 403, Host="other.example")
 
 
-@test
-def the_token_can_be_a_credential_of_systemd(place):
+def test_the_token_can_be_a_credential_of_systemd(place):
     sell(place, *TEA)
     (place / "credentials").mkdir()
     credentials = {"CREDENTIALS_DIRECTORY": str(place / "credentials")}
@@ -110,8 +105,7 @@ def the_token_can_be_a_credential_of_systemd(place):
     job.ask("/state", 401, Authorization="Bearer low-tide")
 
 
-@test
-def a_wrong_start_says_what_to_do(place):
+def test_a_wrong_start_says_what_to_do(place):
     job = shop(place, TEA)
     for words, code, message in [
         (["--http", job.port], 1, "Address already in use"),
@@ -124,8 +118,7 @@ def a_wrong_start_says_what_to_do(place):
     place.run("run", "shop.lua", "--once", "--http", 0).exits(0)
 
 
-@test
-def a_paused_job_is_healthy_but_not_ready(place):
+def test_a_paused_job_is_healthy_but_not_ready(place):
     job = shop(place, TEA)
     job.wait_for_records(1)
     place.run("pause", "--data", "data").exits(0)
@@ -136,8 +129,7 @@ def a_paused_job_is_healthy_but_not_ready(place):
     wait_until(lambda: job.request("/ready").status == 200, "it is ready")
 
 
-@test
-def metrics_count_the_input_and_match_the_docs(place):
+def test_metrics_count_the_input_and_match_the_docs(place):
     sell(place, (0, "tea", 4), (1, "salt", 1), (1, "free", None))
     job = Served(place, place.write('a "b\\.lua', SHOP).name)
     job.wait_for_records(3)
@@ -173,8 +165,7 @@ def read_range(job, bounds):
     return found
 
 
-@test
-def states_come_by_key_and_by_sorted_range(place):
+def test_states_come_by_key_and_by_sorted_range(place):
     chance = random.Random(1)
     texts = sorted({"".join(chance.choices("ab/%2F +é\"", k=4)) for _ in range(300)} | {"404"})
     sums = {key: n for n, key in enumerate([-1.5, 7, 10, 2**60 + 1, *texts])}
@@ -192,8 +183,7 @@ def states_come_by_key_and_by_sorted_range(place):
         check_equal(read_range(job, bounds), [(key, sums[key]) for key in wanted], str(bounds))
 
 
-@test
-def a_chart_of_many_keys_outlives_a_stop_but_is_never_outdated(place):
+def test_a_chart_of_many_keys_outlives_a_stop_but_is_never_outdated(place):
     prices = random.Random(2).sample(range(10**6), 20000)
     wanted = [[f"item {price}", price] for price in sorted(prices, reverse=True)[:10]]
     job = shop(place, [(0, f"item {price}", price) for price in prices])
@@ -207,16 +197,14 @@ def a_chart_of_many_keys_outlives_a_stop_but_is_never_outdated(place):
     check_equal(wait_for_chart(shop(place, TEA), "sums"), [["tea", 4]], "after a run without it")
 
 
-@test
-def the_example_draws_its_sample(place):
+def test_the_example_draws_its_sample(place):
     logs = REPOSITORY / "scripts/data/access"
     paths = re.findall(r'"\w+ ([^ ?]+)\S* HTTP\S+" [23]', (logs / "access.log").read_text())
     job = Served(place, REPOSITORY / "scripts/web_dashboard.lua", "--set", f"input={logs}")
     check_equal(dict(wait_for_chart(job, "Top pages")), {p: paths.count(p) for p in paths}, "views")
 
 
-@test
-def open_windows_come_by_key_and_by_range(place):
+def test_open_windows_come_by_key_and_by_range(place):
     job = shop(place, [(0, "tea", 4), (0, "jam", 1), (0, "egg", 2)])
     job.wait_for_records(3)
     check_equal(job.ask("/state"), {"operators": ["tumbling_sum", "sums"]}, "the operators")

@@ -138,5 +138,5 @@ def shared(kind):
 
 
 def close_shared():
-    for server in SHARED.values():
-        server.close()
+    while SHARED:
+        SHARED.popitem()[1].close()

@@ -1,5 +1,7 @@
 """A fork has the rows of a query and the answers of a lookup as they were, without the database."""
-from harness import check, test
+import pytest
+
+from harness import check
 from read_again import Job
 from targets import SQL
 
@@ -12,8 +14,8 @@ def read_while_it_changes(place, target, job):
         target.sql(f"UPDATE t SET name = '{name}'")
 
 
-@test(each=SQL)
-def a_fork_has_each_result_of_a_query(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_fork_has_each_result_of_a_query(place, kind):
     target = kind(place)
 
     def table(query):
@@ -26,8 +28,8 @@ def a_fork_has_each_result_of_a_query(place, kind):
     job.repeats(["first", "second"])
 
 
-@test(each=SQL)
-def a_fork_has_the_answers_that_a_database_gave(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_fork_has_the_answers_that_a_database_gave(place, kind):
     target = kind(place)
     job = Job(place, 'text_file_stream("in"):lookup(function(line) return line end, '
               f'{{{target.address()}, query = "SELECT name FROM t WHERE id = $1", ttl = "1ms"}})',

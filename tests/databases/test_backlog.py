@@ -2,9 +2,11 @@
 import re
 import signal
 
+import pytest
+
 import control
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from targets import ALL, SERVERS, SQL, Job, Postgres
 
 ONE_BY_ONE = 'local rows = job:file_stream("in", {format = "json", max_records_per_batch = 1})\n'
@@ -26,8 +28,8 @@ def wait_for_files(job, running):
     wait_until(has_all, "the files have all rows")
 
 
-@test(each=SERVERS)
-def a_job_starts_and_reloads_while_its_database_is_down(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_job_starts_and_reloads_while_its_database_is_down(place, kind):
     with kind.server_kind() as server:
         target = kind(place, server)
         job = job_for(place, target)
@@ -55,8 +57,8 @@ def a_job_starts_and_reloads_while_its_database_is_down(place, kind):
             check(count < 20, "100 batches took {} transactions", count)
 
 
-@test(each=SERVERS)
-def rows_that_are_not_dropped_arrive_once(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_rows_that_are_not_dropped_arrive_once(place, kind):
     with kind.server_kind() as server:
         target = kind(place, server)
         job = job_for(place, target, 'backlog = "8KiB", when_full = "drop_oldest"')
@@ -86,8 +88,7 @@ def orders_and_items(place, target):
     return job
 
 
-@test(sample=0)
-def a_table_with_a_foreign_key_gets_its_rows_after_those_that_they_refer_to(place):
+def test_a_table_with_a_foreign_key_gets_its_rows_after_those_that_they_refer_to(place):
     with Postgres.server_kind() as server:
         target = Postgres(place, server)
         job = orders_and_items(place, target)
@@ -101,8 +102,8 @@ def a_table_with_a_foreign_key_gets_its_rows_after_those_that_they_refer_to(plac
         job.check_log(target)
 
 
-@test(each=ALL, sample=0)
-def two_outputs_that_write_the_same_keys_take_turns(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_two_outputs_that_write_the_same_keys_take_turns(place, kind):
     """Most keys are written by one output, and in the next batch by the other."""
     target = kind(place)
     job = Job(place, "")

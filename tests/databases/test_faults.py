@@ -4,8 +4,10 @@ import random
 import signal
 import time
 
+import pytest
+
 import servers
-from harness import DEBUG, SLOW, check, check_equal, test, wait_until
+from harness import DEBUG, SLOW, check, check_equal, wait_until
 from relay import Relay
 from targets import ALL, SERVERS, Job, Postgres, Redis, Sqlite, logging
 
@@ -32,8 +34,8 @@ def keep_busy(job, running, target, chance):
         time.sleep(chance.uniform(0, 0.08))
 
 
-@test(each=ALL)
-def kills_of_the_engine_and_the_server_lose_nothing_and_repeat_nothing(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_kills_of_the_engine_and_the_server_lose_nothing_and_repeat_nothing(place, kind):
     chance = random.Random(21)
     with kind.server_kind() as server:
         target = kind(place, server)
@@ -53,8 +55,8 @@ def kills_of_the_engine_and_the_server_lose_nothing_and_repeat_nothing(place, ki
         check_equal(target.totals(), totals_of(job.count), "the totals")
 
 
-@test(each=ALL)
-def a_crash_before_or_after_the_transaction_repeats_nothing(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_crash_before_or_after_the_transaction_repeats_nothing(place, kind):
     target, job = logging(place, kind)
     for point in "commit_after_write", "publish_after":
         running = job.add().start("--once", program=DEBUG,
@@ -80,8 +82,8 @@ def finish(job, running, target):
     job.check_log(target)
 
 
-@test(each=SERVERS)
-def a_commit_or_its_answer_is_lost(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_commit_or_its_answer_is_lost(place, kind):
     target, relay, job, running = relayed(place, kind)
     commit = relay.catch(job.add)
     commit.deliver()
@@ -92,8 +94,7 @@ def a_commit_or_its_answer_is_lost(place, kind):
     finish(job, running, target)
 
 
-@test
-def a_retry_waits_for_a_commit_that_is_late(place):
+def test_a_retry_waits_for_a_commit_that_is_late(place):
     target, relay, job, running = relayed(place, Postgres)
     commit = relay.catch(job.add)
     commit.hang_up()
@@ -104,8 +105,8 @@ def a_retry_waits_for_a_commit_that_is_late(place):
     finish(job, running, target)
 
 
-@test(each=("first", "second"))
-def of_a_late_exec_and_its_retry_only_one_runs(place, winner):
+@pytest.mark.parametrize("winner", ("first", "second"))
+def test_of_a_late_exec_and_its_retry_only_one_runs(place, winner):
     target, relay, job, running = relayed(place, Redis)
     first = relay.catch(job.add)
     second = relay.catch(first.hang_up)
@@ -118,8 +119,7 @@ def of_a_late_exec_and_its_retry_only_one_runs(place, winner):
     finish(job, running, target)
 
 
-@test
-def a_key_that_changes_its_type_before_exec_loses_no_row(place):
+def test_a_key_that_changes_its_type_before_exec_loses_no_row(place):
     target, relay, job, running = relayed(place, Redis)
     commit = relay.catch(job.add)
     target.client.rename("log", "aside")
@@ -130,16 +130,16 @@ def a_key_that_changes_its_type_before_exec_loses_no_row(place):
     finish(job, running, target)
 
 
-@test(each=SERVERS)
-def a_silent_server_is_given_up_after_the_timeout(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_silent_server_is_given_up_after_the_timeout(place, kind):
     target, relay, job, running = relayed(place, kind, 'timeout = "3s"')
     relay.catch(job.add).deliver()
     running.wait_for_text("has not answered for 3 s")
     finish(job, running, target)
 
 
-@test(each=SERVERS)
-def ctrl_c_ends_a_job_whose_server_is_down(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_ctrl_c_ends_a_job_whose_server_is_down(place, kind):
     target = kind(place)
     with servers.reserve_port() as closed:
         target.port = closed.getsockname()[1]
@@ -152,8 +152,8 @@ def ctrl_c_ends_a_job_whose_server_is_down(place, kind):
         running.signal(signal.SIGINT).wait().exits(1).says("before it read any input")
 
 
-@test(each=SERVERS)
-def ctrl_c_ends_a_job_whose_server_is_silent(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_ctrl_c_ends_a_job_whose_server_is_silent(place, kind):
     target, relay, job, running = relayed(place, kind, 'timeout = "1h"')
     commit = relay.catch(job.add)
     running.signal(signal.SIGINT).wait()
@@ -162,8 +162,7 @@ def ctrl_c_ends_a_job_whose_server_is_silent(place, kind):
     job.check_log(target)
 
 
-@test
-def a_locked_file_is_waited_for_and_a_deleted_one_is_noticed(place):
+def test_a_locked_file_is_waited_for_and_a_deleted_one_is_noticed(place):
     target = Sqlite(place)
     job = Job(place, "records:" + target.to_log('timeout = "200ms"'))
     with target.connect() as other:
@@ -176,8 +175,7 @@ def a_locked_file_is_waited_for_and_a_deleted_one_is_noticed(place):
     running.wait().exits(3).says("has no mark")
 
 
-@test
-def an_error_that_is_not_about_a_row_is_waited_out(place):
+def test_an_error_that_is_not_about_a_row_is_waited_out(place):
     target = Postgres(place)
     target.add_user("sesame")
     job = Job(place, "records:" + target.to_log('password = mill.secret("WORD")')).add()

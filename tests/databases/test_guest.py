@@ -2,14 +2,15 @@
 import signal
 import socket
 
-from harness import check_equal, test, wait_until
+import pytest
+
+from harness import check_equal, wait_until
 from servers import HOST
 from targets import Job, Postgres, logging
 from test_sql import writing
 
 
-@test
-def a_running_job_holds_nothing_that_keeps_vacuum_back(place):
+def test_a_running_job_holds_nothing_that_keeps_vacuum_back(place):
     Postgres(place).sql("CREATE DATABASE guest")
     target = Postgres(place, database="guest")
     target.sql("CREATE TABLE log (n int PRIMARY KEY)")
@@ -33,8 +34,7 @@ def record_statements(target):
         CREATE TRIGGER g AFTER INSERT ON t EXECUTE FUNCTION f()""")
 
 
-@test
-def appends_to_a_table_with_defaults_go_by_copy_and_keep_their_order(place):
+def test_appends_to_a_table_with_defaults_go_by_copy_and_keep_their_order(place):
     target, job = writing(place, Postgres, "place serial, n int, s text DEFAULT 'new'")
     record_statements(target)
     rows = []
@@ -47,8 +47,8 @@ def appends_to_a_table_with_defaults_go_by_copy_and_keep_their_order(place):
     target.holds(*((i + 1, row["n"], row.get("s", "new")) for i, row in enumerate(rows)))
 
 
-@test(each=("connect_timeout", "timeout"))
-def the_next_host_is_tried_if_one_is_silent(place, limit):
+@pytest.mark.parametrize("limit", ("connect_timeout", "timeout"))
+def test_the_next_host_is_tried_if_one_is_silent(place, limit):
     target, job = logging(place, Postgres)
     with socket.create_server((HOST, 0)) as silent:
         target.port = f"{silent.getsockname()[1]},{HOST}:{target.port}"

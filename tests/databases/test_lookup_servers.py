@@ -3,7 +3,9 @@ import json
 import signal
 import uuid
 
-from harness import check_equal, test, wait_until
+import pytest
+
+from harness import check_equal, wait_until
 from servers import HOST
 from targets import SERVERS, SQL, Job, Postgres, Redis
 
@@ -40,8 +42,8 @@ class Asker:
         return result
 
 
-@test(each=SQL)
-def lookup_gives_the_row_that_a_side_table_has(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_lookup_gives_the_row_that_a_side_table_has(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (id bigint, q text, x real, z text)")
     target.sql("INSERT INTO t VALUES (9007199254740993, 'a\n\"é', 0.5, NULL), (2, 'a', 1, 'b'), "
@@ -57,8 +59,7 @@ def lookup_gives_the_row_that_a_side_table_has(place, kind):
                 ([2, "b"], {"x": 1}), ([2, "c"], None), (2, None))
 
 
-@test
-def lookup_takes_keys_of_the_usual_types_of_postgres(place):
+def test_lookup_takes_keys_of_the_usual_types_of_postgres(place):
     target, asker, one = Postgres(place), Asker(place), str(uuid.UUID(int=1))
     texts = ["'; DROP TABLE t; --", '"a\\', "NULL", "{a,b}", " a ", "7"]
     target.sql("CREATE TABLE t (n int, s varchar(30), c char(3), u uuid, d date);"
@@ -75,8 +76,7 @@ def lookup_takes_keys_of_the_usual_types_of_postgres(place):
         asker.gives(asking(target, f"SELECT n FROM t WHERE {column} = $1"), *cases)
 
 
-@test
-def lookup_asks_postgres_in_one_statement_that_uses_the_index(place):
+def test_lookup_asks_postgres_in_one_statement_that_uses_the_index(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t AS SELECT 'k' || n AS k, n FROM generate_series(1, 50000) n;"
                "CREATE INDEX ON t (k); ANALYZE t")
@@ -89,16 +89,14 @@ def lookup_asks_postgres_in_one_statement_that_uses_the_index(place):
                                   "AND relid = 't'::regclass"), "the index was used")
 
 
-@test(sample=0)
-def lookup_asks_for_fewer_keys_when_a_statement_takes_too_long(place):
+def test_lookup_asks_for_fewer_keys_when_a_statement_takes_too_long(place):
     query = "SELECT $1::int AS n, pg_sleep($1::int * 0 + 0.025) IS NULL AS slept"
     script = asking(Postgres(place), query, 'timeout = "1s"')
     result = Asker(place).gives(script, *((n, {"n": n, "slept": False}) for n in range(60)))
     result.says("the batch waits")
 
 
-@test
-def lookup_says_what_is_wrong_with_a_query_and_writes_nothing(place):
+def test_lookup_says_what_is_wrong_with_a_query_and_writes_nothing(place):
     target, asker = Postgres(place), Asker(place)
     target.sql("CREATE TABLE t AS SELECT 1 AS n; CREATE SEQUENCE s")
     for query, words in (("SELECT oops FROM t WHERE n = $1", 'column "oops" does not exist'),
@@ -111,8 +109,8 @@ def lookup_says_what_is_wrong_with_a_query_and_writes_nothing(place):
     target.holds((1,))
 
 
-@test(each=SERVERS)
-def lookup_connects_again_without_a_failure(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_lookup_connects_again_without_a_failure(place, kind):
     target = kind(place)
     target.add_user("sesame")
     options = 'ttl = "0s", on_error = "nil", password = mill.secret("P")'
@@ -134,8 +132,7 @@ def lookup_connects_again_without_a_failure(place, kind):
     check_equal(answers_of(running.out()), [{"n": 1}] * 2, "the answers")
 
 
-@test
-def lookup_follows_a_column_that_gets_wider(place):
+def test_lookup_follows_a_column_that_gets_wider(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t AS SELECT 1 AS n")
     job = Job(place, asking(target, "SELECT n FROM t WHERE n = $1"))
@@ -147,8 +144,7 @@ def lookup_follows_a_column_that_gets_wider(place):
     check_equal(answers_of(running.out()), [{"n": 1}, {"n": 2**40}], "the answers")
 
 
-@test
-def lookup_leaves_a_slow_query_at_its_timeout_or_a_stop(place):
+def test_lookup_leaves_a_slow_query_at_its_timeout_or_a_stop(place):
     target, asker = Postgres(place), Asker(place)
     query = f"SELECT pg_advisory_lock({target.schema[1:]}), pg_sleep($1)"
     asker.gives(asking(target, "SELECT pg_sleep($1)", 'timeout = "300ms", on_error = "nil"'),
@@ -161,8 +157,7 @@ def lookup_leaves_a_slow_query_at_its_timeout_or_a_stop(place):
     target.sql(f"SELECT pg_terminate_backend(pid) {holder}")
 
 
-@test
-def lookup_reads_what_to_redis_has_written(place):
+def test_lookup_reads_what_to_redis_has_written(place):
     target, asker = Redis(place), Asker(place)
     kinds = ("hash", "string", "zset")
     asker.job.script("\n".join("keyed():" + target.to(f'type = "{name}"', name + ":")
@@ -174,8 +169,7 @@ def lookup_reads_what_to_redis_has_written(place):
                     *pairs[:3 if name == "zset" else None], ("d", None))
 
 
-@test
-def lookup_reads_the_hashes_of_redis_and_names_a_wrong_type(place):
+def test_lookup_reads_the_hashes_of_redis_and_names_a_wrong_type(place):
     target, asker = Redis(place), Asker(place)
     target.client.hset("u:a", mapping={"age": "7", "zip": "01234", "tags": '["x"]'})
     target.client.set("u:b", "7")

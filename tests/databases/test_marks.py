@@ -2,13 +2,15 @@
 import shutil
 import signal
 
+import pytest
+
 import control
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from targets import ALL, SERVERS, Job, Sqlite, logging
 
 
-@test(each=ALL)
-def another_store_is_refused_until_it_adopts_the_target(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_another_store_is_refused_until_it_adopts_the_target(place, kind):
     target, job = logging(place, kind)
     first = job.add().start()
     job.wait_for_log(first, target)
@@ -20,8 +22,8 @@ def another_store_is_refused_until_it_adopts_the_target(place, kind):
     check_equal(sorted(target.log()), [0, 0, 1, 1, 2, 2], "the rows")
 
 
-@test(each=ALL)
-def a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
     target, job = logging(place, kind)
     job.add().once().exits(0)
     shutil.copytree(place / "data", place / "backup")
@@ -34,8 +36,8 @@ def a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
     job.once("--fresh").exits(0).says("keeps the rows that it got before --fresh")
 
 
-@test(each=ALL)
-def a_restore_lets_the_next_start_send_rows_again(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_restore_lets_the_next_start_send_rows_again(place, kind):
     target, job = logging(place, kind)
     job.add().once().exits(0)
     place.run("backup", "--data", "data", "saved").exits(0)
@@ -50,8 +52,8 @@ def a_restore_lets_the_next_start_send_rows_again(place, kind):
     job.once().exits(3).says("it has lost data")  # it counted once
 
 
-@test(each=SERVERS)
-def a_password_is_checked_at_the_start_and_kept_nowhere(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_password_is_checked_at_the_start_and_kept_nowhere(place, kind):
     target, word = kind(place), "s3s@me/%41:x"
     target.add_user(word)
     job = Job(place, "records:" + target.to_log('password = mill.secret("WORD")')).add()
@@ -63,8 +65,8 @@ def a_password_is_checked_at_the_start_and_kept_nowhere(place, kind):
         check(not path.is_file() or b"s3s@me" not in path.read_bytes(), "{} has it", path)
 
 
-@test(each=ALL)
-def a_reload_keeps_the_mark(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_reload_keeps_the_mark(place, kind):
     target, job = logging(place, kind)
     running = job.add().start()
     job.wait_for_log(running, target)
@@ -74,8 +76,7 @@ def a_reload_keeps_the_mark(place, kind):
     job.check_log(target)
 
 
-@test
-def explain_and_lint_do_not_touch_the_database(place):
+def test_explain_and_lint_do_not_touch_the_database(place):
     target, job = logging(place, Sqlite)
     job.add()
     place.run("explain", "job.lua").exits(0)
@@ -96,8 +97,8 @@ def leave_waiting(job, data):
     running.wait(may_die=True).exits(-signal.SIGKILL)
 
 
-@test(each=ALL)
-def a_batch_of_a_copy_does_not_pass_for_the_one_with_its_number(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_batch_of_a_copy_does_not_pass_for_the_one_with_its_number(place, kind):
     target, job = logging(place, kind)
     job.add().once().exits(0)
     copy(place)
@@ -113,8 +114,8 @@ def a_batch_of_a_copy_does_not_pass_for_the_one_with_its_number(place, kind):
     job.once().exits(3).says("copy")
 
 
-@test(each=ALL)
-def of_copies_that_run_at_the_same_time_the_slower_is_refused(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_of_copies_that_run_at_the_same_time_the_slower_is_refused(place, kind):
     target, job = logging(place, kind)
     job.add().once().exits(0)
     copy(place)
@@ -129,8 +130,8 @@ def of_copies_that_run_at_the_same_time_the_slower_is_refused(place, kind):
     job.check_log(target)
 
 
-@test(each=ALL)
-def rows_that_wait_in_both_copies_arrive_once_and_a_moved_directory_goes_on(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_rows_that_wait_in_both_copies_arrive_once_and_a_moved_directory_goes_on(place, kind):
     target, job = logging(place, kind)
     job.add().once().exits(0)
     job.add()
@@ -144,8 +145,8 @@ def rows_that_wait_in_both_copies_arrive_once_and_a_moved_directory_goes_on(plac
     job.check_log(target)
 
 
-@test(each=SERVERS)
-def a_mark_is_judged_after_batches_that_were_committed_while_its_server_was_down(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_mark_is_judged_after_batches_that_were_committed_while_its_server_was_down(place, kind):
     with kind.server_kind() as server:
         target = kind(place, server)
         job = Job(place, f"records:{target.to_log()}\nrecords:to_stdout()")

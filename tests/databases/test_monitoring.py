@@ -1,5 +1,7 @@
 """What a database does with rows shows wherever a job is asked."""
-from harness import check_equal, test, wait_until
+import pytest
+
+from harness import check_equal, wait_until
 from targets import SQL, Sqlite
 from watched import Watched
 
@@ -10,8 +12,8 @@ def add(place, name, text):
     place.write("new", text).rename(place / "in" / name)
 
 
-@test(each=SQL)
-def a_table_that_begins_to_refuse_all_rows_makes_the_job_not_ready(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_table_that_begins_to_refuse_all_rows_makes_the_job_not_ready(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (n int CHECK (n < 5))")
     job = Watched(place, ROWS + target.to(""))
@@ -24,8 +26,7 @@ def a_table_that_begins_to_refuse_all_rows_makes_the_job_not_ready(place, kind):
     check_equal(job.metric("output_refused_rows_total"), [len(target.refused())], "the metric")
 
 
-@test
-def numbers_that_sqlite_rounds_are_a_trouble(place):
+def test_numbers_that_sqlite_rounds_are_a_trouble(place):
     target = Sqlite(place)
     target.sql("CREATE TABLE t (n real)")
     job = Watched(place, ROWS + target.to(""))

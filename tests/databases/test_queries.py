@@ -2,7 +2,9 @@
 import json
 import signal
 
-from harness import check_equal, test, wait_until
+import pytest
+
+from harness import check_equal, wait_until
 from targets import SQL, Job, Postgres
 
 
@@ -11,8 +13,8 @@ def looking_up(target, query, options=""):
             'records:map(function(r) return t[r.k] or "none" end):to_stdout()')
 
 
-@test(each=SQL)
-def a_query_gives_rows_by_their_first_column(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_query_gives_rows_by_their_first_column(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (id int, q text, x real, z text)")
     job = Job(place, looking_up(target, "SELECT * FROM t;"))
@@ -27,8 +29,7 @@ def a_query_gives_rows_by_their_first_column(place, kind):
         job.script(looking_up(target, query, options)).once().exits(1).says("job.lua:10", words)
 
 
-@test
-def the_times_amounts_and_networks_of_postgresql_are_searched(place):
+def test_the_times_amounts_and_networks_of_postgresql_are_searched(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t (id int, day date, at timestamptz, amount numeric, net cidr)")
     target.sql("INSERT INTO t VALUES (1, '-infinity', '-infinity', NULL, '10.0.0.0/8'), "
@@ -42,8 +43,8 @@ def the_times_amounts_and_networks_of_postgresql_are_searched(place):
         check_equal([json.loads(line)["id"] for line in out.splitlines()], [1, 2], options)
 
 
-@test(each=SQL)
-def a_refresh_brings_new_rows_and_one_that_fails_keeps_the_old(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_refresh_brings_new_rows_and_one_that_fails_keeps_the_old(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t AS SELECT 1 AS id, 'old' AS name")
     job = Job(place, looking_up(target, "SELECT * FROM t", 'refresh = "50ms"'))
@@ -66,8 +67,7 @@ def a_refresh_brings_new_rows_and_one_that_fails_keeps_the_old(place, kind):
     check_equal(look(), "old", "after a reload")
 
 
-@test
-def a_slow_refresh_holds_up_neither_batches_nor_the_end(place):
+def test_a_slow_refresh_holds_up_neither_batches_nor_the_end(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t AS SELECT 0 AS s")
     job = Job(place, looking_up(target, "SELECT s, pg_sleep(s) FROM t",
@@ -82,8 +82,7 @@ def a_slow_refresh_holds_up_neither_batches_nor_the_end(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def tests_read_the_sample_instead(place):
+def test_tests_read_the_sample_instead(place):
     place.write("rows.csv", "id,name\na,Ann\n")
     Job(place, """
 local t = mill.table("missing.db", {query = "SELECT 1", key = "id", sample = "rows.csv"})
@@ -110,8 +109,8 @@ def run_connector(place, target, code):
     return Job(place, QUERYING % (address, code, target.place())).once("--allow", "net")
 
 
-@test(each=SQL)
-def a_connector_in_lua_binds_values_and_reads_them_back(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_connector_in_lua_binds_values_and_reads_them_back(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (id bigint, z text, q text, x float)")
     out = run_connector(place, target, r"""
@@ -125,7 +124,6 @@ def a_connector_in_lua_binds_values_and_reads_them_back(place, kind):
     check_equal(len(target.sql("SELECT * FROM t")), 1, "rows after the error")
 
 
-@test
-def a_connector_in_lua_cannot_commit_a_transaction_that_has_failed(place):
+def test_a_connector_in_lua_cannot_commit_a_transaction_that_has_failed(place):
     run_connector(place, Postgres(place), 'run "BEGIN" pcall(run, "SELECT 1/0") run "COMMIT"') \
         .exits(1).says("transaction is aborted")

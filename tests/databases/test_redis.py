@@ -1,13 +1,14 @@
 """What to_redis makes of rows."""
 import json
 
-from harness import check, check_equal, test
+import pytest
+
+from harness import check, check_equal
 from relay import Relay
 from targets import Job, Redis
 
 
-@test
-def each_type_of_redis_gets_its_commands(place):
+def test_each_type_of_redis_gets_its_commands(place):
     target = Redis(place)
     job = Job(place, "\n".join("keyed():" + target.to(f'type = "{name}"', name + ":")
                                for name in ("hash", "list", "stream", "string", "zset")))
@@ -24,15 +25,13 @@ def each_type_of_redis_gets_its_commands(place):
     check_equal([json.loads(entry["data"]) for entry in refused], pairs[-1:], "the refused rows")
 
 
-@test
-def a_key_of_another_type_is_noticed_at_the_start(place):
+def test_a_key_of_another_type_is_noticed_at_the_start(place):
     target = Redis(place)
     target.client.set("log", "x")
     Job(place, f"records:{target.to_log()}").once().exits(2).says("log is a string.* needs a list")
 
 
-@test
-def a_full_redis_is_waited_for_and_one_without_appendonly_gets_a_warning(place):
+def test_a_full_redis_is_waited_for_and_one_without_appendonly_gets_a_warning(place):
     with Redis.server_kind() as server:
         target = Redis(place, server)
         target.client.config_set("appendonly", "no")
@@ -47,15 +46,13 @@ def a_full_redis_is_waited_for_and_one_without_appendonly_gets_a_warning(place):
         job.check_log(target)
 
 
-@test
-def a_score_may_have_more_than_53_bits(place):
+def test_a_score_may_have_more_than_53_bits(place):
     target = Redis(place)
     Job(place, "keyed():" + target.to('type = "zset"')).pairs(("a", 2**60)).once().exits(0)
     check_equal(target.client.zscore("t", "a"), 2**60, "the score")
 
 
-@test
-def rows_expire_after_their_ttl_but_the_mark_does_not(place):
+def test_rows_expire_after_their_ttl_but_the_mark_does_not(place):
     target = Redis(place)
     job = Job(place, "\n".join("keyed():" + target.to(f'type = "{name}", ttl = "2h"', name + ":")
                                for name in ("hash", "list", "string")))
@@ -66,8 +63,7 @@ def rows_expire_after_their_ttl_but_the_mark_does_not(place):
                 "when the marks expire")
 
 
-@test
-def a_redis_that_can_evict_rows_gets_a_warning(place):
+def test_a_redis_that_can_evict_rows_gets_a_warning(place):
     with Redis.server_kind() as server:
         target, job = Redis(place, server), Job(place, "")
         for policy, limit, options, warns in (
@@ -79,8 +75,7 @@ def a_redis_that_can_evict_rows_gets_a_warning(place):
             check_equal(f"evicts keys when it is full ({policy})" in said, warns, "the warning")
 
 
-@test
-def a_batch_whose_queue_exceeds_maxmemory_goes_in_parts_also_through_a_kill(place):
+def test_a_batch_whose_queue_exceeds_maxmemory_goes_in_parts_also_through_a_kill(place):
     with Redis.server_kind() as server:
         target = Redis(place, server)
         target.client.config_set("maxmemory", "5mb")
@@ -96,8 +91,8 @@ def a_batch_whose_queue_exceeds_maxmemory_goes_in_parts_also_through_a_kill(plac
         job.check_log(target)
 
 
-@test(each=(("proto-max-bulk-len", "1mb"), ("maxmemory", "3mb")))
-def a_row_that_is_too_large_for_redis_stays_in_the_data_directory(place, setting):
+@pytest.mark.parametrize("setting", (("proto-max-bulk-len", "1mb"), ("maxmemory", "3mb")))
+def test_a_row_that_is_too_large_for_redis_stays_in_the_data_directory(place, setting):
     with Redis.server_kind() as server:
         target = Redis(place, server)
         target.client.config_set(*setting)

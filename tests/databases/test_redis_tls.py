@@ -4,7 +4,7 @@ import shutil
 
 import servers
 from certificates import DATE, Authority, Certificate, x509
-from harness import check_equal, test
+from harness import check_equal
 from mistaken import Mistaken
 from servers import HOST
 from targets import Job, Redis
@@ -39,8 +39,7 @@ def where(target, files=CLIENT, scheme="rediss", port=None):
     return f'url = "{scheme}://{HOST}:{port or target.server.tls_port}/{target.number}", {files}'
 
 
-@test
-def tls_carries_rows_to_redis_through_kills_and_a_renewal(place):
+def test_tls_carries_rows_to_redis_through_kills_and_a_renewal(place):
     authority = Authority(place)
     with Server(place) as server:
         target = Redis(place, server)
@@ -62,8 +61,7 @@ def tls_carries_rows_to_redis_through_kills_and_a_renewal(place):
         job.check_log(target)
 
 
-@test
-def tls_carries_a_lookup_with_a_large_answer_from_redis(place):
+def test_tls_carries_a_lookup_with_a_large_answer_from_redis(place):
     Authority(place)
     with Server(place) as server:
         target, value = Redis(place, server), "tide" * 100000
@@ -74,8 +72,7 @@ def tls_carries_a_lookup_with_a_large_answer_from_redis(place):
         check_equal(out.count(value.encode()), 1, "answers")
 
 
-@test
-def tls_carries_a_repair_to_redis_that_is_asked_for_in_another_folder(place):
+def test_tls_carries_a_repair_to_redis_that_is_asked_for_in_another_folder(place):
     Authority(place)
     with Server(place) as server:
         target = Redis(place, server)
@@ -87,8 +84,7 @@ def tls_carries_a_repair_to_redis_that_is_asked_for_in_another_folder(place):
         job.check_table(target.totals())
 
 
-@test
-def tls_names_what_is_wrong_between_the_job_and_redis(place):
+def test_tls_names_what_is_wrong_between_the_job_and_redis(place):
     authority = Authority(place)
     Certificate("stranger").write(place, "stranger")
     with Server(place) as server:

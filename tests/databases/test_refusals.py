@@ -5,9 +5,11 @@ import re
 import signal
 import time
 
+import pytest
+
 import control
 import stepping
-from harness import DEBUG, SLOW, check, check_equal, test, wait_until
+from harness import DEBUG, SLOW, check, check_equal, wait_until
 from targets import Job, Postgres, Redis, Sqlite
 
 # Each refuses the rows whose "v" is "b..ad", and takes "1".
@@ -87,8 +89,8 @@ def in_batches_of(count, job):
     return job
 
 
-@test(each=(*GUARDS, "Redis"))
-def bad_rows_cost_only_themselves(place, guard):
+@pytest.mark.parametrize("guard", (*GUARDS, "Redis"))
+def test_bad_rows_cost_only_themselves(place, guard):
     chance, guarded = random.Random(3), Guarded(place, guard)
     guarded.add(*(n in (0, 700, 701, 2999) for n in range(3000)))
     guarded.start("--once").wait().exits(0).says("refused 4 rows").says_not("keeps trying")
@@ -97,8 +99,8 @@ def bad_rows_cost_only_themselves(place, guard):
     guarded.check()
 
 
-@test(each=UNKNOWN)
-def bad_rows_wait_until_a_later_row_is_taken(place, guard):
+@pytest.mark.parametrize("guard", UNKNOWN)
+def test_bad_rows_wait_until_a_later_row_is_taken(place, guard):
     guarded = Guarded(place, guard).add(True)
     running = stepping.Stepped(place, guarded.start("--clock", "manual"), "data")
     running.try_advance()
@@ -113,8 +115,8 @@ def bad_rows_wait_until_a_later_row_is_taken(place, guard):
     guarded.check()
 
 
-@test(each=("trigger", "SQLite rollback"))
-def a_table_that_takes_no_row_loses_none_though_deletes_work(place, guard):
+@pytest.mark.parametrize("guard", ("trigger", "SQLite rollback"))
+def test_a_table_that_takes_no_row_loses_none_though_deletes_work(place, guard):
     target = Guarded(place, guard).target
     (place / "in").rmdir()
     job = Job(place, "keyed():" + target.to('key = "n"'))
@@ -126,8 +128,8 @@ def a_table_that_takes_no_row_loses_none_though_deletes_work(place, guard):
     check_equal(target.refused(), [], "the refused rows")
 
 
-@test(each=(Postgres, Sqlite, Redis), sample=0)
-def deletes_wait_while_the_target_allows_none(place, kind):
+@pytest.mark.parametrize("kind", (Postgres, Sqlite, Redis))
+def test_deletes_wait_while_the_target_allows_none(place, kind):
     target = kind(place)
     if kind is Redis:
         target.add_user("sesame")
@@ -153,8 +155,7 @@ def deletes_wait_while_the_target_allows_none(place, kind):
     check_equal({int(key): value for key, value in target.totals().items()}, {2: 6, 3: 7}, "totals")
 
 
-@test(sample=0)
-def rows_wait_when_a_right_ends_within_a_transaction(place):
+def test_rows_wait_when_a_right_ends_within_a_transaction(place):
     target = Postgres(place)
     target.add_user("sesame")
     target.sql(f"""CREATE TABLE t (n int); GRANT INSERT ON t TO {target.login};
@@ -170,8 +171,7 @@ def rows_wait_when_a_right_ends_within_a_transaction(place):
     check_equal(target.refused(), [{"n": "x"}], "the refused rows")
 
 
-@test(sample=0)
-def a_field_named_like_a_system_column_costs_only_its_row(place):
+def test_a_field_named_like_a_system_column_costs_only_its_row(place):
     target = Postgres(place)
     job = Job(place, "records:" + target.to("create = true"))
     job.write({"n": 1}, {"n": 2, "xmin": 0.5}, {"n": 3}).once().exits(0).says("such as xmin")
@@ -179,8 +179,8 @@ def a_field_named_like_a_system_column_costs_only_its_row(place):
     check_equal(target.refused(), [{"n": 2, "xmin": 0.5}], "the refused rows")
 
 
-@test(each=("trigger", "SQLite rollback"))
-def a_backlog_gives_the_same_table_as_single_batches(place, guard):
+@pytest.mark.parametrize("guard", ("trigger", "SQLite rollback"))
+def test_a_backlog_gives_the_same_table_as_single_batches(place, guard):
     target, chance = Guarded(place, guard).target, random.Random(5)
     (place / "in").rmdir()
     job = Job(place, "keyed():" + target.to('key = "n"'))
@@ -199,8 +199,8 @@ def a_backlog_gives_the_same_table_as_single_batches(place, guard):
     check_equal(sorted(target.refused()), sorted(refused), "the refused rows")
 
 
-@test(each=UNKNOWN)
-def kills_repeat_no_row_and_no_refused_row(place, guard):
+@pytest.mark.parametrize("guard", UNKNOWN)
+def test_kills_repeat_no_row_and_no_refused_row(place, guard):
     chance, guarded = random.Random(7), Guarded(place, guard)
     for point in "commit_after_write", "publish_after":
         running = guarded.add(False, True, False).start(
@@ -216,8 +216,8 @@ def kills_repeat_no_row_and_no_refused_row(place, guard):
     guarded.check()
 
 
-@test(each=("40P01", "53100", "25006"))
-def a_passing_error_of_one_row_is_waited_out(place, state):
+@pytest.mark.parametrize("state", ("40P01", "53100", "25006"))
+def test_a_passing_error_of_one_row_is_waited_out(place, state):
     guarded = Guarded(place, "trigger")
     guarded.target.sql((RAISE % "").replace("CREATE", "CREATE OR REPLACE")
                        .replace("one'", f"one' USING ERRCODE = '{state}'"))
@@ -228,8 +228,7 @@ def a_passing_error_of_one_row_is_waited_out(place, state):
     check_equal((guarded.taken(), guarded.kept()), ([0, 1, 2], []), "the rows")
 
 
-@test
-def a_backlog_goes_in_few_transactions(place):
+def test_a_backlog_goes_in_few_transactions(place):
     target, other = Postgres(place), Sqlite(place)
     target.sql("""CREATE TABLE log (n int, tx bigint DEFAULT txid_current());
         CREATE FUNCTION full_disk() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
@@ -245,8 +244,7 @@ def a_backlog_goes_in_few_transactions(place):
     check(count <= 6, "40 batches took {} transactions", count)
 
 
-@test
-def statements_shrink_until_they_fit_the_statement_timeout(place):
+def test_statements_shrink_until_they_fit_the_statement_timeout(place):
     target = Postgres(place)
     target.sql("""CREATE TABLE log (n int); CREATE FUNCTION slow() RETURNS trigger
         LANGUAGE plpgsql AS $$ BEGIN
@@ -261,8 +259,7 @@ def statements_shrink_until_they_fit_the_statement_timeout(place):
     check_equal(target.refused(), [], "the refused rows")
 
 
-@test
-def other_triggers_of_sqlite_keep_their_order_beside_one_that_rolls_back(place):
+def test_other_triggers_of_sqlite_keep_their_order_beside_one_that_rolls_back(place):
     guarded = Guarded(place, "SQLite rollback")
     guarded.target.sql("CREATE TABLE seen (name)")
     for name in "abc":
@@ -284,8 +281,8 @@ def beside_a_log(place, target, output):
     return other, job, running
 
 
-@test(each=(Postgres, Sqlite), sample=0)
-def a_field_without_a_column_makes_only_its_output_wait(place, kind):
+@pytest.mark.parametrize("kind", (Postgres, Sqlite))
+def test_a_field_without_a_column_makes_only_its_output_wait(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (n int)")
     other, job, running = beside_a_log(place, target, target.to(""))
@@ -303,8 +300,8 @@ def a_field_without_a_column_makes_only_its_output_wait(place, kind):
     target.holds((0, None), (1, "m"), (2, None), (3, None))
 
 
-@test(each=(Postgres, Sqlite), sample=0)
-def rows_that_wait_for_a_column_go_on_after_a_reload_with_columns(place, kind):
+@pytest.mark.parametrize("kind", (Postgres, Sqlite))
+def test_rows_that_wait_for_a_column_go_on_after_a_reload_with_columns(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (n int)")
     job = Job(place, "records:" + target.to(""))
@@ -317,8 +314,8 @@ def rows_that_wait_for_a_column_go_on_after_a_reload_with_columns(place, kind):
     target.holds((0,))
 
 
-@test(each=("", 'key = "n"', 'columns = {n = "integer"}'), sample=0)
-def a_renamed_column_makes_only_its_output_wait(place, options):
+@pytest.mark.parametrize("options", ("", 'key = "n"', 'columns = {n = "integer"}'))
+def test_a_renamed_column_makes_only_its_output_wait(place, options):
     target = Postgres(place)
     target.sql("CREATE TABLE t (n int PRIMARY KEY)")
     other, job, running = beside_a_log(place, target, target.to(options))
@@ -331,8 +328,8 @@ def a_renamed_column_makes_only_its_output_wait(place, options):
     target.holds((0,), (1,), (2,))
 
 
-@test(each=(Postgres, Sqlite), sample=0)
-def a_view_that_lacks_a_column_says_what_to_do(place, kind):
+@pytest.mark.parametrize("kind", (Postgres, Sqlite))
+def test_a_view_that_lacks_a_column_says_what_to_do(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE base (n int, more text)")
     target.sql("CREATE VIEW t AS SELECT n FROM base")

@@ -1,5 +1,5 @@
 """How long a job tells of the rows that a database has refused."""
-from harness import check_equal, test, wait_until
+from harness import check_equal, wait_until
 from targets import Sqlite
 from watched import Watched
 from wrong_clock import Clock
@@ -11,8 +11,7 @@ def add(place, name, text):
     place.write("new", text).rename(place / "in" / name)
 
 
-@test(sample=0)
-def the_count_of_refused_rows_stays_and_their_trouble_ends_after_a_day(place):
+def test_the_count_of_refused_rows_stays_and_their_trouble_ends_after_a_day(place):
     target, clock = Sqlite(place), Clock(place)
     target.sql("CREATE TABLE t (n int CHECK (n < 5))")
     body = ROWS + target.to("")

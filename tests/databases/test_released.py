@@ -4,15 +4,15 @@ An archive also has the content of the database, with the mark that the release 
 """
 import json
 import subprocess
-import sys
+
+import pytest
 
 import servers
 import targets
-from harness import DEBUG, RELEASE, REPOSITORY, check_equal, test
+from harness import DEBUG, RELEASE, check_equal
 
-sys.path.append(str(REPOSITORY / "tests/released"))
 
-from released import ARCHIVES, LAST, Job, Waiting, add_tests  # noqa: E402
+from released import ARCHIVES, LAST, Job, Waiting, tests_of
 
 
 class Database(Waiting):
@@ -73,7 +73,7 @@ class Redis(Database):
         return [json.loads(row)["id"] for row in self.target.client.lrange("log", 0, -1)]
 
 
-add_tests(Postgres, Redis)
+test_a_released_data_directory_goes_on = tests_of(Postgres, Redis)
 
 
 class Guest(Postgres):
@@ -92,8 +92,7 @@ class Guest(Postgres):
         self.options = (*Job.options, "--set", f"url={self.url()}")
 
 
-@test
-def a_released_mark_gets_an_id_without_the_right_to_alter_its_table(place):
+def test_a_released_mark_gets_an_id_without_the_right_to_alter_its_table(place):
     job = Guest(place, RELEASE, can_kill=False)
     job.resume(ARCHIVES / "0.2.0/postgres.tar.gz")
     job.finish(1)
@@ -101,8 +100,8 @@ def a_released_mark_gets_an_id_without_the_right_to_alter_its_table(place):
                 [(True,)], "whether the mark has an id")
 
 
-@test(each=[Postgres, Redis])
-def a_released_mark_is_judged_after_batches_without_its_server(place, kind):
+@pytest.mark.parametrize("kind", [Postgres, Redis])
+def test_a_released_mark_is_judged_after_batches_without_its_server(place, kind):
     job = kind(place, DEBUG)
     job.resume(ARCHIVES / f"0.2.0/{kind.name}.tar.gz")
     job.feed(LAST - 1)

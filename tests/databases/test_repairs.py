@@ -3,7 +3,9 @@ import json
 import re
 import signal
 
-from harness import DEBUG, check, check_equal, test, wait_until
+import pytest
+
+from harness import DEBUG, check, check_equal, wait_until
 from mistaken import Mistaken, count, log_of, table_of
 from targets import ALL, SERVERS, SQL, Redis
 
@@ -21,8 +23,8 @@ def both(target):
     return f"pairs:{target.to_totals()}\nrecords:{log}"
 
 
-@test(each=ALL)
-def a_repair_gives_keys_their_rows_and_a_log_what_is_missing(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_repair_gives_keys_their_rows_and_a_log_what_is_missing(place, kind):
     target = kind(place)
     job = Mistaken(place, both(target)).go_wrong()
     check_equal(target.totals(), table_of(job.made), "the keys before")
@@ -33,8 +35,8 @@ def a_repair_gives_keys_their_rows_and_a_log_what_is_missing(place, kind):
     job.check_table(target.totals())
 
 
-@test(each=["string", "zset"])
-def a_repair_deletes_in_other_types_of_redis(place, kind):
+@pytest.mark.parametrize("kind", ["string", "zset"])
+def test_a_repair_deletes_in_other_types_of_redis(place, kind):
     target = Redis(place)
     job = Mistaken(place, "pairs:" + target.to(f'type = "{kind}"', "z:")).go_wrong()
     job.repair()
@@ -43,16 +45,16 @@ def a_repair_deletes_in_other_types_of_redis(place, kind):
                     {name[2:]: int(client.get(name)) for name in client.keys("z:*")})
 
 
-@test(each=SQL)
-def a_repair_deletes_a_key_that_is_in_the_fields_of_records(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_repair_deletes_a_key_that_is_in_the_fields_of_records(place, kind):
     target = kind(place)
     job = Mistaken(place, "records:" + target.to(COLUMNS + ', key = {"k", "v"}')).go_wrong()
     job.repair()
     check_equal(sorted(target.sql("SELECT k, v FROM t")), sorted(log_of(job.right)), "the table")
 
 
-@test(each=SQL)
-def a_repair_puts_each_column_right_of_rows_that_merge(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_repair_puts_each_column_right_of_rows_that_merge(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (k text PRIMARY KEY, c0 integer, c1 integer, c2 integer, own text)")
     job = Mistaken(place, 'records:map(function(r) return {k = r.k, ["c" .. r.v % 3] = r.v} end):'
@@ -65,8 +67,8 @@ def a_repair_puts_each_column_right_of_rows_that_merge(place, kind):
     target.holds(*((k, *rows[k], "theirs") for k in sorted(rows)))
 
 
-@test(each=SQL, sample=0)
-def a_repair_deletes_nothing_in_a_table_that_had_rows_before_the_job(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_repair_deletes_nothing_in_a_table_that_had_rows_before_the_job(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (k text PRIMARY KEY, v integer, own text)")
     target.sql("INSERT INTO t VALUES " + ", ".join(f"('x{k}', 0, 'theirs')" for k in "abcdefgh"))
@@ -77,8 +79,8 @@ def a_repair_deletes_nothing_in_a_table_that_had_rows_before_the_job(place, kind
                 {k for k, _ in log_of(job.made) if k[0] == "x"}, "the list")
 
 
-@test(each=ALL, sample=0)
-def a_repair_deletes_no_key_that_may_be_from_before_fresh(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_a_repair_deletes_no_key_that_may_be_from_before_fresh(place, kind):
     target = kind(place)
     job = Mistaken(place, "pairs:" + target.to_totals()).add()
     job.once()
@@ -89,8 +91,8 @@ def a_repair_deletes_no_key_that_may_be_from_before_fresh(place, kind):
     check("'old'" in str(job.listed("stale")), "it is not listed")
 
 
-@test(each=SQL)
-def a_repair_writes_equal_rows_again_for_other_columns(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_repair_writes_equal_rows_again_for_other_columns(place, kind):
     target = kind(place)
 
     def to(columns):
@@ -101,8 +103,8 @@ def a_repair_writes_equal_rows_again_for_other_columns(place, kind):
     target.holds(*sorted({k: v for k, v in job.right if v}.items()), columns="k, v")
 
 
-@test(each=SERVERS)
-def a_repair_withdraws_the_rows_that_wait_for_a_server(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_repair_withdraws_the_rows_that_wait_for_a_server(place, kind):
     with kind.server_kind() as server:
         target = kind(place, server)
         job = Mistaken(place, both(target)).add()
@@ -125,8 +127,8 @@ def a_repair_withdraws_the_rows_that_wait_for_a_server(place, kind):
         check_equal(job.listed("extra"), [], "the list")
 
 
-@test(each=ALL)
-def corrections_arrive_once_despite_a_kill_after_they_were_sent(place, kind):
+@pytest.mark.parametrize("kind", ALL)
+def test_corrections_arrive_once_despite_a_kill_after_they_were_sent(place, kind):
     target = kind(place)
     job = Mistaken(place, both(target)).go_wrong()
     killed = job.start_repair(program=DEBUG, env={"TIDEMILL_FAILPOINT": "publish_after:kill@1"})

@@ -3,7 +3,9 @@ import json
 import random
 import re
 
-from harness import SLOW, check_equal, test
+import pytest
+
+from harness import SLOW, check_equal
 from targets import SQL, Job, Postgres, Sqlite
 
 
@@ -14,8 +16,8 @@ def writing(place, kind, columns, options="", stream="records"):
     return target, Job(place, f"{stream}:{target.to(options)}")
 
 
-@test(each=SQL)
-def random_upserts_deletes_and_refusals_match_a_model(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_random_upserts_deletes_and_refusals_match_a_model(place, kind):
     target, job = writing(place, kind, "a int, b text, n int CHECK (n >= 0), PRIMARY KEY (a, b)",
                           'key = {"b", "a"}', "keyed()")
     chance, table, refused = random.Random(1), {}, []
@@ -33,8 +35,8 @@ def random_upserts_deletes_and_refusals_match_a_model(place, kind):
     check_equal(sorted(target.refused(), key=str), sorted(refused, key=str), "the refused rows")
 
 
-@test(each=SQL)
-def appended_rows_that_are_refused_leave_the_others_in(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_appended_rows_that_are_refused_leave_the_others_in(place, kind):
     target, job = writing(place, kind, "n int UNIQUE NOT NULL, s text")
     wrong = [{"n": 1}, {"s": "a"}, {"n": 1.5}, {"n": 3, "s": "a\0b"}, {"n": 4, "": 1}, {}]
     job.write({"n": 1}, *wrong, {"n": 2}).once().exits(0).says("6 rows, .* in tidemill_refused")
@@ -42,8 +44,8 @@ def appended_rows_that_are_refused_leave_the_others_in(place, kind):
     check_equal(target.refused(), wrong, "the refused rows")
 
 
-@test(each=SQL)
-def a_missing_table_or_column_prints_a_statement_that_works(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_missing_table_or_column_prints_a_statement_that_works(place, kind):
     target, job = writing(place, kind, "", 'key = "id"')
     for record in {"id": 1, "ok": True}, {"id": 2.5, "name": "b"}:
         said = job.write(record).once().exits(1).says("create = true").err
@@ -52,8 +54,8 @@ def a_missing_table_or_column_prints_a_statement_that_works(place, kind):
     target.holds((1, True, None), (2.5, None, "b"))
 
 
-@test(each=SQL)
-def names_and_values_stay_text(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_names_and_values_stay_text(place, kind):
     target, name = kind(place), 'a"); DROP TABLE t; -- %t <w|$1>'
     texts = sorted(["", "\\N", "\\.", "a\tb\r\nc\\", "'); --", "é😀", "${secret:HOME}"])
     job = Job(place, "records:" + target.to(f"create = true, key = [[{name}]]", name + " "))
@@ -62,8 +64,8 @@ def names_and_values_stay_text(place, kind):
     check_equal(sorted(text for text, in target.sql(f'SELECT * FROM "{quoted} "')), texts, "texts")
 
 
-@test(each=SQL)
-def a_missing_field_clears_only_a_column_that_the_output_writes(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_missing_field_clears_only_a_column_that_the_output_writes(place, kind):
     target, job = writing(place, kind, "id int PRIMARY KEY, a text, b int DEFAULT 7, note text",
                           'key = "id", create = true')
     job.write({"id": 1, "A": "x", "b": 1}).once().exits(0)
@@ -72,8 +74,8 @@ def a_missing_field_clears_only_a_column_that_the_output_writes(place, kind):
     target.holds((1, None, 7, "by hand", "m"))
 
 
-@test(each=SQL)
-def a_table_that_does_not_fit_is_noticed_at_the_start(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_table_that_does_not_fit_is_noticed_at_the_start(place, kind):
     target, job = writing(place, kind, "id int, n int")
     for options, code, words in (
             ('key = "di"', 2, 'no column "di"'), ('key = "id"', 1, "needs a primary key"),
@@ -86,8 +88,8 @@ def a_table_that_does_not_fit_is_noticed_at_the_start(place, kind):
     target.holds((1, None))
 
 
-@test(each=SQL)
-def a_window_has_two_columns(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_window_has_two_columns(place, kind):
     target, job = writing(place, kind, "", 'create = true, key = {"k", "window_start"}',
                           'keyed(records:event_time("t")):tumbling("1s"):count()')
     job.write(*({"k": "a", "v": 1, "t": t} for t in (0, 5, 1000))).once().exits(0)
@@ -95,8 +97,8 @@ def a_window_has_two_columns(place, kind):
     target.holds((1000, "a", 2), (2000, "a", 1), columns=f"{end}, k, value")
 
 
-@test(each=SQL)
-def a_window_in_a_zone_has_its_local_time_in_columns_without_a_zone(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_a_window_in_a_zone_has_its_local_time_in_columns_without_a_zone(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t (window_start date, window_end timestamp, value int)")
     target.sql("CREATE TABLE u (window_start timestamptz, value int)")
@@ -111,16 +113,16 @@ def a_window_in_a_zone_has_its_local_time_in_columns_without_a_zone(place, kind)
     check_equal(target.sql(f"SELECT {start} FROM u"), [(1699282800000,)], "the instant")
 
 
-@test(each=SQL)
-def an_epoch_that_is_larger_than_a_sheet_keeps_its_order(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_an_epoch_that_is_larger_than_a_sheet_keeps_its_order(place, kind):
     stream = 'records:map(function(r) return {k = r.n % 3, n = r.n, s = ("x"):rep(2^16)} end)'
     target, job = writing(place, kind, "", 'create = true, key = "k"', stream)
     job.add(6000 if SLOW else 600).once().exits(0)
     target.holds(*((k, job.count - 3 + k) for k in range(3)), columns="k, n")
 
 
-@test(each=("by COPY", "row by row"))
-def values_take_the_types_of_their_columns(place, way):
+@pytest.mark.parametrize("way", ("by COPY", "row by row"))
+def test_values_take_the_types_of_their_columns(place, way):
     target, job = writing(place, Postgres, "id serial, big bigint, at timestamptz, j jsonb, "
                           "tags text[], grid int[], raw bytea, short varchar(2), c char(2), "
                           "x float8 DEFAULT 0")
@@ -133,15 +135,13 @@ def values_take_the_types_of_their_columns(place, way):
     check_equal(json.dumps(target.refused()), json.dumps(wrong), "the refused rows")
 
 
-@test
-def numbers_beyond_53_bits_fit_integers_and_times(place):
+def test_numbers_beyond_53_bits_fit_integers_and_times(place):
     target, job = writing(place, Postgres, "n bigint, at timestamptz")
     job.write({"n": 1e17, "at": 1715594400123456789}).once().exits(0)
     target.holds((10**17, 1715594400123456), columns="n, extract(epoch FROM at) * 1000000")
 
 
-@test
-def keys_that_only_the_server_finds_equal_and_deferred_constraints(place):
+def test_keys_that_only_the_server_finds_equal_and_deferred_constraints(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t (k int PRIMARY KEY, v int REFERENCES t INITIALLY DEFERRED)")
     job = Job(place, "keyed():" + target.to('key = "k"', f"{target.schema}.t"))
@@ -152,16 +152,14 @@ def keys_that_only_the_server_finds_equal_and_deferred_constraints(place):
     target.holds((1, 2), (2, 2))
 
 
-@test
-def a_view_takes_rows_without_copy(place):
+def test_a_view_takes_rows_without_copy(place):
     target, job = writing(place, Postgres, "")
     target.sql("CREATE TABLE log (n int); CREATE VIEW t AS TABLE log")
     job.add().once().exits(0)
     job.check_log(target)
 
 
-@test
-def a_record_keeps_all_digits_of_its_numbers(place):
+def test_a_record_keeps_all_digits_of_its_numbers(place):
     target, job = writing(place, Postgres, "s text, i int", "create = true")
     long = "12345678901234567.89"
     place.write("in/1", f'{{"n": {long} , "i": 1.0000000000000000, "s": {long} }}\n')
@@ -169,14 +167,12 @@ def a_record_keeps_all_digits_of_its_numbers(place):
     target.holds((long, 1, long, "numeric"), columns="s, i, n::text, pg_typeof(n)::text")
 
 
-@test
-def a_table_that_cannot_be_created_ends_the_job(place):
+def test_a_table_that_cannot_be_created_ends_the_job(place):
     job = Job(place, "records:" + Postgres(place).to("create = true", "misspelt.t"))
     job.add().once().exits(1).says('schema "misspelt" does not exist', "--skip-epoch")
 
 
-@test
-def a_character_that_the_database_lacks_refuses_only_its_row(place):
+def test_a_character_that_the_database_lacks_refuses_only_its_row(place):
     Postgres(place).sql("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0")
     target, wrong = Postgres(place, database="latin"), {"s": "é\\€😀"}
     job = Job(place, "records:" + target.to("create = true"))
@@ -186,16 +182,14 @@ def a_character_that_the_database_lacks_refuses_only_its_row(place):
     check_equal(target.refused(), [wrong], "the refused rows")
 
 
-@test
-def a_field_that_the_key_displaces_is_reported(place):
+def test_a_field_that_the_key_displaces_is_reported(place):
     target, job = writing(place, Sqlite, "id text PRIMARY KEY", 'key = "id"', "keyed()")
     job.pairs((1, {"id": "1"})).once().exits(0).says_not("two values")
     job.pairs((2, {"id": 3})).once().exits(0).says('two values for the column "id"')
     target.holds(("1",), ("2",))
 
 
-@test
-def a_trigger_may_ignore_a_conflict_but_a_table_cannot_roll_back(place):
+def test_a_trigger_may_ignore_a_conflict_but_a_table_cannot_roll_back(place):
     target, job = writing(place, Sqlite, "n int")
     target.sql("CREATE TABLE seen (n UNIQUE)")
     target.sql("CREATE TRIGGER g AFTER INSERT ON t BEGIN INSERT OR IGNORE INTO seen VALUES (1); END")
@@ -207,15 +201,14 @@ def a_trigger_may_ignore_a_conflict_but_a_table_cannot_roll_back(place):
     target.holds((5,))
 
 
-@test
-def a_default_may_be_a_bare_word(place):
+def test_a_default_may_be_a_bare_word(place):
     target, job = writing(place, Sqlite, "n int, s text DEFAULT fresh, b DEFAULT true")
     job.write({"n": 1, "s": None, "b": None}).once().exits(0)
     target.holds((1, "fresh", 1))
 
 
-@test(each=SQL, sample=0)
-def each_percentile_is_a_column_with_room_for_fractions(place, kind):
+@pytest.mark.parametrize("kind", SQL)
+def test_each_percentile_is_a_column_with_room_for_fractions(place, kind):
     target = kind(place)
     job = Job(place, 'records:key_by("k"):running():percentiles("v", { 50, 99.9 }):'
               + target.to('create = true, key = "k"'))

@@ -2,8 +2,10 @@
 import decimal
 import json
 
+import pytest
+
 import untouched
-from harness import check_equal, test
+from harness import check_equal
 from targets import Job, Postgres, Redis
 
 ONCE = ("run", "--once", "job.lua")
@@ -18,8 +20,7 @@ def exact(value):
     return [exact(v) for v in value] if isinstance(value, list) else value
 
 
-@test
-def untouched_fields_reach_jsonb(place):
+def test_untouched_fields_reach_jsonb(place):
     target = Postgres(place)
     wanted = untouched.write_job(place, ":" + target.to('create = true, value = "v"'))
     place.run(*ONCE).exits(0)
@@ -28,8 +29,9 @@ def untouched_fields_reach_jsonb(place):
         check_equal(exact(untouched.read(text)), exact(row), "a row")
 
 
-@test(each=["", ":map(mill.copy)", ":map(function(e) return mill.pick(e, 'id', 'n', 's', 'j') end)"])
-def untouched_numbers_reach_columns(place, step):
+@pytest.mark.parametrize("step", [
+    "", ":map(mill.copy)", ":map(function(e) return mill.pick(e, 'id', 'n', 's', 'j') end)"])
+def test_untouched_numbers_reach_columns(place, step):
     target = Postgres(place)
     target.sql("CREATE TABLE t (id int, n numeric, s text, j jsonb)")
     job = Job(place, f"records{step}:{target.to('')}")
@@ -42,8 +44,7 @@ def untouched_numbers_reach_columns(place, step):
     check_equal(rows, wanted, "the table")
 
 
-@test
-def untouched_numbers_reach_arrays_and_leave_keys_alone(place):
+def test_untouched_numbers_reach_arrays_and_leave_keys_alone(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t (k text PRIMARY KEY, n numeric[], i int[])")
     job = Job(place, "records:map(mill.copy):" + target.to('key = "k"'))
@@ -52,8 +53,7 @@ def untouched_numbers_reach_arrays_and_leave_keys_alone(place):
     target.holds(("1", "{1.50,12345678901234567.89}", [1, 1000]), columns="k, n::text, i")
 
 
-@test
-def untouched_fields_reach_Redis(place):
+def test_untouched_fields_reach_Redis(place):
     target = Redis(place)
     wanted = untouched.write_job(place, ":" + target.to('type = "hash"'))
     place.run(*ONCE).exits(0)
@@ -62,8 +62,7 @@ def untouched_fields_reach_Redis(place):
     check_equal(sorted(map(json.loads, rows)), list(range(len(wanted))), "the keys")
 
 
-@test
-def decimals_make_a_numeric_column(place):
+def test_decimals_make_a_numeric_column(place):
     target, prices = Postgres(place), ["19.90", "-0.001", "1" * 30 + ".50"]
     job = Job(place, "records:map(function(e) return { id = e.id, price = mill.decimal(e.price) } end):"
                      + target.to("create = true"))

@@ -1,11 +1,10 @@
 """Changing rows that move to another key or go, in PostgreSQL and Redis."""
-from harness import check_equal, test
+from harness import check_equal
 from moving_rows import ROWS, by_city, steps
 from targets import Job, Postgres, Redis
 
 
-@test
-def postgres_has_the_current_rows(place):
+def test_postgres_has_the_current_rows(place):
     target = Postgres(place)
     by_field = target.to('create = true, key = "city"')
     by_both = target.to('create = true, key = {"k", "city"}, missing = "keep"', "u")
@@ -17,8 +16,7 @@ def postgres_has_the_current_rows(place):
                     sorted((row["id"], row["city"]) for row in rows), "rows by both")
 
 
-@test
-def redis_has_the_current_rows(place):
+def test_redis_has_the_current_rows(place):
     target = Redis(place)
     outputs = [target.to(f'type = "{kind}"', kind) for kind in ("hash", "zset", "string", "list")]
     job = Job(place, ROWS + "local cities = rows:map_to_pair(function(_, r) return r.city, r.n end)"

@@ -1,13 +1,10 @@
-#!/usr/bin/python3
 """The tests pass in a tree from which a room was deleted: what needs the room is skipped.
 
 tests/rooms/deletable has the rooms for which that holds, each with a word of the pages about it,
-and a regular expression for scripts that use it. As a program, this prints the given files that
-need no absent room.
+and a regular expression for scripts that use it.
 """
 import pathlib
 import re
-import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 ROOMS = {room: pattern for room, _, pattern in (
@@ -27,11 +24,3 @@ def reason_in(folder):
     """The same for all scripts below a folder."""
     paths = folder.rglob("*.lua") if ROOMS else ()
     return reason("".join(path.read_text(errors="replace") for path in paths if path.is_file()))
-
-
-if __name__ == "__main__":
-    for name in sys.argv[1:]:
-        if why := reason(pathlib.Path(name).read_text()):
-            print(f"skip {name}: {why}", file=sys.stderr)
-        else:
-            print(name)

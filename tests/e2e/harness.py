@@ -1,48 +1,48 @@
-"""What the end-to-end and the crash tests stand on: a folder for each test, the program run in it
-as a user would, and a runner that prints the protocol of tests/tiers.
+"""What the tests of processes stand on: a folder for each test, and the program run in it as a user
+would run it.
 
-A test is a function with @test; its name, with blanks, says what it shows. It gets a Place, uses
-it, and raises Wrong when something is not as it should be. Tests run side by side, so a test may
-touch nothing but its Place. A program that a test started is ended by its process id.
+A test gets a Place from the fixture `place`, and its name says what it shows. Tests run side by side,
+so a test may touch nothing but its Place. A program that a test started is ended by its process id.
 """
-import argparse
-import concurrent.futures
-import itertools
+import contextlib
 import os
 import pathlib
+import random
 import re
-import shutil
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
-import threading
 import time
-import traceback
 
-import absent
+__tracebackhide__ = True  # pytest shows the line of the test that called check()
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 SLOW = os.environ.get("TIDEMILL_TEST_SLOW") == "yes"
 # Only what hangs reaches these limits, also on a machine that has other work.
 TIMEOUT_S = 240  # for a program that should end
 WAIT_S = 120
-DEADLINE_S = 600  # for a whole test; see Watch
+DEADLINE_S = 600  # for a whole test
 DEADLINE_SLOW_S = 90 * 60
 socket.setdefaulttimeout(TIMEOUT_S)  # a peer that never comes must not hold a test for ever
 # Neither the machine's services nor the jobs of other tests are found by their names.
 os.environ["TIDEMILL_SERVICES"] = "/nonexistent"
 # The tests leave no processor idle, so a fork at the lowest priority would hardly move.
 os.environ["TIDEMILL_FORK_SHARE_MS"] = str(DEADLINE_SLOW_S * 1000)
+os.umask(0o022)  # servers and containers run as other users, and must read what is written for them
+ONLY_PRESET = os.environ.get("TIDEMILL_TEST_PRESET")  # this build takes the place of all others
 
 
-def program(variable, path):
-    return str((REPOSITORY / os.environ.get(variable, path)).resolve())
+def build_folder(preset):
+    preset = ONLY_PRESET or preset
+    return REPOSITORY / ("build" if preset == "release" else f"build/{preset}")
 
 
-RELEASE = program("TIDEMILL", "build/tidemill")
-DEBUG = program("TIDEMILL_DEBUG", "build/debug/tidemill")  # has failpoints
+def program(variable, preset):
+    return str((REPOSITORY / os.environ.get(variable, build_folder(preset) / "tidemill")).resolve())
+
+
+RELEASE = program("TIDEMILL", "release")
+DEBUG = program("TIDEMILL_DEBUG", "debug")  # has failpoints
 
 
 class Wrong(Exception):
@@ -78,6 +78,25 @@ def wait_until(condition, what, seconds=WAIT_S, pause_s=0.01):
     while not condition():
         check(time.monotonic() < end, "after {} s: {} has not happened", seconds, what)
         time.sleep(pause_s)
+
+
+def own_ports():
+    """Each process of the pool has its own. They are below those that the kernel gives to
+    connections, so that none takes the port of a server that is down."""
+    number = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    ports = range(10000 + number, 32000, int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", 1)))
+    return iter(random.SystemRandom().sample(ports, len(ports)))
+
+
+PORTS = own_ports()
+
+
+def free_port():
+    for port in PORTS:
+        with socket.socket() as probe, contextlib.suppress(OSError):
+            probe.bind(("127.0.0.1", port))
+            return port
+    raise OSError("no port is free")
 
 
 def processor_s(pid):
@@ -254,73 +273,6 @@ class Place:
             running.kill()
 
 
-# --- the runner -----------------------------------------------------------------------------------
-
-TESTS = []
-
-
-class Test:
-    def __init__(self, function, argument, is_slow, is_last, is_in_sample):
-        self.function, self.argument, self.is_in_sample = function, argument, is_in_sample
-        self.is_slow, self.is_last = is_slow, is_last
-        shown = "" if argument is None else f": {getattr(argument, '__name__', argument)}"
-        self.name = function.__name__.strip("_").replace("_", " ") + shown
-
-
-def test(function=None, *, each=(None,), slow=False, last=False, sample=1):
-    """Make a function a test, or one test for each of several values of its second parameter.
-    slow: only with TIDEMILL_TEST_SLOW=yes. last: after all others, when all others were run.
-    sample: how many of the values `make test` may take; 0 for a test that takes seconds."""
-    def add(f):
-        TESTS.extend(Test(f, argument, slow, last, i < sample and not last)
-                     for i, argument in enumerate(each))
-        return f
-    return add(function) if function else add
-
-
-class Watch:
-    """Ends what tests started when one is over its deadline, so that one that hangs is a failure
-    that says where, and not a suite without a result. A test that goes on hanging is given up: its
-    thread stays, and the suite ends without it."""
-
-    GIVE_UP_S = 30  # after its programs were killed
-
-    def __init__(self):
-        self.lock = threading.Lock()
-        self.running = {}  # thread id -> [test, place, begin, what was seen at the deadline or ""]
-
-    def begin(self, one, place):
-        with self.lock:
-            self.running[threading.get_ident()] = [one, place, time.monotonic(), ""]
-
-    def end(self):
-        """@return what was seen at the deadline, "" when it was kept"""
-        with self.lock:
-            return self.running.pop(threading.get_ident())[3]
-
-    def look(self):
-        """Kill the programs of tests that are late. @return {test: text} of those to give up"""
-        given_up = {}
-        with self.lock:
-            for thread, entry in self.running.items():
-                one, place, begin, seen = entry
-                limit = DEADLINE_SLOW_S if one.is_slow else DEADLINE_S
-                late = time.monotonic() - begin - limit
-                if late < 0:
-                    continue
-                if not seen:
-                    entry[3] = f"not ended after {limit} s\n{stack_of(thread)}{programs_of(place)}"
-                    place.close()
-                elif late > self.GIVE_UP_S:
-                    given_up[one] = seen
-        return given_up
-
-
-def stack_of(thread):
-    frame = sys._current_frames().get(thread)
-    return "".join(traceback.format_stack(frame)[-6:]) if frame else ""
-
-
 def programs_of(place):
     """What each program of a test does just now: its threads, what they wait for, what it said."""
     text = ""
@@ -337,111 +289,3 @@ def programs_of(place):
             text += f"   {' | '.join(shown)} | {state}\n"
         text += running.err()[-2000:]
     return text
-
-
-WATCH = Watch()
-
-
-def run_one(one, keep):
-    """@return (kind, text, seconds); kind is ok, not ok or skip"""
-    begin = time.monotonic()
-    place = Place(tempfile.mkdtemp(prefix="tidemill-test-"))
-    kind, text = "ok", ""
-    WATCH.begin(one, place)
-    try:
-        one.function(place, *(() if one.argument is None else (one.argument,)))
-    except Skip as why:
-        kind, text = "skip", str(why)
-    except Wrong as why:
-        kind, text = "not ok", str(why)
-    except Exception:  # a test that is itself broken fails, it does not stop the others
-        kind, text = "not ok", traceback.format_exc()
-    finally:
-        place.close()
-        late = WATCH.end()
-    if late:
-        kind, text = "not ok", f"{late}\n{text}"
-    if kind == "not ok" and (why := absent.reason_in(place.folder)):
-        kind, text = "skip", why
-    if kind == "not ok" and keep:
-        text += f"\nkept: {place.folder}"
-    else:
-        shutil.rmtree(place.folder, ignore_errors=True)
-    return kind, text, time.monotonic() - begin
-
-
-def report(one, outcome, counts):
-    kind, text, seconds = outcome
-    counts[kind] += 1
-    if kind == "skip":
-        print(f"skip {one.name}: {text}", flush=True)
-        return
-    print(f"{kind} {one.name} ({seconds:.1f} s)", flush=True)
-    if text:
-        print("   " + text.replace("\n", "\n   "), flush=True)
-
-
-def chosen(patterns):
-    tests = [t for t in TESTS if SLOW or not t.is_slow]
-    if patterns:
-        tests = [t for t in tests if any(re.search(p, t.name) for p in patterns)]
-    return tests
-
-
-def main(description):
-    parser = argparse.ArgumentParser(description=description)
-    parser.add_argument("patterns", nargs="*", help="regular expressions of test names")
-    parser.add_argument("--jobs", type=int, default=(os.cpu_count() or 1) + 2,
-                        help="tests at a time (they mostly wait for the disk)")
-    parser.add_argument("--keep", action="store_true", help="keep the folders of failed tests")
-    parser.add_argument("--sample", action="store_true", help="only those of `make test`")
-    parser.add_argument("--every", type=int, default=1, metavar="N",
-                        help="only each Nth of the chosen tests of a file")
-    parser.add_argument("--others", action="store_true",
-                        help="those that --sample and --every leave out")
-    parser.add_argument("--list", action="store_true", help="name the tests and end")
-    options = parser.parse_args()
-    tests = [t for t in chosen(options.patterns) if t.is_in_sample or not options.sample]
-    files = itertools.groupby(tests, lambda t: t.function.__module__)
-    tests = [t for _, its in files for t in list(its)[::options.every]]
-    if options.others:
-        tests = [t for t in chosen(options.patterns) if t not in tests]
-    if options.list:
-        print("\n".join(t.name for t in tests))
-        return 0
-    counts = {"ok": 0, "not ok": 0, "skip": 0}
-    run_all([t for t in tests if not t.is_last], options.jobs, options.keep, counts)
-    run_all([t for t in tests if t.is_last and not options.patterns], 1, options.keep, counts)
-    if counts["skip"]:
-        print(f"{counts['skip']} skipped")
-    print(f"# {counts['ok']} passed, {counts['not ok']} failed", flush=True)
-    return 0 if counts["not ok"] == 0 else 1
-
-
-def run_all(tests, jobs_at_a_time, keep, counts):
-    """So many at a time, each reported as it ends."""
-    pool = concurrent.futures.ThreadPoolExecutor(jobs_at_a_time)
-    pending = {pool.submit(run_one, t, keep): t for t in tests}
-    while pending:
-        done, _ = concurrent.futures.wait(pending, timeout=1,
-                                          return_when=concurrent.futures.FIRST_COMPLETED)
-        for future in done:
-            report(pending.pop(future), future.result(), counts)
-        stuck = WATCH.look()
-        if stuck and len(stuck) == min(len(pending), jobs_at_a_time):  # nothing else can run
-            for one in pending.values():
-                text = stuck.get(one, "not run: the tests before it hang")
-                report(one, ("not ok", text, 0), counts)
-            break
-    pool.shutdown(wait=not pending, cancel_futures=True)
-
-
-def start(description, at_end=lambda: None):
-    """The last line of a `run`. @param at_end: ends what the tests share, such as a server"""
-    try:
-        code = main(description)
-    finally:
-        at_end()
-    sys.stdout.flush()
-    sys.stderr.flush()
-    os._exit(code)  # without waiting for the threads of tests that hang

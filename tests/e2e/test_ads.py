@@ -6,8 +6,10 @@ import os
 import random
 import time
 
+import pytest
+
 import oracle
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 
 ADS = REPOSITORY / "scripts" / "ads.lua"
 WINDOW_MS, FIRST_MS = 10_000, 1_700_000_000_000
@@ -77,8 +79,8 @@ def command(*options, script=ADS):
             script)
 
 
-@test(each=(1, 2), sample=0)
-def views_are_right_after_ten_kills(place, workers):
+@pytest.mark.parametrize("workers", (1, 2))
+def test_views_are_right_after_ten_kills(place, workers):
     """When a run has read all before its kill, more input comes."""
     ads = make_ads(place)
     events = make_events(place, 60_000, files=8)
@@ -97,8 +99,8 @@ def views_are_right_after_ten_kills(place, workers):
     oracle.check_nothing_temporary(place / ".tidemill/ads", place / "out")
 
 
-@test(each=("dead_letter", "drop"))
-def rare_late_views_end_where_late_says(place, late):
+@pytest.mark.parametrize("late", ("dead_letter", "drop"))
+def test_rare_late_views_end_where_late_says(place, late):
     """1 in 1,000, late by up to a minute where a second is allowed. What is late depends on where
     epochs end; but what is not counted is kept, and only what was late."""
     ads = make_ads(place)
@@ -125,8 +127,7 @@ def rare_late_views_end_where_late_says(place, late):
     check_views(place, +wanted)
 
 
-@test
-def an_input_in_two_halves_is_as_one(place):
+def test_an_input_in_two_halves_is_as_one(place):
     ads = make_ads(place)
     events = make_events(place, 30_000, files=3)
     place.run(*command("--once", "--keep-open")).exits(0)
@@ -137,8 +138,7 @@ def an_input_in_two_halves_is_as_one(place):
     check_views(place, count_views(ads, events))
 
 
-@test
-def the_interpreter_gives_the_same_bytes(place):
+def test_the_interpreter_gives_the_same_bytes(place):
     make_ads(place)
     make_events(place, 50_000, files=2)
     came = []

@@ -10,11 +10,13 @@ import threading
 import time
 import urllib.request
 
+import pytest
+
 import control
 import jobs
 import oracle
 import stepping
-from harness import DEBUG, WAIT_S, check, check_equal, test, wait_until
+from harness import DEBUG, WAIT_S, check, check_equal, wait_until
 from manager import Manager
 from web_server import serve
 
@@ -66,8 +68,7 @@ def in_background(function, *arguments):
 
 # --- batches --------------------------------------------------------------------------------------
 
-@test
-def an_advance_runs_the_batches_that_are_due(place):
+def test_an_advance_runs_the_batches_that_are_due(place):
     job = start(place, 'lines:count():map(function(n) return {os.time(), n} end):to_files("out")')
     begin = job.now_ms()
     place.write("in/a", "x\ny\n")
@@ -81,8 +82,7 @@ def an_advance_runs_the_batches_that_are_due(place):
     check_equal(len(rows(place)), 7, "the rows after the stop")
 
 
-@test
-def an_advance_sees_the_files_that_were_written_before(place):
+def test_an_advance_sees_the_files_that_were_written_before(place):
     job = start(place, COPY)
     for n in range(1500):  # a large folder is otherwise listed only after an event
         place.write(f"in/empty{n}", "")
@@ -91,8 +91,7 @@ def an_advance_sees_the_files_that_were_written_before(place):
     check_equal(batches(place), [[f"a{n}", f"b{n}"] for n in range(20)], "the batches")
 
 
-@test
-def an_advance_leaves_a_backlog_to_the_next_batches(place):
+def test_an_advance_leaves_a_backlog_to_the_next_batches(place):
     job = start(place, COPY, "batch_bytes = '4KiB'")
     lines = [str(n) * 2047 for n in range(7)]
     answer = job.feed("in/a", "\n".join(lines[:5]) + "\n")
@@ -102,8 +101,7 @@ def an_advance_leaves_a_backlog_to_the_next_batches(place):
     check_equal(batches(place), [lines[n:n + 2] for n in (0, 2, 4, 6)], "the batches")
 
 
-@test
-def an_advance_waits_for_lines_of_a_socket(place):
+def test_an_advance_waits_for_lines_of_a_socket(place):
     job = start(place, COPY, source="listen('tcp://127.0.0.1:0')")
     job.wait_for_text(r"listening on \S+\n")
     port = int(re.search(r"listening on \S+:(\d+)", job.err())[1])
@@ -121,8 +119,7 @@ def an_advance_waits_for_lines_of_a_socket(place):
     check_equal(batches(place), [["a", "b"], ["half"], ["c", "d"]], "the batches")
 
 
-@test
-def an_advance_does_not_count_lines_that_a_batch_has_seen(place):
+def test_an_advance_does_not_count_lines_that_a_batch_has_seen(place):
     script(place, COPY, source="stdin{max_records_per_batch = 1}")
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
     job.feed(job.process.stdin, "a\nb\nc\n")
@@ -135,8 +132,7 @@ def an_advance_does_not_count_lines_that_a_batch_has_seen(place):
         check_equal(client.receive()["answer"]["unread"], 8, "the bytes that are unread")
 
 
-@test(sample=0)
-def an_advance_does_not_wait_for_lines_that_have_no_room(place):
+def test_an_advance_does_not_wait_for_lines_that_have_no_room(place):
     script(place, COPY, source="stdin()")
     lines = b"".join(b"%09d\n" % n for n in range(100_000))
     with open(place.write("lines", lines)) as given:
@@ -149,8 +145,7 @@ def an_advance_does_not_wait_for_lines_that_have_no_room(place):
     check(oracle.part_bytes(place / "out") == lines, "the lines are not what was sent")
 
 
-@test
-def an_advance_takes_what_a_webhook_has_accepted(place):
+def test_an_advance_takes_what_a_webhook_has_accepted(place):
     job = start(place, COPY, source="listen('http://127.0.0.1:0/in', {format = 'text'})")
     job.wait_for_text(r"listening on \S+\n")
     port = int(re.search(r"listening on \S+:(\d+)", job.err())[1])
@@ -160,8 +155,7 @@ def an_advance_takes_what_a_webhook_has_accepted(place):
     check_equal(batches(place), [["a", "b"], ["c"]], "the batches")
 
 
-@test
-def an_advance_past_the_end_of_standard_input_ends_the_job(place):
+def test_an_advance_past_the_end_of_standard_input_ends_the_job(place):
     script(place, COPY, source="stdin()")
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
     job.feed(job.process.stdin, "a\nb\nlast")
@@ -171,16 +165,16 @@ def an_advance_past_the_end_of_standard_input_ends_the_job(place):
 
 # --- where the clock starts -----------------------------------------------------------------------
 
-@test
-def a_manual_clock_starts_at_the_minute_of_the_machine(place):
+def test_a_manual_clock_starts_at_the_minute_of_the_machine(place):
     script(place, COPY)
     before = time.time() // 60 * 60_000
     begin = stepping.start(place, "job.lua", at=None).now_ms()
     check(begin % 60_000 == 0 and before <= begin <= time.time() * 1000, "it begins at {}", begin)
 
 
-@test(each=["2001-02-03T04:57:30+02:00", "1970-01-01T00:57:30+00:00", "2999-12-31T23:57:30+00:00"])
-def a_manual_clock_starts_where_it_is_told(place, at):
+@pytest.mark.parametrize("at", [
+    "2001-02-03T04:57:30+02:00", "1970-01-01T00:57:30+00:00", "2999-12-31T23:57:30+00:00"])
+def test_a_manual_clock_starts_where_it_is_told(place, at):
     """150 s before a window ends, in the third batch."""
     script(place, 'local loaded = os.time()\nlines:window("5m", "5m"):count()'
                   ':map(function(n) return {loaded, mill.now(), n} end):to_files("out")', batch="1m")
@@ -192,8 +186,7 @@ def a_manual_clock_starts_where_it_is_told(place, at):
     check_equal(rows(place), [[ms_of(at) // 1000, ms_of(at) + 150_000, 2]], "the rows")
 
 
-@test
-def a_manual_clock_can_start_at_zero(place):
+def test_a_manual_clock_can_start_at_zero(place):
     script(place, 'lines:map(function(l) return {mill.now(), l} end):to_files("out")')
     job = stepping.start(place, "job.lua", at="1970-01-01", env={"TZ": "Asia/Tokyo"})
     check_equal(job.advance(0)["time"], 0, "the clock")
@@ -201,8 +194,7 @@ def a_manual_clock_can_start_at_zero(place):
     check_equal(rows(place), [[1000, "a"]], "the rows")
 
 
-@test
-def the_start_of_a_manual_clock_takes_a_job_ahead_but_not_back(place):
+def test_the_start_of_a_manual_clock_takes_a_job_ahead_but_not_back(place):
     script(place, """lines:map_to_pair(function(l) return l, 1 end)
         :map_with_state(function(key, _, state)
            if state.timing_out then return {key, mill.now()} end
@@ -223,8 +215,7 @@ def the_start_of_a_manual_clock_takes_a_job_ahead_but_not_back(place):
     check_equal(job.now_ms(), ms_of(first), "the clock after --fresh")
 
 
-@test
-def a_wrong_start_of_the_clock_is_refused(place):
+def test_a_wrong_start_of_the_clock_is_refused(place):
     script(place, COPY)
     for words in ([], ["--clock", "virtual"]):
         jobs.run_once(place, "job.lua", "--clock-start", stepping.START, *words).exits(2).says(
@@ -239,8 +230,7 @@ def a_wrong_start_of_the_clock_is_refused(place):
 
 # --- what follows the clock -----------------------------------------------------------------------
 
-@test
-def a_manual_clock_moves_timeouts(place):
+def test_a_manual_clock_moves_timeouts(place):
     job = start(place, """lines:map_to_pair(function(l) return l, 1 end)
         :map_with_state(function(key, _, state)
            if state.timing_out then return key end
@@ -253,8 +243,7 @@ def a_manual_clock_moves_timeouts(place):
     check_equal(rows(place), ["ann"], "the rows after 11 minutes")
 
 
-@test
-def a_manual_clock_moves_idle_event_time(place):
+def test_a_manual_clock_moves_idle_event_time(place):
     job = start(place, """lines:event_time(tonumber, {max_delay = "0s", idle = "1m"})
         :key_by(function() return "k" end):tumbling("10s"):count():to_files("out")""", batch="10s")
     job.feed("in/a", f"{job.now_ms() + 5000}\n")
@@ -264,8 +253,7 @@ def a_manual_clock_moves_idle_event_time(place):
     check_equal([row[1] for row in rows(place)], [1], "the rows after that")
 
 
-@test
-def a_manual_clock_moves_a_rate_and_rolls_files(place):
+def test_a_manual_clock_moves_a_rate_and_rolls_files(place):
     job = start(place, 'lines:map("value"):to_files("out", {roll = "3s"})',
                 source="rate_stream{rows_per_second = 2}")
     job.advance(4)  # the first is empty, and the second opens a file
@@ -277,8 +265,7 @@ def a_manual_clock_moves_a_rate_and_rolls_files(place):
     check_equal(rows(place), list(range(10)), "the rows after a stop")
 
 
-@test
-def a_manual_clock_times_the_wait_for_a_last_line(place):
+def test_a_manual_clock_times_the_wait_for_a_last_line(place):
     job = start(place, COPY)
     job.advance(ms=120_000)  # by this clock, each new file is old
     job.feed("in/a", "a\nhal")
@@ -288,8 +275,7 @@ def a_manual_clock_times_the_wait_for_a_last_line(place):
     check_equal(batches(place)[2:], [["last"]], "the batch after it has stood still")
 
 
-@test
-def a_manual_clock_times_the_wait_for_a_received_record_of_several_lines(place):
+def test_a_manual_clock_times_the_wait_for_a_received_record_of_several_lines(place):
     script(place, 'lines:to_files("out")', batch="1m",
            source="stdin{record_begins = '^[a-z]', record_wait = '2m'}")
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
@@ -299,8 +285,7 @@ def a_manual_clock_times_the_wait_for_a_received_record_of_several_lines(place):
     check_equal(rows(place), ["a\n b"], "the rows after two")
 
 
-@test
-def a_manual_clock_goes_on_after_a_restart(place):
+def test_a_manual_clock_goes_on_after_a_restart(place):
     script(place, COPY, batch="1h")
     job = stepping.start(place, "job.lua", at=None)
     job.feed("in/a", "a\n")
@@ -324,8 +309,7 @@ def a_manual_clock_goes_on_after_a_restart(place):
 
 # --- outputs, and ends ----------------------------------------------------------------------------
 
-@test
-def an_advance_answers_when_rows_are_published(place):
+def test_an_advance_answers_when_rows_are_published(place):
     gate = Gate()
     with serve(gate) as server:
         job = start(place, f'{COPY}\nlines:to_http{{url = "{server.url}"}}')
@@ -337,8 +321,7 @@ def an_advance_answers_when_rows_are_published(place):
         check_equal(first.result()["batches"], 2, "the batches")
 
 
-@test
-def an_advance_names_an_output_that_fails(place):
+def test_an_advance_names_an_output_that_fails(place):
     status = [503]
     with serve(lambda request: request.answer(status[0])) as server:
         job = start(place, f'{COPY}\nlines:to_http{{url = "{server.url}"}}')
@@ -349,16 +332,14 @@ def an_advance_names_an_output_that_fails(place):
         wait_until(lambda: "unpublished" not in job.try_advance(0), "the rows are published")
 
 
-@test
-def an_advance_ends_at_a_full_backlog(place):
+def test_an_advance_ends_at_a_full_backlog(place):
     with serve(lambda request: request.answer(503)) as server:
         start(place, f'lines:to_http{{url = "{server.url}", backlog = "1KiB"}}')
         place.write("in/a", "".join(f"{n}\n" for n in range(5000)))
         place.run("advance", "job", "3s").exits(3).says("after batch 1: an output fails")
 
 
-@test
-def an_advance_does_not_wait_for_a_failing_output_at_the_end_of_the_input(place):
+def test_an_advance_does_not_wait_for_a_failing_output_at_the_end_of_the_input(place):
     with serve(lambda request: request.answer(503)) as server:
         script(place, f'lines:to_http{{url = "{server.url}"}}', source="stdin()")
         job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
@@ -367,8 +348,7 @@ def an_advance_does_not_wait_for_a_failing_output_at_the_end_of_the_input(place)
         place.run("advance", "job", "--lines", "2", timeout=WAIT_S).exits(1).says("to_http.*503")
 
 
-@test(sample=0)
-def an_advance_waits_for_space_on_a_full_disk(place):
+def test_an_advance_waits_for_space_on_a_full_disk(place):
     script(place, COPY)
     job = stepping.start(place, "job.lua", program=DEBUG,
                          env={"TIDEMILL_FAILPOINT": "commit_before_write:enospc@1"})
@@ -378,8 +358,7 @@ def an_advance_waits_for_space_on_a_full_disk(place):
     check_equal(batches(place), [["a"], ["b"]], "the batches")
 
 
-@test
-def an_advance_goes_on_when_a_script_is_withdrawn(place):
+def test_an_advance_goes_on_when_a_script_is_withdrawn(place):
     job = start(place, COPY, "on_error = 'fail'")
     job.feed("in/a", "a\n")
     script(place, COPY.replace("lines", 'lines:map(function(l) return assert(l ~= "b" and l) end)'),
@@ -390,8 +369,7 @@ def an_advance_goes_on_when_a_script_is_withdrawn(place):
     check_equal(batches(place), [["a"], ["b"]], "the batches")
 
 
-@test
-def an_advance_tells_that_the_job_has_failed(place):
+def test_an_advance_tells_that_the_job_has_failed(place):
     job = start(place, 'lines:map(function() error("no good") end):to_files("out")',
                 "on_error = 'fail'")
     place.write("in/a", "a\n")
@@ -399,8 +377,8 @@ def an_advance_tells_that_the_job_has_failed(place):
     job.wait().exits(1)
 
 
-@test(each=["a stop", "a signal to the command", "a pause"])
-def a_long_advance_keeps_its_time_when_it_is_ended_by(place, how):
+@pytest.mark.parametrize("how", ["a stop", "a signal to the command", "a pause"])
+def test_a_long_advance_keeps_its_time_when_it_is_ended_by(place, how):
     """Its batches are empty, so they are not stored."""
     job = start(place, COPY, batch="1ms")
     begin = job.advance()["time"]
@@ -425,8 +403,7 @@ def a_long_advance_keeps_its_time_when_it_is_ended_by(place, how):
     check_equal(job.feed("in/a", "a\n")["time"], stands + 1, "the clock after one more batch")
 
 
-@test(sample=0)
-def an_advance_says_that_it_waits_for_a_lookup(place):
+def test_an_advance_says_that_it_waits_for_a_lookup(place):
     status = [503]
     with serve(lambda request: request.answer(status[0], "{}")) as server:
         start(place, "lines:map(function(l) return {id = l} end)"
@@ -438,8 +415,7 @@ def an_advance_says_that_it_waits_for_a_lookup(place):
         command.wait().exits(0).says("1 batch ran, with 1 record")
 
 
-@test(sample=0)
-def an_advance_does_not_wait_for_the_retry_of_a_paused_job(place):
+def test_an_advance_does_not_wait_for_the_retry_of_a_paused_job(place):
     job = start(place, """lines:map(function(l)
            assert(io.open("retries", "r"))
            io.open("runs", "w"):close()
@@ -459,8 +435,7 @@ def an_advance_does_not_wait_for_the_retry_of_a_paused_job(place):
 
 # --- other commands -------------------------------------------------------------------------------
 
-@test
-def commands_work_while_a_manual_clock_stands(place):
+def test_commands_work_while_a_manual_clock_stands(place):
     job = start(place, TOTALS)
     place.run("state", "job", "total", "a", "--set", "5").exits(3).says("`tidemill advance` first")
     now = job.feed("in/a", "a\n")["time"]
@@ -481,8 +456,7 @@ def commands_work_while_a_manual_clock_stands(place):
     job.wait().exits(0)
 
 
-@test(sample=0)
-def the_watchdog_takes_a_manual_clock_for_no_hang(place):
+def test_the_watchdog_takes_a_manual_clock_for_no_hang(place):
     script(place, COPY, batch="10ms")
     manager = Manager(place, 1)
     job = stepping.Stepped(place, manager.start("run", "--clock", "manual", "job.lua"))
@@ -492,8 +466,7 @@ def the_watchdog_takes_a_manual_clock_for_no_hang(place):
     job.stop()
 
 
-@test
-def a_reload_and_a_retry_run_one_batch_of_a_manual_clock(place):
+def test_a_reload_and_a_retry_run_one_batch_of_a_manual_clock(place):
     job = start(place, 'lines:map(function(l) return l + 0 end):named("n"):to_files("out")',
                 "max_error_ratio = 1")
     place.run("reload", "job").exits(3).says("`tidemill advance` first")
@@ -508,8 +481,7 @@ def a_reload_and_a_retry_run_one_batch_of_a_manual_clock(place):
     check_equal(rows(place), [1, 7, 14], "the rows")
 
 
-@test
-def a_reload_to_a_shorter_interval_goes_on_from_a_manual_clock(place):
+def test_a_reload_to_a_shorter_interval_goes_on_from_a_manual_clock(place):
     job = start(place, COPY, batch="1m")
     job.advance()
     now = job.advance(ms=50_000)["time"]
@@ -518,8 +490,7 @@ def a_reload_to_a_shorter_interval_goes_on_from_a_manual_clock(place):
     check_equal(job.advance(0)["batches"], 0, "the batches that are due")
 
 
-@test
-def the_past_of_a_manual_clock_runs_again(place):
+def test_the_past_of_a_manual_clock_runs_again(place):
     job = start(place, TOTALS, batch="1m")
     for _ in range(3):
         job.feed("in/a", "a\n", 5)
@@ -536,8 +507,7 @@ def the_past_of_a_manual_clock_runs_again(place):
     check_equal(rows(place)[-1], ["a", 40], "the row after a repair")
 
 
-@test
-def the_command_advance_says_what_it_did(place):
+def test_the_command_advance_says_what_it_did(place):
     job = start(place, COPY)
     job.wait_for_text("the clock is manual")
     place.write("in/a", "a\nb\n")
@@ -552,8 +522,7 @@ def the_command_advance_says_what_it_did(place):
         place.run("advance", "job", *words).exits(2).says(message)
 
 
-@test
-def the_command_advance_tells_of_records_that_were_left_out(place):
+def test_the_command_advance_tells_of_records_that_were_left_out(place):
     job = start(place, """lines:map(function(l) return l + 0 end)
         :event_time(function(t) return t end, {max_delay = "0s", unit = "ms"})
         :key_by(function() return "k" end):tumbling("1s"):count():to_files("out")""",
@@ -568,8 +537,7 @@ def the_command_advance_tells_of_records_that_were_left_out(place):
     check_equal((answer["records"], answer["failed"], answer["late"]), (3, 1, 2), "the answer")
 
 
-@test
-def the_command_advance_names_the_input_that_is_not_read(place):
+def test_the_command_advance_names_the_input_that_is_not_read(place):
     script(place, f'{COPY}\njob:stdin{{max_records_per_batch = 1}}:to_files("other")')
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
     place.write("in/a", "whole\n")
@@ -582,8 +550,7 @@ def the_command_advance_names_the_input_that_is_not_read(place):
     place.run("advance", "job").exits(0).says("21 B of in/c0, in/c1, in/c2, in/c3 and more are")
 
 
-@test
-def what_cannot_have_a_manual_clock_is_refused(place):
+def test_what_cannot_have_a_manual_clock_is_refused(place):
     script(place, COPY)
     place.run("advance", "job").exits(1, 2).says("job")
     jobs.run_once(place, "job.lua", "--clock", "manual").exits(2).says("use --clock virtual")

@@ -2,7 +2,7 @@
 same job, and functions must give the same rows."""
 import json
 
-from harness import SLOW, check, check_equal, test
+from harness import SLOW, check, check_equal
 
 RUNS = 200 if SLOW else 12
 
@@ -33,8 +33,7 @@ def rows_of(folder):
             for line in part.read_text().splitlines()]
 
 
-@test
-def streams_made_in_a_pairs_loop_are_the_same_in_every_run(place):
+def test_streams_made_in_a_pairs_loop_are_the_same_in_every_run(place):
     place.write("job.lua", STREAMS)
     seen = set()
     for _ in range(RUNS):
@@ -52,8 +51,7 @@ def streams_made_in_a_pairs_loop_are_the_same_in_every_run(place):
                 [("mill", [4, 4]), ("moon", [4]), ("tide", [4])], "list")
 
 
-@test
-def a_function_gives_the_same_row_for_a_table_in_every_run(place):
+def test_a_function_gives_the_same_row_for_a_table_in_every_run(place):
     place.write("job.lua", """
 local mill = require "tidemill"
 local job = mill.job("job", { workers = 2 })
@@ -74,8 +72,7 @@ return job
         check_equal([json.loads(line) for line in result.out.splitlines()], wanted, "rows")
 
 
-@test
-def a_script_that_builds_another_job_each_time_is_refused(place):
+def test_a_script_that_builds_another_job_each_time_is_refused(place):
     place.write("job.lua", """
 local mill = require "tidemill"
 local job = mill.job("job")
@@ -88,8 +85,7 @@ return job
     check(result.out == b"", "rows came: {}", result.out)
 
 
-@test
-def a_script_may_note_when_it_started(place):
+def test_a_script_may_note_when_it_started(place):
     place.write("job.lua", """
 local mill = require "tidemill"
 local job = mill.job("job", { allow = { "os" } })

@@ -4,7 +4,7 @@ import collections
 import json
 import signal
 
-from harness import RELEASE, check, check_equal, test, wait_until
+from harness import RELEASE, check, check_equal, wait_until
 from past_jobs import Job, lines_of
 from terminal import Terminal
 
@@ -42,8 +42,7 @@ def counts(records):
     return [[user, str(n)] for user, n in sorted(collections.Counter(records).items())]
 
 
-@test
-def the_prompt_has_mill_and_the_scripts_variables(place):
+def test_the_prompt_has_mill_and_the_scripts_variables(place):
     job = Job(place, BODY).start("--set", "limit=5")
     job.feed(sales(0, 9))
     check_equal(cells(typed(job, "mill.stream{1, 2}:count()").exits(0)), [["2"]], "count")
@@ -62,15 +61,13 @@ def the_prompt_has_mill_and_the_scripts_variables(place):
     check(b"which a stream's function cannot" in end.out, "it shows {}", end.out)
 
 
-@test(sample=0)
-def a_script_need_not_have_a_variable_mill(place):
+def test_a_script_need_not_have_a_variable_mill(place):
     place.write("j.lua", 'local j = require("tidemill").job("j")\nj:stdin():print()\nreturn j')
     check_equal(cells(place.run("repl", "j.lua", "-e", "mill.stream{1, 2}:count()").exits(0)),
                 [["2"]], "count")
 
 
-@test(sample=0)
-def the_past_of_a_step_is_a_stream(place):
+def test_the_past_of_a_step_is_a_stream(place):
     job = Job(place, BODY)
     job.once(sales(0, 20))
     job.start().feed(sales(20, 30))
@@ -104,8 +101,7 @@ def the_past_of_a_step_is_a_stream(place):
     job.ask("attach", "-e", 'past("users")').exits(0).says("what the present script gives")
 
 
-@test(sample=0)
-def diff_and_replay_are_functions(place):
+def test_diff_and_replay_are_functions(place):
     job = Job(place, BODY).start()
     job.feed(sales(0, 13))
     end = typed(job, 'diff { set = { limit = 8 }, since = "all" }').exits(0)
@@ -120,8 +116,7 @@ def diff_and_replay_are_functions(place):
     typed(job, "replay()").exits(1).says("write replay")
 
 
-@test(sample=0)
-def a_script_that_reaches_outside_needs_consent(place):
+def test_a_script_that_reaches_outside_needs_consent(place):
     job = Job(place, 'local f = io.open("loads", "a") f:write("x") f:close()\n'
               'local n = 7\n'
               'events:named("all"):to_files("out")', 'batch = "20ms", allow = { "io" }').start()
@@ -134,8 +129,7 @@ def a_script_that_reaches_outside_needs_consent(place):
                       .exits(0)), [["7"], ["7"]], "rows with consent")
 
 
-@test(sample=0)
-def a_person_goes_on_from_the_past(place):
+def test_a_person_goes_on_from_the_past(place):
     job = Job(place, 'events:named("all"):to_files("out")').start()
     job.feed([{"user": {"name": "ann", "home": {"city": "Bern"}}}, {"user": {"name": "bob"}}])
     t = Terminal(place, "attach", "job").shows(PROMPT)
@@ -149,8 +143,7 @@ def a_person_goes_on_from_the_past(place):
     check_equal(t.type(CTRL_D).ends(), 0, "exit code")
 
 
-@test(sample=0)
-def describe_lists_the_fields(place):
+def test_describe_lists_the_fields(place):
     place.write("a.jsonl", lines_of([
         {"id": 1, "user": {"name": "ann", "home town": "Bern"}, "tags": ["a", "b"], "x": None},
         {"id": "two", "user": {"name": "\x1b[2J"}, "tags": []}, {"id": 1, "user": None}]))
@@ -171,8 +164,7 @@ def describe_lists_the_fields(place):
     place.run("repl", "-e", "describe(5)").exits(1).says("it takes a stream")
 
 
-@test(sample=0)
-def aggregates_are_of_the_whole_file(place):
+def test_aggregates_are_of_the_whole_file(place):
     rows = [{"k": f"k{i % 3}", "t": i * 1000, "pad": "x" * 200} for i in range(15000)]
     place.write("a.jsonl", "\n".join(map(json.dumps, rows)))  # 3 MiB, without a last line end
     file = 'mill.file("a.jsonl")'
@@ -191,8 +183,7 @@ def aggregates_are_of_the_whole_file(place):
 SLOW = "function(e) local n = 0 for i = 1, 1e6 do n = n + math.sin(i) end return n end"
 
 
-@test(sample=0)
-def a_long_aggregate_shows_progress_and_ends_with_ctrl_c(place):
+def test_a_long_aggregate_shows_progress_and_ends_with_ctrl_c(place):
     place.write("a.txt", ("x" * 999 + "\n") * 20000)
     t = Terminal(place, "repl").shows(PROMPT)
     t.type(f'mill.file("a.txt"):map({SLOW}):reduce(mill.sum)' + ENTER).shows("(Ctrl-C stops)")
@@ -201,8 +192,7 @@ def a_long_aggregate_shows_progress_and_ends_with_ctrl_c(place):
     check_equal(t.type(CTRL_D).ends(), 0, "exit code")
 
 
-@test(sample=0)
-def ctrl_c_ends_a_past_that_takes_long(place):
+def test_ctrl_c_ends_a_past_that_takes_long(place):
     job = Job(place, 'events:map(function(e) while io.open("hold") do collectgarbage() end '
               'return e end):named("all"):to_files("out")',
               'batch = "20ms", allow = { "io" }, deadline = "1m"').start()

@@ -7,11 +7,13 @@ import os
 import runpy
 import signal
 
+import pytest
+
 import control
 import oracle
 import state_kinds
 import stepping
-from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, wait_until
 from past_jobs import Job, SteppedJob
 from terminal import Terminal
 from test_space import fill, small_disk
@@ -66,8 +68,8 @@ def current(lines):
     return sorted(counts.elements())
 
 
-@test(each=tuple(state_kinds.GROUPS), sample=1)
-def each_kind_of_state_is_a_stream(place, group):
+@pytest.mark.parametrize("group", tuple(state_kinds.GROUPS))
+def test_each_kind_of_state_is_a_stream(place, group):
     """Windows are compared with what the job writes when its input ends, current rows with what
     it has written, and the other states with an export."""
     state_kinds.write_script(place, group)
@@ -126,8 +128,7 @@ NEXT_BATCH = {
 }
 
 
-@test
-def reading_current_rows_does_not_move_time(place):
+def test_reading_current_rows_does_not_move_time(place):
     body = ('local keyed = events:key_by("user")\n'
             'local slow = events:event_time("price", { unit = "s", idle = "never" })'
             ':key_by("user")\n')
@@ -151,8 +152,7 @@ def reading_current_rows_does_not_move_time(place):
     check(not wrong, "rows that the job has not emitted: {}", wrong)
 
 
-@test
-def open_windows_have_their_results_so_far(place):
+def test_open_windows_have_their_results_so_far(place):
     job = SteppedJob(place, 'local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })'
                      ':key_by("user")\n'
                      'timed:sliding("2m", "1m"):avg("price"):to_files("a") '
@@ -183,8 +183,7 @@ def open_windows_have_their_results_so_far(place):
     check_equal(left_over(job), [], "files that are left")
 
 
-@test(sample=0)
-def decimals_stay_exact(place):
+def test_decimals_stay_exact(place):
     job = SteppedJob(place, """local d = events:event_time("t", { unit = "s" })
         :map_to_pair(function(e) return "k", mill.decimal(e.d) end)
         d:running():sum():named("a"):to_files("a")
@@ -196,8 +195,7 @@ def decimals_stay_exact(place):
                     ["12345678901234568.30"], name)
 
 
-@test(sample=0)
-def shown_alone_state_and_stats_print_as_the_commands(place):
+def test_shown_alone_state_and_stats_print_as_the_commands(place):
     job = SteppedJob(place, TOTAL).start()
     job.feed(sales(0, 6))
     state = job.ask("state").exits(0).out
@@ -212,8 +210,7 @@ def shown_alone_state_and_stats_print_as_the_commands(place):
         check_equal(sorted(rows_of(job, code)), [["u0", 3], ["u1", 5], ["u2", 7]], code)
 
 
-@test(sample=0)
-def the_states_of_an_entry_are_of_one_batch(place):
+def test_the_states_of_an_entry_are_of_one_batch(place):
     job = Job(place, 'local n = job:rate_stream { rows_per_second = 1000 }\n'
               '   :map_to_pair(function(e) return { "k", e.value % 2 }, 1 end)\n'
               'n:running():count():named("a"):to_files("a")\n'
@@ -224,8 +221,7 @@ def the_states_of_an_entry_are_of_one_batch(place):
     check_equal(list(collections.Counter(in_order(rows)).values()), [2, 2], f"pairs of {rows}")
 
 
-@test(sample=0)
-def states_can_be_edited(place):
+def test_states_can_be_edited(place):
     job = SteppedJob(place, TOTAL + ROWS).start()
     job.feed(sales(0, 6))
     rows = rows_of(job, 'export_state("all.jsonl", "total") old = state("total") '
@@ -243,8 +239,7 @@ def states_can_be_edited(place):
     typed(job, 'import_state("none")').exits(1).says("none")
 
 
-@test(sample=0)
-def rejected_records_are_streams_and_can_be_retried(place):
+def test_rejected_records_are_streams_and_can_be_retried(place):
     body = ('events:event_time("t", { unit = "ms" }):map_to_pair(function(e) '
             'return "k", e.price + 0 end):tumbling("1m"):sum():named("sum"):to_files("out")')
     job = SteppedJob(place, body).start()
@@ -263,8 +258,7 @@ def rejected_records_are_streams_and_can_be_retried(place):
     check_equal([row[1] for row in rows_of(job, 'state("sum")')], [21], "the window")
 
 
-@test(sample=0)
-def dead_letters_are_of_the_batch_of_the_states(place):
+def test_dead_letters_are_of_the_batch_of_the_states(place):
     job = Job(place, 'local n = job:rate_stream { rows_per_second = 200 }\n'
               'n:key_by(e -> "k"):running():count():named("n"):to_files("n")\n'
               'n:map(function() error("no") end):to_files("none")',
@@ -277,8 +271,7 @@ def dead_letters_are_of_the_batch_of_the_states(place):
         check_equal(a, b, "records and letters")
 
 
-@test(sample=0)
-def dead_letters_include_those_that_wait_for_their_name(place):
+def test_dead_letters_include_those_that_wait_for_their_name(place):
     job = Job(place, TOTAL, 'batch = "20ms", max_error_ratio = 1')
     job.start(program=DEBUG, env={"TIDEMILL_FAILPOINT": "publish_before:hang@1"})
     job.feed([{"user": "a", "price": "free"}])
@@ -286,8 +279,7 @@ def dead_letters_include_those_that_wait_for_their_name(place):
     check_equal(list(job.data.glob("dead_letters/part-*")), [], "published files")
 
 
-@test(sample=0)
-def the_stored_form_leads_to_the_rows(place):
+def test_the_stored_form_leads_to_the_rows(place):
     job = SteppedJob(place, TOTAL + 'events:key_by("user"):running():distinct("price"):named("d")'
                      ':map_values(n -> n):named("v"):to_files("v")').start()
     job.feed(sales(0, 6))
@@ -297,8 +289,7 @@ def the_stored_form_leads_to_the_rows(place):
     check_equal([row[0] for row in rows_of(job, advice)], ["u1"], advice)
 
 
-@test(sample=0)
-def a_join_shows_all_rows_that_it_keeps(place):
+def test_a_join_shows_all_rows_that_it_keeps(place):
     job = SteppedJob(place, 'local rows = events:key_by("price"):latest():values():key_by("user")\n'
                      'events:filter(e -> e.asks):key_by("user"):join(rows):named("j")'
                      ':to_files("out")').start()
@@ -307,8 +298,7 @@ def a_join_shows_all_rows_that_it_keeps(place):
     check_equal(sorted(row["price"] for row in kept), list(range(450)), "the kept rows")
 
 
-@test(sample=0)
-def a_question_asks_no_server_and_the_script_prints_nothing(place):
+def test_a_question_asks_no_server_and_the_script_prints_nothing(place):
     with serve(lambda request: request.answer(200, "1")) as server:
         job = SteppedJob(place, f"""print("loading")
             events:event_time("price", {{ unit = "ms", max_delay = "1s" }}):key_by("user")
@@ -328,8 +318,7 @@ SLOW = """events:event_time("price", { unit = "ms" }):key_by("user"):tumbling("1
 }:named("slow"):to_files("slow")\n"""
 
 
-@test(sample=0)
-def reading_shows_progress_and_leaves_nothing_behind(place):
+def test_reading_shows_progress_and_leaves_nothing_behind(place):
     job = Job(place, TOTAL + SLOW, 'batch = "20ms", deadline = "1h"').start()
     job.feed(sales(1, 6))
     terminal = Terminal(place, "attach", "job").shows("mill> ")
@@ -346,8 +335,7 @@ def reading_shows_progress_and_leaves_nothing_behind(place):
     check_equal(left_over(job), [], "files after the next question")
 
 
-@test(sample=0)
-def a_long_question_gives_way_to_the_job(place):
+def test_a_long_question_gives_way_to_the_job(place):
     def has_lowered_thread():
         with contextlib.suppress(ProcessLookupError):
             return any(os.getpriority(os.PRIO_PROCESS, int(thread)) == min(os.nice(0) + 10, 19)
@@ -362,8 +350,7 @@ def a_long_question_gives_way_to_the_job(place):
     check_equal(len(os.sched_getaffinity(pid)), (len(os.sched_getaffinity(0)) + 1) // 2, "its cores")
 
 
-@test(sample=0)
-def a_question_does_not_fill_the_disk(place):
+def test_a_question_does_not_fill_the_disk(place):
     with small_disk(place / ".tidemill", 256) as disk:
         job = SteppedJob(place, 'events:key_by("price"):running():aggregate { init = function() '
                          'return 0 end, add = function() return 1 end, merge = math.max, result = '
@@ -380,8 +367,7 @@ def a_question_does_not_fill_the_disk(place):
         job.stop()
 
 
-@test(sample=0)
-def five_questions_about_a_million_keys(place):
+def test_five_questions_about_a_million_keys(place):
     keys = 1_000_000
     bench = runpy.run_path(str(REPOSITORY / "bench/attach_questions.py"))
     bench["write_sales"](place.folder, keys)
@@ -407,8 +393,7 @@ def follow(job, code):
     return running
 
 
-@test
-def tail_follows_through_reloads_and_edits_to_the_end(place):
+def test_tail_follows_through_reloads_and_edits_to_the_end(place):
     job = SteppedJob(place, TOTAL).start()
     job.feed(sales(0, 3))
     every, two = follow(job, 'tail("total")'), follow(job, "tail(events, 2)")
@@ -432,8 +417,7 @@ def tail_follows_through_reloads_and_edits_to_the_end(place):
     check_equal(left_over(job), [], "files that are left")
 
 
-@test(sample=0)
-def tail_shows_changes_and_goes_on_after_a_repair(place):
+def test_tail_shows_changes_and_goes_on_after_a_repair(place):
     job = Job(place, TOTAL + ROWS).start()
     job.feed(sales(0, 3))
     terminal = Terminal(place, "attach", "job").shows("mill> ")
@@ -452,8 +436,7 @@ def tail_shows_changes_and_goes_on_after_a_repair(place):
     terminal.type('state("total"):count()\r').shows("3 rows after batch")
 
 
-@test(sample=0)
-def tail_shows_emitted_rows_one_by_one(place):
+def test_tail_shows_emitted_rows_one_by_one(place):
     job = SteppedJob(place, 'events:key_by("user"):map_with_state(function(k, e, _, emit) '
                      'emit(k) emit(e.price) end):named("two"):to_files("out")').start()
     running = follow(job, 'tail("two")')
@@ -462,8 +445,7 @@ def tail_shows_emitted_rows_one_by_one(place):
     check_equal(parsed(running.wait().exits(0).out), ["u1", 4], "rows")
 
 
-@test
-def a_quiet_prompt_warns_of_doubtful_answers(place):
+def test_a_quiet_prompt_warns_of_doubtful_answers(place):
     job = SteppedJob(place, ROWS).start()
     job.feed(sales(8, 3))
     job.ask("attach", "-q", "-e", 'state("rows"):select("prise")\n'
@@ -472,8 +454,7 @@ def a_quiet_prompt_warns_of_doubtful_answers(place):
         .says("prise").says("strings").says("cheap").says_not("after batch").says_not("at batch")
 
 
-@test(sample=0)
-def a_quiet_tail_says_what_it_leaves_out(place):
+def test_a_quiet_tail_says_what_it_leaves_out(place):
     job = SteppedJob(place, ROWS).start()
     running = place.start("attach", "-q", "job", "-e", 'tail("rows")')
     wait_until(lambda: job.feed(sales(job.given, 1)) or running.out(), "tail shows rows")
@@ -483,8 +464,7 @@ def a_quiet_tail_says_what_it_leaves_out(place):
     running.wait().exits(0).says("are not shown").says_not("waiting")
 
 
-@test(sample=0)
-def tail_says_what_it_needs(place):
+def test_tail_says_what_it_needs(place):
     job = SteppedJob(place, TOTAL, "keep = false").start()
     job.feed(sales(0, 3))
     typed(job, 'tail("total")').exits(1).says(r"keep = false.*peek\(\)")

@@ -7,10 +7,12 @@ import signal
 import threading
 import time
 
+import pytest
+
 import control
 import jobs
 import oracle
-from harness import DEBUG, WAIT_S, check, check_equal, test, wait_until
+from harness import DEBUG, WAIT_S, check, check_equal, wait_until
 from web_server import serve
 
 ONE_LINE_A_BATCH = 'job:text_file_stream("in", {max_records_per_batch = 1})'
@@ -88,8 +90,7 @@ def hook(how="up"):
             ended.set()
 
 
-@test
-def once_does_all_its_input_and_then_waits_for_an_output_that_is_down(place):
+def test_once_does_all_its_input_and_then_waits_for_an_output_that_is_down(place):
     with hook("down") as server:
         job = Job(place, server.to()).add(30)
         job.start("--once").wait_for_text("rows wait for it.*all input is done")
@@ -99,16 +100,14 @@ def once_does_all_its_input_and_then_waits_for_an_output_that_is_down(place):
     check_equal(server.rows, list(range(30)), "the server's rows")
 
 
-@test(sample=0)
-def one_waiting_row_is_named_in_the_singular(place):
+def test_one_waiting_row_is_named_in_the_singular(place):
     with hook("down") as server:
         job = Job(place, server.to()).add(1)
         job.start("--once").wait_for_text("1 row waits for it")
         job.running.signal(signal.SIGTERM).wait().exits(1).says("1 row is not published yet")
 
 
-@test(sample=0)
-def outputs_that_hang_hold_up_no_commit_no_reload_and_no_stop(place):
+def test_outputs_that_hang_hold_up_no_commit_no_reload_and_no_stop(place):
     """They are more than libuv's pool has threads."""
     with hook("silent") as silent, hook() as working:
         body = "\n".join(silent.to(f"id = 'h{n}', timeout = '1h'") for n in range(6))
@@ -128,8 +127,7 @@ def outputs_that_hang_hold_up_no_commit_no_reload_and_no_stop(place):
     check_equal(list(dict.fromkeys(working.rows)), list(range(35)), "the other server's rows")
 
 
-@test(sample=0)
-def once_keeps_pace_with_an_output_that_is_only_slow(place):
+def test_once_keeps_pace_with_an_output_that_is_only_slow(place):
     allowed, ahead, times = threading.Semaphore(0), [], [time.monotonic()]
 
     def answer(request):
@@ -149,8 +147,7 @@ def once_keeps_pace_with_an_output_that_is_only_slow(place):
     check(max(ahead) <= 16 or has_hung, "{} batches were ahead", max(ahead))
 
 
-@test(sample=0)
-def a_full_backlog_pauses_the_job_until_a_reload_raises_it(place):
+def test_a_full_backlog_pauses_the_job_until_a_reload_raises_it(place):
     with hook("down") as server:
         job = Job(place, server.to("backlog = '2KiB'")).add(40)
         job.start().wait_for_text("job.lua:5: its backlog is full.*raise the option backlog")
@@ -167,8 +164,7 @@ def a_full_backlog_pauses_the_job_until_a_reload_raises_it(place):
     check_equal(server.rows, list(range(40)), "the server's rows")
 
 
-@test(sample=0)
-def a_job_that_is_paused_commits_what_other_outputs_publish(place):
+def test_a_job_that_is_paused_commits_what_other_outputs_publish(place):
     allowed = threading.Event()
 
     def answer(request):
@@ -200,8 +196,7 @@ def a_job_that_is_paused_commits_what_other_outputs_publish(place):
         check_equal(len(slow.requests), count, "requests")
 
 
-@test(sample=0)
-def the_command_stop_says_that_rows_are_not_published(place):
+def test_the_command_stop_says_that_rows_are_not_published(place):
     with hook("down") as server:
         job = Job(place, server.to()).add(3)
         job.start()
@@ -210,8 +205,7 @@ def the_command_stop_says_that_rows_are_not_published(place):
         place.run("stop", "job").exits(0).says("has ended", "3 rows are not published yet")
 
 
-@test(sample=0)
-def stats_names_the_last_batch_after_a_start_with_a_full_backlog(place):
+def test_stats_names_the_last_batch_after_a_start_with_a_full_backlog(place):
     with hook("down") as server:
         job = Job(place, server.to("backlog = '2KiB'")).add(40)
         job.start().wait_for_text("its backlog is full")
@@ -224,8 +218,8 @@ def stats_names_the_last_batch_after_a_start_with_a_full_backlog(place):
                     f"{last} is the last; none has run since the start", "the first line")
 
 
-@test(sample=0, each=["commit_before_write", "commit_after_write"])
-def the_oldest_rows_are_dropped_and_counted_through_a_crash(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write"])
+def test_the_oldest_rows_are_dropped_and_counted_through_a_crash(place, failpoint):
     with hook("down") as server:
         job = Job(place, server.to("backlog = '4KiB', when_full = 'drop_oldest'")).add(60)
         killed = job.start(program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{failpoint}:kill@40"})
@@ -260,8 +254,7 @@ def given_to(place, name):
     return [int(n) for n in (place / name).read_text().split()] if (place / name).exists() else []
 
 
-@test(sample=0)
-def a_function_with_a_backlog_is_waited_for_while_another_goes_on(place):
+def test_a_function_with_a_backlog_is_waited_for_while_another_goes_on(place):
     place.write("b.ready", "")
     job = Job(place, function("a", "{backlog = '1GiB'}") + function("b")).add(30)
     job.start().wait_for_text("its rows wait in the data directory")
@@ -272,8 +265,7 @@ def a_function_with_a_backlog_is_waited_for_while_another_goes_on(place):
     job.running.kill()
 
 
-@test(sample=0)
-def a_function_without_one_ends_the_job_and_names_the_option(place):
+def test_a_function_without_one_ends_the_job_and_names_the_option(place):
     job = Job(place, function("a") + "numbers:to_stdout()").add(3)
     end = job.start().wait().exits(1).says("with the option backlog", "--skip-epoch")
     place.write("a.ready", "")
@@ -282,8 +274,7 @@ def a_function_without_one_ends_the_job_and_names_the_option(place):
     check_equal(given_to(place, "a"), [0, 1, 2], "the function's rows")
 
 
-@test(sample=0)
-def rows_for_an_old_target_that_is_down_hold_up_no_new_one(place):
+def test_rows_for_an_old_target_that_is_down_hold_up_no_new_one(place):
     with hook("down") as old, hook() as new:
         job = Job(place, old.to("id = 'old'")).add(20)
         job.start()
@@ -297,8 +288,7 @@ def rows_for_an_old_target_that_is_down_hold_up_no_new_one(place):
     check_equal(old.rows + new.rows, list(range(40)), "the rows")
 
 
-@test(sample=0)
-def a_long_backlog_that_is_given_up_is_kept_in_few_files(place):
+def test_a_long_backlog_that_is_given_up_is_kept_in_few_files(place):
     job = Job(place, function("a", "{backlog = '1GiB'}")).add(40)
     job.start()
     job.wait_for_files()
@@ -312,8 +302,8 @@ def a_long_backlog_that_is_given_up_is_kept_in_few_files(place):
     check_equal([int(n) for path in kept for n in path.read_text().split()], list(range(40)), "rows")
 
 
-@test(sample=0, each=["", "skip_refused = true"])
-def a_running_job_outlives_a_server_that_refuses_every_row(place, option):
+@pytest.mark.parametrize("option", ["", "skip_refused = true"])
+def test_a_running_job_outlives_a_server_that_refuses_every_row(place, option):
     with serve(lambda request: request.answer(400)) as server:
         job = Job(place, f"numbers:to_http{{url = '{server.url}', {option}}}").add(5)
         job.start().wait_for_text("keeps running, and tries again in a minute")
@@ -321,8 +311,7 @@ def a_running_job_outlives_a_server_that_refuses_every_row(place, option):
         job.running.signal(signal.SIGTERM).wait().exits(1).says("rows are not published yet")
 
 
-@test(sample=0)
-def a_data_directory_that_is_deleted_is_named_as_the_cause(place):
+def test_a_data_directory_that_is_deleted_is_named_as_the_cause(place):
     job = Job(place, "").add(1)
     job.start()
     job.wait_for_files()
@@ -331,8 +320,7 @@ def a_data_directory_that_is_deleted_is_named_as_the_cause(place):
     job.add(1).running.wait().exits(1).says("data directory .* was removed").says_not("skip-epoch")
 
 
-@test(sample=0)
-def a_backlog_that_each_batch_fills_is_not_warned_of_each_time(place):
+def test_a_backlog_that_each_batch_fills_is_not_warned_of_each_time(place):
     with hook() as server:
         job = Job(place, "numbers:map(function(n) return ('x'):rep(2000) end)"
                   f":to_http{{url = '{server.url}', backlog = '1KiB'}}")

@@ -8,7 +8,7 @@ import time
 import control
 import jobs
 import test_sockets
-from harness import Place, check, check_equal, test, wait_until
+from harness import Place, check, check_equal, wait_until
 
 TOTALS = """local mill = require "tidemill"
 local job = mill.job("job", {batch = "20ms"})
@@ -30,8 +30,7 @@ def backup(place, folder, *more):
     return place.run("backup", "job", folder, *more)
 
 
-@test
-def a_backup_is_made_whether_the_job_runs_or_not(place):
+def test_a_backup_is_made_whether_the_job_runs_or_not(place):
     place.write("job.lua", TOTALS)
     place.write("in/1", "1\n2\n")
     running = start(place)
@@ -52,8 +51,7 @@ def a_backup_is_made_whether_the_job_runs_or_not(place):
     check(not (place / ".tidemill/none").exists(), "a data directory was made")
 
 
-@test
-def a_job_that_is_killed_during_backups_goes_on(place):
+def test_a_job_that_is_killed_during_backups_goes_on(place):
     """Each backup is whole, or there is none; what was left over goes."""
     place.write("job.lua", TOTALS)
     (place / "in").mkdir()
@@ -136,8 +134,7 @@ def check_results(found, count):
     check_equal(totals, {k: len(range(k, count, 7)) for k in range(7)}, "totals")
 
 
-@test
-def a_backup_takes_the_place_of_a_lost_data_directory(place):
+def test_a_backup_takes_the_place_of_a_lost_data_directory(place):
     """What was published after it is made again."""
     epoch, count = back_up_at_work(place)
     shutil.rmtree(place / ".tidemill")
@@ -149,8 +146,7 @@ def a_backup_takes_the_place_of_a_lost_data_directory(place):
     check_results(parts(place), count)
 
 
-@test
-def a_backup_goes_on_elsewhere(place):
+def test_a_backup_goes_on_elsewhere(place):
     """Its results and those of before, which the first place has, are all there are."""
     epoch, count = back_up_at_work(place)
     before = parts(place, epoch)
@@ -165,8 +161,7 @@ def a_backup_goes_on_elsewhere(place):
     check_results(before, count)
 
 
-@test
-def a_backup_has_what_was_received(place):
+def test_a_backup_has_what_was_received(place):
     """Input that peers cannot send again: up to some line, each counts once."""
     test_sockets.job_of(place, test_sockets.LISTEN, "batch = '20ms'")
     running = start(place)

@@ -9,9 +9,11 @@ import shutil
 import signal
 import subprocess
 
+import pytest
+
 import jobs
 import test_backup
-from harness import DEBUG, Skip, check, check_equal, test, wait_until
+from harness import DEBUG, Skip, check, check_equal, wait_until
 from repairing import Ledger
 from test_space import fill, small_disk
 
@@ -50,8 +52,7 @@ def back_up(place, *more, **how):
     return place / re.search(r"(\S+) is a", place.run(*INTO, *more, **how).exits(0).err)[1]
 
 
-@test
-def keep_removes_only_old_backups_of_the_same_job(place):
+def test_keep_removes_only_old_backups_of_the_same_job(place):
     work(place, 0).exits(0)
     place.run("run", "--once", "--data", "other/job", "--option", "workers=1",
               place.write("o.lua", 'local j = require("tidemill").job("job") '
@@ -69,8 +70,7 @@ def keep_removes_only_old_backups_of_the_same_job(place):
     check(not (jobs.data_of(place) / "backup").exists(), "links are left")
 
 
-@test(sample=0)
-def wrong_words_are_refused(place):
+def test_wrong_words_are_refused(place):
     work(place, 0).exits(0)
     for words, text in ((("backup", "job", "x", "--keep", 1), "needs --into"),
                         ((*INTO, "--keep", 0), "at least 1"), ((*INTO, "x"), "not both"),
@@ -85,8 +85,7 @@ def wrong_words_are_refused(place):
     check(not (place / "bk").exists(), "a folder was made")
 
 
-@test(sample=0)
-def a_clock_that_was_set_back_does_not_remove_the_newest(place):
+def test_a_clock_that_was_set_back_does_not_remove_the_newest(place):
     work(place, 0).exits(0)
     back_up(place).rename(place / "bk/job-20991231T235959Z")
     work(place, 1).exits(0)
@@ -95,8 +94,7 @@ def a_clock_that_was_set_back_does_not_remove_the_newest(place):
     place.run("backup", "--verify", "bk").exits(0).says("up to batch 2")
 
 
-@test(sample=0)
-def backups_share_files_with_each_other_but_not_with_the_job_nor_damaged_ones(place):
+def test_backups_share_files_with_each_other_but_not_with_the_job_nor_damaged_ones(place):
     work(place, 0, program=DEBUG, env=IN_FILES).exits(0)
     first, second = back_up(place), back_up(place)
     name = next(first.glob("store/changes-*")).relative_to(first)
@@ -110,8 +108,7 @@ def backups_share_files_with_each_other_but_not_with_the_job_nor_damaged_ones(pl
     place.run("backup", "job", "linked").exits(0).says("with the job by hard links")
 
 
-@test(sample=0)
-def verify_names_each_file_that_is_missing_cut_or_changed(place):
+def test_verify_names_each_file_that_is_missing_cut_or_changed(place):
     work(place, 0, program=DEBUG, env=IN_FILES).exits(0)
     backup = back_up(place)
     before, data, chance = tree(backup), tree(jobs.data_of(place)), random.Random(1)
@@ -130,8 +127,7 @@ def verify_names_each_file_that_is_missing_cut_or_changed(place):
     check(tree(backup) == before and tree(jobs.data_of(place)) == data, "something has changed")
 
 
-@test(sample=0)
-def a_damaged_job_does_not_push_out_its_good_backups(place):
+def test_a_damaged_job_does_not_push_out_its_good_backups(place):
     work(place, 0, program=DEBUG, env=IN_FILES).exits(0)
     good = back_up(place)
     next(jobs.data_of(place).glob("dead_letters/part-*")).write_text("{\n")
@@ -139,8 +135,7 @@ def a_damaged_job_does_not_push_out_its_good_backups(place):
     check_equal(names(place / "bk"), [good.name], "backups")
 
 
-@test(sample=0)
-def another_disk_may_be_full_or_read_only(place):
+def test_another_disk_may_be_full_or_read_only(place):
     work(place, 0).exits(0)
     with small_disk(place / "bk", 1) as disk:
         good = back_up(place, "--verify")
@@ -154,8 +149,7 @@ def another_disk_may_be_full_or_read_only(place):
     check_lines(place, 2)
 
 
-@test(sample=0)
-def a_second_backup_waits_for_the_first_and_ctrl_c_leaves_nothing(place):
+def test_a_second_backup_waits_for_the_first_and_ctrl_c_leaves_nothing(place):
     work(place, 0).exits(0)
     with open(place.write(".tidemill/job/backup/LOCK", "")) as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -173,8 +167,7 @@ def a_second_backup_waits_for_the_first_and_ctrl_c_leaves_nothing(place):
     check_equal((len(made), names(place / "bk")), (1, made), "backups")
 
 
-@test(sample=0)
-def several_at_once_all_succeed(place):
+def test_several_at_once_all_succeed(place):
     work(place, 0).exits(0)
     running = test_backup.start(place)
     runs = [place.start(*words) for words in ((*INTO, "--keep", 2), ("check", "job")) * 4]
@@ -187,8 +180,7 @@ def several_at_once_all_succeed(place):
 
 # --- restore --------------------------------------------------------------------------------------
 
-@test
-def a_restore_takes_back_newer_results_and_keeps_what_it_replaces(place):
+def test_a_restore_takes_back_newer_results_and_keeps_what_it_replaces(place):
     work(place, 0).exits(0)
     backup = back_up(place)
     before = tree(backup)
@@ -208,8 +200,7 @@ def a_restore_takes_back_newer_results_and_keeps_what_it_replaces(place):
     place.run("run", "--once", "job.lua").exits(3).says("not mounted")  # it counted once
 
 
-@test(sample=0)
-def a_restore_leaves_backups_in_a_folder_of_the_name_that_it_uses_itself(place):
+def test_a_restore_leaves_backups_in_a_folder_of_the_name_that_it_uses_itself(place):
     work(place, 0).exits(0)
     folder = jobs.data_of(place) / "restore"
     place.run("backup", "job", "--into", folder).exits(0)
@@ -220,8 +211,7 @@ def a_restore_leaves_backups_in_a_folder_of_the_name_that_it_uses_itself(place):
     check_lines(place, 2)
 
 
-@test(sample=0)
-def a_restored_job_gives_each_result_once(place):
+def test_a_restored_job_gives_each_result_once(place):
     _, count = test_backup.back_up_at_work(place)
     place.run("check", "job").exits(0)
     shutil.rmtree(place / ".tidemill")
@@ -232,8 +222,9 @@ def a_restored_job_gives_each_result_once(place):
     test_backup.check_results(test_backup.parts(place), count)
 
 
-@test(each=["stopped", "running"], slow=True)
-def a_repaired_job_is_sound_and_can_be_restored(place, how):
+@pytest.mark.slow
+@pytest.mark.parametrize("how", ["stopped", "running"])
+def test_a_repaired_job_is_sound_and_can_be_restored(place, how):
     job = Ledger(place).start() if how == "running" else Ledger(place)
     job.repair(job.spoil()).exits(0)
     place.run("check", "job").exits(0)
@@ -248,8 +239,7 @@ def a_repaired_job_is_sound_and_can_be_restored(place, how):
     job.check()
 
 
-@test(sample=0)
-def a_backup_from_another_folder_has_the_rows_that_wait(place):
+def test_a_backup_from_another_folder_has_the_rows_that_wait(place):
     place.write("work/job.lua", JOB)
     place.write("work/in/0", "".join(f"{n}\n" for n in range(100)))
     run = ("run", "--data", place / "data", "job.lua")
@@ -263,8 +253,7 @@ def a_backup_from_another_folder_has_the_rows_that_wait(place):
     check_equal(len(jobs.lines_out(place, "work/out")), 100, "lines")
 
 
-@test(sample=0)
-def looking_at_a_backup_does_not_change_it(place):
+def test_looking_at_a_backup_does_not_change_it(place):
     work(place, 0).exits(0)
     backup = back_up(place)
     before = tree(backup)
@@ -278,8 +267,7 @@ def looking_at_a_backup_does_not_change_it(place):
 
 # --- root -----------------------------------------------------------------------------------------
 
-@test(sample=0)
-def root_backs_up_and_restores_without_taking_files_from_the_job(place):
+def test_root_backs_up_and_restores_without_taking_files_from_the_job(place):
     if os.geteuid() != 0:
         raise Skip("it needs root")
     user = pwd.getpwnam("nobody")
@@ -320,8 +308,7 @@ def root_backs_up_and_restores_without_taking_files_from_the_job(place):
     check(b"EPOCHS: the user nobody cannot " in said, "{}", said)
 
 
-@test(sample=0)
-def a_backup_that_a_user_can_change_is_not_restored_as_root_s_job(place):
+def test_a_backup_that_a_user_can_change_is_not_restored_as_root_s_job(place):
     if os.geteuid() != 0:
         raise Skip("it needs root")
     os.chmod(place.folder, 0o755)

@@ -4,17 +4,19 @@ import os
 import signal
 import time
 
+import pytest
+
 import bad_scripts
 import jobs
 import reloading
 import test_space
 from bad_scripts import BAD
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from reloading import STATES, Live, check_totals, check_windows
 
 
-@test(each=BAD)
-def a_script_that_cannot_take_over_leaves_the_job_alone(place, what):
+@pytest.mark.parametrize("what", BAD)
+def test_a_script_that_cannot_take_over_leaves_the_job_alone(place, what):
     body, code, patterns, *options = BAD[what]
     bad_scripts.prepare(place)
     with Live(place, STATES, feed=reloading.File) as job:
@@ -27,8 +29,7 @@ def a_script_that_cannot_take_over_leaves_the_job_alone(place, what):
     check_windows(place, job.flow.lines)
 
 
-@test
-def another_script_is_refused_until_it_is_adopted(place):
+def test_another_script_is_refused_until_it_is_adopted(place):
     with Live(place, STATES) as job:
         place.write("moon.lua", job.text())
         job.refuses(3, "belongs to the script .*job.lua", "--adopt .*moon.lua", words=["moon.lua"])
@@ -39,8 +40,7 @@ def another_script_is_refused_until_it_is_adopted(place):
     check_totals(place, job.check())
 
 
-@test
-def a_job_keeps_its_name(place):
+def test_a_job_keeps_its_name(place):
     """The next start would look for its state under the other one."""
     with Live(place) as job:
         place.write("job.lua", job.text().replace('mill.job("job"', 'mill.job("moon"'))
@@ -49,8 +49,7 @@ def a_job_keeps_its_name(place):
     job.check([1])
 
 
-@test
-def what_is_not_there_is_said(place):
+def test_what_is_not_there_is_said(place):
     with Live(place) as job:
         job.refuses(2, r"moon\.lua: No such file", words=["moon.lua"])
         (place / "job.lua").unlink()
@@ -60,8 +59,7 @@ def what_is_not_there_is_said(place):
     job.ask().exits(1).says("no job runs in .tidemill/job")
 
 
-@test
-def a_pipe_is_no_script(place):
+def test_a_pipe_is_no_script(place):
     """Reading it would wait for ever, and each later reload for that one."""
     with Live(place) as job:
         (place / "job.lua").unlink()
@@ -78,8 +76,7 @@ def a_pipe_is_no_script(place):
 SLOW = "for i = 1, 3e7 do if i % 2 > 1 then error() end end\n"  # to load, some tenths of a second
 
 
-@test
-def scripts_that_are_saved_while_others_take_over(place):
+def test_scripts_that_are_saved_while_others_take_over(place):
     """Four reloads at once, of what is saved just then: each runs, or says that it must wait."""
     with Live(place, STATES) as job:
         asked = []
@@ -96,8 +93,8 @@ def scripts_that_are_saved_while_others_take_over(place):
     check_totals(place, job.check())
 
 
-@test(each=["signal", "stop"])
-def a_job_that_ends_takes_no_script(place, how):
+@pytest.mark.parametrize("how", ["signal", "stop"])
+def test_a_job_that_ends_takes_no_script(place, how):
     """The reload ends with the job, and its script is the next start's."""
     with Live(place, STATES) as job:
         job.save(SLOW + STATES)
@@ -117,8 +114,8 @@ def a_job_that_ends_takes_no_script(place, how):
     check_totals(place, job.check([1, 2]))
 
 
-@test(each=["standard input", "a client"])
-def a_line_that_is_half_sent_stays_whole(place, how):
+@pytest.mark.parametrize("how", ["standard input", "a client"])
+def test_a_line_that_is_half_sent_stays_whole(place, how):
     """...when a script without that source begins, and fails: its peers notice nothing."""
     feed = reloading.Pipe if how == "standard input" else reloading.Client
     with Live(place, feed=feed) as job:
@@ -129,8 +126,7 @@ def a_line_that_is_half_sent_stays_whole(place, how):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_stop_does_not_wait_for_a_script_that_waits_for_a_function(place):
+def test_a_stop_does_not_wait_for_a_script_that_waits_for_a_function(place):
     """Rows that wait have five seconds, however much comes from the job's clients meanwhile."""
     body = """lines:to_files("rolled", {roll = "1h"})
     lines:for_each_batch(function(rows)
@@ -147,8 +143,7 @@ def a_stop_does_not_wait_for_a_script_that_waits_for_a_function(place):
         asked.wait().exits(1)
 
 
-@test
-def a_script_waits_for_space_on_a_full_disk(place):
+def test_a_script_waits_for_space_on_a_full_disk(place):
     """Lines go on coming while the job waits, so the disk gets room for any number of them."""
     body = STATES + "\nlines:map(function(line) return line:rep(50) end):to_stdout()"
     with test_space.small_disk(place / "disk", 24) as disk:
@@ -179,8 +174,8 @@ HANDS_OVER = """lines:for_each_batch(function(rows, _, epoch)
 end)"""
 
 
-@test(each=["it is tried again", "it was given up"])
-def rows_wait_for_a_function_that_does_not_fail(place, when):
+@pytest.mark.parametrize("when", ["it is tried again", "it was given up"])
+def test_rows_wait_for_a_function_that_does_not_fail(place, when):
     """The next script's function gets what its predecessor could not take."""
     says = "trying again" if when == "it is tried again" else "The job keeps running, and tries"
     with Live(place, HANDS_OVER.replace("FAILS", "false"), "allow = {'io'}") as job:
@@ -202,8 +197,7 @@ def rows_wait_for_a_function_that_does_not_fail(place, when):
 
 # --- records that fail under each script ----------------------------------------------------------
 
-@test(sample=0)
-def errors_that_stay_do_not_hold_a_script(place):
+def test_errors_that_stay_do_not_hold_a_script(place):
     """Three records in ten fail, whatever is tried."""
     failing = "lines:filter(function(line) if line:find('[789]$') then error('no tide') end end)"
     with Live(place, failing + ":to_files('out')", "max_error_ratio = 1") as job:

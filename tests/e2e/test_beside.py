@@ -3,8 +3,10 @@ read once, wherever the script is and however it is named."""
 import os
 import shutil
 
+import pytest
+
 import jobs
-from harness import RELEASE, REPOSITORY, check, check_equal, test, wait_until
+from harness import RELEASE, REPOSITORY, check, check_equal, wait_until
 
 SCRIPTS = REPOSITORY / "scripts"
 NEED_PEERS = {"kafka_wordcount", "network_wordcount", "sensors", "top_words"}
@@ -51,8 +53,8 @@ def files_in(folder):
     return {path: path.stat().st_mtime_ns for path in [folder, *folder.rglob("*")]}
 
 
-@test(each=["ads.lua", "*.lua", "nexmark/*.lua"])
-def examples_and_their_tests_work_from_any_folder(place, pattern):
+@pytest.mark.parametrize("pattern", ["ads.lua", "*.lua", "nexmark/*.lua"])
+def test_examples_and_their_tests_work_from_any_folder(place, pattern):
     options = install(place)
     before, scripts = files_in(place / "examples"), sorted((place / "examples").glob(pattern))
     check(scripts, "there are no such examples")
@@ -72,8 +74,7 @@ def examples_and_their_tests_work_from_any_folder(place, pattern):
     check_equal(files_in(place / "examples"), before, "the installed files")
 
 
-@test
-def an_example_without_its_files_says_what_it_lacks(place):
+def test_an_example_without_its_files_says_what_it_lacks(place):
     place.write("etc/ads.lua", (SCRIPTS / "ads.lua").read_text())
     table = r"\n   etc/data/ads/ads.csv  \(or give --set ads=PATH\)"
     place.run("run", "etc/ads.lua").exits(2).says(
@@ -87,8 +88,7 @@ def an_example_without_its_files_says_what_it_lacks(place):
     check(b"spring" in end.out, "it prints {}", end.out)
 
 
-@test
-def an_input_is_read_once_however_the_script_is_named(place):
+def test_an_input_is_read_once_however_the_script_is_named(place):
     script = release(place, "shop")
     (place / "etc").mkdir()
     (place / "etc/linked.lua").symlink_to("../shop/job.lua")
@@ -102,8 +102,8 @@ def an_input_is_read_once_however_the_script_is_named(place):
     check_equal(once(place, "moved/job.lua"), ["eve"], "rows after a move")
 
 
-@test(each=["scripts/job.lua", "{}/scripts/job.lua"])
-def a_job_goes_on_whose_script_had_the_path_written_out(place, path):
+@pytest.mark.parametrize("path", ["scripts/job.lua", "{}/scripts/job.lua"])
+def test_a_job_goes_on_whose_script_had_the_path_written_out(place, path):
     """As the examples of 0.2.0 had. And back."""
     ids = ""
     for number, source, name in ((1, '"scripts/in/"', "ann"), (2, 'mill.beside("in/")', "bob"),
@@ -113,8 +113,7 @@ def a_job_goes_on_whose_script_had_the_path_written_out(place, path):
         check_equal(once(place, path.format(place.folder)), [name], f"rows with {source}")
 
 
-@test
-def another_folder_is_another_input(place):
+def test_another_folder_is_another_input(place):
     release(place, "shop")
     once(place, "shop/job.lua")
     release(place, "shop", source='"shop/cabin"')
@@ -122,8 +121,7 @@ def another_folder_is_another_input(place):
     check_equal(once(place, "shop/job.lua"), ["ann"], "rows")
 
 
-@test(sample=0)
-def each_release_brings_its_files(place):
+def test_each_release_brings_its_files(place):
     release(place, "releases/1", "1:")
     release(place, "releases/2", "2:")
     place.write("releases/2/names.csv", "id,name\n1,Ann\n2,Bob\n3,Eve\n")
@@ -147,8 +145,7 @@ def each_release_brings_its_files(place):
     place.run("reload", "job").exits(2).says("lacks files", "current/names.csv")
 
 
-@test(sample=0)
-def the_past_is_compared_with_a_script_in_another_place(place):
+def test_the_past_is_compared_with_a_script_in_another_place(place):
     release(place, "shop", "old:")
     place.run("run", "--once", "shop/job.lua").exits(0)
     release(place, "next", "new:")

@@ -4,9 +4,11 @@ import itertools
 import random
 import re
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from test_objects import OTHERS, SCALARS, SHAPES
 
 VALUES = SCALARS * 3 + [text for text in OTHERS if text not in ("nul", '"\\ud800"')]  # no row may have these
@@ -110,13 +112,13 @@ def compare(place, argument, count, groups):
             check_equal(came, want, "a dead letter")
 
 
-@test(each=[(1, "on", "drop"), (2, "off", "keep")], sample=0)
-def bytes_give_what_lua_values_give(place, argument):
+@pytest.mark.parametrize("argument", [(1, "on", "drop"), (2, "off", "keep")])
+def test_bytes_give_what_lua_values_give(place, argument):
     every = make_streams()
     compare(place, argument, 600, [every[:14], every[14:28], every[28:]])
 
 
-@test(each=[(3, "on", "keep"), (4, "off", "drop")], sample=0)
-def changed_and_matched_bytes_give_what_tables_give(place, argument):
+@pytest.mark.parametrize("argument", [(3, "on", "keep"), (4, "off", "drop")])
+def test_changed_and_matched_bytes_give_what_tables_give(place, argument):
     every = make_changed_streams()
     compare(place, argument, 400, [every[:11], every[11:]])

@@ -3,8 +3,10 @@ import json
 import signal
 import time
 
+import pytest
+
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from jobs import data_of, run_once, script
 from wrong_clock import Clock
 
@@ -46,8 +48,8 @@ def jumps(place):
     return json.loads(place.run("stats", "--json", "job").exits(0).out)["clock_jumps"]
 
 
-@test(each=["timeouts", "timers"], sample=0)
-def a_start_with_a_clock_a_day_ahead_leaves_nothing_behind(place, kind):
+@pytest.mark.parametrize("kind", ["timeouts", "timers"])
+def test_a_start_with_a_clock_a_day_ahead_leaves_nothing_behind(place, kind):
     place.write("in/a", "")
     script(place, TIMEOUTS % "2s" if kind == "timeouts" else TIMERS, 'batch = "200ms"')
     place.append("in/a", "a\n")
@@ -66,8 +68,7 @@ def a_start_with_a_clock_a_day_ahead_leaves_nothing_behind(place, kind):
     stop(place.start("run", "job.lua")).says_not("clock")
 
 
-@test
-def a_start_with_a_clock_ahead_ends_no_timeout_and_no_ttl(place):
+def test_a_start_with_a_clock_ahead_ends_no_timeout_and_no_ttl(place):
     place.write("in/a", "")
     script(place, TIMEOUTS % "1h" + """
         lines:map_to_pair(function() return "all", 1 end):running { ttl = "1h" }:count()
@@ -80,8 +81,7 @@ def a_start_with_a_clock_ahead_ends_no_timeout_and_no_ttl(place):
     check_equal([row[1] for row in rows(place, "counts")], [1, 2, 3], "counts")
 
 
-@test
-def windows_over_batches_keep_their_batches_when_the_clock_jumps(place):
+def test_windows_over_batches_keep_their_batches_when_the_clock_jumps(place):
     place.write("in/a", "")
     script(place, """local function add(a, b) return a + b end
         local ones = lines:map_to_pair(function() return "all", 1 end)
@@ -95,8 +95,7 @@ def windows_over_batches_keep_their_batches_when_the_clock_jumps(place):
         check_equal([row[1] for row in rows(place, folder)], [1, 2, 3, 4], folder)
 
 
-@test
-def a_batch_time_that_comes_again_gets_a_new_folder(place):
+def test_a_batch_time_that_comes_again_gets_a_new_folder(place):
     place.write("in/a", "")
     script(place, 'lines:save_as_text_files("saved/lines")', 'batch = "1h"')
     for number, offset in enumerate(["+0", "+1d", "+0", "+1d"]):
@@ -107,8 +106,7 @@ def a_batch_time_that_comes_again_gets_a_new_folder(place):
                 [b"0\n", b"1\n", b"2\n", b"3\n"], "the folders' rows")
 
 
-@test
-def a_watermark_that_a_wrong_clock_has_moved_is_named(place):
+def test_a_watermark_that_a_wrong_clock_has_moved_is_named(place):
     place.write("in/a", "a\n")
     script(place, """lines:event_time(function() return mill.now() end)
         :key_by(function() return "all" end):tumbling("1s"):count():to_files("out")""")
@@ -117,8 +115,8 @@ def a_watermark_that_a_wrong_clock_has_moved_is_named(place):
     run_once(place).exits(0).says("watermark 5 hours ahead of the machine's clock.*--reset-time")
 
 
-@test(each=["+1h", "-2d"], sample=0)
-def a_jump_for_three_seconds_makes_no_record_late_and_ends_no_timeout(place, offset):
+@pytest.mark.parametrize("offset", ["+1h", "-2d"])
+def test_a_jump_for_three_seconds_makes_no_record_late_and_ends_no_timeout(place, offset):
     place.write("in/a", "")
     script(place, TIMEOUTS % "30m" + """
         local function count(stream, folder)
@@ -153,8 +151,8 @@ def a_jump_for_three_seconds_makes_no_record_late_and_ends_no_timeout(place, off
     check(not list(data_of(place).glob("late/part-*")), "records were late")
 
 
-@test(each=["+5h", "-5h"], sample=0)
-def a_correction_moves_the_times_of_a_rate_but_not_its_pace(place, offset):
+@pytest.mark.parametrize("offset", ["+5h", "-5h"])
+def test_a_correction_moves_the_times_of_a_rate_but_not_its_pace(place, offset):
     place.write("in/a", "")
     script(place, """job:rate_stream { rows_per_second = 10 }
         :map(function(e) return { e.value, e.time, mill.now() } end):to_files("out")

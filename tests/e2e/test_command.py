@@ -3,13 +3,16 @@ import json
 import re
 import shutil
 
+import pytest
+
 import jobs
 import oracle
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 
 
-@test(each=["--help", "run --help", "test --help", "explain --help", "stop --help"])
-def help_goes_to_standard_output_and_exits_0(place, words):
+@pytest.mark.parametrize("words", [
+    "--help", "run --help", "test --help", "explain --help", "stop --help"])
+def test_help_goes_to_standard_output_and_exits_0(place, words):
     end = place.run(*words.split()).exits(0)
     check_equal(end.err, "", "standard error")
     text = end.out.decode()
@@ -20,16 +23,16 @@ def help_goes_to_standard_output_and_exits_0(place, words):
             check(option in text, "{} is not explained", option)
 
 
-@test
-def version_is_printed(place):
+def test_version_is_printed(place):
     end = place.run("--version").exits(0)
     check(re.fullmatch(rb"tidemill \d+\.\d+\.\d+\S*\n", end.out), "it prints {}", end.out)
 
 
-@test(each=["ads", "alerts", "kmeans", "logins", "logistic_regression", "machines", "patients",
-            "recommend", "trades", "web_traffic", "webhook_alerts", "wordcount",
-            "wordcount_stateful"])
-def a_new_job_runs_at_once(place, example):
+@pytest.mark.parametrize("example", [
+    "ads", "alerts", "kmeans", "logins", "logistic_regression", "machines", "patients",
+    "recommend", "trades", "web_traffic", "webhook_alerts", "wordcount",
+    "wordcount_stateful"])
+def test_a_new_job_runs_at_once(place, example):
     place.run("new", "my-job.1", "--from", example).exits(0)
     place.run("test", "my-job.1/job.lua").exits(0)
     end = place.run("run", "--once", "my-job.1/job.lua").exits(0)
@@ -41,8 +44,7 @@ def a_new_job_runs_at_once(place, example):
     check_equal(inside.out.count(b"\n"), end.out.count(b"\n"), "lines, from its own folder")
 
 
-@test
-def a_new_job_does_not_touch_what_is_there(place):
+def test_a_new_job_does_not_touch_what_is_there(place):
     place.write("words/notes", "mine")
     place.run("new", "words").exits(2).says("words: File exists")
     check_equal([path.name for path in (place / "words").iterdir()], ["notes"], "what is left")
@@ -58,8 +60,8 @@ COMPLETE = {
 }
 
 
-@test(each=COMPLETE)
-def shells_complete_commands_options_and_jobs(place, shell):
+@pytest.mark.parametrize("shell", COMPLETE)
+def test_shells_complete_commands_options_and_jobs(place, shell):
     place.write(".tidemill/words/store/x", "")
     place.write("script", place.run("completion", shell).exits(0).out)
     for words, wanted in {"tidemill rep": ["repl", "replay"], "tidemill stats wo": ["words"],
@@ -70,14 +72,12 @@ def shells_complete_commands_options_and_jobs(place, shell):
         check_equal(end.exits(0).out.decode().split(), wanted, words)
 
 
-@test
-def zsh_reads_its_completion(place):
+def test_zsh_reads_its_completion(place):
     place.write("script", place.run("completion", "zsh").exits(0).out)
     check_equal(place.run("-n", "script", program="/usr/bin/zsh").exits(0).err, "", "zsh says")
 
 
-@test
-def lint_finds_nothing_in_the_examples(place):
+def test_lint_finds_nothing_in_the_examples(place):
     shutil.copytree(REPOSITORY / "scripts", place / "scripts")
     for path in sorted((place / "scripts").glob("*.lua")):
         end = place.run("lint", f"scripts/{path.name}")
@@ -95,8 +95,8 @@ WRONG_USAGE = {
 }
 
 
-@test(each=WRONG_USAGE)
-def wrong_usage_exits_2_and_names_what_is_wrong(place, words):
+@pytest.mark.parametrize("words", WRONG_USAGE)
+def test_wrong_usage_exits_2_and_names_what_is_wrong(place, words):
     jobs.script(place, "lines:print()")
     place.write("in/a.txt", "a\n")
     end = place.run(*words.split())
@@ -124,8 +124,8 @@ WRONG_OPTIONS = {
 }
 
 
-@test(each=WRONG_OPTIONS)
-def a_wrong_option_says_what_is_allowed(place, option):
+@pytest.mark.parametrize("option", WRONG_OPTIONS)
+def test_a_wrong_option_says_what_is_allowed(place, option):
     jobs.script(place, "lines:print()")
     jobs.run_once(place, "job.lua", "--option", option).exits(2).says(*WRONG_OPTIONS[option])
 
@@ -169,8 +169,8 @@ WRONG_SCRIPTS = {
 }
 
 
-@test(each=WRONG_SCRIPTS)
-def a_wrong_script_exits_2_with_its_line(place, name):
+@pytest.mark.parametrize("name", WRONG_SCRIPTS)
+def test_a_wrong_script_exits_2_with_its_line(place, name):
     text, pattern = WRONG_SCRIPTS[name]
     place.write("in/a.txt", "a\n")
     place.write("job.lua", text)
@@ -182,14 +182,12 @@ def a_wrong_script_exits_2_with_its_line(place, name):
     check(not (place / ".tidemill").exists(), "a data directory was made")
 
 
-@test
-def bytecode_is_refused(place):
+def test_bytecode_is_refused(place):
     place.write("job.lua", b"\x1bLJ\x02\x00")
     jobs.run_once(place).exits(2).says(r"job\.lua.*bytecode")
 
 
-@test
-def a_module_beside_the_script_is_found_from_another_folder(place):
+def test_a_module_beside_the_script_is_found_from_another_folder(place):
     place.write("scripts/helper.lua", "return function(s) return s .. '!' end\n")
     place.write("scripts/job.lua", HEAD + "local help = require 'helper'\n"
                 "local job = mill.job('job')\n"
@@ -208,44 +206,39 @@ LIBRARY_FUNCTIONS = {
 }
 
 
-@test(each=LIBRARY_FUNCTIONS)
-def a_function_of_a_library_is_a_function_like_others(place, operators):
+@pytest.mark.parametrize("operators", LIBRARY_FUNCTIONS)
+def test_a_function_of_a_library_is_a_function_like_others(place, operators):
     place.write("in/a.txt", "7\n0xA\n")
     jobs.script(place, f"lines:{operators}:to_files('out', {{format = 'text'}})")
     jobs.run_once(place).exits(0)
     check_equal(jobs.lines_out(place), LIBRARY_FUNCTIONS[operators], "rows")
 
 
-@test
-def an_argument_that_the_script_does_not_ask_for_is_a_warning(place):
+def test_an_argument_that_the_script_does_not_ask_for_is_a_warning(place):
     place.write("in/a.txt", "a\n")
     jobs.copy_lines(place)
     jobs.run_once(place, "job.lua", "--set", "outptu=x").exits(0).says("warning.*outptu")
 
 
-@test
-def an_upvalue_that_a_function_assigns_to_is_a_warning(place):
+def test_an_upvalue_that_a_function_assigns_to_is_a_warning(place):
     place.write("in/a.txt", "a\n")
     jobs.script(place, "local seen = 0\nlines:map(function(s) seen = seen + 1 return seen end)"
                 ":to_files('out')")
     jobs.run_once(place).exits(0).says("warning.*seen.*map_with_state|warning.*seen")
 
 
-@test
-def the_missing_input_folder_is_named(place):
+def test_the_missing_input_folder_is_named(place):
     jobs.copy_lines(place)
     jobs.run_once(place).exits(1, 2).says(r"\bin\b.*does not exist|no such.*\bin\b|in: No such")
 
 
-@test
-def an_input_that_is_a_file_is_named(place):
+def test_an_input_that_is_a_file_is_named(place):
     place.write("in", "a\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(1, 2).says(r"\bin\b.*not a (folder|directory)")
 
 
-@test
-def a_second_once_says_nothing_new_and_changes_nothing(place):
+def test_a_second_once_says_nothing_new_and_changes_nothing(place):
     for n in range(8):
         place.write(f"in/{n}.txt", f"a b {n}\n" * 100)
     jobs.run_wordcount(place, "--option", "batch_bytes=4KiB").exits(0)
@@ -258,8 +251,7 @@ def a_second_once_says_nothing_new_and_changes_nothing(place):
           "it changed something")
 
 
-@test
-def quiet_says_nothing_but_errors(place):
+def test_quiet_says_nothing_but_errors(place):
     place.write("in/a.txt", "a\n")
     jobs.copy_lines(place)
     for _ in range(2):
@@ -268,8 +260,7 @@ def quiet_says_nothing_but_errors(place):
     jobs.run_once(place, "job.lua", "-q").exits(3).says("another data directory")
 
 
-@test
-def a_run_without_a_terminal_is_silent(place):
+def test_a_run_without_a_terminal_is_silent(place):
     place.write("in/a.txt", "a\n")
     jobs.copy_lines(place)
     end = jobs.run_once(place).exits(0)
@@ -277,8 +268,7 @@ def a_run_without_a_terminal_is_silent(place):
     check_equal(jobs.lines_out(place), [b"a"], "rows")
 
 
-@test
-def data_names_the_data_directory(place):
+def test_data_names_the_data_directory(place):
     place.write("in/a.txt", "a\n")
     jobs.copy_lines(place)
     jobs.run_once(place, "job.lua", "--data", "elsewhere/deep").exits(0)
@@ -289,8 +279,7 @@ def data_names_the_data_directory(place):
 
 # --- what is printed ------------------------------------------------------------------------------
 
-@test
-def print_shows_ten_rows_by_key_under_the_batch_time(place):
+def test_print_shows_ten_rows_by_key_under_the_batch_time(place):
     place.write("in/a.txt", "".join(f"w{n:02d}\n" * (n + 1) for n in range(12)))
     jobs.script(place, "lines:count_by_value():print()")
     out = jobs.run_once(place).exits(0).out.decode().splitlines()
@@ -301,8 +290,7 @@ def print_shows_ten_rows_by_key_under_the_batch_time(place):
     check_equal(out[3:14], wanted, "rows")
 
 
-@test
-def to_stdout_writes_a_json_document_for_each_row(place):
+def test_to_stdout_writes_a_json_document_for_each_row(place):
     place.write("in/a.txt", b'say "hi"\nb\\c\n\ttab\n\xc3\xa9\n')
     jobs.script(place, "lines:map_to_pair(function(s) return s, {#s, s = s} end):to_stdout()")
     out = jobs.run_once(place).exits(0).out
@@ -312,8 +300,7 @@ def to_stdout_writes_a_json_document_for_each_row(place):
     check_equal([row[1][b"s"] for row in rows], wanted, "values")
 
 
-@test
-def with_a_virtual_clock_two_runs_print_the_same(place):
+def test_with_a_virtual_clock_two_runs_print_the_same(place):
     place.write("in/a.txt", "a b a\nc\n" * 2000)
     jobs.script(place, "lines:map(function(s) return {s, mill.now()} end)"
                 ":to_stdout()\nlines:flat_map(mill.words):count_by_value():print()")
@@ -325,8 +312,7 @@ def with_a_virtual_clock_two_runs_print_the_same(place):
     check_equal(outs[0].split(b"Time")[1:], outs[1].split(b"Time")[1:], "what two runs print")
 
 
-@test
-def explain_shows_graph_and_code(place):
+def test_explain_shows_graph_and_code(place):
     place.write("in/a.txt", "a\n")
     jobs.script(place, "lines:map(function(s) return #s end):to_files('out')")
     end = place.run("explain", "job.lua").exits(0)
@@ -336,8 +322,7 @@ def explain_shows_graph_and_code(place):
     check_equal([p.name for p in place.folder.glob("tidemill-*")], [], "left in TMPDIR")
 
 
-@test
-def test_runs_the_tests_of_a_script(place):
+def test_test_runs_the_tests_of_a_script(place):
     jobs.script(place, "lines:flat_map(mill.words):count_by_value():to_stdout()\n"
                 "job:test('good', function(t) t:input('a b a') t:advance('1s')\n"
                 "   t:expect({{'a', 2}, {'b', 1}}) end)\n"
@@ -364,8 +349,7 @@ def say(place, *options):
     return jobs.run_once(place, "job.lua", *options)
 
 
-@test
-def a_log_of_json_has_one_object_a_line_with_all_that_is_said(place):
+def test_a_log_of_json_has_one_object_a_line_with_all_that_is_said(place):
     say(place, "--log-format", "json", "--allow", "io").exits(0)
     (place / "in/a.txt").write_text("b\n" + "x" * 9)
     end = say(place, "--log-format", "json", "--set", "x=1", "--reread", "nope").exits(2)
@@ -379,8 +363,7 @@ def a_log_of_json_has_one_object_a_line_with_all_that_is_said(place):
                          ("info", "map")}, "what is said")
 
 
-@test
-def the_level_says_what_is_worth_a_line(place):
+def test_the_level_says_what_is_worth_a_line(place):
     say(place).exits(0).says("warning: map at .* leads to no output", "print\ta")
     for options in (("--log-level", "error"), ("-q",), ("--quiet", "--log-level", "debug")):
         check_equal(say(place, *options).exits(0).err, "", f"what is said with {options}")
@@ -390,8 +373,7 @@ def the_level_says_what_is_worth_a_line(place):
     say(place, "-q", "--reread", "nope").exits(2).says("--reread nope")
 
 
-@test
-def nothing_that_is_said_has_colour(place):
+def test_nothing_that_is_said_has_colour(place):
     """So NO_COLOR, which asks for that, has nothing to switch off."""
     for env in ({}, {"NO_COLOR": "1"}, {"TERM": "xterm-256color", "CLICOLOR_FORCE": "1"}):
         end = jobs.run_once(place, "missing.lua", env=env).exits(2)

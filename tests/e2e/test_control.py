@@ -6,10 +6,12 @@ import shutil
 import subprocess
 import time
 
+import pytest
+
 import control
 import jobs
 import oracle
-from harness import SLOW, check, check_equal, test, wait_until
+from harness import SLOW, check, check_equal, wait_until
 
 
 def start(place, *options, data=None):
@@ -29,8 +31,7 @@ def status(data):
         return client.ask("status")
 
 
-@test
-def a_job_tells_its_status(place):
+def test_a_job_tells_its_status(place):
     running, data = start(place)
     wait_until(lambda: status(data)["epoch"] >= 2, "two epochs are committed")
     with control.Client(data) as one, control.Client(data) as two:
@@ -45,8 +46,7 @@ def a_job_tells_its_status(place):
     oracle.check_nothing_temporary(data)
 
 
-@test
-def a_job_tells_why_it_is_paused(place):
+def test_a_job_tells_why_it_is_paused(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {batch = "20ms", allow = {"io"}})
 job:rate_stream({rows_per_second = 1000}):for_each_batch(function()
    while not io.open("go") do end
@@ -62,8 +62,7 @@ return job
     running.wait().exits(0)
 
 
-@test
-def a_job_pauses_and_goes_on(place):
+def test_a_job_pauses_and_goes_on(place):
     running, data = start(place)
     wait_until(lambda: status(data)["epoch"] >= 2, "two epochs are committed")
     place.run("pause", "job").exits(0).says("takes no more input")
@@ -86,8 +85,7 @@ def a_job_pauses_and_goes_on(place):
     running.wait().exits(0)
 
 
-@test
-def the_data_directory_may_have_a_long_path(place):
+def test_the_data_directory_may_have_a_long_path(place):
     """A socket's own path may have 107 bytes."""
     running, data = start(place, data="/".join(["a" * 100] * 3))
     check_equal(status(data)["pid"], running.pid, "the process")
@@ -96,8 +94,7 @@ def the_data_directory_may_have_a_long_path(place):
     running.wait().exits(0)
 
 
-@test
-def two_may_stop_a_job_at_once(place):
+def test_two_may_stop_a_job_at_once(place):
     """A second signal would end it at once, with another exit code."""
     running, data = start(place)
     with control.Client(data) as client:
@@ -108,8 +105,7 @@ def two_may_stop_a_job_at_once(place):
         check_equal(client.socket.recv(1), b"", "what a client gets at the end")
 
 
-@test
-def a_job_without_a_socket_is_stopped_by_a_signal(place):
+def test_a_job_without_a_socket_is_stopped_by_a_signal(place):
     """As one of an older version is."""
     running, data = start(place)
     control.socket_of(data).unlink()
@@ -117,8 +113,7 @@ def a_job_without_a_socket_is_stopped_by_a_signal(place):
     running.wait().exits(0)
 
 
-@test
-def a_job_runs_where_no_socket_can_be(place):
+def test_a_job_runs_where_no_socket_can_be(place):
     place.write("in/a", "1\n")
     jobs.copy_lines(place)
     (control.socket_of(jobs.data_of(place)) / "folder").mkdir(parents=True)
@@ -130,8 +125,8 @@ def a_job_runs_where_no_socket_can_be(place):
     check_equal(jobs.lines_out(place), [b"1"], "lines")
 
 
-@test(each=["go on", "--fresh", "copy"])
-def a_socket_that_a_killed_job_left_does_no_harm(place, how):
+@pytest.mark.parametrize("how", ["go on", "--fresh", "copy"])
+def test_a_socket_that_a_killed_job_left_does_no_harm(place, how):
     running, data = start(place)
     wait_until(lambda: status(data)["epoch"] >= 2, "two epochs are committed")
     running.kill()
@@ -148,8 +143,7 @@ def a_socket_that_a_killed_job_left_does_no_harm(place, how):
     oracle.check_nothing_temporary(data)
 
 
-@test
-def clients_that_hang_do_not_delay_epochs(place):
+def test_clients_that_hang_do_not_delay_epochs(place):
     """Half a request, none at all, answers that nobody reads, and more clients than are served."""
     running, data = start(place)
     for _ in range(100):  # nobody is there for the answer
@@ -174,8 +168,7 @@ def clients_that_hang_do_not_delay_epochs(place):
         client.socket.close()
 
 
-@test
-def many_ask_at_once(place):
+def test_many_ask_at_once(place):
     running, data = start(place)
     with concurrent.futures.ThreadPoolExecutor(20) as pool:
         pids = set(pool.map(lambda _: status(data)["pid"], range(500)))

@@ -4,8 +4,10 @@ import json
 import re
 import unicodedata
 
+import pytest
+
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from terminal import Terminal
 
 TITLE = "\x1b]0;owned\x07\x9b7m\x08四月"
@@ -32,8 +34,8 @@ def shown_by(place, *arguments, until="owned"):
     return t.text()
 
 
-@test(each=tuple(WRITERS), sample=3)
-def a_terminal_shows_control_characters_and_a_file_gets_them(place, writer):
+@pytest.mark.parametrize("writer", tuple(WRITERS))
+def test_a_terminal_shows_control_characters_and_a_file_gets_them(place, writer):
     place.write("in/a", TITLE + "\n")
     jobs.script(place, WRITERS[writer], 'allow = {"io"}')
     shown_by(place, "run", "--once", "job.lua", until=SHOWN)
@@ -41,8 +43,7 @@ def a_terminal_shows_control_characters_and_a_file_gets_them(place, writer):
     check(TITLE in end.out.decode() + end.err, "the record is changed: {}", end.describe())
 
 
-@test
-def a_long_text_on_a_terminal_keeps_its_characters(place):
+def test_a_long_text_on_a_terminal_keeps_its_characters(place):
     place.write("in/a", "x" + "四" * 5000 + "\n")
     jobs.script(place, 'lines:filter(function(s) io.write(s, " owned\\n") end):to_stdout()',
                 'allow = {"io"}')
@@ -59,16 +60,15 @@ FAILURES = {
 }
 
 
-@test(each=tuple(FAILURES), sample=2)
-def a_message_that_ends_the_job_has_no_control_characters(place, failure):
+@pytest.mark.parametrize("failure", tuple(FAILURES))
+def test_a_message_that_ends_the_job_has_no_control_characters(place, failure):
     name, body = FAILURES[failure]
     place.write("in/" + name, f"k,{TITLE}\n1,2\n")
     jobs.script(place, body)
     is_clean(jobs.run_once(place).exits(1, 2, 3).says("owned").err.encode(), "the message")
 
 
-@test
-def reports_and_the_prompt_show_control_characters(place):
+def test_reports_and_the_prompt_show_control_characters(place):
     text = '"\\27]0;owned\\7\\194\\1557m"'
     jobs.script(place, f'lines:to_stdout() job:test("t", function() error({text}) end)')
     is_clean(place.run("test", "job.lua").exits(1).out, "the report")
@@ -83,8 +83,7 @@ def reports_and_the_prompt_show_control_characters(place):
     check_equal(t.type("\x04").ends(), 0, "the exit code")
 
 
-@test(sample=0)
-def clients_of_a_job_show_control_characters(place):
+def test_clients_of_a_job_show_control_characters(place):
     place.write("in/a", TITLE + "\n")
     jobs.script(place, "lines:map(function(s) error(s) end):to_stdout()",
                 'batch = "20ms", max_error_ratio = 1')
@@ -102,8 +101,7 @@ def turns_or_breaks(c: str) -> bool:
             or unicodedata.category(c) in ("Zl", "Zp"))
 
 
-@test(sample=0)
-def controls_of_direction_are_escaped_on_a_terminal_and_json_stays_valid(place):
+def test_controls_of_direction_are_escaped_on_a_terminal_and_json_stays_valid(place):
     text = "".join(map(chr, [*range(0x5d0, 0x700), *range(0x2000, 0x2100)])) + "\\\u202e owned"
     place.write("in/a", text + "\n")
     jobs.script(place, "lines:to_stdout()")
@@ -117,8 +115,7 @@ def controls_of_direction_are_escaped_on_a_terminal_and_json_stays_valid(place):
           "a file gets an escape")
 
 
-@test(sample=0)
-def messages_reports_and_the_prompt_show_controls_of_direction(place):
+def test_messages_reports_and_the_prompt_show_controls_of_direction(place):
     text = '"a\\226\\128\\174b"'
     place.write("in/a", "x\n")
     jobs.script(place, f'lines:map(function() error({text}) end):to_stdout() '

@@ -11,13 +11,15 @@ import time
 import urllib.request
 import zoneinfo
 
+import pytest
+
 import corrections_oracle
 import jobs
 import oracle
 import stepping
 import windows_oracle
 from corrections_oracle import table_of, table_of_all
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 from test_windows import AGGREGATES, PARSE, canonical
 
 DELAY = 20
@@ -128,8 +130,8 @@ def run_random(place, kind, seed, settings):
     return records, late, again
 
 
-@test(each=[f"{kind} {seed}" for seed in range(3) for kind in reversed(WINDOWS)])
-def corrections_are_what_the_oracle_says(place, case):
+@pytest.mark.parametrize("case", [f"{kind} {seed}" for seed in range(3) for kind in reversed(WINDOWS)])
+def test_corrections_are_what_the_oracle_says(place, case):
     kind, seed = case.split()
     records, late, again = run_random(place, kind, seed, [250])
     check(again > 0 and late, "{} corrections, {} late records", again, len(late))
@@ -140,13 +142,13 @@ def corrections_are_what_the_oracle_says(place, case):
                     table_of_all(WINDOWS[kind][1]().plain(), taken, VALUES["list"]), "the table")
 
 
-@test(each=[f"{kind} {seed}" for seed in range(3) for kind in WINDOWS], sample=0)
-def a_changed_correct_for_never_gives_a_part_of_a_window(place, case):
+@pytest.mark.parametrize("case", [f"{kind} {seed}" for seed in range(3) for kind in WINDOWS])
+def test_a_changed_correct_for_never_gives_a_part_of_a_window(place, case):
     run_random(place, *case.split(), [None, 60, 250, 900])
 
 
-@test(each=list(WINDOWS), sample=0)
-def a_table_is_right_however_the_input_is_cut(place, kind):
+@pytest.mark.parametrize("kind", list(WINDOWS))
+def test_a_table_is_right_however_the_input_is_cut(place, kind):
     chance = random.Random(kind)
     records = [(b"k%d" % chance.randint(0, 5), max(0, n * 3 - chance.randint(0, 900)),
                 chance.randint(0, 99)) for n in range(2500)]
@@ -162,8 +164,7 @@ def a_table_is_right_however_the_input_is_cut(place, kind):
         check(len(rows) > len(wanted), "{} has no correction", name)
 
 
-@test(sample=0)
-def days_of_a_place_are_corrected(place):
+def test_days_of_a_place_are_corrected(place):
     zone = zoneinfo.ZoneInfo("Europe/Copenhagen")
 
     def at(day, hour=0):
@@ -179,8 +180,8 @@ def days_of_a_place_are_corrected(place):
     check_equal(len(oracle.part_rows(jobs.data_of(place) / "late")), 1, "late records")
 
 
-@test(each=["session", "tumbling"])
-def a_database_has_the_corrected_rows(place, kind):
+@pytest.mark.parametrize("kind", ["session", "tumbling"])
+def test_a_database_has_the_corrected_rows(place, kind):
     write_job(place, kind, 10**6, """windows:count():filter(function(_, n) return n < 4 end)
         :map_values(function(n, _, w) return {n = n, ms = w.end_ms - w.start_ms} end)
         :to_sqlite {file = 'db', table = 't', key = {'user', 'window_start'}, create = true}""")
@@ -197,8 +198,7 @@ def a_database_has_the_corrected_rows(place, kind):
                                      for (key, start), (end, n) in wanted.items() if n < 4), "t")
 
 
-@test(sample=0)
-def the_clock_closes_a_window_but_does_not_use_up_correct_for(place):
+def test_the_clock_closes_a_window_but_does_not_use_up_correct_for(place):
     def write(correct_for):
         body = PARSE.replace("max_delay = '@DELAY@ms'", "idle = '50ms'")
         jobs.script(place, f"{body}keyed:tumbling('100ms', {{{correct_for}}}):sum()"
@@ -230,8 +230,8 @@ def the_clock_closes_a_window_but_does_not_use_up_correct_for(place):
     running.signal(15).wait().exits(0)
 
 
-@test(each=["session", "sliding"], sample=0)
-def kept_windows_get_a_new_format(place, kind):
+@pytest.mark.parametrize("kind", ["session", "sliding"])
+def test_kept_windows_get_a_new_format(place, kind):
     """The third script cannot read the first format."""
     reduce = "windows:reduce(function(a, b) return %s end, {%s})%s:to_files('out')"
     records = [(b"k%d" % (n % 7), n * 20, 1) for n in range(100)]
@@ -254,8 +254,8 @@ def kept_windows_get_a_new_format(place, kind):
                 "the table")
 
 
-@test(each=["tumbling", "update", "sliding", "session"], sample=0)
-def the_window_of_a_record_that_is_ahead_comes_once(place, kind):
+@pytest.mark.parametrize("kind", ["tumbling", "update", "sliding", "session"])
+def test_the_window_of_a_record_that_is_ahead_comes_once(place, kind):
     """The end of the input closes it, but the watermark stays."""
     now = int(time.time()) * 1000
     write_job(place, kind, 10**6, all_aggregates())
@@ -268,8 +268,8 @@ def the_window_of_a_record_that_is_ahead_comes_once(place, kind):
                 table_of_all(WINDOWS[kind][1]().plain(), records + records[-1:], len), "the table")
 
 
-@test(each=["tumbling", "sliding", "session"], sample=0)
-def windows_are_corrected_again_after_reset_time(place, kind):
+@pytest.mark.parametrize("kind", ["tumbling", "sliding", "session"])
+def test_windows_are_corrected_again_after_reset_time(place, kind):
     write_job(place, kind, 500, "timed:named('time') windows:count():to_files('out')")
     records = [(b"k", 1000, 1), (b"k", 1005, 1), (b"k", 1002, 1)]
     for batch, words in (([(b"wrong", 10**7, 1)], ()), (records[:2], ("--reset-time", "time")),
@@ -280,8 +280,7 @@ def windows_are_corrected_again_after_reset_time(place, kind):
     check_equal(table_of(rows), table_of_all(WINDOWS[kind][1]().plain(), records, len), "the table")
 
 
-@test(sample=0)
-def a_window_after_an_outer_join_comes_once(place):
+def test_a_window_after_an_outer_join_comes_once(place):
     jobs.script(place, PARSE.replace("@DELAY@", "0") + "keyed:left_outer_join(keyed, {within ="
                 " '50ms'}):tumbling('100ms', {correct_for = '1h'}):count():to_files('out')")
     feed(place, [(b"k", 110, 1)])

@@ -8,15 +8,22 @@ import random
 import sqlite3
 from decimal import Decimal
 
-import oracle
-from harness import SLOW, check, check_equal, test
+import pytest
 
-decimal.DefaultContext.prec = 400  # for each thread of the tests
+import oracle
+from harness import SLOW, check, check_equal
+
 ROUNDINGS = {
     "half_up": decimal.ROUND_HALF_UP, "half_even": decimal.ROUND_HALF_EVEN,
     "half_down": decimal.ROUND_HALF_DOWN, "up": decimal.ROUND_UP, "down": decimal.ROUND_DOWN,
     "ceiling": decimal.ROUND_CEILING, "floor": decimal.ROUND_FLOOR,
 }
+
+
+@pytest.fixture(autouse=True)
+def exact_arithmetic():
+    with decimal.localcontext(prec=400):
+        yield
 
 
 def script(place, body):
@@ -103,8 +110,8 @@ end):to_files("out")
 """
 
 
-@test(each=["on", "off"])
-def random_operations_equal_pythons(place, jit):
+@pytest.mark.parametrize("jit", ["on", "off"])
+def test_random_operations_equal_pythons(place, jit):
     r = random.Random(jit)
     names = ["+", "-", "*", "/", "%", "round", "divide", "order", "number"]
     cases = []
@@ -178,8 +185,8 @@ def by_minute(events):
     return groups
 
 
-@test(each=[f"{source} {way}" for source in SOURCES for way in WAYS])
-def a_field_stays_a_decimal(place, how):
+@pytest.mark.parametrize("how", [f"{source} {way}" for source in SOURCES for way in WAYS])
+def test_a_field_stays_a_decimal(place, how):
     source, way = how.split(" ", 1)
     events = sales()
     run_in_steps(place, source, events, f'{WAYS[way]}:tumbling("1m"):summarize {ROW}'
@@ -193,8 +200,9 @@ def a_field_stays_a_decimal(place, how):
     check_equal(came, {}, "the other rows")
 
 
-@test(each=["tumbling('1m')", "sliding('1m', '20s')", "session('1h')", "running()"])
-def each_window_takes_decimals(place, window):
+@pytest.mark.parametrize("window", [
+    "tumbling('1m')", "sliding('1m', '20s')", "session('1h')", "running()"])
+def test_each_window_takes_decimals(place, window):
     events = sales()
     kinds = {"sum": lambda p: text(sum(p)), "avg": lambda p: quotient(sum(p), Decimal(len(p))),
              "min": lambda p: text(min(p)), "max": lambda p: text(max(p)),
@@ -211,8 +219,7 @@ def each_window_takes_decimals(place, window):
             check_equal(value, of(prices), f"{kind} of {key} in {at}")
 
 
-@test
-def equal_decimals_are_one_key(place):
+def test_equal_decimals_are_one_key(place):
     r = random.Random(3)
     values = [random_decimal(r) for _ in range(300)]
     values += [d + Decimal(1).scaleb(-places(d)) for d in values if abs(d) < 10 ** 10]
@@ -229,8 +236,7 @@ def equal_decimals_are_one_key(place):
                 "the keys in lists")
 
 
-@test
-def a_record_comes_out_as_it_went_in(place):
+def test_a_record_comes_out_as_it_went_in(place):
     lines = ['{"id":1,"price":19.90,"lines":[{"price":1.10},{"price":2.2}],"note":"a"}',
              '{"id":2, "price": 12345678901234567890.123456789, "lines": []}', '{"id":3}']
     place.write("in/a", "\n".join(lines) + "\n")
@@ -246,8 +252,7 @@ def a_record_comes_out_as_it_went_in(place):
                 [list(row) for row in zip(["3.30", "0", "0"], lines)], "the sums")
 
 
-@test
-def a_sum_that_overflows_is_a_dead_letter_but_not_on_its_way(place):
+def test_a_sum_that_overflows_is_a_dead_letter_but_not_on_its_way(place):
     nines = "9" * 38
     place.write("in/a", "".join(f"{k} {v}\n" for k, v in [
         ("a", nines), ("a", nines), ("a", "-" + nines), ("b", nines), ("b", "1")]))
@@ -259,8 +264,7 @@ def a_sum_that_overflows_is_a_dead_letter_but_not_on_its_way(place):
     check_equal((rows(place), rows(place, "rows")), ([["a", nines]],) * 2, "the sums")
 
 
-@test
-def the_answers_of_a_lookup_have_decimals(place):
+def test_the_answers_of_a_lookup_have_decimals(place):
     with sqlite3.connect(place / "prices.db") as db:
         db.execute("CREATE TABLE prices (item TEXT PRIMARY KEY, price)")
         db.executemany("INSERT INTO prices VALUES (?, ?)", [("a", 0.1), ("b", "1" * 25 + ".50")])
@@ -279,8 +283,8 @@ TABLE_KEYS = ["0.1", "0.100000000000000000001", "7", "9007199254740993", "1" * 2
               "1" * 37 + "1", "1" * 37 + "2"]
 
 
-@test(each=["csv", "json"])
-def a_table_tells_decimals_apart(place, form):
+@pytest.mark.parametrize("form", ["csv", "json"])
+def test_a_table_tells_decimals_apart(place, form):
     place.write("t.csv", "k,n\n" + "".join(f"{k},{n}\n" for n, k in enumerate(TABLE_KEYS)))
     place.write("t.json", "".join(f'{{"k":{k},"n":"{n}"}}\n' for n, k in enumerate(TABLE_KEYS)))
     place.write("in/a", "".join(f"{k}{'0' * ('.' in k)}\n" for k in TABLE_KEYS))
@@ -298,8 +302,7 @@ def a_table_tells_decimals_apart(place, form):
     check_equal(rows(place), [[k] + [str(n)] * 3 for n, k in enumerate(TABLE_KEYS)], "the rows")
 
 
-@test
-def long_ids_are_keys_of_tables_and_alerts(place):
+def test_long_ids_are_keys_of_tables_and_alerts(place):
     ids = ["8949020000123456789" + last for last in "12"] + ["9" * 50 + last for last in "12"]
     place.write("sims.csv", "id,net\n" + "".join(f"{i},a\n{i},b\n" for i in ids))
     place.write("in/a", "".join(f'{{"id":{ids[n]},"t":{t}}}\n' for t in (1e12, 1.1e12) for n in (0, 2)))
@@ -322,8 +325,7 @@ def long_ids_are_keys_of_tables_and_alerts(place):
     check(all([i, "b"] in rows(place, "lines") for i in ids), "silent: {}", rows(place, "lines"))
 
 
-@test
-def a_trailing_window_takes_decimals(place):
+def test_a_trailing_window_takes_decimals(place):
     events = sales()
     run_in_steps(place, "json", events, f'keyed:over("20s"):summarize {ROW}\n'
                  '   :map(function(_, row) return { row.record.t, row.result } end):to_files("out")')
@@ -335,8 +337,7 @@ def a_trailing_window_takes_decimals(place):
                                    "min": min(prices), "max": max(prices), "last": prices[-1]}, "a row")
 
 
-@test
-def a_trailing_sum_that_overflows_is_a_dead_letter(place):
+def test_a_trailing_sum_that_overflows_is_a_dead_letter(place):
     place.write("in/a", "".join(f'{{"t":{10**12 + 1000 * t},"n":"{"9" * 38}"}}\n' for t in (0, 1, 9)))
     script(place, 'job:file_stream("in", { format = "json", types = { n = "decimal" } }):event_time("t")\n'
                   '   :key_by(function() return 1 end):over("2s"):sum("n")\n'
@@ -361,8 +362,8 @@ STAGES = {
 }
 
 
-@test(each=[f"{stage} {kind}" for stage in STAGES for kind in ("long", "decimal")])
-def a_stage_keeps_the_digits_of_keys(place, how):
+@pytest.mark.parametrize("how", [f"{stage} {kind}" for stage in STAGES for kind in ("long", "decimal")])
+def test_a_stage_keeps_the_digits_of_keys(place, how):
     stage, kind = how.rsplit(" ", 1)
     ids = [i + ".5" * (kind == "decimal") for i in IDS]
     types = ', types = { id = "decimal" }' * (kind == "decimal")
@@ -373,8 +374,7 @@ def a_stage_keeps_the_digits_of_keys(place, how):
     check_equal(sorted(rows(place)), ids, "the keys")
 
 
-@test
-def a_test_compares_all_digits_of_a_decimal(place):
+def test_a_test_compares_all_digits_of_a_decimal(place):
     cases = [("19.90", "D'19.9'", 0), ("20", "D'20.00'", 0), ("19.90", "19.9", 0),
              ("3.3333333333333333", "D(10) / 3", 0), ("1" * 25 + ".01", f"D'{'1' * 25}.02'", 1)]
     for given, wanted, code in cases:
@@ -387,8 +387,7 @@ def a_test_compares_all_digits_of_a_decimal(place):
             place.run("test", "job.lua").exits(code)
 
 
-@test
-def the_prompt_shows_all_digits(place):
+def test_the_prompt_shows_all_digits(place):
     place.write("a.json", f'{{"id":{IDS[0]},"p":"12345678901234567.80"}}\n')
     rows_of = 'mill.file("a.json"):map(function(e) return { id = e.id, p = mill.decimal(e.p) } end)'
     alone = f'mill.decimal("12345678901234567.80"), mill.number("{IDS[0]}")'
@@ -397,9 +396,9 @@ def the_prompt_shows_all_digits(place):
         check(IDS[0] in out and "12345678901234567.80" in out, "{} shows {}", line, out)
 
 
-@test(each=[("mill.number(line)", IDS[0]), ("mill.decimal(line)", "1.5"),
-            ('{ "a", mill.decimal(line) }', '["a",1.5]')])
-def the_state_command_finds_exact_keys(place, case):
+@pytest.mark.parametrize("case", [("mill.number(line)", IDS[0]), ("mill.decimal(line)", "1.5"),
+                                  ('{ "a", mill.decimal(line) }', '["a",1.5]')])
+def test_the_state_command_finds_exact_keys(place, case):
     key, typed = case
     place.write("in/1", typed.strip('["a,]') + "\n")
     script(place, f'job:text_file_stream("in"):map_to_pair(function(line) return {key}, 1 end)\n'
@@ -410,8 +409,7 @@ def the_state_command_finds_exact_keys(place, case):
     check_equal(place.run("state", "job", "n").exits(0).out, b"", "the states")
 
 
-@test
-def the_bounds_of_ranges_keep_their_digits_without_types(place):
+def test_the_bounds_of_ranges_keep_their_digits_without_types(place):
     bounds = ["100000000000000.0001", "100000000000000.0002"] + IDS
     place.write("t.csv", "low\n" + "".join(b + "\n" for b in bounds))
     place.write("in/a", "".join(b + "\n" for b in bounds))
@@ -421,11 +419,12 @@ def the_bounds_of_ranges_keep_their_digits_without_types(place):
     check_equal(rows(place), bounds, "the rows")
 
 
-@test(each=['map_values(function(e) return { v = mill.number(e.v) } end)'
-            ':running():summarize { x = mill.sum("v") }',
-            "running():summarize { x = mill.percentile(function(e) return mill.number(e.v) end, 50, "
-            "{ exact = true }) }"])
-def a_text_that_is_no_number_is_said(place, steps):
+@pytest.mark.parametrize("steps", [
+    'map_values(function(e) return { v = mill.number(e.v) } end)'
+    ':running():summarize { x = mill.sum("v") }',
+    "running():summarize { x = mill.percentile(function(e) return mill.number(e.v) end, 50, "
+    "{ exact = true }) }"])
+def test_a_text_that_is_no_number_is_said(place, steps):
     place.write("in/a", "".join(f'{{"k":1,"v":"{v}"}}\n' for v in ("5", "1,250", "7")))
     script(place, f'job:file_stream("in", {{ format = "json" }}):key_by("k"):{steps}:to_files("out")')
     done = place.run("run", "--once", "job.lua").exits(0)
@@ -443,15 +442,14 @@ def write_whole(place, output):
     return place.run("run", "--once", "job.lua").exits(0)
 
 
-@test
-def decimals_arrive_whole_in_csv(place):
+def test_decimals_arrive_whole_in_csv(place):
     write_whole(place, 'all:to_files("out", { format = "csv" })')
     lines = next((place / "out").glob("*.csv")).read_text().splitlines()
     check_equal([row["price"] for row in csv.DictReader(lines)], WHOLE, "the prices")
 
 
-@test(each=["field", "value", "key"])
-def decimals_arrive_whole_in_sqlite(place, where):
+@pytest.mark.parametrize("where", ["field", "value", "key"])
+def test_decimals_arrive_whole_in_sqlite(place, where):
     pairs = {"field": "e.id, e", "value": "e.id, e.price", "key": "e.price, e.id"}[where]
     names = 'key = "price", value = "id"' if where == "key" else 'key = "id", value = "price"'
     names = 'key = "id"' if where == "field" else names
@@ -464,8 +462,7 @@ def decimals_arrive_whole_in_sqlite(place, where):
     check_equal(came, [Decimal(price) for price in WHOLE], "the prices")
 
 
-@test
-def a_state_with_decimals_is_exported_and_imported(place):
+def test_a_state_with_decimals_is_exported_and_imported(place):
     place.write("in/1", "0.10\n0.2\n")
     script(place, 'job:text_file_stream("in"):map_to_pair(function(line)\n'
                   '   return mill.decimal("1.50"), mill.decimal(line)\n'
@@ -478,8 +475,7 @@ def a_state_with_decimals_is_exported_and_imported(place):
     check_equal(rows(place), [["1.5", "0.30"], ["1.5", "0.301"]], "the totals")
 
 
-@test
-def decimals_are_plain_digits_in_texts_and_folders(place):
+def test_decimals_are_plain_digits_in_texts_and_folders(place):
     place.write("in/1", '{"k":"\\r\\t\\r","p":1.50}\n')
     script(place, """local all = job:file_stream("in", { format = "json", types = { p = "decimal" } })
         all:key_by("k"):to_files("out", { format = "text" })

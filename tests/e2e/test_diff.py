@@ -9,9 +9,11 @@ import re
 import signal
 import subprocess
 
+import pytest
+
 import jobs
 import oracle
-from harness import RELEASE, check, check_equal, test, wait_until
+from harness import RELEASE, check, check_equal, wait_until
 from terminal import Terminal
 
 SCRIPT = """local mill = require "tidemill"
@@ -126,8 +128,8 @@ def check_no_forks(place):
     check_equal(list(place.folder.glob(".tidemill/pay/past/forks/*")), [], "scratch files")
 
 
-@test(each=(500, 850))
-def another_value_gives_the_difference_that_python_finds(place, limit):
+@pytest.mark.parametrize("limit", (500, 850))
+def test_another_value_gives_the_difference_that_python_finds(place, limit):
     payments = ran(place)
     kept = oracle.snapshot(place / "alerts", place / ".tidemill/pay/past/batches")
     table = (place / "pay.db").read_bytes()
@@ -140,8 +142,7 @@ def another_value_gives_the_difference_that_python_finds(place, limit):
     check_no_forks(place)
 
 
-@test(sample=0)
-def the_text_has_a_line_for_each_output_and_state(place):
+def test_the_text_has_a_line_for_each_output_and_state(place):
     save(place)
     place.write("in/a", "".join(json.dumps({"card": card, "amount": n}) + "\n" for card, n in [
         ("a", 900), ("b", 800), ("b", 600), ("c", 600), ("c", 600), ("d", 750), ("e", 10),
@@ -172,8 +173,7 @@ failed records       0 before, 1 now: new.lua:5: too small
     check_equal((few.count("\n  - "), every.count("\n  - ")), (6, 3 * 1203), "rows and keys")
 
 
-@test(sample=0)
-def without_since_it_compares_the_batches_of_the_newest_script(place):
+def test_without_since_it_compares_the_batches_of_the_newest_script(place):
     first = ran(place)
     second = pay(place, "b")
     run(place, "--set", "limit=800")
@@ -184,8 +184,7 @@ def without_since_it_compares_the_batches_of_the_newest_script(place):
               above(800, first + second))
 
 
-@test(sample=0)
-def a_script_stands_for_its_job_and_the_file_is_read_as_it_is_now(place):
+def test_a_script_stands_for_its_job_and_the_file_is_read_as_it_is_now(place):
     payments = ran(place)
     place.write("pay.lua", (place / "pay.lua").read_text().replace('"700"', '"900"'))
     for words in (["pay"], ["pay.lua"], ["--data", ".tidemill/pay"]):
@@ -193,8 +192,7 @@ def a_script_stands_for_its_job_and_the_file_is_read_as_it_is_now(place):
         check_rows(found["outputs"][0], above(700, payments), above(900, payments))
 
 
-@test(sample=0)
-def rows_that_come_in_other_batches_are_the_same(place):
+def test_rows_that_come_in_other_batches_are_the_same(place):
     def body(seconds):
         return f'large:map(function(p) return p.card end):window("{seconds}ms", "{seconds}ms")' \
             ':to_files("alerts")'
@@ -204,8 +202,7 @@ def rows_that_come_in_other_batches_are_the_same(place):
     check_equal([output[name] for name in COUNTS], [count, 0, 0, 0], "counts")
 
 
-@test(sample=0)
-def outputs_and_states_that_come_and_go_are_named(place):
+def test_outputs_and_states_that_come_and_go_are_named(place):
     large = above(700, ran(place))
     save(place, ALERTS.replace('"alerts"', '"other"') + "\n"
          + TOTALS.replace('"cards"', '"sums"').replace('key = "card"', 'key = "total"'), "new.lua")
@@ -222,8 +219,7 @@ def outputs_and_states_that_come_and_go_are_named(place):
     check(not (place / "other").exists(), "the new output has made its folder")
 
 
-@test(sample=0)
-def a_state_with_a_new_name_is_compared_with_what_it_was(place):
+def test_a_state_with_a_new_name_is_compared_with_what_it_was(place):
     ran(place)
     pay(place, "b")
     run(place, "--set", "unused=1")
@@ -232,8 +228,7 @@ def a_state_with_a_new_name_is_compared_with_what_it_was(place):
     check_equal((state["name"], state["presence"]), ("sums", "both"), "the state")
 
 
-@test(sample=0)
-def an_edit_of_the_state_is_on_both_sides(place):
+def test_an_edit_of_the_state_is_on_both_sides(place):
     first = ran(place)
     place.run("state", "pay", "cards", "c1", "--set", "12345").exits(0)
     second = pay(place, "b")
@@ -250,8 +245,7 @@ WINDOWS = """large:event_time(function(p) return p.amount * 1000 end, {max_delay
    :map_to_pair(function(p) return p.card, 1 end):tumbling("10s"):count():named("windows"):print()"""
 
 
-@test(sample=0)
-def late_records_other_columns_and_states_that_start_empty_are_told(place):
+def test_late_records_other_columns_and_states_that_start_empty_are_told(place):
     save(place, WINDOWS.replace("DELAY", "1s") + "\n" + TOTALS)
     for name, amount in (("a", 1000), ("b", 800)):
         place.write(f"in/{name}", json.dumps({"card": name, "amount": amount}) + "\n")
@@ -268,8 +262,7 @@ late records         1 before, 0 now
 """, "the report")
 
 
-@test(sample=0)
-def lines_of_text_are_shown_without_quotes(place):
+def test_lines_of_text_are_shown_without_quotes(place):
     save(place, """large:map(function(p) return '"' .. p.card end):to_stdout{format = "text"}""")
     place.write("in/a", '{"card": "a", "amount": 1}\n')
     run(place)
@@ -279,8 +272,8 @@ def lines_of_text_are_shown_without_quotes(place):
 FAILING = 'large:filter(function(p) assert(p.amount ~= 900, "bad amount") end):to_files("alerts")'
 
 
-@test(sample=0, each=("dead_letter", "skip"))
-def failed_records_are_compared_but_not_their_line_numbers(place, on_error):
+@pytest.mark.parametrize("on_error", ("dead_letter", "skip"))
+def test_failed_records_are_compared_but_not_their_line_numbers(place, on_error):
     options = f'on_error = "{on_error}"'
     count = sum(amount == 900 for _, amount in ran(place, FAILING, options))
     save(place, "\n\n" + FAILING, "moved.lua", options)
@@ -291,8 +284,7 @@ def failed_records_are_compared_but_not_their_line_numbers(place, on_error):
     check(re.search(rf"failed records +{count} before, 0 now{why}\n", came), "it says {}", came)
 
 
-@test(sample=0)
-def what_goes_wrong_has_the_exit_code_2(place):
+def test_what_goes_wrong_has_the_exit_code_2(place):
     ran(place)
     place.write("broken.lua", "local = 1")
     save(place, 'job:text_file_stream("other"):print()\n' + BOTH, "source.lua")
@@ -318,8 +310,7 @@ def children_of(pid):
             for child in task.read_text().split()]
 
 
-@test(sample=0)
-def a_running_job_is_compared_as_it_ran_and_as_it_runs(place):
+def test_a_running_job_is_compared_as_it_ran_and_as_it_runs(place):
     save(place)
     first = pay(place, "a")
     job = place.start("run", "pay.lua")
@@ -334,8 +325,7 @@ def a_running_job_is_compared_as_it_ran_and_as_it_runs(place):
     check_all(found, above(700, second), above(850, second), earlier=above(700, first))
 
 
-@test(sample=0)
-def live_ends_after_its_time_also_if_the_job_is_paused(place):
+def test_live_ends_after_its_time_also_if_the_job_is_paused(place):
     save(place, ALERTS)
     first = pay(place, "a")
     place.start("run", "pay.lua")
@@ -348,8 +338,7 @@ def live_ends_after_its_time_also_if_the_job_is_paused(place):
     wait_until(lambda: "nothing to compare" in live().err, "no batch falls into the time")
 
 
-@test(sample=0)
-def ctrl_c_takes_the_forks_and_their_files_along(place):
+def test_ctrl_c_takes_the_forks_and_their_files_along(place):
     ran(place, ALERTS, 'deadline = "1h"')
     save(place, 'large:filter(function() while true do end end):to_files("alerts")', "new.lua",
          'deadline = "1h"')
@@ -361,8 +350,7 @@ def ctrl_c_takes_the_forks_and_their_files_along(place):
     check_no_forks(place)
 
 
-@test(sample=0)
-def text_from_outside_stays_text_and_in_its_line(place):
+def test_text_from_outside_stays_text_and_in_its_line(place):
     save(place, ALERTS)
     place.write("in/a", json.dumps({"card": "\x1b]0;x\x07\x9b7m\nowned", "amount": 600}) + "\n")
     run(place)
@@ -378,8 +366,7 @@ def text_from_outside_stays_text_and_in_its_line(place):
         check(not re.search(rb"\x1b\]|\x07|\xc2\x9b|\x1b\[2J", came), "controls in {}", came)
 
 
-@test(sample=0)
-def a_reader_that_goes_away_leaves_no_files(place):
+def test_a_reader_that_goes_away_leaves_no_files(place):
     ran(place)
     read, write = os.pipe()
     os.close(read)
@@ -388,8 +375,8 @@ def a_reader_that_goes_away_leaves_no_files(place):
     check_no_forks(place)
 
 
-@test(slow=True)
-def memory_does_not_grow_with_the_difference(place):
+@pytest.mark.slow
+def test_memory_does_not_grow_with_the_difference(place):
     """The rows of both sides have 400 MB."""
     count = 1_000_000
     jobs.script(place, """local pad = mill.arg("pad", "a"):rep(200)

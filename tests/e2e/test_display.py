@@ -3,15 +3,14 @@ import csv
 import io
 import json
 
-from harness import check, check_equal, test
+from harness import check, check_equal
 from screen import Screen
 
 ODD = [{"id": 2**60 + 1, "text": 'a "b", c;\nd', "more": {"tags": [1, "x"]}},
        {"id": -5, "text": "\u200b=1+1"}, {"id": 0.1, "text": " " + "é" * 5000}]
 
 
-@test
-def a_long_result_is_paged(place):
+def test_a_long_result_is_paged(place):
     place.write("a.txt", "".join(f"line {i}\n" for i in range(1, 101)))
     with Screen(place, "repl") as s:
         s.ends_with("mill>").type('mill.file("a.txt"):take(100)', "Enter").shows(" line 20\n-- line 22")
@@ -21,8 +20,7 @@ def a_long_result_is_paged(place):
         s.type("1 + 1", "Enter").ends_with("mill> 1 + 1\n2\nN ms\nmill>")
 
 
-@test
-def a_wide_row_has_a_line_for_each_field(place):
+def test_a_wide_row_has_a_line_for_each_field(place):
     row = {f"field_{i}": f"value {i}" for i in range(10)}
     place.write("a.json", json.dumps(row) + "\n")
     with Screen(place, "repl", "a.json") as s:
@@ -34,26 +32,22 @@ def shown_as(place, mode):
     return place.run("repl", "a.json", "-e", f'mode "{mode}"\nrows').exits(0).says("3 rows").out.decode()
 
 
-@test
-def mode_json_keeps_each_value(place):
+def test_mode_json_keeps_each_value(place):
     check_equal([json.loads(line) for line in shown_as(place, "json").splitlines()], ODD, "rows")
 
 
-@test
-def mode_csv_keeps_each_value_and_guards_formulas(place):
+def test_mode_csv_keeps_each_value_and_guards_formulas(place):
     check_equal(list(csv.reader(io.StringIO(shown_as(place, "csv")))), [
         ["id", "text", "more"], [str(2**60 + 1), ODD[0]["text"], '{"tags":[1,"x"]}'],
         ["-5", "'" + ODD[1]["text"], ""], ["0.1", ODD[2]["text"], ""]], "rows")
 
 
-@test
-def the_saved_test_keeps_an_empty_object(place):
+def test_the_saved_test_keeps_an_empty_object(place):
     place.write("a.json", '{"a":{},"b":[]}\n')
     end = place.run("repl", "a.json", "-e", 'rows\nsave "a.lua"').exits(0)
     check(b"1 passed, 0 failed" in end.out, "{}", end.out)
 
 
-@test
-def each_entry_of_the_command_line_runs(place):
+def test_each_entry_of_the_command_line_runs(place):
     end = place.run("repl", "-e", 'mode "json"', "-e", "mill.stream{1, 2}").exits(0)
     check_equal(end.out, b"1\n2\n", "rows")

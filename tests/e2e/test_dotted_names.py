@@ -2,13 +2,12 @@
 import re
 
 import jobs
-from harness import Place, check, test
+from harness import Place, check
 
 ROW = '{"k": "x", "a": {"n": 7, "end": {"b c": 7}, "t": 1700000000000}}\n'
 
 
-@test
-def a_dotted_name_leads_to_its_function(place: Place) -> None:
+def test_a_dotted_name_leads_to_its_function(place: Place) -> None:
     place.write("in/a.json", ROW)
 
     def run(steps: str) -> tuple[str, str]:

@@ -6,10 +6,12 @@ import random
 import re
 from typing import Any, Callable
 
+import pytest
+
 import jobs
 import oracle
 import untouched
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 
 NAMES = ("a", "b", "c", "customer_1", "customer_2", "é", "")
 WRONG = ("1e400", "nul", '"\\ud800"', "01", '{"a":1,"a":{"b":2}}', '{"\\u0061":{"b":1}}',
@@ -202,8 +204,8 @@ def tidy(value: Any, keeps_nulls: bool) -> Any:
     return [tidy(v, keeps_nulls) for v in value] if isinstance(value, list) else value
 
 
-@test(each=[(1, "on", "nil"), (2, "off", '"keep"')])
-def edited_copies_are_those_of_python(place: Place, case: tuple[int, str, str]) -> None:
+@pytest.mark.parametrize("case", [(1, "on", "nil"), (2, "off", '"keep"')])
+def test_edited_copies_are_those_of_python(place: Place, case: tuple[int, str, str]) -> None:
     seed, jit, nulls = case
     chance, keeps = random.Random(seed), "keep" in nulls
     lines = random_lines(chance, 0)
@@ -223,8 +225,9 @@ def edited_copies_are_those_of_python(place: Place, case: tuple[int, str, str]) 
         check_equal(tidy(came, keeps and is_exact), tidy(wanted, keeps and is_exact), str(stream))
 
 
-@test(each=[(4, "on", "nil"), (5, "off", '"keep"'), (6, "on", '"keep"')])
-def whatever_is_done_with_a_copy_it_is_like_a_whole_table(place: Place, case: tuple[int, str, str]) -> None:
+@pytest.mark.parametrize("case", [(4, "on", "nil"), (5, "off", '"keep"'), (6, "on", '"keep"')])
+def test_whatever_is_done_with_a_copy_it_is_like_a_whole_table(
+        place: Place, case: tuple[int, str, str]) -> None:
     seed, jit, nulls = case
     chance = random.Random(seed)
     place.write("in/a.json", "\n".join(random_lines(chance, 0.003)) + "\n")
@@ -245,8 +248,7 @@ HIDDEN_USES = (
 )
 
 
-@test
-def functions_that_appear_while_the_job_runs_see_whole_tables(place: Place) -> None:
+def test_functions_that_appear_while_the_job_runs_see_whole_tables(place: Place) -> None:
     place.write("in/a.json", '{"b":7,"l":[1]}\n' * 2)
     place.write("job.lua", """local mill = require "tidemill"
 local job = mill.job("job", { workers = 1 })

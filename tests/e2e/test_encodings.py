@@ -4,9 +4,11 @@ import re
 import socket
 import urllib.request
 
+import pytest
+
 import inlet
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 NAMES = {
     "gbk": ["杭州", "成都"],
@@ -42,8 +44,8 @@ def advice_of(result):
     return found[0]
 
 
-@test(each=NAMES, sample=len(NAMES))
-def text_that_is_only_compared_gets_advice_that_works(place, encoding):
+@pytest.mark.parametrize("encoding", NAMES)
+def test_text_that_is_only_compared_gets_advice_that_works(place, encoding):
     names = NAMES[encoding]
     place.write("in/a.csv", table(names).encode(encoding))
     first = count_city(place, names[1]).says("2 records are not UTF-8", r"in/a.csv:3\b", names[0])
@@ -60,8 +62,8 @@ MISFITS = {
 }
 
 
-@test(each=MISFITS, sample=len(MISFITS))
-def text_that_does_not_fit_its_encoding_is_said(place, name):
+@pytest.mark.parametrize("name", MISFITS)
+def test_text_that_does_not_fit_its_encoding_is_said(place, name):
     data, given, advice = MISFITS[name]
     place.write("in/a.csv", data)
     count_city(place, "Oslo", given).says("not fit the option encoding.*" + advice)
@@ -71,15 +73,14 @@ REPEATED = {"cp1251": ["Иван", "Москва", "Пётр", "Сочи"], "euc
             "cp1255": ["שלום", "חיפה"], "gbk": ["一", "小", "女", "元"]}
 
 
-@test(each=REPEATED, sample=len(REPEATED))
-def few_names_in_many_rows_fit_their_encoding(place, encoding):
+@pytest.mark.parametrize("encoding", REPEATED)
+def test_few_names_in_many_rows_fit_their_encoding(place, encoding):
     place.write("in/a.csv", table(REPEATED[encoding] * 100).encode(encoding))
     result = count_city(place, REPEATED[encoding][0], encoding).says_not("warning")
     check_equal(result.out, b"100\n", "the count")
 
 
-@test
-def signs_and_cut_characters_are_no_other_language(place):
+def test_signs_and_cut_characters_are_no_other_language(place):
     place.write("in/a.csv", table(["21°C", "£5", "9µs"] * 30).encode("cp1252"))
     check_equal(advice_of(count_city(place, "Oslo")), "windows-1252", "advice")
     count_city(place, "Oslo", "windows-1252").says_not("warning")
@@ -87,8 +88,7 @@ def signs_and_cut_characters_are_no_other_language(place):
     count_city(place, "Oslo").says("1 record is not UTF-8.*damaged").says_not("encoding =")
 
 
-@test
-def a_refusal_begins_with_the_encoding(place):
+def test_a_refusal_begins_with_the_encoding(place):
     place.write("in/a.csv", table(CHINESE, "城市,数量").encode("gbk"))
     inlet.write(place, 'file_stream("in", {format = "csv"})'
                        ':map(function(e) return { e["城市"], e["数量"] } end)')
@@ -96,8 +96,8 @@ def a_refusal_begins_with_the_encoding(place):
     result.says_not(r"\\x")
 
 
-@test(each=["", "windows-1252"], sample=2)
-def a_side_table_gets_advice_that_works(place, given):
+@pytest.mark.parametrize("given", ["", "windows-1252"])
+def test_a_side_table_gets_advice_that_works(place, given):
     def run(encoding):
         place.write("job.lua", f"""local mill = require "tidemill"
 local job = mill.job("job")
@@ -110,8 +110,7 @@ return job""")
     check_equal(run(advice).says_not("warning").out, b"true\n", "found")
 
 
-@test
-def a_side_table_counts_lines_in_a_wrong_encoding(place):
+def test_a_side_table_counts_lines_in_a_wrong_encoding(place):
     place.write("t.csv", table(CHINESE).encode("gbk"))
     place.write("in/a", "Oslo\n")
     place.write("job.lua", """local mill = require "tidemill"
@@ -132,15 +131,13 @@ return job""")
     running.wait().exits(0)
 
 
-@test
-def a_json_dead_letter_has_the_advice(place):
+def test_a_json_dead_letter_has_the_advice(place):
     place.write("in/a", '{"city":"杭州"}\n'.encode("gbk"))
     inlet.write(place, 'file_stream("in", {format = "json"}):count()', "max_error_ratio = 1")
     check_equal(advice_of(jobs.run_once(place).exits(0).says("invalid UTF-8")), "gb18030", "advice")
 
 
-@test
-def msgpack_counts_only_records_with_such_text(place):
+def test_msgpack_counts_only_records_with_such_text(place):
     place.write("in/a", b"\x81\xa1n\xcc\xc8" * 3 + b"\x81\xa1n\xa1\xe9")
     inlet.write(place, 'file_stream("in", {format = "msgpack"})')
     jobs.run_once(place).exits(0).says("1 record is not UTF-8.*byte 15").says_not("encoding =")
@@ -149,8 +146,8 @@ def msgpack_counts_only_records_with_such_text(place):
 SENT = {"tcp": "", "syslog": "<13>Mar  3 08:00:00 gate vpn: "}
 
 
-@test(each=SENT, sample=2)
-def a_running_job_says_it_once_and_counts_all(place, scheme):
+@pytest.mark.parametrize("scheme", SENT)
+def test_a_running_job_says_it_once_and_counts_all(place, scheme):
     inlet.write(place, f"listen('{scheme}://127.0.0.1:0')"
                        ":map(function(m) return m.message or m end):count_by_value()")
     running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
@@ -171,16 +168,15 @@ def a_running_job_says_it_once_and_counts_all(place, scheme):
     check_equal((advice_of(result), result.err.count("not UTF-8")), ("gb18030", 1), "warnings")
 
 
-@test(each=["gbk", "cp1252"], sample=2)
-def the_prompt_gives_one_advice(place, encoding):
+@pytest.mark.parametrize("encoding", ["gbk", "cp1252"])
+def test_the_prompt_gives_one_advice(place, encoding):
     place.write("a.txt", "\n".join(NAMES[encoding]).encode(encoding))
     result = place.run("repl", "-e", 'mill.file("a.txt")').exits(0)
     check_equal(advice_of(result), "gb18030" if encoding == "gbk" else "windows-1252", "advice")
     check(b"encoding =" not in result.out, "a second advice: {}", result.out)
 
 
-@test
-def the_prompt_names_the_encoding_of_rows_that_it_does_not_show(place):
+def test_the_prompt_names_the_encoding_of_rows_that_it_does_not_show(place):
     place.write("a.txt", "杭州\n成都\n".encode("gbk"))
     typed = 'mill.file("a.txt"):filter(function(s) return s == "杭州" end)\n'
     with open(place.write("typed", typed), "rb") as file:

@@ -4,9 +4,11 @@ import os
 import re
 import signal
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 PAIR = "lines:map_to_pair(function(s) return s:match('^(%S+) (.*)$') end)"
 
@@ -25,8 +27,8 @@ def check_letters(place, records, operator, reason):
 
 # --- errors ---------------------------------------------------------------------------------------
 
-@test(each=[1, 4])
-def one_error_in_ten_thousand_costs_that_record_only(place, workers):
+@pytest.mark.parametrize("workers", [1, 4])
+def test_one_error_in_ten_thousand_costs_that_record_only(place, workers):
     for n in range(4):
         place.write(f"in/{n}.txt", "".join(f"word{(7 * i + n) % 100} {n} {i}\n"
                                            for i in range(10_000)))
@@ -52,8 +54,7 @@ def one_error_in_ten_thousand_costs_that_record_only(place, workers):
         check_equal(text[at:at + len(letter["record"])], letter["record"], f"what is at {at}")
 
 
-@test
-def a_dead_letter_holds_the_original_bytes(place):
+def test_a_dead_letter_holds_the_original_bytes(place):
     lines = [b"good", b"bad \xff\xfe\x00 bytes", b'bad "quoted" \\', "bad \u00e9".encode()]
     place.write("in/a.txt", b"\r\n".join(lines) + b"\r\n")
     jobs.script(place, "lines:map(function(s) if s:match('^bad') then error(s) end return s end)"
@@ -63,8 +64,7 @@ def a_dead_letter_holds_the_original_bytes(place):
     check_equal(jobs.lines_out(place), [b"good"], "rows")
 
 
-@test
-def a_list_whose_function_fails_gives_none_of_its_elements(place):
+def test_a_list_whose_function_fails_gives_none_of_its_elements(place):
     place.write("in/a.txt", "a\nb\nc\n")
     jobs.script(place, """lines:flat_map(function(s, emit)
        emit(s .. "1")
@@ -76,8 +76,7 @@ def a_list_whose_function_fails_gives_none_of_its_elements(place):
     check_letters(place, [b"b"], "flat_map at", "half way")
 
 
-@test
-def elements_that_fail_after_a_list_are_told_apart(place):
+def test_elements_that_fail_after_a_list_are_told_apart(place):
     place.write("in/a.txt", "a b c\nd x e\n")
     jobs.script(place, "lines:flat_map(mill.words)"
                 ":map(function(w) if w == 'x' then error('x!') end return w end)"
@@ -108,8 +107,8 @@ RETURNS = {
 }
 
 
-@test(each=RETURNS)
-def a_value_that_cannot_be_used_costs_its_record(place, name):
+@pytest.mark.parametrize("name", RETURNS)
+def test_a_value_that_cannot_be_used_costs_its_record(place, name):
     body, reason = RETURNS[name]
     numbers(place, 20)
     jobs.script(place, body + ":to_files('out', {format = 'text'})")
@@ -119,8 +118,7 @@ def a_value_that_cannot_be_used_costs_its_record(place, name):
     check_letters(place, [b"7"], "", reason)
 
 
-@test
-def an_error_in_reduce_costs_the_record_being_added(place):
+def test_an_error_in_reduce_costs_the_record_being_added(place):
     numbers(place, 100)
     jobs.script(place, "lines:map_to_pair(function(s) return 'all', tonumber(s) end)"
                 ":reduce_by_key(function(a, b) if b == 7 or a == 7 then error('seven') end"
@@ -130,8 +128,7 @@ def an_error_in_reduce_costs_the_record_being_added(place):
     check_letters(place, [b"7"], "reduce_by_key at", "seven")
 
 
-@test
-def an_error_in_a_state_function_costs_the_values_of_that_call(place):
+def test_an_error_in_a_state_function_costs_the_values_of_that_call(place):
     body = PAIR + """:update_state_by_key(function(values, state, key)
        for _, v in ipairs(values) do if v == "bad" then error("no " .. key) end end
        return (state or "") .. table.concat(values)
@@ -150,8 +147,7 @@ def an_error_in_a_state_function_costs_the_values_of_that_call(place):
     check(letter["operator"].startswith(b"update_state_by_key at"), "{}", letter["operator"])
 
 
-@test
-def after_a_shuffle_a_dead_letter_holds_key_and_value(place):
+def test_after_a_shuffle_a_dead_letter_holds_key_and_value(place):
     place.write("in/a.txt", "a\nb\na\n")
     jobs.script(place, "lines:count_by_value()"
                 ":map(function(k, n) if n == 2 then error('two') end return k end)"
@@ -163,8 +159,7 @@ def after_a_shuffle_a_dead_letter_holds_key_and_value(place):
     check("'key': b'a'" in text and "2" in text, "the letter is {}", text)
 
 
-@test
-def on_error_fail_stops_before_the_commit(place):
+def test_on_error_fail_stops_before_the_commit(place):
     numbers(place, 100)
     jobs.script(place, "lines:map(function(s) if s == '7' then error('seven') end return s end)"
                 ":to_files('out')", options="on_error = 'fail'")
@@ -175,8 +170,7 @@ def on_error_fail_stops_before_the_commit(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def too_many_errors_stop_the_job_after_the_commit(place):
+def test_too_many_errors_stop_the_job_after_the_commit(place):
     numbers(place, 20_000)
     jobs.script(place, "lines:map(function(s) if tonumber(s) % 10 == 0 then error('ten') end"
                 " return s end):to_files('out', {format = 'text'})")
@@ -190,8 +184,7 @@ def too_many_errors_stop_the_job_after_the_commit(place):
     check_equal(len(jobs.letters_of(place)), 2000, "dead letters")
 
 
-@test
-def few_errors_are_never_too_many(place):
+def test_few_errors_are_never_too_many(place):
     numbers(place, 99)
     jobs.script(place, "lines:map(function(s) error(s) end):to_files('out')")
     jobs.run_once(place).exits(0)
@@ -219,8 +212,8 @@ ENDLESS = {
 }
 
 
-@test(each=ENDLESS)
-def an_endless_loop_costs_its_record_only(place, name):
+@pytest.mark.parametrize("name", ENDLESS)
+def test_an_endless_loop_costs_its_record_only(place, name):
     body, operator = ENDLESS[name]
     numbers(place, 3000)
     jobs.script(place, body, options="deadline = '300ms'")
@@ -230,8 +223,7 @@ def an_endless_loop_costs_its_record_only(place, name):
     check_letters(place, [b"77"], operator, "deadline|too long|300 ?ms|memory")
 
 
-@test
-def an_endless_loop_after_a_shuffle_costs_its_key_only(place):
+def test_an_endless_loop_after_a_shuffle_costs_its_key_only(place):
     place.write("in/a.txt", "a b c a\nb a\n")
     jobs.script(place, "lines:flat_map(mill.words):count_by_value()"
                 ":map(function(k, n) while k == 'b' do end return k end)"
@@ -242,8 +234,8 @@ def an_endless_loop_after_a_shuffle_costs_its_key_only(place):
     check_equal(letter.get("key"), b"b", "the letter's key")
 
 
-@test(each=[1, 4])
-def an_endless_loop_in_a_state_function_costs_its_call_only(place, workers):
+@pytest.mark.parametrize("workers", [1, 4])
+def test_an_endless_loop_in_a_state_function_costs_its_call_only(place, workers):
     body = PAIR + """:update_state_by_key(function(values, state, key)
        for _, v in ipairs(values) do while v == "bad" do end end
        return (state or "") .. table.concat(values)
@@ -262,8 +254,7 @@ def an_endless_loop_in_a_state_function_costs_its_call_only(place, workers):
     check_equal((letter["key"], letter["values"]), (b"a", [b"2", b"bad"]), "key and values")
 
 
-@test
-def an_endless_loop_in_reduce_costs_the_record_being_added(place):
+def test_an_endless_loop_in_reduce_costs_the_record_being_added(place):
     numbers(place, 100)
     jobs.script(place, "lines:map_to_pair(function(s) return 'all', tonumber(s) end)"
                 ":reduce_by_key(function(a, b) while b == 7 do end return a + b end)"
@@ -273,8 +264,7 @@ def an_endless_loop_in_reduce_costs_the_record_being_added(place):
     check_letters(place, [b"7"], "reduce_by_key at", "deadline|too long|300 ?ms")
 
 
-@test
-def up_to_max_strikes_endless_loops_in_an_epoch_are_survived(place):
+def test_up_to_max_strikes_endless_loops_in_an_epoch_are_survived(place):
     numbers(place, 1000)
     body = ("lines:map(function(s) while tonumber(s) % 300 == 7 do end return s end)"
             ":to_files('out', {format = 'text'})")
@@ -287,8 +277,7 @@ def up_to_max_strikes_endless_loops_in_an_epoch_are_survived(place):
     check_letters(place, [b"7", b"307", b"607", b"907"], "map at", "deadline|too long|200 ?ms")
 
 
-@test(sample=0)
-def a_slow_function_within_its_deadline_is_not_stopped(place):
+def test_a_slow_function_within_its_deadline_is_not_stopped(place):
     """The deadline is of a record, not of a chunk: 80 records of 25 ms each are no offence."""
     numbers(place, 80)
     jobs.script(place, """local spin = function(s)
@@ -301,16 +290,14 @@ def a_slow_function_within_its_deadline_is_not_stopped(place):
     check_equal(len(jobs.lines_out(place)), 80, "rows")
 
 
-@test
-def a_batch_function_that_runs_too_long_fails_the_job(place):
+def test_a_batch_function_that_runs_too_long_fails_the_job(place):
     numbers(place, 3)
     jobs.script(place, "lines:for_each_batch(function() while true do end end,"
                 " {timeout = '200ms'})")
     jobs.run_once(place).exits(1).says("timeout|too long|deadline")
 
 
-@test(sample=0)
-def what_is_skipped_stays_skipped_over_a_restart(place):
+def test_what_is_skipped_stays_skipped_over_a_restart(place):
     """Until the kill, the second record waits for a pipe, which takes nothing of its deadline."""
     numbers(place, 1000)
     jobs.script(place, "lines:map(function(s) if s == '500' then io.open('pipe') end"
@@ -337,8 +324,8 @@ BIG = {
 }
 
 
-@test(each=BIG)
-def a_record_that_takes_a_gigabyte_costs_itself_only(place, kind):
+@pytest.mark.parametrize("kind", BIG)
+def test_a_record_that_takes_a_gigabyte_costs_itself_only(place, kind):
     numbers(place, 2000)
     jobs.script(place, f"lines:map(function(s) if s == '777' then {BIG[kind]} end return s end)"
                 ":to_files('out', {format = 'text'})", options="memory_max = '64MiB'")
@@ -347,8 +334,7 @@ def a_record_that_takes_a_gigabyte_costs_itself_only(place, kind):
     check_letters(place, [b"777"], "map at", "memory")
 
 
-@test
-def a_state_that_outgrows_memory_is_written_back_and_goes_on(place):
+def test_a_state_that_outgrows_memory_is_written_back_and_goes_on(place):
     """Cached states of many keys are more than memory_max; none of them is at fault."""
     place.write("in/a.txt", "".join(f"key{n % 20000} {n}\n" for n in range(60_000)))
     jobs.script(place, PAIR + """:update_state_by_key(function(values, state)
@@ -364,8 +350,7 @@ def a_state_that_outgrows_memory_is_written_back_and_goes_on(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_state_over_16_mib_is_a_dead_letter_and_the_old_one_stays(place):
+def test_a_state_over_16_mib_is_a_dead_letter_and_the_old_one_stays(place):
     jobs.script(place, PAIR + """:update_state_by_key(function(values, state)
        if values[1] == "grow" then
           local half = ("x"):rep(2^23)
@@ -382,8 +367,8 @@ def a_state_over_16_mib_is_a_dead_letter_and_the_old_one_stays(place):
     check_equal((letter["key"], letter["values"]), (b"a", [b"grow"]), "key and values")
 
 
-@test(slow=True)
-def a_gigabyte_of_dead_letters_stops_the_job(place):
+@pytest.mark.slow
+def test_a_gigabyte_of_dead_letters_stops_the_job(place):
     for n in range(9):
         place.write(f"in/{n}.txt", (b"x" * 2**24 + b"\n") * 8)
     jobs.script(place, "lines:map(function(s) error('no') end):to_files('out')",
@@ -393,8 +378,7 @@ def a_gigabyte_of_dead_letters_stops_the_job(place):
              "dead_letters_max = 1073741824;", r"move the files part-\* away")
 
 
-@test(sample=0)
-def an_endless_pattern_match_ends_the_process_and_says_so(place):
+def test_an_endless_pattern_match_ends_the_process_and_says_so(place):
     """C code cannot be stopped from outside: the message names it, and nothing is committed."""
     place.write("in/a.txt", "a" * 60 + "\n")
     jobs.script(place, "lines:map(function(s) return s:match(('a*'):rep(30) .. 'b') or s end)"
@@ -408,16 +392,15 @@ def an_endless_pattern_match_ends_the_process_and_says_so(place):
     check_equal(oracle.parts_of(place / "out"), [], "parts")
 
 
-@test(each=["run", "test"], sample=0)
-def a_script_that_never_ends_loading_is_stopped_with_its_line(place, command):
+@pytest.mark.parametrize("command", ["run", "test"])
+def test_a_script_that_never_ends_loading_is_stopped_with_its_line(place, command):
     place.write("job.lua", 'local mill = require "tidemill"\nwhile true do end\n')
     end = place.run(command, "job.lua").exits(1, 2)
     text = end.err + end.out.decode()
     check("job.lua:2: the script is still loading" in text, "it says {!r}", text)
 
 
-@test(sample=0)
-def a_script_that_loads_can_be_interrupted(place):
+def test_a_script_that_loads_can_be_interrupted(place):
     place.write("job.lua", 'print("loads")\nwhile true do end\n')
     running = place.start("run", "job.lua")
     running.wait_for_text("loads")
@@ -426,8 +409,7 @@ def a_script_that_loads_can_be_interrupted(place):
 
 # --- functions that get a whole batch --------------------------------------------------------------
 
-@test
-def a_batch_whose_function_failed_is_read_again(place):
+def test_a_batch_whose_function_failed_is_read_again(place):
     numbers(place, 5000)
     jobs.script(place, """lines:transform(function(rows)
        local last = 0

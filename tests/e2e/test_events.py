@@ -2,8 +2,10 @@
 import json
 import signal
 
+import pytest
+
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 LOG = """local function log(kind)
    return function(info)
@@ -32,8 +34,7 @@ def events(place, *kinds):
     return [x for x in came if not kinds or x["kind"] in kinds]
 
 
-@test
-def handlers_hear_of_batches_and_of_the_end(place):
+def test_handlers_hear_of_batches_and_of_the_end(place):
     place.write("in/1.txt", "a\nbad\nb\n")
     jobs.script(place, LOG, "allow = {'io'}, max_error_ratio = 1")
     jobs.run_once(place).exits(0)
@@ -49,8 +50,7 @@ def handlers_hear_of_batches_and_of_the_end(place):
     check_equal((stopped["reason"], stopped["epoch"]), ("finished", 1), "the end")
 
 
-@test
-def handlers_hear_of_an_error(place):
+def test_handlers_hear_of_an_error(place):
     place.write("in/1.txt", "bad\n")
     jobs.script(place, LOG, "allow = {'io'}, on_error = 'fail'")
     jobs.run_once(place).exits(1)
@@ -59,8 +59,7 @@ def handlers_hear_of_an_error(place):
     check_equal(stopped["reason"], "failed", "the end")
 
 
-@test
-def handlers_hear_of_the_end_when_a_file_of_the_script_has_changed(place):
+def test_handlers_hear_of_the_end_when_a_file_of_the_script_has_changed(place):
     place.write("rate", "2")
     place.write("in/1.txt", "3\n")
     jobs.script(place, "local rate = io.open('rate'):read('*a')\n"
@@ -73,8 +72,7 @@ def handlers_hear_of_the_end_when_a_file_of_the_script_has_changed(place):
     running.signal(signal.SIGTERM).wait().exits(0).says("rate 2")
 
 
-@test
-def an_error_in_a_handler_is_a_warning_with_its_line(place):
+def test_an_error_in_a_handler_is_a_warning_with_its_line(place):
     place.write("in/1.txt", "a\n")
     jobs.script(place, "job:on('batch_completed', function(info)\n   error('boom')\nend)\n"
                        "lines:to_files('out', {format = 'text'})")
@@ -83,8 +81,8 @@ def an_error_in_a_handler_is_a_warning_with_its_line(place):
     check_equal(jobs.lines_out(place), [b"a"], "rows")
 
 
-@test(each=("while true do end", "pcall(function() while true do end end)"))
-def a_handler_without_an_end_does_not_hold_the_job(place, body):
+@pytest.mark.parametrize("body", ("while true do end", "pcall(function() while true do end end)"))
+def test_a_handler_without_an_end_does_not_hold_the_job(place, body):
     place.write("in/1.txt", "a\n")
     jobs.script(place, f"job:on('batch_completed', function()\n   {body}\nend)\n"
                        "lines:to_files('out', {format = 'text'})", "batch = '50ms'")

@@ -4,9 +4,11 @@ import json
 import random
 from fractions import Fraction
 
+import pytest
+
 import oracle
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 SHAPES = {
     "prices": lambda r: r.randrange(100000) / 100,
@@ -36,8 +38,8 @@ WINDOWS = ["keyed:tumbling('1m')", "keyed:sliding('1m', '20s')", "keyed:session(
            "keyed:running()", "timed:key_by('t'):latest():values():key_by('k'):tumbling('1m')"]
 
 
-@test(each=WINDOWS)
-def a_sum_is_the_exact_sum_rounded_once(place, window):
+@pytest.mark.parametrize("window", WINDOWS)
+def test_a_sum_is_the_exact_sum_rounded_once(place, window):
     r = random.Random(window)
     events = [{"k": k, "t": 1_700_000_000_000 + 200 * n, "x": SHAPES[k](r)}
               for n, k in enumerate(r.choices(list(SHAPES), k=1500))]
@@ -62,8 +64,7 @@ def a_sum_is_the_exact_sum_rounded_once(place, window):
             check_equal(value, wanted.get(name, wanted), f"{name} of {key} in {at}")
 
 
-@test
-def the_sums_of_a_batch_are_exact(place):
+def test_the_sums_of_a_batch_are_exact(place):
     r = random.Random(1)
     values = [SHAPES["prices"](r) for _ in range(5000)]
     place.write("in/a", "".join(f"{v}\n" for v in values))
@@ -89,8 +90,8 @@ KEYS = {
 }
 
 
-@test(each=[f"{form} {key}" for form in ("json", "csv") for key in KEYS])
-def whole_numbers_beyond_64_bits_are_different_keys(place, how):
+@pytest.mark.parametrize("how", [f"{form} {key}" for form in ("json", "csv") for key in KEYS])
+def test_whole_numbers_beyond_64_bits_are_different_keys(place, how):
     form, key = how.split(" ", 1)
     types = ', types = { id = "number" }' * (form == "csv")
     script(place, f'local all = job:file_stream("in", {{ format = "{form}"{types} }})\n'
@@ -103,8 +104,7 @@ def whole_numbers_beyond_64_bits_are_different_keys(place, how):
                 sorted(json.dumps([v, n]) for n in (1, 2) for v in LONG), "the counts")
 
 
-@test
-def they_are_different_keys_of_a_table_in_a_state(place):
+def test_they_are_different_keys_of_a_table_in_a_state(place):
     script(place, 'job:file_stream("in", { format = "json" }):key_by(function() return 1 end)\n'
                   "   :map_with_state(function(_, e, state)\n"
                   "      local seen = state:get() or {}\n"
@@ -120,8 +120,7 @@ def they_are_different_keys_of_a_table_in_a_state(place):
                     [(str(v), n) for v, n in sorted(counts.items())], "the table")
 
 
-@test
-def a_division_that_drops_a_fraction_is_said_once(place):
+def test_a_division_that_drops_a_fraction_is_said_once(place):
     place.write("in/a", "".join(f'{{"ns":{2 ** 60 + n}}}\n' for n in range(2000)))
     body = 'job:file_stream("in", { format = "json" }):map(function(e)\nreturn %s\nend):to_files("o")'
     script(place, body % "e.ns / 1000")
@@ -133,8 +132,8 @@ def a_division_that_drops_a_fraction_is_said_once(place):
         check("fraction" not in end.err, "{}", end.describe())
 
 
-@test(each=["all", "all:latest()"])
-def a_text_that_a_sum_cannot_read_is_counted_and_said(place, stream):
+@pytest.mark.parametrize("stream", ["all", "all:latest()"])
+def test_a_text_that_a_sum_cannot_read_is_counted_and_said(place, stream):
     place.write("in/a", "".join(json.dumps({"id": i, "amount": amount}) + "\n"
                                 for i, amount in enumerate(["10.5", "1,250", None, "x", "20"])))
     script(place, 'local all = job:file_stream("in", { format = "json" }):key_by("id")\n'

@@ -3,8 +3,10 @@ import collections
 import json
 import random
 
+import pytest
+
 import jobs
-from harness import check, check_equal, test
+from harness import check, check_equal
 from past_jobs import SteppedJob, lines_of
 
 TIMED = 'local timed = events:event_time("t", {{ max_delay = "200ms" }})\n'
@@ -81,8 +83,8 @@ def feed(job, pieces, kill_after=()):
     job.stop()
 
 
-@test(each=["arrival", "time"])
-def duplicates_are_found_over_kills(place, order):
+@pytest.mark.parametrize("order", ["arrival", "time"])
+def test_duplicates_are_found_over_kills(place, order):
     job, pieces = Job(place, DUPLICATES.format(order)), batches(12)
     feed(job, pieces[:-1], kill_after=(3, 8))
     check(1000 < len(states(job)) < 1300, "{} keys are kept, not those of 3 s", len(states(job)))
@@ -91,8 +93,8 @@ def duplicates_are_found_over_kills(place, order):
     job.check()
 
 
-@test(each=["join", "left_outer_join", "full_outer_join"])
-def joins_find_their_pairs_over_kills(place, kind):
+@pytest.mark.parametrize("kind", ["join", "left_outer_join", "full_outer_join"])
+def test_joins_find_their_pairs_over_kills(place, kind):
     job, pieces = Job(place, JOIN.format(kind, 3000)), batches(12)
     feed(job, pieces[:-1], kill_after=(3, 8))
     job.once(pieces[-1])
@@ -100,8 +102,8 @@ def joins_find_their_pairs_over_kills(place, kind):
     check_equal(states(job), {}, "the state after the end")
 
 
-@test(each=["join", "left_outer_join"])
-def a_longer_within_applies_to_what_is_kept(place, kind):
+@pytest.mark.parametrize("kind", ["join", "left_outer_join"])
+def test_a_longer_within_applies_to_what_is_kept(place, kind):
     job, pieces = Job(place, JOIN.format(kind, 3000)), batches(8)
     feed(job, pieces[:2])
     job.save(JOIN.format(kind, 4500))
@@ -110,8 +112,7 @@ def a_longer_within_applies_to_what_is_kept(place, kind):
     check_equal(rows(place), pairs(sum(pieces, []), kind, 4500), "the rows")
 
 
-@test
-def until_time_takes_over_what_within_has_kept(place):
+def test_until_time_takes_over_what_within_has_kept(place):
     job, (first,) = Job(place, JOIN.format("join", 3000)), batches(1)
     lefts = [{**e, "side": 0, "k": e["n"]} for e in first]
     feed(job, [lefts])
@@ -122,8 +123,8 @@ def until_time_takes_over_what_within_has_kept(place):
     check_equal(rows(place), pairs(lefts + rights, "join", 3000), "the rows")
 
 
-@test(each=["duplicates", "join", "left_outer_join"])
-def an_export_moves_the_state(place, kind):
+@pytest.mark.parametrize("kind", ["duplicates", "join", "left_outer_join"])
+def test_an_export_moves_the_state(place, kind):
     body = DUPLICATES.format("arrival") if kind == "duplicates" else JOIN.format(kind, 3000)
     job, pieces = Job(place, body), batches(9)
     feed(job, pieces[:5])
@@ -143,8 +144,7 @@ def an_export_moves_the_state(place, kind):
     check_equal(came, wanted, "the rows of both jobs")
 
 
-@test
-def a_deleted_key_counts_as_new(place):
+def test_a_deleted_key_counts_as_new(place):
     job, (first,) = Job(place, DUPLICATES.format("arrival")).start(), batches(1)
     job.feed(first)
     a, b = first[-1], first[-2]
@@ -156,8 +156,8 @@ def a_deleted_key_counts_as_new(place):
     check_equal(rows(place) - firsts(first, "arrival"), {"1001": 1}, "the later rows")
 
 
-@test(each=[0, 5000])
-def the_end_of_input_waits_for_the_last_key(place, gap):
+@pytest.mark.parametrize("gap", [0, 5000])
+def test_the_end_of_input_waits_for_the_last_key(place, gap):
     """After a gap all keys are behind the watermark; else those ahead of it decide."""
     job, pieces = Job(place, JOIN.format("join", 9000)), batches(3)
     other = {"k": "of no side", "side": 2, "t": 13_000 + gap}

@@ -6,7 +6,7 @@ import uuid
 
 import control
 import jobs
-from harness import check, check_equal, test
+from harness import check, check_equal
 from services import Service, text
 
 
@@ -15,8 +15,7 @@ def listed(service):
     return [(job["job"], job["state"]) for job in map(json.loads, lines)]
 
 
-@test
-def a_service_is_found_by_its_name_and_by_that_of_its_job(place):
+def test_a_service_is_found_by_its_name_and_by_that_of_its_job(place):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)
@@ -32,8 +31,7 @@ def a_service_is_found_by_its_name_and_by_that_of_its_job(place):
     check_equal(list(s.home.iterdir()), [], "files in the user's folder")
 
 
-@test(sample=0)
-def a_name_of_two_jobs_is_never_guessed(place):
+def test_a_name_of_two_jobs_is_never_guessed(place):
     first, second = Service(place, "a"), Service(place, "b")
     running = [first.start(), second.start()]
     first.command("stop", "sums").exits(2).says("any of 2 jobs", "--data .*lib/a, or --data .*b")
@@ -44,8 +42,7 @@ def a_name_of_two_jobs_is_never_guessed(place):
     check(all(job.is_running() for job in running), "a service was stopped")
 
 
-@test(sample=0)
-def a_script_does_not_reload_the_service_that_it_was_copied_from(place):
+def test_a_script_does_not_reload_the_service_that_it_was_copied_from(place):
     real, copy = Service(place, "sums"), Service(place, "copy")
     real.start()
     copy.start()
@@ -58,8 +55,7 @@ def a_script_does_not_reload_the_service_that_it_was_copied_from(place):
     real.feed("a", 1)
 
 
-@test(sample=0)
-def a_job_in_another_folder_is_shown_but_not_changed(place):
+def test_a_job_in_another_folder_is_shown_but_not_changed(place):
     name, env = f"job-{uuid.uuid4().hex}", {"TIDEMILL_SERVICES": ""}
     jobs.script(place, "lines:to_stdout()", name=name)
     (place / "in").mkdir()
@@ -74,8 +70,7 @@ def a_job_in_another_folder_is_shown_but_not_changed(place):
     check(job.is_running(), "it was stopped")
 
 
-@test(sample=0)
-def paths_of_the_script_are_the_jobs_and_arguments_the_users(place):
+def test_paths_of_the_script_are_the_jobs_and_arguments_the_users(place):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)
@@ -97,8 +92,7 @@ def paths_of_the_script_are_the_jobs_and_arguments_the_users(place):
     check_equal(sorted(p.name for p in s.home.iterdir()), ["a.case", "lib", "new.lua"], "files")
 
 
-@test(sample=0)
-def commands_have_the_credentials_of_a_service_while_it_runs(place):
+def test_commands_have_the_credentials_of_a_service_while_it_runs(place):
     script = text("#sign(line)", before='local sign = mill.hmac(mill.secret("K"))')
     s = Service(place, script=script)
     key = place.write("credentials/K", "key")
@@ -115,8 +109,7 @@ def commands_have_the_credentials_of_a_service_while_it_runs(place):
     s.command("diff", "shop", "--since", "all", env={**s.env, "K": "key"}).exits(0)
 
 
-@test(sample=0)
-def the_log_of_a_service_says_what_fresh_has_deleted(place):
+def test_the_log_of_a_service_says_what_fresh_has_deleted(place):
     s, env = Service(place), {"TIDEMILL_SERVICE": "1"}
     s.put("a")
     s.begin("--once", "--fresh", env=env).wait().exits(0).says_not("deleted")
@@ -129,8 +122,7 @@ def mode_of(path):
     return stat.S_IMODE(path.stat().st_mode)
 
 
-@test
-def a_new_data_directory_is_private_and_results_follow_the_umask(place):
+def test_a_new_data_directory_is_private_and_results_follow_the_umask(place):
     jobs.copy_lines(place)
     place.write("in/1", "a\n")
     jobs.run_once(place, umask=0o002).exits(0)
@@ -144,8 +136,7 @@ def a_new_data_directory_is_private_and_results_follow_the_umask(place):
     check_equal([mode_of(place / p) for p in ("a/b", "a/b/c")], [0o755, 0o700], "modes")
 
 
-@test(sample=0)
-def a_script_in_place_of_a_job_leads_to_the_name(place):
+def test_a_script_in_place_of_a_job_leads_to_the_name(place):
     place.write("job.lua", text(name="sums"))
     (place / "in").mkdir()
     place.run("stats", "job.lua").exits(1).says("job.lua is a script.*`tidemill jobs` lists")
@@ -155,8 +146,7 @@ def a_script_in_place_of_a_job_leads_to_the_name(place):
             place.run(command, path).says("job.lua is a script.*name of a job: sums")
 
 
-@test(sample=0)
-def a_job_that_was_killed_is_listed_as_killed(place):
+def test_a_job_that_was_killed_is_listed_as_killed(place):
     s = Service(place)
     job = s.start()
     job.kill()

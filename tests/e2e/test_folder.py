@@ -7,10 +7,12 @@ import re
 import signal
 import time
 
+import pytest
+
 import control
 import jobs
 import oracle
-from harness import check, check_cost, check_equal, processor_s, test, wait_until
+from harness import check, check_cost, check_equal, processor_s, wait_until
 
 
 ENDLESS = """local job = require("tidemill").job("endless", {deadline = "1h"})
@@ -73,8 +75,8 @@ def check_rows(place, *names):
         oracle.check_nothing_temporary(jobs.data_of(place, name), place / f"out/{name}")
 
 
-@test(each=["SIGINT", "SIGTERM", "to all"])
-def a_folder_s_jobs_end_cleanly_with_their_parent(place, how):
+@pytest.mark.parametrize("how", ["SIGINT", "SIGTERM", "to all"])
+def test_a_folder_s_jobs_end_cleanly_with_their_parent(place, how):
     """Ctrl-C and service managers signal all processes: the second signal that a job gets then must
     not end it at once."""
     counter(place, "a")
@@ -89,8 +91,7 @@ def a_folder_s_jobs_end_cleanly_with_their_parent(place, how):
     check_rows(place, "a", "b")
 
 
-@test
-def a_second_signal_ends_a_folder_at_once(place):
+def test_a_second_signal_ends_a_folder_at_once(place):
     place.write("jobs/a.lua", ENDLESS)
     running = place.start("run", "jobs/")
     wait_until(lambda: epoch_of(place, "endless") >= 0, "the job runs")
@@ -102,8 +103,7 @@ def a_second_signal_ends_a_folder_at_once(place):
     wait_until(lambda: not is_there(job), "the job has ended")
 
 
-@test
-def a_job_that_hangs_outlives_its_killed_parent_by_seconds(place):
+def test_a_job_that_hangs_outlives_its_killed_parent_by_seconds(place):
     """Nobody is left to send it a second signal."""
     place.write("jobs/a.lua", ENDLESS)
     running = place.start("run", "jobs")
@@ -114,8 +114,7 @@ def a_job_that_hangs_outlives_its_killed_parent_by_seconds(place):
     wait_until(lambda: not is_there(job), "the job has ended")
 
 
-@test
-def a_folder_s_jobs_end_cleanly_when_their_parent_is_killed(place):
+def test_a_folder_s_jobs_end_cleanly_when_their_parent_is_killed(place):
     counter(place, "a")
     running = place.start("run", "jobs")
     wait_for_epochs(place, "a")
@@ -125,8 +124,7 @@ def a_folder_s_jobs_end_cleanly_when_their_parent_is_killed(place):
     check_rows(place, "a")
 
 
-@test
-def scripts_come_and_go_while_a_folder_runs(place):
+def test_scripts_come_and_go_while_a_folder_runs(place):
     (place / "jobs").mkdir()
     running = place.start("run", "jobs")
     running.wait_for_text("there are no scripts .* in jobs yet: waiting for the first one")
@@ -147,8 +145,7 @@ def scripts_come_and_go_while_a_folder_runs(place):
     check_rows(place, "a", "b")
 
 
-@test
-def a_job_that_fails_is_started_again_without_touching_others(place):
+def test_a_job_that_fails_is_started_again_without_touching_others(place):
     counter(place, "a")
     place.write("jobs/bad.lua", "local x = \n")
     running = place.start("run", "jobs")
@@ -169,8 +166,7 @@ def a_job_that_fails_is_started_again_without_touching_others(place):
     check_rows(place, "a", "bad")
 
 
-@test
-def a_script_that_is_saved_is_loaded_again_by_its_own_process(place):
+def test_a_script_that_is_saved_is_loaded_again_by_its_own_process(place):
     counter(place, "a")
     counter(place, "b")
     running = place.start("run", "jobs")
@@ -190,8 +186,7 @@ def a_script_that_is_saved_is_loaded_again_by_its_own_process(place):
     check(rows[-1] < 0, "the new script did nothing")
 
 
-@test
-def a_job_in_an_endless_loop_does_not_delay_others(place):
+def test_a_job_in_an_endless_loop_does_not_delay_others(place):
     place.write("jobs/endless.lua", ENDLESS)
     place.write("jobs/failing.lua", """local job = require("tidemill").job("failing", {on_error = "fail"})
 job:rate_stream({rows_per_second = 10}):map(function() error("no") end):print()
@@ -214,8 +209,7 @@ return job
     running.signal(signal.SIGINT).wait()  # the endless one would go on for an hour
 
 
-@test(sample=0)
-def idle_jobs_cost_nothing(place):
+def test_idle_jobs_cost_nothing(place):
     """50 of them take at most 2 % of a core, and write nothing."""
     (place / "in").mkdir()
     for i in range(10):
@@ -247,8 +241,7 @@ def idle_jobs_cost_nothing(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def two_scripts_of_one_job_are_named(place):
+def test_two_scripts_of_one_job_are_named(place):
     first = counter(place, "a").resolve()
     running = place.start("run", "jobs")
     wait_for_epochs(place, "a")
@@ -257,8 +250,7 @@ def two_scripts_of_one_job_are_named(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def each_line_of_a_folder_s_log_names_its_script(place):
+def test_each_line_of_a_folder_s_log_names_its_script(place):
     place.write("jobs/a.lua", """local job = require("tidemill").job("a", {batch = "50ms"})
 job:rate_stream({rows_per_second = 100}):map(function(r) print("hello") return r.value end):to_stdout()
 return job
@@ -273,8 +265,7 @@ return job
     check_equal({line["script"] for line in lines if "hello" in line["message"]}, {"a.lua"}, "hello")
 
 
-@test
-def the_batches_of_a_folder_s_jobs_do_not_mix(place):
+def test_the_batches_of_a_folder_s_jobs_do_not_mix(place):
     """Each batch has many rows of one letter."""
     for name in "abc":
         place.write(f"jobs/{name}.lua", f"""local job = require("tidemill").job("{name}", {{batch = "50ms"}})
@@ -295,15 +286,13 @@ return job
     check(all(run[0].count("\n") % 500 == 0 for run in runs), "batches mix")
 
 
-@test
-def options_of_one_job_are_refused_for_a_folder(place):
+def test_options_of_one_job_are_refused_for_a_folder(place):
     (place / "jobs").mkdir()
     place.run("run", "--once", "jobs").exits(2).says("--once is for one job, and jobs is a folder")
     place.run("run", "nowhere/").exits(2).says("nowhere")
 
 
-@test
-def jobs_lists_what_runs_and_what_has_ended(place):
+def test_jobs_lists_what_runs_and_what_has_ended(place):
     place.run("jobs").exits(0).says("no job has its data in .tidemill")
     for name in ("a", "hung", "old"):
         counter(place, name)

@@ -7,8 +7,10 @@ import shutil
 import signal
 import time
 
+import pytest
+
 import oracle
-from harness import Place, check, check_equal, test, wait_until
+from harness import Place, check, check_equal, wait_until
 from past_jobs import Job, SteppedJob
 from wrong_clock import Clock
 
@@ -77,8 +79,8 @@ def numbered(count, first=0):
 
 # --- the past repeats ---
 
-@test(each=("machine", "virtual"))
-def every_operator_repeats_over_runs_with_once(place, clock):
+@pytest.mark.parametrize("clock", ("machine", "virtual"))
+def test_every_operator_repeats_over_runs_with_once(place, clock):
     """With other numbers of workers, and with windows that stay open or close with the input.
     On the machine's clock, only a window that slides with each batch is sure to have rows."""
     body = EVERY_OPERATOR if clock == "virtual" else EVERY_OPERATOR.replace('"40ms"', '"20ms"')
@@ -91,8 +93,7 @@ def every_operator_repeats_over_runs_with_once(place, clock):
     job.ask("diff", "--since", "all").exits(0)
 
 
-@test(sample=0)
-def every_operator_repeats_over_kills_reloads_and_silence(place):
+def test_every_operator_repeats_over_kills_reloads_and_silence(place):
     """In silence, the clock closes windows and brings timeouts."""
     job, events = SteppedJob(place, EVERY_OPERATOR).start(), Events(2)
     job.feed(events.take())
@@ -110,8 +111,7 @@ def every_operator_repeats_over_kills_reloads_and_silence(place):
     job.ask("diff").exits(0)
 
 
-@test(sample=0)
-def the_state_of_every_operator_is_that_of_the_checkpoints(place):
+def test_the_state_of_every_operator_is_that_of_the_checkpoints(place):
     """Only a script that is in doubt is checked so."""
     job = SteppedJob(place, EVERY_OPERATOR, 'batch = "20ms", allow = {"os"}').start()
     events = Events(4)
@@ -123,8 +123,7 @@ def the_state_of_every_operator_is_that_of_the_checkpoints(place):
     check_equal(job.check("--run-unsafe")["records"], 90, "records")
 
 
-@test(sample=0)
-def a_fork_can_begin_at_any_checkpoint(place):
+def test_a_fork_can_begin_at_any_checkpoint(place):
     """Also in a silence, of which the store knows nothing."""
     job = SteppedJob(place, EVERY_OPERATOR, 'batch = "20ms", keep = "1s"').start()
     events = Events(3)
@@ -138,8 +137,7 @@ def a_fork_can_begin_at_any_checkpoint(place):
         check_equal(job.check("--since", f"batch:{number}")["batch"], number, "the first batch")
 
 
-@test(sample=0)
-def a_record_that_ran_past_its_deadline_is_left_out_again(place):
+def test_a_record_that_ran_past_its_deadline_is_left_out_again(place):
     job = Job(place, 'events:map(function(e) while e.n == 3 do end return e.n end):to_files("out")',
               'deadline = "200ms"')
     job.once(numbered(6)).says("the batch is run again without it")
@@ -147,8 +145,7 @@ def a_record_that_ran_past_its_deadline_is_left_out_again(place):
     job.ask("diff").exits(0)
 
 
-@test(sample=0)
-def idle_batches_with_rows_and_a_jump_of_the_clock_repeat(place):
+def test_idle_batches_with_rows_and_a_jump_of_the_clock_repeat(place):
     """The job does not store batches that only print."""
     clock = Clock(place)
     job = Job(place, 'events:count():map(function(n) return {n, os.time(), math.random(99)} end)'
@@ -162,8 +159,7 @@ def idle_batches_with_rows_and_a_jump_of_the_clock_repeat(place):
     check_equal(came["rows"], came["batches"], "a row for each batch")
 
 
-@test(sample=0)
-def a_migration_of_state_repeats(place):
+def test_a_migration_of_state_repeats(place):
     body = ('events:key_by("n"):map_with_state(function(_, _, state) state:update({})\n'
             'return state:get() end, {{{}}}):to_files("out")')
     job = Job(place, body.format("(state:get() or 0) + 1", "")).start()
@@ -176,8 +172,7 @@ def a_migration_of_state_repeats(place):
     job.ask("diff").exits(0)
 
 
-@test(sample=0)
-def operators_that_were_renamed_dropped_or_reset_repeat(place):
+def test_operators_that_were_renamed_dropped_or_reset_repeat(place):
     count = 'events:event_time("t"):named("time"):key_by("k"):tumbling("{}"):count():named("{}")' \
             ':to_files("out")'
     job, events = Job(place, count.format("1s", "a")), Events(4)
@@ -192,8 +187,7 @@ def operators_that_were_renamed_dropped_or_reset_repeat(place):
                 ["--was b=a", "--drop-state b", "--reset-time time"], "what the job was told")
 
 
-@test(sample=0)
-def a_fork_finds_the_job_from_another_folder_without_its_script(place):
+def test_a_fork_finds_the_job_from_another_folder_without_its_script(place):
     job = Job(place, 'events:map(function(e) print("seen") return select(2, pcall(error, e.n, 2))'
                      ' end):to_stdout()')
     job.once(numbered(3))
@@ -211,8 +205,7 @@ def difference(job, *words):
     return json.loads(job.ask("diff", "--json", *words).exits(1).out)
 
 
-@test(sample=0)
-def a_window_of_another_size_starts_empty_and_the_other_one_keeps_its_state(place):
+def test_a_window_of_another_size_starts_empty_and_the_other_one_keeps_its_state(place):
     body = ('local keyed = events:event_time("t"):key_by("k")\n'
             'keyed:tumbling("{}"):count():to_files("a") keyed:tumbling("1h"):count():to_files("b")')
     job = Job(place, body.format("1m"))
@@ -226,8 +219,7 @@ def a_window_of_another_size_starts_empty_and_the_other_one_keeps_its_state(plac
                 "what starts empty")
 
 
-@test(sample=0)
-def a_new_script_has_timeouts_in_batches_that_the_job_did_not_store(place):
+def test_a_new_script_has_timeouts_in_batches_that_the_job_did_not_store(place):
     job = SteppedJob(place, COPY).start()
     for first in (0, 10):
         job.feed(numbered(3, first))
@@ -239,8 +231,7 @@ def a_new_script_has_timeouts_in_batches_that_the_job_did_not_store(place):
     check_equal([o["new"] for o in difference(job)["outputs"]], [0, 6], "new rows")
 
 
-@test(sample=0)
-def a_source_that_came_within_the_span_has_its_input_and_a_new_one_is_refused(place):
+def test_a_source_that_came_within_the_span_has_its_input_and_a_new_one_is_refused(place):
     more = COPY + ' job:text_file_stream("{}"):to_files("more")'
     job = Job(place, COPY)
     job.once(numbered(1))
@@ -252,8 +243,7 @@ def a_source_that_came_within_the_span_has_its_input_and_a_new_one_is_refused(pl
     job.ask("diff", "--since", "all").exits(2).says("job.lua:4: this source is new", "others")
 
 
-@test(sample=0)
-def a_new_script_goes_on_where_it_would_have_stopped_the_job(place):
+def test_a_new_script_goes_on_where_it_would_have_stopped_the_job(place):
     job = Job(place, COPY)
     for _ in range(2):
         job.once(numbered(200))
@@ -267,8 +257,7 @@ def a_new_script_goes_on_where_it_would_have_stopped_the_job(place):
 
 # --- a past that does not repeat ---
 
-@test(sample=0)
-def a_script_that_reaches_outside_needs_consent_and_is_named_as_the_cause(place):
+def test_a_script_that_reaches_outside_needs_consent_and_is_named_as_the_cause(place):
     job = Job(place, 'events:map(function() return io.open("word"):read("*a") end):to_files("out")',
               'allow = {"io"}')
     place.write("word", "ebb")
@@ -281,8 +270,7 @@ def a_script_that_reaches_outside_needs_consent_and_is_named_as_the_cause(place)
         "job.lua allows io, and what it gets from there is not recorded")
 
 
-@test(sample=0)
-def a_variable_that_a_function_changes_is_named_as_the_cause(place):
+def test_a_variable_that_a_function_changes_is_named_as_the_cause(place):
     """The fork begins at a later checkpoint, so it has not counted the first records."""
     body = 'local n = 0 events:map(function() n = n + 1 return n end):to_files("out")'
     job = SteppedJob(place, body, 'batch = "20ms", workers = 1, keep = "1s"').start()
@@ -294,8 +282,7 @@ def a_variable_that_a_function_changes_is_named_as_the_cause(place):
     job.ask("history", "--check").exits(3).says("not repeatable", 'captured variable "n"')
 
 
-@test(sample=0)
-def another_value_of_a_secret_is_named_as_the_cause(place):
+def test_another_value_of_a_secret_is_named_as_the_cause(place):
     job = Job(place, 'local sign = mill.hmac(mill.secret("SALT")) '
                      'events:map(function(e) return sign("" .. e.n) end):to_files("out")')
     job.once(numbered(2), env={"SALT": "sea"})
@@ -304,8 +291,7 @@ def another_value_of_a_secret_is_named_as_the_cause(place):
         "not repeatable", "SALT.* another value")
 
 
-@test(sample=0)
-def a_state_that_does_not_repeat_is_named_though_it_gives_no_row(place):
+def test_a_state_that_does_not_repeat_is_named_though_it_gives_no_row(place):
     """It is compared with the checkpoint that the second script has caused."""
     body = ('events:key_by("n"):map_with_state(function(_, _, s) '
             's:update(io.open("word"):read("*a")) end):named("words"):to_files("out")')
@@ -321,8 +307,7 @@ def a_state_that_does_not_repeat_is_named_though_it_gives_no_row(place):
         "job.lua allows io")
 
 
-@test(sample=0)
-def a_fork_has_the_time_zone_that_the_job_had(place):
+def test_a_fork_has_the_time_zone_that_the_job_had(place):
     """A service and the shell of whoever asks often have different ones."""
     job = Job(place, 'local at_load = os.date("%H", 0) '
                      'events:map(function() return {at_load, os.date("%H", 0)} end):to_files("out")')
@@ -334,8 +319,7 @@ def a_fork_has_the_time_zone_that_the_job_had(place):
 
 # --- spans ---
 
-@test(sample=0)
-def since_takes_durations_times_and_batches(place):
+def test_since_takes_durations_times_and_batches(place):
     job, clock = Job(place, COPY, 'keep = "1d"'), Clock(place)
     for hours in (3, 2, 1):
         clock.set(f"-{hours}h")
@@ -350,16 +334,14 @@ def since_takes_durations_times_and_batches(place):
     job.ask("history", "--check", "--since", "soon").exits(2).says("--since soon: give a duration")
 
 
-@test(sample=0)
-def on_a_virtual_clock_since_counts_back_from_the_last_batch(place):
+def test_on_a_virtual_clock_since_counts_back_from_the_last_batch(place):
     job = Job(place, COPY, 'batch = "1m"')
     for _ in range(3):
         job.once(numbered(1), "--clock", "virtual")
     check_equal(job.check("--since", "2m")["batch"], 2, "the first batch")
 
 
-@test(sample=0)
-def a_past_that_is_no_longer_kept_is_refused(place):
+def test_a_past_that_is_no_longer_kept_is_refused(place):
     job = Job(place, COPY)
     job.once(numbered(1), "--option", "keep=false")
     job.ask("history", "--check").exits(3).says("keeps no past")
@@ -373,8 +355,7 @@ def a_past_that_is_no_longer_kept_is_refused(place):
     place.run("history", "nobody", "--check").exits(2).says("there is no job data")
 
 
-@test(sample=0)
-def if_input_is_gone_the_command_says_from_when_it_can_go(place):
+def test_if_input_is_gone_the_command_says_from_when_it_can_go(place):
     job = Job(place, COPY)
     job.once(numbered(1))
     job.save(COPY + " -- a checkpoint comes before another script")
@@ -386,8 +367,7 @@ def if_input_is_gone_the_command_says_from_when_it_can_go(place):
     job.ask("history", "--check").exits(3).says("No batch can be run again")
 
 
-@test(sample=0)
-def history_shows_which_script_ran_which_batches(place):
+def test_history_shows_which_script_ran_which_batches(place):
     job = Job(place, COPY)
     for text, words in (("", []), ("", []), (" -- two", []), ("", []), ("", ["--set", "a=1"])):
         job.save(COPY + text + '\nmill.arg("a", "")')
@@ -415,8 +395,8 @@ def has_ended(pid):
         return True
 
 
-@test(each=("parent", "fork"), sample=0)
-def a_fork_and_its_parent_notice_each_others_end(place, victim):
+@pytest.mark.parametrize("victim", ("parent", "fork"))
+def test_a_fork_and_its_parent_notice_each_others_end(place, victim):
     job = Job(place, 'events:map(function(e) if io.open("wait") then io.open("waits", "w")\n'
                      'io.open("pipe"):read() end return e end):to_files("out")', 'allow = {"io"}')
     job.once(numbered(1))

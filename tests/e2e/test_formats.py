@@ -7,10 +7,12 @@ import json
 import random
 import struct
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 MIB = 2**20
 
@@ -45,8 +47,7 @@ def make_lines(seed, count):
     return lines
 
 
-@test
-def rows_of_any_bytes_are_json_in_utf8(place):
+def test_rows_of_any_bytes_are_json_in_utf8(place):
     lines = make_lines(3, 3000)
     place.write("in/a.csv", b"".join(b"%s,%d\n" % (line, n) for n, line in enumerate(lines)))
     place.write("job.lua", """
@@ -115,26 +116,23 @@ def copy_csv(place, texts, format_options, options=""):
 OPTIONS = ["--option", "workers=4"]
 
 
-@test(sample=0)
-def csv_files_of_many_blocks_have_the_columns_of_their_first_lines(place):
+def test_csv_files_of_many_blocks_have_the_columns_of_their_first_lines(place):
     copy_csv(place, [make_csv(1, 9 * MIB, False), make_csv(2, 5 * MIB, False, ("c", "a", "b")),
                      make_csv(3, 1000, False, ("b", "c", "a"))], "")
 
 
-@test(sample=0)
-def csv_in_batches_gives_the_same(place):
+def test_csv_in_batches_gives_the_same(place):
     copy_csv(place, [make_csv(4, 5 * MIB, False), make_csv(5, 100000, False, ("c", "b", "a"))], "",
              'batch_bytes = "1MiB"')
 
 
-@test
-def csv_with_line_ends_in_fields_is_cut_where_records_end(place):
+def test_csv_with_line_ends_in_fields_is_cut_where_records_end(place):
     copy_csv(place, [make_csv(6, 3 * MIB, True), make_csv(7, 100000, True, ("c", "b", "a"))],
              "multiline = true", 'batch_bytes = "300KiB"')
 
 
-@test(each=("false", "true"))
-def packed_csv_is_read_with_line_ends_in_fields(place, multiline):
+@pytest.mark.parametrize("multiline", ("false", "true"))
+def test_packed_csv_is_read_with_line_ends_in_fields(place, multiline):
     text = make_csv(8, MIB, multiline == "true")
     place.write("in/a.csv.gz", gzip.compress(text.encode()))
     source(place, f'format = "csv", multiline = {multiline}')
@@ -142,8 +140,8 @@ def packed_csv_is_read_with_line_ends_in_fields(place, multiline):
     check_equal(rows_of(place), csv_rows(text), "records")
 
 
-@test(each=("false", "true"))
-def a_csv_file_that_grows_keeps_its_columns_with_line_ends_in_fields(place, multiline):
+@pytest.mark.parametrize("multiline", ("false", "true"))
+def test_a_csv_file_that_grows_keeps_its_columns_with_line_ends_in_fields(place, multiline):
     place.write("in/a.csv", 'b,a,c\n1,"2",3\n')
     source(place, f'format = "csv", multiline = {multiline}')
     jobs.run_once(place).exits(0)
@@ -152,8 +150,7 @@ def a_csv_file_that_grows_keeps_its_columns_with_line_ends_in_fields(place, mult
     check_equal(rows_of(place), [["2", "1", "3"], ["5", "4", "6"], ["8", "7", "9"]], "records")
 
 
-@test
-def a_first_line_longer_than_it_may_be_makes_no_columns(place):
+def test_a_first_line_longer_than_it_may_be_makes_no_columns(place):
     place.write("in/a.csv", "a," + "b" * MIB + "\n1,2\n")
     source(place, 'format = "csv"', options="max_error_ratio = 1")
     jobs.run_once(place).exits(0)
@@ -163,8 +160,7 @@ def a_first_line_longer_than_it_may_be_makes_no_columns(place):
                 "reasons")
 
 
-@test
-def a_first_line_longer_than_a_record_leaves_no_columns_of_another_file(place):
+def test_a_first_line_longer_than_a_record_leaves_no_columns_of_another_file(place):
     place.write("in/a.csv", "a,b,c\n1,2,3\n")
     place.write("in/b.csv", "a,b," + "c" * (16 * MIB) + "\n4,5,6\n")
     source(place, 'format = "csv"', options="max_error_ratio = 1, workers = 1")
@@ -173,8 +169,7 @@ def a_first_line_longer_than_a_record_leaves_no_columns_of_another_file(place):
     check_equal(len(jobs.letters_of(place)), 2, "dead letters")
 
 
-@test
-def one_bad_line_in_a_hundred_costs_itself(place):
+def test_one_bad_line_in_a_hundred_costs_itself(place):
     lines = ["a,b,c"] + ["x" if i % 100 == 0 else f"{i},x,y" for i in range(1, 100001)]
     place.write("in/a.csv", "\n".join(lines) + "\n")
     source(place, 'format = "csv"')
@@ -183,8 +178,7 @@ def one_bad_line_in_a_hundred_costs_itself(place):
     check_equal(len(jobs.letters_of(place)), 1000, "dead letters")
 
 
-@test(sample=0)
-def w3c_logs_are_read_as_cloudfront_and_iis_write_them(place):
+def test_w3c_logs_are_read_as_cloudfront_and_iis_write_them(place):
     for n in range(60):
         blank = "\t" if n % 2 else " "
         place.write(f"in/{n:02}.log", "#Version: 1.0\n#Fields: date sc-bytes\n"
@@ -203,8 +197,7 @@ def w3c_logs_are_read_as_cloudfront_and_iis_write_them(place):
     check_equal(sorted(rows_of(place)), sorted(small + shown + shown), "rows")
 
 
-@test(sample=0)
-def a_w3c_log_that_names_other_columns_further_on_goes_on_with_these(place):
+def test_a_w3c_log_that_names_other_columns_further_on_goes_on_with_these(place):
     heads = ["date sc-bytes cs(Referer)", "sc-bytes date", "cs(Referer) date x sc-bytes"]
     lines, wanted = ["#Version: 1.0", f"#Fields: {heads[0]}"], []
     for n in range(60_000):
@@ -228,8 +221,7 @@ def a_w3c_log_that_names_other_columns_further_on_goes_on_with_these(place):
     check_equal(sorted(rows_of(place)), sorted(wanted), "rows")
 
 
-@test
-def a_log_in_another_format_is_named_before_any_line_counts(place):
+def test_a_log_in_another_format_is_named_before_any_line_counts(place):
     source(place, 'format = "access_log"')
     good = '::1 - - [10/Oct/2026:13:55:36 +0000] "GET / HTTP/1.1" 200 1\n'
     others = {
@@ -246,8 +238,8 @@ def a_log_in_another_format_is_named_before_any_line_counts(place):
     check_equal(len(rows_of(place)), 1, "rows")
 
 
-@test(each=["lines", "records over several lines"])
-def csv_with_escapes_is_read_as_pythons_writer_means_it(place, kind):
+@pytest.mark.parametrize("kind", ["lines", "records over several lines"])
+def test_csv_with_escapes_is_read_as_pythons_writer_means_it(place, kind):
     is_multiline = kind != "lines"
     chance = random.Random(7)
     text, rows = io.StringIO(), []
@@ -293,8 +285,7 @@ def check_records(place, records):
     check_equal(rows_of(place), [[r["a"], r["b"], r["c"]] for r in records], "records")
 
 
-@test
-def msgpack_files_are_cut_where_records_end(place):
+def test_msgpack_files_are_cut_where_records_end(place):
     first, second = make_records(1, 12000), make_records(2, 10)
     place.write("in/a.mp", b"".join(map(pack, first)))
     place.write("in/b.mp.gz", gzip.compress(b"".join(map(pack, second))))
@@ -305,8 +296,7 @@ def msgpack_files_are_cut_where_records_end(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_large_msgpack_record_is_read_and_a_larger_one_is_not(place):
+def test_a_large_msgpack_record_is_read_and_a_larger_one_is_not(place):
     large = {"a": 1, "b": "x" * (15 * MIB), "c": []}
     place.write("in/a.mp", pack(large) + pack({"a": 2, "b": "", "c": []}))
     source(place, 'format = "msgpack"', ":map(function(e) return { e.a, #e.b } end)",
@@ -322,8 +312,7 @@ def a_large_msgpack_record_is_read_and_a_larger_one_is_not(place):
     check(b"nothing new" in jobs.run_once(place).exits(0).err.encode(), "it is read again")
 
 
-@test
-def msgpack_that_grows_is_read_on(place):
+def test_msgpack_that_grows_is_read_on(place):
     records = make_records(3, 100)
     data = b"".join(map(pack, records))
     place.write("in/a.mp", data[:5000])
@@ -336,8 +325,7 @@ def msgpack_that_grows_is_read_on(place):
     check_records(place, records)
 
 
-@test
-def msgpack_is_read_on_after_a_long_pause_within_a_record(place):
+def test_msgpack_is_read_on_after_a_long_pause_within_a_record(place):
     records = make_records(3, 100)
     data = b"".join(map(pack, records))
     place.write("in/a.mp", data[:5000])
@@ -365,16 +353,14 @@ def copy_received(place, options, text):
     return [json.loads(line) for line in end.out.splitlines()]
 
 
-@test
-def csv_is_received(place):
+def test_csv_is_received(place):
     text = make_csv(9, 300000, False)
     lines = text.splitlines(keepends=True)
     rows = copy_received(place, 'format = "csv", columns = {"a", "b", "c"}', "".join(lines[1:]))
     check_equal(rows, [row[:2] for row in csv_rows(text)], "records")
 
 
-@test
-def a_pattern_is_received(place):
+def test_a_pattern_is_received(place):
     rows = copy_received(place, 'format = "pattern", pattern = "<a> = <b:number>"',
                          "x = 1\r\nno\ny = 2")
     check_equal(rows, [["x", 1], ["y", 2]], "records")

@@ -4,8 +4,10 @@ import re
 import signal
 from datetime import datetime, timezone
 
+import pytest
+
 import jobs
-from harness import RELEASE, check, check_equal, test
+from harness import RELEASE, check, check_equal
 
 HEAD = """local mill = require "tidemill"
 local job = mill.job("job", { workers = 2 })
@@ -24,8 +26,7 @@ def unseen(text):
     return sorted(re.findall(r'so far has the field "(\w+)".*; (?:did you mean "(\w+)"|check)', text))
 
 
-@test(sample=0)
-def misspelt_fields_are_said_at_the_end_of_a_short_run(place):
+def test_misspelt_fields_are_said_at_the_end_of_a_short_run(place):
     place.write("empty.db", "")
     write(place, """events:filter("faill"):to_stdout()
 events:filter("fail"):filter("none"):to_stdout()
@@ -37,8 +38,7 @@ events:lookup({ "k", "ownr" }, { file = "empty.db", query = "SELECT ?, ?" }):to_
                                   ("ownr", "owner"), ("well", "")], "hints")
 
 
-@test(sample=0)
-def a_job_that_goes_on_says_it_once_and_not_of_a_field_that_came_late(place):
+def test_a_job_that_goes_on_says_it_once_and_not_of_a_field_that_came_late(place):
     write(place, 'events:filter("rare"):to_stdout() events:filter("fial"):to_stdout()',
           [EVENT] * 500 + [{**EVENT, "rare": False}] + [EVENT] * 5000)
     running = place.start("run", "job.lua")
@@ -47,8 +47,7 @@ def a_job_that_goes_on_says_it_once_and_not_of_a_field_that_came_late(place):
     check_equal(unseen(end.err), [("fial", "fail")], "hints")
 
 
-@test(sample=0)
-def tests_say_nothing_of_fields_that_their_records_lack(place):
+def test_tests_say_nothing_of_fields_that_their_records_lack(place):
     place.write("a.case", """== rare fields
 values:filter("rare"):to_stdout()
 values:key_by("k"):running():summarize { n = mill.count("rare") }:map(function(k) return k end)
@@ -60,8 +59,7 @@ values:key_by("k"):running():summarize { n = mill.count("rare") }:map(function(k
     check_equal(end.err, "", "standard error")
 
 
-@test(sample=0)
-def fractions_in_place_of_percents_are_said(place):
+def test_fractions_in_place_of_percents_are_said(place):
     write(place, """keyed:tumbling("1m"):percentiles("t", { 0.5, 0.99 }):to_stdout()
 keyed:tumbling("1m"):summarize { a = mill.percentile("t", 0.9), b = mill.percentile("t", 0),
    c = mill.percentiles("t", { 0.1, 99.9 }) }:to_stdout()""")
@@ -70,16 +68,14 @@ keyed:tumbling("1m"):summarize { a = mill.percentile("t", 0.9), b = mill.percent
                 [("5", "99"), ("6", "90")], "warnings")
 
 
-@test(sample=0)
-def state_shows_windows(place):
+def test_state_shows_windows(place):
     write(place, 'keyed:tumbling("1m"):count():named("minutes"):to_stdout()')
     place.run("run", "--once", "--keep-open", "job.lua").exits(0)
     check_equal(json.loads(place.run("state", "job", "minutes", "--json").exits(0).out),
                 {"key": "k", "value": [{"start": 0, "end": 60000, "value": 3}]}, "the state")
 
 
-@test(sample=0)
-def a_refusal_comes_after_the_changes_where_both_streams_are_one(place):
+def test_a_refusal_comes_after_the_changes_where_both_streams_are_one(place):
     counts = 'keyed:tumbling("1m"):count():to_stdout()\n'
     write(place, counts)
     running = place.start("run", "job.lua")
@@ -97,15 +93,13 @@ def warnings(text: str, pattern: str) -> list:
     return sorted(re.findall(r"warning: .*?job.lua:(\d+)\b.*?" + pattern, text))
 
 
-@test(sample=0)
-def the_search_for_a_similar_field_is_no_read_of_the_script(place):
+def test_the_search_for_a_similar_field_is_no_read_of_the_script(place):
     place.write("meters/a.csv", "meter,since\nm,1\n")
     write(place, 'job:file_stream("meters", { format = "csv" }):filter("kwh"):to_stdout()')
     place.run("run", "--once", "job.lua").exits(0).says('no column "kwh"').says_not('"kw"')
 
 
-@test(sample=0)
-def ignored_arguments_are_named_and_change_no_row(place):
+def test_ignored_arguments_are_named_and_change_no_row(place):
     write(place, """keyed:tumbling("1m"):count("amuont"):values():to_stdout()
 keyed:tumbling("1m"):reduce(mill.count("a")):to_files("a")
 events:key_by("k", "b"):count_by_key("c"):to_files("b")
@@ -120,8 +114,7 @@ keyed:map_values("t"):reduce_by_key(mill.sum, 4):union(keyed, keyed):to_files("e
     check_equal(end.out, b"3\n", "the count")
 
 
-@test(sample=0)
-def the_last_value_of_changing_rows_names_a_field_that_none_has(place):
+def test_the_last_value_of_changing_rows_names_a_field_that_none_has(place):
     write(place, 'keyed:latest():running():last("ownr"):to_stdout()')
     end = place.run("run", "--once", "job.lua")
     check_equal(unseen(end.err), [("ownr", "owner")], "hints")
@@ -139,8 +132,8 @@ events:for_each_batch(function(rows) rows:filter("on"):count() end)
 events:filter(function(e) return tostring(e.on):match(".+") end):to_files("i")"""
 
 
-@test(each=("false", "OFF", "0", "No", 0, "offline", False), sample=2)
-def a_text_that_says_false_is_named_in_each_condition(place, value):
+@pytest.mark.parametrize("value", ("false", "OFF", "0", "No", 0, "offline", False))
+def test_a_text_that_says_false_is_named_in_each_condition(place, value):
     write(place, CONDITIONS, [{**EVENT, "on": "ON"}] * 300 + [{**EVENT, "on": value}] * 2)
     end = place.run("run", "--once", "job.lua").exits(0)
     lines = range(5, 14) if value in ("false", "OFF", "0", "No") else []
@@ -150,8 +143,7 @@ def a_text_that_says_false_is_named_in_each_condition(place, value):
     check_equal(end.err.count("counts as true"), len(lines), "all such warnings")
 
 
-@test(sample=0)
-def an_early_time_is_said_once_with_an_option_that_reads_it(place):
+def test_an_early_time_is_said_once_with_an_option_that_reads_it(place):
     write(place, """events:event_time("month"):to_files("a")
 events:event_time(function(e) return tostring(e.t) end):to_files("b")
 events:event_time("day"):to_files("c")
@@ -178,14 +170,14 @@ def unfilled(text: str) -> list:
     return re.findall(r"no row so far has a field for the columns? (.*);", text)
 
 
-@test(each=tuple(COLUMNS), sample=2)
-def a_column_that_no_row_fills_is_named_at_the_end(place, output):
+@pytest.mark.parametrize("output", tuple(COLUMNS))
+def test_a_column_that_no_row_fills_is_named_at_the_end(place, output):
     write(place, "events:" + COLUMNS[output] % "ownr", [EVENT, {**EVENT, "rare": 1}])
     check_equal(unfilled(place.run("run", "--once", "job.lua").exits(0).err), ['"ownr"'], "columns")
 
 
-@test(each=tuple(COLUMNS), sample=0)
-def a_column_may_be_empty_in_the_first_batch_and_in_most_rows(place, output):
+@pytest.mark.parametrize("output", tuple(COLUMNS))
+def test_a_column_may_be_empty_in_the_first_batch_and_in_most_rows(place, output):
     write(place, "events:" + COLUMNS[output] % "ownr")
     running = place.start("run", "job.lua")
     jobs.wait_until_published(place)
@@ -196,8 +188,7 @@ def a_column_may_be_empty_in_the_first_batch_and_in_most_rows(place, output):
     check_equal(unfilled(running.signal(signal.SIGTERM).wait().exits(0).err), ['"ownr"'], "columns")
 
 
-@test(sample=0)
-def a_column_that_has_learned_its_type_in_an_earlier_run_is_not_named(place):
+def test_a_column_that_has_learned_its_type_in_an_earlier_run_is_not_named(place):
     write(place, 'events:to_files("out", { format = "parquet", columns = { "k", "rare" } })',
           [{**EVENT, "rare": 1}])
     place.run("run", "--once", "job.lua").exits(0).says_not("no row so far")

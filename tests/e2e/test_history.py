@@ -4,7 +4,7 @@ import json
 import control
 import jobs
 import test_rotation
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 
 def history(place, *words, job="job"):
@@ -27,8 +27,7 @@ return job
     jobs.run_once(place, "job.lua", *words).exits(0)
 
 
-@test
-def a_job_tells_its_history_whether_it_runs_or_not(place):
+def test_a_job_tells_its_history_whether_it_runs_or_not(place):
     for n in range(1, 4):
         run_version(place, n, "--set", f"n={n}")
     came = versions(place)
@@ -45,8 +44,7 @@ def a_job_tells_its_history_whether_it_runs_or_not(place):
     running.wait().exits(0)
 
 
-@test
-def a_running_job_goes_back_to_a_stored_version(place):
+def test_a_running_job_goes_back_to_a_stored_version(place):
     """Also if the file cannot be run. What it goes back from is the version before."""
     for n in range(1, 4):
         run_version(place, n, "--set", f"n={n}")
@@ -64,8 +62,7 @@ def a_running_job_goes_back_to_a_stored_version(place):
     running.wait().exits(0)
 
 
-@test
-def the_difference_has_the_script_and_its_modules(place):
+def test_the_difference_has_the_script_and_its_modules(place):
     run_version(place, 1)
     run_version(place, 2)
     lines = history(place, "--diff").splitlines()
@@ -74,8 +71,7 @@ def the_difference_has_the_script_and_its_modules(place):
                  "+++ words.lua\tversion 1", "-return {'1'}", "+return {'2'}"], "the files")
 
 
-@test
-def a_released_data_directory_has_a_history(place):
+def test_a_released_data_directory_has_a_history(place):
     """It knows the texts, but not when they came."""
     test_rotation.unpack_released(place)
     check_equal([sorted(v) for v in versions(place)], [["number", "path"]], "what is known")

@@ -9,10 +9,12 @@ import subprocess
 import tarfile
 import zipfile
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 TEXT = "id,name,city\r\n1,Caf\u00e9,K\u00f8benhavn\r\n2,\"Fish, fresh\",\u00c5rhus\r\n"
 ROWS = [[1, "Caf\u00e9", "K\u00f8benhavn"], [2, "Fish, fresh", "\u00c5rhus"]]
@@ -51,8 +53,8 @@ def rows_of(place):
     return [json.loads(line) for line in oracle.part_bytes(place / "out").splitlines()]
 
 
-@test(each=FORMS)
-def a_table_has_the_same_rows_in_each_form(place, form):
+@pytest.mark.parametrize("form", FORMS)
+def test_a_table_has_the_same_rows_in_each_form(place, form):
     place.write("in/table.csv", FORMS[form])
     make_job(place)
     jobs.run_once(place).exits(0).says_not("warning")
@@ -60,8 +62,8 @@ def a_table_has_the_same_rows_in_each_form(place, form):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test(each=FORMS)
-def a_side_table_has_the_same_rows_in_each_form(place, form):
+@pytest.mark.parametrize("form", FORMS)
+def test_a_side_table_has_the_same_rows_in_each_form(place, form):
     place.write("table.csv", FORMS[form])
     place.write("job.lua", """
 local mill = require "tidemill"
@@ -80,8 +82,8 @@ LINES = {"UTF-8 with a mark": "high tide\nlow tide\n".encode("utf-8-sig"),
          "xz": lzma.compress(b"high tide\nlow tide\n")}
 
 
-@test(each=LINES)
-def lines_have_no_trace_of_their_form(place, form):
+@pytest.mark.parametrize("form", LINES)
+def test_lines_have_no_trace_of_their_form(place, form):
     place.write("in/a.txt", LINES[form])
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -95,8 +97,8 @@ FORMATS = {
 }
 
 
-@test(each=FORMATS)
-def each_format_reads_utf16(place, name):
+@pytest.mark.parametrize("name", FORMATS)
+def test_each_format_reads_utf16(place, name):
     place.write("in/a", FORMATS[name].encode("utf-16"))
     place.write("job.lua", f"""
 local job = require("tidemill").job("job")
@@ -106,8 +108,7 @@ return job
     check_equal(jobs.run_once(place).exits(0).out, b'"/a"\n', "the path")
 
 
-@test
-def another_encoding_needs_its_name(place):
+def test_another_encoding_needs_its_name(place):
     place.write("in/table.csv", TEXT.encode("windows-1252"))
     make_job(place, 'encoding = "windows-1252"')
     jobs.run_once(place).exits(0)
@@ -118,8 +119,8 @@ WRONG = {"csv": "id,name\n1,Tea\n2,Caf\u00e9\n",
          "json": '{"id":"1","name":"Tea"}\n{"id":"2"}\n{"id":"3","name":"Caf\u00e9"}\n'}
 
 
-@test(each=WRONG)
-def text_in_another_encoding_is_named_with_the_option(place, name):
+@pytest.mark.parametrize("name", WRONG)
+def test_text_in_another_encoding_is_named_with_the_option(place, name):
     place.write("in/a", WRONG[name].encode("latin-1"))
     place.write("job.lua", f"""
 local job = require("tidemill").job("job", {{ max_error_ratio = 1 }})
@@ -129,8 +130,7 @@ return job
     jobs.run_once(place).exits(0).says(r'in/a:3\b.*encoding = "windows-1252"')
 
 
-@test
-def a_side_table_in_another_encoding_is_named_with_the_option(place):
+def test_a_side_table_in_another_encoding_is_named_with_the_option(place):
     place.write("table.csv", "id,name\n1,Caf\u00e9\n".encode("latin-1"))
     place.write("job.lua", 'local mill = require "tidemill"\nlocal job = mill.job("job")\n'
                 'local t = mill.table("table.csv", { key = "id" })\n'
@@ -168,8 +168,8 @@ OTHERS = {
 }
 
 
-@test(each=OTHERS)
-def what_is_not_text_is_named_and_the_others_are_read(place, message):
+@pytest.mark.parametrize("message", OTHERS)
+def test_what_is_not_text_is_named_and_the_others_are_read(place, message):
     place.write("in/a.bin", OTHERS[message])
     place.write("in/table.csv", TEXT)
     make_job(place)
@@ -177,8 +177,7 @@ def what_is_not_text_is_named_and_the_others_are_read(place, message):
     check_equal(rows_of(place), ROWS, "rows")
 
 
-@test
-def a_side_table_that_is_not_text_stops_the_job(place):
+def test_a_side_table_that_is_not_text_stops_the_job(place):
     place.write("table.csv", WORKBOOK)
     place.write("job.lua", 'local mill = require "tidemill"\nlocal job = mill.job("job")\n'
                 'mill.table("table.csv", { key = "id" })\n'
@@ -188,8 +187,7 @@ def a_side_table_that_is_not_text_stops_the_job(place):
 
 # --- files that change ----------------------------------------------------------------------------
 
-@test
-def a_log_in_utf16_is_read_while_it_grows_and_after_a_restart(place):
+def test_a_log_in_utf16_is_read_while_it_grows_and_after_a_restart(place):
     lines = [f"tide {n} \u00e9\u20ac" for n in range(300)]
     data = ("\ufeff" + "".join(line + "\r\n" for line in lines)).encode("utf-16-le")
     jobs.copy_lines(place)
@@ -209,8 +207,8 @@ def a_log_in_utf16_is_read_while_it_grows_and_after_a_restart(place):
 PACKERS = {"gz": gzip.compress, "xz": lzma.compress, "bz2": bz2.compress, "zst": zstd}
 
 
-@test(each=PACKERS)
-def a_log_that_is_packed_is_read_on(place, ending):
+@pytest.mark.parametrize("ending", PACKERS)
+def test_a_log_that_is_packed_is_read_on(place, ending):
     place.write("in/app.log", b"1\n2\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -233,14 +231,14 @@ SCRIPTS = {"UTF-16": SCRIPT.encode("utf-16"), "without a mark": SCRIPT.encode("u
            "an old Mac": SCRIPT.replace("\n", "\r").encode()}
 
 
-@test(each=SCRIPTS)
-def a_script_is_read_in_each_form(place, form):
+@pytest.mark.parametrize("form", SCRIPTS)
+def test_a_script_is_read_in_each_form(place, form):
     place.write("job.lua", SCRIPTS[form])
     check_equal(jobs.run_once(place).exits(0).out, b"1\n", "the row")
 
 
-@test(each=["run", "explain", "test", "lint"])
-def typographic_quotes_in_a_script_are_named(place, command):
+@pytest.mark.parametrize("command", ["run", "explain", "test", "lint"])
+def test_typographic_quotes_in_a_script_are_named(place, command):
     place.write("job.lua", SCRIPT.replace('"job"', "\u201cjob\u201d"))
     end = place.run(command, "job.lua")
     said = end.err + end.out.decode()

@@ -3,9 +3,11 @@ import collections
 import json
 import random
 
+import pytest
+
 import jobs
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 
 EVENTS = 'local events = job:file_stream("events", { format = "json" })\n'
 
@@ -37,8 +39,8 @@ def by_key(events):
     return groups
 
 
-@test(each=("on", "off"))
-def ids_are_exact_in_texts_and_keys(place, jit):
+@pytest.mark.parametrize("jit", ("on", "off"))
+def test_ids_are_exact_in_texts_and_keys(place, jit):
     events = write_events(place, 3000, 10)
     ids = [e["id"] for e in events]
     place.write("names.csv", "id,name\n" + "".join(f"{i},n{i}\n" for i in set(ids[:100])))
@@ -76,8 +78,8 @@ def ids_are_exact_in_texts_and_keys(place, jit):
                        for k, own in by_key(events).items()}, "states")
 
 
-@test(each=(("on", 3000, 30), ("off", 3000, 30), ("on", 60000, 30000)))
-def the_largest_and_smallest_ids_are_exact(place, how):
+@pytest.mark.parametrize("how", (("on", 3000, 30), ("off", 3000, 30), ("on", 60000, 30000)))
+def test_the_largest_and_smallest_ids_are_exact(place, how):
     """With many keys, the running values go to disk."""
     jit, count, keys = how
     events = write_events(place, count, keys)
@@ -109,8 +111,7 @@ def the_largest_and_smallest_ids_are_exact(place, how):
     check_equal(rows(place, "rows"), ids[-1:], "rows:reduce")
 
 
-@test
-def a_literal_that_loses_digits_is_said(place):
+def test_a_literal_that_loses_digits_is_said(place):
     place.write("in/a", "a\n")
     place.write("watched.lua", "return {\n1790123456789012481 }")
     jobs.script(place, 'local watched = require "watched"\n'
@@ -123,8 +124,7 @@ def a_literal_that_loses_digits_is_said(place):
     place.run("repl", "-e", "x = 1790123456789012481").exits(0).says("write 1790123456789012481LL")
 
 
-@test
-def tonumber_says_once_that_it_rounds(place):
+def test_tonumber_says_once_that_it_rounds(place):
     place.write("in/a", "12\n1e30\nx\n9007199254740992\n")
     jobs.script(place, "lines:map(function(l) return tonumber(l) or 0 end):to_stdout()")
     jobs.run_once(place).exits(0).says_not("rounds")

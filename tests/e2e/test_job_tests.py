@@ -1,7 +1,7 @@
 """`tidemill test` as other programs read it, and what a test shows of a job that starts again."""
 import xml.etree.ElementTree
 
-from harness import check_equal, test
+from harness import check_equal
 
 JOB = """
 local mill = require "tidemill"
@@ -18,8 +18,7 @@ return job
 """
 
 
-@test
-def a_junit_file_is_xml_whatever_the_names_hold(place):
+def test_a_junit_file_is_xml_whatever_the_names_hold(place):
     place.write("job.lua", JOB)
     end = place.run("test", "--junit", "report.xml", "job.lua").exits(1)
     check_equal(end.err, "", "standard error")
@@ -34,8 +33,7 @@ def a_junit_file_is_xml_whatever_the_names_hold(place):
     check_equal(failure.text.splitlines()[1:], ['  - "]]>"', '  + "bad # SKIP"'], "the text")
 
 
-@test
-def tap_numbers_the_tests(place):
+def test_tap_numbers_the_tests(place):
     place.write("job.lua", JOB)
     lines = place.run("test", "--tap", "job.lua").exits(1).out.split(b"\n")
     check_equal(lines[:2], [b"TAP version 13", b"ok 1 - job.lua: good"], "the first lines")
@@ -44,8 +42,7 @@ def tap_numbers_the_tests(place):
     check_equal(lines[-3:], [b"1..3", b"# 2 passed, 1 failed", b""], "the end")
 
 
-@test
-def a_filter_that_fits_nothing_is_told(place):
+def test_a_filter_that_fits_nothing_is_told(place):
     place.write("job.lua", JOB)
     place.run("test", "--filter", "goo", "job.lua").exits(0)
     place.run("test", "--filter", "fine", "job.lua").exits(2).says(

@@ -6,12 +6,14 @@ import random
 import subprocess
 import time
 
+import pytest
+
 import jobs
 import joined_logs
 import oracle
 import rotation
 import stepping
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from joined_logs import KINDS, Cri, Plain, script
 
 FAST = ("--option", "batch=20ms")
@@ -40,8 +42,8 @@ def start(place, source="file"):
     return job, job.process.stdin if source == "stdin" else "in/app.log"
 
 
-@test(each=STARTS, sample=0)
-def records_cross_the_borders_of_blocks(place, name):
+@pytest.mark.parametrize("name", STARTS)
+def test_records_cross_the_borders_of_blocks(place, name):
     """One record is longer than two blocks."""
     log = Plain(random.Random(1))
     lines, records = log.make(60000, frames_max=20)
@@ -58,8 +60,8 @@ LIMITS = {f"{kind}, {limit}, {source}": (KINDS[kind], limit, source) for kind in
           for source in ("file", "stdin")}
 
 
-@test(each=LIMITS)
-def small_batches_cut_no_record(place, case):
+@pytest.mark.parametrize("case", LIMITS)
+def test_small_batches_cut_no_record(place, case):
     kind, limit, source = LIMITS[case]
     lines, records = kind(random.Random(case)).make(150)
     path = place.write("in/app.log", "".join(lines))
@@ -68,8 +70,8 @@ def small_batches_cut_no_record(place, case):
     check_rows(place, records)
 
 
-@test(each=("cri", "docker"))
-def parts_are_joined_without_record_begins(place, name):
+@pytest.mark.parametrize("name", ("cri", "docker"))
+def test_parts_are_joined_without_record_begins(place, name):
     lines, records = KINDS[name](random.Random(2)).make(3000, whole_lines=True)
     place.write("in/0.log", "".join(lines))
     place.write("job.lua", script(KINDS[name], 'max_bytes_per_batch = "100KiB"', begins=None))
@@ -77,8 +79,7 @@ def parts_are_joined_without_record_begins(place, name):
     check_rows(place, records)
 
 
-@test
-def the_limit_of_a_batch_counts_records(place):
+def test_the_limit_of_a_batch_counts_records(place):
     place.write("in/app.log", f"{A}\n a\n b\n" * 5)
     place.write("job.lua", script(Plain, "max_records_per_batch = 2")
                 .replace(':to_files("out")', ":count():to_stdout()"))
@@ -93,8 +94,8 @@ FORMS = {
 }
 
 
-@test(each=FORMS)
-def records_are_joined_in_each_form_of_file(place, name):
+@pytest.mark.parametrize("name", FORMS)
+def test_records_are_joined_in_each_form_of_file(place, name):
     encode, options = FORMS[name]
     lines, records = Plain(random.Random(3)).make(9000)
     place.write("in/app.log", encode("".join(lines)))
@@ -103,8 +104,8 @@ def records_are_joined_in_each_form_of_file(place, name):
     check_rows(place, records)
 
 
-@test(each=("utf-8", "gbk", "utf-16le"))
-def keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
+@pytest.mark.parametrize("encoding", ("utf-8", "gbk", "utf-16le"))
+def test_keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
     place.write("job.lua", script(Plain, f'record_wait = "1h", encoding = "{encoding}"'))
     path = place.write("in/app.log", "")
     for text in (f"{A}\n 订单 1\n", " 订单 2\n", f"{B}\n 订单 3\n", f" 订单 4\n{C}\n"):
@@ -117,8 +118,8 @@ def keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
     check_equal(rows(place), wanted, "records")
 
 
-@test(each=("file", "stdin"), sample=0)
-def the_last_record_waits_and_later_lines_are_said(place, source):
+@pytest.mark.parametrize("source", ("file", "stdin"))
+def test_the_last_record_waits_and_later_lines_are_said(place, source):
     place.write("in/app.log", "")
     call = ["stdin{%s}"] if source == "stdin" else []
     place.write("job.lua", script(Plain, 'record_wait = "1h"', *call))
@@ -137,8 +138,8 @@ def the_last_record_waits_and_later_lines_are_said(place, source):
     check_equal(rows(place), [A, f"{B}\n one\n two", " three\n four", C], "records")
 
 
-@test(each={way.__name__: way for way in rotation.LOGROTATE}, sample=0)
-def a_record_that_waits_is_rotated_with_its_log(place, name):
+@pytest.mark.parametrize("name", {way.__name__: way for way in rotation.LOGROTATE})
+def test_a_record_that_waits_is_rotated_with_its_log(place, name):
     rotate = next(way for way in rotation.LOGROTATE if way.__name__ == name)
     log, made, records = rotation.Log(place), Plain(random.Random(4)), []
     place.write("job.lua", script(Plain, 'files = "app.log", record_wait = "1h"'))
@@ -152,8 +153,7 @@ def a_record_that_waits_is_rotated_with_its_log(place, name):
     check_rows(place, records)
 
 
-@test
-def a_record_that_waits_in_a_converted_log_is_packed_with_it(place):
+def test_a_record_that_waits_in_a_converted_log_is_packed_with_it(place):
     first, text = f"{A} 订单", f"{A} 订单\n{B}\n one\n".encode("gbk")
     place.write("in/app.log", text)
     place.write("job.lua", script(Plain, 'encoding = "gbk", record_wait = "1h"'))
@@ -169,8 +169,7 @@ def a_record_that_waits_in_a_converted_log_is_packed_with_it(place):
     check_rows(place, [first, f"{B}\n one", C, C, C])
 
 
-@test(sample=0)
-def a_record_that_waits_in_a_log_that_is_emptied_is_said(place):
+def test_a_record_that_waits_in_a_log_that_is_emptied_is_said(place):
     place.write("in/app.log", f"{A}\n{B}\n")
     place.write("job.lua", script(Plain, 'record_wait = "1h"'))
     job, log = start(place)
@@ -183,8 +182,8 @@ def a_record_that_waits_in_a_log_that_is_emptied_is_said(place):
     job.stop().says(f"app.log was rewritten, and {len(B) + 1} bytes of it were not read")
 
 
-@test(each=KINDS, sample=0)
-def kills_cut_no_record(place, name):
+@pytest.mark.parametrize("name", KINDS)
+def test_kills_cut_no_record(place, name):
     """The log grows by bytes, not by lines, while the job is killed and started again."""
     rng = random.Random(name)
     lines, records = KINDS[name](rng).make(3000)
@@ -206,8 +205,8 @@ def kills_cut_no_record(place, name):
     check_rows(place, records)
 
 
-@test(each={f"{kind}{words}": 0 for kind in KINDS for words in ("", " --once")}, sample=0)
-def records_are_whole_however_they_arrive(place, case):
+@pytest.mark.parametrize("case", {f"{kind}{words}": 0 for kind in KINDS for words in ("", " --once")})
+def test_records_are_whole_however_they_arrive(place, case):
     name, *words = case.split()
     rng = random.Random(case)
     lines, records = KINDS[name](rng).make(20000 if name == "plain" else 4000)
@@ -226,8 +225,8 @@ def records_are_whole_however_they_arrive(place, case):
     check_rows(place, records)
 
 
-@test(each=("", "--once"), sample=0)
-def a_full_log_cuts_no_record(place, words):
+@pytest.mark.parametrize("words", ("", "--once"))
+def test_a_full_log_cuts_no_record(place, words):
     lines, records = Plain(random.Random(5)).make(40000)
     path = place.write("sent", "".join(lines))
     place.write("job.lua", script(Plain, 'record_wait = "1h"', "stdin{%s}"))
@@ -237,8 +236,7 @@ def a_full_log_cuts_no_record(place, words):
     check_rows(place, records)
 
 
-@test
-def a_received_record_that_waits_outlives_a_kill(place):
+def test_a_received_record_that_waits_outlives_a_kill(place):
     place.write("job.lua", script(Plain, 'record_wait = "1h"', "stdin{%s}"))
     job, pipe = start(place, "stdin")
     job.feed(pipe, f"{A}\n{B}\n one\n")
@@ -248,8 +246,7 @@ def a_received_record_that_waits_outlives_a_kill(place):
     check_equal(rows(place), [A, f"{B}\n one\n two", C], "records")
 
 
-@test(sample=0)
-def a_record_over_the_limit_is_one_dead_letter(place):
+def test_a_record_over_the_limit_is_one_dead_letter(place):
     place.write("in/app.log", f"{A}\n{B}\n" + ("\t" + "x" * 1022 + "\n") * 17000 + f"{C}\n")
     place.write("job.lua", script(Plain))
     jobs.run_once(place).says(r"app.log:2: a record of 17001 lines and \d+ bytes")
@@ -258,8 +255,8 @@ def a_record_over_the_limit_is_one_dead_letter(place):
                 [(len(A) + 1, B.encode())], "dead letters")
 
 
-@test(each=("plain", "cri"))
-def a_record_has_the_place_of_its_first_line(place, name):
+@pytest.mark.parametrize("name", ("plain", "cri"))
+def test_a_record_has_the_place_of_its_first_line(place, name):
     texts = [A, " one", " two", B, " three", C]
     lines = [t + "\r\n" if name == "plain" else Cri(None).line("stderr", t, True) for t in texts]
     place.write("in/app.log", "".join(lines))
@@ -272,8 +269,7 @@ def a_record_has_the_place_of_its_first_line(place, name):
     check_equal([d["offset"] for d in jobs.letters_of(place)], [len("".join(lines[:3]))], "offsets")
 
 
-@test
-def times_of_joined_records_follow_their_file(place):
+def test_times_of_joined_records_follow_their_file(place):
     """The year is that of the file, and the hour that comes twice follows the order."""
     minutes = [*range(110, 180), *range(120, 190)]
     path = place.write("in/app.log", "".join(
@@ -285,8 +281,7 @@ def times_of_joined_records_follow_their_file(place):
     check_equal(rows(place), [1698537000000 + n * 60000 for n in range(len(minutes))], "times")
 
 
-@test
-def a_stream_that_is_silent_does_not_hold_back_the_other(place):
+def test_a_stream_that_is_silent_does_not_hold_back_the_other(place):
     log = Cri(None)
     lines = [log.line("stderr", A, True), log.line("stdout", B, True)]
     log.count = 3600 * 1000 + 1
@@ -296,8 +291,7 @@ def a_stream_that_is_silent_does_not_hold_back_the_other(place):
     check_equal(rows(place), [f"stderr {A}", f"stdout {B}"], "records")
 
 
-@test
-def a_record_that_waits_holds_the_watermark(place):
+def test_a_record_that_waits_holds_the_watermark(place):
     place.write("in/a.log", f"{A}\n")
     place.write("in/b.log", "2024-05-13 11:00:00 INFO x\n2024-05-13 12:00:00 INFO y\n")
     place.write("job.lua", script(Plain, 'record_wait = "1h"').replace(":map(function(e) return e end)", """
@@ -311,8 +305,8 @@ def a_record_that_waits_holds_the_watermark(place):
     check_equal(len(rows(place)), 3, "windows")
 
 
-@test(each=("file", "stdin"), sample=0)
-def a_reload_changes_how_lines_are_joined(place, source):
+@pytest.mark.parametrize("source", ("file", "stdin"))
+def test_a_reload_changes_how_lines_are_joined(place, source):
     call = ["stdin{%s}"] if source == "stdin" else []
     place.write("in/app.log", "")
     place.write("job.lua", script(Plain, "", *call, begins=None))

@@ -4,11 +4,13 @@ import os
 import random
 import shutil
 
+import pytest
+
 import jobs
 import kept_past
 import oracle
 import past_jobs
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from test_space import MIB, fill, small_disk
 
 TOTALS = ("lines:map_to_pair(function(s) return s, 1 end)"
@@ -32,8 +34,7 @@ def past_of(place, *job):
     return json.loads(place.run("stats", "--json", *(job or ["job"])).exits(0).out)["past"]
 
 
-@test
-def each_batch_is_recorded_with_a_hash_that_does_not_depend_on_workers(place):
+def test_each_batch_is_recorded_with_a_hash_that_does_not_depend_on_workers(place):
     add_lines(place, "a", 3000)
     jobs.script(place, TOTALS.replace("to_files('out', ", "to_stdout("), "batch_bytes = '64KiB'")
     runs = []
@@ -46,8 +47,7 @@ def each_batch_is_recorded_with_a_hash_that_does_not_depend_on_workers(place):
     check_equal(runs[1], runs[0], "batches with three workers")
 
 
-@test(sample=0)
-def a_reload_takes_a_checkpoint_and_can_end_the_past(place):
+def test_a_reload_takes_a_checkpoint_and_can_end_the_past(place):
     data = jobs.data_of(place)
     add_lines(place, "a", 10)
     jobs.script(place, TOTALS, "batch = '50ms'")
@@ -68,8 +68,7 @@ def a_reload_takes_a_checkpoint_and_can_end_the_past(place):
     check(kept_past.check_whole(data)[0].number > 3, "it does not begin with the last reload")
 
 
-@test(sample=0)
-def a_checkpoint_knows_how_long_the_input_has_been_silent(place):
+def test_a_checkpoint_knows_how_long_the_input_has_been_silent(place):
     """The store does not. A fork must close the window in the same batch."""
     body = ('events:event_time("t", {unit = "ms", max_delay = "0s", idle = "1500ms"}):key_by("k")'
             ':tumbling("100ms"):count():to_files("out")')
@@ -85,8 +84,7 @@ def a_checkpoint_knows_how_long_the_input_has_been_silent(place):
     job.ask("diff", "job.lua").exits(0).says_not("repeatable")
 
 
-@test(sample=0)
-def a_past_that_others_have_outdated_begins_anew(place):
+def test_a_past_that_others_have_outdated_begins_anew(place):
     data = jobs.data_of(place)
     jobs.script(place, TOTALS)
 
@@ -107,8 +105,7 @@ def a_past_that_others_have_outdated_begins_anew(place):
     check_equal([b.records for b in kept_past.check_whole(data)], [40], "after --fresh")
 
 
-@test(sample=0)
-def the_copy_of_a_table_is_only_for_the_jobs_user(place):
+def test_the_copy_of_a_table_is_only_for_the_jobs_user(place):
     """Its file may be that, too."""
     place.write("tokens.csv", "name,token\nann,abracadabra\n").chmod(0o600)
     jobs.script(place, 'local tokens = mill.table("tokens.csv", {key = "name"}) '
@@ -120,8 +117,7 @@ def the_copy_of_a_table_is_only_for_the_jobs_user(place):
                 ["0o100600"], "modes")
 
 
-@test(sample=0)
-def no_folder_of_a_command_stays(place):
+def test_no_folder_of_a_command_stays(place):
     """One that root has made would keep the job's user from making his own in it."""
     forks = jobs.data_of(place) / "past/forks"
     jobs.script(place, TOTALS)
@@ -136,8 +132,7 @@ def size_of(folder):
     return sum({s.st_ino: s.st_size for s in files}.values())
 
 
-@test(sample=0)
-def over_a_day_the_past_stays_within_keep_max(place):
+def test_over_a_day_the_past_stays_within_keep_max(place):
     """A batch is four minutes, and 64 lines. The log is not packed: with these sizes the past
     reaches its limit, and both stores are in the same shape when a run ends."""
     jobs.script(place, TOTALS.replace("to_files('out', ", "to_stdout("),
@@ -155,8 +150,7 @@ def over_a_day_the_past_stays_within_keep_max(place):
     check("has reached keep_max" in said and DROPPED not in said, "it said: {}", said)
 
 
-@test(sample=0)
-def a_state_too_large_for_keep_max_is_said_once(place):
+def test_a_state_too_large_for_keep_max_is_said_once(place):
     jobs.script(place, TOTALS, "batch = '1m', batch_bytes = '64KiB', keep_max = '1MiB'")
     add_lines(place, "a", 40_000)
     end = jobs.run_once(place, "job.lua", "--clock", "virtual").exits(0)
@@ -165,8 +159,7 @@ def a_state_too_large_for_keep_max_is_said_once(place):
     check_all_came(place)
 
 
-@test(sample=0)
-def a_full_disk_drops_the_past_first(place):
+def test_a_full_disk_drops_the_past_first(place):
     """The job needs the room that its past has. Nobody makes any other. Checkpoints share most of
     their files with the store, so the past gets the copy of a large table."""
     place.write("wide.csv", "name,text\n" + "".join(f"{n},{'x' * 1000}\n" for n in range(16_000)))
@@ -184,8 +177,8 @@ def a_full_disk_drops_the_past_first(place):
         check_all_came(place)
 
 
-@test(sample=0, each=["commit_before_write:enospc@3", "past_write:enospc@2"])
-def a_write_that_finds_the_disk_full_drops_the_past_and_it_is_counted(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write:enospc@3", "past_write:enospc@2"])
+def test_a_write_that_finds_the_disk_full_drops_the_past_and_it_is_counted(place, failpoint):
     jobs.script(place, TOTALS, "batch = '50ms', batch_bytes = '4KiB'")
     add_lines(place, "a", 10)
     running = place.start("run", "job.lua", program=DEBUG, env={
@@ -201,8 +194,7 @@ def a_write_that_finds_the_disk_full_drops_the_past_and_it_is_counted(place, fai
     check_all_came(place)
 
 
-@test(sample=0)
-def the_past_leaves_the_last_room_to_the_job(place):
+def test_the_past_leaves_the_last_room_to_the_job(place):
     jobs.script(place, TOTALS)
     add_lines(place, "a", 10)
     jobs.run_once(place).exits(0)

@@ -9,7 +9,7 @@ import signal
 
 import jobs
 import stepping
-from harness import DEBUG, WAIT_S, check, check_equal, test
+from harness import DEBUG, WAIT_S, check, check_equal
 
 ADD = "lines:map(function(s) return s + 1 end):count():to_stdout()"
 WHY = r"job\.lua:4: attempt to perform arithmetic on local 's' \(a string value\)"
@@ -19,8 +19,7 @@ def lines_of(result):
     return result.err.splitlines()
 
 
-@test
-def one_bad_file_of_a_thousand_is_one_line(place):
+def test_one_bad_file_of_a_thousand_is_one_line(place):
     for n in range(999):
         place.write(f"in/{n}.txt", f"{n}\n")
     place.write("in/bad.txt", "1\n2\nthree\n4\n")
@@ -31,15 +30,13 @@ def one_bad_file_of_a_thousand_is_one_line(place):
              r"\.tidemill/job/dead_letters: in/bad\.txt:3: " + WHY + "\n$")
 
 
-@test
-def a_clean_run_says_nothing(place):
+def test_a_clean_run_says_nothing(place):
     place.write("in/a.txt", "1\n")
     jobs.script(place, ADD)
     check_equal(jobs.run_once(place).exits(0).err, "", "standard error")
 
 
-@test
-def a_job_that_stops_for_its_errors_says_the_most_frequent(place):
+def test_a_job_that_stops_for_its_errors_says_the_most_frequent(place):
     place.write("in/a.txt", "0\n" * 120 + "x\n" * 40 + "y\n" * 90)
     jobs.script(place, "lines:map(function(s)\n   if s == 'x' then error('rare') end\n"
                 "   return s + 1\nend):to_stdout()")
@@ -49,8 +46,7 @@ def a_job_that_stops_for_its_errors_says_the_most_frequent(place):
              r"the first: in/a\.txt:161: job\.lua:6: attempt")
 
 
-@test
-def a_script_that_was_mended_begins_anew(place):
+def test_a_script_that_was_mended_begins_anew(place):
     """The errors of the script before do not stop it."""
     place.write("in/1", "".join(f"{n}\n" for n in range(200)))
     jobs.script(place, "lines:map(function(l) return l.x.y end):to_stdout()")
@@ -61,8 +57,7 @@ def a_script_that_was_mended_begins_anew(place):
     check_equal((end.out, end.err), (b"200\n", ""), "the end")
 
 
-@test
-def good_records_do_not_stop_a_job_for_earlier_ones(place):
+def test_good_records_do_not_stop_a_job_for_earlier_ones(place):
     place.write("in/1", "x\n" * 200)
     jobs.script(place, ADD)
     jobs.run_once(place).exits(1)
@@ -70,8 +65,7 @@ def good_records_do_not_stop_a_job_for_earlier_ones(place):
     check_equal(jobs.run_once(place).exits(0).out, b"200\n", "rows")
 
 
-@test
-def programs_get_fields(place):
+def test_programs_get_fields(place):
     place.write("in/a.gz", gzip.compress(b"1\ntwo\nthree\n"))
     jobs.script(place, ADD)
     end = jobs.run_once(place, "job.lua", "--log-format", "json").exits(0)
@@ -83,8 +77,7 @@ def programs_get_fields(place):
                        "kept_in": ".tidemill/job/dead_letters"}, "fields")
 
 
-@test
-def a_run_that_is_killed_leaves_a_word_to_the_next(place):
+def test_a_run_that_is_killed_leaves_a_word_to_the_next(place):
     place.write("in/a.txt", "1\nx\ny\n")
     jobs.script(place, ADD)
     jobs.run_once(place, program=DEBUG, may_die=True,
@@ -96,8 +89,7 @@ def a_run_that_is_killed_leaves_a_word_to_the_next(place):
     jobs.run_once(place).exits(0).says_not("warning")
 
 
-@test
-def what_a_running_job_said_is_not_said_again(place):
+def test_what_a_running_job_said_is_not_said_again(place):
     place.write("in/a.txt", "x\n")
     jobs.script(place, "job:on('batch_started', function() print('next') end)\n"
                 "lines:map(function(s) return s + 1 end):to_files('out')",
@@ -108,8 +100,7 @@ def what_a_running_job_said_is_not_said_again(place):
     jobs.run_once(place).exits(0).says_not("of the previous run")
 
 
-@test
-def an_epoch_that_runs_again_counts_once(place):
+def test_an_epoch_that_runs_again_counts_once(place):
     """The record that runs past its deadline makes it run again."""
     place.write("in/a.txt", "x\n" * 9 + "loop\n")
     jobs.script(place, "lines:map(function(s) while s == 'loop' do end return s + 1 end):to_stdout()",
@@ -118,15 +109,13 @@ def an_epoch_that_runs_again_counts_once(place):
                                        r"1 record failed.*in/a\.txt:10: ran past its deadline")
 
 
-@test
-def what_ends_a_job_says_where_the_record_is(place):
+def test_what_ends_a_job_says_where_the_record_is(place):
     place.write("in/a.txt", "1\n" * 9 + "x\n")
     jobs.script(place, ADD, options="on_error = 'fail', workers = 1")
     jobs.run_once(place).exits(1).says(r"tidemill: in/a\.txt:10: map at job\.lua:4: ")
 
 
-@test
-def a_deadline_says_where_the_record_is(place):
+def test_a_deadline_says_where_the_record_is(place):
     place.write("in/a.txt", "1\n" * 9 + "loop\n")
     loop = "lines:map(function(s) while s == 'loop' do end return s end):to_stdout()"
     notice = r"in/a\.txt:10: map at job\.lua:4: a call ran past its deadline"
@@ -136,8 +125,7 @@ def a_deadline_says_where_the_record_is(place):
     jobs.run_once(place, "job.lua", "--fresh").exits(1).says(notice + ", more often")
 
 
-@test
-def what_fails_after_a_shuffle_says_its_key(place):
+def test_what_fails_after_a_shuffle_says_its_key(place):
     place.write("in/a.txt", "tide\nmill\n")
     jobs.script(place, "lines:map_to_pair(function(s) return s, 1 end)"
                 ":update_state_by_key(function(vs, s) return s + 1 end):to_stdout()",
@@ -145,8 +133,7 @@ def what_fails_after_a_shuffle_says_its_key(place):
     jobs.run_once(place).exits(1).says(r'tidemill: key "(tide|mill)": update_state_by_key at ')
 
 
-@test
-def the_key_of_an_earlier_operator_is_named_as_such(place):
+def test_the_key_of_an_earlier_operator_is_named_as_such(place):
     place.write("in/a.txt", "tide\n")
     pairs = "lines:map_to_pair(function(s) return s, 1 end)"
     jobs.script(place, pairs + ":reduce_by_key(mill.sum):map(function() error('no') end):to_stdout()")
@@ -155,8 +142,7 @@ def the_key_of_an_earlier_operator_is_named_as_such(place):
     jobs.run_once(place, "job.lua", "--fresh").says('key "tide"').says_not("the key shown")
 
 
-@test
-def what_fails_behind_a_count_says_its_batch(place):
+def test_what_fails_behind_a_count_says_its_batch(place):
     """It has neither a place in the input nor a key."""
     place.write("in/a.txt", "tide\nmill\n")
     jobs.script(place, "lines:count():top(1, function(n) return n end)"
@@ -164,8 +150,7 @@ def what_fails_behind_a_count_says_its_batch(place):
     jobs.run_once(place).exits(0).says("1 record failed, .*: the result of batch 1: .*: no")
 
 
-@test
-def a_folder_that_is_gone_is_one_warning(place):
+def test_a_folder_that_is_gone_is_one_warning(place):
     place.write("in/a.txt", "1\n")
     jobs.script(place, ADD, options="batch = '20ms'")
     job = stepping.start(place, "job.lua")
@@ -186,8 +171,7 @@ def read_terminal(terminal, text):
     return came
 
 
-@test
-def a_warning_does_not_stand_behind_the_status_line(place):
+def test_a_warning_does_not_stand_behind_the_status_line(place):
     place.write("in/a.txt", "1\n")
     jobs.script(place, ADD, options="batch = '50ms'")
     terminal, side = pty.openpty()

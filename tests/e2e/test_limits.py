@@ -10,10 +10,12 @@ import subprocess
 import threading
 import time
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from test_sockets import connect
 
 LINE, LINES = 10, 2000
@@ -33,8 +35,8 @@ def check_parts(place, at_most):
     return len(sizes)
 
 
-@test(each=(1, 4))
-def once_takes_so_many_bytes_of_files_in_each_epoch(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_once_takes_so_many_bytes_of_files_in_each_epoch(place, workers):
     place.write("in/1.txt", TEXT[:LINE * 1234])
     place.write("in/2.txt", TEXT[LINE * 1234:])
     job_of(place, "text_file_stream('in', {max_bytes_per_batch = '1000B'})", f"workers = {workers}")
@@ -42,16 +44,14 @@ def once_takes_so_many_bytes_of_files_in_each_epoch(place, workers):
     check_equal(check_parts(place, 1000), LINES * LINE // 1000, "epochs")
 
 
-@test
-def a_limit_ends_with_its_last_line(place):
+def test_a_limit_ends_with_its_last_line(place):
     place.write("in/1.txt", TEXT)
     job_of(place, "text_file_stream('in', {max_bytes_per_batch = '1001B'})")
     jobs.run_once(place).exits(0)
     check_parts(place, 1010)
 
 
-@test
-def once_takes_so_many_bytes_of_standard_input_in_each_epoch(place):
+def test_once_takes_so_many_bytes_of_standard_input_in_each_epoch(place):
     place.write("text", TEXT)
     job_of(place, "stdin{max_bytes_per_batch = '1000B'}")
     with open(place / "text", "rb") as file:
@@ -59,8 +59,8 @@ def once_takes_so_many_bytes_of_standard_input_in_each_epoch(place):
     check_equal(check_parts(place, 1000), LINES * LINE // 1000, "epochs")
 
 
-@test(each=(1, 4))
-def limited_epochs_go_on_after_kills(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_limited_epochs_go_on_after_kills(place, workers):
     place.write("in/1.txt", TEXT)
     job_of(place, "text_file_stream('in', {max_bytes_per_batch = '500B'})",
            f"batch = '20ms', workers = {workers}")
@@ -99,8 +99,8 @@ def check_lines(place, lines):
           len(lines))
 
 
-@test(each=(("1", "on"), ("4", "on"), ("4", "off")))
-def once_takes_so_many_lines_of_files_in_each_epoch(place, given):
+@pytest.mark.parametrize("given", (("1", "on"), ("4", "on"), ("4", "off")))
+def test_once_takes_so_many_lines_of_files_in_each_epoch(place, given):
     workers, jit = given
     lines = numbers(5000, random.Random(1))
     lines[4000] = lines[-1] = b"without an end"
@@ -116,8 +116,8 @@ def once_takes_so_many_lines_of_files_in_each_epoch(place, given):
     jobs.run_once(place, "job.lua", "--jit", jit).exits(0).says("nothing new: 3 files done")
 
 
-@test(each=(1, 4))
-def lines_are_counted_over_many_blocks(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_lines_are_counted_over_many_blocks(place, workers):
     text = b"".join(b"%099d\n" % n for n in range(200_000))
     place.write("in/1.txt", text)
     job_of(place, "text_file_stream('in', {max_records_per_batch = 90001}):count()",
@@ -126,8 +126,7 @@ def lines_are_counted_over_many_blocks(place, workers):
     check_equal(jobs.lines_out(place), [b"90001", b"90001", b"19998"], "counts")
 
 
-@test
-def of_two_limits_the_first_one_ends_the_epoch(place):
+def test_of_two_limits_the_first_one_ends_the_epoch(place):
     place.write("in/1.txt", b"a\n" * 10 + b"x" * 99 + b"\n" + b"b\n" * 10)
     job_of(place,
            "text_file_stream('in', {max_records_per_batch = 8, max_bytes_per_batch = '50B'})")
@@ -135,8 +134,7 @@ def of_two_limits_the_first_one_ends_the_epoch(place):
     check_equal(sizes_of(place), [8, 3, 8, 2], "lines of the epochs")
 
 
-@test
-def a_packed_file_comes_whole_and_alone(place):
+def test_a_packed_file_comes_whole_and_alone(place):
     place.write("in/1.txt", b"a\n" * 5)
     place.write("in/2.gz", gzip.compress(b"b\n" * 50))
     place.write("in/3.txt", b"c\n" * 5)
@@ -148,8 +146,8 @@ def a_packed_file_comes_whole_and_alone(place):
     check_equal(sizes_of(place), [3, 2, 50, 3, 2], "lines of the epochs")
 
 
-@test(each=(1, 4))
-def once_takes_so_many_lines_of_standard_input(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_once_takes_so_many_lines_of_standard_input(place, workers):
     lines = numbers(3000, random.Random(2))
     job_of(place, "stdin{max_records_per_batch = 700}", f"workers = {workers}")
     running = place.start("run", "--once", "job.lua", stdin=subprocess.PIPE)
@@ -164,8 +162,8 @@ def once_takes_so_many_lines_of_standard_input(place, workers):
     check_equal(sizes_of(place), [700] * 4 + [200], "lines of the epochs")
 
 
-@test(each=(1, 4))
-def a_limited_listener_takes_so_many_lines_in_each_batch(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_a_limited_listener_takes_so_many_lines_in_each_batch(place, workers):
     job_of(place, "listen('tcp://127.0.0.1:0', {max_records_per_batch = 40})",
            f"batch = '20ms', workers = {workers}")
     job = stepping.start(place, "job.lua")
@@ -181,8 +179,7 @@ def a_limited_listener_takes_so_many_lines_in_each_batch(place, workers):
     check_equal([letter["record"] for letter in jobs.letters_of(place)], [b"unfinished"], "letters")
 
 
-@test
-def a_limited_socket_takes_so_many_lines_in_each_batch(place):
+def test_a_limited_socket_takes_so_many_lines_in_each_batch(place):
     server = socket.create_server(("127.0.0.1", 0))
     lines = [b"%d" % n for n in range(300)]
 
@@ -201,8 +198,8 @@ def a_limited_socket_takes_so_many_lines_in_each_batch(place):
     check_equal(sizes_of(place), batches_of(300, 40), "lines of the epochs")
 
 
-@test(each=(1, 4))
-def limited_lines_go_on_after_kills(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_limited_lines_go_on_after_kills(place, workers):
     place.write("in/1.txt", TEXT)
     job_of(place, "text_file_stream('in', {max_records_per_batch = 37})",
            f"batch = '20ms', workers = {workers}")
@@ -218,8 +215,7 @@ def limited_lines_go_on_after_kills(place, workers):
     check_equal(sizes_of(place), batches_of(LINES, 37), "lines of the epochs")
 
 
-@test
-def a_limited_rate_gives_all_its_values(place):
+def test_a_limited_rate_gives_all_its_values(place):
     job_of(place, "rate_stream{rows_per_second = 10, rows = 95, max_records_per_batch = 20}"
                   ":map(function(e) return tostring(e.value) end)")
     jobs.run_once(place).exits(0)
@@ -227,8 +223,7 @@ def a_limited_rate_gives_all_its_values(place):
     check_equal(sizes_of(place), batches_of(95, 20), "lines of the epochs")
 
 
-@test
-def a_key_with_too_many_values_in_a_batch_goes_on_as_the_message_says(place):
+def test_a_key_with_too_many_values_in_a_batch_goes_on_as_the_message_says(place):
     place.write("in/1.txt", b"k" + b"x" * 99998 + b"\n" + (b"y" * 99999 + b"\n") * 699)
     jobs.script(place, "lines:map_to_pair(function(l) return 'hot', l end)"
                        ":update_state_by_key(function(values, n) n = n or 0"

@@ -8,13 +8,15 @@ import signal
 import socket
 import subprocess
 
+import pytest
+
 import control
 import jobs
 import oracle
 import reloading
 import stepping
 import windows_oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from reloading import COUNTED, Live, PAIRS, check_totals, totals
 
 RELOADS = 4
@@ -68,8 +70,8 @@ FEEDS = {
 }
 
 
-@test(each=FEEDS)
-def each_line_comes_once_while_scripts_take_over(place, source):
+@pytest.mark.parametrize("source", FEEDS)
+def test_each_line_comes_once_while_scripts_take_over(place, source):
     job = reloaded(place, options=FEEDS[source].options, feed=FEEDS[source])
     batches = job.check()
     if source != "files that grow" and source != "a log that is rotated":
@@ -78,8 +80,7 @@ def each_line_comes_once_while_scripts_take_over(place, source):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_job_whose_input_has_ended_listens(place):
+def test_a_job_whose_input_has_ended_listens(place):
     """The source has the same name: only what it reads is another."""
     script = """local mill = require "tidemill"
     local job = mill.job("job", {batch = "20ms"})
@@ -112,15 +113,14 @@ UPDATED = PAIRS + """:update_state_by_key(function(values, s)
 end, {emit = "changed"}):map(function(key, s) return {NUMBER, key, s.n, s.sum} end):to_files("out")"""
 
 
-@test(each=["map_with_state", "update_state_by_key"])
-def a_state_of_keys_goes_on(place, operator):
+@pytest.mark.parametrize("operator", ["map_with_state", "update_state_by_key"])
+def test_a_state_of_keys_goes_on(place, operator):
     is_each = operator == "map_with_state"
     job = reloaded(place, COUNTED if is_each else UPDATED)
     check_totals(place, job.check(), is_each)
 
 
-@test
-def a_key_times_out_once_while_scripts_take_over(place):
+def test_a_key_times_out_once_while_scripts_take_over(place):
     body = PAIRS + """:map_with_state(function(key, _, state)
        if state.timing_out then return key end
        state:update(1)
@@ -168,14 +168,14 @@ def check_open_windows(place, name, kind):
     return job, set(numbers)
 
 
-@test(each=WINDOWS, sample=0)
-def open_windows_go_on(place, name):
+@pytest.mark.parametrize("name", WINDOWS)
+def test_open_windows_go_on(place, name):
     job, numbers = check_open_windows(place, name, Stepped)
     check_equal(numbers, set(range(1, job.saved + 1)), "scripts")
 
 
-@test(each=WINDOWS, sample=0)
-def open_windows_go_on_while_lines_flow(place, name):
+@pytest.mark.parametrize("name", WINDOWS)
+def test_open_windows_go_on_while_lines_flow(place, name):
     """On the machine's clock, where workers fill batches ahead. A script may close no window."""
     check_open_windows(place, name, Live)
 
@@ -183,8 +183,7 @@ def open_windows_go_on_while_lines_flow(place, name):
 QUIET = reloading.WINDOW.replace("(%d+)')) end)", "(%d+)')) end, {idle = '1s'})")
 
 
-@test
-def a_file_gets_idle_while_scripts_take_over(place):
+def test_a_file_gets_idle_while_scripts_take_over(place):
     """It holds no window up, although no script runs for as long as that takes."""
     (place / "in").mkdir()
     place.write("in/old", "k0 0 0\n")
@@ -227,8 +226,8 @@ OUTPUTS = {
 }
 
 
-@test(each=OUTPUTS)
-def an_output_has_each_row_once(place, name):
+@pytest.mark.parametrize("name", OUTPUTS)
+def test_an_output_has_each_row_once(place, name):
     body, read = OUTPUTS[name]
     with Live(place, body, "allow = {'io'}") as job:
         for _ in range(RELOADS):
@@ -252,8 +251,7 @@ SLOW = """lines:for_each_batch(function()
 end)"""
 
 
-@test
-def a_function_that_was_too_slow_gets_no_more_batches(place):
+def test_a_function_that_was_too_slow_gets_no_more_batches(place):
     """Those that wait go to the next script's."""
     with Live(place, SLOW, 'allow = {"io", "os"}, deadline = "200s"', words=jobs.DEBUG_LOG) as job:
         job.running.wait_for_text("16 batches are not published yet")
@@ -268,8 +266,7 @@ def a_function_that_was_too_slow_gets_no_more_batches(place):
     job.check()
 
 
-@test
-def dead_letters_are_kept_once(place):
+def test_dead_letters_are_kept_once(place):
     body = """lines:filter(function(line)
        if line:find("77$") then error("seven for NUMBER") end
        return false
@@ -285,8 +282,7 @@ def dead_letters_are_kept_once(place):
 
 # --- what the user sees ---------------------------------------------------------------------------
 
-@test
-def an_output_that_moves_begins_with_the_new_script(place):
+def test_an_output_that_moves_begins_with_the_new_script(place):
     """What the old script made is in the old folder, to its last row."""
     out = ROWS + ":to_files('FOLDER', {format = 'text', roll = '1GiB'})"
     with Live(place, out.replace("FOLDER", "one")) as job:
@@ -299,8 +295,7 @@ def an_output_that_moves_begins_with_the_new_script(place):
         check(oracle.part_bytes(place / folder).splitlines() == wanted, "rows of {}", folder)
 
 
-@test
-def an_operator_is_added_and_counts_from_then_on(place):
+def test_an_operator_is_added_and_counts_from_then_on(place):
     with Live(place) as job:
         end = job.reload(COUNTED)
         check("map_with_state" in end.out.decode(), "the changes: {}", end.out)
@@ -310,8 +305,7 @@ def an_operator_is_added_and_counts_from_then_on(place):
     check_equal(sorted(oracle.part_rows(place / "out")), sorted(wanted), "rows")
 
 
-@test
-def check_changes_nothing(place):
+def test_check_changes_nothing(place):
     with Live(place) as job:
         job.save(COUNTED)
         end = job.ask("--check").exits(0)
@@ -321,8 +315,7 @@ def check_changes_nothing(place):
     job.check([1])
 
 
-@test
-def a_restart_after_a_reload_runs_the_new_script(place):
+def test_a_restart_after_a_reload_runs_the_new_script(place):
     """Its `--set` and `--option` values, too."""
     with Live(place, ROWS.replace("NUMBER", "' .. mill.arg('x', 'none') .. '").replace('"', "'")
               + ":to_files('out', {format = 'text'})") as job:

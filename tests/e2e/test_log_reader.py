@@ -6,7 +6,9 @@ import pty
 import re
 import socket
 
-from harness import check, check_equal, test, wait_until
+import pytest
+
+from harness import check, check_equal, wait_until
 
 SCRIPT = """local mill = require "tidemill"
 local job = mill.job("loud", { batch = "100ms", workers = 1, deadline = "10m" })
@@ -44,15 +46,15 @@ def start(place, count, make, *options):
     return job, open(reader, "rb")
 
 
-@test(each=[pipe, journal, terminal], sample=0)
-def a_log_that_nobody_reads_stops_neither_the_job_nor_its_end(place, make):
+@pytest.mark.parametrize("make", [pipe, journal, terminal])
+def test_a_log_that_nobody_reads_stops_neither_the_job_nor_its_end(place, make):
     job, log = start(place, 6000, make)
     with log:
         job.signal(15).wait().exits(0)
 
 
-@test(each=["text", "json"], sample=0)
-def lines_that_the_log_loses_are_counted(place, form):
+@pytest.mark.parametrize("form", ["text", "json"])
+def test_lines_that_the_log_loses_are_counted(place, form):
     job, log = start(place, 9000, pipe, "--log-format", form)
     numbers, lost = [], 0
     with log:
@@ -69,8 +71,7 @@ def lines_that_the_log_loses_are_counted(place, form):
         job.signal(15).wait().exits(0)
 
 
-@test
-def a_late_reader_of_the_log_gets_every_line_at_the_end(place):
+def test_a_late_reader_of_the_log_gets_every_line_at_the_end(place):
     job, log = start(place, 2000, pipe, "--once")
     with log:
         numbers = re.findall(PRINTED, log.read().decode())

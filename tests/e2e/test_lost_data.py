@@ -2,12 +2,11 @@
 import shutil
 
 import jobs
-from harness import check, check_equal, test
+from harness import check, check_equal
 from test_backup_series import INTO, back_up, check_lines, names, work
 
 
-@test(sample=0)
-def what_a_refused_start_leaves_is_not_added_to_the_backups(place):
+def test_what_a_refused_start_leaves_is_not_added_to_the_backups(place):
     work(place, 0).exits(0)
     real = back_up(place)
     shutil.rmtree(jobs.data_of(place))
@@ -21,8 +20,7 @@ def what_a_refused_start_leaves_is_not_added_to_the_backups(place):
     check_lines(place, 2)
 
 
-@test(sample=0)
-def restore_does_not_choose_between_data_directories(place):
+def test_restore_does_not_choose_between_data_directories(place):
     work(place, 0).exits(0)
     older, real = back_up(place), back_up(place)
     for lost in (jobs.data_of(place), place / "out", place / "counts"):

@@ -2,9 +2,10 @@
 import re
 import ssl
 
+import pytest
+
 import jobs
 from certificates import Authority, Certificate
-from harness import test
 from web_server import serve
 
 ZONED = {
@@ -25,8 +26,8 @@ def write_job(place, body):
                            f'local lines = job:text_file_stream("in")\n{body}\nreturn job\n')
 
 
-@test(each=list(ZONED))
-def a_zone_that_is_not_in_tzdir_names_the_folder_and_the_variable(place, kind):
+@pytest.mark.parametrize("kind", list(ZONED))
+def test_a_zone_that_is_not_in_tzdir_names_the_folder_and_the_variable(place, kind):
     def run(zone, folder):
         write_job(place, ZONED[kind] % zone + ":to_stdout()")
         return jobs.run_once(place, env={"TZDIR": folder}).exits(2)
@@ -38,8 +39,8 @@ def a_zone_that_is_not_in_tzdir_names_the_folder_and_the_variable(place, kind):
     run("Europe/Olso", "").says("Europe/Copenhagen").says_not("TZDIR")
 
 
-@test(each=list(ASKING))
-def an_unknown_authority_of_a_web_server_names_ca_file(place, kind):
+@pytest.mark.parametrize("kind", list(ASKING))
+def test_an_unknown_authority_of_a_web_server_names_ca_file(place, kind):
     def run(options):
         write_job(place, ASKING[kind] % (server.url.replace("http:", "https:"), options))
         return jobs.run_once(place, "job.lua", "--fresh")

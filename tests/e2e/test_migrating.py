@@ -2,11 +2,13 @@
 becomes of values that it cannot change."""
 import signal
 
+import pytest
+
 import control
 import jobs
 import oracle
 import stepping
-from harness import DEBUG, check_equal, test, wait_until
+from harness import DEBUG, check_equal, wait_until
 
 PAIRS = "lines:map_to_pair(function(s) return s, 1 end)"
 FORWARD = "version = 2, migrate = function(old, key) return {count = old, was = key} end"
@@ -50,8 +52,7 @@ class Counting:
                 for row in oracle.part_rows(self.place / "out")]
 
 
-@test
-def a_state_changes_its_form_when_a_record_comes(place):
+def test_a_state_changes_its_form_when_a_record_comes(place):
     job = Counting(place)
     job.run(NUMBER % "", "aab").exits(0)
     job.run(TABLE % FORWARD, "abbc").exits(0)
@@ -61,8 +62,7 @@ def a_state_changes_its_form_when_a_record_comes(place):
                              ["a", 4, "a"], ["c", 2, "c"]], "rows")
 
 
-@test
-def another_form_is_refused_without_migrate(place):
+def test_another_form_is_refused_without_migrate(place):
     job = Counting(place)
     job.run(NUMBER % "", "a").exits(0)
     job.run(TABLE % "version = 2", "a").exits(3).says("has version 1 in the data directory", "migrate = ")
@@ -73,8 +73,7 @@ def another_form_is_refused_without_migrate(place):
 FAILING = FORWARD.replace("return", "if old > 1 then error('no ' .. key) end return")
 
 
-@test
-def a_script_whose_migrate_fails_in_its_first_epoch_commits_nothing(place):
+def test_a_script_whose_migrate_fails_in_its_first_epoch_commits_nothing(place):
     job = Counting(place)
     job.run(NUMBER % "", "aab").exits(0)
     job.run(TABLE % FAILING, "ab").exits(1).says('key "a"', "nothing was committed", "no a")
@@ -83,8 +82,7 @@ def a_script_whose_migrate_fails_in_its_first_epoch_commits_nothing(place):
     check_equal(job.rows()[3:], [["a", 3, "a"], ["b", 2, "b"]], "rows")
 
 
-@test
-def update_state_by_key_changes_all_states_at_once(place):
+def test_update_state_by_key_changes_all_states_at_once(place):
     job = Counting(place)
     job.run(UPDATE_NUMBER % "", "aab").exits(0)
     job.run(UPDATE_TABLE % f"emit = 'changed', {FORWARD}", "a").exits(0)
@@ -103,8 +101,7 @@ def some(sweep):
     return {"program": DEBUG, "env": {"TIDEMILL_TEST_SWEEP": str(sweep)}}
 
 
-@test
-def states_without_records_change_their_form_too(place):
+def test_states_without_records_change_their_form_too(place):
     job = Counting(place)
     job.run(NUMBER % "", KEYS).exits(0)
     job.run(TABLE % FORWARD, "x", **some(3)).exits(0)
@@ -120,8 +117,7 @@ def states_without_records_change_their_form_too(place):
     check_equal(sorted(job.rows()[-200:]), sorted([k, 2, k] for k in KEYS), "rows")
 
 
-@test
-def a_job_without_input_changes_its_states(place):
+def test_a_job_without_input_changes_its_states(place):
     """Each epoch takes some, until all have the new form. Then epochs are empty again."""
     job = Counting(place)
     job.run(NUMBER % "", KEYS).exits(0)
@@ -132,8 +128,7 @@ def a_job_without_input_changes_its_states(place):
     job.run(TABLE % "version = 3, migrate = function(old) return old end", "x").exits(0)
 
 
-@test
-def a_state_that_cannot_be_changed_stays_and_blocks_no_other(place):
+def test_a_state_that_cannot_be_changed_stays_and_blocks_no_other(place):
     """The first epoch does not meet it, so the script goes on; its records are dead letters."""
     job = Counting(place)
     job.run(NUMBER % "", KEYS + ["bad", "bad"]).exits(0)
@@ -158,8 +153,8 @@ BROKEN = {
 }
 
 
-@test(each=BROKEN)
-def a_migrate_that_goes_wrong_costs_only_its_key(place, how):
+@pytest.mark.parametrize("how", BROKEN)
+def test_a_migrate_that_goes_wrong_costs_only_its_key(place, how):
     """First in the middle of a change: the key's records are dead letters. Then the sweep meets it,
     and goes on. A script that begins with such a state does not begin."""
     code, message = BROKEN[how]
@@ -182,8 +177,7 @@ def a_migrate_that_goes_wrong_costs_only_its_key(place, how):
 
 # --- the way back ---------------------------------------------------------------------------------
 
-@test
-def the_script_of_before_goes_back_by_the_newer_one_s_function(place):
+def test_the_script_of_before_goes_back_by_the_newer_one_s_function(place):
     """It was written before the new form, so it knows nothing of it."""
     job = Counting(place)
     job.run(NUMBER % "", KEYS).exits(0)
@@ -198,8 +192,7 @@ def the_script_of_before_goes_back_by_the_newer_one_s_function(place):
     check_equal(sorted(job.rows()[-200:])[:2], [["k0", 2, "k0"], ["k1", 16, "k1"]], "rows")
 
 
-@test
-def going_back_without_a_function_is_refused(place):
+def test_going_back_without_a_function_is_refused(place):
     job = Counting(place)
     job.run(NUMBER % "", "a").exits(0)
     job.run(TABLE % FORWARD, "a").exits(0)
@@ -209,8 +202,7 @@ def going_back_without_a_function_is_refused(place):
     check_equal(job.rows(), [["a", 1], ["a", 2, "a"], ["a", 3], ["a", 4], ["a", 5]], "rows")
 
 
-@test
-def the_stored_script_is_the_way_back(place):
+def test_the_stored_script_is_the_way_back(place):
     """What `undo` does: run the text of before, with the state as it is now."""
     job = Counting(place)
     job.run(NUMBER % "", "a").exits(0)
@@ -220,8 +212,7 @@ def the_stored_script_is_the_way_back(place):
     check_equal(job.rows(), [["a", 1], ["a", 2, "a"], ["a", 3]], "rows")
 
 
-@test
-def a_running_job_changes_its_states_and_goes_back(place):
+def test_a_running_job_changes_its_states_and_goes_back(place):
     """Records come before and after each step, and sums of all of them must be right."""
     job = Counting(place)
     options = "batch = '20ms'"
@@ -241,8 +232,7 @@ def a_running_job_changes_its_states_and_goes_back(place):
     check_equal(totals, sorted(list(range(1, 6)) * 200), "counts of all keys")
 
 
-@test
-def a_running_job_keeps_its_script_if_migrate_fails(place):
+def test_a_running_job_keeps_its_script_if_migrate_fails(place):
     job = Counting(place)
     options = "batch = '20ms'"
     job.run(NUMBER % "", ["a", "a", "b"], options).exits(0)
@@ -298,8 +288,8 @@ def run_windows(place, name, bodies, env):
             for row in oracle.part_rows(place / name)]
 
 
-@test(each=[(w, f, sweep) for w in WINDOWS for f in FOLDS for sweep in ("0", "1")])
-def a_window_changes_the_form_of_its_parts(place, how):
+@pytest.mark.parametrize("how", [(w, f, sweep) for w in WINDOWS for f in FOLDS for sweep in ("0", "1")])
+def test_a_window_changes_the_form_of_its_parts(place, how):
     """Records come before and after the change, and it is taken back before the last ones. The rows
     are those of a job without a change. Some parts are met by the sweep first, some by records."""
     window, fold, sweep = how
@@ -318,8 +308,7 @@ def a_window_changes_the_form_of_its_parts(place, how):
     check_equal(came, wanted, "rows")
 
 
-@test
-def a_list_keeps_its_form_until_its_window_closes(place):
+def test_a_list_keeps_its_form_until_its_window_closes(place):
     """So a third form has to wait for that."""
     def run(version, text, *options):
         job.files += 1

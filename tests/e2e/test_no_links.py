@@ -4,10 +4,12 @@ import json
 import shutil
 import subprocess
 
+import pytest
+
 import control
 import jobs
 import oracle
-from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, wait_until
 
 JOB = """local mill = require "tidemill"
 local job = mill.job("job", {batch = "20ms"})
@@ -25,8 +27,8 @@ def totals(place):
     return dict(map(json.loads, oracle.part_bytes(place / "out").splitlines()))
 
 
-@test(each=["LINK=EPERM SYMLINK=EPERM", "LINK=ENOSYS", "SYMLINK=EPERM"], sample=0)
-def a_job_and_its_backup_need_no_links(place, failing):
+@pytest.mark.parametrize("failing", ["LINK=EPERM SYMLINK=EPERM", "LINK=ENOSYS", "SYMLINK=EPERM"])
+def test_a_job_and_its_backup_need_no_links(place, failing):
     library = place / "no_links.so"
     subprocess.run(["cc", "-shared", "-fPIC", "-o", library, REPOSITORY / "tests/e2e/no_links.c"],
                    check=True)

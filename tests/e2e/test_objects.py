@@ -3,10 +3,12 @@ Lua table, and that Python gives. So have the dead letters of functions that fai
 import json
 import random
 
+import pytest
+
 import jobs
 import oracle
 import untouched
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 SCALARS = ["0", "-0", "1", "-7", "0.1", "1e-7", "1e300", "-2.50", "1e2", "0.30000000000000004",
            "9007199254740992", "9007199254740993", "-9223372036854775808", "18446744073709551615",
@@ -98,8 +100,8 @@ def parse(line):
     return {"as it came": untouched.read(line), **{name: e.get(name) for name in "abc"}}
 
 
-@test(each=["on", "off"])
-def objects_of_a_map_are_those_of_python_with_the_jit(place, jit):
+@pytest.mark.parametrize("jit", ["on", "off"])
+def test_objects_of_a_map_are_those_of_python_with_the_jit(place, jit):
     lines = make_lines(1, SCALARS)
     place.write("in/a.json", "\n".join(lines) + "\n")
     rows, _ = run(place, "", jit)
@@ -111,8 +113,8 @@ def objects_of_a_map_are_those_of_python_with_the_jit(place, jit):
             check_equal(came.decode().splitlines(), wanted, text)
 
 
-@test(each=[2, 3, 4])
-def objects_of_a_map_are_those_of_its_tables(place, seed):
+@pytest.mark.parametrize("seed", [2, 3, 4])
+def test_objects_of_a_map_are_those_of_its_tables(place, seed):
     place.write("in/a.json", "\n".join(make_lines(seed, SCALARS * 2 + OTHERS)) + "\n")
     rows, letters = run(place, "")
     wanted, failed = run(place, ":map(function(made) return made end)")

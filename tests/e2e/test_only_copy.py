@@ -2,8 +2,10 @@
 import os
 import shutil
 
+import pytest
+
 import jobs
-from harness import check_equal, test, wait_until
+from harness import check_equal, wait_until
 
 
 def write(place, body):
@@ -24,8 +26,8 @@ OUTPUTS = {"parts": (':to_files("out", {format = "text"})', "part-*"),
            "folders": (':save_as_text_files("out/b")', "b-*/part-*")}
 
 
-@test(each=OUTPUTS)
-def newer_results_are_set_aside(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_newer_results_are_set_aside(place, kind):
     output, pattern = OUTPUTS[kind]
     write(place, output)
     feed(place, "old\n").exits(0)
@@ -43,8 +45,8 @@ def newer_results_are_set_aside(place, kind):
         check_equal(lines_in(place / f"out/.newer-{n}", pattern), [f"new{n}"], "what is set aside")
 
 
-@test(each=["old", ""], sample=0)
-def a_restore_says_that_newer_input_is_not_in_the_backup(place, first):
+@pytest.mark.parametrize("first", ["old", ""])
+def test_a_restore_says_that_newer_input_is_not_in_the_backup(place, first):
     write(place, OUTPUTS["parts"][0])
     feed(place, first).exits(0)
     place.run("backup", "job", "saved").exits(0)
@@ -60,8 +62,7 @@ def a_restore_says_that_newer_input_is_not_in_the_backup(place, first):
     place.run("restore", "saved", "job").exits(0).says("is not in the backup").says_not("; keep")
 
 
-@test(sample=0)
-def a_restore_does_not_warn_of_input_that_can_be_read_again(place):
+def test_a_restore_does_not_warn_of_input_that_can_be_read_again(place):
     place.write("in/a", "a\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -70,8 +71,7 @@ def a_restore_does_not_warn_of_input_that_can_be_read_again(place):
         .says("sends the rest again").says_not("warning")
 
 
-@test(sample=0)
-def newer_rows_of_an_open_file_are_set_aside(place):
+def test_newer_rows_of_an_open_file_are_set_aside(place):
     write(place, ':to_files("out", {format = "text", roll = "1h"})')
     feed(place, "old\n").exits(0)
     shutil.copytree(jobs.data_of(place), place / "saved")
@@ -85,8 +85,7 @@ def newer_rows_of_an_open_file_are_set_aside(place):
     check_equal(lines_in(place / "out/.newer-1", "**/*-*"), ["new"], "what is set aside")
 
 
-@test(sample=0)
-def too_many_errors_of_received_input_do_not_recommend_fresh(place):
+def test_too_many_errors_of_received_input_do_not_recommend_fresh(place):
     write(place, ':map(function(line) return line + 1 end):to_files("out")')
     feed(place, "x\n" * 100).exits(1).says("max_error_ratio.*the only copy.*retry.*do not use --fresh") \
         .says_not("from its beginning")

@@ -1,9 +1,11 @@
 """Rows come in an order that depends on the input only: not on the workers, the load, or JIT."""
 import random
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 
 def make_input(place, files=5, lines=3000):
@@ -64,8 +66,8 @@ def output_of(place, data, *options):
     return result
 
 
-@test(each=JOBS)
-def the_rows_are_the_same_for_1_2_and_4_workers(place, name):
+@pytest.mark.parametrize("name", JOBS)
+def test_the_rows_are_the_same_for_1_2_and_4_workers(place, name):
     make_input(place)
     jobs.script(place, JOBS[name])
     one = output_of(place, "one", "--option", "workers=1")
@@ -75,16 +77,15 @@ def the_rows_are_the_same_for_1_2_and_4_workers(place, name):
         check(came == one, "with {} workers the rows differ from those with one", workers)
 
 
-@test(each=JOBS)
-def the_rows_are_the_same_when_everything_is_interpreted(place, name):
+@pytest.mark.parametrize("name", JOBS)
+def test_the_rows_are_the_same_when_everything_is_interpreted(place, name):
     make_input(place, files=2, lines=1000)
     jobs.script(place, JOBS[name])
     compiled = output_of(place, "on", "--jit", "on")
     check(output_of(place, "off", "--jit", "off") == compiled, "the rows differ")
 
 
-@test
-def records_keep_the_order_of_the_input(place):
+def test_records_keep_the_order_of_the_input(place):
     make_input(place)
     jobs.copy_lines(place)
     jobs.run_once(place, "job.lua", "--option", "workers=4", "--option",

@@ -6,9 +6,11 @@ import random
 import re
 import socket
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 MIB = 2**20
 
@@ -41,8 +43,8 @@ def check_lines(place, texts):
     check(not wrong, f"{wrong[:3]}: came {[came.get(key) for key in wrong[:3]]}")
 
 
-@test(each=("on", "off"))
-def each_line_of_large_files_knows_its_number(place, jit):
+@pytest.mark.parametrize("jit", ("on", "off"))
+def test_each_line_of_large_files_knows_its_number(place, jit):
     chance = random.Random(5)
     texts = {f"in/{n}.txt": "".join(f"{i} {'x' * chance.randrange(2000)}\n" for i in range(count))
              for n, count in enumerate((9000, 10, 5000))}
@@ -53,8 +55,7 @@ def each_line_of_large_files_knows_its_number(place, jit):
     check_lines(place, texts)
 
 
-@test
-def packed_and_grown_files_too(place):
+def test_packed_and_grown_files_too(place):
     text = "".join(f"{i} {'x' * (i % 700)}\n" for i in range(3000))
     place.write("in/a.txt.gz", gzip.compress(text.encode()))
     place.write("in/b.txt", text[:700])
@@ -68,8 +69,7 @@ def packed_and_grown_files_too(place):
     check_equal(rows[-1][1]["line"], 3000, "the last line of the grown one")
 
 
-@test
-def records_of_an_array_have_the_line_in_which_they_begin(place):
+def test_records_of_an_array_have_the_line_in_which_they_begin(place):
     place.write("in/a.json", '[\n{"a":1},{"a":2},\n\n{\n"a":3}]\n')
     ask(place, 'file_stream("in", { format = "json" }):named("things")')
     jobs.run_once(place).exits(0)
@@ -79,8 +79,7 @@ def records_of_an_array_have_the_line_in_which_they_begin(place):
                                  [3, {**place_of, "line": 4, "offset": 20}]], "rows")
 
 
-@test
-def lines_of_clients_know_their_connection(place):
+def test_lines_of_clients_know_their_connection(place):
     ask(place, 'listen("tcp://127.0.0.1:0")', 'batch = "100ms"')
     running = place.start("run", "job.lua")
     running.wait_for_text(r"listening on tcp://\S+:\d+\n")
@@ -95,8 +94,7 @@ def lines_of_clients_know_their_connection(place):
     check_equal({(row[0], row[1]["client"]) for row in rows_of(place)}, {("0", 1), ("1", 2)}, "clients")
 
 
-@test
-def a_batch_has_no_origin(place):
+def test_a_batch_has_no_origin(place):
     place.write("job.lua", """
 local mill = require "tidemill"
 local job = mill.job("job")

@@ -1,8 +1,10 @@
 """Absent is not idle, and quiet is not absent. tests/outages/run cuts off real servers."""
 import json
 
+import pytest
+
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from past_jobs import SteppedJob
 
 T0, DAY = 1700000040000, 86400000
@@ -24,8 +26,8 @@ def cut_off(place, body):
     return job
 
 
-@test(each=("", 'max_outage = "never"'))
-def a_source_that_is_down_stops_the_clock(place, option):
+@pytest.mark.parametrize("option", ("", 'max_outage = "never"'))
+def test_a_source_that_is_down_stops_the_clock(place, option):
     job = cut_off(place, WINDOW.format(option))
     job.wait_for_batches(30)
     check_equal((rows(place), event_time(job)["held_by_outage"]), ([], 1), "in the outage")
@@ -37,8 +39,7 @@ def a_source_that_is_down_stops_the_clock(place, option):
     check_equal(job.check()["rows"], 1, "rows of the past")
 
 
-@test(sample=0)
-def after_max_outage_time_goes_on_and_says_so(place):
+def test_after_max_outage_time_goes_on_and_says_so(place):
     job = cut_off(place, WINDOW.format('max_outage = "10s"'))
     job.wait_for_batches(6)
     job.reload(WINDOW.format('max_outage = "10s", max_ahead = "2d"'))
@@ -55,8 +56,8 @@ def after_max_outage_time_goes_on_and_says_so(place):
     check_equal(job.check()["rows"], 1, "rows of the past")
 
 
-@test(each={"": 0, 'max_outage = "10s"': 1}.items(), sample=0)
-def an_outage_is_no_silence_for_an_alert_by_the_clock(place, case):
+@pytest.mark.parametrize("case", {"": 0, 'max_outage = "10s"': 1}.items())
+def test_an_outage_is_no_silence_for_an_alert_by_the_clock(place, case):
     job = cut_off(place, f'events:key_by("k"):alert{{silent_after = "4s", {case[0]}}}:to_files("out")')
     job.wait_for_batches(12)
     check_equal(rows(place), [], "rows early in the outage")
@@ -78,8 +79,8 @@ AFTER_QUIET = {
 }
 
 
-@test(each=[(kind, age) for kind in AFTER_QUIET for age in (DAY, None)])
-def a_quiet_stream_holds_another_back_for_idle(place, case):
+@pytest.mark.parametrize("case", [(kind, age) for kind in AFTER_QUIET for age in (DAY, None)])
+def test_a_quiet_stream_holds_another_back_for_idle(place, case):
     """Its last record is a day old, or it never had one."""
     kind, age = case
     place.write("prices/a.json", "" if age is None else f'{{"k":"tea","price":4,"t":{T0 - age}}}\n')

@@ -3,10 +3,12 @@ import re
 import shutil
 import signal
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 
 def wordcount(place, text="a b a\n", name="a.txt"):
@@ -25,8 +27,7 @@ def refused(place, *patterns):
 
 # --- parts ----------------------------------------------------------------------------------------
 
-@test
-def a_part_is_named_by_store_and_epoch_and_empty_ones_are_not_written(place):
+def test_a_part_is_named_by_store_and_epoch_and_empty_ones_are_not_written(place):
     place.write("in/a.txt", "a\n" * 4000)
     jobs.script(place, "lines:filter(function(s) return s == 'b' end):to_files('none')\n"
                 "lines:to_files('out')")
@@ -41,8 +42,7 @@ def a_part_is_named_by_store_and_epoch_and_empty_ones_are_not_written(place):
     check(store_id.startswith(store8), "STORE holds {}", store_id)
 
 
-@test
-def roll_by_size_collects_epochs_and_hides_nothing_at_the_end(place):
+def test_roll_by_size_collects_epochs_and_hides_nothing_at_the_end(place):
     place.write("in/a.txt", "".join(f"{n:030d}\n" for n in range(20_000)))
     jobs.script(place, "lines:to_files('out', {roll = '100KiB', format = 'text'})")
     jobs.run_once(place, "job.lua", "--option", "batch_bytes=16KiB").exits(0)
@@ -53,8 +53,7 @@ def roll_by_size_collects_epochs_and_hides_nothing_at_the_end(place):
     oracle.check_nothing_temporary(jobs.data_of(place), place / "out")
 
 
-@test
-def with_once_the_clock_stands_still_for_roll(place):
+def test_with_once_the_clock_stands_still_for_roll(place):
     """So that what is in a part depends on the input only."""
     place.write("in/a.txt", "a\n" * 10_000)
     jobs.script(place, "lines:to_files('out', {roll = '100ms', format = 'text'})")
@@ -63,8 +62,7 @@ def with_once_the_clock_stands_still_for_roll(place):
     check_equal(len(oracle.parts_of(place / "out")), 1, "parts")
 
 
-@test
-def roll_by_time_publishes_although_no_more_rows_come(place):
+def test_roll_by_time_publishes_although_no_more_rows_come(place):
     (place / "in").mkdir()
     jobs.script(place, "lines:to_files('out', {roll = '300ms', format = 'text'})")
     running = stepping.start(place, "--option", "batch=50ms", "job.lua")
@@ -75,8 +73,7 @@ def roll_by_time_publishes_although_no_more_rows_come(place):
     running.kill()
 
 
-@test
-def save_as_text_files_makes_a_folder_for_each_batch(place):
+def test_save_as_text_files_makes_a_folder_for_each_batch(place):
     place.write("in/a.txt", "a b\n" * 3000)
     jobs.script(place, "lines:save_as_text_files('made/words', 'txt')")
     jobs.run_once(place, "job.lua", "--option", "batch_bytes=4KiB").exits(0)
@@ -87,8 +84,7 @@ def save_as_text_files_makes_a_folder_for_each_batch(place):
     check_equal(lines, [b"a b"] * 3000, "lines")
 
 
-@test
-def folders_of_batches_with_two_suffixes_lie_side_by_side(place):
+def test_folders_of_batches_with_two_suffixes_lie_side_by_side(place):
     place.write("in/a.txt", "1\n2\n")
     jobs.script(place, "lines:save_as_text_files('out/x', 'a')\n"
                 "lines:save_as_text_files('out/x', 'b')\nlines:to_files('out/x')")
@@ -101,8 +97,7 @@ def folders_of_batches_with_two_suffixes_lie_side_by_side(place):
     check_equal(len(list((place / "out").rglob("part-*"))), 6, "parts")
 
 
-@test
-def a_function_for_batches_gets_rows_time_and_epoch(place):
+def test_a_function_for_batches_gets_rows_time_and_epoch(place):
     place.write("in/a.txt", "a\nb\na\n")
     jobs.script(place, """lines:count_by_value():for_each_batch(function(rows, time, epoch)
        local f = io.open("seen", "a")
@@ -117,8 +112,7 @@ def a_function_for_batches_gets_rows_time_and_epoch(place):
     check_equal(sorted(text[1:]), ["a2", "a=2", "b1", "b=1"], "rows")
 
 
-@test
-def a_function_for_batches_that_fails_is_tried_again_then_the_job_fails(place):
+def test_a_function_for_batches_that_fails_is_tried_again_then_the_job_fails(place):
     place.write("in/a.txt", "a\n")
     body = """lines:for_each_batch(function(rows, time, epoch)
        local f = io.open("calls", "a") f:write("x") f:close()
@@ -133,8 +127,7 @@ def a_function_for_batches_that_fails_is_tried_again_then_the_job_fails(place):
     check_equal((place / "seen").read_text(), "a", "what it saw at the next start")
 
 
-@test
-def a_batch_of_any_size_is_given_to_its_function(place):
+def test_a_batch_of_any_size_is_given_to_its_function(place):
     """Rows beyond what fits into the commit come from a file, as often as they are gone through."""
     place.write("in/a.txt", "".join(f"{n % 3000:040d}\n" for n in range(9000)))
     jobs.script(place, """lines:count_by_value():for_each_batch(function(rows, time, epoch)
@@ -153,23 +146,20 @@ def a_batch_of_any_size_is_given_to_its_function(place):
 
 # --- whose folder it is ---------------------------------------------------------------------------
 
-@test
-def parts_of_another_store_are_refused(place):
+def test_parts_of_another_store_are_refused(place):
     place.write("out/part-0a1b2c3d-0000000001-0000.json", '["a",1]\n')
     place.write("in/a.txt", "a\n")
     refused(place, r"\bout\b", "another data directory", "--adopt")
 
 
-@test
-def the_data_directory_deleted_and_the_same_output_is_refused(place):
+def test_the_data_directory_deleted_and_the_same_output_is_refused(place):
     wordcount(place)
     shutil.rmtree(place / ".tidemill")
     refused(place, r"\bout\b", "another data directory", "--adopt", "tidemill restore")
     oracle.check_word_count(place)
 
 
-@test
-def a_hidden_folder_of_another_store_is_refused(place):
+def test_a_hidden_folder_of_another_store_is_refused(place):
     wordcount(place)
     shutil.rmtree(place / ".tidemill")
     for _, path in oracle.parts_of(place / "out"):
@@ -177,15 +167,14 @@ def a_hidden_folder_of_another_store_is_refused(place):
     refused(place, r"\bout\b", "another data directory", "--adopt", "tidemill restore")
 
 
-@test
-def two_jobs_cannot_write_into_one_folder(place):
+def test_two_jobs_cannot_write_into_one_folder(place):
     wordcount(place)
     jobs.script(place, "lines:to_files('out')")
     jobs.run_once(place).exits(3).says("another data directory", "another folder|own folder|empty folder")
 
 
-@test(each=["removed", "emptied", "not mounted"])
-def a_wiped_output_folder_is_refused(place, how):
+@pytest.mark.parametrize("how", ["removed", "emptied", "not mounted"])
+def test_a_wiped_output_folder_is_refused(place, how):
     wordcount(place)
     shutil.rmtree(place / "out")
     if how != "removed":
@@ -196,8 +185,8 @@ def a_wiped_output_folder_is_refused(place, how):
     refused(place, r"\bout\b", "not mounted", "--assume-published", "--publish-again")
 
 
-@test(each=["--once", "a job that keeps running"], sample=2)
-def an_output_folder_that_goes_away_under_a_run_is_refused(place, how):
+@pytest.mark.parametrize("how", ["--once", "a job that keeps running"])
+def test_an_output_folder_that_goes_away_under_a_run_is_refused(place, how):
     """What stands in its place can be written to, but is not what was written to before."""
     for n in range(30):
         place.write(f"in/{n}.txt", f"{n}\n" * 2000)
@@ -226,8 +215,7 @@ def an_output_folder_that_goes_away_under_a_run_is_refused(place, how):
     check_equal(jobs.lines_out(place), oracle.lines_in(place / "in"), "lines in the end")
 
 
-@test
-def an_output_folder_that_comes_back_goes_on(place):
+def test_an_output_folder_that_comes_back_goes_on(place):
     wordcount(place)
     (place / "out").rename(place / "away")
     place.append("in/a.txt", "c\n")
@@ -239,8 +227,7 @@ def an_output_folder_that_comes_back_goes_on(place):
     oracle.check_word_count(place)
 
 
-@test
-def consumers_may_take_parts_away(place):
+def test_consumers_may_take_parts_away(place):
     wordcount(place)
     for _, path in oracle.parts_of(place / "out"):
         path.unlink()
@@ -249,8 +236,7 @@ def consumers_may_take_parts_away(place):
     check_equal(oracle.part_rows(place / "out"), [[b"c", 1]], "rows")
 
 
-@test
-def a_later_epoch_than_the_stores_is_refused(place):
+def test_a_later_epoch_than_the_stores_is_refused(place):
     """The data directory is an old copy: what it would write again is there already."""
     wordcount(place)
     shutil.copytree(place / ".tidemill", place / "copy")
@@ -263,8 +249,7 @@ def a_later_epoch_than_the_stores_is_refused(place):
     check_equal(oracle_counts, {b"a": 2, b"b": 2}, "counts")
 
 
-@test
-def a_later_epoch_in_a_folder_of_a_batch_is_refused(place):
+def test_a_later_epoch_in_a_folder_of_a_batch_is_refused(place):
     """The data directory, EPOCHS and all, is an old copy."""
     jobs.script(place, "lines:save_as_text_files('out/words', 'txt')")
     place.write("in/a.txt", "a\n")
@@ -280,8 +265,7 @@ def a_later_epoch_in_a_folder_of_a_batch_is_refused(place):
     check_equal(oracle.snapshot(place / "out"), before, "what was in out")
 
 
-@test
-def a_rewound_store_is_refused_even_if_the_parts_were_taken_away(place):
+def test_a_rewound_store_is_refused_even_if_the_parts_were_taken_away(place):
     wordcount(place)
     shutil.copytree(place / ".tidemill/wordcount/store", place / "copy")
     wordcount(place, "b\n", "b.txt")
@@ -292,8 +276,8 @@ def a_rewound_store_is_refused_even_if_the_parts_were_taken_away(place):
     refused(place, "rewound", "--fresh")
 
 
-@test(each=["x/../out", "link", ".tidemill/job/dead_letters"])
-def two_outputs_that_reach_one_folder_are_refused(place, other):
+@pytest.mark.parametrize("other", ["x/../out", "link", ".tidemill/job/dead_letters"])
+def test_two_outputs_that_reach_one_folder_are_refused(place, other):
     """One part of each epoch was lost: the second took the name of the first."""
     (place / "x").mkdir()
     (place / "link").symlink_to("out")
@@ -306,8 +290,7 @@ def two_outputs_that_reach_one_folder_are_refused(place, other):
     check_equal(oracle.part_rows(place / "out"), [b"1", b"2"], "rows")
 
 
-@test
-def a_file_that_has_a_parts_name_is_not_replaced(place):
+def test_a_file_that_has_a_parts_name_is_not_replaced(place):
     place.write("in/a.txt", "1\n2\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -324,8 +307,8 @@ def a_file_that_has_a_parts_name_is_not_replaced(place):
     check_equal(jobs.lines_out(place), [b"1", b"2", b"3"], "rows")
 
 
-@test(each=["out", ".tidemill", ".tidemill/job"])
-def a_file_where_a_folder_should_be_is_named(place, name):
+@pytest.mark.parametrize("name", ["out", ".tidemill", ".tidemill/job"])
+def test_a_file_where_a_folder_should_be_is_named(place, name):
     place.write("in/a.txt", "a\n")
     place.write(name, "a file\n")
     jobs.copy_lines(place)
@@ -335,16 +318,14 @@ def a_file_where_a_folder_should_be_is_named(place, name):
 
 # --- whose data directory it is -------------------------------------------------------------------
 
-@test
-def another_script_with_the_same_job_name_is_refused(place):
+def test_another_script_with_the_same_job_name_is_refused(place):
     wordcount(place)
     jobs.script(place, "lines:print()", name="wordcount", path="mine.lua")
     end = jobs.run_once(place, "mine.lua").exits(3)
     end.says(r"mine\.lua", r"wordcount\.lua", "--data|another name", "--adopt")
 
 
-@test
-def a_moved_script_with_the_same_text_goes_on(place):
+def test_a_moved_script_with_the_same_text_goes_on(place):
     place.write("in/a.txt", "1\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -354,8 +335,7 @@ def a_moved_script_with_the_same_text_goes_on(place):
     check_equal(jobs.lines_out(place), [b"1", b"2"], "lines")
 
 
-@test
-def a_second_engine_on_a_data_directory_is_refused(place):
+def test_a_second_engine_on_a_data_directory_is_refused(place):
     place.write("in/a.txt", "a\n")
     jobs.copy_lines(place)
     first = place.start("run", "--option", "batch=50ms", "job.lua")
@@ -370,8 +350,7 @@ def a_second_engine_on_a_data_directory_is_refused(place):
 
 # --- starting over --------------------------------------------------------------------------------
 
-@test
-def fresh_starts_over_and_removes_only_what_is_its_own(place):
+def test_fresh_starts_over_and_removes_only_what_is_its_own(place):
     wordcount(place)
     place.write("notes.txt", "mine")
     store8 = next((place / "out").glob(".tidemill-*")).name
@@ -382,8 +361,7 @@ def fresh_starts_over_and_removes_only_what_is_its_own(place):
     oracle.check_nothing_temporary(jobs.data_of(place, "wordcount"), place / "out")
 
 
-@test
-def fresh_starts_over_where_the_store_was_removed_by_hand(place):
+def test_fresh_starts_over_where_the_store_was_removed_by_hand(place):
     """It was refused once, though --fresh was given: EPOCHS belongs to another data directory."""
     place.write("in/a", "1\n")
     jobs.script(place, "lines:count():print()")
@@ -396,16 +374,16 @@ def fresh_starts_over_where_the_store_was_removed_by_hand(place):
     jobs.run_once(place, "job.lua", "--fresh").exits(0)
 
 
-@test
-def fresh_on_nothing_is_a_start(place):
+def test_fresh_on_nothing_is_a_start(place):
     place.write("in/a.txt", "a\n")
     jobs.run_wordcount(place, "--fresh").exits(0)
     oracle.check_word_count(place)
 
 
-@test(each=["to_files('made/words')", "to_files('made/words', {roll = '1KiB'})",
-            "save_as_text_files('made/words')", "save_as_text_files('made/words', 'txt')"])
-def fresh_removes_what_each_kind_of_output_has_made(place, output):
+@pytest.mark.parametrize("output", [
+    "to_files('made/words')", "to_files('made/words', {roll = '1KiB'})",
+    "save_as_text_files('made/words')", "save_as_text_files('made/words', 'txt')"])
+def test_fresh_removes_what_each_kind_of_output_has_made(place, output):
     place.write("in/a.txt", "a\nbad\n" * 1000)
     jobs.script(place, "lines:map(function(s) if s == 'bad' then error(s) end return s end):"
                 + output, options="max_error_ratio = 1, batch_bytes = '4096B'")
@@ -420,8 +398,7 @@ def fresh_removes_what_each_kind_of_output_has_made(place, output):
     check_equal(len(hidden), 1, "hidden folders")
 
 
-@test
-def fresh_removes_parts_of_every_folder_ever_written(place):
+def test_fresh_removes_parts_of_every_folder_ever_written(place):
     place.write("in/a.txt", "a\n")
     for out in ("one", "two"):
         place.run("run", "--once", "--set", "input=in", "--set", f"output={out}",
@@ -435,8 +412,7 @@ def fresh_removes_parts_of_every_folder_ever_written(place):
     check_equal(sorted(oracle.part_rows(place / "two")), [[b"a", 1], [b"b", 2]], "rows")
 
 
-@test
-def fresh_says_how_many_committed_rows_it_drops(place):
+def test_fresh_says_how_many_committed_rows_it_drops(place):
     place.write("in/a.txt", "a\nb\nc\n")
     jobs.script(place, "lines:for_each_batch(function() error('no') end)")
     jobs.run_once(place).exits(1)

@@ -4,9 +4,11 @@ import os
 import re
 import shutil
 
+import pytest
+
 import jobs
 import oracle
-from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, wait_until
 from test_reload import NUMBERS, Reloads, counts, sums
 
 
@@ -25,8 +27,7 @@ def moved_job(place):
     place.append("new.lua", "-- changed\n")
 
 
-@test
-def adopt_gives_the_data_directory_to_another_script(place):
+def test_adopt_gives_the_data_directory_to_another_script(place):
     moved_job(place)
     jobs.run_once(place, "new.lua").exits(3).says(r"--adopt new\.lua")
     place.append("in/a.txt", "2\n")
@@ -38,8 +39,7 @@ def adopt_gives_the_data_directory_to_another_script(place):
     jobs.run_once(place).exits(3).says("--adopt")
 
 
-@test
-def adopt_of_a_script_holds_although_nothing_is_new(place):
+def test_adopt_of_a_script_holds_although_nothing_is_new(place):
     moved_job(place)
     jobs.run_once(place, "new.lua", "--adopt", place / "new.lua").exits(0)
     jobs.run_once(place, "new.lua").exits(0).says("nothing new")
@@ -47,8 +47,7 @@ def adopt_of_a_script_holds_although_nothing_is_new(place):
 
 # --- states ---------------------------------------------------------------------------------------
 
-@test
-def drop_state_removes_the_state_of_an_operator_that_is_gone(place):
+def test_drop_state_removes_the_state_of_an_operator_that_is_gone(place):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
     job.refused("lines:to_files('out')", "--drop-state update_state_by_key", text="a 2\n")
@@ -62,8 +61,7 @@ def drop_state_removes_the_state_of_an_operator_that_is_gone(place):
     check_equal(job.rows()[-1], [b"a", 5], "the total after it came back")
 
 
-@test
-def drop_state_holds_although_nothing_is_new(place):
+def test_drop_state_holds_although_nothing_is_new(place):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
     jobs.script(place, "lines:to_files('out')")
@@ -71,8 +69,7 @@ def drop_state_holds_although_nothing_is_new(place):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test
-def drop_state_removes_one_of_several_and_leaves_the_others(place):
+def test_drop_state_removes_one_of_several_and_leaves_the_others(place):
     job = Reloads(place)
     job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
     job.refused(sums(), "update_state_by_key")
@@ -82,8 +79,7 @@ def drop_state_removes_one_of_several_and_leaves_the_others(place):
     check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
 
 
-@test
-def drop_state_of_what_the_script_has_or_renames_changes_nothing(place):
+def test_drop_state_of_what_the_script_has_or_renames_changes_nothing(place):
     job = Reloads(place)
     job.run(sums(":named('one')"), "a 5\n").exits(0)
     for name in ("one", "two"):
@@ -93,8 +89,7 @@ def drop_state_of_what_the_script_has_or_renames_changes_nothing(place):
     check_equal(job.rows()[-1], [b"a", 7], "total")
 
 
-@test
-def a_new_script_that_fails_in_its_first_epoch_has_dropped_no_state(place):
+def test_a_new_script_that_fails_in_its_first_epoch_has_dropped_no_state(place):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
     jobs.script(place, "lines:map(function(s) error('broken') end):to_files('out')",
@@ -116,8 +111,7 @@ def truncated_job(place):
     jobs.run_once(place).exits(3).says(r"--reread in/a\.txt", r"--skip-file in/a\.txt")
 
 
-@test
-def reread_reads_a_file_again_that_became_smaller(place):
+def test_reread_reads_a_file_again_that_became_smaller(place):
     truncated_job(place)
     jobs.run_once(place, "job.lua", "--reread", "in/a.txt").exits(0).says("read again")
     check_equal(sorted(jobs.lines_out(place)), [b"1", b"1", b"2", b"2", b"3", b"4"], "lines")
@@ -127,8 +121,7 @@ def reread_reads_a_file_again_that_became_smaller(place):
     check_equal(jobs.lines_out(place)[-1], b"5", "the last line")
 
 
-@test
-def skip_file_leaves_a_file_out_that_became_smaller(place):
+def test_skip_file_leaves_a_file_out_that_became_smaller(place):
     truncated_job(place)
     jobs.run_once(place, "job.lua", "--skip-file", "in/a.txt").exits(0).says("left out")
     place.append("in/a.txt", "5\n")
@@ -137,8 +130,8 @@ def skip_file_leaves_a_file_out_that_became_smaller(place):
     check_equal(jobs.lines_out(place)[4:], [b"6"], "lines that came later")
 
 
-@test(each=["--reread", "--skip-file"])
-def a_file_that_is_not_smaller_is_left_as_it_is(place, option):
+@pytest.mark.parametrize("option", ["--reread", "--skip-file"])
+def test_a_file_that_is_not_smaller_is_left_as_it_is(place, option):
     truncated_job(place)
     end = jobs.run_once(place, "job.lua", option, "in/b.txt")
     end.exits(3).says(r"--reread in/a\.txt", rf"{option} in/b\.txt has no effect")
@@ -155,8 +148,7 @@ def given_up(place):
     return {path.name: path.read_bytes() for path in (jobs.data_of(place) / "given_up").iterdir()}
 
 
-@test
-def drop_output_gives_up_rows_for_a_function_that_is_gone(place):
+def test_drop_output_gives_up_rows_for_a_function_that_is_gone(place):
     job = Reloads(place)
     job.run(FAILING, "a 1\nb 2\n").exits(1)
     job.refused(NUMBERS + ":to_files('out')", "--drop-output send")
@@ -168,16 +160,15 @@ def drop_output_gives_up_rows_for_a_function_that_is_gone(place):
     idle(jobs.run_once(place, *option), "--drop-output send")
 
 
-@test
-def drop_output_of_one_that_the_script_has_changes_nothing(place):
+def test_drop_output_of_one_that_the_script_has_changes_nothing(place):
     job = Reloads(place)
     job.run(FAILING, "a 1\n").exits(1)
     end = jobs.run_once(place, "job.lua", "--drop-output", "send").exits(1)
     end.says("--drop-output send has no effect: the script has it", "--skip-epoch send=1")
 
 
-@test(each=["1", "send=1"])
-def skip_epoch_gives_up_a_batch_that_fails_for_ever(place, choice):
+@pytest.mark.parametrize("choice", ["1", "send=1"])
+def test_skip_epoch_gives_up_a_batch_that_fails_for_ever(place, choice):
     job = Reloads(place)
     text = "".join(f"k{n} {n}\n" for n in range(9000))  # too many for the store: they are in a file
     job.run(FAILING, text).exits(1).says("batch 1 waits", "--skip-epoch send=1", "not now")
@@ -191,8 +182,7 @@ def skip_epoch_gives_up_a_batch_that_fails_for_ever(place, choice):
     idle(jobs.run_once(place, "job.lua", "--skip-epoch", choice), f"--skip-epoch {choice}")
 
 
-@test
-def skip_epoch_of_one_output_leaves_the_others(place):
+def test_skip_epoch_of_one_output_leaves_the_others(place):
     job = Reloads(place)
     body = FAILING + "\n" + NUMBERS + ":to_files('out')"
     job.run(body, "a 1\n", program=DEBUG, may_die=True,
@@ -202,9 +192,10 @@ def skip_epoch_of_one_output_leaves_the_others(place):
     check_equal(job.rows(), [[b"a", 1]], "rows")
 
 
-@test(each=["to_files('out', {format = 'text'})", "save_as_text_files('out/made')",
-            "to_stdout({format = 'text'})", "for_each_batch(function() end):named('send')"])
-def skip_epoch_gives_up_rows_that_are_damaged_and_keeps_them(place, output):
+@pytest.mark.parametrize("output", [
+    "to_files('out', {format = 'text'})", "save_as_text_files('out/made')",
+    "to_stdout({format = 'text'})", "for_each_batch(function() end):named('send')"])
+def test_skip_epoch_gives_up_rows_that_are_damaged_and_keeps_them(place, output):
     """The rows are in a file: of the hidden folder, or of outbox/."""
     place.write("in/a.txt", "".join(f"{n:050d}\n" for n in range(3000)))
     jobs.script(place, f"lines:{output}")
@@ -223,8 +214,7 @@ def skip_epoch_gives_up_rows_that_are_damaged_and_keeps_them(place, output):
     jobs.run_once(place).exits(0)
 
 
-@test
-def a_part_that_cannot_be_kept_is_given_up_all_the_same(place):
+def test_a_part_that_cannot_be_kept_is_given_up_all_the_same(place):
     job = Reloads(place)
     job.run("lines:to_stdout()", "a\n" * 20_000, program=DEBUG, may_die=True,
             env={"TIDEMILL_FAILPOINT": "publish_before:kill@1"})
@@ -235,8 +225,7 @@ def a_part_that_cannot_be_kept_is_given_up_all_the_same(place):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test
-def fresh_removes_what_was_given_up(place):
+def test_fresh_removes_what_was_given_up(place):
     job = Reloads(place)
     job.run(FAILING, "a 1\n").exits(1)
     jobs.script(place, "lines:to_files('out')")
@@ -246,8 +235,7 @@ def fresh_removes_what_was_given_up(place):
     oracle.check_nothing_temporary(jobs.data_of(place), place / "out")
 
 
-@test
-def an_epoch_that_does_not_wait_is_an_error_with_those_that_do(place):
+def test_an_epoch_that_does_not_wait_is_an_error_with_those_that_do(place):
     job = Reloads(place)
     job.run(FAILING, "a 1\n").exits(1)
     for choice in ("nope", "0", "99", "send=99", "nope=1"):
@@ -267,8 +255,7 @@ def start_over_without_its_store(place):
     jobs.run_once(place).exits(3).says("another data directory", "--adopt out")
 
 
-@test
-def adopt_takes_over_a_folder_that_another_store_has_written_to(place):
+def test_adopt_takes_over_a_folder_that_another_store_has_written_to(place):
     start_over_without_its_store(place)
     jobs.run_once(place, "job.lua", "--adopt", "out/").exits(0).says("out is taken over")
     check_equal(jobs.lines_out(place), [b"1", b"1"], "lines of both stores")
@@ -280,8 +267,7 @@ def adopt_takes_over_a_folder_that_another_store_has_written_to(place):
     jobs.run_once(place).exits(3).says("0a1b2c3d", "--adopt out")
 
 
-@test
-def the_store_that_a_folder_was_taken_from_is_refused(place):
+def test_the_store_that_a_folder_was_taken_from_is_refused(place):
     place.write("in/a.txt", "1\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -300,8 +286,8 @@ FOLDER_OPTIONS = [(o, how) for o in ("--assume-published", "--publish-again")
                   for how in ("removed", "emptied")]
 
 
-@test(each=FOLDER_OPTIONS)
-def a_folder_that_was_emptied_is_written_to_again(place, choice):
+@pytest.mark.parametrize("choice", FOLDER_OPTIONS)
+def test_a_folder_that_was_emptied_is_written_to_again(place, choice):
     option, how = choice
     place.write("in/a.txt", "1\n")
     jobs.copy_lines(place)
@@ -317,8 +303,7 @@ def a_folder_that_was_emptied_is_written_to_again(place, choice):
     oracle.check_nothing_temporary(jobs.data_of(place), place / "out")
 
 
-@test
-def rows_that_waited_in_an_emptied_folder_count_as_published_only_if_told(place):
+def test_rows_that_waited_in_an_emptied_folder_count_as_published_only_if_told(place):
     place.write("in/a.txt", "1\n2\n")
     jobs.copy_lines(place)
     jobs.run_once(place, program=DEBUG, may_die=True,
@@ -331,8 +316,7 @@ def rows_that_waited_in_an_emptied_folder_count_as_published_only_if_told(place)
     check_equal(jobs.lines_out(place), [b"3"], "lines")
 
 
-@test
-def rows_of_an_emptied_folder_that_was_written_otherwise_are_missed(place):
+def test_rows_of_an_emptied_folder_that_was_written_otherwise_are_missed(place):
     """They counted as published, though what --publish-again says was given."""
     copy = "lines:to_files('%s', {format = 'text'})"
     jobs.script(place, copy % "./out")
@@ -347,8 +331,7 @@ def rows_of_an_emptied_folder_that_was_written_otherwise_are_missed(place):
     jobs.run_once(place, "job.lua", "--assume-published", "out").exits(0).says("2 rows")
 
 
-@test
-def rows_that_are_still_there_are_published_again(place):
+def test_rows_that_are_still_there_are_published_again(place):
     """Only STORE is missing."""
     place.write("in/a.txt", "1\n2\n")
     jobs.copy_lines(place)
@@ -372,8 +355,8 @@ def rolling_job(place):
     return next(place.folder.glob("out/.tidemill-*/open-*"))
 
 
-@test(each=["gone", "shorter", "damaged", "with its folder"])
-def an_open_file_that_is_missing_counts_as_published_if_told(place, how):
+@pytest.mark.parametrize("how", ["gone", "shorter", "damaged", "with its folder"])
+def test_an_open_file_that_is_missing_counts_as_published_if_told(place, how):
     file = rolling_job(place)
     if how == "with its folder":
         shutil.rmtree(place / "out")
@@ -403,8 +386,7 @@ def kill_behind_the_end_of_an_open_file(place):
     return list(place.folder.glob("out/.tidemill-*/open-*"))
 
 
-@test
-def rows_of_a_file_that_has_ended_are_all_missed(place):
+def test_rows_of_a_file_that_has_ended_are_all_missed(place):
     """It counted as a file of 0 rows, and as published."""
     check_equal(len(kill_behind_the_end_of_an_open_file(place)), 1, "hidden files")
     shutil.rmtree(place / "out")
@@ -412,8 +394,8 @@ def rows_of_a_file_that_has_ended_are_all_missed(place):
     jobs.run_once(place, "job.lua", "--assume-published", "out").exits(0).says("1200 rows")
 
 
-@test(each=["ended", "open"])
-def fresh_says_how_many_rows_of_rolling_files_it_drops(place, how):
+@pytest.mark.parametrize("how", ["ended", "open"])
+def test_fresh_says_how_many_rows_of_rolling_files_it_drops(place, how):
     if how == "ended":
         kill_behind_the_end_of_an_open_file(place)
     else:
@@ -422,8 +404,7 @@ def fresh_says_how_many_rows_of_rolling_files_it_drops(place, how):
     end.says("--fresh drops 1200 rows" if how == "ended" else r"--fresh drops 20\d\d rows")
 
 
-@test
-def a_folder_of_an_output_that_is_gone_can_be_given_up(place):
+def test_a_folder_of_an_output_that_is_gone_can_be_given_up(place):
     rolling_job(place)
     shutil.rmtree(place / "out")
     jobs.script(place, "lines:to_files('out2', {format = 'text'})", "batch_bytes = '4096B'")
@@ -453,8 +434,7 @@ def stored_job(place):
     return lambda *words: place.run("run", "--once", *words)
 
 
-@test
-def stored_runs_the_script_as_the_store_keeps_it(place):
+def test_stored_runs_the_script_as_the_store_keeps_it(place):
     run = stored_job(place)
     run("job.lua").exits(2)
     run("--stored", "job.lua").exits(2).says("give the job's name")
@@ -471,8 +451,7 @@ def stored_runs_the_script_as_the_store_keeps_it(place):
     check_equal(jobs.lines_out(place)[4:], [b"4-module-one", b"5-module-two"], "lines")
 
 
-@test
-def stored_takes_the_values_of_then(place):
+def test_stored_takes_the_values_of_then(place):
     place.write("job.lua", """local mill = require "tidemill"
 local job = mill.job("job")
 local suffix = mill.arg("suffix", "") .. (pcall(function() return os.getenv end) and "-os" or "")
@@ -486,8 +465,7 @@ return job
     check_equal(jobs.lines_out(place), [b"0-a-os", b"1-a-os", b"2-b-os", b"3-b-os", b"4"], "lines")
 
 
-@test
-def stored_takes_the_name_from_a_file_that_can_be_run(place):
+def test_stored_takes_the_name_from_a_file_that_can_be_run(place):
     stored_job(place)
     place.write("suffix.lua", "return function(s) return s end\n")
     jobs.script(place, copying("-three"))
@@ -497,8 +475,7 @@ def stored_takes_the_name_from_a_file_that_can_be_run(place):
     jobs.run_once(place, "job", "--stored").exits(0).says("nothing new")
 
 
-@test
-def a_stored_version_that_is_not_there_is_an_error(place):
+def test_a_stored_version_that_is_not_there_is_an_error(place):
     place.write("in/1", "1\n")
     jobs.copy_lines(place)
     jobs.run_once(place, "job.lua", "--stored").exits(2).says("no job data in .tidemill/job")
@@ -521,8 +498,8 @@ UNKNOWN = {"--adopt": r"script or folder.*choose from: job\.lua, out",
            "--reread": "file.*and there are no others", "--skip-file": "file.*and there are no others"}
 
 
-@test(each=UNKNOWN)
-def a_name_that_nothing_has_is_an_error_with_what_there_is(place, option):
+@pytest.mark.parametrize("option", UNKNOWN)
+def test_a_name_that_nothing_has_is_an_error_with_what_there_is(place, option):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
     place.write("in/2.txt", "a 2\n")
@@ -539,8 +516,7 @@ COMMAND = re.compile(r"^   ([a-z]+) {2,}", re.M)
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*[a-z]")
 
 
-@test
-def every_option_that_a_message_names_exists(place):
+def test_every_option_that_a_message_names_exists(place):
     known = {"--supervised", "--become", "--fork", "--save-through", "--plan"}  # the program's own
     known.add("--names")  # for the shells' completion
     known.add("--list")  # of iconv

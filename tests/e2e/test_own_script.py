@@ -1,7 +1,9 @@
 """A service that runs a script from another file than the one that it starts with."""
 import json
 
-from harness import check_equal, test
+import pytest
+
+from harness import check_equal
 from services import Service, text
 
 
@@ -9,8 +11,8 @@ def troubles(s):
     return [t["kind"] for t in json.loads(s.command("why", "shop", "--json").out)["troubles"]]
 
 
-@test(each=["repair", "reload", "repair while stopped"], sample=0)
-def a_withdrawn_file_stays_so_when_another_file_runs(place, way):
+@pytest.mark.parametrize("way", ["repair", "reload", "repair while stopped"])
+def test_a_withdrawn_file_stays_so_when_another_file_runs(place, way):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)
@@ -37,8 +39,7 @@ def a_withdrawn_file_stays_so_when_another_file_runs(place, way):
     check_equal(troubles(s), mixed, "troubles")
 
 
-@test(sample=0)
-def a_withdrawn_text_is_forgotten_when_its_file_runs_a_new_one(place):
+def test_a_withdrawn_text_is_forgotten_when_its_file_runs_a_new_one(place):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)
@@ -54,8 +55,7 @@ def a_withdrawn_text_is_forgotten_when_its_file_runs_a_new_one(place):
     job.signal(15).wait().exits(0).says_not("withdrawn", "ran last")
 
 
-@test
-def another_file_is_a_trouble_and_a_start_that_leaves_it_warns(place):
+def test_another_file_is_a_trouble_and_a_start_that_leaves_it_warns(place):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)

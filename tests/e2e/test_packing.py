@@ -4,7 +4,9 @@ import math
 import random
 import struct
 
-from harness import check_equal, test
+import pytest
+
+from harness import check_equal
 
 IN_LUA = {**{letter: letter for letter in "bBhHiIfdx"}, "q": "i8", "Q": "J", "@": "!="}
 SCRIPT = """local mill = require "tidemill"
@@ -16,8 +18,8 @@ end):to_stdout()
 return job"""
 
 
-@test(each=["on", "off"])
-def packing_agrees_with_struct_with_the_jit(place, jit):
+@pytest.mark.parametrize("jit", ["on", "off"])
+def test_packing_agrees_with_struct_with_the_jit(place, jit):
     chance, cases, wanted = random.Random(1), [], []
     for _ in range(60):
         form = chance.choice("<>=@") + "".join(chance.choices("bBhHiIqQfdx", k=5))

@@ -1,10 +1,9 @@
 """Outputs that are slower than the input."""
-from harness import check, test
+from harness import check
 from pressure import GROWTH_MAX, LINE_BYTES, Flow, Peak
 
 
-@test
-def a_slow_reader_holds_the_input_and_gets_all_in_order(place):
+def test_a_slow_reader_holds_the_input_and_gets_all_in_order(place):
     lines = 1_000_000
     # On a slow disk an epoch takes all that came meanwhile: so small that there must be many.
     flow = Flow(place, lines, "--option", "batch=20ms", "--option", "batch_bytes=1MiB")

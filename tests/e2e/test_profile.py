@@ -3,9 +3,11 @@ stays as it was."""
 import json
 import signal
 
+import pytest
+
 import control
 import jobs
-from harness import check, check_equal, processor_s, test, wait_until
+from harness import check, check_equal, processor_s, wait_until
 
 SCRIPT = """local job = require("tidemill").job("job", {batch = "50ms", workers = 2})
 local function heavy(n)
@@ -49,8 +51,8 @@ def sample(place, running):
     return profile
 
 
-@test(each=("on", "off"))
-def a_script_is_profiled_and_leaves_nothing(place, jit):
+@pytest.mark.parametrize("jit", ("on", "off"))
+def test_a_script_is_profiled_and_leaves_nothing(place, jit):
     place.write("job.lua", SCRIPT % FILES)
     place.write("in/1", "line\n" * 300)
     end = place.run("profile", "--once", "--json", "--jit", jit, "job.lua")
@@ -59,8 +61,7 @@ def a_script_is_profiled_and_leaves_nothing(place, jit):
                 "files")
 
 
-@test(sample=0)
-def a_running_job_is_profiled_until_ctrl_c(place):
+def test_a_running_job_is_profiled_until_ctrl_c(place):
     running = start(place, RATE)
     first = sample(place, running)
     second = sample(place, running)  # it takes over
@@ -69,8 +70,7 @@ def a_running_job_is_profiled_until_ctrl_c(place):
     running.signal(signal.SIGTERM).wait().exits(0).says_not("error")
 
 
-@test(sample=0)
-def an_idle_job_is_called_so(place):
+def test_an_idle_job_is_called_so(place):
     place.write("in/1", "")
     start(place, FILES)
     profile = json.loads(place.run("profile", "job", "--seconds", 0.1, "--json").exits(0).out)
@@ -78,8 +78,7 @@ def an_idle_job_is_called_so(place):
     check(profile["cpu_seconds"] >= 0.2 or "nearly idle" in profile["notes"][0], "no note")
 
 
-@test(sample=0)
-def a_call_is_stopped_at_its_deadline_while_it_is_sampled(place):
+def test_a_call_is_stopped_at_its_deadline_while_it_is_sampled(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {deadline = "300ms"})
 job:text_file_stream("in"):map(function(line)
    while line == "stuck" do end
@@ -92,15 +91,13 @@ return job
     check_equal(profile["lines"][0]["line"], 3, "the line")
 
 
-@test(sample=0)
-def a_source_that_gives_nothing_in_a_trial_is_named(place):
+def test_a_source_that_gives_nothing_in_a_trial_is_named(place):
     place.write("job.lua", SCRIPT % "stdin()")
     out = place.run("profile", "--once", "job.lua").exits(0).out
     check(b"stdin at job.lua:6 gives no records here" in out, "it printed {}", out)
 
 
-@test(sample=0)
-def a_rate_stream_ends_as_in_a_run_with_once(place):
+def test_a_rate_stream_ends_as_in_a_run_with_once(place):
     place.write("job.lua", SCRIPT % "rate_stream({rows = 5})")
     profile = json.loads(place.run("profile", "--once", "--json", "job.lua").exits(0).out)
     check_equal(profile["records"], 5, "records")
@@ -108,8 +105,7 @@ def a_rate_stream_ends_as_in_a_run_with_once(place):
     place.run("profile", "--once", "job.lua").exits(1).says("would run forever")
 
 
-@test(sample=0)
-def records_that_fail_in_a_trial_are_told(place):
+def test_records_that_fail_in_a_trial_are_told(place):
     place.write("job.lua", """local job = require("tidemill").job("job")
 job:text_file_stream("in"):map(function(line) return line + 1 end):to_files("out")
 return job
@@ -119,8 +115,7 @@ return job
     check(notes[0].startswith("2 of the records failed") and "job.lua:2" in notes[0], "{}", notes)
 
 
-@test(sample=0)
-def all_records_pass_a_lookup(place):
+def test_all_records_pass_a_lookup(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {max_error_ratio = 1})
 job:text_file_stream("in")
    :lookup(function(line) return line end, {file = "empty.db", query = "SELECT ? AS k"})
@@ -133,8 +128,7 @@ return job
     check(notes[0].startswith("300 of the records failed") and "answered" in notes[0], "{}", notes)
 
 
-@test(sample=0)
-def a_profile_outlasts_a_reload_and_a_stop(place):
+def test_a_profile_outlasts_a_reload_and_a_stop(place):
     running = start(place, RATE)
     profile = sample(place, running)
     place.write("job.lua", SCRIPT % RATE + "-- changed\n")
@@ -146,8 +140,7 @@ def a_profile_outlasts_a_reload_and_a_stop(place):
     check(b"The profile ended early" in profile.wait().exits(0).out, "the end is not told")
 
 
-@test(sample=0)
-def seconds_may_be_a_duration(place):
+def test_seconds_may_be_a_duration(place):
     place.write("in/1", "")
     start(place, FILES)
     profile = json.loads(place.run("profile", "job", "--seconds", "100ms", "--json").exits(0).out)
@@ -155,8 +148,7 @@ def seconds_may_be_a_duration(place):
     place.run("profile", "job", "--seconds", "soon").exits(2).says("--seconds takes")
 
 
-@test(sample=0)
-def what_is_emitted_counts_for_its_operator(place):
+def test_what_is_emitted_counts_for_its_operator(place):
     jobs.script(place, """lines:key_by(function(line) return line end)
    :map_with_state(function(_, _, _, emit) for i = 1, 1000 do emit(i) end end)
    :filter(function(n) return n == 0 end):to_files("out")""")
@@ -166,8 +158,7 @@ def what_is_emitted_counts_for_its_operator(place):
     check(names and "emitted" not in names, "{}", names)
 
 
-@test(sample=0)
-def stats_knows_what_is_compiled_when_the_job_is_idle_again(place):
+def test_stats_knows_what_is_compiled_when_the_job_is_idle_again(place):
     place.write("in/1", "line\n" * 50)
     start(place, FILES)
 
@@ -182,8 +173,7 @@ def stats_knows_what_is_compiled_when_the_job_is_idle_again(place):
                            for o in stats()["operators"]), "the code of the operator")
 
 
-@test(sample=0)
-def a_trial_has_small_batches_unless_it_is_told_otherwise(place):
+def test_a_trial_has_small_batches_unless_it_is_told_otherwise(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {max_error_ratio = 1})
 job:text_file_stream("in"):count():filter(function(n) return n > 0 end)
    :map(function() error("once a batch") end):to_files("out")

@@ -7,7 +7,9 @@ import os
 import signal
 import subprocess
 
-from harness import check, check_equal, processor_s, test, wait_until
+import pytest
+
+from harness import check, check_equal, processor_s, wait_until
 from terminal import Terminal
 
 ENTER, TAB, UP, CTRL_A, CTRL_C, CTRL_D = "\r", "\t", "\x1b[A", "\x01", "\x03", "\x04"
@@ -19,8 +21,7 @@ def shows(place, code, *lines):
     check_equal(end.out.decode().splitlines(), list(lines), code)
 
 
-@test
-def each_step_shows_its_rows(place):
+def test_each_step_shows_its_rows(place):
     place.write("a.csv", "id,city\n1,Bern\n2,Basel\n")
     shows(place, 'cities = mill.file("a.csv")', " id | city", "----+-------", "  1 | Bern",
           "  2 | Basel", "(2 rows)")
@@ -46,8 +47,8 @@ ORDERS = {"csv": "user,price\nann,3.5\nbob,12\n",
           "json": '{"user":"ann","price":3.5}\n{"user":"bob","price":12}\n'}
 
 
-@test(each=list(FORMS))
-def a_file_gives_the_same_rows_in_every_form(place, form):
+@pytest.mark.parametrize("form", list(FORMS))
+def test_a_file_gives_the_same_rows_in_every_form(place, form):
     steps = ":filter(function(e) return e.price > 10 end):map(function(e) return e.user end)"
     for ending, text in ORDERS.items():
         path = f"{ending}/" + form.format(ending.upper() if form.startswith("O") else ending)
@@ -65,8 +66,8 @@ FOLDERS = {
 }
 
 
-@test(each=list(FOLDERS))
-def a_folder_gives_all_files_of_its_format(place, kind):
+@pytest.mark.parametrize("kind", list(FOLDERS))
+def test_a_folder_gives_all_files_of_its_format(place, kind):
     for name in FOLDERS[kind]:
         pack = {"gz": gzip.compress, "xz": lzma.compress}.get(name.split(".")[-1], bytes)
         place.write(f"in/{name}", pack(ORDERS["json" if kind == "json" else "csv"].encode()))
@@ -85,21 +86,18 @@ def a_folder_gives_all_files_of_its_format(place, kind):
     check_equal(out.count(b"bob"), len(FOLDERS[kind]), "rows of the saved script")
 
 
-@test
-def a_list_of_files_has_only_patterns(place):
+def test_a_list_of_files_has_only_patterns(place):
     place.write("in/a.csv", ORDERS["csv"])
     for files in ("{}", "{1}", '{""}', '{"a", b = "c"}', "true"):
         place.run("repl", "-e", f'mill.file("in", {{files = {files}}})').exits(1).says("or a list")
 
 
-@test
-def a_packed_file_is_no_script(place):
+def test_a_packed_file_is_no_script(place):
     place.write("only.gz", gzip.compress(b"a line\n"))
     check(b"a line" in place.run("repl", "only.gz", "-e", "rows").exits(0).out, "no rows")
 
 
-@test
-def a_huge_file_answers_from_its_beginning(place):
+def test_a_huge_file_answers_from_its_beginning(place):
     path = place.write("a.csv", "id,name\n" + "".join(f"{i},x{i}\n" for i in range(200000)))
     os.truncate(path, 10 << 30)
     running = place.start("repl", "-e", 'mill.file("a.csv")')
@@ -109,20 +107,18 @@ def a_huge_file_answers_from_its_beginning(place):
     check(b"(the first 10 rows)" in end.out, "it shows {}", end.out)
 
 
-@test(each={"x = = 1": "unexpected symbol", "x.y.z = 1": "global 'x'",
-            "mill.stream{1}:map(function() while true do end end)": "deadline"})
-def what_fails_says_why_and_exits_1(place, code):
+@pytest.mark.parametrize("code", {"x = = 1": "unexpected symbol", "x.y.z = 1": "global 'x'",
+                                  "mill.stream{1}:map(function() while true do end end)": "deadline"})
+def test_what_fails_says_why_and_exits_1(place, code):
     place.run("repl", "-e", code).exits(1).says(r"^error: .*\n  .*\n +\^")
 
 
-@test
-def a_signal_stops_an_endless_loop(place):
+def test_a_signal_stops_an_endless_loop(place):
     running = place.start("repl", "-e", "while true do end").wait_for_handler(signal.SIGINT)
     running.signal(signal.SIGINT).wait().exits(1).says("error: stopped")
 
 
-@test
-def what_was_built_becomes_a_job(place):
+def test_what_was_built_becomes_a_job(place):
     place.write("in.csv", "id,name\n" + "".join(f"{i},x{i % 3}\n" for i in range(1, 31)))
     place.write("typed", """
 rows = mill.file("in.csv")
@@ -144,8 +140,7 @@ run "--once"
     place.run("repl", "-e", 'mill.stream{1}; save "sums.lua"').exits(1).says("sums.lua exists")
 
 
-@test
-def a_person_explores_a_file(place):
+def test_a_person_explores_a_file(place):
     place.write("orders.csv", "id,user,price\n1,ann,3.5\n2,bob,12\n")
     t = Terminal(place, "repl").shows(PROMPT)
     t.type('orders = mill.file("orders.csv")' + ENTER).shows("id | user | price", "(2 rows)", " ms",
@@ -160,8 +155,7 @@ def a_person_explores_a_file(place):
     check_equal(t.type(CTRL_D).ends(), 0, "exit code")
 
 
-@test
-def functions_take_several_lines_typed_or_pasted(place):
+def test_functions_take_several_lines_typed_or_pasted(place):
     t = Terminal(place, "repl").shows(PROMPT)
     t.type("function f(x)" + ENTER).shows(" .. ").type("return 2 * x" + ENTER).shows(" .. ")
     t.type("end" + ENTER).shows(PROMPT).type("f(21)" + ENTER).shows("\n42\n", PROMPT)
@@ -171,8 +165,7 @@ def functions_take_several_lines_typed_or_pasted(place):
     t.type("#t" + ENTER).shows("20000", PROMPT).type(CTRL_D).ends()
 
 
-@test
-def ctrl_c_stops_what_runs_and_twice_leaves(place):
+def test_ctrl_c_stops_what_runs_and_twice_leaves(place):
     t = Terminal(place, "repl").shows(PROMPT)
     t.type("print('on') while true do end" + ENTER).shows("\non\n")
     t.type(CTRL_C).shows("error: stopped", PROMPT)
@@ -182,8 +175,8 @@ def ctrl_c_stops_what_runs_and_twice_leaves(place):
     check_equal(t.ends(), 0, "exit code")
 
 
-@test(each=["xterm", "dumb", "plain", "closed"])
-def any_terminal_will_do(place, kind):
+@pytest.mark.parametrize("kind", ["xterm", "dumb", "plain", "closed"])
+def test_any_terminal_will_do(place, kind):
     place.write("a.csv", "first,second,third\n" + "x" * 200 + ",2,3\n")
     t = Terminal(place, "repl", *(["--plain"] if kind == "plain" else []), columns=20,
                  env={"TERM": "dumb" if kind == "dumb" else "xterm", "NO_COLOR": "1"})
@@ -196,8 +189,7 @@ def any_terminal_will_do(place, kind):
         t.type(CTRL_D).ends()
 
 
-@test
-def a_job_that_was_started_ends_with_ctrl_c(place):
+def test_a_job_that_was_started_ends_with_ctrl_c(place):
     t = Terminal(place, "repl").shows(PROMPT)
     t.type("mill.stream{7}:map(function(n) return 6 * n end)" + ENTER).shows("42", PROMPT)
     t.type('save "six.lua"' + ENTER).shows("1 passed", PROMPT)
@@ -206,8 +198,7 @@ def a_job_that_was_started_ends_with_ctrl_c(place):
     t.shows("stopped", PROMPT).type(CTRL_D).ends()
 
 
-@test
-def two_people_look_into_a_job_until_it_ends(place):
+def test_two_people_look_into_a_job_until_it_ends(place):
     place.write("job.lua", """
 local mill = require "tidemill"
 local job = mill.job("ages", { batch = "100ms" })

@@ -6,10 +6,12 @@ import subprocess
 import threading
 import time
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from test_sockets import LISTEN, connect, job_of, send_all
 
 MIB = 2**20
@@ -17,8 +19,8 @@ MIB = 2**20
 
 # --- records
 
-@test(each=(1, 4))
-def a_line_of_a_file_longer_than_a_record_is_a_dead_letter(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_a_line_of_a_file_longer_than_a_record_is_a_dead_letter(place, workers):
     fits = b"x" * 16 * MIB
     place.write("in/a.txt", b"before\n" + fits + b"y\nbetween\n" + fits + b"\nafter\n")
     jobs.copy_lines(place)
@@ -39,8 +41,7 @@ COLLECT = """lines:for_each_batch(function(rows)
 end)"""
 
 
-@test
-def rows_that_do_not_fit_are_not_collected(place):
+def test_rows_that_do_not_fit_are_not_collected(place):
     jobs.script(place, COLLECT, options="allow = {'io'}, rows_max = '1MiB'")
     place.write("in/1.txt", (b"x" * 99 + b"\n") * 9_000)
     jobs.run_once(place).exits(0)
@@ -52,8 +53,8 @@ def rows_that_do_not_fit_are_not_collected(place):
     check_equal((place / "came").read_text(), "9000\n12000\n", "batches")
 
 
-@test(slow=True)
-def a_quarter_of_a_gigabyte_is_not_collected(place):
+@pytest.mark.slow
+def test_a_quarter_of_a_gigabyte_is_not_collected(place):
     with open(place.write("in/1.txt", b""), "wb") as file:
         for _ in range(20):
             file.write(b"x" * 14 * MIB + b"\n")
@@ -62,8 +63,7 @@ def a_quarter_of_a_gigabyte_is_not_collected(place):
     check(not (place / "came").exists(), "they were collected")
 
 
-@test
-def dead_letters_beyond_their_limit_stop_the_job(place):
+def test_dead_letters_beyond_their_limit_stop_the_job(place):
     jobs.script(place, "lines:map(function(s) error('no') end):to_files('out')",
                 options="max_error_ratio = 1, dead_letters_max = '1MiB'")
     place.write("in/1.txt", (b"x" * 999 + b"\n") * 500)
@@ -128,8 +128,7 @@ def check_it_stands_still(place):
     check(before <= UNREAD + 400_000, "{} bytes were received", before)  # the last read, and a pipe
 
 
-@test(sample=0)
-def clients_are_not_read_while_too_much_is_unread(place):
+def test_clients_are_not_read_while_too_much_is_unread(place):
     running = start_behind(place, LISTEN, {"TIDEMILL_TEST_UNREAD_BYTES": str(UNREAD)})
     client = connect(running)
     data = numbered(2_000_000)
@@ -143,8 +142,8 @@ def clients_are_not_read_while_too_much_is_unread(place):
     check(oracle.part_bytes(place / "out") == data, "the lines are not what was sent")
 
 
-@test(each=("listen", "stdin"))
-def a_full_log_is_said_and_peers_wait(place, source):
+@pytest.mark.parametrize("source", ("listen", "stdin"))
+def test_a_full_log_is_said_and_peers_wait(place, source):
     env = {"TIDEMILL_TEST_RECEIVED_BYTES": "600000", "TIDEMILL_TEST_LOG_FILE_BYTES": "100000"}
     running = start_behind(place, "stdin()" if source == "stdin" else LISTEN, env,
                            stdin=subprocess.PIPE)
@@ -167,8 +166,7 @@ def a_full_log_is_said_and_peers_wait(place, source):
     check(oracle.part_bytes(place / "out") == data, "the lines are not what was sent")
 
 
-@test(sample=0)
-def standard_input_is_not_read_while_too_much_is_unread(place):
+def test_standard_input_is_not_read_while_too_much_is_unread(place):
     reader, writer = os.pipe()
     running = start_behind(place, "stdin()", {"TIDEMILL_TEST_UNREAD_BYTES": str(UNREAD)},
                            stdin=reader)
@@ -184,8 +182,7 @@ def standard_input_is_not_read_while_too_much_is_unread(place):
           "the lines are not what was given")
 
 
-@test(sample=0)
-def of_lines_that_do_not_end_the_longest_is_given_up(place):
+def test_of_lines_that_do_not_end_the_longest_is_given_up(place):
     job_of(place, "listen('tcp://127.0.0.1:0')")
     running = place.start("run", "job.lua")
     clients = [connect(running) for _ in range(5)]

@@ -8,8 +8,10 @@ import re
 import socket
 import urllib.request
 
+import pytest
+
 import stepping
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 from read_again import Job
 from web_server import serve
 
@@ -37,16 +39,14 @@ def read_log(place):
     return job
 
 
-@test
-def a_fork_reads_a_log_that_was_rotated_and_packed(place):
+def test_a_fork_reads_a_log_that_was_rotated_and_packed(place):
     job, log = read_log(place), place / "in/app.log"
     log.with_name("app.log.2.gz").write_bytes(gzip.compress(log.read_bytes()))
     os.truncate(log, 0)
     job.repeats(numbered(0, 2000))
 
 
-@test(sample=0)
-def a_fork_does_not_take_other_bytes_for_those_of_a_file(place):
+def test_a_fork_does_not_take_other_bytes_for_those_of_a_file(place):
     job, log = read_log(place), place / "in/app.log"
     log.write_text(log.read_text().replace("line 700\n", "LINE 700\n"))
     job.diff().exits(2).says(r"in/app.log was changed after the job had read it")
@@ -54,8 +54,7 @@ def a_fork_does_not_take_other_bytes_for_those_of_a_file(place):
     job.diff().exits(2).says(r"in/app.log is gone")
 
 
-@test(sample=0)
-def a_command_says_from_when_the_files_are_there(place):
+def test_a_command_says_from_when_the_files_are_there(place):
     job = Job(place, 'text_file_stream("in")')
     for name in "ab":
         place.write(f"in/{name}", f"{name}\n")
@@ -77,8 +76,8 @@ FORMS = {
 }
 
 
-@test(each=FORMS, sample=0)
-def a_fork_reads_each_form_of_a_file_also_when_it_is_packed_anew(place, name):
+@pytest.mark.parametrize("name", FORMS)
+def test_a_fork_reads_each_form_of_a_file_also_when_it_is_packed_anew(place, name):
     options, data, values = FORMS[name]
     job = Job(place, f'file_stream("in", {{{options}}})')
     file = place.write("in/data", data)
@@ -90,8 +89,7 @@ def a_fork_reads_each_form_of_a_file_also_when_it_is_packed_anew(place, name):
     job.repeats(values)
 
 
-@test(sample=0)
-def a_fork_joins_lines_that_the_job_has_not_joined(place):
+def test_a_fork_joins_lines_that_the_job_has_not_joined(place):
     job = Job(place, 'file_stream("in", {max_records_per_batch = 30})')
     os.utime(place.write("in/log", lines(TRACES)), (1e9, 1e9))
     job.once()
@@ -99,8 +97,7 @@ def a_fork_joins_lines_that_the_job_has_not_joined(place):
     check_says(job.gives(TRACES, new), "lines in two batches counts as two")
 
 
-@test(sample=0)
-def a_fork_has_the_silence_that_has_closed_a_window(place):
+def test_a_fork_has_the_silence_that_has_closed_a_window(place):
     def counting(idle):
         return ('file_stream("in", {format = "json"})'
                 f':event_time("t", {{max_delay = "0s", idle = "{idle}"}})'
@@ -118,8 +115,7 @@ def a_fork_has_the_silence_that_has_closed_a_window(place):
 
 # --- other sources ---
 
-@test(sample=0)
-def a_fork_reads_standard_input_from_segments_that_were_moved(place):
+def test_a_fork_reads_standard_input_from_segments_that_were_moved(place):
     job = Job(place, "stdin{max_records_per_batch = 2000}")
     small = {"program": DEBUG, "env": {"TIDEMILL_TEST_LOG_FILE_BYTES": "4096"}}
     for first in (0, 3000, 6000):
@@ -129,8 +125,7 @@ def a_fork_reads_standard_input_from_segments_that_were_moved(place):
     job.repeats(numbered(0, 9000))
 
 
-@test(sample=0)
-def a_fork_reads_all_blocks_of_a_batch_that_was_received(place):
+def test_a_fork_reads_all_blocks_of_a_batch_that_was_received(place):
     """A script that reads them in another format gets them as one."""
     job = Job(place, "stdin()", "#r")
     texts = [json.dumps({"n": n, "pad": "x" * 30_000}) for n in range(300)]
@@ -156,8 +151,8 @@ LISTENERS = {
 }
 
 
-@test(each=LISTENERS, sample=0)
-def a_fork_reads_what_a_running_job_has_received(place, name):
+@pytest.mark.parametrize("name", LISTENERS)
+def test_a_fork_reads_what_a_running_job_has_received(place, name):
     source, value, send = LISTENERS[name]
     job = Job(place, source, value)
     job.start().wait_for_text(r"listening on \S+\n")
@@ -169,8 +164,7 @@ def a_fork_reads_what_a_running_job_has_received(place, name):
     job.stop()
 
 
-@test(sample=0)
-def a_fork_starts_no_program(place):
+def test_a_fork_starts_no_program(place):
     job = Job(place, "program{'sh', '-c', 'echo started >> starts; echo a; echo b'}",
               options="allow = {'os'}")
     job.once()
@@ -178,8 +172,7 @@ def a_fork_starts_no_program(place):
     check_equal((place / "starts").read_text(), "started\n", "starts")
 
 
-@test(sample=0)
-def a_fork_reads_a_source_that_the_job_has_no_more(place):
+def test_a_fork_reads_a_source_that_the_job_has_no_more(place):
     job = Job(place, "queue_stream{{'c'}}:union(job:stdin())")
     with open(place.write("input", "a\nb\n"), "rb") as given:
         job.once(stdin=given)
@@ -189,8 +182,7 @@ def a_fork_reads_a_source_that_the_job_has_no_more(place):
     job.gives(["a", "b", "c", "d"], job.write("old.lua"), "--since", "all")
 
 
-@test(sample=0)
-def a_fork_has_the_values_that_were_generated_then(place):
+def test_a_fork_has_the_values_that_were_generated_then(place):
     job = Job(place, "rate_stream{rows_per_second = 1000, rows = 300}")
     job.start()
     job.wait_for(300)
@@ -201,8 +193,7 @@ def a_fork_has_the_values_that_were_generated_then(place):
     job.gives(values, job.write("new.lua", source="rate_stream{rows_per_second = 5}"))
 
 
-@test(sample=0)
-def a_fork_has_the_batches_that_a_queue_had(place):
+def test_a_fork_has_the_batches_that_a_queue_had(place):
     job = Job(place, "queue_stream{{1, 2}, {}, {'three'}}")
     job.once()
     job.repeats([1, 2, "three"])
@@ -211,8 +202,7 @@ def a_fork_has_the_batches_that_a_queue_had(place):
 
 # --- tables and lookups ---
 
-@test(sample=0)
-def a_fork_has_each_version_of_a_table_and_reads_a_new_one_now(place):
+def test_a_fork_has_each_version_of_a_table_and_reads_a_new_one_now(place):
     job = Job(place, 'text_file_stream("in")', "t[r].price",
               'local t = mill.table("prices.csv", {key = "id"})')
     for price in (1, 2):
@@ -228,8 +218,7 @@ def a_fork_has_each_version_of_a_table_and_reads_a_new_one_now(place):
     check_says(job.gives(["9", "9"], other), "other.csv were not recorded, so they are read now")
 
 
-@test(sample=0)
-def a_fork_has_a_table_change_in_the_batch_in_which_it_did(place):
+def test_a_fork_has_a_table_change_in_the_batch_in_which_it_did(place):
     job = Job(place, 'text_file_stream("in")', "t[r].price",
               'local t = mill.table("prices.csv", {key = "id"})')
     place.write("prices.csv", "id,price\na,1\n")
@@ -244,8 +233,7 @@ def a_fork_has_a_table_change_in_the_batch_in_which_it_did(place):
     job.repeats(["1", "2"])
 
 
-@test(sample=0)
-def a_fork_has_the_answers_of_a_lookup_and_asks_only_for_other_keys(place):
+def test_a_fork_has_the_answers_of_a_lookup_and_asks_only_for_other_keys(place):
     version = ["old"]
 
     def answer(request):

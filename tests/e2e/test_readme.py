@@ -5,11 +5,10 @@ import re
 import shlex
 import sqlite3
 
-from harness import REPOSITORY, check, check_equal, test, wait_until
+from harness import REPOSITORY, check, check_equal, wait_until
 
 
-@test
-def the_live_loop_of_the_readme_works(place):
+def test_the_live_loop_of_the_readme_works(place):
     readme = (REPOSITORY / "README.md").read_text()
     place.write("cards.lua", re.search(r"(?s)```lua cards.lua\n(.*?)```", readme)[1])
     run, attach, edit, diff, reload = (shlex.split(line, comments=True)[1:] for line in

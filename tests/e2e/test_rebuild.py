@@ -10,10 +10,12 @@ import shlex
 import signal
 import sqlite3
 
+import pytest
+
 import oracle
 import stepping
 import web_server
-from harness import check, check_equal, hear_sighup, test, wait_until
+from harness import check, check_equal, hear_sighup, wait_until
 from watched import Watched
 
 FILES = 'job:file_stream("in", { format = "json" })'
@@ -111,8 +113,7 @@ def advice_of(end, option):
 
 # --- the report and the trouble -------------------------------------------------------------------
 
-@test
-def a_reload_says_what_has_changed_its_meaning(place):
+def test_a_reload_says_what_has_changed_its_meaning(place):
     shop = Shop(place, TOTAL + VISITS)
     shop.start()
     shop.feed()
@@ -127,8 +128,8 @@ def a_reload_says_what_has_changed_its_meaning(place):
     check_equal(shop.troubles(), ["state_mixed"], "the troubles")
 
 
-@test(each=["--rebuild", "--keep-state", "--reset-state"])
-def a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
+@pytest.mark.parametrize("option", ["--rebuild", "--keep-state", "--reset-state"])
+def test_a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
     shop = Shop(place, TOTAL)
     shop.step()
     shop.write(doubled(TOTAL))
@@ -145,8 +146,7 @@ def a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
     check_equal(shop.table(), wanted[option], "the totals")
 
 
-@test
-def mixed_windows_are_a_trouble_until_they_have_closed(place):
+def test_mixed_windows_are_a_trouble_until_they_have_closed(place):
     shop = Shop(place, WINDOWS)
     shop.start()
     shop.feed()
@@ -158,8 +158,7 @@ def mixed_windows_are_a_trouble_until_they_have_closed(place):
     check_equal(shop.troubles(), [], "the troubles")
 
 
-@test
-def an_empty_state_is_mixed_if_old_values_wait_before_it(place):
+def test_an_empty_state_is_mixed_if_old_values_wait_before_it(place):
     body = TOTAL.replace("src", 'src:event_time("t", { max_delay = "1m", idle = "never" })')
     body = body.replace(":running()", ":in_time_order():running()")
     shop = Shop(place, body)
@@ -171,8 +170,7 @@ def an_empty_state_is_mixed_if_old_values_wait_before_it(place):
     shop.check_table(2)
 
 
-@test
-def a_later_rebuild_knows_that_the_times_had_changed(place):
+def test_a_later_rebuild_knows_that_the_times_had_changed(place):
     body = "local timed = " + WINDOWS.replace(":map_to_pair", "\ntimed:map_to_pair") + (
         '\ntimed:key_by("user"):tumbling("1m"):count():named("visits"):to_files("visits")')
     shop = Shop(place, body.replace('"t"', "function(e) return e.t + 6e6 end"))
@@ -184,8 +182,8 @@ def a_later_rebuild_knows_that_the_times_had_changed(place):
     shop.check_windows(1, 60000, from_ms=0)
 
 
-@test(each=["stopped", "killed", "running"])
-def other_code_that_gives_the_same_is_no_change(place, how):
+@pytest.mark.parametrize("how", ["stopped", "killed", "running"])
+def test_other_code_that_gives_the_same_is_no_change(place, how):
     shop = Shop(place, TOTAL, 'on_change = "refuse"')
     shop.start()
     shop.feed()
@@ -196,8 +194,7 @@ def other_code_that_gives_the_same_is_no_change(place, how):
     check("gives the same results on the latest records" in end.err + end.out.decode(), "{}", end.describe())
 
 
-@test
-def the_records_of_earlier_runs_stay_in_the_sample(place):
+def test_the_records_of_earlier_runs_stay_in_the_sample(place):
     shop = Shop(place, TOTAL)
     shop.step()
     shop.step()
@@ -205,16 +202,14 @@ def the_records_of_earlier_runs_stay_in_the_sample(place):
     shop.step().says("! total")
 
 
-@test
-def a_check_that_no_longer_fails_is_reported_as_a_rule(place):
+def test_a_check_that_no_longer_fails_is_reported_as_a_rule(place):
     shop = Shop(place, TOTAL.replace("return", "if e.cents == 2 then error('odd') end return"))
     shop.step()
     shop.write(TOTAL)
     shop.step().says("a rule has changed").says_not("!")
 
 
-@test
-def reset_state_empties_only_at_the_first_start_that_has_it(place):
+def test_reset_state_empties_only_at_the_first_start_that_has_it(place):
     shop = Shop(place, TOTAL)
     shop.step()
     shop.step("--reset-state", "total").says("total: its state is emptied")
@@ -249,8 +244,8 @@ HIDDEN = {  # the stream before a running sum, and the edit
 }
 
 
-@test(each=HIDDEN)
-def a_change_is_found_that_is_easy_to_miss(place, where):
+@pytest.mark.parametrize("where", HIDDEN)
+def test_a_change_is_found_that_is_easy_to_miss(place, where):
     body, old, new = HIDDEN[where]
     shop = Shop(place, body + ":running():sum():print()")
     shop.step()
@@ -258,8 +253,7 @@ def a_change_is_found_that_is_easy_to_miss(place, where):
     shop.step().says("warning: ! running_sum")
 
 
-@test
-def drop_state_holds_for_an_operator_that_only_has_another_name(place):
+def test_drop_state_holds_for_an_operator_that_only_has_another_name(place):
     shop = Shop(place, TOTAL)
     shop.step()
     shop.write(TOTAL.replace('"total"', '"again"') + VISITS)
@@ -269,8 +263,8 @@ def drop_state_holds_for_an_operator_that_only_has_another_name(place):
 
 # --- rebuilding -----------------------------------------------------------------------------------
 
-@test(each=["run", "reload", "reload of a stopped job", "attach", "SIGHUP", "undo"])
-def a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
+@pytest.mark.parametrize("how", ["run", "reload", "reload of a stopped job", "attach", "SIGHUP", "undo"])
+def test_a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
     shop = Shop(place, (doubled(TOTAL) if how == "undo" else TOTAL) + VISITS)
     shop.step()
     shop.step()
@@ -298,8 +292,7 @@ def a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
     place.run("history", "job", "--check").exits(0)
 
 
-@test
-def an_output_behind_a_kept_state_is_corrected(place):
+def test_an_output_behind_a_kept_state_is_corrected(place):
     body = TOTAL.replace(TABLE, ':updates():map_with_state(function(k, v, state)\n'
                          'state:update(true) return k, v end, { gives = "pairs" }):named("seen")'
                          + TABLE)
@@ -310,8 +303,7 @@ def an_output_behind_a_kept_state_is_corrected(place):
     shop.check_table(2)
 
 
-@test
-def saving_a_watched_script_rebuilds(place):
+def test_saving_a_watched_script_rebuilds(place):
     shop = Shop(place, TOTAL)
     shop.feed()
     source = f"local src = {FILES}\n"
@@ -322,8 +314,7 @@ def saving_a_watched_script_rebuilds(place):
     wait_until(lambda: shop.table() == shop.totals(2), "the totals are right")
 
 
-@test
-def check_says_what_a_rebuild_would_do_and_changes_nothing(place):
+def test_check_says_what_a_rebuild_would_do_and_changes_nothing(place):
     shop = Shop(place, TOTAL)
     shop.start()
     shop.feed()
@@ -333,8 +324,7 @@ def check_says_what_a_rebuild_would_do_and_changes_nothing(place):
     shop.check_table(1)
 
 
-@test
-def windows_are_rebuilt_from_the_oldest_open_one(place):
+def test_windows_are_rebuilt_from_the_oldest_open_one(place):
     shop = Shop(place, WINDOWS)
     shop.start()
     for _ in range(4):
@@ -347,8 +337,7 @@ def windows_are_rebuilt_from_the_oldest_open_one(place):
     check_equal(sum(value for _, value in closed), sum(range(1, 13)), "the closed windows")
 
 
-@test
-def smaller_windows_give_what_the_larger_one_had_not_given(place):
+def test_smaller_windows_give_what_the_larger_one_had_not_given(place):
     shop = Shop(place, WINDOWS.replace('"1m"', '"2m"'))
     for _ in range(5):
         shop.step()
@@ -358,8 +347,7 @@ def smaller_windows_give_what_the_larger_one_had_not_given(place):
     shop.check_windows(1, 20000, from_ms=120000)
 
 
-@test
-def a_new_state_is_filled_from_the_past(place):
+def test_a_new_state_is_filled_from_the_past(place):
     shop = Shop(place, VISITS, REBUILDS)
     shop.step()
     shop.write(VISITS + "\n" + TOTAL, REBUILDS)
@@ -367,8 +355,7 @@ def a_new_state_is_filled_from_the_past(place):
     shop.check_table(1)
 
 
-@test
-def a_state_that_was_reset_does_not_get_its_records_back(place):
+def test_a_state_that_was_reset_does_not_get_its_records_back(place):
     other = "\n" + TOTAL.replace('"total"', '"all"').replace(TABLE, ':to_files("all")')
     shop = Shop(place, TOTAL + other)
     shop.step()
@@ -378,8 +365,7 @@ def a_state_that_was_reset_does_not_get_its_records_back(place):
     check_equal(shop.table(), {"early": 2, **shop.totals(2, first=4)}, "the totals")
 
 
-@test
-def a_rebuild_sends_nothing_to_a_webhook(place):
+def test_a_rebuild_sends_nothing_to_a_webhook(place):
     with web_server.serve() as server:
         body = TOTAL.replace(TABLE, f':to_http {{ url = "{server.url}" }}')
         shop = Shop(place, body)
@@ -401,8 +387,7 @@ def with_short_past(place, body):
     return shop
 
 
-@test
-def files_before_the_past_are_read_again(place):
+def test_files_before_the_past_are_read_again(place):
     shop = with_short_past(place, TOTAL)
     for factor in (2, 3):
         shop.write(TOTAL.replace("e.cents", f"{factor} * e.cents"))
@@ -412,8 +397,8 @@ def files_before_the_past_are_read_again(place):
         shop.check_table(factor)
 
 
-@test(each=["all are there", "the oldest is gone"])
-def a_window_that_began_before_the_past_is_whole(place, files):
+@pytest.mark.parametrize("files", ["all are there", "the oldest is gone"])
+def test_a_window_that_began_before_the_past_is_whole(place, files):
     body = WINDOWS.replace('"1m"', '"100s"')
     shop = with_short_past(place, body)
     if files == "the oldest is gone":
@@ -423,8 +408,8 @@ def a_window_that_began_before_the_past_is_whole(place, files):
     shop.check_windows(2, 100000, from_ms=100000)
 
 
-@test(each=["files", "a window", "received input"])
-def a_rebuild_without_its_input_says_what_is_missing(place, what):
+@pytest.mark.parametrize("what", ["files", "a window", "received input"])
+def test_a_rebuild_without_its_input_says_what_is_missing(place, what):
     body = WINDOWS.replace('"1m"', '"10m"') if what == "a window" else TOTAL
     if what == "received input":
         shop = Shop(place, body, source=STDIN)
@@ -442,8 +427,7 @@ def a_rebuild_without_its_input_says_what_is_missing(place, what):
     shop.once("--rebuild", *advice_of(refusal, "--keep-state")).exits(0).says_not("! ", "cannot")
 
 
-@test
-def a_script_that_fails_for_all_records_rebuilds_nothing(place):
+def test_a_script_that_fails_for_all_records_rebuilds_nothing(place):
     shop = Shop(place, TOTAL)
     shop.step()
     shop.write(TOTAL.replace("e.cents", "e.cnets / 100"))
@@ -451,8 +435,7 @@ def a_script_that_fails_for_all_records_rebuilds_nothing(place):
     shop.check_table(1)
 
 
-@test
-def the_recent_records_go_with_the_past(place):
+def test_the_recent_records_go_with_the_past(place):
     shop = Shop(place, TOTAL)
     shop.step()
     check((place / ".tidemill/job/past/recent").exists(), "they are kept")
@@ -475,8 +458,9 @@ ADVICE = [(what, "--rebuild") for what in REFUSED] + [
     ("another version", "--reset-state"), ("another name", "--drop-state")]
 
 
-@test(each=[f"{how}, {what}, {option}" for what, option in ADVICE for how in ("run", "reload")])
-def the_advice_of_a_refusal_works(place, case):
+@pytest.mark.parametrize("case", [
+    f"{how}, {what}, {option}" for what, option in ADVICE for how in ("run", "reload")])
+def test_the_advice_of_a_refusal_works(place, case):
     how, what, option = case.split(", ")
     before, after, options = REFUSED[what]
     shop = Shop(place, before)
@@ -495,8 +479,7 @@ def the_advice_of_a_refusal_works(place, case):
     check_equal(shop.table(), wanted.get(option, {"early": 1, **shop.totals(2, 4)}), "the totals")
 
 
-@test
-def a_job_without_a_past_is_not_advised_to_rebuild(place):
+def test_a_job_without_a_past_is_not_advised_to_rebuild(place):
     shop = Shop(place, TOTAL, "keep = false")
     shop.start()
     shop.feed()
@@ -505,8 +488,7 @@ def a_job_without_a_past_is_not_advised_to_rebuild(place):
     shop.reload("--rebuild", *advice_of(end, "--reset-state")).exits(0)
 
 
-@test
-def a_new_state_that_could_not_be_filled_is_filled_later(place):
+def test_a_new_state_that_could_not_be_filled_is_filled_later(place):
     shop = Shop(place, VISITS)
     shop.step("--allow", "io")
     shop.write(VISITS + "\n" + TOTAL)
@@ -515,8 +497,7 @@ def a_new_state_that_could_not_be_filled_is_filled_later(place):
     shop.check_table(1)
 
 
-@test
-def a_script_that_allows_io_is_rebuilt_with_consent(place):
+def test_a_script_that_allows_io_is_rebuilt_with_consent(place):
     shop = Shop(place, TOTAL)
     shop.step("--allow", "io")
     shop.write(doubled(TOTAL))

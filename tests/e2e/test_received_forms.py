@@ -7,9 +7,11 @@ import socket
 import subprocess
 import time
 
+import pytest
+
 import inlet
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from test_input_forms import zstd
 from test_webhooks import post
 from web_server import serve
@@ -23,30 +25,28 @@ def piped(place, data, *options):
         return place.run("run", *options, "job.lua", stdin=file)
 
 
-@test(each=["gbk", "utf-16-le", "utf-16"])
-def standard_input_takes_an_encoding(place, name):
+@pytest.mark.parametrize("name", ["gbk", "utf-16-le", "utf-16"])
+def test_standard_input_takes_an_encoding(place, name):
     inlet.write(place, f"stdin{{encoding = '{name.replace('-le', 'le')}'}}")
     piped(place, (TEXT * 30000).encode(name)).exits(0).says_not(jobs.WARNING)
     check_equal(inlet.rows(place), LINES * 30000, "rows")
 
 
-@test(each=["utf-16", "utf-8-sig"])
-def a_mark_on_standard_input_wins_over_the_encoding(place, name):
+@pytest.mark.parametrize("name", ["utf-16", "utf-8-sig"])
+def test_a_mark_on_standard_input_wins_over_the_encoding(place, name):
     inlet.write(place, "stdin{encoding = 'gbk'}")
     piped(place, TEXT.encode(name)).exits(0).says_not(jobs.WARNING)
     check_equal(inlet.rows(place), LINES, "rows")
 
 
-@test
-def a_program_takes_an_encoding(place):
+def test_a_program_takes_an_encoding(place):
     place.write("data", TEXT.encode("gbk"))
     inlet.write(place, "program{'cat', 'data', encoding = 'gbk'}", "allow = {'os'}")
     jobs.run_once(place).exits(0)
     check_equal(inlet.rows(place), LINES, "rows")
 
 
-@test
-def each_client_may_stop_within_a_character(place):
+def test_each_client_may_stop_within_a_character(place):
     inlet.write(place, "listen('tcp://127.0.0.1:0', {encoding = 'gbk'})")
     running = inlet.start(place)
     address = ("127.0.0.1", running.port)
@@ -60,8 +60,7 @@ def each_client_may_stop_within_a_character(place):
     check_equal(inlet.rows(place), ["1", "取消", "订单"], "rows")
 
 
-@test
-def a_server_s_lines_take_an_encoding(place):
+def test_a_server_s_lines_take_an_encoding(place):
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
         inlet.write(place, f"socket_text_stream('127.0.0.1', {port}, {{encoding = 'gbk'}})")
@@ -72,8 +71,7 @@ def a_server_s_lines_take_an_encoding(place):
     check_equal(inlet.rows(place), LINES, "rows")
 
 
-@test
-def syslog_takes_an_encoding(place):
+def test_syslog_takes_an_encoding(place):
     inlet.write(place, "listen('syslog://127.0.0.1:0', {encoding = 'gbk'})"
                        ":map(function(m) return m.message end)")
     running = inlet.start(place)
@@ -91,8 +89,7 @@ def syslog_takes_an_encoding(place):
 BODY = json.dumps({"n": "一覧表"}, ensure_ascii=False).encode("cp932")
 
 
-@test
-def a_webhook_takes_an_encoding(place):
+def test_a_webhook_takes_an_encoding(place):
     inlet.write(place, "listen('http://127.0.0.1:0/hooks', {encoding = 'cp932'})")
     running = inlet.start(place)
     check_equal(post(running, BODY), 200, "status")
@@ -100,16 +97,14 @@ def a_webhook_takes_an_encoding(place):
     check_equal(inlet.rows(place), [{"n": "一覧表"}], "rows")
 
 
-@test
-def a_webhook_names_the_encoding_of_a_body_that_it_refuses(place):
+def test_a_webhook_names_the_encoding_of_a_body_that_it_refuses(place):
     inlet.write(place, "listen('http://127.0.0.1:0/hooks')")
     running = inlet.start(place)
     check_equal(post(running, '{"n":"订单已取消"}'.encode("gbk")), 400, "status")
     inlet.finish(place, running, 0).says('encoding = "gb18030"')
 
 
-@test
-def an_http_stream_takes_an_encoding(place):
+def test_an_http_stream_takes_an_encoding(place):
     with serve(lambda r: r.answer(200, BODY)) as server:
         inlet.write(place, f"http_stream{{url = '{server.url}', encoding = 'cp932'}}")
         jobs.run_once(place, "job.lua", "--option", "batch=1h").exits(0)
@@ -125,8 +120,7 @@ REFUSED = {
 }
 
 
-@test
-def an_encoding_that_cannot_apply_is_refused(place):
+def test_an_encoding_that_cannot_apply_is_refused(place):
     for source, why in REFUSED.items():
         inlet.write(place, source)
         place.run("explain", "job.lua").exits(2).says(why)
@@ -139,16 +133,15 @@ NUMBERS = [str(n) for n in range(60000)]
 PLAIN = "\n".join(NUMBERS).encode()
 
 
-@test(each=PACKINGS, sample=4)
-def standard_input_is_unpacked(place, name):
+@pytest.mark.parametrize("name", PACKINGS)
+def test_standard_input_is_unpacked(place, name):
     pack = PACKINGS[name]
     inlet.write(place, "stdin()")
     piped(place, pack(PLAIN[:1 << 18]) + pack(b"") + pack(PLAIN[1 << 18:]) + bytes(9)).exits(0)
     check_equal(inlet.rows(place), NUMBERS, "rows")
 
 
-@test
-def packed_standard_input_may_come_byte_by_byte(place):
+def test_packed_standard_input_may_come_byte_by_byte(place):
     inlet.write(place, "stdin{encoding = 'gbk'}")
     running = place.start("run", "job.lua", stdin=subprocess.PIPE, bufsize=0)
     wait_until(lambda: jobs.data_of(place).exists(), "the job has begun")
@@ -161,15 +154,14 @@ def packed_standard_input_may_come_byte_by_byte(place):
     check_equal(inlet.rows(place), LINES, "rows")
 
 
-@test
-def a_text_may_begin_like_a_packing(place):
+def test_a_text_may_begin_like_a_packing(place):
     inlet.write(place, "stdin()")
     piped(place, b"BZh").exits(0)
     check_equal(inlet.rows(place), ["BZh"], "rows")
 
 
-@test(each=["cut off", "other data"], sample=2)
-def packed_standard_input_that_ends_badly_fails_after_its_lines(place, how):
+@pytest.mark.parametrize("how", ["cut off", "other data"])
+def test_packed_standard_input_that_ends_badly_fails_after_its_lines(place, how):
     packed = gzip.compress(PLAIN + b"\n")
     inlet.write(place, "stdin()")
     data = packed[:len(packed) // 2] if how == "cut off" else packed + b"and more\n"

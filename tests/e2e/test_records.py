@@ -7,9 +7,11 @@ import random
 import re
 import subprocess
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 MIB = 2**20
 INTEGERS = range(-2**63, 2**64)
@@ -210,8 +212,8 @@ def check_records(place, lines):
 
 # --- tests ----------------------------------------------------------------------------------------
 
-@test(each=[(1, "on"), (4, "on"), (1, "off")])
-def records_are_those_that_python_reads(place, setting):
+@pytest.mark.parametrize("setting", [(1, "on"), (4, "on"), (1, "off")])
+def test_records_are_those_that_python_reads(place, setting):
     workers, jit = setting
     lines = list(some_lines(workers, 4000, 0))
     place.write("in/a", b"\n".join(lines) + b"\n")
@@ -220,8 +222,8 @@ def records_are_those_that_python_reads(place, setting):
     check_records(place, lines)
 
 
-@test(each=range(4))
-def strict_refuses_what_python_refuses(place, seed):
+@pytest.mark.parametrize("seed", range(4))
+def test_strict_refuses_what_python_refuses(place, seed):
     lines = list(some_lines(100 + seed, 4000, 0.6))
     place.write("in/a", b"\n".join(lines) + b"\n")
     copy_records(place, "strict = true")
@@ -229,8 +231,8 @@ def strict_refuses_what_python_refuses(place, seed):
     check_records(place, lines)
 
 
-@test(each=range(2))
-def a_copy_refuses_what_python_refuses(place, seed):
+@pytest.mark.parametrize("seed", range(2))
+def test_a_copy_refuses_what_python_refuses(place, seed):
     lines = list(some_lines(200 + seed, 4000, 0.6))
     place.write("in/a", b"\n".join(lines) + b"\n")
     copy_records(place)
@@ -238,8 +240,7 @@ def a_copy_refuses_what_python_refuses(place, seed):
     check_records(place, lines)
 
 
-@test
-def what_is_written_unchanged_is_the_same_bytes(place):
+def test_what_is_written_unchanged_is_the_same_bytes(place):
     lines = list(some_lines(7, 3000, 0))
     place.write("in/a", b"\r\n".join(lines) + b"\r\n")
     copy_records(place, what="e")
@@ -247,8 +248,7 @@ def what_is_written_unchanged_is_the_same_bytes(place):
     check_equal(jobs.lines_out(place), lines, "lines")
 
 
-@test
-def records_over_borders_of_blocks_and_chunks(place):
+def test_records_over_borders_of_blocks_and_chunks(place):
     chance = random.Random(5)
     lines = [b'{"n":%d,"pad":"%s","nested":{"n":%d}}'
              % (n, b"x" * chance.choice([0, 10, 1000, 70000]), n) for n in range(1500)]
@@ -259,8 +259,7 @@ def records_over_borders_of_blocks_and_chunks(place):
     check_equal(sorted(oracle.part_rows(place / "out")), wanted, "rows")
 
 
-@test
-def records_in_gz_files(place):
+def test_records_in_gz_files(place):
     lines = list(some_lines(11, 3000, 0.1))
     place.write("in/a.gz", gzip.compress(b"\n".join(lines)))
     copy_records(place, "strict = true")
@@ -268,8 +267,7 @@ def records_in_gz_files(place):
     check_records(place, lines)
 
 
-@test
-def records_of_standard_input_in_pieces_of_any_size(place):
+def test_records_of_standard_input_in_pieces_of_any_size(place):
     chance = random.Random(12)
     lines = list(some_lines(12, 3000, 0.1))
     data = b"\n".join(lines) + b"\n"
@@ -287,8 +285,7 @@ def records_of_standard_input_in_pieces_of_any_size(place):
     check_records(place, lines)
 
 
-@test
-def a_field_of_ten_megabytes_and_a_record_that_is_too_large(place):
+def test_a_field_of_ten_megabytes_and_a_record_that_is_too_large(place):
     lines = [b'{"n":1}', b'{"n":2,"s":"%s"}' % (b"y" * 10 * MIB),
              b'{"n":3,"s":"%s"}' % (b"y" * 17 * MIB), b'{"n":4,"s":"']
     place.write("in/a", b"\n".join(lines) + b"\n")
@@ -300,8 +297,7 @@ def a_field_of_ten_megabytes_and_a_record_that_is_too_large(place):
     check("16 MiB" in reasons[0], "the reason is {}", reasons[0])
 
 
-@test
-def a_byte_order_mark_at_the_start_of_a_file_is_no_part_of_its_first_record(place):
+def test_a_byte_order_mark_at_the_start_of_a_file_is_no_part_of_its_first_record(place):
     mark = b"\xef\xbb\xbf"
     place.write("in/a", mark + b'{"n":1}\n' + mark + b'{"n":2}\n{"n":3}\n')
     copy_records(place, what="e")
@@ -311,8 +307,7 @@ def a_byte_order_mark_at_the_start_of_a_file_is_no_part_of_its_first_record(plac
                 "dead letters")
 
 
-@test
-def a_mark_alone_is_an_empty_file(place):
+def test_a_mark_alone_is_an_empty_file(place):
     place.write("in/a", b"\xef\xbb\xbf")
     copy_records(place, what="e")
     jobs.run_once(place).exits(0)
@@ -320,8 +315,7 @@ def a_mark_alone_is_an_empty_file(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_dead_letter_says_where_its_record_was(place):
+def test_a_dead_letter_says_where_its_record_was(place):
     place.write("in/a", b'{"n":1}\n{"n":\xff}\n{"s":"\xc3("}\n')
     copy_records(place, what="e")
     jobs.run_once(place).exits(0)
@@ -333,8 +327,7 @@ def a_dead_letter_says_where_its_record_was(place):
         check_equal(letter["partition"], b"in/a", "partition")
 
 
-@test
-def a_state_that_is_a_record_is_there_after_a_restart(place):
+def test_a_state_that_is_a_record_is_there_after_a_restart(place):
     json_job(place, "   :map_to_pair(function(e) return e.k, e end)\n"
                     "   :update_state_by_key(function(values, last)\n"
                     "      for _, e in ipairs(values) do\n"
@@ -352,8 +345,7 @@ def a_state_that_is_a_record_is_there_after_a_restart(place):
                                     b'[3,{"k":3,"o":{"n":7}}]'], "rows")
 
 
-@test
-def groups_of_records_that_spill_are_whole(place):
+def test_groups_of_records_that_spill_are_whole(place):
     chance = random.Random(13)
     rows = [(chance.randrange(50), n) for n in range(20_000)]
     place.write("in/a", "".join(f'{{"k":{k},"n":{n},"pad":"{"x" * 6000}"}}\n' for k, n in rows))
@@ -371,8 +363,7 @@ def groups_of_records_that_spill_are_whole(place):
     check_equal(sorted(oracle.part_rows(place / "out")), wanted, "rows")
 
 
-@test
-def a_function_of_batches_gets_views_for_its_call(place):
+def test_a_function_of_batches_gets_views_for_its_call(place):
     place.write("in/a", b'{"k":1, "o":{"n":5}}\n{"k":2}\n')
     place.write("job.lua", """local mill = require "tidemill"
 local job = mill.job("job")
@@ -398,8 +389,7 @@ return job
         r"at job.lua:5: false\tjob.lua:\d+: view used after its call; keep mill.copy\(e\)\n")
 
 
-@test
-def a_running_value_may_not_be_kept_beyond_its_batch(place):
+def test_a_running_value_may_not_be_kept_beyond_its_batch(place):
     json_job(place, "   :reduce((function()\n"
                     "      local kept\n"
                     "      return function(a, b) kept = kept or a return {n = kept.n + b.n} end\n"
@@ -430,8 +420,7 @@ def write_events(place, count):
             for a in [n % 100]]
 
 
-@test
-def a_loop_over_views_is_compiled(place):
+def test_a_loop_over_views_is_compiled(place):
     write_events(place, 60_000)
     json_job(place, YSB)
     out = place.run("explain", "job.lua").exits(0).out.decode()
@@ -444,16 +433,14 @@ def a_loop_over_views_is_compiled(place):
     check("file_stream at job.lua:3 reads the fields ad_id, event_type\n" in report, "{}", report)
 
 
-@test
-def a_loop_over_views_counts_what_is_there(place):
+def test_a_loop_over_views_counts_what_is_there(place):
     wanted = write_events(place, 60_000)
     json_job(place, YSB)
     jobs.run_once(place).exits(0)
     check_equal(sorted(oracle.part_rows(place / "out")), sorted(wanted), "rows")
 
 
-@test
-def a_null_is_a_row_and_not_the_end(place):
+def test_a_null_is_a_row_and_not_the_end(place):
     """What came behind it was never given, and counted as published."""
     place.write("in/a", '{"items":[1,null,3]}\n{"items":[4]}\n')
     place.write("job.lua", """local mill = require "tidemill"

@@ -2,8 +2,10 @@
 import os
 import shutil
 
+import pytest
+
 import control
-from harness import check, test, wait_until
+from harness import check, wait_until
 from services import Service, text
 
 TABLE = 'local t = mill.table(mill.beside("w.json"), {key = "k"})'
@@ -51,8 +53,7 @@ def has_note(end, words):
     check(words.encode() in end.out, "no note has {!r}:\n{}", words, end.out)
 
 
-@test
-def the_table_of_a_refused_release_does_not_go_live(place):
+def test_the_table_of_a_refused_release_does_not_go_live(place):
     s, job = begin(place)
     release(s, 1, 10, SCRIPT + "end")
     s.command("reload", "shop").exits(2)
@@ -69,8 +70,7 @@ def the_table_of_a_refused_release_does_not_go_live(place):
     s.command("history", "shop", "--check").exits(0)
 
 
-@test(sample=0)
-def a_config_map_can_change_only_its_table(place):
+def test_a_config_map_can_change_only_its_table(place):
     s, job = begin(place)
     for number, wanted in ((1, 11), (2, 111)):
         release(s, number, 10 ** number)
@@ -79,8 +79,8 @@ def a_config_map_can_change_only_its_table(place):
         s.feed("a", wanted)
 
 
-@test(each=["undo", "withdrawal"], sample=0)
-def a_script_comes_back_with_its_table(place, way):
+@pytest.mark.parametrize("way", ["undo", "withdrawal"])
+def test_a_script_comes_back_with_its_table(place, way):
     s, job = begin(place)
     script = text('assert(line ~= "bad") and t.a.w', before=TABLE)
     if way == "withdrawal":  # the old table's name is not in this release
@@ -104,8 +104,7 @@ def a_script_comes_back_with_its_table(place, way):
     weighs(s, "e", 100)
 
 
-@test(sample=0)
-def a_fix_of_the_same_name_keeps_its_table_at_a_start(place):
+def test_a_fix_of_the_same_name_keeps_its_table_at_a_start(place):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)
@@ -123,8 +122,7 @@ def a_fix_of_the_same_name_keeps_its_table_at_a_start(place):
     s.feed("a", 31)
 
 
-@test(sample=0)
-def diff_and_a_repair_take_the_table_of_another_release(place):
+def test_diff_and_a_repair_take_the_table_of_another_release(place):
     s, _ = begin(place)
     release(s, 1, 10)
     has_note(diff(s).exits(1), "releases/1/w.json is also used for")
@@ -139,8 +137,7 @@ def diff_and_a_repair_take_the_table_of_another_release(place):
     diff(s).exits(0)
 
 
-@test(sample=0)
-def so_they_do_if_the_working_folder_is_the_link(place):
+def test_so_they_do_if_the_working_folder_is_the_link(place):
     s = Service(place)
     (s.folder / "out").mkdir()
     for number in (1, 0):
@@ -157,8 +154,7 @@ def so_they_do_if_the_working_folder_is_the_link(place):
     s.feed("a", 20)
 
 
-@test(sample=0)
-def batches_keep_their_rows_if_no_release_has_changed_them(place):
+def test_batches_keep_their_rows_if_no_release_has_changed_them(place):
     s, job = begin(place)
     put_table(s, 0, 10)
     job.wait_for_text("read .* again")

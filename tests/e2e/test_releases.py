@@ -3,8 +3,10 @@ import os
 import shutil
 import signal
 
+import pytest
+
 import control
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from services import Service, text
 
 SCRIPT = text("w", before='local w = require "lib.weight"')
@@ -34,8 +36,8 @@ def wait_for_versions(s, count):
     wait_until(has_them, f"the job has {count} versions")
 
 
-@test(each=["reload", "SIGHUP", "--watch"], sample=0)
-def a_running_job_takes_the_next_release_with_its_modules(place, way):
+@pytest.mark.parametrize("way", ["reload", "SIGHUP", "--watch"])
+def test_a_running_job_takes_the_next_release_with_its_modules(place, way):
     s = linked_service(place)
     job = s.start(*[way] * (way == "--watch"), start_new_session=way == "SIGHUP")
     s.feed("a", 1)
@@ -52,8 +54,7 @@ def a_running_job_takes_the_next_release_with_its_modules(place, way):
         s.feed("a", wanted)
 
 
-@test(sample=0)
-def the_past_and_undo_outlast_their_releases(place):
+def test_the_past_and_undo_outlast_their_releases(place):
     s = linked_service(place)
     job = s.start()
     s.feed("a", 1)
@@ -83,8 +84,7 @@ def the_past_and_undo_outlast_their_releases(place):
     check_equal(s.sums(), {"a": 15000}, "sums")
 
 
-@test(sample=0)
-def a_service_follows_its_link_again_after_another_script(place):
+def test_a_service_follows_its_link_again_after_another_script(place):
     s = linked_service(place)
     job = s.start(start_new_session=True)
     place.write("home/new.lua", text(5))
@@ -107,8 +107,8 @@ def start_in_current(s, *options):
     return job
 
 
-@test(each=["reload", "--watch"], sample=0)
-def a_job_whose_working_folder_is_the_link_follows_it(place, way):
+@pytest.mark.parametrize("way", ["reload", "--watch"])
+def test_a_job_whose_working_folder_is_the_link_follows_it(place, way):
     s = Service(place)
     (s.folder / "out").mkdir()
     release(s, 0, ["in", "out"])
@@ -125,8 +125,7 @@ def a_job_whose_working_folder_is_the_link_follows_it(place, way):
     s.feed("a", 30)
 
 
-@test(sample=0)
-def a_job_does_not_follow_to_a_release_with_other_folders(place):
+def test_a_job_does_not_follow_to_a_release_with_other_folders(place):
     s = Service(place)
     (s.folder / "out").mkdir()
     release(s, 0, ["in", "out"])
@@ -137,8 +136,8 @@ def a_job_does_not_follow_to_a_release_with_other_folders(place):
     s.feed("a", 2)
 
 
-@test(each=["lib/weight.lua", "lib"], sample=0)
-def a_module_that_cannot_be_read_is_not_called_absent(place, closed):
+@pytest.mark.parametrize("closed", ["lib/weight.lua", "lib"])
+def test_a_module_that_cannot_be_read_is_not_called_absent(place, closed):
     s = linked_service(place)
     s.give_away()
     job = s.start()

@@ -2,9 +2,11 @@
 its state, what is refused, and what a script that fails in its first epoch leaves behind."""
 import signal
 
+import pytest
+
 import jobs
 import oracle
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 
 SUM = """function(values, state)
    state = state or 0
@@ -52,16 +54,14 @@ class Reloads:
 
 # --- what is accepted -----------------------------------------------------------------------------
 
-@test
-def a_changed_function_keeps_the_state(place):
+def test_a_changed_function_keeps_the_state(place):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
     job.run(sums(function=SUM.replace("+ v", "+ 10 * v")), "a 2\n").exits(0)
     check_equal(job.rows(), [[b"a", 1], [b"a", 21]], "totals")
 
 
-@test
-def running_results_may_get_another_ttl(place):
+def test_running_results_may_get_another_ttl(place):
     """The second number of a line is its time in seconds."""
     job, counts = Reloads(place), (
         "lines:event_time(function(s) return s:match('%d+$') * 1000 end)"
@@ -74,8 +74,7 @@ def running_results_may_get_another_ttl(place):
                              [b"c", 2], [b"a", 2], [b"b", 1], [b"c", 3]], "counts")
 
 
-@test
-def a_name_that_is_given_keeps_the_state(place):
+def test_a_name_that_is_given_keeps_the_state(place):
     job = Reloads(place)
     job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
     job.run(sums(":named('sums')") + "\n" + counts(":named('counts')"), "a 6\n").exits(0)
@@ -86,8 +85,7 @@ def a_name_that_is_given_keeps_the_state(place):
     check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 18], [b"a", 3]), "totals")
 
 
-@test
-def was_says_which_operator_it_was(place):
+def test_was_says_which_operator_it_was(place):
     job = Reloads(place)
     job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
     job.run(counts(":named('counts', {was = 'update_state_by_key#2'})") + "\n"
@@ -99,32 +97,28 @@ def was_says_which_operator_it_was(place):
     check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 18], [b"a", 3]), "totals")
 
 
-@test
-def a_renamed_operator_keeps_its_state_by_was(place):
+def test_a_renamed_operator_keeps_its_state_by_was(place):
     job = Reloads(place)
     job.run(sums(":named('old')"), "a 5\n").exits(0)
     job.run(sums(":named('new', {was = 'old'})"), "a 6\n").exits(0)
     check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
 
 
-@test
-def names_alone_are_taken_over_by_place(place):
+def test_names_alone_are_taken_over_by_place(place):
     job = Reloads(place)
     job.run(sums(":named('one')"), "a 5\n").exits(0)
     job.run(sums(":named('two')"), "a 6\n").exits(0)
     check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
 
 
-@test
-def a_new_stateful_operator_starts_empty(place):
+def test_a_new_stateful_operator_starts_empty(place):
     job = Reloads(place)
     job.run(sums(":named('sums')"), "a 5\n").exits(0)
     job.run(sums(":named('sums')") + "\n" + counts(":named('counts')"), "a 6\n").exits(0)
     check_equal((job.rows(), job.rows("out2")), ([[b"a", 5], [b"a", 11]], [[b"a", 1]]), "totals")
 
 
-@test
-def operators_without_state_may_change(place):
+def test_operators_without_state_may_change(place):
     job = Reloads(place)
     job.run(sums(), "a 5\n").exits(0)
     job.run(sums().replace(":update", ":filter(function() return true end):update"),
@@ -132,8 +126,7 @@ def operators_without_state_may_change(place):
     check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
 
 
-@test
-def another_input_folder_is_a_new_source(place):
+def test_another_input_folder_is_a_new_source(place):
     place.write("in2/b.txt", "a 100\n")
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
@@ -146,8 +139,7 @@ def another_input_folder_is_a_new_source(place):
     check_equal(job.rows(), [[b"a", 1], [b"a", 101], [b"a", 103]], "totals")
 
 
-@test
-def a_second_source_is_added(place):
+def test_a_second_source_is_added(place):
     place.write("in2/b.txt", "a 100\n")
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
@@ -158,8 +150,7 @@ def a_second_source_is_added(place):
 
 # --- what is refused ------------------------------------------------------------------------------
 
-@test
-def a_removed_stateful_operator_is_refused(place):
+def test_a_removed_stateful_operator_is_refused(place):
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
     job.refused("lines:to_files('out')", "update_state_by_key", "restore the operator", "--drop-state",
@@ -168,8 +159,7 @@ def a_removed_stateful_operator_is_refused(place):
     check_equal(job.rows(), [[b"a", 1], [b"a", 3]], "totals")
 
 
-@test
-def a_removed_named_stateful_operator_is_refused_by_its_name(place):
+def test_a_removed_named_stateful_operator_is_refused_by_its_name(place):
     job = Reloads(place)
     job.run(sums(":named('sums')"), "a 1\n").exits(0)
     job.refused("lines:to_files('out')", "sums", "--drop-state sums")
@@ -178,24 +168,21 @@ def a_removed_named_stateful_operator_is_refused_by_its_name(place):
     check_equal(job.rows()[-1], [b"a", 3], "the total")
 
 
-@test
-def reordered_unnamed_operators_keep_their_states(place):
+def test_reordered_unnamed_operators_keep_their_states(place):
     job = Reloads(place)
     job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
     job.run(counts() + "\n" + sums(), "a 6\n").exits(0).says_not("!")
     check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 2]), "totals")
 
 
-@test
-def an_unnamed_operator_above_another_begins_empty(place):
+def test_an_unnamed_operator_above_another_begins_empty(place):
     job = Reloads(place)
     job.run(sums(), "a 5\n").exits(0)
     job.run(counts() + "\n" + sums(), "a 6\n").exits(0).says("begins without state")
     check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 1]), "totals")
 
 
-@test
-def a_was_that_the_store_does_not_know_is_refused(place):
+def test_a_was_that_the_store_does_not_know_is_refused(place):
     job = Reloads(place)
     job.run(sums(":named('sums')"), "a 5\n").exits(0)
     job.refused(sums(":named('totals', {was = 'smus'})", out="out2"), "smus")
@@ -213,8 +200,8 @@ SWAPS = {
 }
 
 
-@test(each=SWAPS)
-def what_is_told_apart_by_order_alone_may_not_change_it(place, what):
+@pytest.mark.parametrize("what", SWAPS)
+def test_what_is_told_apart_by_order_alone_may_not_change_it(place, what):
     """Their input was read twice, and nothing was said."""
     text, identity = SWAPS[what]
     a, b = text % ("a", "1"), text % ("b", "2")
@@ -233,8 +220,8 @@ def what_is_told_apart_by_order_alone_may_not_change_it(place, what):
     check_equal((job.rows("out1"), job.rows("out2")), rows, "rows")
 
 
-@test(each=["./in", "in/"])
-def a_source_s_folder_may_be_written_differently(place, folder):
+@pytest.mark.parametrize("folder", ["./in", "in/"])
+def test_a_source_s_folder_may_be_written_differently(place, folder):
     """Its input was read twice, and nothing was said."""
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
@@ -255,8 +242,8 @@ def kill_before_publishing(job, body, text):
     check_equal(job.rows(), [], "published rows")
 
 
-@test(each=["", ":named('result')"])
-def a_moved_output_publishes_what_waits_at_the_old_place(place, name):
+@pytest.mark.parametrize("name", ["", ":named('result')"])
+def test_a_moved_output_publishes_what_waits_at_the_old_place(place, name):
     job = Reloads(place)
     kill_before_publishing(job, sums() + name, "a 1\n")
     job.run(sums(out="moved") + name, "a 2\n").exits(0)
@@ -264,8 +251,8 @@ def a_moved_output_publishes_what_waits_at_the_old_place(place, name):
     oracle.check_nothing_temporary(jobs.data_of(place), place / "out", place / "moved")
 
 
-@test(each=["./out", "out/", "out/../out"])
-def an_output_s_folder_may_be_written_differently(place, out):
+@pytest.mark.parametrize("out", ["./out", "out/", "out/../out"])
+def test_an_output_s_folder_may_be_written_differently(place, out):
     """It is the same folder: what waits in it is not swept away."""
     job = Reloads(place)
     kill_before_publishing(job, sums(), "a 1\n")
@@ -281,8 +268,7 @@ def an_output_s_folder_may_be_written_differently(place, out):
     check(len(rows) >= 5, "rows of the open file are missing: {}", rows)
 
 
-@test
-def a_removed_output_publishes_what_waits(place):
+def test_a_removed_output_publishes_what_waits(place):
     job = Reloads(place)
     kill_before_publishing(job, sums() + "\n" + NUMBERS + ":to_files('out2')", "a 1\n")
     job.run(NUMBERS + ":to_files('out2')\n" + sums().replace(":to_files('out')", ":print()"),
@@ -290,8 +276,7 @@ def a_removed_output_publishes_what_waits(place):
     check_equal((job.rows(), job.rows("out2")), ([[b"a", 1]], [[b"a", 1], [b"a", 2]]), "rows")
 
 
-@test
-def another_format_publishes_what_waits_in_the_old_one(place):
+def test_another_format_publishes_what_waits_in_the_old_one(place):
     job = Reloads(place)
     kill_before_publishing(job, sums(), "a 1\n")
     job.run(sums(to_files=", {format = 'text'}"), "a 2\n").exits(0)
@@ -299,8 +284,8 @@ def another_format_publishes_what_waits_in_the_old_one(place):
     check_equal(texts, [b'["a",1]\n', b"(a,3)\n"], "parts")
 
 
-@test(each=["out", "moved"])
-def an_open_file_of_an_output_that_moved_or_no_longer_rolls_is_published(place, out):
+@pytest.mark.parametrize("out", ["out", "moved"])
+def test_an_open_file_of_an_output_that_moved_or_no_longer_rolls_is_published(place, out):
     job = Reloads(place)
     rolling = sums(to_files=", {roll = '1GiB'}")
     job.run(rolling, "a 1\n" * 3000, program=DEBUG, may_die=True,
@@ -314,8 +299,7 @@ def an_open_file_of_an_output_that_moved_or_no_longer_rolls_is_published(place, 
     oracle.check_nothing_temporary(jobs.data_of(place), place / "out", place / out)
 
 
-@test
-def a_batch_function_that_is_gone_with_rows_waiting_is_refused(place):
+def test_a_batch_function_that_is_gone_with_rows_waiting_is_refused(place):
     job = Reloads(place)
     failing = NUMBERS + ":for_each_batch(function() error('not now') end):named('send')"
     job.run(failing, "a 1\n").exits(1)
@@ -338,8 +322,8 @@ FAILING = {
 }
 
 
-@test(each=FAILING)
-def a_new_script_that_fails_in_its_first_epoch_commits_nothing(place, how):
+@pytest.mark.parametrize("how", FAILING)
+def test_a_new_script_that_fails_in_its_first_epoch_commits_nothing(place, how):
     function, options, message = FAILING[how]
     job = Reloads(place)
     job.run(sums(), "a 1\n").exits(0)
@@ -350,8 +334,7 @@ def a_new_script_that_fails_in_its_first_epoch_commits_nothing(place, how):
     check_equal(job.rows(), [[b"a", 1], [b"a", 3]], "totals with the old script")
 
 
-@test
-def a_new_script_with_more_errors_than_the_old_one_commits_nothing(place):
+def test_a_new_script_with_more_errors_than_the_old_one_commits_nothing(place):
     job = Reloads(place)
     text = "".join(f"k{n} {n}\n" for n in range(10_000))
     good = "lines:map(function(s) return s end):to_files('out', {format = 'text'})"
@@ -366,8 +349,7 @@ def a_new_script_with_more_errors_than_the_old_one_commits_nothing(place):
     check_equal(oracle.part_bytes(place / "out"), 2 * before, "rows with the old script")
 
 
-@test
-def a_changed_module_is_a_changed_script(place):
+def test_a_changed_module_is_a_changed_script(place):
     place.write("helper.lua", "return function(s) return s end\n")
     body = "lines:map(require('helper')):to_files('out', {format = 'text'})"
     job = Reloads(place)
@@ -379,8 +361,7 @@ def a_changed_module_is_a_changed_script(place):
     check_equal(jobs.lines_out(place), [b"1", b"2!"], "rows")
 
 
-@test
-def the_same_script_is_not_on_probation(place):
+def test_the_same_script_is_not_on_probation(place):
     """What a new script may not do, a known one may: an endless loop costs its record."""
     job = Reloads(place)
     body = ("lines:map(function(s) while s == 'spin' do end return s end)"

@@ -4,12 +4,11 @@ import collections
 import jobs
 import oracle
 import reloading
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 from reloading import COUNTED, STATES, Live, check_totals, check_windows, totals
 
 
-@test
-def a_dropped_state_begins_anew(place):
+def test_a_dropped_state_begins_anew(place):
     with Live(place, COUNTED) as job:
         job.reload("", "--drop-state", "map_with_state")
         job.reload(COUNTED)
@@ -21,8 +20,7 @@ def a_dropped_state_begins_anew(place):
     check_equal(sorted(oracle.part_rows(place / "out")), sorted(wanted), "rows")
 
 
-@test
-def the_number_of_workers_and_the_interval_may_change(place):
+def test_the_number_of_workers_and_the_interval_may_change(place):
     with Live(place, STATES, "workers = 1", feed=reloading.File) as job:
         for options in "workers = 3", "batch = '50ms', workers = 2", "batch = '5ms'":
             job.reload(options=options)
@@ -33,8 +31,7 @@ def the_number_of_workers_and_the_interval_may_change(place):
     check_windows(place, job.flow.lines)
 
 
-@test
-def made_values_go_on(place):
+def test_made_values_go_on(place):
     """A script may also take more of them a second."""
     body = """job:rate_stream{rows_per_second = SPEED}:map(function(e) return e.value end)
        :to_files("values")"""
@@ -49,8 +46,7 @@ def made_values_go_on(place):
     check(len(values) > 100, "there are hardly any: {}", len(values))
 
 
-@test
-def a_queue_is_not_begun_again(place):
+def test_a_queue_is_not_begun_again(place):
     body = "job:queue_stream({{1, 2}, {3}, {4}}):to_files('queue')"
     with Live(place, body) as job:
         for _ in range(3):
@@ -60,8 +56,7 @@ def a_queue_is_not_begun_again(place):
     check_equal(oracle.part_rows(place / "queue"), [1, 2, 3, 4], "values")
 
 
-@test
-def a_source_goes_and_comes_back(place):
+def test_a_source_goes_and_comes_back(place):
     """What its log has is read then."""
     listened = "job:listen('unix://other.sock'):to_files('other', {format = 'text'})"
     with Live(place, listened) as job:
@@ -87,8 +82,7 @@ def a_source_goes_and_comes_back(place):
     check(came[:-1] == sent[:len(came) - 1], "what came is not how the client began")
 
 
-@test
-def a_script_that_fails_later_ends_the_job_as_it_would_without_a_reload(place):
+def test_a_script_that_fails_later_ends_the_job_as_it_would_without_a_reload(place):
     """After its first minute there is no way back; the next start is right."""
     late = STATES + """
     job:text_file_stream("late"):map(function() error("no tide") end):to_files("late_out")"""
@@ -108,8 +102,7 @@ def a_script_that_fails_later_ends_the_job_as_it_would_without_a_reload(place):
     check_equal(oracle.part_rows(place / "late_out"), [1], "rows")
 
 
-@test
-def a_side_table_is_read_anew(place):
+def test_a_side_table_is_read_anew(place):
     body = """local names = mill.table("names.csv", {key = "key"})
     lines:map(function(line)
        local row = names[line:match("^%S+")]
@@ -127,8 +120,7 @@ def a_side_table_is_read_anew(place):
     oracle.check_same_counts(collections.Counter(oracle.part_rows(place / "names")), wanted, "names")
 
 
-@test(sample=0)
-def a_window_cannot_get_or_lose_its_inverse(place):
+def test_a_window_cannot_get_or_lose_its_inverse(place):
     body = """lines:map_to_pair(function(line) return line, 1 end)
        :reduce_by_key_and_window(mill.sum, %s "1h", "1s"):named("%s"):to_files("out")"""
     inverse = "function(a, b) return a - b end,"

@@ -4,10 +4,12 @@ import json
 import re
 import signal
 
+import pytest
+
 import oracle
 import reloading
 import web_server
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from repairing import DOUBLES, REJECTS, Ledger
 from terminal import Terminal
 from test_repair_running import SteppedLedger
@@ -46,8 +48,8 @@ def check_windows(job, seconds, first=0):
 
 # --- the four uses --------------------------------------------------------------------------------
 
-@test(each=BOTH)
-def a_repair_puts_spoiled_state_right(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_a_repair_puts_spoiled_state_right(place, how):
     job = ledger(place, how)
     end = job.repair(job.spoil()).exits(0).says(r"repaired in batch \d+", "listed in .*repairs/")
     check(re.search(rb'state "totals" +6 of 6 keys differ', end.out), "it has printed {}", end.out)
@@ -57,8 +59,8 @@ def a_repair_puts_spoiled_state_right(place, how):
     job.check_past()
 
 
-@test(each=BOTH, sample=0)
-def a_repair_processes_what_a_bug_has_rejected(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_a_repair_processes_what_a_bug_has_rejected(place, how):
     """The new script rejects other records, and a letter from before the span stays."""
     job = ledger(place, how)
     place.append("in/lines.txt", "early\n")
@@ -78,8 +80,8 @@ def a_repair_processes_what_a_bug_has_rejected(place, how):
     job.wait(lambda: job.table() == dict(job.rows()), "the right table")
 
 
-@test(each=BOTH, sample=0)
-def a_repair_fills_a_new_aggregate(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_a_repair_fills_a_new_aggregate(place, how):
     job = ledger_for_windows(place, how)
     job.step()
     job.step()
@@ -92,8 +94,8 @@ def a_repair_fills_a_new_aggregate(place, how):
     check_windows(job, 2)
 
 
-@test(each=BOTH, sample=0)
-def a_repair_fills_a_new_table(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_a_repair_fills_a_new_table(place, how):
     """It has no mark of the job yet, and its first rows are corrections."""
     job = ledger(place, how)
     job.step()
@@ -107,8 +109,8 @@ def a_repair_fills_a_new_table(place, how):
     check_equal(job.table("new"), dict(job.rows()), "the new table")
 
 
-@test(each=BOTH, sample=0)
-def a_repair_changes_the_size_of_a_window(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_a_repair_changes_the_size_of_a_window(place, how):
     job = ledger_for_windows(place, how, more=windows(2))
     job.step()
     job.step()
@@ -118,8 +120,7 @@ def a_repair_changes_the_size_of_a_window(place, how):
     check_windows(job, 5)
 
 
-@test(sample=0)
-def a_window_that_began_before_the_span_is_named_as_partial(place):
+def test_a_window_that_began_before_the_span_is_named_as_partial(place):
     job = Ledger(place)
     job.step()
     since = job.change()
@@ -130,8 +131,9 @@ def a_window_that_began_before_the_span_is_named_as_partial(place):
     check_windows(job, 2, first=30)
 
 
-@test(each=[reloading.Files, reloading.Client], slow=True)
-def input_that_flows_during_takeovers_counts_once(place, feed):
+@pytest.mark.slow
+@pytest.mark.parametrize("feed", [reloading.Files, reloading.Client])
+def test_input_that_flows_during_takeovers_counts_once(place, feed):
     with reloading.Live(place, reloading.COUNTED, feed=feed, lines_s=500) as live:
         for since in ("all", "batch:2"):
             live.goes_on()
@@ -142,8 +144,8 @@ def input_that_flows_during_takeovers_counts_once(place, feed):
     place.run("history", "job", "--check").exits(0)
 
 
-@test(slow=True)
-def a_repair_has_the_late_records_of_the_new_script(place):
+@pytest.mark.slow
+def test_a_repair_has_the_late_records_of_the_new_script(place):
     job = Ledger(place, more=windows(2))
     job.step(60)
     since = job.change()
@@ -159,8 +161,8 @@ def a_repair_has_the_late_records_of_the_new_script(place):
                 "batches with late records after the second one")
 
 
-@test(slow=True)
-def batch_numbers_go_forward_if_the_new_script_stores_idle_batches(place):
+@pytest.mark.slow
+def test_batch_numbers_go_forward_if_the_new_script_stores_idle_batches(place):
     """Its fork then counts further than the job has, and a second repair goes by that."""
     ticks = """events:map_to_pair(function() return "all", 1 end)
        :update_state_by_key(function(_, n) return (n or 0) + 1 end):to_files("ticks")"""
@@ -178,8 +180,8 @@ def batch_numbers_go_forward_if_the_new_script_stores_idle_batches(place):
     check_equal(counts, list(range(1, len(counts) + 1)), "the ticks")
 
 
-@test(slow=True)
-def a_repair_continues_a_rolling_file(place):
+@pytest.mark.slow
+def test_a_repair_continues_a_rolling_file(place):
     job = Ledger(place, "events:to_files('rolled', {roll = '1h'})").start()
     job.repair(job.spoil(REJECTS)).exits(0)
     job.step()
@@ -188,8 +190,8 @@ def a_repair_continues_a_rolling_file(place):
                 [time for _, time, _ in job.events], "the times of the rows")
 
 
-@test(slow=True)
-def a_script_that_keeps_no_past_can_repair_once(place):
+@pytest.mark.slow
+def test_a_script_that_keeps_no_past_can_repair_once(place):
     job = Ledger(place).start()
     job.repair(job.spoil(), "--option", "keep=false").exits(0)
     job.step()
@@ -199,8 +201,8 @@ def a_script_that_keeps_no_past_can_repair_once(place):
 
 # --- versions -------------------------------------------------------------------------------------
 
-@test(each=BOTH, sample=0)
-def undo_repair_goes_back_to_when_the_script_began(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_undo_repair_goes_back_to_when_the_script_began(place, how):
     """The file stays wrong, and a start does not take it."""
     job = ledger(place, how)
     job.spoil()
@@ -216,8 +218,8 @@ def undo_repair_goes_back_to_when_the_script_began(place, how):
     job.check()
 
 
-@test(slow=True)
-def undo_repair_after_an_undo_only_repairs(place):
+@pytest.mark.slow
+def test_undo_repair_after_an_undo_only_repairs(place):
     job = Ledger(place).start()
     job.spoil()
     job.ask("undo", "job").exits(0)
@@ -227,8 +229,8 @@ def undo_repair_after_an_undo_only_repairs(place):
     job.check_past()
 
 
-@test(each=BOTH, sample=0)
-def a_wrong_repair_is_repaired(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_a_wrong_repair_is_repaired(place, how):
     job = ledger(place, how)
     since = job.spoil()
     job.save(REJECTS)
@@ -243,8 +245,8 @@ def a_wrong_repair_is_repaired(place, how):
 
 # --- backlogs -------------------------------------------------------------------------------------
 
-@test(each=BOTH, sample=0)
-def wrong_rows_that_wait_are_never_sent(place, how):
+@pytest.mark.parametrize("how", BOTH)
+def test_wrong_rows_that_wait_are_never_sent(place, how):
     """Right rows that waited were due, so they come without --resend."""
     got, is_down = [], []
 
@@ -284,8 +286,7 @@ def check_is_spoiled(job):
     check(not job.listed() and not (job.data / "swap").exists(), "the repair has left files")
 
 
-@test(sample=0)
-def a_repair_asks_first(place):
+def test_a_repair_asks_first(place):
     job = Ledger(place).start()
     words = "reload", "job", "--since", job.spoil()
     check(b"keys differ" in job.ask(*words).exits(2).says("no terminal.*--yes").out, "no diff")
@@ -302,8 +303,7 @@ def a_repair_asks_first(place):
     job.check()
 
 
-@test(sample=0)
-def a_reload_that_comes_meanwhile_is_not_undone(place):
+def test_a_reload_that_comes_meanwhile_is_not_undone(place):
     job = Ledger(place).start()
     asking = Terminal(place, "reload", "job", "--since", job.spoil()).shows("[y/N]")
     job.change(REJECTS)
@@ -311,8 +311,8 @@ def a_reload_that_comes_meanwhile_is_not_undone(place):
     check_is_spoiled(job)
 
 
-@test(slow=True)
-def an_edit_of_state_that_comes_meanwhile_is_kept(place):
+@pytest.mark.slow
+def test_an_edit_of_state_that_comes_meanwhile_is_kept(place):
     job = Ledger(place).start()
     asking = Terminal(place, "reload", "job", "--since", job.spoil()).shows("[y/N]")
     job.ask("state", "job", "totals", "k1", "--set", "1000000").exits(0)
@@ -324,8 +324,9 @@ def an_edit_of_state_that_comes_meanwhile_is_kept(place):
     job.check_past()
 
 
-@test(each=["stops", "starts"], slow=True)
-def a_job_is_repaired_that_meanwhile(place, what):
+@pytest.mark.slow
+@pytest.mark.parametrize("what", ["stops", "starts"])
+def test_a_job_is_repaired_that_meanwhile(place, what):
     job = ledger(place, "running" if what == "stops" else "stopped")
     asking = Terminal(place, "reload", "job", "--since", job.spoil()).shows("[y/N]")
     if what == "stops":
@@ -337,16 +338,14 @@ def a_job_is_repaired_that_meanwhile(place, what):
     job.check()
 
 
-@test(sample=0)
-def a_past_that_is_not_repeatable_is_not_repaired(place):
+def test_a_past_that_is_not_repeatable_is_not_repaired(place):
     job = Ledger(place)
     since = job.spoil("value = value + tonumber(tostring({}):match('%x%x%x%x%x%x$'), 16)")
     job.repair(since).exits(3).says("repeat")
     check(job.table() != dict(job.rows()), "the job was repaired")
 
 
-@test(sample=0)
-def a_repair_refuses_what_it_cannot_do(place):
+def test_a_repair_refuses_what_it_cannot_do(place):
     job = Ledger(place)
     since = job.spoil()
     job.ask("reload", "job", "--yes").exits(2).says("--yes needs --since")
@@ -362,8 +361,8 @@ def a_repair_refuses_what_it_cannot_do(place):
     check_is_spoiled(job)
 
 
-@test(slow=True)
-def a_job_does_not_wait_for_ever_for_a_repair(place):
+@pytest.mark.slow
+def test_a_job_does_not_wait_for_ever_for_a_repair(place):
     job = Ledger(place, program=DEBUG).start(env={"TIDEMILL_TEST_HOLD_MS": "1"})
     command = job.begin("reload", "job", "--since", job.spoil(), "--yes",
                         failpoint="repair_while_held:delay@1")
@@ -372,8 +371,8 @@ def a_job_does_not_wait_for_ever_for_a_repair(place):
     check_is_spoiled(job)
 
 
-@test(slow=True)
-def a_paused_job_is_repaired_and_stays_paused(place):
+@pytest.mark.slow
+def test_a_paused_job_is_repaired_and_stays_paused(place):
     job = Ledger(place).start()
     since = job.spoil()
     job.ask("pause", "job").exits(0)

@@ -8,8 +8,10 @@ import signal
 import sqlite3
 import urllib.request
 
+import pytest
+
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from mistaken import Mistaken, count, log_of, table_of
 from web_server import serve
 
@@ -33,8 +35,7 @@ def begin_late(job):
     return job.script(False)
 
 
-@test
-def a_repair_corrects_a_table_and_completes_files(place):
+def test_a_repair_corrects_a_table_and_completes_files(place):
     job = Mistaken(place, TABLE + '\nrecords:to_files("out")').go_wrong()
     said = job.repair()
     job.check_table(dict(sql(place, "SELECT k, value FROM t")))
@@ -42,8 +43,7 @@ def a_repair_corrects_a_table_and_completes_files(place):
     check("1 key gets its earlier row" in said and "/repairs/" in said, "it said {}", said)
 
 
-@test(sample=0)
-def a_key_whose_past_is_not_kept_is_listed_and_stays(place):
+def test_a_key_whose_past_is_not_kept_is_listed_and_stays(place):
     job = begin_late(Mistaken(place, TABLE)).go_wrong()
     job.repair()
     strange = {k for k, _ in job.made[30:]} - {k for k, _ in job.right[30:]}
@@ -53,8 +53,7 @@ def a_key_whose_past_is_not_kept_is_listed_and_stays(place):
                 table_of(job.right + [pair for pair in job.made if pair[0] in strange]), "the table")
 
 
-@test(sample=0)
-def an_old_job_loses_the_windows_of_another_size_that_are_provably_new(place):
+def test_an_old_job_loses_the_windows_of_another_size_that_are_provably_new(place):
     def windows(ms):
         return f"""input:event_time("t", {{max_delay = "1ms"}}):key_by(function() return "k" end)
             :tumbling("{ms}ms"):count():to_sqlite {{file = "out.db", table = "t", create = true,
@@ -67,8 +66,7 @@ def an_old_job_loses_the_windows_of_another_size_that_are_provably_new(place):
     check_equal([line["key"]["window_start"] for line in job.listed("stale")], [20], "the list")
 
 
-@test(sample=0)
-def nothing_is_deleted_from_a_table_that_another_output_writes_too(place):
+def test_nothing_is_deleted_from_a_table_that_another_output_writes_too(place):
     other = TABLE.replace("pairs", 'input:map_to_pair(function(r) return "x" .. r.k, 7 end)')
     job = Mistaken(place, f'{TABLE}\n{other[:-1]}, id = "other"}}').go_wrong()
     before = sql(place, "SELECT * FROM t WHERE k LIKE 'x%' ORDER BY k")
@@ -76,8 +74,7 @@ def nothing_is_deleted_from_a_table_that_another_output_writes_too(place):
     check_equal(sql(place, "SELECT * FROM t WHERE k LIKE 'x%' ORDER BY k"), before, "its rows")
 
 
-@test(sample=0)
-def a_new_output_gets_all_rows_and_a_removed_one_none(place):
+def test_a_new_output_gets_all_rows_and_a_removed_one_none(place):
     job = Mistaken(place, 'records:to_files("old")').script(True).add()
     job.once()
     job.repair(outputs='records:to_files("new", {roll = "1h"})\nrecords:to_stdout()')
@@ -88,8 +85,7 @@ def a_new_output_gets_all_rows_and_a_removed_one_none(place):
     check_equal(count(line["row"] for line in job.listed("extra")), log_of(job.made), "the list")
 
 
-@test(sample=0)
-def a_repair_replaces_and_deletes_documents_of_elasticsearch(place):
+def test_a_repair_replaces_and_deletes_documents_of_elasticsearch(place):
     documents = {}
 
     def bulk(request):
@@ -113,8 +109,8 @@ def posted(requests):
     return [row for request in requests for row in json.loads(request.body)]
 
 
-@test(each=[False, True], sample=0)
-def a_webhook_gets_missing_rows_only_with_resend(place, resends):
+@pytest.mark.parametrize("resends", [False, True])
+def test_a_webhook_gets_missing_rows_only_with_resend(place, resends):
     with serve() as server:
         job = Mistaken(place, f'records:to_http {{url = "{server.url}", id = "pager"}}').go_wrong()
         job.start_repair("--resend", "pagre").wait().exits(2).says("name one of 'to_http pager'")
@@ -130,8 +126,7 @@ def a_webhook_gets_missing_rows_only_with_resend(place, resends):
                 "the list")
 
 
-@test(sample=0)
-def a_webhook_that_was_down_gets_only_the_waiting_rows_that_are_right(place):
+def test_a_webhook_that_was_down_gets_only_the_waiting_rows_that_are_right(place):
     taken, is_down = [], False
 
     def answer(request):
@@ -152,8 +147,7 @@ def a_webhook_that_was_down_gets_only_the_waiting_rows_that_are_right(place):
     check_equal(count(posted(taken)), sent + agreed, "the rows")
 
 
-@test(sample=0)
-def a_repair_corrects_the_metrics_of_a_running_job(place):
+def test_a_repair_corrects_the_metrics_of_a_running_job(place):
     def shown():
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as answer:
             text = answer.read().decode()

@@ -4,9 +4,11 @@ import re
 import signal
 import threading
 
+import pytest
+
 import oracle
 import stepping
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from repairing import DOUBLES, REJECTS, Ledger
 
 
@@ -23,16 +25,14 @@ class SteppedLedger(Ledger):
         self.running.drain()
 
 
-@test(sample=0)
-def corrections_are_written_before_the_job_is_held(place):
+def test_corrections_are_written_before_the_job_is_held(place):
     job = Ledger(place, program=DEBUG).start()
     job.repair(job.spoil(), failpoint="repair_while_held:kill@1", may_die=True).exits(-9, 137)
     for pattern in ("*.rows", "takeover/listed.jsonl"):
         check(list(job.data.glob("past/forks/*/" + pattern)), "there is no {} yet", pattern)
 
 
-@test(sample=0)
-def a_difference_that_grows_during_the_takeover_is_corrected(place):
+def test_a_difference_that_grows_during_the_takeover_is_corrected(place):
     job, is_done = Ledger(place).start(), threading.Event()
 
     def flow():
@@ -76,8 +76,7 @@ def check_edit(job):
     job.check_past()
 
 
-@test(sample=0)
-def an_edit_and_a_reload_that_come_while_the_job_is_held_do_no_harm(place):
+def test_an_edit_and_a_reload_that_come_while_the_job_is_held_do_no_harm(place):
     """On a busy machine they may come just after it."""
     job = Ledger(place, program=DEBUG).start()
     log = place.write("failpoints", "")
@@ -95,8 +94,7 @@ def an_edit_and_a_reload_that_come_while_the_job_is_held_do_no_harm(place):
     check_edit(job)
 
 
-@test(sample=0)
-def a_paused_job_takes_an_edit_after_its_repair(place):
+def test_a_paused_job_takes_an_edit_after_its_repair(place):
     job = Ledger(place).start()
     since = job.spoil()
     job.ask("pause", "job").exits(0)
@@ -107,8 +105,8 @@ def a_paused_job_takes_an_edit_after_its_repair(place):
     check_edit(job)
 
 
-@test(each=["unreachable", "another job's"], sample=0)
-def a_repair_is_refused_if_a_new_target_is(place, what):
+@pytest.mark.parametrize("what", ["unreachable", "another job's"])
+def test_a_repair_is_refused_if_a_new_target_is(place, what):
     table = "totals:to_sqlite{file = 'new/job.db', table = 'new', key = 'key', create = true}"
     job = Ledger(place)
     if what != "unreachable":
@@ -131,8 +129,7 @@ def a_repair_is_refused_if_a_new_target_is(place, what):
         job.check()
 
 
-@test(sample=0)
-def undo_repair_processes_what_a_withdrawn_script_has_rejected(place):
+def test_undo_repair_processes_what_a_withdrawn_script_has_rejected(place):
     job = SteppedLedger(place).start()
     job.step()
     job.save(f"{DOUBLES}\nif time + 0 >= 3000 then {REJECTS} end")
@@ -153,8 +150,7 @@ def undo_repair_processes_what_a_withdrawn_script_has_rejected(place):
     job.check()
 
 
-@test(sample=0)
-def undo_repair_takes_back_values(place):
+def test_undo_repair_takes_back_values(place):
     """An older text is there, and must not run."""
     job = Ledger(place)
     job.save(REJECTS)
@@ -170,8 +166,7 @@ def undo_repair_takes_back_values(place):
     job.check()
 
 
-@test(sample=0)
-def a_repair_keeps_the_past_before_it_so_that_another_can_go_further(place):
+def test_a_repair_keeps_the_past_before_it_so_that_another_can_go_further(place):
     """There is no checkpoint where the first one begins."""
     job = Ledger(place)
     job.save(REJECTS)
@@ -185,8 +180,7 @@ def a_repair_keeps_the_past_before_it_so_that_another_can_go_further(place):
     job.check_past()
 
 
-@test(sample=0)
-def a_repair_names_the_values_that_it_leaves_out(place):
+def test_a_repair_names_the_values_that_it_leaves_out(place):
     job = Ledger(place)
     job.save(more='mill.arg("a", "0"); mill.arg("b", "0")')
     job.write()

@@ -2,9 +2,11 @@
 records that fail, and rows that were never sent."""
 import json
 
+import pytest
+
 import oracle
 import web_server
-from harness import check, check_equal, test
+from harness import check, check_equal
 from repairing import DOUBLES, REJECTS, Ledger
 
 
@@ -12,8 +14,8 @@ def past_of(job):
     return json.loads(job.ask("history", "job", "--json").exits(0).out.splitlines()[0])["past"]
 
 
-@test(each=["stopped", "running"], sample=0)
-def a_repair_that_began_too_late_is_done_again_from_earlier(place, how):
+@pytest.mark.parametrize("how", ["stopped", "running"])
+def test_a_repair_that_began_too_late_is_done_again_from_earlier(place, how):
     job = Ledger(place)
     if how == "running":
         job.start()
@@ -43,8 +45,7 @@ def a_repair_that_began_too_late_is_done_again_from_earlier(place, how):
     job.check_past()
 
 
-@test(sample=0)
-def a_repair_names_edits_of_state_and_can_leave_them_out(place):
+def test_a_repair_names_edits_of_state_and_can_leave_them_out(place):
     job = Ledger(place)
     since = job.spoil()
     job.repair(since, "--skip-edits").exits(2).says("was not edited")
@@ -61,8 +62,7 @@ def a_repair_names_edits_of_state_and_can_leave_them_out(place):
                 ['--skip-edits (left out: state "totals": 1 key set)'], "the history")
 
 
-@test(sample=0)
-def since_all_says_which_input_is_gone(place):
+def test_since_all_says_which_input_is_gone(place):
     job = Ledger(place)
     place.write("in/first.txt", "k1 0 1\n")
     job.run_once()
@@ -85,8 +85,7 @@ def save_strict(job, mistake):
     job.place.write("job.lua", text.replace("max_error_ratio = 1", "max_error_ratio = 0.05"))
 
 
-@test(sample=0)
-def a_script_that_would_have_stopped_the_job_does_not_repair_it(place):
+def test_a_script_that_would_have_stopped_the_job_does_not_repair_it(place):
     job = Ledger(place)
     job.step(1000)
     save_strict(job, REJECTS)
@@ -95,8 +94,7 @@ def a_script_that_would_have_stopped_the_job_does_not_repair_it(place):
     check_equal(oracle.dead_letters(job.data), [], "the dead letters")
 
 
-@test(sample=0)
-def records_that_failed_before_do_not_refuse_a_repair(place):
+def test_records_that_failed_before_do_not_refuse_a_repair(place):
     job = Ledger(place)
     job.save(REJECTS)
     job.step(1000)
@@ -104,8 +102,7 @@ def records_that_failed_before_do_not_refuse_a_repair(place):
     job.repair("all").exits(0)
 
 
-@test(sample=0)
-def a_preview_does_not_say_that_rows_stay_which_may_still_wait(place):
+def test_a_preview_does_not_say_that_rows_stay_which_may_still_wait(place):
     with web_server.serve(lambda request: request.answer(503)) as server:
         job = Ledger(place, f"events:to_http{{url = '{server.url}', format = 'ndjson'}}")
         job.save(DOUBLES)

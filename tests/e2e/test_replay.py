@@ -7,7 +7,7 @@ import subprocess
 
 import oracle
 import state_kinds
-from harness import RELEASE, check, check_equal, test
+from harness import RELEASE, check, check_equal
 from past_jobs import Job, SteppedJob
 from terminal import Terminal
 
@@ -56,8 +56,7 @@ def model(records, card, total=None, factor=1):
     return steps, total
 
 
-@test
-def each_record_has_its_states_and_its_row(place):
+def test_each_record_has_its_states_and_its_row(place):
     job = Job(place, ONCE, LENIENT)
     first, second = payments(1), payments(2)
     job.once(first)
@@ -71,8 +70,7 @@ def each_record_has_its_states_and_its_row(place):
     job.ask("replay").exits(2).says("--key")
 
 
-@test(sample=0)
-def a_running_job_tells_its_reloads_and_edits(place):
+def test_a_running_job_tells_its_reloads_and_edits(place):
     job = Job(place, ONCE, LENIENT).start()
     first, second = payments(1), payments(2)
     job.feed(first)
@@ -92,8 +90,7 @@ def a_running_job_tells_its_reloads_and_edits(place):
     job.stop()
 
 
-@test(sample=0)
-def keys_are_texts_numbers_or_lists(place):
+def test_keys_are_texts_numbers_or_lists(place):
     keys = ["17", 17, 1.5, True, ["a", 1], 2**60 + 1, "[", "zoë"]
     job = Job(place, ONCE)
     records = [{"card": key, "n": n} for n, key in enumerate(keys)] * 2
@@ -148,41 +145,34 @@ def canonical(row):
     return json.dumps(row, sort_keys=True)
 
 
-@test(sample=0)
-def windows_tell_their_records_states_and_rows(place):
+def test_windows_tell_their_records_states_and_rows(place):
     check_kinds(place, "windows")
 
 
-@test(sample=0)
-def sessions_tell_the_same(place):
+def test_sessions_tell_the_same(place):
     check_kinds(place, "sessions")
 
 
-@test(sample=0)
-def running_results_tell_the_same(place):
+def test_running_results_tell_the_same(place):
     check_kinds(place, "running")
 
 
-@test(sample=0)
-def windows_over_batches_tell_the_same(place):
+def test_windows_over_batches_tell_the_same(place):
     check_kinds(place, "batches")
 
 
-@test(sample=0)
-def joins_tell_their_sides(place):
+def test_joins_tell_their_sides(place):
     for e in only(check_kinds(place, "joins"), "record"):
         check_equal(e["side"], "left" if e["value"]["left"] else "right", "the side")
 
 
-@test(sample=0)
-def operators_with_states_tell_the_same_and_their_timers(place):
+def test_operators_with_states_tell_the_same_and_their_timers(place):
     first_rare = state_kinds.records(400, 150)[0]["k"]
     causes = {e["cause"] for e in only(check_kinds(place, "keys", first_rare), "call")}
     check(causes >= {"record", "timer", "timeout"}, "only {}", causes)
 
 
-@test(sample=0)
-def a_key_is_followed_through_several_operators(place):
+def test_a_key_is_followed_through_several_operators(place):
     job = Job(place, """events:flat_map("words"):count_by_value():named("each")
    :map_to_pair(function(word, n) return #word, n end):running():sum():named("lengths")
    :to_files("out")
@@ -198,8 +188,7 @@ job:text_file_stream("in"):flat_map(mill.words):count_by_value():to_files("words
                 "a word that C counts")
 
 
-@test(sample=0)
-def failed_and_late_records_are_told_also_if_the_job_drops_them(place):
+def test_failed_and_late_records_are_told_also_if_the_job_drops_them(place):
     job = Job(place, """events:event_time("t", {unit = "ms"}):key_by("k")
    :map_values(function(e) return e.n + 1 end):tumbling("1s"):sum():to_files("out")""",
               'on_error = "skip", late = "drop"')
@@ -211,16 +200,14 @@ def failed_and_late_records_are_told_also_if_the_job_drops_them(place):
                          ("late", 2)], "the story")
 
 
-@test(sample=0)
-def a_hot_key_is_told_in_order(place):
+def test_a_hot_key_is_told_in_order(place):
     job = Job(place, ONCE, LENIENT)
     records = payments(3, 6000, ["a"] * 9 + ["b"])
     job.once(records)
     check_equal(steps_of(story(job, "a")), model(records, "a")[0], "the story")
 
 
-@test(sample=0)
-def text_from_outside_stays_text_and_in_its_line(place):
+def test_text_from_outside_stays_text_and_in_its_line(place):
     job = Job(place, """events:key_by("k"):map_with_state(function(_, e, state)
    if e.fails then error(e.text, 0) end
    state:update(e.text)
@@ -236,8 +223,7 @@ end):to_files("out")""")
         check(not re.search(rb"\x1b\]|\x07|\xc2\x9b", came), "controls in {}", came)
 
 
-@test(sample=0)
-def ctrl_c_takes_the_fork_and_its_files_along(place):
+def test_ctrl_c_takes_the_fork_and_its_files_along(place):
     job = Job(place, """events:key_by("k"):map_values(function(e)
    while io.open("slow") do collectgarbage() end
    return 1
@@ -261,8 +247,7 @@ def check_test(place, job, body, changed, *words):
     return (place / "tests" / "a.lua").read_text(errors="replace")
 
 
-@test(sample=0)
-def a_saved_test_begins_with_the_state_before_since(place):
+def test_a_saved_test_begins_with_the_state_before_since(place):
     body = TOTALS.replace("FACTOR", 'mill.arg("factor", 1)')
     job = Job(place, body, LENIENT)
     first, second = payments(1), payments(2, 20)
@@ -275,8 +260,7 @@ def a_saved_test_begins_with_the_state_before_since(place):
     check_equal((place / "tests" / "a.lua").read_text(), text, "the test")
 
 
-@test(sample=0)
-def a_saved_test_has_states_that_json_lacks(place):
+def test_a_saved_test_has_states_that_json_lacks(place):
     body = r"""events:key_by("k"):map_with_state(function(_, e, state)
    local sum = (state:get() or { sum = 0 }).sum + mill.decimal(e.price)
    state:update { sum = sum, bytes = "\255", by_id = { [7] = sum } }
@@ -288,8 +272,7 @@ end):to_files("out")"""
     check_test(place, job, body, body.replace("+", "-"), "--since", "batch:2")
 
 
-@test(sample=0)
-def a_saved_test_of_windows_needs_their_beginning(place):
+def test_a_saved_test_of_windows_needs_their_beginning(place):
     body = """events:event_time("t", {unit = "ms"}):key_by("k"):tumbling("10s"):sum("n")
    :to_files("out")"""
     job = Job(place, body)
@@ -303,8 +286,7 @@ def a_saved_test_of_windows_needs_their_beginning(place):
     check('{ "a", 3, {' in text and "-- came late" in text, "the test: {}", text)
 
 
-@test(sample=0)
-def no_test_is_saved_of_a_story_that_needs_other_keys(place):
+def test_no_test_is_saved_of_a_story_that_needs_other_keys(place):
     job = Job(place, """events:key_by("k"):count_by_key()
    :map_to_pair(function(_, n) return "a", n end):running():sum():to_files("out")""")
     job.once([{"k": "a"}, {"k": "b"}])
@@ -312,8 +294,7 @@ def no_test_is_saved_of_a_story_that_needs_other_keys(place):
     check(not (place / "a.lua").exists(), "a test was saved")
 
 
-@test(sample=0)
-def a_saved_test_has_timeouts_and_reads_csv(place):
+def test_a_saved_test_has_timeouts_and_reads_csv(place):
     body = """job:file_stream("csv", {format = "csv"}):key_by("k")
    :map_with_state(function(k, e, state)
       if not e then return {k, state:get()} end
@@ -329,8 +310,7 @@ def a_saved_test_has_timeouts_and_reads_csv(place):
     check('{ "a", "3" }' in check_test(place, job, body, body.replace("e.n", "e.k")), "no row")
 
 
-@test(sample=0)
-def a_saved_test_has_records_that_are_not_text(place):
+def test_a_saved_test_has_records_that_are_not_text(place):
     body = """job:file_stream("packed", {format = "msgpack"}):key_by("k"):running():sum("n")
    :to_files("out")"""
     job = Job(place, body)
@@ -340,8 +320,7 @@ def a_saved_test_has_records_that_are_not_text(place):
     check('{ "a", 400 }' in check_test(place, job, body, body.replace("sum", "max")), "no row")
 
 
-@test(sample=0)
-def a_story_that_cannot_be_written_says_so(place):
+def test_a_story_that_cannot_be_written_says_so(place):
     job = Job(place, ONCE)
     job.once([{"card": "a", "n": 1}])
     for words in [], ["--json"]:
@@ -351,8 +330,7 @@ def a_story_that_cannot_be_written_says_so(place):
         check(end.returncode > 0 and b"cannot write to standard output" in end.stderr, "{}", end)
 
 
-@test(sample=0)
-def a_retried_record_is_told_where_it_came_again(place):
+def test_a_retried_record_is_told_where_it_came_again(place):
     job = Job(place, ONCE, LENIENT).start()
     job.feed([{"card": "a", "n": 1}, {"card": "a", "n": 13}, {"card": "a", "n": 2}])
     job.reload(ONCE.replace("n == 13", "n == 14"))
@@ -365,8 +343,7 @@ def a_retried_record_is_told_where_it_came_again(place):
                 "the story")
 
 
-@test(sample=0)
-def a_retry_after_the_operator_gives_a_row_of_the_story(place):
+def test_a_retry_after_the_operator_gives_a_row_of_the_story(place):
     body = ONCE.replace(':to_files', ':map(function(r) assert(%s) return r end):to_files')
     job = Job(place, body % "r.sum > 1", LENIENT)
     job.once([{"card": "a", "n": 1}, {"card": "b", "n": 1}, {"card": "a", "n": 2}])

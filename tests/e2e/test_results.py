@@ -4,7 +4,9 @@ import random
 import re
 import signal
 
-from harness import check, check_equal, test, wait_until
+import pytest
+
+from harness import check, check_equal, wait_until
 from terminal import Terminal
 from test_space import small_disk
 
@@ -42,8 +44,8 @@ def random_step(chance, rows):
     return f':sort_by({{{str(names)[1:-1]}}}, "{"desc" if is_descending else "asc"}")', rows
 
 
-@test(each=["on", "off"])
-def chains_of_steps_equal_python(place, jit):
+@pytest.mark.parametrize("jit", ["on", "off"])
+def test_chains_of_steps_equal_python(place, jit):
     chance = random.Random(jit)
     rows = [{"id": i, "n": chance.choice([None, chance.randint(-9, 9) / 2]), "pad": "x" * 100,
              "s": chance.choice([None, "", "a" * chance.randint(1, 40), f"é{i % 50}"])}
@@ -84,30 +86,26 @@ SHAPES = {
 }
 
 
-@test
-def pairs_windows_and_changing_rows_can_be_asked(place):
+def test_pairs_windows_and_changing_rows_can_be_asked(place):
     for line, wanted in SHAPES.items():
         check_equal(rows_of(ask(place, line)), wanted, line)
 
 
-@test
-def a_function_keeps_the_result_that_it_was_typed_with(place):
+def test_a_function_keeps_the_result_that_it_was_typed_with(place):
     end = ask(place, 'rows:summarize { mean = mill.avg("p") }:first().mean',
               "rows:filter(e -> e.p < _):map(e -> e.p)", "rows = nil", "_:count()", "_:first()",
               "n = 0 for _, x in ipairs { _, _ } do n = n + x end", "mill.stream { n, _ }")
     check_equal(rows_of(end), [6.5 / 3, 1.5, 2, 2, 2, 4, 2], "the results")
 
 
-@test
-def collected_rows_come_out_as_they_went_in(place):
+def test_collected_rows_come_out_as_they_went_in(place):
     row = '{"z":12345678901234567890123,"n":null,"o":{"y":1.10,"b":[{"q":1,"c":9007199254740993}]}}'
     end = ask(place, "all = rows:collect()", "mill.stream(all)", "all[1].n == mill.null",
               'mill.stream { { d = mill.decimal("0.10") } }:select("d"):first().d * 3', text=row)
     check_equal(end.exits(0).out.decode().split(), [row, "true", "0.30"], "the values")
 
 
-@test
-def an_answer_is_not_asked_again(place):
+def test_an_answer_is_not_asked_again(place):
     end = ask(place, 'n = rows:count():first() rows:take(1):export("in.json", true)',
               "pcall(rows.export, rows, 'in.json') and 0",
               "mill.stream { n, rows:count():first() }")
@@ -115,16 +113,14 @@ def an_answer_is_not_asked_again(place):
     end.says_not("(?s)wrote.*wrote")
 
 
-@test
-def empty_input_has_answers(place):
+def test_empty_input_has_answers(place):
     end = ask(place, "rows:count()", 'rows:summarize { n = mill.count(), s = mill.sum("p") }',
               "rows:first() == nil", 'rows:export("a.csv")', text="")
     check_equal(rows_of(end), [0, {"n": 0, "s": None}, True], "the answers")
     check_equal((place / "a.csv").read_text(), "", "the file")
 
 
-@test
-def no_answer_is_partial_in_silence(place):
+def test_no_answer_is_partial_in_silence(place):
     many = '{"n":1}\n' * 150000 + '{"n":2}\n'
     check_equal(rows_of(ask(place, "rows:filter(e -> e.n > 1):first().n", text=many)), [2], "last")
     ask(place, "rows:collect()", text=many).exits(1).says("more than 100000 rows", ":export")
@@ -137,8 +133,7 @@ def no_answer_is_partial_in_silence(place):
     ask(place, 'rows:sort_by("q")').exits(1).says('no row has a value for "q"')
 
 
-@test
-def outputs_write_nothing_and_export_replaces_nothing(place):
+def test_outputs_write_nothing_and_export_replaces_nothing(place):
     ask(place, 'rows:to_files("out")').exits(0).says("to_files writes nothing", ":export")
     check(not (place / "out").exists(), "it wrote")
     ask(place, 'rows:take(1):export("in.json")').exits(1).says("in.json exists")
@@ -148,8 +143,8 @@ def outputs_write_nothing_and_export_replaces_nothing(place):
 SLOW_ROWS = "rows:map(function(e) local x = 0 for i = 1, 2e5 do x = x + i % 7 end return x end)"
 
 
-@test(each=[':export("out.csv")', ":sort_by():first()"])
-def ctrl_c_stops_a_question(place, ending):
+@pytest.mark.parametrize("ending", [':export("out.csv")', ":sort_by():first()"])
+def test_ctrl_c_stops_a_question(place, ending):
     place.write("in.json", SMALL * 100000)
     t = Terminal(place, "repl", "in.json").shows("mill> ")
     t.type(f"x = 1 x = {SLOW_ROWS}{ending}\r").shows("(Ctrl-C stops)")
@@ -158,8 +153,7 @@ def ctrl_c_stops_a_question(place, ending):
     check_equal([*place.folder.glob("out*"), *place.folder.glob(".tidemill*")], [], "files")
 
 
-@test
-def a_killed_export_leaves_the_old_file(place):
+def test_a_killed_export_leaves_the_old_file(place):
     place.write("in.json", SMALL * 100000)
     place.write("out.csv", "old")
     running = place.start("repl", "in.json", "-e", SLOW_ROWS + ':export("out.csv", true)')
@@ -170,29 +164,27 @@ def a_killed_export_leaves_the_old_file(place):
     check_equal((place / "out.csv").read_text(), "p\n1.50\n3\n2\n", "the next export")
 
 
-@test(each=[100000, 30000])  # the draft does not fit; the file does not fit beside it
-def an_export_to_a_full_disk_leaves_nothing(place, count):
+@pytest.mark.parametrize("count", [
+    100000, 30000])  # the draft does not fit; the file does not fit beside it
+def test_an_export_to_a_full_disk_leaves_nothing(place, count):
     with small_disk(place / "disk", 4) as disk:
         ask(place, 'rows:export("disk/a.json")', text=SMALL * count) \
             .exits(1).says("export: .*space")
         check_equal(list(disk.iterdir()), [], "files")
 
 
-@test
-def a_folder_opens_as_rows(place):
+def test_a_folder_opens_as_rows(place):
     place.write("in/a.json", SMALL)
     check_equal(rows_of(place.run("repl", "in", "-e", "rows:count():first()")), [3], "the count")
 
 
-@test
-def an_odd_value_changes_the_type_of_its_column_only(place):
+def test_an_odd_value_changes_the_type_of_its_column_only(place):
     place.write("a.csv", "a,b,c\n" + "1,2,3\n" * 30000 + "1,odd,odd\n")
     place.run("repl", "a.csv", "-e", 'rows:export("a.json")').exits(0).says("30001 rows")
     check_equal((place / "a.json").read_text().split()[0], '{"a":1,"b":"2","c":"3"}', "a row")
 
 
-@test
-def ctrl_c_between_two_questions_stops_the_entry(place):
+def test_ctrl_c_between_two_questions_stops_the_entry(place):
     t = Terminal(place, "repl").shows("mill> ")
     for _ in range(5):
         t.type("for i = 1, 1e9 do print(-mill.stream { i }:first()) end\r").shows("\n-2\n")
@@ -209,13 +201,13 @@ SESSIONS = {
 }
 
 
-@test(each=list(SESSIONS))
-def variables_keep_their_values(place, name):
+@pytest.mark.parametrize("name", list(SESSIONS))
+def test_variables_keep_their_values(place, name):
     check_equal(rows_of(ask(place, *SESSIONS[name][0])), SESSIONS[name][1], "the results")
 
 
-@test(each=["mode", "line"])
-def a_script_keeps_its_names_and_lines(place, what):
+@pytest.mark.parametrize("what", ["mode", "line"])
+def test_a_script_keeps_its_names_and_lines(place, what):
     place.write("m.lua", 'local mode = 7\nlocal job = require("tidemill").job("m")\nreturn job')
     if what == "mode":
         check_equal(rows_of(place.run("repl", "m.lua", "-e", "mode + 1")), [8], "the variable")
@@ -224,42 +216,36 @@ def a_script_keeps_its_names_and_lines(place, what):
                   ).says('"b" is missing').says_not("m.lua")
 
 
-@test
-def a_misspelt_column_is_reported(place):
+def test_a_misspelt_column_is_reported(place):
     for ending in ["", ':sort_by("u"):take(2)', ":collect()", ':export("a.csv")']:
         ask(place, 'rows:select("u", "q")' + ending).exits(0).says('"q" is null').says_not('"u" is')
     ask(place, 'rows:summarize { n = mill.count(), by = "q" }').says('"q" is null')
 
 
-@test
-def csv_mode_has_no_blank_row_and_no_header_twice(place):
+def test_csv_mode_has_no_blank_row_and_no_header_twice(place):
     end = ask(place, 'mode "csv"', 'rows:key_by("u")', 'rows:select("key")',
               text='{"u":1,"key":null}\n')
     check_equal(end.out.decode(), 'key,u,value.key\n1,1,\nkey\n""\n', "the tables")
 
 
-@test
-def a_question_does_not_repeat_what_the_script_printed(place):
+def test_a_question_does_not_repeat_what_the_script_printed(place):
     place.write("m.lua", '#!/bin/x\nlocal print = print\nprint("TOP")\n'
                 'return require("tidemill").job("m")')
     place.run("repl", "m.lua", "-e", 'mill.stream { 1 }:map(e -> print("ROW") or e)') \
         .exits(0).says("ROW").says_not("TOP")
 
 
-@test
-def a_stream_may_be_the_second_value(place):
+def test_a_stream_may_be_the_second_value(place):
     end = ask(place, "pcall(mill.stream, { rows:first().p })")
     check_equal(rows_of(end), [True, 1.5], "the values")
 
 
-@test
-def local_windows_say_that_they_are_shown_in_utc(place):
+def test_local_windows_say_that_they_are_shown_in_utc(place):
     ask(place, HOURS.replace('"1h"', '"1d", { zone = "Asia/Tokyo" }')).says("Asia/Tokyo.*UTC")
     ask(place, HOURS.replace("1h", "month")).exits(0).says_not("UTC")
 
 
-@test
-def results_are_grouped_by_their_window(place):
+def test_results_are_grouped_by_their_window(place):
     text = "".join(f'{{"t":{1700002800000 + hour * 3600000},"u":"{u}","p":1}}\n'
                    for hour, u in [(0, "a"), (0, "b"), (1, "a")])
     first, second = ({"start_ms": ms, "end_ms": ms + 3600000}
@@ -271,8 +257,7 @@ def results_are_grouped_by_their_window(place):
                                {"key": "a", "w": second, "n": 1}], "the groups")
 
 
-@test
-def the_advice_for_numbers_in_strings_works(place):
+def test_the_advice_for_numbers_in_strings_works(place):
     place.write("in.csv", "u,p\na,01\nb,2.5\n")
     total = ':summarize { n = mill.sum("p") }'
     end = ask(place, "rows" + total, text='{"p":"1"}\n{"p":"2.5"}\n')

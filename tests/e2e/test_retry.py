@@ -2,10 +2,12 @@
 import gzip
 import json
 
+import pytest
+
 import control
 import jobs
 import retrying
-from harness import DEBUG, RELEASE, check, check_equal, test, wait_until
+from harness import DEBUG, RELEASE, check, check_equal, wait_until
 from past_jobs import Job
 from retrying import PLACES, rows, waiting
 
@@ -28,8 +30,7 @@ def is_repeatable(place):
     place.run("history", "job", "--check").exits(0)
 
 
-@test
-def each_letter_goes_to_its_operator_once(place):
+def test_each_letter_goes_to_its_operator_once(place):
     retrying.save(place, PLACES)
     events = retrying.write(place, "1", range(1, 41))
     once(place)
@@ -47,8 +48,8 @@ def each_letter_goes_to_its_operator_once(place):
     check(f"{len(letters)} dead letters were retried" in place.run("history", "job").out.decode(), "history")
 
 
-@test(each=(PLACES, PLACES[::-1]), sample=0)
-def a_running_job_is_fixed_bug_by_bug(place, order):
+@pytest.mark.parametrize("order", (PLACES, PLACES[::-1]))
+def test_a_running_job_is_fixed_bug_by_bug(place, order):
     retrying.save(place, order)
     events = retrying.write(place, "1", range(1, 201))
     running = place.start("run", "job.lua", program=DEBUG,
@@ -73,8 +74,8 @@ def a_running_job_is_fixed_bug_by_bug(place, order):
     is_repeatable(place)
 
 
-@test(each=(1, 2, 3), sample=0)
-def a_repair_does_not_process_a_retried_record_twice(place, since):
+@pytest.mark.parametrize("since", (1, 2, 3))
+def test_a_repair_does_not_process_a_retried_record_twice(place, since):
     """Batch 1 and 2 reject records, and batch 3 retries them."""
     retrying.save(place, PLACES)
     events = retrying.write(place, "1", range(1, 21))
@@ -89,8 +90,7 @@ def a_repair_does_not_process_a_retried_record_twice(place, since):
     is_repeatable(place)
 
 
-@test(sample=0)
-def a_fork_retries_what_it_has_rejected_itself(place):
+def test_a_fork_retries_what_it_has_rejected_itself(place):
     job = Job(place, 'local names = mill.table("names.csv", {format = "csv", key = "id"})\n'
                      'events:map(function(e) return names[e.id].name end):to_files("out")', LAX)
     place.write("names.csv", "id,name\na,Ann\n")
@@ -140,8 +140,8 @@ SHAPES = {
 }
 
 
-@test(each=tuple(SHAPES), sample=0)
-def a_letter_has_all_that_its_operator_got(place, shape):
+@pytest.mark.parametrize("shape", tuple(SHAPES))
+def test_a_letter_has_all_that_its_operator_got(place, shape):
     chain, field, data = SHAPES[shape]
     (place / "in").mkdir()
     (place / "in" / ("1.gz" if shape == "packed" else "1")).write_bytes(data)
@@ -161,8 +161,7 @@ def a_letter_has_all_that_its_operator_got(place, shape):
     check_equal(sorted(rows(place, "out")), ["a", "b", "bb"], "the rows")
 
 
-@test(sample=0)
-def a_record_that_could_not_be_read_reaches_all_branches(place):
+def test_a_record_that_could_not_be_read_reaches_all_branches(place):
     body = ('local s = job:file_stream("in", {format = "csv", types = {v = "%s"}})\n'
             's:map(function(r) return r.v end):to_files("out")\n'
             's:map(function(r) return r.k end):to_files("keys")')
@@ -174,8 +173,7 @@ def a_record_that_could_not_be_read_reaches_all_branches(place):
     check_equal((rows(place, "out"), rows(place, "keys")), ([1, "many"], ["a", "b"]), "the rows")
 
 
-@test(sample=0)
-def an_operator_is_found_when_others_are_put_before_it(place):
+def test_an_operator_is_found_when_others_are_put_before_it(place):
     job = Job(place, 'events:map(function(e) return e.n + 1 end):to_files("out")', LAX)
     job.once([{"n": 1}, {"m": 5}])
     job.save('events:map(function(e) return "new" end):to_files("new")\n'
@@ -185,8 +183,7 @@ def an_operator_is_found_when_others_are_put_before_it(place):
     check_equal((rows(place, "out"), rows(place, "new")), ([2, 6], []), "the rows")
 
 
-@test(sample=0)
-def a_failure_on_the_way_keeps_the_letter_at_its_operator(place):
+def test_a_failure_on_the_way_keeps_the_letter_at_its_operator(place):
     body = ('local s = events:map(function(e) %s return e.n end)\ns:to_files("copy")\n'
             's:filter(function(n) %s return true end):to_files("out")')
     job = Job(place, body % ("", "error('first')"), LAX)
@@ -200,8 +197,7 @@ def a_failure_on_the_way_keeps_the_letter_at_its_operator(place):
     check_equal((rows(place, "copy"), rows(place, "out")), ([1], [1]), "the rows")
 
 
-@test(sample=0)
-def what_cannot_be_fed_is_left_with_the_reason(place):
+def test_what_cannot_be_fed_is_left_with_the_reason(place):
     job = Job(place, 'events:filter(function(e) return e.n > 0 end):to_files("gone")\n'
                      'events:map(function(e) return e.n + 1 end):to_files("out")', LAX)
     job.once([{"m": 1}, "x" * (17 << 20)])
@@ -216,8 +212,7 @@ def what_cannot_be_fed_is_left_with_the_reason(place):
     check_equal(outcome(retry(place), "fed", "gone", "cut"), (0, 1, 1), "another retry")
 
 
-@test(sample=0)
-def a_result_that_a_function_may_have_changed_is_left(place):
+def test_a_result_that_a_function_may_have_changed_is_left(place):
     body = ('events:key_by("k"):map_with_state(function(_, e) return {n = e.n} end)\n'
             '   :map(function(r) r.n = r.n * 100 %s return r end):to_files("out")')
     job = Job(place, body % "error('a bug')", LAX)
@@ -226,8 +221,7 @@ def a_result_that_a_function_may_have_changed_is_left(place):
     check_equal(outcome(retry(place), "fed", "incomplete"), (0, 1), "the retry")
 
 
-@test(sample=0)
-def a_letter_whose_window_has_closed_is_late(place):
+def test_a_letter_whose_window_has_closed_is_late(place):
     body = ('events:map(function(e) %s return e end):event_time("t", {unit = "s"}):key_by("k")\n'
             '   :tumbling("1m"):count():values():to_files("out")')
     job = Job(place, body % "assert(not e.bad)", LAX)
@@ -242,8 +236,7 @@ def a_letter_whose_window_has_closed_is_late(place):
     check_equal(rows(place, "out"), [1, 2, 1], "the windows")
 
 
-@test(sample=0)
-def letters_of_an_earlier_release_are_found_by_their_labels(place):
+def test_letters_of_an_earlier_release_are_found_by_their_labels(place):
     body = ('job:file_stream("in", {format = "csv"}):map_to_pair(function(r)\n'
             '   assert(%s or r.v ~= "b") return r.k, {v = r.v} end)\n'
             ':map_with_state(function(_, r) assert(%s or r.v ~= "c") return r.v end):to_files("out")')
@@ -259,8 +252,7 @@ def letters_of_an_earlier_release_are_found_by_their_labels(place):
     check_equal(sorted(rows(place, "out")), ["a", "b", "c"], "the rows")
 
 
-@test(sample=0)
-def errors_shows_what_waits_after_a_reload_and_a_stop(place):
+def test_errors_shows_what_waits_after_a_reload_and_a_stop(place):
     body = 'events:map(function(e) return e.n + 1 end):to_files("out")'
     job = Job(place, body, LAX).start()
     job.feed([{"n": 1}, {}, {}])
@@ -289,8 +281,8 @@ OTHERS = {  # the script that rejects a record, the next one, why its letter is 
 }
 
 
-@test(each=tuple(OTHERS), sample=0)
-def a_letter_does_not_go_to_another_operator_in_its_place(place, change):
+@pytest.mark.parametrize("change", tuple(OTHERS))
+def test_a_letter_does_not_go_to_another_operator_in_its_place(place, change):
     before, after, why, outputs = OTHERS[change]
     job = Job(place, before, LAX)
     job.once([{"m": 5}])
@@ -300,8 +292,7 @@ def a_letter_does_not_go_to_another_operator_in_its_place(place, change):
     check_equal(answer[why or "fed"], 1, f"letters that are {why or 'fed'}")
 
 
-@test(sample=0)
-def a_stopped_job_is_retried_in_its_own_folder(place):
+def test_a_stopped_job_is_retried_in_its_own_folder(place):
     job = Job(place, f'{FAILS}:to_files("out")', LAX)
     job.once([{"n": 1}, {"m": 5}])
     job.save(f'{WORKS}:to_files("out")')
@@ -311,8 +302,7 @@ def a_stopped_job_is_retried_in_its_own_folder(place):
     check_equal((rows(place, "out"), list((place / "elsewhere").iterdir())), ([2, 5], []), "rows")
 
 
-@test(sample=0)
-def a_letter_does_not_repeat_a_very_long_header(place):
+def test_a_letter_does_not_repeat_a_very_long_header(place):
     place.write("in/1.csv", "a" * 100000 + ",b\n" + "1,2\n" * 20)
     jobs.script(place, 'job:file_stream("in", {format = "csv"}):map(function() error("no") end)'
                        ':to_files("out")', LAX + ', dead_letters_max = "1MiB"')

@@ -2,9 +2,11 @@
 import http.client
 import json
 
+import pytest
+
 import inlet
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from past_jobs import Job, lines_of
 from retrying import rows, waiting
 from watched import Watched
@@ -20,8 +22,7 @@ def retry(place, *names):
     return tuple(answer.get(name) for name in names)
 
 
-@test(sample=0)
-def a_letter_of_a_webhook_keeps_its_request(place):
+def test_a_letter_of_a_webhook_keeps_its_request(place):
     source = ('listen("http://127.0.0.1:0/in"):map(function(e) assert(%s or e.n == 1) '
               'local o = mill.origin() return {e.n, o.headers["X-Kind"], o.query.q} end)')
     inlet.write(place, source % "false", "max_error_ratio = 1")
@@ -41,8 +42,8 @@ def a_letter_of_a_webhook_keeps_its_request(place):
     place.run("history", "job", "--check").exits(0)
 
 
-@test(each=("key", "server", "after"), sample=0)
-def a_letter_of_a_lookup_gets_its_answer(place, fault):
+@pytest.mark.parametrize("fault", ("key", "server", "after"))
+def test_a_letter_of_a_lookup_gets_its_answer(place, fault):
     is_mended = False
 
     def answer(request):
@@ -78,8 +79,10 @@ ORDERED = {
 }
 
 
-@test(each=tuple(f"{kind} {at}" for kind in ORDERED for at in ("before", "in", "after")), sample=0)
-def letters_of_alert_and_match_are_fed_or_repaired(place, case):
+@pytest.mark.parametrize(
+    "case",
+    tuple(f"{kind} {at}" for kind in ORDERED for at in ("before", "in", "after")))
+def test_letters_of_alert_and_match_are_fed_or_repaired(place, case):
     kind, at = case.split()
 
     def body(bug):
@@ -101,8 +104,7 @@ def letters_of_alert_and_match_are_fed_or_repaired(place, case):
     job.ask("history", "--check").exits(0)
 
 
-@test(sample=0)
-def a_running_job_counts_retries_and_says_that_its_file_has_changed(place):
+def test_a_running_job_counts_retries_and_says_that_its_file_has_changed(place):
     body = ('job:file_stream("in", {format = "json"}):map(function(e) assert(e.n < %d) return e end)'
             ':to_files("out")')
     job = Watched(place, body % 1, options="max_error_ratio = 1")
@@ -118,8 +120,7 @@ def a_running_job_counts_retries_and_says_that_its_file_has_changed(place):
     check_equal(job.metric("retried_failures_total"), [4], "those that failed again")
 
 
-@test(sample=0)
-def diff_counts_a_record_once_however_often_it_fails(place):
+def test_diff_counts_a_record_once_however_often_it_fails(place):
     body = 'events:map(function(e) assert(e.n < %d) return e.n end):to_files("out")'
     job = Job(place, body % 1, LAX)
     job.once([{"n": n} for n in range(4)])
@@ -134,8 +135,7 @@ def diff_counts_a_record_once_however_often_it_fails(place):
     check_equal(failed(3, "batch:2"), [3, 1, 0, 2], "only the retry")
 
 
-@test(sample=0)
-def late_letters_come_with_the_repair_that_helps(place):
+def test_late_letters_come_with_the_repair_that_helps(place):
     body = (TIMED + ':map(function(e) assert(%s or not e.bad) return e end):key_by("k")\n'
             ':tumbling("1m"):count():values():to_files("out")')
     job = Job(place, body % "false", LAX)

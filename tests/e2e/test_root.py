@@ -3,7 +3,7 @@ These tests need root."""
 import os
 
 import jobs
-from harness import check, check_equal, test
+from harness import check, check_equal
 from services import AS_NOBODY, NOBODY, Service, text
 
 READING = [("stats",), ("why",), ("errors",), ("history", "--check"), ("state",),
@@ -15,8 +15,7 @@ def heavier(place):
     place.write("home/new.lua", text("w", before='local w = require "weight"'))
 
 
-@test(sample=0)
-def root_leaves_no_files_in_a_job_that_runs(place):
+def test_root_leaves_no_files_in_a_job_that_runs(place):
     s = Service(place, is_strangers=True)
     job = s.start()
     s.feed("a", 1)
@@ -36,8 +35,7 @@ def root_leaves_no_files_in_a_job_that_runs(place):
     s.check_owners()
 
 
-@test
-def root_leaves_no_files_in_a_job_that_has_stopped(place):
+def test_root_leaves_no_files_in_a_job_that_has_stopped(place):
     s = Service(place, is_strangers=True)
     s.put("a")
     s.begin("--once").wait().exits(0)
@@ -51,8 +49,7 @@ def root_leaves_no_files_in_a_job_that_has_stopped(place):
     check_equal(s.sums(), {"a": 3}, "sums")
 
 
-@test(sample=0)
-def files_that_root_names_may_be_in_its_own_folder(place):
+def test_files_that_root_names_may_be_in_its_own_folder(place):
     s = Service(place, is_strangers=True)
     s.put("a")
     s.begin("--once").wait().exits(0)
@@ -74,8 +71,7 @@ def files_that_root_names_may_be_in_its_own_folder(place):
                 dict.fromkeys(["a.case", "new.lua", "states", "weight.lua"], 0), "root's files")
 
 
-@test(sample=0)
-def scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place):
+def test_scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place):
     note = place / "home/note"
     s = Service(place, is_strangers=True, script=text(before=f'io.open("{note}", "w")'))
     s.put("a")
@@ -95,8 +91,7 @@ def scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place):
     check_equal(note.read_text(), "root's", "root's file")
 
 
-@test(sample=0)
-def root_does_not_load_a_script_to_learn_its_job(place):
+def test_root_does_not_load_a_script_to_learn_its_job(place):
     note = place / "home/note"
     s = Service(place, is_strangers=True)
     s.put("a")
@@ -111,8 +106,7 @@ def root_does_not_load_a_script_to_learn_its_job(place):
         result.exits(code).says(message)
 
 
-@test(sample=0)
-def root_does_not_take_a_job_into_a_folder_that_is_closed_to_it(place):
+def test_root_does_not_take_a_job_into_a_folder_that_is_closed_to_it(place):
     s = Service(place, is_strangers=True)
     s.put("a")
     s.begin("--once").wait().exits(0)
@@ -123,8 +117,7 @@ def root_does_not_take_a_job_into_a_folder_that_is_closed_to_it(place):
     s.command("run", "--once", "--stored", "shop").exits(2).says("cannot go to the job's working")
 
 
-@test(sample=0)
-def root_starts_a_new_job_as_root_on_a_volume_of_another_user(place):
+def test_root_starts_a_new_job_as_root_on_a_volume_of_another_user(place):
     s = Service(place, is_strangers=True)
     place.write("home/in/1", "a\n")
     (place / "volume").mkdir()
@@ -137,8 +130,7 @@ def root_starts_a_new_job_as_root_on_a_volume_of_another_user(place):
     s.check_owners()
 
 
-@test(sample=0)
-def a_start_names_the_files_of_root_and_the_way_on(place):
+def test_a_start_names_the_files_of_root_and_the_way_on(place):
     s = Service(place, is_strangers=True)
     s.put("a")
     s.begin("--once").wait().exits(0)
@@ -152,8 +144,7 @@ def a_start_names_the_files_of_root_and_the_way_on(place):
     s.begin("--once").wait().exits(3).says("belongs to root", f"chown -R nobody {s.data}")
 
 
-@test(sample=0)
-def another_user_is_told_whose_job_it_is(place):
+def test_another_user_is_told_whose_job_it_is(place):
     s = Service(place, is_strangers=True)
     s.start()
     other = {**AS_NOBODY, "user": NOBODY - 1, "cwd": place.folder}

@@ -8,11 +8,13 @@ import shutil
 import signal
 import subprocess
 
+import pytest
+
 import archives
 import jobs
 import rotation
 import stepping
-from harness import RELEASE, REPOSITORY, Skip, check_equal, test, wait_until
+from harness import RELEASE, REPOSITORY, Skip, check_equal, wait_until
 
 PATTERNS = {"all names": "{}", "the log's name": '{pattern = "app.log"}'}
 CASES = {f"{way.__name__}, {name}": (way, pattern)
@@ -32,8 +34,8 @@ def wait_for_all(place, log):
 
 # --- logrotate ------------------------------------------------------------------------------------
 
-@test(each=CASES)
-def logs_are_rotated_between_runs(place, case):
+@pytest.mark.parametrize("case", CASES)
+def test_logs_are_rotated_between_runs(place, case):
     """Lines are written after a run and before the rotation, and some after it."""
     rotate, pattern = CASES[case]
     log = rotation.Log(place)
@@ -48,8 +50,8 @@ def logs_are_rotated_between_runs(place, case):
     run_all(place, log).says("nothing new")
 
 
-@test(each=CASES)
-def logs_are_rotated_while_a_job_runs(place, case):
+@pytest.mark.parametrize("case", CASES)
+def test_logs_are_rotated_while_a_job_runs(place, case):
     rotate, pattern = CASES[case]
     log = rotation.Log(place)
     jobs.copy_lines(place, pattern)
@@ -65,8 +67,8 @@ def logs_are_rotated_while_a_job_runs(place, case):
     run_all(place, log).says("nothing new")
 
 
-@test(each=PATTERNS)
-def a_log_is_rotated_twice_between_runs(place, pattern):
+@pytest.mark.parametrize("pattern", PATTERNS)
+def test_a_log_is_rotated_twice_between_runs(place, pattern):
     log = rotation.Log(place)
     jobs.copy_lines(place, PATTERNS[pattern])
     log.write(3)
@@ -106,8 +108,8 @@ def replace_by_a_copy(path):
 SURE = [rename, pack, move_over_file_systems]
 
 
-@test(each=[*SURE, replace_by_a_copy])
-def a_file_that_was_read_is_known_again(place, change):
+@pytest.mark.parametrize("change", [*SURE, replace_by_a_copy])
+def test_a_file_that_was_read_is_known_again(place, change):
     log = rotation.Log(place)
     jobs.copy_lines(place)
     log.write(5)
@@ -120,8 +122,8 @@ def a_file_that_was_read_is_known_again(place, change):
         end.says("in/app.log is another file now.*--reread in/app.log")
 
 
-@test(each=[*SURE[:1], move_over_file_systems, replace_by_a_copy])
-def a_file_is_read_on_whatever_it_is_now(place, change):
+@pytest.mark.parametrize("change", [*SURE[:1], move_over_file_systems, replace_by_a_copy])
+def test_a_file_is_read_on_whatever_it_is_now(place, change):
     log = rotation.Log(place)
     jobs.copy_lines(place)
     log.write(5)
@@ -132,8 +134,7 @@ def a_file_is_read_on_whatever_it_is_now(place, change):
     run_all(place, log)
 
 
-@test
-def a_file_that_was_unpacked_is_known_again(place):
+def test_a_file_that_was_unpacked_is_known_again(place):
     log = rotation.Log(place)
     jobs.copy_lines(place)
     log.write(5)
@@ -145,8 +146,7 @@ def a_file_that_was_unpacked_is_known_again(place):
     run_all(place, log)
 
 
-@test
-def reread_reads_a_file_that_was_taken_for_a_known_one(place):
+def test_reread_reads_a_file_that_was_taken_for_a_known_one(place):
     log = rotation.Log(place)
     jobs.copy_lines(place)
     log.write(5)
@@ -159,8 +159,7 @@ def reread_reads_a_file_that_was_taken_for_a_known_one(place):
         check_equal(sorted(jobs.lines_out(place)), sorted(log.written * 2), "lines")
 
 
-@test
-def another_file_that_begins_the_same_is_read_from_its_start(place):
+def test_another_file_that_begins_the_same_is_read_from_its_start(place):
     """The first line of each log is the same, and the new one is longer than what was read."""
     place.write("in/app.log", b"started\n1\n2\n")
     jobs.copy_lines(place)
@@ -174,8 +173,7 @@ def another_file_that_begins_the_same_is_read_from_its_start(place):
     check_equal(jobs.lines_out(place), b"started 1 2 started 3 4 5 started 6 7 8 9".split(), "lines")
 
 
-@test
-def a_copy_with_the_name_of_a_rotated_log_is_not_read_again(place):
+def test_a_copy_with_the_name_of_a_rotated_log_is_not_read_again(place):
     log = rotation.Log(place)
     jobs.copy_lines(place)
     log.write(10)
@@ -187,8 +185,8 @@ def a_copy_with_the_name_of_a_rotated_log_is_not_read_again(place):
     check_equal(sorted(jobs.lines_out(place)), sorted(log.written + log.written[:10]), "lines")
 
 
-@test(each=[1, 200])
-def a_copy_that_lacks_most_of_what_was_read_is_not_read_again(place, later):
+@pytest.mark.parametrize("later", [1, 200])
+def test_a_copy_that_lacks_most_of_what_was_read_is_not_read_again(place, later):
     """The program wrote on between the copy and the cut, and the job was quick."""
     log = rotation.Log(place)
     jobs.copy_lines(place)
@@ -204,8 +202,8 @@ def a_copy_that_lacks_most_of_what_was_read_is_not_read_again(place, later):
 HEADER = "".join(f"# line {n} of what all these files begin with\n" for n in range(120))  # > 4 KiB
 
 
-@test(each=["x.csv", "x.csv.gz"])
-def files_that_begin_alike_are_others(place, name):
+@pytest.mark.parametrize("name", ["x.csv", "x.csv.gz"])
+def test_files_that_begin_alike_are_others(place, name):
     """Named as a log and its rotated ones, at once and one after the other; then written anew."""
     def write(path, text):
         data = text.encode()
@@ -222,8 +220,7 @@ def files_that_begin_alike_are_others(place, name):
         check_equal(sorted(jobs.lines_out(place)), sorted(wanted), "lines")
 
 
-@test
-def small_files_that_are_equal_are_read_although_they_get_the_inode_of_a_removed_one(place):
+def test_small_files_that_are_equal_are_read_although_they_get_the_inode_of_a_removed_one(place):
     jobs.copy_lines(place)
     for n in range(5):
         place.write(f"in/state{n}.txt", "ok\n")
@@ -232,8 +229,7 @@ def small_files_that_are_equal_are_read_although_they_get_the_inode_of_a_removed
     check_equal(jobs.lines_out(place), [b"ok"] * 5, "lines")
 
 
-@test
-def what_is_lost_is_said(place):
+def test_what_is_lost_is_said(place):
     """The engine is killed in the middle of a file, and then the file is removed."""
     log = rotation.Log(place)
     log.write(1000)
@@ -250,8 +246,8 @@ def what_is_lost_is_said(place):
 
 # --- new_files_only -------------------------------------------------------------------------------
 
-@test(each=rotation.LOGROTATE)
-def a_log_that_is_not_to_be_read_stays_so_when_it_is_rotated(place, rotate):
+@pytest.mark.parametrize("rotate", rotation.LOGROTATE)
+def test_a_log_that_is_not_to_be_read_stays_so_when_it_is_rotated(place, rotate):
     log = rotation.Log(place)
     jobs.copy_lines(place, "{new_files_only = true}")
     log.write(5)
@@ -298,8 +294,8 @@ PROBES = {REMOUNT: REMOUNT.partition("echo 1")[0] + "umount in",
           COPY_UP: COPY_UP.partition('"$PROGRAM"')[0]}
 
 
-@test(each=MOUNTS)
-def a_file_is_known_again_after(place, case):
+@pytest.mark.parametrize("case", MOUNTS)
+def test_a_file_is_known_again_after(place, case):
     """In a name space of its own, so that nothing stays mounted."""
     jobs.copy_lines(place)
     (place / "probe").mkdir()
@@ -318,8 +314,7 @@ def unpack_released(place):
     archives.unpack(REPOSITORY / "tests/released/archives/0.1.0/logs.tar.gz", place.folder)
 
 
-@test
-def a_released_data_directory_knows_its_files(place):
+def test_a_released_data_directory_knows_its_files(place):
     unpack_released(place)
     jobs.run_once(place).exits(0).says("nothing new: 2 files").says_not(jobs.WARNING)
     place.append("in/app.log", b"7\n")
@@ -332,8 +327,8 @@ def a_released_data_directory_knows_its_files(place):
 
 # --- under load -----------------------------------------------------------------------------------
 
-@test(each=CASES)
-def a_busy_log_is_rotated_while_the_engine_is_killed(place, case):
+@pytest.mark.parametrize("case", CASES)
+def test_a_busy_log_is_rotated_while_the_engine_is_killed(place, case):
     """tests/soak does this for longer, with logrotate itself."""
     rotate, pattern = CASES[case]
     chance = random.Random(case)

@@ -12,7 +12,7 @@ import sqlite3
 import zoneinfo
 
 import oracle
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 
 SCRIPTS = REPOSITORY / "scripts"
 NAMES = ["fraud", "slo", "devices", "funnel", "ssh_logins", "billing"]
@@ -49,8 +49,7 @@ def check_rows(place, folder, fields, wanted):
     check_equal(sorted(got), sorted(wanted), folder)
 
 
-@test
-def the_examples_of_rules_have_at_most_20_lines_of_code(_place):
+def test_the_examples_of_rules_have_at_most_20_lines_of_code():
     for name in NAMES:
         text = (SCRIPTS / f"{name}.lua").read_text()
         text = re.sub(r"(?ms)^(job:test.*?^end\)|--- Give.*?^end)$", "", text)
@@ -65,8 +64,7 @@ def km(a, b):
     return 2 * 6371 * math.asin(math.dist(point(a), point(b)) / 2)
 
 
-@test
-def the_example_fraud_reports_each_rule_once_in_ten_minutes(place):
+def test_the_example_fraud_reports_each_rule_once_in_ten_minutes(place):
     run(place, "fraud")
     with open(SCRIPTS / "data/fraud/rules.csv", encoding="utf-8") as file:
         limits = {row["rule"]: float(row["limit"]) for row in csv.DictReader(file)}
@@ -96,8 +94,7 @@ def request(line):
                    float(words[-1]))
 
 
-@test(sample=0)
-def the_example_slo_gives_percentiles_users_urls_and_the_burn(place):
+def test_the_example_slo_gives_percentiles_users_urls_and_the_burn(place):
     run(place, "slo")
     requests = list(map(request, (SCRIPTS / "data/slo/access.log").read_text().splitlines()))
     routes = grouped(requests, lambda r: (re.sub(r"\d+", ":id", r.path.split("?")[0]), r.minute))
@@ -119,8 +116,7 @@ def the_example_slo_gives_percentiles_users_urls_and_the_burn(place):
     check_equal({row["page"] for row in burns}, {False, True}, "pages")
 
 
-@test(sample=0)
-def the_example_devices_finds_silence_and_fills_gaps(place):
+def test_the_example_devices_finds_silence_and_fills_gaps(place):
     run(place, "devices")
     readings = records("devices/readings.json", "rx")
     alerts, minutes = [], []
@@ -154,8 +150,7 @@ def outcomes(clicks):
             yield view, last, {"view": "viewed", "cart": "abandoned"}.get(last["kind"], "bought")
 
 
-@test(sample=0)
-def the_example_funnel_tells_what_became_of_each_view(place):
+def test_the_example_funnel_tells_what_became_of_each_view(place):
     run(place, "funnel")
     clicks, prices = records("funnel/clicks/clicks.json"), records("funnel/products/prices.json")
     wanted = []
@@ -184,8 +179,7 @@ def ssh_attempts() -> list[tuple[int, bool, str, str]]:
     return sorted(found)
 
 
-@test(sample=0)
-def the_example_ssh_logins_finds_guesses_sprays_and_new_networks(place):
+def test_the_example_ssh_logins_finds_guesses_sprays_and_new_networks(place):
     run(place, "ssh_logins")
     attempts, guessed, sprayed, new = ssh_attempts(), [], [], {}
     for ip, own in grouped(attempts, lambda a: a[3]).items():
@@ -209,8 +203,7 @@ def read_csv(path):
         return list(csv.DictReader(file))
 
 
-@test(sample=0)
-def the_example_billing_is_exact_to_the_cent(place):
+def test_the_example_billing_is_exact_to_the_cent(place):
     run(place, "billing")
     zones = {c["customer"]: zoneinfo.ZoneInfo(c["zone"]) for c in read_csv("billing/customers.csv")}
     tiers = grouped(read_csv("billing/prices.csv"), lambda tier: tier["meter"])

@@ -6,9 +6,11 @@ import re
 import signal
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_cost, check_equal, test, wait_until
+from harness import check, check_cost, check_equal, wait_until
 
 LOG_BATCHES = """:for_each_batch(function(rows, time, epoch)
    local f = io.open("batches", "a")
@@ -24,8 +26,7 @@ def batches(place):
     return [tuple(map(int, line.split())) for line in text.splitlines()]
 
 
-@test
-def batch_times_are_rising_multiples_of_the_interval(place):
+def test_batch_times_are_rising_multiples_of_the_interval(place):
     place.write("in/0", "0\n")
     jobs.script(place, "lines" + LOG_BATCHES, options="allow = {'io'}")
     begin = time.time() * 1000
@@ -45,8 +46,7 @@ def batch_times_are_rising_multiples_of_the_interval(place):
           times[0], begin)
 
 
-@test
-def every_interval_is_an_epoch_also_without_input(place):
+def test_every_interval_is_an_epoch_also_without_input(place):
     (place / "in").mkdir()
     jobs.script(place, "lines:count()" + LOG_BATCHES, options="allow = {'io'}")
     running = place.start("run", "--option", "batch=100ms", "job.lua")
@@ -55,8 +55,7 @@ def every_interval_is_an_epoch_also_without_input(place):
     check_equal({rows for _, _, rows in batches(place)}, {1}, "rows: count() gives a 0")
 
 
-@test
-def a_queue_gives_a_batch_to_each_epoch_once(place):
+def test_a_queue_gives_a_batch_to_each_epoch_once(place):
     place.write("job.lua", "local mill = require 'tidemill'\n"
                 "local job = mill.job('job', {allow = {'io'}})\n"
                 "job:queue_stream({{1, 2}, {}, {'a', {b = 1}, 5}})" + LOG_BATCHES +
@@ -72,8 +71,7 @@ def napping(seconds):
     return f"lines:map(function(s) if s == '0' then os.execute('sleep {seconds}') end return s end)"
 
 
-@test
-def once_with_cut_time_ends_epochs_by_the_interval(place):
+def test_once_with_cut_time_ends_epochs_by_the_interval(place):
     place.write("in/a", "".join(f"{n}\n" for n in range(20_000)))
     jobs.script(place, napping(0.7) + ":to_files('out', {format = 'text'})")
     options = ("--allow", "os", "--option", "batch=50ms", "--option", "workers=1")
@@ -84,8 +82,7 @@ def once_with_cut_time_ends_epochs_by_the_interval(place):
     check_equal(jobs.lines_out(place), oracle.lines_in(place / "in"), "lines")
 
 
-@test
-def once_is_cut_by_bytes_at_line_ends_only(place):
+def test_once_is_cut_by_bytes_at_line_ends_only(place):
     place.write("in/a", "".join(f"{n:09d}\n" for n in range(2000)))
     jobs.script(place, "lines:to_files('out', {format = 'text'})")
     jobs.run_once(place, "job.lua", "--option", "batch_bytes=4096B").exits(0)
@@ -93,8 +90,7 @@ def once_is_cut_by_bytes_at_line_ends_only(place):
     check_equal(sizes, [4100, 4100, 4100, 4100, 3600], "bytes of each epoch")
 
 
-@test
-def two_sources_share_an_epoch_equally_and_lend_what_they_do_not_need(place):
+def test_two_sources_share_an_epoch_equally_and_lend_what_they_do_not_need(place):
     for name, count in (("in", 300), ("in2", 2000)):
         place.write(f"{name}/a", f"{name:9}\n" * count)
     jobs.script(place, "lines:union(job:text_file_stream('in2')):to_files('out', {format='text'})")
@@ -104,8 +100,7 @@ def two_sources_share_an_epoch_equally_and_lend_what_they_do_not_need(place):
     check_equal(shares, [(300, 500), (0, 800), (0, 700)], "lines of both sources in each epoch")
 
 
-@test
-def at_most_16_epochs_wait_for_a_slow_output(place):
+def test_at_most_16_epochs_wait_for_a_slow_output(place):
     place.write("in/a", "".join(f"{n:09d}\n" for n in range(12_500)))
     jobs.script(place, """lines:to_files('out', {format = 'text'})
     lines:for_each_batch(function(rows, time, epoch)
@@ -127,8 +122,7 @@ def at_most_16_epochs_wait_for_a_slow_output(place):
     check_equal(len((place / "slow").read_text().split()), 31, "batches in the end")
 
 
-@test
-def print_of_a_script_goes_to_standard_error_with_its_operator(place):
+def test_print_of_a_script_goes_to_standard_error_with_its_operator(place):
     place.write("in/a", "a\n")
     jobs.script(place, "lines:map(function(s) print('seen', s) return s end):to_stdout()")
     end = jobs.run_once(place).exits(0)
@@ -152,8 +146,7 @@ def run_on_terminal(place, *arguments):
     return shown.decode()
 
 
-@test(sample=0)
-def a_terminal_shows_one_live_line_and_leaves_it_clean(place):
+def test_a_terminal_shows_one_live_line_and_leaves_it_clean(place):
     for name in range(20):
         place.write(f"in/{name}", "".join(f"{n}\n" for n in range(10)))
     jobs.script(place, napping(0.15) + ":to_files('out')")
@@ -169,8 +162,7 @@ def a_terminal_shows_one_live_line_and_leaves_it_clean(place):
     check_equal(quiet, "", "with -q")
 
 
-@test(sample=0)
-def a_loop_with_very_many_exits_goes_on(place):
+def test_a_loop_with_very_many_exits_goes_on(place):
     """More than LuaJIT gives a trace. What it then raised left its stack wrong, every other time."""
     place.write("in/0", "".join(f"k{i}\n" for i in range(20000)))
     jobs.script(place, """lines:map_to_pair(function(line) return line, 1 end)
@@ -182,8 +174,8 @@ def a_loop_with_very_many_exits_goes_on(place):
         check_equal(sorted(jobs.lines_out(place)), wanted, "rows")
 
 
-@test(each=["4KiB", "1GiB"])
-def timeouts_run_on_the_clock_and_not_on_the_batch_time(place, batch_bytes):
+@pytest.mark.parametrize("batch_bytes", ["4KiB", "1GiB"])
+def test_timeouts_run_on_the_clock_and_not_on_the_batch_time(place, batch_bytes):
     """With --once the clock stands still: however many batches there are, no key times out."""
     place.write("in/a", "a\n" + "b\n" * 20_000)
     jobs.script(place, """lines:map_to_pair(function(s) return s, 1 end)
@@ -204,8 +196,7 @@ def look_at(running):
     return int(written[1]), sum(int(s[1]) for s in switches)
 
 
-@test
-def a_job_that_waits_for_input_leaves_the_machine_alone(place):
+def test_a_job_that_waits_for_input_leaves_the_machine_alone(place):
     """What happens is counted over a few batches; a busy machine only makes it less."""
     place.write("in/a", "tide\n")
     jobs.script(place, "lines:count_by_value():to_files('out')", options="batch = '200ms'")
@@ -225,8 +216,7 @@ def a_job_that_waits_for_input_leaves_the_machine_alone(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def batch_times_keep_to_the_clock(place):
+def test_batch_times_keep_to_the_clock(place):
     """Also where looking at the files of the folder takes a good part of each batch."""
     (place / "in").mkdir()
     for n in range(5000):

@@ -1,14 +1,13 @@
 """What a person sees who types at `tidemill repl`."""
 import re
 
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 from screen import Screen, plain
 
 ORDERS = "id,user,price\n1,ann,3.5\n2,bob,12\n3,ann,20\n"
 
 
-@test
-def the_screen_is_as_the_page_shows_it(place):
+def test_the_screen_is_as_the_page_shows_it(place):
     page = (REPOSITORY / "docs/reference/prompt.md").read_text("utf-8")
     shown = re.search(r"^```text\n(.*?)^```$", page, re.M | re.S)[1]
     place.write("orders.csv", ORDERS)
@@ -32,8 +31,7 @@ mill>""")
         s.type("?keys", "Enter").shows("mill> ?keys\nstream:keys()\n   ")
 
 
-@test
-def several_lines_come_back_and_tabs_are_kept(place):
+def test_several_lines_come_back_and_tabs_are_kept(place):
     with Screen(place, "repl") as s:
         s.ends_with("mill>").type("function f(x)", "Enter").ends_with("mill> function f(x)\n   ..")
         s.type("return 2 * x", "Enter").ends_with("   .. return 2 * x\n   ..")
@@ -58,8 +56,7 @@ end""")
         s.type("", "C-c").ends_with("on\n^Cerror: stopped\nN ms\nmill>")
 
 
-@test
-def a_narrow_terminal_shows_all(place):
+def test_a_narrow_terminal_shows_all(place):
     place.write("orders.csv", ORDERS)
     with Screen(place, "repl", columns=20) as s:
         s.ends_with("mill>").type('mill.file("orders.csv")', "Enter").shows("(3 rows)\nN ms\nmill>")
@@ -79,8 +76,7 @@ N ms
 mill>""")
 
 
-@test
-def tab_in_an_upper_row_leaves_the_rows_below(place):
+def test_tab_in_an_upper_row_leaves_the_rows_below(place):
     place.write("orders.csv", ORDERS)
     with Screen(place, "repl", columns=30) as s:
         s.ends_with("mill>").type('x = mill.file("orders.csv")', "Enter")
@@ -95,8 +91,7 @@ mill> x:map(function(e) return
         s.type("id", "Enter").shows(" e.id, string.rep")
 
 
-@test
-def a_running_job_leaves_a_narrow_terminal_clean(place):
+def test_a_running_job_leaves_a_narrow_terminal_clean(place):
     with Screen(place, "repl", columns=40) as s:
         s.ends_with("mill>").type("mill.stream{7}", "Enter").shows("(1 row)\nN ms\nmill>")
         s.type('save "seven.lua"', "Enter").shows("0 failed\nN ms\nmill>")

@@ -13,7 +13,9 @@ import shutil
 import signal
 import sqlite3
 
-from harness import check, check_equal, test, wait_until
+import pytest
+
+from harness import check, check_equal, wait_until
 from script_edits import EDITS, HEAD, MEANS, SAME
 
 START_MS = 1714564800000
@@ -163,18 +165,20 @@ def check_edit(place, name):
     check_rows(job.rows().tables, fresh_tables(place, edit.after), end)
 
 
-@test(each=QUICK)
-def a_start_knows_what_an_edit_means(place, name):
+@pytest.mark.parametrize("name", QUICK)
+def test_a_start_knows_what_an_edit_means(place, name):
     check_edit(place, name)
 
 
-@test(each=[name for name in EDITS if name not in QUICK], slow=True)
-def a_start_knows_what_any_edit_means(place, name):
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [name for name in EDITS if name not in QUICK])
+def test_a_start_knows_what_any_edit_means(place, name):
     check_edit(place, name)
 
 
-@test(each=LIVE, slow=True)
-def a_reload_knows_what_an_edit_means(place, name):
+@pytest.mark.slow
+@pytest.mark.parametrize("name", LIVE)
+def test_a_reload_knows_what_an_edit_means(place, name):
     edit = EDITS[name]
     wanted = fresh_tables(place, edit.after)
     job = Job(place, "edited", edit.before).feed(0)

@@ -8,8 +8,10 @@ import socket
 import urllib.error
 import urllib.request
 
+import pytest
+
 import jobs
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from manager import Manager, journal_of
 
 WATCHDOG_S = 0.4
@@ -42,8 +44,8 @@ def get_health(port):
 
 # --- what systemd hears ---------------------------------------------------------------------------
 
-@test(each=(False, True))
-def a_service_is_ready_when_it_listens_and_says_how_it_ends(place, is_abstract):
+@pytest.mark.parametrize("is_abstract", (False, True))
+def test_a_service_is_ready_when_it_listens_and_says_how_it_ends(place, is_abstract):
     jobs.script(place, "job:listen('tcp://127.0.0.1:0'):union(lines):to_files('out')", FAST)
     place.write("in/a", "tide\nmill\n")
     manager = Manager(place, is_abstract=is_abstract)
@@ -60,8 +62,7 @@ def a_service_is_ready_when_it_listens_and_says_how_it_ends(place, is_abstract):
                 r"\ntidemill: ended with exit code 0: stopped by SIGTERM\n\Z")
 
 
-@test
-def a_service_that_cannot_listen_is_never_ready(place):
+def test_a_service_that_cannot_listen_is_never_ready(place):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         jobs.script(place, f"job:listen('tcp://127.0.0.1:{taken.getsockname()[1]}')"
                            ":union(lines):to_files('out')")
@@ -74,8 +75,7 @@ def a_service_that_cannot_listen_is_never_ready(place):
     result.says(rf"\ntidemill: ended with exit code {result.code}: .*in use.*\n\Z")
 
 
-@test
-def a_service_with_once_is_ready_even_if_there_is_nothing_to_do(place):
+def test_a_service_with_once_is_ready_even_if_there_is_nothing_to_do(place):
     jobs.script(place, COPY)
     place.write("in/a", "tide\n")
     for _ in range(2):
@@ -85,8 +85,7 @@ def a_service_with_once_is_ready_even_if_there_is_nothing_to_do(place):
         check_equal(manager.states(), ["READY", "STOPPING"], "the states")
 
 
-@test
-def text_from_outside_stays_text_in_the_status_of_a_service(place):
+def test_text_from_outside_stays_text_in_the_status_of_a_service(place):
     place.write("job.lua", r"error('a\27b\255c\194\155d é\nREADY=1', 0)")
     manager = Manager(place)
     manager.start("run", "job.lua").wait().exits(2)
@@ -95,8 +94,7 @@ def text_from_outside_stays_text_in_the_status_of_a_service(place):
           "the status: {}", manager.status())
 
 
-@test
-def a_service_says_when_it_reloads_also_if_that_is_refused(place):
+def test_a_service_says_when_it_reloads_also_if_that_is_refused(place):
     body = "local n = mill.arg('n')\nlines:map(function(line) return {} .. n .. line end)" \
            ":to_files('out', {{format = 'text'}})"
     jobs.script(place, body.format("'a'"), FAST)
@@ -117,8 +115,7 @@ def a_service_says_when_it_reloads_also_if_that_is_refused(place):
     running.wait().exits(0).says(r"exit code 0: stopped by `tidemill stop`\n\Z")
 
 
-@test(sample=0)
-def a_service_goes_on_through_a_repair(place):
+def test_a_service_goes_on_through_a_repair(place):
     body = "lines:map(function(line) return '{}' .. line end):to_files('out', {{format = 'text'}})"
     jobs.script(place, body.format("a"), FAST)
     place.write("in/1", "x\n")
@@ -132,8 +129,7 @@ def a_service_goes_on_through_a_repair(place):
           "the states: {}", manager.states())
 
 
-@test
-def programs_of_a_service_cannot_speak_for_it(place):
+def test_programs_of_a_service_cannot_speak_for_it(place):
     place.write("job.lua", "local job = require('tidemill').job('job', {allow = {'os'}})\n"
                            "job:program{'env'}:to_stdout()\nreturn job\n")
     manager = Manager(place, 60)
@@ -142,8 +138,7 @@ def programs_of_a_service_cannot_speak_for_it(place):
     check_equal(re.findall("NOTIFY_SOCKET|WATCHDOG|TIDEMILL_SERVICE=", out), [], "variables")
 
 
-@test
-def a_service_runs_if_nobody_hears_it(place):
+def test_a_service_runs_if_nobody_hears_it(place):
     jobs.script(place, COPY)
     place.write("in/a", "tide\n")
     for name, text in ((str(place / "none"), "cannot tell systemd"), ("none", "is ignored")):
@@ -151,8 +146,7 @@ def a_service_runs_if_nobody_hears_it(place):
         check_equal(result.err.count(text), 1, "warnings")
 
 
-@test(sample=0)
-def a_service_gets_more_time_while_its_start_computes(place):
+def test_a_service_gets_more_time_while_its_start_computes(place):
     jobs.script(place, "while not io.open('go') do end\n" + COPY, "allow = {'io'}")
     place.write("in/a", "")
     manager = Manager(place, WATCHDOG_S)
@@ -161,8 +155,8 @@ def a_service_gets_more_time_while_its_start_computes(place):
     check_equal(manager.states(), [], "the states")
 
 
-@test(each=("job.lua", "."), sample=0)
-def a_service_gets_more_time_while_its_last_batch_gets_on(place, script):
+@pytest.mark.parametrize("script", ("job.lua", "."))
+def test_a_service_gets_more_time_while_its_last_batch_gets_on(place, script):
     jobs.script(place, "lines:map(function(line) os.execute('touch began; sleep 0.1') end)"
                        ":to_files('out')", FAST + ", allow = {'os'}")
     place.write("in/a", "x\n" * 36000)
@@ -179,8 +173,7 @@ def a_service_gets_more_time_while_its_last_batch_gets_on(place, script):
 
 # --- the log --------------------------------------------------------------------------------------
 
-@test
-def the_log_of_a_job_that_is_no_service_has_no_first_and_last_line(place):
+def test_the_log_of_a_job_that_is_no_service_has_no_first_and_last_line(place):
     jobs.script(place, COPY)
     place.write("in/a", "tide\n")
     check_equal(jobs.run_once(place, env={"JOURNAL_STREAM": "1:1"}).exits(0).err, "", "the log")
@@ -189,8 +182,7 @@ def the_log_of_a_job_that_is_no_service_has_no_first_and_last_line(place):
     check("starts job.lua" in lines[0] and "input has ended" in lines[-1], "the log: {}", lines)
 
 
-@test
-def lines_of_a_service_have_their_priority_in_the_journal(place):
+def test_lines_of_a_service_have_their_priority_in_the_journal(place):
     jobs.script(place, "print('<0>data')\nerror('one\\ntwo')")
     with open(place / "journal", "wb") as journal:
         jobs.run_once(place, stderr=journal, env=journal_of(journal)).exits(2)
@@ -217,8 +209,7 @@ def wait_for_silence(manager, running, what):
     wait_until(lambda: check_hangs(manager, running, what), "it stops petting")
 
 
-@test(sample=0)
-def the_watchdog_of_a_service_fails_while_a_worker_hangs(place):
+def test_the_watchdog_of_a_service_fails_while_a_worker_hangs(place):
     os.mkfifo(place / "fifo")
     jobs.script(place, "lines:map(function(line) return io.open('fifo'):read() end)"
                        ":to_files('out', {format = 'text'})", FAST + ", allow = {'io'}")
@@ -241,8 +232,7 @@ def the_watchdog_of_a_service_fails_while_a_worker_hangs(place):
     check_equal(jobs.lines_out(place), [b"mill"], "the rows")
 
 
-@test
-def the_watchdog_of_a_service_fails_when_a_commit_hangs(place):
+def test_the_watchdog_of_a_service_fails_when_a_commit_hangs(place):
     jobs.script(place, COPY, FAST)
     place.write("in/a", "tide\n")
     manager = Manager(place, WATCHDOG_S)
@@ -251,8 +241,7 @@ def the_watchdog_of_a_service_fails_when_a_commit_hangs(place):
     wait_for_silence(manager, running, "the commit")
 
 
-@test(sample=0)
-def the_watchdog_of_a_service_fails_when_its_loop_hangs(place):
+def test_the_watchdog_of_a_service_fails_when_its_loop_hangs(place):
     jobs.script(place, COPY, FAST)
     place.write("in/a", "tide\n")
     manager = Manager(place, WATCHDOG_S)
@@ -265,8 +254,7 @@ def the_watchdog_of_a_service_fails_when_its_loop_hangs(place):
                "it is silent")
 
 
-@test(sample=0)
-def the_watchdog_of_a_service_fails_when_it_hangs_after_a_failure(place):
+def test_the_watchdog_of_a_service_fails_when_it_hangs_after_a_failure(place):
     """Closing the Lua state of the output waits for the program."""
     os.mkfifo(place / "fifo")
     jobs.script(place, "local kept = {}\nlines:for_each_batch(function() kept[1] = kept[1] or "
@@ -320,8 +308,8 @@ def server_down(place):
     return {"status": "trouble", "keeps": closed}
 
 
-@test(each=(idle, long_interval, paused, slow_backlog, full_disk, server_down))
-def the_watchdog_of_a_service_is_petted_in_spite_of(place, prepare):
+@pytest.mark.parametrize("prepare", (idle, long_interval, paused, slow_backlog, full_disk, server_down))
+def test_the_watchdog_of_a_service_is_petted_in_spite_of(place, prepare):
     place.write("in/a", "tide\n")
     case = prepare(place) or {}
     manager = Manager(place, WATCHDOG_S)
@@ -334,8 +322,7 @@ def the_watchdog_of_a_service_is_petted_in_spite_of(place, prepare):
     manager.wait_for_pets(12)
 
 
-@test(sample=0)
-def a_job_of_a_folder_service_that_hangs_is_started_again(place):
+def test_a_job_of_a_folder_service_that_hangs_is_started_again(place):
     jobs.script(place, COPY, FAST, path="jobs/job.lua")
     place.write("jobs/bad.lua", "nonsense(")
     place.write("in/a", "tide\n")
@@ -353,8 +340,7 @@ def a_job_of_a_folder_service_that_hangs_is_started_again(place):
     check_equal(manager.states(), ["READY", "STOPPING"], "the states")
 
 
-@test
-def health_says_whether_a_service_runs(place):
+def test_health_says_whether_a_service_runs(place):
     jobs.script(place, COPY, FAST)
     place.write("in/a", "tide\n")
     check_equal(health(place)["state"], "stopped", "before the first start")

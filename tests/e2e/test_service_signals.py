@@ -7,8 +7,10 @@ import re
 import signal
 import subprocess
 
+import pytest
+
 import jobs
-from harness import DEBUG, RELEASE, Skip, check, check_equal, hear_sighup, test, wait_until
+from harness import DEBUG, RELEASE, Skip, check, check_equal, hear_sighup, wait_until
 
 
 def write_script(place, mark, path="job.lua", before=""):
@@ -29,8 +31,7 @@ def mark_of_next_row(place):
 
 # --- SIGHUP ---------------------------------------------------------------------------------------
 
-@test
-def sighup_reloads_and_a_refusal_leaves_the_job_running(place):
+def test_sighup_reloads_and_a_refusal_leaves_the_job_running(place):
     write_script(place, "a")
     running = place.start("run", "job.lua", start_new_session=True)
     check_equal(mark_of_next_row(place), "a", "at first")
@@ -45,8 +46,7 @@ def sighup_reloads_and_a_refusal_leaves_the_job_running(place):
     running.signal(signal.SIGHUP).signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def sighup_during_the_start_reloads_after_it(place):
+def test_sighup_during_the_start_reloads_after_it(place):
     os.mkfifo(place / "fifo")
     write_script(place, "a", before="local f = io.open('fifo')\nif f then f:read() end")
     running = place.start("run", "--allow", "io", "job.lua", start_new_session=True)
@@ -58,8 +58,7 @@ def sighup_during_the_start_reloads_after_it(place):
     check_equal(mark_of_next_row(place), "b", "the script")
 
 
-@test
-def sighup_starts_a_watched_job_that_has_failed(place):
+def test_sighup_starts_a_watched_job_that_has_failed(place):
     write_script(place, "a", before="assert(io.open('needed'))")
     running = place.start("run", "--watch", "--allow", "io", "job.lua", start_new_session=True)
     running.wait_for_text("waiting for job.lua to be saved")
@@ -68,8 +67,7 @@ def sighup_starts_a_watched_job_that_has_failed(place):
     check_equal(mark_of_next_row(place), "a", "the script")
 
 
-@test(sample=0)
-def sighup_goes_to_the_jobs_of_a_folder(place):
+def test_sighup_goes_to_the_jobs_of_a_folder(place):
     write_script(place, "a", "jobs/job.lua")
     running = place.start("run", "jobs", start_new_session=True)
     check_equal(mark_of_next_row(place), "a", "the script")
@@ -94,16 +92,14 @@ def noted_pid(place):
     return int((place / "pid").read_text())
 
 
-@test
-def sighup_of_a_terminal_that_hangs_up_ends_the_job(place):
+def test_sighup_of_a_terminal_that_hangs_up_ends_the_job(place):
     write_script(place, "a")
     running, keyboard = start_at_terminal(place, RELEASE, "run", "job.lua")
     os.close(keyboard)
     running.wait(may_die=True).exits(-signal.SIGHUP).says_not("reloading")
 
 
-@test(sample=0)
-def sighup_reloads_at_a_terminal_and_then_the_job_ends_with_that(place):
+def test_sighup_reloads_at_a_terminal_and_then_the_job_ends_with_that(place):
     """The job is not the leader of the session, and gets no second signal."""
     write_script(place, "a")
     shell, keyboard = start_at_terminal(
@@ -115,8 +111,7 @@ def sighup_reloads_at_a_terminal_and_then_the_job_ends_with_that(place):
     shell.wait().says("ended")
 
 
-@test(sample=0)
-def sighup_reloads_a_job_that_has_outlived_its_terminal(place):
+def test_sighup_reloads_a_job_that_has_outlived_its_terminal(place):
     """As after `tidemill run job.lua &` and `exit`."""
     write_script(place, "a")
     shell, keyboard = start_at_terminal(
@@ -131,8 +126,7 @@ def sighup_reloads_a_job_that_has_outlived_its_terminal(place):
     shell.wait()
 
 
-@test
-def sighup_does_nothing_under_nohup(place):
+def test_sighup_does_nothing_under_nohup(place):
     write_script(place, "a")
     running, keyboard = start_at_terminal(place, "nohup", RELEASE, "run", "job.lua")
     write_script(place, "b")
@@ -142,8 +136,7 @@ def sighup_does_nothing_under_nohup(place):
     running.signal(signal.SIGTERM).wait().exits(0).says_not("reloading")
 
 
-@test
-def sighup_ends_a_run_with_once(place):
+def test_sighup_ends_a_run_with_once(place):
     place.write("job.lua", "local job = require('tidemill').job('job')\n"
                            "job:stdin():to_stdout()\nreturn job\n")
     running = place.start("run", "--once", "job.lua", stdin=subprocess.PIPE, start_new_session=True)
@@ -180,8 +173,8 @@ def start_first(place, *arguments, program=RELEASE, **options):
     return running, children_of(running.pid)[0]
 
 
-@test(each=(signal.SIGTERM, signal.SIGINT))
-def process_1_reloads_and_stops_by_signals(place, number):
+@pytest.mark.parametrize("number", (signal.SIGTERM, signal.SIGINT))
+def test_process_1_reloads_and_stops_by_signals(place, number):
     write_script(place, "a")
     running, first = start_first(place, "run", "job.lua")
     check_equal(mark_of_next_row(place), "a", "the script")
@@ -191,8 +184,7 @@ def process_1_reloads_and_stops_by_signals(place, number):
     running.wait().exits(0).says(r"\Atidemill: version", rf"stopped by {number.name}\n\Z")
 
 
-@test(sample=0)
-def process_1_does_not_double_ctrl_c(place):
+def test_process_1_does_not_double_ctrl_c(place):
     """A second signal would end the job with 1. `unshare` ignores this one while it waits."""
     write_script(place, "a")
     running, keyboard = start_at_terminal(place, "unshare", *unshare_options(place), RELEASE,
@@ -202,8 +194,7 @@ def process_1_does_not_double_ctrl_c(place):
     os.close(keyboard)
 
 
-@test
-def process_1_ends_by_sigterm_while_it_starts(place):
+def test_process_1_ends_by_sigterm_while_it_starts(place):
     write_script(place, "a")
     running, first = start_first(place, "run", "job.lua", program=DEBUG,
                                  env={"TIDEMILL_FAILPOINT": "store_after_create:hang@1"})
@@ -212,8 +203,7 @@ def process_1_ends_by_sigterm_while_it_starts(place):
     running.wait().exits(128 + signal.SIGTERM).says(r"ended by SIGTERM during the start\n\Z")
 
 
-@test
-def process_1_that_crashes_has_an_exit_code_that_says_so(place):
+def test_process_1_that_crashes_has_an_exit_code_that_says_so(place):
     write_script(place, "a")
     place.write("in/a", "tide\n")
     place.run(*unshare_options(place), DEBUG, "run", "job.lua", program="/usr/bin/unshare",
@@ -221,8 +211,7 @@ def process_1_that_crashes_has_an_exit_code_that_says_so(place):
               ).exits(128 + signal.SIGKILL)
 
 
-@test(sample=0)
-def process_1_reaps_orphans(place):
+def test_process_1_reaps_orphans(place):
     """The shell's child waits at a named pipe, so that it is an orphan before it ends."""
     os.mkfifo(place / "fifo")
     write_script(place, "a", before="if not io.open('once') then io.open('once', 'w'):close() "

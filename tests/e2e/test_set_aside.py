@@ -6,9 +6,11 @@ import socket
 import subprocess
 import tempfile
 
+import pytest
+
 import jobs
 import oracle
-from harness import DEBUG, Skip, check, check_equal, test, wait_until
+from harness import DEBUG, Skip, check, check_equal, wait_until
 from test_only_copy import feed, lines_in, write
 
 ASIDE = ".tidemill/job/before-fresh"
@@ -46,8 +48,8 @@ def check_goes_on(place, folder="out"):
     check_equal(len(jobs.letters_of(place)), 1, "dead letters")
 
 
-@test(each=OUTPUTS)
-def fresh_sets_results_and_state_aside_and_they_come_back(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_fresh_sets_results_and_state_aside_and_they_come_back(place, kind):
     counting(place, kind)
     pattern = OUTPUTS[kind][1]
     before = lines_in(place / "out", pattern)
@@ -66,8 +68,7 @@ def fresh_sets_results_and_state_aside_and_they_come_back(place, kind):
     check_equal(len(jobs.letters_of(place)), 1, "dead letters")
 
 
-@test(sample=0)
-def fresh_sets_aside_what_was_received_and_not_yet_read(place):
+def test_fresh_sets_aside_what_was_received_and_not_yet_read(place):
     write(place, OUTPUTS["parts"][0] % "out")
     running = place.start("run", "--once", "job.lua", stdin=subprocess.PIPE)
     running.process.stdin.write(b"a\n")
@@ -80,8 +81,7 @@ def fresh_sets_aside_what_was_received_and_not_yet_read(place):
     check_equal(jobs.lines_out(place), [b"a"], "results")
 
 
-@test(sample=0)
-def fresh_sets_aside_the_open_file_of_a_killed_job_that_listens(place):
+def test_fresh_sets_aside_the_open_file_of_a_killed_job_that_listens(place):
     with socket.create_server(("127.0.0.1", 0)) as free:
         port = free.getsockname()[1]
     jobs.script(place, f'job:listen("tcp://127.0.0.1:{port}")'
@@ -99,8 +99,7 @@ def fresh_sets_aside_the_open_file_of_a_killed_job_that_listens(place):
     check_equal(jobs.lines_out(place), [b"a"], "results")
 
 
-@test(sample=0)
-def only_the_last_copy_stays_and_discard_deletes(place):
+def test_only_the_last_copy_stays_and_discard_deletes(place):
     counting(place)
     feed(place, "", "--fresh").exits(0).says(SAID)
     feed(place, "b\n", "--fresh").exits(0).says(f"stays in {ASIDE}").says_not(SAID)
@@ -112,8 +111,7 @@ def only_the_last_copy_stays_and_discard_deletes(place):
     check(not (place / ASIDE).exists() and not jobs.lines_out(place), "something is left")
 
 
-@test(sample=0)
-def fresh_sets_nothing_aside_if_the_input_can_be_read_again(place):
+def test_fresh_sets_nothing_aside_if_the_input_can_be_read_again(place):
     place.write("in/a", "a\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -121,8 +119,7 @@ def fresh_sets_nothing_aside_if_the_input_can_be_read_again(place):
     check(not (place / ASIDE).exists(), "something is set aside")
 
 
-@test(sample=0)
-def fresh_sets_aside_the_results_of_a_source_that_is_gone(place):
+def test_fresh_sets_aside_the_results_of_a_source_that_is_gone(place):
     write(place, OUTPUTS["parts"][0] % "out")
     feed(place, "a\n").exits(0)
     place.write("in/a", "b\n")
@@ -132,8 +129,8 @@ def fresh_sets_aside_the_results_of_a_source_that_is_gone(place):
     check_equal(kept(place), ["a", "b"], "what is set aside")
 
 
-@test(each=("is gone", "cannot be opened"), sample=0)
-def fresh_sets_aside_what_is_left_of_a_store_that(place, how):
+@pytest.mark.parametrize("how", ("is gone", "cannot be opened"))
+def test_fresh_sets_aside_what_is_left_of_a_store_that(place, how):
     counting(place)
     if how == "is gone":
         shutil.rmtree(jobs.data_of(place) / "store")
@@ -144,8 +141,7 @@ def fresh_sets_aside_what_is_left_of_a_store_that(place, how):
     check_equal(lines_in(place / "out", "part-*"), ["a1", "a2"], "results")
 
 
-@test(sample=0)
-def folders_of_one_name_are_set_aside_apart(place):
+def test_folders_of_one_name_are_set_aside_apart(place):
     place.write("job.lua", """local job = require("tidemill").job("job")
         local lines = job:stdin()
         lines:to_files("a/out", {format = "text"})
@@ -156,8 +152,7 @@ def folders_of_one_name_are_set_aside_apart(place):
     check_equal((kept(place), kept(place, "out-2")), (["x"], ["X"]), "what is set aside")
 
 
-@test(sample=0)
-def results_on_another_file_system_are_copied_if_they_fit(place):
+def test_results_on_another_file_system_are_copied_if_they_fit(place):
     here = place.folder.stat().st_dev
     if not os.access("/dev/shm", os.W_OK) or os.stat("/dev/shm").st_dev == here:
         raise Skip("there is no second file system")
@@ -173,11 +168,12 @@ def results_on_another_file_system_are_copied_if_they_fit(place):
         check_goes_on(place, out)
 
 
-@test(each=("fresh_after_marker:kill@1", "fresh_after_store:kill@1", "fresh_after_store:kill@4",
-            "fresh_after_outputs:kill@1", "fresh_after_outputs:kill@2",
-            "fresh_after_outputs:kill@3", "store_after_create:kill@1",
-            "fresh_before_unmark:kill@1"), sample=0)
-def a_kill_in_fresh_loses_nothing(place, failpoint):
+@pytest.mark.parametrize("failpoint", (
+    "fresh_after_marker:kill@1", "fresh_after_store:kill@1", "fresh_after_store:kill@4",
+    "fresh_after_outputs:kill@1", "fresh_after_outputs:kill@2",
+    "fresh_after_outputs:kill@3", "store_after_create:kill@1",
+    "fresh_before_unmark:kill@1"))
+def test_a_kill_in_fresh_loses_nothing(place, failpoint):
     """An earlier copy is there, and the next start has --fresh again, as that of a service has."""
     write(place, OUTPUTS["parts"][0] % "out")
     feed(place, "earlier\n").exits(0)
@@ -190,8 +186,7 @@ def a_kill_in_fresh_loses_nothing(place, failpoint):
     check_goes_on(place)
 
 
-@test(sample=0)
-def discard_ends_a_fresh_that_was_interrupted(place):
+def test_discard_ends_a_fresh_that_was_interrupted(place):
     counting(place)
     place.run("run", "--once", "--fresh", "job.lua", program=DEBUG,
               env={"TIDEMILL_FAILPOINT": "fresh_after_store:eio@3"}).exits(1).says("--discard")
@@ -199,8 +194,7 @@ def discard_ends_a_fresh_that_was_interrupted(place):
     check_equal(list(place.folder.rglob("part-*")), [], "what is left")
 
 
-@test(sample=0)
-def backups_checks_and_restores_leave_the_copy_alone(place):
+def test_backups_checks_and_restores_leave_the_copy_alone(place):
     counting(place)
     feed(place, "b\n", "--fresh").exits(0)
     before = oracle.snapshot(place / ASIDE)

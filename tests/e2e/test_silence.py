@@ -1,6 +1,8 @@
 """Silence goes on counting over kills, and the past repeats it."""
+import pytest
+
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from past_jobs import Job, SteppedJob
 
 T0 = 1700000040000
@@ -24,8 +26,8 @@ def rows(place):
     return oracle.part_bytes(place / "out").splitlines()
 
 
-@test(each=WAITING, sample=0)
-def silence_goes_on_counting_over_kills(place, kind):
+@pytest.mark.parametrize("kind", WAITING)
+def test_silence_goes_on_counting_over_kills(place, kind):
     """No run is as long as `idle`, or as the wait after it. Each saves a second at least."""
     job = Job(place, script(kind, "2s"), 'batch = "100ms"').start()
     job.feed([{"k": "pump", "t": T0}])
@@ -40,8 +42,8 @@ def silence_goes_on_counting_over_kills(place, kind):
     check_equal(job.check()["rows"], 1, "rows of the past")
 
 
-@test(each=("kill", "stop"))
-def a_silent_partition_turns_idle_over_restarts_while_another_is_busy(place, end):
+@pytest.mark.parametrize("end", ("kill", "stop"))
+def test_a_silent_partition_turns_idle_over_restarts_while_another_is_busy(place, end):
     job = SteppedJob(place, script("window", "10s"), 'batch = "1s"').start()
     job.write([{"k": "quiet", "t": T0}])
     for run in range(4):
@@ -56,8 +58,7 @@ def a_silent_partition_turns_idle_over_restarts_while_another_is_busy(place, end
     check_equal(job.check()["rows"], 1, "rows of the past")
 
 
-@test(sample=0)
-def a_record_ends_the_silence_that_was_saved(place):
+def test_a_record_ends_the_silence_that_was_saved(place):
     """Also one that is older than those before it."""
     job = SteppedJob(place, script("window", "10s"), 'batch = "1s"').start()
     job.feed([{"k": "a", "t": T0 + 1}])

@@ -7,11 +7,13 @@ import re
 import sqlite3
 import urllib.request
 
+import pytest
+
 import jobs
 import oracle
 import stepping
 import windows_oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from sketch_oracle import ROW, check_row
 
 HEAD = """local mill = require "tidemill"
@@ -55,8 +57,8 @@ WINDOWS = {
 }
 
 
-@test(each=WINDOWS)
-def sketches_are_near_the_truth_and_the_same_for_any_workers_and_batches(place, window):
+@pytest.mark.parametrize("window", WINDOWS)
+def test_sketches_are_near_the_truth_and_the_same_for_any_workers_and_batches(place, window):
     events = random_events(9000)
     write(place, events)
     script(place, f"""keyed:{window}:summarize {ROW.replace("F", '"x"')}
@@ -79,9 +81,9 @@ def sketches_are_near_the_truth_and_the_same_for_any_workers_and_batches(place, 
         check_row(row, wanted[at], at)
 
 
-@test(each=["running()", "tumbling('1h', { emit = 'update' })",
-            "tumbling('1h', { correct_for = '1d' })"], sample=0)
-def sketches_go_on_after_a_restart(place, window):
+@pytest.mark.parametrize("window", ["running()", "tumbling('1h', { emit = 'update' })",
+                                    "tumbling('1h', { correct_for = '1d' })"])
+def test_sketches_go_on_after_a_restart(place, window):
     events = random_events(3000)
     script(place, f"""keyed:{window}:summarize {ROW.replace("F", '"x"')}
         :to_files("out")""")
@@ -97,8 +99,7 @@ def sketches_go_on_after_a_restart(place, window):
             check_row(came[k], own, k)
 
 
-@test(sample=0)
-def many_keys_with_few_values_are_small_and_compiled(place):
+def test_many_keys_with_few_values_are_small_and_compiled(place):
     keys = 10000
     write(place, [{"k": n % keys, "t": 5000, "x": n * 1.1} for n in range(3 * keys)])
     script(place, f"""keyed:running():summarize {ROW.replace("F", '"x"')}
@@ -117,8 +118,7 @@ def many_keys_with_few_values_are_small_and_compiled(place):
     check_equal(found["why_not_compiled"], "", "why the loop is not compiled")
 
 
-@test(sample=0)
-def percentiles_and_histograms_are_columns(place):
+def test_percentiles_and_histograms_are_columns(place):
     write(place, [{"k": "a", "t": 5000, "x": x} for x in (1, 2, 30)])
     database = sqlite3.connect(place / "db.sqlite")
     database.executescript("create table p (key text, p50 real, p99_9 real);"
@@ -163,8 +163,8 @@ def write_numbers(place, *numbers):
     write(place, [{"k": "k", "t": 5000, "a": n, "b": 10 * n} for n in numbers], numbers[0])
 
 
-@test(each=CHANGES, sample=0)
-def a_start_says_once_what_a_change_does_to_open_windows(place, change):
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_start_says_once_what_a_change_does_to_open_windows(place, change):
     before, after, said, result = CHANGES[change]
     write_numbers(place, 1, 2)
     write_script(place, before)
@@ -178,8 +178,7 @@ def a_start_says_once_what_a_change_does_to_open_windows(place, change):
     check_equal([row[1] for row in rows(place)], [result], "the result")
 
 
-@test(sample=0)
-def a_reload_says_it_too_and_also_beforehand(place):
+def test_a_reload_says_it_too_and_also_beforehand(place):
     before, after, said, _ = CHANGES["field"]
     write_numbers(place, 1, 2)
     write_script(place, before)
@@ -194,8 +193,7 @@ def a_reload_says_it_too_and_also_beforehand(place):
 
 # --- a field that records lack --------------------------------------------------------------------
 
-@test(sample=0)
-def a_misspelt_field_is_said_once_and_counted(place):
+def test_a_misspelt_field_is_said_once_and_counted(place):
     write(place, [{"k": "k", "t": 5000, "price": 1}] * 3)
     script(place, """keyed:running():summarize {
         n = mill.count(), good = mill.sum("price"), bad = mill.sum("prise"),

@@ -12,7 +12,7 @@ import time
 import jobs
 import oracle
 import stepping
-from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, wait_until
 
 
 def job_of(place, source, options="batch = '50ms'", path="job.lua"):
@@ -62,8 +62,7 @@ def rss_of(running):
 
 # --- listen
 
-@test
-def fifty_clients_send_at_once_and_every_line_counts_once(place):
+def test_fifty_clients_send_at_once_and_every_line_counts_once(place):
     job_of(place, LISTEN)
     running = place.start("run", "job.lua")
     texts = [b"".join(b"client %d line %d\n" % (c, n) for n in range(400)) for c in range(50)]
@@ -83,8 +82,7 @@ def fifty_clients_send_at_once_and_every_line_counts_once(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_client_that_closes_within_a_line_leaves_a_dead_letter(place):
+def test_a_client_that_closes_within_a_line_leaves_a_dead_letter(place):
     job_of(place, LISTEN)
     running = stepping.start(place, "job.lua")
     send_all(connect(running), b"whole\nhalf", 100)
@@ -96,8 +94,7 @@ def a_client_that_closes_within_a_line_leaves_a_dead_letter(place):
     check_equal(came(place), b"whole\n", "lines")
 
 
-@test
-def a_client_too_many_is_told_so(place):
+def test_a_client_too_many_is_told_so(place):
     job_of(place, "listen('tcp://127.0.0.1:0', {clients = 2})")
     running = place.start("run", "job.lua")
     first, second = connect(running), connect(running)
@@ -120,8 +117,7 @@ def a_client_too_many_is_told_so(place):
     check_equal(end.err.count("others are refused"), 1, "how often it is said")
 
 
-@test
-def clients_that_do_nothing_leave_files_for_the_rest(place):
+def test_clients_that_do_nothing_leave_files_for_the_rest(place):
     """They took all that `ulimit -n` allows, and the job ended by the first line that came."""
     job_of(place, LISTEN, "batch = '50ms'")
     running = place.start("run", "job.lua", preexec_fn=lambda: resource.setrlimit(
@@ -136,8 +132,7 @@ def clients_that_do_nothing_leave_files_for_the_rest(place):
     end.says("more than 150 clients; others are refused .ulimit -n allows no more files")
 
 
-@test
-def clients_that_do_nothing_cost_little(place):
+def test_clients_that_do_nothing_cost_little(place):
     job_of(place, LISTEN, "batch = '50ms', max_error_ratio = 1")
     running = place.start("run", "job.lua")
     first = connect(running)
@@ -158,8 +153,7 @@ def clients_that_do_nothing_cost_little(place):
     check_equal(len(jobs.letters_of(place)), 400, "dead letters")
 
 
-@test
-def what_lines_had_begun_is_a_dead_letter_after_a_kill(place):
+def test_what_lines_had_begun_is_a_dead_letter_after_a_kill(place):
     job_of(place, LISTEN)
     running = place.start("run", "job.lua")
     client = connect(running)
@@ -174,8 +168,7 @@ def what_lines_had_begun_is_a_dead_letter_after_a_kill(place):
     check_equal([x["record"] for x in jobs.letters_of(place)], [b"half"], "dead letters")
 
 
-@test
-def a_line_longer_than_a_record_is_a_dead_letter(place):
+def test_a_line_longer_than_a_record_is_a_dead_letter(place):
     job_of(place, LISTEN)
     running = place.start("run", "job.lua")
     client = connect(running)
@@ -188,8 +181,7 @@ def a_line_longer_than_a_record_is_a_dead_letter(place):
                 (b"x" * 4096, b"a line of 16777217 bytes; a record has at most 16 MiB"), "letter")
 
 
-@test
-def a_token_is_asked_for(place):
+def test_a_token_is_asked_for(place):
     job_of(place, "listen('tcp://0.0.0.0:0', {token = 'open sesame'})")
     running = place.start("run", "job.lua")
     good = connect(running)
@@ -206,8 +198,7 @@ def a_token_is_asked_for(place):
     end.says("a client did not send the token", "0 clients over the limit, and 5 without")
 
 
-@test
-def a_token_can_be_a_secret(place):
+def test_a_token_can_be_a_secret(place):
     job_of(place, "listen('tcp://127.0.0.1:0', {token = 'open ' .. mill.secret('WORD')})")
     place.run("run", "job.lua").exits(2).says("set the environment variable WORD")
     place.run("run", "job.lua", env={"WORD": "a\nb"}).exits(2).says("without a line end")
@@ -219,8 +210,7 @@ def a_token_can_be_a_secret(place):
         wait_until(lambda: came(place) == b"in\n", "the client with the token is read")
 
 
-@test
-def listening_where_another_does_is_refused(place):
+def test_listening_where_another_does_is_refused(place):
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]
         job_of(place, f"listen('tcp://127.0.0.1:{port}')")
@@ -228,8 +218,7 @@ def listening_where_another_does_is_refused(place):
                                                   "Address already in use")
 
 
-@test
-def once_takes_what_comes_within_an_interval(place):
+def test_once_takes_what_comes_within_an_interval(place):
     job_of(place, LISTEN, "batch = '10s'")
     running = place.start("run", "--once", "job.lua")
     client = connect(running)
@@ -242,8 +231,7 @@ def once_takes_what_comes_within_an_interval(place):
     jobs.run_once(place, "job.lua", "--option", "batch=100ms").exits(0).says("nothing new")
 
 
-@test
-def a_client_is_not_read_while_the_disk_is_full(place):
+def test_a_client_is_not_read_while_the_disk_is_full(place):
     job_of(place, LISTEN)
     running = place.start("run", "job.lua", program=DEBUG,
                           env={"TIDEMILL_FAILPOINT": "received_write:enospc@1"})
@@ -253,8 +241,7 @@ def a_client_is_not_read_while_the_disk_is_full(place):
     running.signal(signal.SIGTERM).wait().exits(0).says("No space left on device; waiting")
 
 
-@test
-def a_full_log_is_read_before_more_is_received(place):
+def test_a_full_log_is_read_before_more_is_received(place):
     job_of(place, LISTEN)
     running = place.start("run", "job.lua", program=DEBUG,
                           env={"TIDEMILL_TEST_RECEIVED_BYTES": "600000",
@@ -268,8 +255,7 @@ def a_full_log_is_read_before_more_is_received(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def what_clients_had_sent_counts_once_over_kills(place):
+def test_what_clients_had_sent_counts_once_over_kills(place):
     job_of(place, LISTEN, "batch = '20ms'")
     seen = []
     sure = set()
@@ -308,8 +294,7 @@ def connect_unix(place):
     return client
 
 
-@test
-def a_unix_socket_is_for_its_owner_only(place):
+def test_a_unix_socket_is_for_its_owner_only(place):
     job_of(place, f"listen('unix://{unix_path(place)}')")
     running = place.start("run", "job.lua", umask=0)
     running.wait_for_text("listening on unix://")
@@ -321,8 +306,7 @@ def a_unix_socket_is_for_its_owner_only(place):
     check(not os.path.lexists(unix_path(place)), "the socket is left")
 
 
-@test
-def a_socket_that_was_left_is_taken_over(place):
+def test_a_socket_that_was_left_is_taken_over(place):
     job_of(place, f"listen('unix://{unix_path(place)}')")
     running = place.start("run", "job.lua")
     running.wait_for_text("listening on unix://")
@@ -340,8 +324,7 @@ def a_socket_that_was_left_is_taken_over(place):
     wait_until(lambda: came(place) == b"a\nb\n", "it still listens")
 
 
-@test
-def a_file_in_the_way_stays(place):
+def test_a_file_in_the_way_stays(place):
     job_of(place, f"listen('unix://{unix_path(place)}')")
     place.write("s", "precious")
     place.run("run", "job.lua").exits(3).says("cannot listen on .*/s exists and is not a socket")
@@ -362,8 +345,7 @@ def serve(server, texts):
     return thread
 
 
-@test
-def a_server_is_read_and_connected_to_again(place):
+def test_a_server_is_read_and_connected_to_again(place):
     reserved = socket.socket()  # keeps other tests off the port when the server has gone
     reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     reserved.bind(("127.0.0.1", 0))
@@ -382,8 +364,7 @@ def a_server_is_read_and_connected_to_again(place):
     check(end.err.count("connecting again") <= 4, "it says it too often: {}", end.err)
 
 
-@test
-def a_server_that_is_not_there_is_waited_for(place):
+def test_a_server_that_is_not_there_is_waited_for(place):
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         job_of(place, f"socket_text_stream('127.0.0.1', {server.getsockname()[1]})")
@@ -400,8 +381,7 @@ def a_server_that_is_not_there_is_waited_for(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def once_reads_a_server_to_its_end(place):
+def test_once_reads_a_server_to_its_end(place):
     server = socket.create_server(("127.0.0.1", 0))
     port = server.getsockname()[1]
     job_of(place, f"socket_text_stream('127.0.0.1', {port})", "batch = '1h'")
@@ -410,8 +390,7 @@ def once_reads_a_server_to_its_end(place):
     check_equal(came(place), b"a\nb\n", "lines")
 
 
-@test
-def once_gives_up_a_server_that_is_not_there(place):
+def test_once_gives_up_a_server_that_is_not_there(place):
     for batch in "300ms", "1ms":  # in the short one it has no answer yet
         job_of(place, "socket_text_stream('127.0.0.1', 1)", f"batch = '{batch}'")
         jobs.run_once(place).exits(0).says("cannot connect", "nothing new")
@@ -419,8 +398,7 @@ def once_gives_up_a_server_that_is_not_there(place):
 
 # --- the script that comes along
 
-@test
-def the_network_wordcount_counts_what_a_server_sends(place):
+def test_the_network_wordcount_counts_what_a_server_sends(place):
     with socket.create_server(("127.0.0.1", 0)) as server:
         running = place.start("run", "--set", f"port={server.getsockname()[1]}",
                               "--set", "host=127.0.0.1", "--set", "output=out",

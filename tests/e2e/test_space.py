@@ -8,9 +8,11 @@ import subprocess
 import threading
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import DEBUG, RELEASE, REPOSITORY, Skip, check, test, wait_until
+from harness import DEBUG, RELEASE, REPOSITORY, Skip, check, wait_until
 from services import Service
 
 MIB = 2**20
@@ -70,8 +72,7 @@ def check_lines(place, came):
     check(sorted(came) == oracle.lines_in(place / "in"), "lines differ")
 
 
-@test
-def a_full_output_disk_is_waited_for(place):
+def test_a_full_output_disk_is_waited_for(place):
     make_input(place, 100_000)
     with small_disk(place / "disk", 32) as disk:
         fill(disk, keep=2 * MIB)
@@ -93,8 +94,8 @@ NEEDS_SPACE = {
 }
 
 
-@test(each=NEEDS_SPACE)
-def a_full_data_disk_is_waited_for(place, what):
+@pytest.mark.parametrize("what", NEEDS_SPACE)
+def test_a_full_data_disk_is_waited_for(place, what):
     make_input(place, 20_000 if what == "dead letters" else 100_000)  # twice what fits, or more
     with small_disk(place / "disk", 128) as disk:
         fill(disk, keep=3 * MIB)
@@ -112,8 +113,7 @@ def a_full_data_disk_is_waited_for(place, what):
         oracle.check_nothing_temporary(disk / "data")
 
 
-@test
-def a_quota_is_waited_for_like_a_full_disk(place):
+def test_a_quota_is_waited_for_like_a_full_disk(place):
     make_input(place, 100_000)
     with small_disk(place / "disk", 128) as disk:
         fill(disk, keep=3 * MIB)
@@ -123,8 +123,7 @@ def a_quota_is_waited_for_like_a_full_disk(place):
         check_lines(place, jobs.lines_out(place))
 
 
-@test
-def a_data_disk_that_fills_up_between_commits_is_waited_for(place):
+def test_a_data_disk_that_fills_up_between_commits_is_waited_for(place):
     """The disk is too small for the room that the store would like to set aside for its log."""
     make_input(place, 20_000)
     with small_disk(place / "disk", 8) as disk:
@@ -140,8 +139,7 @@ def a_data_disk_that_fills_up_between_commits_is_waited_for(place):
         jobs.run_once(place, "job.lua", "--data", "disk/data").exits(0).says("nothing new")
 
 
-@test(sample=0)
-def too_few_threads_are_said_and_lose_nothing(place):
+def test_too_few_threads_are_said_and_lose_nothing(place):
     s = Service(place, is_strangers=True)
     user = 2**20 + os.getpid()  # the limit counts all threads of a user
     try:
@@ -158,8 +156,8 @@ def too_few_threads_are_said_and_lose_nothing(place):
     s.feed("a", 2)
 
 
-@test(each=["-n 16", "-n 24", "-n 40"])
-def too_few_open_files_are_said_and_lose_nothing(place, limit):
+@pytest.mark.parametrize("limit", ["-n 16", "-n 24", "-n 40"])
+def test_too_few_open_files_are_said_and_lose_nothing(place, limit):
     make_input(place, 1000)
     jobs.copy_lines(place)
     end = place.run("-c", f'ulimit {limit}; exec "$0" "$@"', RELEASE, "run", "--once", "job.lua",
@@ -171,8 +169,7 @@ def too_few_open_files_are_said_and_lose_nothing(place, limit):
     check_lines(place, jobs.lines_out(place))
 
 
-@test
-def a_limit_of_file_sizes_is_like_a_kill_or_said(place):
+def test_a_limit_of_file_sizes_is_like_a_kill_or_said(place):
     make_input(place, 10_000)
     jobs.copy_lines(place)
     end = place.run("-c", 'ulimit -f 300; exec "$0" "$@"', RELEASE, "run", "--once", "job.lua",
@@ -183,8 +180,7 @@ def a_limit_of_file_sizes_is_like_a_kill_or_said(place):
     check_lines(place, jobs.lines_out(place))
 
 
-@test
-def a_run_that_waits_for_space_can_be_stopped_and_started_again(place):
+def test_a_run_that_waits_for_space_can_be_stopped_and_started_again(place):
     make_input(place, 100_000)
     with small_disk(place / "disk", 32) as disk:
         fill(disk, keep=2 * MIB)
@@ -198,8 +194,8 @@ def a_run_that_waits_for_space_can_be_stopped_and_started_again(place):
 
 
 # So many KiB are left: each lets the start come further before the disk is full.
-@test(each=[0, 4, 8, 16, 24, 48, 80, 128])
-def a_start_on_a_full_disk_waits(place, kibibytes):
+@pytest.mark.parametrize("kibibytes", [0, 4, 8, 16, 24, 48, 80, 128])
+def test_a_start_on_a_full_disk_waits(place, kibibytes):
     make_input(place, 1000)
     with small_disk(place / "disk", 8) as disk:
         fill(disk, keep=kibibytes * 1024)
@@ -209,8 +205,7 @@ def a_start_on_a_full_disk_waits(place, kibibytes):
         check_lines(place, end.out.splitlines())
 
 
-@test
-def fresh_on_a_full_disk_removes_what_the_store_has_written(place):
+def test_fresh_on_a_full_disk_removes_what_the_store_has_written(place):
     """A store that cannot be opened for want of space still knows where its results are."""
     make_input(place, 1000)
     with small_disk(place / "disk", 8) as disk:
@@ -243,8 +238,7 @@ def kept_full(folder):
         other.join()
 
 
-@test
-def a_disk_that_another_program_keeps_full_is_waited_for(place):
+def test_a_disk_that_another_program_keeps_full_is_waited_for(place):
     make_input(place, 1000)
     with small_disk(place / "disk", 8) as disk:
         jobs.script(place, NEEDS_SPACE["state"], options="batch = '100ms'")
@@ -261,8 +255,7 @@ def a_disk_that_another_program_keeps_full_is_waited_for(place):
         check_lines(place, jobs.lines_out(place))
 
 
-@test
-def a_new_script_waits_for_space_too(place):
+def test_a_new_script_waits_for_space_too(place):
     make_input(place, 1000)
     with small_disk(place / "disk", 8) as disk:
         jobs.script(place, NEEDS_SPACE["state"])
@@ -275,8 +268,8 @@ def a_new_script_waits_for_space_too(place):
         check_lines(place, jobs.lines_out(place))
 
 
-@test(each=["data", "out"])
-def a_disk_that_is_full_at_the_start_is_named(place, which):
+@pytest.mark.parametrize("which", ["data", "out"])
+def test_a_disk_that_is_full_at_the_start_is_named(place, which):
     place.write("in/a", "1\n")
     with small_disk(place / "disk", 8) as disk:
         fill(disk)
@@ -292,8 +285,7 @@ def a_disk_that_is_full_at_the_start_is_named(place, which):
         check_lines(place, jobs.lines_out(place, "disk/out" if which == "out" else "out"))
 
 
-@test
-def a_backup_that_does_not_fit_is_removed(place):
+def test_a_backup_that_does_not_fit_is_removed(place):
     """And the next one, to another disk too, is whole."""
     make_input(place, 1000)
     jobs.copy_lines(place)

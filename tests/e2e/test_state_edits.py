@@ -2,9 +2,11 @@
 import json
 import signal
 
+import pytest
+
 import jobs
 import kept_past
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from past_jobs import Job, lines_of
 
 SUMS = """events:key_by("k"):map_with_state(function(k, e, state)
@@ -31,8 +33,8 @@ def give(job, records):
     (job.feed if job.running else job.once)(records)
 
 
-@test(each=["stopped", "running"])
-def the_job_goes_on_from_an_edit_and_a_fork_repeats_it(place, how):
+@pytest.mark.parametrize("how", ["stopped", "running"])
+def test_the_job_goes_on_from_an_edit_and_a_fork_repeats_it(place, how):
     job = Job(place, SUMS)
     if how == "running":
         job.start()
@@ -57,8 +59,7 @@ def the_job_goes_on_from_an_edit_and_a_fork_repeats_it(place, how):
     check(b" 9 same\n" in said and b"left out" not in said, "{}", said)
 
 
-@test(sample=0)
-def a_repair_keeps_an_edit(place):
+def test_a_repair_keeps_an_edit(place):
     job = Job(place, SUMS.replace("+ e.n", "- e.n"))
     job.once([{"k": "a", "n": 1}, {"k": "b", "n": 1}])
     job.ask("state", "sums", "a", "--set", "100").exits(0)
@@ -70,8 +71,7 @@ def a_repair_keeps_an_edit(place):
     job.check()
 
 
-@test(sample=0)
-def a_paused_job_is_edited_at_once_and_its_workers_forget_a_deleted_set(place):
+def test_a_paused_job_is_edited_at_once_and_its_workers_forget_a_deleted_set(place):
     job = Job(place, 'events:key_by("k"):running():distinct("n"):named("sets"):to_files("out")',
               'batch = "20ms", workers = 1').start()
     same = [{"k": "a", "n": n} for n in range(3)]
@@ -93,8 +93,7 @@ TIMERS = """events:event_time("t", { unit = "ms", idle = "never" }):key_by("k")
    end):named("bells"):to_files("out")"""
 
 
-@test(sample=0)
-def timers_are_shown_and_stay_when_a_value_is_changed(place):
+def test_timers_are_shown_and_stay_when_a_value_is_changed(place):
     job = Job(place, TIMERS)
     job.once([{"k": k, "t": 1000, "id": 2**63 + 1} for k in "abc"], "--keep-open")
     value = {"n": 1, "id": 2**63 + 1, "raw": {"$bytes": "/w=="}, "none": None}
@@ -115,8 +114,8 @@ def timers_are_shown_and_stay_when_a_value_is_changed(place):
                 "the timers' rows")
 
 
-@test(each=["left first", "right first"], sample=0)
-def a_join_shows_the_same_whichever_side_came_first(place, order):
+@pytest.mark.parametrize("order", ["left first", "right first"])
+def test_a_join_shows_the_same_whichever_side_came_first(place, order):
     """Only a side that is given without a partner needs to know that it has one."""
     job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })
 local function side(name) return timed:filter(function(e) return e.side == name end):key_by("k") end
@@ -133,8 +132,8 @@ BESIDE_A_JOIN = {
 }
 
 
-@test(each=BESIDE_A_JOIN, sample=0)
-def a_join_does_not_show_what_has_expired(place, beside):
+@pytest.mark.parametrize("beside", BESIDE_A_JOIN)
+def test_a_join_does_not_show_what_has_expired(place, beside):
     """The record of 100 s stays in the store until its key is met again, or ends."""
     job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })
 local function side(name) return timed:filter(function(e) return e.side == name end):key_by("k") end
@@ -146,8 +145,7 @@ side("left"):join(side("right"), { within = "10s" }):named("near"):to_files("out
     check_equal(shown, {"a": [108000], "b": [112000]}, "the times of the records that are shown")
 
 
-@test(sample=0)
-def a_window_is_set_and_then_counts_on(place):
+def test_a_window_is_set_and_then_counts_on(place):
     job = Job(place, 'events:event_time("t", { unit = "ms" }):key_by("k"):tumbling("1m"):count()'
                      ':named("minutes"):map(function(k, n, w) return { k, w.start_ms, n } end)'
                      ':to_files("out")')
@@ -163,8 +161,7 @@ def a_window_is_set_and_then_counts_on(place):
     check_equal(rows(place), [["a", 0, 1], ["a", 120000, 11], ["a", 6000000, 21]], "the rows")
 
 
-@test(sample=0)
-def an_old_export_does_not_take_the_watermark_back(place):
+def test_an_old_export_does_not_take_the_watermark_back(place):
     job = Job(place, 'events:event_time("t", { unit = "ms" }):key_by("k")'
                      ':tumbling("1m", { fill = 0, fill_for = "2m" }):count()'
                      ':map(function(k, n, w) return { k, w.start_ms, n } end):to_files("out")')
@@ -178,8 +175,7 @@ def an_old_export_does_not_take_the_watermark_back(place):
     check_equal([line["key"] for line in exported(job) if "value" in line], [], "keys with panes")
 
 
-@test(sample=0)
-def a_file_with_wrong_lines_changes_nothing(place):
+def test_a_file_with_wrong_lines_changes_nothing(place):
     job = Job(place, SUMS)
     job.once([{"k": "a", "n": 1}])
     place.write("in.jsonl", lines_of([{"key": "a", "value": 2}, "{", {"key": "b", "vlaue": 2},
@@ -195,8 +191,8 @@ def a_file_with_wrong_lines_changes_nothing(place):
     check(not jobs.data_of(place, "other").exists(), "a data directory was left")
 
 
-@test(each=["commit_before_write", "commit_after_write"], sample=0)
-def an_import_that_is_killed_is_there_whole_or_not_at_all(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write"])
+def test_an_import_that_is_killed_is_there_whole_or_not_at_all(place, failpoint):
     job = Job(place, SUMS)
     job.once([{"k": 0, "n": 1}])
     place.write("in.jsonl", lines_of({"key": k, "value": 5} for k in range(2000)))
@@ -211,8 +207,7 @@ def an_import_that_is_killed_is_there_whole_or_not_at_all(place, failpoint):
     kept_past.check_whole(job.data)
 
 
-@test(sample=0)
-def top_keys_shows_the_keys_that_wait_for_their_window(place):
+def test_top_keys_shows_the_keys_that_wait_for_their_window(place):
     """Filled gaps come late, so top_keys holds the results that it has."""
     job = Job(place, """events:event_time("t", { unit = "ms", max_delay = "0ms" }):key_by("k")
    :tumbling("1s", { fill = 0, fill_for = "5s", fill_gaps_only = true }):count()

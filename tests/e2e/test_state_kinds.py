@@ -2,9 +2,11 @@
 import collections
 import json
 
+import pytest
+
 import state_kinds
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 from state_kinds import GROUPS, START, Home
 
 IN_EVENT_TIME = [group for group in GROUPS if group != "batches"]
@@ -40,8 +42,8 @@ def check_later_rows(group, first, second, rest):
         check_equal(second.rows(name), first.rows(name)[before[name]:], f"later rows of {name}")
 
 
-@test(each=list(GROUPS), sample=0)
-def a_new_data_directory_goes_on_from_an_export(place, group):
+@pytest.mark.parametrize("group", list(GROUPS))
+def test_a_new_data_directory_goes_on_from_an_export(place, group):
     first, rest = begin(place, group)
     second = Home(place, "b", workers=3)
     second.state("--import", "state.jsonl").exits(0)
@@ -49,8 +51,9 @@ def a_new_data_directory_goes_on_from_an_export(place, group):
     check_later_rows(group, first, second, rest)
 
 
-@test(each=IN_EVENT_TIME, slow=True, sample=0)
-def a_running_job_goes_on_from_an_export(place, group):
+@pytest.mark.slow
+@pytest.mark.parametrize("group", IN_EVENT_TIME)
+def test_a_running_job_goes_on_from_an_export(place, group):
     first, rest = begin(place, group)
     second = Home(place, "b")
     running = stepping.start(place, *second.options, "job.lua")
@@ -65,8 +68,9 @@ def a_running_job_goes_on_from_an_export(place, group):
     running.wait().exits(0)
 
 
-@test(each=IN_EVENT_TIME, slow=True, sample=0)
-def what_is_shown_does_not_depend_on_batches_or_workers(place, group):
+@pytest.mark.slow
+@pytest.mark.parametrize("group", IN_EVENT_TIME)
+def test_what_is_shown_does_not_depend_on_batches_or_workers(place, group):
     state_kinds.write_script(place, group)
     records = state_kinds.records()[:1150]
     whole, cut = Home(place, "a", workers=1), Home(place, "b", workers=3)
@@ -81,8 +85,9 @@ def what_is_shown_does_not_depend_on_batches_or_workers(place, group):
     check_same(*shown, "the state")
 
 
-@test(each=[group for group in GROUPS if group != "changes"], slow=True, sample=0)
-def a_job_whose_keys_are_all_deleted_has_nothing_to_give(place, group):
+@pytest.mark.slow
+@pytest.mark.parametrize("group", [group for group in GROUPS if group != "changes"])
+def test_a_job_whose_keys_are_all_deleted_has_nothing_to_give(place, group):
     first, _ = begin(place, group)
     place.write("delete.jsonl", "".join(f'{{"operator": "{name}", "key": {key}, "delete": true}}\n'
                                         for name, key in first.shown()))
@@ -93,8 +98,7 @@ def a_job_whose_keys_are_all_deleted_has_nothing_to_give(place, group):
     check_same({name: first.rows(name) for name in before}, before, "rows")
 
 
-@test(sample=0)
-def open_windows_are_shown_with_their_values(place):
+def test_open_windows_are_shown_with_their_values(place):
     state_kinds.write_script(place, "windows")
     records = state_kinds.records()[:700]
     home = Home(place, "a")

@@ -7,9 +7,11 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import DEBUG, check, check_equal, processor_s, test, wait_until
+from harness import DEBUG, check, check_equal, processor_s, wait_until
 
 
 def signal_when_frozen(running, number):
@@ -17,8 +19,8 @@ def signal_when_frozen(running, number):
     return running.wait_until_frozen().signal(number).signal(signal.SIGCONT)
 
 
-@test(each=["SIGINT", "SIGTERM"])
-def a_signal_commits_publishes_and_exits_0(place, name):
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM"])
+def test_a_signal_commits_publishes_and_exits_0(place, name):
     place.write("in/0", "0\n")
     jobs.script(place, "lines:to_files('out', {format = 'text', roll = '1GiB'})")
     running = place.start("run", "--option", "batch=100ms", "job.lua")
@@ -34,8 +36,8 @@ def a_signal_commits_publishes_and_exits_0(place, name):
     check_equal(sorted(map(int, jobs.lines_out(place))), list(range(40)), "lines in the end")
 
 
-@test(each=["SIGINT", "SIGTERM"])
-def a_signal_with_once_drops_the_epoch_and_says_what_is_left(place, name):
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM"])
+def test_a_signal_with_once_drops_the_epoch_and_says_what_is_left(place, name):
     for n in range(5):
         place.write(f"in/{n}", f"{n}\n" * 4000)
     jobs.copy_lines(place)
@@ -53,8 +55,7 @@ def a_signal_with_once_drops_the_epoch_and_says_what_is_left(place, name):
     check_equal(jobs.lines_out(place), oracle.lines_in(place / "in"), "lines in the end")
 
 
-@test
-def a_signal_with_once_drops_the_epoch_whose_commit_found_no_room(place):
+def test_a_signal_with_once_drops_the_epoch_whose_commit_found_no_room(place):
     """It was run again, without its input, and committed empty."""
     place.write("in/a", "1\n" * 4000)
     jobs.script(place, "lines:count():print()")
@@ -77,8 +78,7 @@ ENDLESS = """lines:map(function(s)
 end):to_files("out")"""
 
 
-@test
-def a_signal_with_once_does_not_wait_for_long_functions(place):
+def test_a_signal_with_once_does_not_wait_for_long_functions(place):
     place.write("in/a", "1\n" + 1000 * "2\n")
     jobs.script(place, ENDLESS, options="deadline = '1h', allow = {'io'}")
     running = place.start("run", "--once", "job.lua")
@@ -87,8 +87,7 @@ def a_signal_with_once_does_not_wait_for_long_functions(place):
     check_equal(oracle.parts_of(place / "out"), [], "parts")
 
 
-@test(sample=0)
-def a_signal_lets_the_epoch_commit_however_long_it_takes(place):
+def test_a_signal_lets_the_epoch_commit_however_long_it_takes(place):
     """It is publishing that has 5 s, not computing."""
     place.write("in/a", "2\n3\n")
     jobs.script(place, """lines:map(function(s)
@@ -106,8 +105,8 @@ def a_signal_lets_the_epoch_commit_however_long_it_takes(place):
     oracle.check_nothing_temporary(jobs.data_of(place), place / "out")
 
 
-@test(each=["without --once", "with --once"])
-def a_signal_does_not_wait_for_a_reader_that_is_stopped(place, how):
+@pytest.mark.parametrize("how", ["without --once", "with --once"])
+def test_a_signal_does_not_wait_for_a_reader_that_is_stopped(place, how):
     place.write("in/a", "x" * 99 + "\n")
     jobs.script(place, "lines:flat_map(function(s) local t = {} for i = 1, 10000 do t[i] = s end "
                        "return t end):to_stdout()")
@@ -125,8 +124,8 @@ def a_signal_does_not_wait_for_a_reader_that_is_stopped(place, how):
     check_equal(len(end.out.splitlines()), 10000, "rows that the next start gives")
 
 
-@test(each=["with --once", "without --once"])
-def a_second_signal_ends_at_once(place, how):
+@pytest.mark.parametrize("how", ["with --once", "without --once"])
+def test_a_second_signal_ends_at_once(place, how):
     place.write("in/a", "1\n2\n")
     jobs.script(place, ENDLESS, options="deadline = '1h', allow = {'io'}")
     options = ["--once"] if how == "with --once" else ["--option", "batch=50ms"]
@@ -142,16 +141,14 @@ def a_second_signal_ends_at_once(place, how):
     check_equal(jobs.lines_out(place), [b"1", b"2"], "lines in the end")
 
 
-@test
-def a_signal_while_nothing_is_there_exits_0(place):
+def test_a_signal_while_nothing_is_there_exits_0(place):
     (place / "in").mkdir()
     jobs.copy_lines(place)
     running = place.start("run", "--option", "batch=1h", "job.lua")
     running.wait_for_handler().signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def a_signal_under_back_pressure_leaves_no_committed_rows_hidden(place):
+def test_a_signal_under_back_pressure_leaves_no_committed_rows_hidden(place):
     """Nothing was made behind the epochs that waited, though one was to end the open file."""
     place.write("job.lua", """local mill = require "tidemill"
 local job = mill.job("job", {batch = "20ms", allow = {"io"}})
@@ -171,8 +168,7 @@ return job
     check(len(oracle.part_rows(place / "out")) > 0, "no rows")
 
 
-@test
-def a_signal_does_not_wait_for_what_is_unpacked(place):
+def test_a_signal_does_not_wait_for_what_is_unpacked(place):
     """Nor for what runs without Lua: each piece of it is looked at."""
     packed = gzip.compress(b"the tide turns the mill\n" * 1_000_000)
     place.write("in/a.gz", packed * 300)  # 7 GB
@@ -182,8 +178,7 @@ def a_signal_does_not_wait_for_what_is_unpacked(place):
     running.signal(signal.SIGTERM).wait_within(2).exits(1).says("are left")
 
 
-@test(sample=0)
-def a_job_that_fails_does_not_wait_for_its_other_workers(place):
+def test_a_job_that_fails_does_not_wait_for_its_other_workers(place):
     place.write("in/a", "bad\n")
     place.write("in/b", "slow\n" * 10_000)
     jobs.script(place, """lines:map(function(s)
@@ -195,8 +190,8 @@ def a_job_that_fails_does_not_wait_for_its_other_workers(place):
     place.start("run", "--once", "job.lua").wait_within(20).exits(1).says("this one")
 
 
-@test(each=[0, 2])
-def a_standard_descriptor_may_be_closed(place, descriptor):
+@pytest.mark.parametrize("descriptor", [0, 2])
+def test_a_standard_descriptor_may_be_closed(place, descriptor):
     """What was opened first had its number, and the end was an abort."""
     place.write("in/a", "1\n")
     jobs.copy_lines(place)
@@ -205,8 +200,7 @@ def a_standard_descriptor_may_be_closed(place, descriptor):
     check_equal(jobs.lines_out(place), [b"1"], "lines")
 
 
-@test
-def a_standard_output_that_is_closed_is_said(place):
+def test_a_standard_output_that_is_closed_is_said(place):
     place.write("in/a", "1\n")
     jobs.script(place, "lines:print()")
     running = place.start("run", "--once", "job.lua", preexec_fn=lambda: os.close(1))
@@ -215,8 +209,8 @@ def a_standard_output_that_is_closed_is_said(place):
 
 # --- tidemill stop --------------------------------------------------------------------------------
 
-@test(each=["job", "--data"])
-def stop_ends_a_running_job_and_waits_for_its_end(place, how):
+@pytest.mark.parametrize("how", ["job", "--data"])
+def test_stop_ends_a_running_job_and_waits_for_its_end(place, how):
     place.write("in/0", "0\n")
     jobs.script(place, "lines:to_files('out', {format = 'text', roll = '1GiB'})")
     data = ("--data", "there") if how == "--data" else ()
@@ -230,8 +224,7 @@ def stop_ends_a_running_job_and_waits_for_its_end(place, how):
     place.run("stop", *(data or ["job"])).exits(1).says("no job runs in")
 
 
-@test
-def stop_signals_nobody_but_the_holder_of_the_lock(place):
+def test_stop_signals_nobody_but_the_holder_of_the_lock(place):
     """The number in LOCK may be another process's by now."""
     place.write("in/0", "0\n")
     jobs.copy_lines(place)
@@ -246,8 +239,8 @@ def stop_signals_nobody_but_the_holder_of_the_lock(place):
         other.wait()
 
 
-@test(each=["stop", "stop nope", "stop --data nope"])
-def stop_of_what_is_not_there_is_said(place, words):
+@pytest.mark.parametrize("words", ["stop", "stop nope", "stop --data nope"])
+def test_stop_of_what_is_not_there_is_said(place, words):
     place.run(*words.split()).exits(2 if words == "stop" else 1).says("name the job|no job runs in")
 
 
@@ -261,8 +254,7 @@ def stdout_job(place, lines):
 PIPE_BYTES = 65_536
 
 
-@test
-def a_reader_that_goes_away_loses_what_was_in_the_pipe_only(place):
+def test_a_reader_that_goes_away_loses_what_was_in_the_pipe_only(place):
     """What could not be written comes at the next start."""
     stdout_job(place, 50_000)
     running = place.start("run", "--once", "job.lua", stdout=subprocess.PIPE)
@@ -277,8 +269,8 @@ def a_reader_that_goes_away_loses_what_was_in_the_pipe_only(place):
     check(lost <= PIPE_BYTES // len("000000\n") + 1, "{} lines were lost", lost)
 
 
-@test(each=["--once", "--option=batch=500ms"])
-def head_takes_its_lines_and_the_job_ends(place, how):
+@pytest.mark.parametrize("how", ["--once", "--option=batch=500ms"])
+def test_head_takes_its_lines_and_the_job_ends(place, how):
     """As with any program of a pipe; the rows of a print, too."""
     stdout_job(place, 50_000)
     jobs.script(place, "lines:to_stdout({format = 'text'})\nlines:count():print()",
@@ -291,8 +283,7 @@ def head_takes_its_lines_and_the_job_ends(place, how):
     running.wait(may_die=True).exits(-signal.SIGPIPE).says("^$")
 
 
-@test
-def a_slow_reader_gets_every_row_once(place):
+def test_a_slow_reader_gets_every_row_once(place):
     stdout_job(place, 50_000)
     running = place.start("run", "--once", "job.lua", stdout=subprocess.PIPE)
     taken = b""
@@ -303,8 +294,7 @@ def a_slow_reader_gets_every_row_once(place):
     check_equal(taken, (place / "in/a").read_bytes(), "rows")
 
 
-@test
-def a_full_standard_output_is_said_and_loses_nothing(place):
+def test_a_full_standard_output_is_said_and_loses_nothing(place):
     stdout_job(place, 1000)
     with open("/dev/full", "wb") as full:
         jobs.run_once(place, stdout=full).exits(1).says("standard output: No space left on device")
@@ -315,8 +305,8 @@ def restore_sigpipe():
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
 
 
-@test(each=[False, True])
-def a_closed_standard_output_ends_the_job_and_loses_nothing(place, is_ignored):
+@pytest.mark.parametrize("is_ignored", [False, True])
+def test_a_closed_standard_output_ends_the_job_and_loses_nothing(place, is_ignored):
     """By SIGPIPE; where that is ignored, with what is wrong."""
     stdout_job(place, 1000)
     read_end, write_end = os.pipe()

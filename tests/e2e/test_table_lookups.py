@@ -11,8 +11,10 @@ import sqlite3
 import urllib.request
 from typing import Any
 
+import pytest
+
 import oracle
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 from past_jobs import Job, SteppedJob
 
 Row = dict[str, Any]
@@ -64,8 +66,9 @@ def some_bound(chance: random.Random) -> float:
                           2 ** 60 + chance.randrange(99), -10.0 ** chance.randrange(15)])
 
 
-@test(each=[(source, option) for option in ("from", "up_to", "below") for source in SOURCES])
-def ranges_are_found_as_bisect_finds_them(place: Place, case: tuple[str, str]) -> None:
+@pytest.mark.parametrize("case", [
+    (source, option) for option in ("from", "up_to", "below") for source in SOURCES])
+def test_ranges_are_found_as_bisect_finds_them(place: Place, case: tuple[str, str]) -> None:
     (source, option), chance = case, random.Random(str(case))
     keys = [(f"m{m}", f"r{r}") for m in range(6) for r in range(4)]
     rows: list[Row] = []
@@ -111,8 +114,8 @@ def some_networks(chance: random.Random, count: int) -> list[Network]:
     return found
 
 
-@test(each=SOURCES)
-def the_longest_network_is_found_as_ipaddress_finds_it(place: Place, source: str) -> None:
+@pytest.mark.parametrize("source", SOURCES)
+def test_the_longest_network_is_found_as_ipaddress_finds_it(place: Place, source: str) -> None:
     chance = random.Random(source)
     networks = some_networks(chance, 1500)
     rows: list[Row] = [{"id": i, "site": chance.choice("ab"),
@@ -143,8 +146,7 @@ def the_longest_network_is_found_as_ipaddress_finds_it(place: Place, source: str
     check_answers(place, job, questions, wanted)
 
 
-@test
-def lookups_follow_the_file_and_the_past_keeps_its_rows(place: Place) -> None:
+def test_lookups_follow_the_file_and_the_past_keeps_its_rows(place: Place) -> None:
     def store(*networks: str) -> str:
         return table(place, "csv", [{"net": net, "id": i} for i, net in enumerate(networks)],
                      'key = "net", many = true')
@@ -168,8 +170,7 @@ def lookups_follow_the_file_and_the_past_keeps_its_rows(place: Place) -> None:
     job.stop()
 
 
-@test
-def rows_that_are_left_out_are_said_once_and_counted(place: Place) -> None:
+def test_rows_that_are_left_out_are_said_once_and_counted(place: Place) -> None:
     def store(keys: str, options: str = "") -> str:
         return table(place, "csv", [{"k": k} for k in keys], 'key = "k", ' + options)
 
@@ -194,8 +195,7 @@ def rows_that_are_left_out_are_said_once_and_counted(place: Place) -> None:
     job.stop()
 
 
-@test
-def a_part_of_the_other_kind_and_a_misspelled_bound_are_said(place: Place) -> None:
+def test_a_part_of_the_other_kind_and_a_misspelled_bound_are_said(place: Place) -> None:
     made = table(place, "json", [{"a": "x", "b": 1, "up_to": 5}],
                  'key = { "a", "b" }, up_to = "Up_to"')
     end = Job(place, f"local t = {made}\n"
@@ -205,8 +205,7 @@ def a_part_of_the_other_kind_and_a_misspelled_bound_are_said(place: Place) -> No
     end.says_not('keys in "a"')
 
 
-@test
-def the_first_column_of_a_query_is_the_key_of_pairs(place: Place) -> None:
+def test_the_first_column_of_a_query_is_the_key_of_pairs(place: Place) -> None:
     made = table(place, "sqlite", [{"k": k, "id": i} for i, k in enumerate([7, "x", 7])],
                  "many = true")
     end = Job(place, f"{IDS}local t = {made}\nevents:for_each_batch(function()\n"
@@ -214,8 +213,7 @@ def the_first_column_of_a_query_is_the_key_of_pairs(place: Place) -> None:
     end.says("7\t0\t2\n(.*)x\t1\n")
 
 
-@test(sample=0)
-def lookups_are_compiled(place: Place) -> None:
+def test_lookups_are_compiled(place: Place) -> None:
     rows = [{"a": "x", "b": "y", "n": 5, "net": "10.0.0.0/8"}]
     made = ", ".join(table(place, "csv", rows, options) for options in
                      ('key = { "a", "b" }', 'key = "a", from = "n"', 'network = "net"'))

@@ -4,10 +4,12 @@ import os
 import random
 import signal
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 BODY = ('local ads = mill.table("ads.csv", {key = "ad"})\n'
         'lines:map(function(l) return { l, ads[l] and ads[l].campaign or "none" } end)\n'
@@ -34,8 +36,7 @@ def send(running, n, text, rows):
     check_equal(len(rows_of(running.place)), rows, "rows")
 
 
-@test
-def a_replaced_file_is_read_while_the_job_runs(place):
+def test_a_replaced_file_is_read_while_the_job_runs(place):
     place.write("ads.csv", "ad,campaign\na,c1\n")
     running = start(place)
     send(running, 1, "a\nb\n", 2)
@@ -47,8 +48,8 @@ def a_replaced_file_is_read_while_the_job_runs(place):
     check_equal(rows_of(place), [["a", "c1"], ["b", "none"], ["a", "c2"], ["b", "c3"]], "rows")
 
 
-@test(each=(262_144, 262_145))
-def rows_of_a_table_of_any_size_are_found(place, count):
+@pytest.mark.parametrize("count", (262_144, 262_145))
+def test_rows_of_a_table_of_any_size_are_found(place, count):
     """The keys and fields of a small one are known to Lua, those of a large one are not."""
     place.write("ads.csv", "ad,campaign\n" + "".join(f"a{n},c{n % 97}\n" for n in range(count)))
     place.write("in/1", "".join(f"a{n * 31 % (count + 50)}\n" for n in range(60_000)))
@@ -61,8 +62,7 @@ def rows_of_a_table_of_any_size_are_found(place, count):
     check_equal(rows_of(place), wanted, "rows")
 
 
-@test
-def a_wrong_file_changes_nothing_and_is_said(place):
+def test_a_wrong_file_changes_nothing_and_is_said(place):
     place.write("ads.csv", "ad,campaign\na,c1\n")
     running = start(place)
     send(running, 1, "a\n", 1)
@@ -78,8 +78,7 @@ def a_wrong_file_changes_nothing_and_is_said(place):
     check_equal(rows_of(place), [["a", "c1"]] * 3, "rows")
 
 
-@test
-def a_reader_never_sees_half_a_change(place):
+def test_a_reader_never_sees_half_a_change(place):
     """Every row of a table has the version of its file; each batch must see one version."""
     chance = random.Random(3)
     place.write("t.csv", "k,v\n" + "".join(f"{k},0\n" for k in range(100)))
@@ -100,8 +99,7 @@ def a_reader_never_sees_half_a_change(place):
         check_equal(len(epochs), 1, f"versions seen in {part.name}")
 
 
-@test
-def rows_are_found_in_for_each_batch(place):
+def test_rows_are_found_in_for_each_batch(place):
     place.write("ads.csv", "ad,campaign\na,c1\n")
     place.write("in/1", "a\nb\n")
     jobs.script(place, 'local ads = mill.table("ads.csv", {key = "ad"})\n'
@@ -110,8 +108,7 @@ def rows_are_found_in_for_each_batch(place):
     jobs.run_once(place).exits(0).says("a\tc1", "b\tnil")
 
 
-@test
-def a_start_without_the_file_is_refused(place):
+def test_a_start_without_the_file_is_refused(place):
     place.write("in/1", "a\n")
     jobs.script(place, BODY)
     end = jobs.run_once(place).exits(1)
@@ -123,8 +120,7 @@ def a_start_without_the_file_is_refused(place):
     check_equal(rows_of(place), [["a", "c1"]], "rows")
 
 
-@test
-def a_table_that_is_too_large_is_refused(place):
+def test_a_table_that_is_too_large_is_refused(place):
     place.write("in/1", "a\n")
     with open(place / "ads.csv", "wb") as file:
         file.write(b"ad,campaign\n")

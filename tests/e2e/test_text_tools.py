@@ -9,9 +9,11 @@ import random
 import re
 import urllib.parse
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 KEY = "k3y-0f-the-m1ll"
 
@@ -56,8 +58,8 @@ def mixtures(seed, pieces, count=400, most=12):
 PATTERNS = [r"(\w+)=(.*?)(;|$)", r"a*", r"\b", r"(a)|(b)|é.", r"(?i)(A+)\s*", r"[^=;]+", r"|a"]
 
 
-@test(each=PATTERNS, sample=2)
-def a_regex_finds_replaces_and_splits_as_pythons(place, pattern):
+@pytest.mark.parametrize("pattern", PATTERNS)
+def test_a_regex_finds_replaces_and_splits_as_pythons(place, pattern):
     """The last texts are long enough for the form that counts its steps."""
     pieces = [b"a", b"b", b"=", b";", b" ", "é".encode(), "潮".encode(), b"\xff", b"\xe6", b"\0"]
     texts = mixtures(1, pieces) + mixtures(2, pieces, 4, 9000)
@@ -83,8 +85,7 @@ x(all(re:matches(s))), x(re:replace(s, "<$0$$>")), x(re:replace(s, dash, 2)),
 x(join(re:split(s), "|"))""", texts, expected)
 
 
-@test
-def too_much_backtracking_costs_only_its_record(place):
+def test_too_much_backtracking_costs_only_its_record(place):
     """The second text stays within PCRE2's own limit at each position, and would take minutes."""
     good = [b"aaa", b"b" * 3_000_000 + b" a"]
     write_texts(place, [b"a" * 60 + b"!", (b"a" * 18 + b"!") * 50_000] + good)
@@ -96,8 +97,7 @@ def too_much_backtracking_costs_only_its_record(place):
 
 # --- the others -----------------------------------------------------------------------------------
 
-@test
-def codings_and_digests_are_pythons(place):
+def test_codings_and_digests_are_pythons(place):
     chance = random.Random(3)
     texts = [chance.randbytes(size) for size in range(300)]
 
@@ -114,8 +114,7 @@ returns(mill.base64, s) and returns(mill.base64url, s) and returns(mill.url, s),
 mill.sha256(s), sign(s), mill.hmac(s)("text")""", texts, expected, env={"KEY": KEY})
 
 
-@test
-def queries_are_read_as_urllib_reads_them(place):
+def test_queries_are_read_as_urllib_reads_them(place):
     pieces = [b"a", b"%61", b"b", b"=", b"=", b"&", b"&", b"+", b"%", b"%2", b"%26", b"%C3%A9 ",
               b"?", b"#", b"/", b";"]
     texts = [start + text for start in (b"/p=1?", b"https://h/x?") for text in mixtures(4, pieces)]
@@ -130,8 +129,7 @@ def queries_are_read_as_urllib_reads_them(place):
 mill.url.parameter(s, "a") or false""", texts, expected)
 
 
-@test
-def addresses_are_in_networks_as_for_ipaddress(place):
+def test_addresses_are_in_networks_as_for_ipaddress(place):
     chance = random.Random(5)
     networks, texts = [], [b"", b"-", b"1.2.3", b"1.2.3.256", b"1.2.3.4:80", b":::", b"1.2.3.4\0"]
     for kind, bits in [(ipaddress.IPv4Network, 32), (ipaddress.IPv6Network, 128)] * 60:
@@ -153,8 +151,7 @@ def addresses_are_in_networks_as_for_ipaddress(place):
             expected)
 
 
-@test
-def utf8_counts_and_cuts_as_python(place):
+def test_utf8_counts_and_cuts_as_python(place):
     texts = mixtures(6, [c.encode() for c in "a\0\x7f\x80é\u07ff\u0800潮\uffff🌊\U0010ffff"])
 
     def expected(text):
@@ -170,8 +167,7 @@ x(s:sub(1, (utf8.offset(s, 4) or 0) - 1)), x(utf8.char(utf8.codepoint(s, 1, -1))
 SIGNS = 'local sign, re = mill.hmac(mill.secret("KEY")), mill.regex "%s"'
 
 
-@test
-def a_key_that_is_missing_stops_a_run_and_no_tool(place):
+def test_a_key_that_is_missing_stops_a_run_and_no_tool(place):
     write_texts(place, [b"a"])
     script(place, SIGNS % "a" + '\njob:test("t", function(t) t:input("x61") t:advance() end)',
            "sign(re:match(x(s)) or s)")
@@ -181,8 +177,7 @@ def a_key_that_is_missing_stops_a_run_and_no_tool(place):
         place.run(tool, "job.lua").exits(0)
 
 
-@test
-def tools_for_text_work_over_reloads_and_the_key_shows_nowhere(place):
+def test_tools_for_text_work_over_reloads_and_the_key_shows_nowhere(place):
     def signed(text):
         return hmac.new(KEY.encode(), text, "sha256").hexdigest()
 

@@ -2,8 +2,10 @@
 import collections
 import json
 
+import pytest
+
 import test_expiring
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 from test_expiring import TIMED, batches, feed, rows, states
 
 SIZE = 400  # records of a batch
@@ -68,8 +70,8 @@ def job_of(place, kind):
     return Job(place, BODIES[kind].format())
 
 
-@test(each=list(BODIES))
-def rows_are_right_over_kills(place, kind):
+@pytest.mark.parametrize("kind", list(BODIES))
+def test_rows_are_right_over_kills(place, kind):
     job, pieces = job_of(place, kind), batches(12, size=SIZE)
     feed(job, pieces[:-1], kill_after=(3, 8))
     job.once(pieces[-1])
@@ -77,8 +79,8 @@ def rows_are_right_over_kills(place, kind):
     job.check()
 
 
-@test(each=["timers", "sessions"])
-def a_key_ends_in_the_batch_that_passes_its_time(place, kind):
+@pytest.mark.parametrize("kind", ["timers", "sessions"])
+def test_a_key_ends_in_the_batch_that_passes_its_time(place, kind):
     job, pieces = job_of(place, kind).start(), batches(7, size=SIZE)
     for n, piece in enumerate(pieces):
         job.feed(piece)
@@ -91,8 +93,8 @@ def a_key_ends_in_the_batch_that_passes_its_time(place, kind):
     job.stop()
 
 
-@test(each=list(BODIES))
-def keys_that_have_left_their_slice_count_once(place, kind):
+@pytest.mark.parametrize("kind", list(BODIES))
+def test_keys_that_have_left_their_slice_count_once(place, kind):
     job, (first,) = job_of(place, kind), batches(1, size=SIZE)
     first = [{**e, "k": e["n"]} for e in first]
     again = [{**e, "t": e["t"] + 1000} for e in first]
@@ -103,8 +105,8 @@ def keys_that_have_left_their_slice_count_once(place, kind):
     check_equal(len(states(job)), SIZE, "the keys of an export")
 
 
-@test(each=list(BODIES))
-def an_export_moves_the_state(place, kind):
+@pytest.mark.parametrize("kind", list(BODIES))
+def test_an_export_moves_the_state(place, kind):
     job, pieces = job_of(place, kind), batches(9, size=SIZE)
     feed(job, pieces[:5])
     job.ask("state", "--export", "all.jsonl").exits(0)
@@ -119,8 +121,8 @@ def an_export_moves_the_state(place, kind):
     check_equal(came, wanted(kind, sum(pieces, [])), "the rows of both jobs")
 
 
-@test(each=["timers", "sessions"])
-def a_deleted_key_gives_no_row(place, kind):
+@pytest.mark.parametrize("kind", ["timers", "sessions"])
+def test_a_deleted_key_gives_no_row(place, kind):
     job, pieces = job_of(place, kind), batches(3, size=SIZE)
     records = sum(pieces, [])
     key = next(key for key, own in by_key(records).items() if len(own) == 1)
@@ -130,8 +132,7 @@ def a_deleted_key_gives_no_row(place, kind):
     check_equal(rows(place), wanted(kind, [e for e in records if e["k"] != key]), "the rows")
 
 
-@test
-def snapshots_show_the_keys_of_slices(place):
+def test_snapshots_show_the_keys_of_slices(place):
     job, pieces = job_of(place, "timers"), batches(3, size=SIZE)
     feed(job, pieces[:2])
     job.save(COUNTING.format() + 'counts:state_snapshots():to_files("all")')
@@ -144,8 +145,7 @@ def snapshots_show_the_keys_of_slices(place):
     job.stop()
 
 
-@test
-def a_migration_reaches_the_keys_of_slices(place):
+def test_a_migration_reaches_the_keys_of_slices(place):
     job, pieces = job_of(place, "timers"), batches(3, size=SIZE)
     feed(job, pieces[:2])
     before = states(job)

@@ -9,10 +9,12 @@ import random
 import sqlite3
 from zoneinfo import ZoneInfo
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check_equal, test
+from harness import check_equal
 
 UTC = datetime.timezone.utc
 BERLIN = ZoneInfo("Europe/Berlin")
@@ -68,15 +70,15 @@ def read_back(place, form, seconds, limit="", name="a.log", runs=1):
     return said
 
 
-@test(each=FORMS)
-def the_repeated_hour_follows_the_order_whatever_the_batches_and_restarts(place, form):
+@pytest.mark.parametrize("form", FORMS)
+def test_the_repeated_hour_follows_the_order_whatever_the_batches_and_restarts(place, form):
     chance = random.Random(1)
     seconds = [s + chance.randint(-20, 20) for s in range(FALL - 4000, FALL + 4000, 2)]
     check_equal(read_back(place, form, seconds, "max_records_per_batch = 700", runs=5), "", "said")
 
 
-@test(each=("a.log", "a.log.gz"), sample=0)
-def the_repeated_hour_is_known_in_blocks_far_from_its_beginning(place, name):
+@pytest.mark.parametrize("name", ("a.log", "a.log.gz"))
+def test_the_repeated_hour_is_known_in_blocks_far_from_its_beginning(place, name):
     seconds = [FALL - 3700 + n // 20 for n in range(148000)]  # three blocks
     check_equal(read_back(place, "json", seconds, name=name), "", "said")
 
@@ -89,13 +91,12 @@ ORDERS = {
 }
 
 
-@test(each=ORDERS, sample=4)
-def the_repeated_hour_of_a_table(place, order):
+@pytest.mark.parametrize("order", ORDERS)
+def test_the_repeated_hour_of_a_table(place, order):
     check_equal(read_back(place, "csv", ORDERS[order], "max_records_per_batch = 4"), "", "said")
 
 
-@test
-def windows_get_the_records_of_each_of_the_two_hours(place):
+def test_windows_get_the_records_of_each_of_the_two_hours(place):
     place.write("in/a.json", "".join(f'{{"t":"{local(s)}"}}\n'
                                      for s in range(FALL - 3600, FALL + 3600, 1800)))
     write(place, f'job:file_stream("in", {{format = "json"}}):event_time("t", {{{ZONE}}})'
@@ -105,8 +106,7 @@ def windows_get_the_records_of_each_of_the_two_hours(place):
         "comes twice")), [2, 2], "the counts")
 
 
-@test
-def the_repeated_hour_of_received_input_is_the_first_and_is_said(place):
+def test_the_repeated_hour_of_received_input_is_the_first_and_is_said(place):
     write(place, f"job:stdin():map(function(s) return mill.time(s, {{{ZONE}}}) end):to_stdout()")
     with open(place.write("lines", f"{local(FALL - 60)}\n{local(FALL)}\n")) as lines:
         result = jobs.run_once(place, stdin=lines).says("2 records have a time that was guessed")
@@ -127,22 +127,21 @@ def read_without_year(place, seconds, written, options=""):
     return jobs.run_once(place)
 
 
-@test(each=("", 'time_format = "%b %d %H:%M:%S"'))
-def a_missing_year_is_that_before_the_file_was_written(place, options):
+@pytest.mark.parametrize("options", ("", 'time_format = "%b %d %H:%M:%S"'))
+def test_a_missing_year_is_that_before_the_file_was_written(place, options):
     seconds = [NEW_YEAR + day * 86400 for day in (-307, -40, -1, 0, 3)]  # from 29 February on
     result = read_without_year(place, seconds, seconds[-1] - 3600, options)
     check_equal(rows(result.says("choose with year = 2020").says_not("guessed")), seconds, "times")
 
 
-@test(each=((-20, -1, 0, 70), (300, 299, 100, 1)), sample=2)
-def the_option_year_is_that_in_which_a_file_begins(place, days):
+@pytest.mark.parametrize("days", ((-20, -1, 0, 70), (300, 299, 100, 1)))
+def test_the_option_year_is_that_in_which_a_file_begins(place, days):
     seconds = [NEW_YEAR + day * 86400 for day in days]
     result = read_without_year(place, seconds, 1700000000, f"year = {local(seconds[0], '%Y')}")
     check_equal((rows(result), result.err), (seconds, ""), "times")
 
 
-@test
-def a_year_that_is_far_from_the_first_of_the_file_is_said(place):
+def test_a_year_that_is_far_from_the_first_of_the_file_is_said(place):
     seconds = [NEW_YEAR + day * 86400 for day in (100, 101, 130)]
     read_without_year(place, seconds, NEW_YEAR + 110 * 86400).says(
         r'1 record has a time that was guessed: in/messages:3: "May 11 00:00:00" has no year')
@@ -160,8 +159,8 @@ GUESSES = {
 }
 
 
-@test(each=GUESSES, sample=6)
-def a_guess_that_may_be_wrong_is_said_and_counted(place, name):
+@pytest.mark.parametrize("name", GUESSES)
+def test_a_guess_that_may_be_wrong_is_said_and_counted(place, name):
     values, count, words = GUESSES[name]
     place.write("in/a.csv", "n,at\n" + "".join(f"1,{value}\n" for value in values))
     write(place, 'job:file_stream("in", {format = "csv", types = {at = "time"}})'
@@ -189,8 +188,8 @@ EARLY = {  # values; what reads them; the warning
 }
 
 
-@test(each=EARLY, sample=len(EARLY))
-def a_number_that_gives_1970_is_said_unless_it_counts(place, name):
+@pytest.mark.parametrize("name", EARLY)
+def test_a_number_that_gives_1970_is_said_unless_it_counts(place, name):
     values, operator, words = EARLY[name]
     place.write("in/a", "".join(json.dumps({"at": value}) + "\n" for value in values))
     write(place, f'job:file_stream("in", {{format = "json"}}):{operator}:to_stdout()')
@@ -208,23 +207,22 @@ AT_PROMPT = {
 }
 
 
-@test(each=AT_PROMPT, sample=2)
-def the_prompt_tells_of_doubts_once(place, words):
+@pytest.mark.parametrize("words", AT_PROMPT)
+def test_the_prompt_tells_of_doubts_once(place, words):
     place.write("a.csv", "day,n\n45425,1\n")
     result = place.run("repl", "-e", AT_PROMPT[words]).exits(0)
     check_equal(result.err.count(words), 1, "warnings")
 
 
-@test
-def a_file_of_almost_a_year_is_said(place):
+def test_a_file_of_almost_a_year_is_said(place):
     months = "Mar Sep Jan Feb".split()
     place.write("in/a", "".join(f"{month} 15 00:00:01 box cron: ran\n" for month in months))
     write(place, 'job:file_stream("in", {format = "syslog", year = 2023}):to_stdout()')
     jobs.run_once(place).exits(0).says('1 record has a time that was guessed.*"Feb 15')
 
 
-@test(each=[0, 3600], sample=2)
-def one_text_in_two_fields_is_said_if_their_hours_differ(place, apart):
+@pytest.mark.parametrize("apart", [0, 3600])
+def test_one_text_in_two_fields_is_said_if_their_hours_differ(place, apart):
     seconds = range(FALL - 10800, FALL + 10800, 900)
     place.write("in/a", "".join(json.dumps({"begun": local(s - apart), "at": local(s)}) + "\n"
                                 for s in seconds))
@@ -257,8 +255,8 @@ DAYS = (("Europe/Berlin", FALL), ("Europe/Berlin", 1711846800), ("Asia/Kathmandu
         ("Australia/Lord_Howe", 1712415600), ("America/Sao_Paulo", 1541300400), ("-03:30", FALL))
 
 
-@test(each=DAYS, sample=2)
-def windows_in_a_zone_have_any_size_that_divides_a_day(place, where):
+@pytest.mark.parametrize("where", DAYS)
+def test_windows_in_a_zone_have_any_size_that_divides_a_day(place, where):
     name, day = where
     zone = datetime.timezone(-datetime.timedelta(minutes=210)) if ":" in name else ZoneInfo(name)
     sizes = (15, 40, 60, 120, 360, 1440)
@@ -277,8 +275,7 @@ def windows_in_a_zone_have_any_size_that_divides_a_day(place, where):
     check_equal(sorted(rows(jobs.run_once(place))), wanted, "the windows")
 
 
-@test
-def two_windows_with_one_local_time_as_their_key_are_said(place):
+def test_two_windows_with_one_local_time_as_their_key_are_said(place):
     database = sqlite3.connect(place / "t.db")
     database.execute("CREATE TABLE t (k, window_start timestamp, value, "
                      "PRIMARY KEY (k, window_start))")
@@ -293,8 +290,7 @@ def two_windows_with_one_local_time_as_their_key_are_said(place):
 
 # --- patterns ---
 
-@test
-def padding_is_said_once_with_its_option(place):
+def test_padding_is_said_once_with_its_option(place):
     place.write("in/a", "INFO  7 up\nERROR 8 down\nWARN  9 slow\n")
     write(place, 'job:file_stream("in", {format = "pattern", pattern = "<level> <n> <rest>"})'
                  ":map(function(e) return e.n end):to_stdout()")
@@ -311,8 +307,8 @@ OWN_CLOCKS = {  # a line; its fields
 }
 
 
-@test(each=OWN_CLOCKS, sample=len(OWN_CLOCKS))
-def a_time_of_day_may_be_a_field_of_its_own(place, pattern):
+@pytest.mark.parametrize("pattern", OWN_CLOCKS)
+def test_a_time_of_day_may_be_a_field_of_its_own(place, pattern):
     line, fields = OWN_CLOCKS[pattern]
     place.write("in/a", line + "\n")
     write(place, f'job:file_stream("in", {{format = "pattern", pattern = "{pattern}"}}):to_stdout()')

@@ -9,10 +9,12 @@ import socket
 import ssl
 import threading
 
+import pytest
+
 import inlet
 import jobs
 from certificates import DATE, Authority, Certificate, x509
-from harness import DEBUG, REPOSITORY, check, check_equal, test, wait_until
+from harness import DEBUG, REPOSITORY, check, check_equal, wait_until
 
 HOST = "127.0.0.1"
 FILES = "certificate_file = 'server.pem', key_file = 'server.key'"
@@ -105,8 +107,8 @@ class ByHand:
 # --- real peers -----------------------------------------------------------------------------------
 
 
-@test(each=LISTENERS)
-def tls_takes_openssl_s_client(place, kind):
+@pytest.mark.parametrize("kind", LISTENERS)
+def test_tls_takes_openssl_s_client(place, kind):
     Authority(place)
     _, request, rows = LISTENERS[kind]
     running = start(place, kind, MUTUAL)
@@ -124,8 +126,7 @@ def tls_takes_openssl_s_client(place, kind):
     check_equal(inlet.rows(place), 2 * rows, "rows")
 
 
-@test(sample=0)
-def tls_takes_curl_for_a_webhook_and_the_dashboard(place):
+def test_tls_takes_curl_for_a_webhook_and_the_dashboard(place):
     authority = Authority(place)
     inlet.write(place, f"listen('https://{HOST}:0/hooks', {{tls = {{{FILES}}}, token = 'k'}})")
     running = place.start("run", "job.lua", "--http", f"https://{HOST}:0", *HTTP_FILES)
@@ -157,8 +158,7 @@ def tls_takes_curl_for_a_webhook_and_the_dashboard(place):
     check_equal(inlet.rows(place), records, "rows")
 
 
-@test(sample=0)
-def tls_tells_a_webhook_whose_certificate_has_brought_a_record(place):
+def test_tls_tells_a_webhook_whose_certificate_has_brought_a_record(place):
     authority = Authority(place)
     authority.issue("gate, 7").write(place, "gate")
     inlet.write(place, LISTENERS["webhook"][0] % f"tls = {{{MUTUAL}}}"
@@ -181,8 +181,7 @@ action(type="omfwd" target="127.0.0.1" port="{1}" protocol="tcp" tcp_framing="oc
 """
 
 
-@test(sample=0)
-def tls_takes_rsyslog_and_refuses_udp(place):
+def test_tls_takes_rsyslog_and_refuses_udp(place):
     unpacked = REPOSITORY / "tools/unpacked"
     place.run("rsyslogd", "-v", program=unpacked).exits(0)
     Certificate("rsyslog", Authority(place).root).write(place, "direct")
@@ -226,8 +225,8 @@ def break_own_files(place, authority, fault):
 FAULTS = ("expired", "another key", "encrypted", "no key", "empty", "cut", "no authority", "missing")
 
 
-@test(each=FAULTS)
-def tls_names_our_wrong_file_at_the_start(place, fault):
+@pytest.mark.parametrize("fault", FAULTS)
+def test_tls_names_our_wrong_file_at_the_start(place, fault):
     message = break_own_files(place, Authority(place), fault)
     inlet.write(place, f"listen('tcp://{HOST}:0', {{tls = {{{MUTUAL}}}}})")
     place.run("run", "job.lua").exits(2).says(f"tcp://{HOST}:0: .*{message}").says_not("listening")
@@ -236,8 +235,9 @@ def tls_names_our_wrong_file_at_the_start(place, fault):
         .exits(2).says(f"--http: .*{message}")
 
 
-@test(each=[((-80, 10), "expires on"), ((1, 90), "is not valid before"), ((-1, 5), None)], sample=0)
-def tls_warns_of_the_dates_of_our_certificate(place, case):
+@pytest.mark.parametrize("case", [
+    ((-80, 10), "expires on"), ((1, 90), "is not valid before"), ((-1, 5), None)])
+def test_tls_warns_of_the_dates_of_our_certificate(place, case):
     days, words = case
     Authority(place).issue("dated", days=days).write(place, "server")
     running = start(place, "tcp")
@@ -248,8 +248,7 @@ def tls_warns_of_the_dates_of_our_certificate(place, case):
                 1 if words else 0, "warnings")
 
 
-@test(sample=0)
-def tls_says_that_our_certificate_has_expired_and_takes_the_next(place):
+def test_tls_says_that_our_certificate_has_expired_and_takes_the_next(place):
     authority = Authority(place)
     context, running = authority.context(), start(place, "tcp")
     old = connect(running, context)
@@ -270,8 +269,7 @@ def tls_says_that_our_certificate_has_expired_and_takes_the_next(place):
         'client refuses the certificate "CN=short".*certificate expired')
 
 
-@test(sample=0)
-def tls_takes_a_client_that_is_one_of_many_in_ca_file(place):
+def test_tls_takes_a_client_that_is_one_of_many_in_ca_file(place):
     """Their names would not fit into the handshake."""
     authority = Authority(place)
     device = Certificate("device").write(place, "device")
@@ -283,8 +281,8 @@ def tls_takes_a_client_that_is_one_of_many_in_ca_file(place):
     inlet.finish(place, running, 1)
 
 
-@test(each=["tcp", "webhook", "dashboard"])
-def tls_names_what_is_wrong_with_a_client(place, kind):
+@pytest.mark.parametrize("kind", ["tcp", "webhook", "dashboard"])
+def test_tls_names_what_is_wrong_with_a_client(place, kind):
     authority = Authority(place)
     old = authority.issue("old", days=(-9, -1)).write(place, "old")
     authority.issue("early", days=(1, 9)).write(place, "early")
@@ -310,8 +308,7 @@ def tls_names_what_is_wrong_with_a_client(place, kind):
     check_equal(inlet.rows(place), [], "rows")
 
 
-@test(sample=0)
-def tls_failures_do_not_flood_the_log(place):
+def test_tls_failures_do_not_flood_the_log(place):
     authority = Authority(place)
     running = start(place, "tcp", MUTUAL)
     for n in range(40):
@@ -322,8 +319,8 @@ def tls_failures_do_not_flood_the_log(place):
     check_equal(result.err.count("which is not in"), 11, "lines")
 
 
-@test(each=LISTENERS)
-def tls_to_a_plain_port_is_said(place, kind):
+@pytest.mark.parametrize("kind", LISTENERS)
+def test_tls_to_a_plain_port_is_said(place, kind):
     authority = Authority(place)
     running = start(place, kind, None)
     hello = ssl.MemoryBIO()
@@ -348,8 +345,8 @@ def stall(running):
     return connection
 
 
-@test(each=["tcp", "webhook"], sample=0)
-def tls_clients_that_stall_keep_nobody_out_and_are_closed(place, kind):
+@pytest.mark.parametrize("kind", ["tcp", "webhook"])
+def test_tls_clients_that_stall_keep_nobody_out_and_are_closed(place, kind):
     authority = Authority(place)
     running = start(place, kind, options="clients = 3")
     stalled = [stall(running) for _ in range(3)]
@@ -360,8 +357,7 @@ def tls_clients_that_stall_keep_nobody_out_and_are_closed(place, kind):
     inlet.finish(place, running, 1).says("when its slot was needed", "TLS handshake in 10 s")
 
 
-@test(sample=0)
-def tls_does_not_close_a_sender_that_has_done_its_part_of_the_handshake(place):
+def test_tls_does_not_close_a_sender_that_has_done_its_part_of_the_handshake(place):
     """It believes that it is connected, and would not send its lines again."""
     context = Authority(place).context()
     running = start(place, "tcp", options="clients = 1")
@@ -377,8 +373,7 @@ def tls_does_not_close_a_sender_that_has_done_its_part_of_the_handshake(place):
     inlet.finish(place, running, 1)
 
 
-@test(sample=0)
-def tls_keeps_the_limit_on_clients_and_the_token(place):
+def test_tls_keeps_the_limit_on_clients_and_the_token(place):
     authority = Authority(place)
     running = start(place, "tcp", options="clients = 1, token = 'k'")
     with connect(running, authority.context()) as first:
@@ -394,8 +389,7 @@ def tls_keeps_the_limit_on_clients_and_the_token(place):
     check_equal(inlet.rows(place), ["tide"], "rows")
 
 
-@test(sample=0)
-def tls_clients_of_a_webhook_wait_for_a_slot(place):
+def test_tls_clients_of_a_webhook_wait_for_a_slot(place):
     context, statuses = Authority(place).context(), []
     running = start(place, "webhook", options="clients = 2")
 
@@ -414,8 +408,7 @@ def tls_clients_of_a_webhook_wait_for_a_slot(place):
     inlet.finish(place, running, 1)
 
 
-@test(sample=0)
-def tls_takes_no_part_of_a_line_however_the_connection_ends(place):
+def test_tls_takes_no_part_of_a_line_however_the_connection_ends(place):
     context = Authority(place).context()
     running = start(place, "tcp")
     for end in "close_notify", "close", "cut", "damage":
@@ -434,8 +427,8 @@ def tls_takes_no_part_of_a_line_however_the_connection_ends(place):
     check_equal(letters.count(b'"half of '), 4, "dead letters")
 
 
-@test(each=["close_notify", "shutdown"], sample=0)
-def tls_answers_a_webhook_whose_client_has_closed_its_half(place, end):
+@pytest.mark.parametrize("end", ["close_notify", "shutdown"])
+def test_tls_answers_a_webhook_whose_client_has_closed_its_half(place, end):
     context = Authority(place).context()
     running = start(place, "webhook")
     for _ in range(20):
@@ -448,9 +441,9 @@ def tls_answers_a_webhook_whose_client_has_closed_its_half(place, end):
     inlet.finish(place, running, 20)
 
 
-@test(each=[{"TIDEMILL_TEST_UNREAD_BYTES": "20000"},
-            {"TIDEMILL_FAILPOINT": "received_write:enospc@1"}], sample=0)
-def tls_loses_nothing_of_senders_that_wait_and_never_read(place, limit):
+@pytest.mark.parametrize("limit", [{"TIDEMILL_TEST_UNREAD_BYTES": "20000"},
+                                   {"TIDEMILL_FAILPOINT": "received_write:enospc@1"}])
+def test_tls_loses_nothing_of_senders_that_wait_and_never_read(place, limit):
     """The first has its lines and its close_notify in one read."""
     context = Authority(place).context()
     running = start(place, "tcp", program=DEBUG, env=limit)
@@ -464,8 +457,7 @@ def tls_loses_nothing_of_senders_that_wait_and_never_read(place, limit):
     check_equal(inlet.rows(place), ["first"] + lines, "rows")
 
 
-@test(sample=0)
-def tls_requests_that_were_acknowledged_survive_kills(place):
+def test_tls_requests_that_were_acknowledged_survive_kills(place):
     context, acknowledged = Authority(place).context(), []
 
     def post(port, first):
@@ -495,8 +487,8 @@ def tls_requests_that_were_acknowledged_survive_kills(place):
 # --- renewal, secrets, reloads --------------------------------------------------------------------
 
 
-@test(each=["tcp", "dashboard"])
-def tls_takes_renewed_files_and_keeps_the_old_while_they_are_broken(place, kind):
+@pytest.mark.parametrize("kind", ["tcp", "dashboard"])
+def test_tls_takes_renewed_files_and_keeps_the_old_while_they_are_broken(place, kind):
     authority = Authority(place)
     context = authority.context()
 
@@ -531,8 +523,7 @@ def tls_takes_renewed_files_and_keeps_the_old_while_they_are_broken(place, kind)
     check_equal(result.err.count('does not match the certificate "CN=third"'), 1, "warnings")
 
 
-@test(sample=0)
-def tls_keys_may_be_credentials_and_reach_no_file(place):
+def test_tls_keys_may_be_credentials_and_reach_no_file(place):
     authority = Authority(place)
     key = authority.server.key_pem()
     place.write("credentials/tls_key", key)
@@ -551,8 +542,8 @@ def tls_keys_may_be_credentials_and_reach_no_file(place):
         check(not path.is_file() or key.splitlines()[1] not in path.read_bytes(), "in {}", path)
 
 
-@test(each=["tcp", "webhook"], sample=0)
-def tls_comes_and_goes_with_reloads_and_the_log_stays(place, kind):
+@pytest.mark.parametrize("kind", ["tcp", "webhook"])
+def test_tls_comes_and_goes_with_reloads_and_the_log_stays(place, kind):
     authority = Authority(place)
     source, request, _ = LISTENERS[kind]
 
@@ -583,8 +574,8 @@ def tls_comes_and_goes_with_reloads_and_the_log_stays(place, kind):
     check_equal(len(list(place.folder.glob(".tidemill/job/received/*"))), 1, "logs")
 
 
-@test(each=["webhook", "dashboard"], sample=0)
-def a_reload_warns_of_tls_files_that_would_fail_the_next_start(place, kind):
+@pytest.mark.parametrize("kind", ["webhook", "dashboard"])
+def test_a_reload_warns_of_tls_files_that_would_fail_the_next_start(place, kind):
     authority = Authority(place)
     running = start(place, kind)
 
@@ -603,8 +594,7 @@ def a_reload_warns_of_tls_files_that_would_fail_the_next_start(place, kind):
         check("warning" not in reload(), "files that are not used any more get a warning")
 
 
-@test(sample=0)
-def tls_socket_text_stream_checks_its_server_and_shows_its_certificate(place):
+def test_tls_socket_text_stream_checks_its_server_and_shows_its_certificate(place):
     authority = Authority(place)
     authority.issue("elsewhere", hosts=[x509.DNSName("a.example")]).write(place, "elsewhere")
     with socket.create_server((HOST, 0)) as server:

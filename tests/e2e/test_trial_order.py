@@ -1,5 +1,6 @@
 """The trial of a reload reaches functions that get their records in the order of time."""
-from harness import test
+import pytest
+
 from test_repair_running import SteppedLedger
 
 ORDERED = """events:event_time("time", {max_delay = "DELAY", idle = "never"}):key_by("key")
@@ -14,8 +15,8 @@ def script(delay, field):
     return ORDERED.replace("DELAY", delay).replace("FIELD", field)
 
 
-@test(each=["1s", "1h"], sample=0)
-def a_mistake_in_the_order_of_time_is_refused(place, delay):
+@pytest.mark.parametrize("delay", ["1s", "1h"])
+def test_a_mistake_in_the_order_of_time_is_refused(place, delay):
     """Of 3,000 records, ten are held, or all."""
     job = SteppedLedger(place, more=script(delay, "value")).start()
     job.step(3000)

@@ -1,7 +1,7 @@
 """Which records a reload's trial has, when none has come for a while."""
 import signal
 
-from harness import check, check_equal, test
+from harness import check, check_equal
 from services import Service, text
 
 FAILS = text("line.no.such")
@@ -13,8 +13,7 @@ def reload(s, script):
     return s.command("reload", "shop")
 
 
-@test
-def a_script_is_tried_on_the_records_before_the_last_reload(place):
+def test_a_script_is_tried_on_the_records_before_the_last_reload(place):
     s = Service(place)
     s.start()
     s.feed("a", 1)
@@ -23,8 +22,7 @@ def a_script_is_tried_on_the_records_before_the_last_reload(place):
     s.feed("a", 3)
 
 
-@test(sample=0)
-def a_reload_says_that_it_had_no_records(place):
+def test_a_reload_says_that_it_had_no_records(place):
     s = Service(place)
     job = s.start()
     s.feed("a", 1)
@@ -36,8 +34,7 @@ def a_reload_says_that_it_had_no_records(place):
     job.signal(signal.SIGHUP).wait_for_text(UNTRIED)
 
 
-@test(sample=0)
-def records_that_fail_anyway_are_not_held_against_later_scripts(place):
+def test_records_that_fail_anyway_are_not_held_against_later_scripts(place):
     s = Service(place, script=FAILS)
     job = s.start()
     s.put("a")

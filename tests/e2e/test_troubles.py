@@ -7,7 +7,9 @@ import re
 import socket
 import threading
 
-from harness import WAIT_S, Skip, check, check_equal, test, wait_until
+import pytest
+
+from harness import WAIT_S, Skip, check, check_equal, wait_until
 from watched import Watched
 from web_server import serve
 from wrong_clock import Clock
@@ -19,8 +21,7 @@ def count_kept(job):
     return sum(entry["count"] for entry in job.json("errors") if "kept_in" in entry)
 
 
-@test
-def a_folder_that_has_gone_is_a_trouble(place):
+def test_a_folder_that_has_gone_is_a_trouble(place):
     job = Watched(place, COPY)
     check_equal((job.json("stats")["troubles"], job.get("/ready")[0]), ([], 200), "at first")
     (place / "in").rename(place / "away")
@@ -30,8 +31,7 @@ def a_folder_that_has_gone_is_a_trouble(place):
     job.is_rid_of("source_down")
 
 
-@test(sample=0)
-def an_input_file_that_cannot_be_opened_is_a_trouble(place):
+def test_an_input_file_that_cannot_be_opened_is_a_trouble(place):
     nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.getuid() == 0 else {}
     place.folder.chmod(0o777)
     for name in "ab":
@@ -48,8 +48,7 @@ def an_input_file_that_cannot_be_opened_is_a_trouble(place):
     wait_until(lambda: job.metric("records_total") == [1], "the file is read")
 
 
-@test(sample=0)
-def a_packed_file_that_is_cut_off_is_a_trouble(place):
+def test_a_packed_file_that_is_cut_off_is_a_trouble(place):
     whole = gzip.compress(b"tide\n" * 100)
     place.write("in/a.gz", whole[:-12])
     job = Watched(place, COPY)
@@ -64,8 +63,8 @@ SERVERS = {
 }
 
 
-@test(each=SERVERS, sample=0)
-def a_server_that_a_source_cannot_reach_is_a_trouble(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_server_that_a_source_cannot_reach_is_a_trouble(place, kind):
     with socket.socket() as server:
         server.bind(("127.0.0.1", 0))
         source = SERVERS[kind].format(port=server.getsockname()[1])
@@ -79,8 +78,7 @@ def a_server_that_a_source_cannot_reach_is_a_trouble(place, kind):
             job.is_rid_of("source_down")
 
 
-@test(sample=0)
-def a_program_that_keeps_failing_is_a_trouble(place):
+def test_a_program_that_keeps_failing_is_a_trouble(place):
     job = Watched(place, 'job:program { "sh", "-c", "test -e good || exit 7; exec sleep 600" }'
                   ':to_files("out")', "--allow", "os")
     job.shows("source_down", "at job.lua:3.*exit code 7", False)
@@ -90,8 +88,7 @@ def a_program_that_keeps_failing_is_a_trouble(place):
     job.running.signal(15).wait().exits(0)
 
 
-@test(sample=0)
-def a_side_table_that_keeps_old_rows_is_a_trouble(place):
+def test_a_side_table_that_keeps_old_rows_is_a_trouble(place):
     place.write("names.csv", "id,name\n1,ann\n")
     job = Watched(place, 'local names = mill.table("names.csv", { key = "id" })\n' + COPY)
     (place / "names.csv").unlink()
@@ -101,8 +98,7 @@ def a_side_table_that_keeps_old_rows_is_a_trouble(place):
     job.is_rid_of("table_stale")
 
 
-@test(sample=0)
-def a_refused_reload_is_a_trouble_until_one_succeeds(place):
+def test_a_refused_reload_is_a_trouble_until_one_succeeds(place):
     job = Watched(place, COPY)
     job.write('error("no such rate")')
     job.command("reload", "--check").exits(1, 2)
@@ -115,8 +111,7 @@ def a_refused_reload_is_a_trouble_until_one_succeeds(place):
     check_equal(job.metric("refused_reloads_total"), [1], "refused reloads")
 
 
-@test(sample=0)
-def a_refused_save_is_a_trouble_until_it_is_taken_back(place):
+def test_a_refused_save_is_a_trouble_until_it_is_taken_back(place):
     job = Watched(place, COPY, "--watch")
     job.write('error("no such rate")')
     job.shows("reload_refused", "reload.*refused.*no such rate")
@@ -124,8 +119,7 @@ def a_refused_save_is_a_trouble_until_it_is_taken_back(place):
     job.is_rid_of("reload_refused")
 
 
-@test(sample=0)
-def dead_letters_of_an_earlier_run_are_a_trouble_until_they_are_moved(place):
+def test_dead_letters_of_an_earlier_run_are_a_trouble_until_they_are_moved(place):
     script = 'job:text_file_stream("in"):map(function(l) return l + 1 end):to_files("out")'
     place.write("in/1", "1\nx\n2\ny\nz\n")
     job = Watched(place, script)
@@ -141,8 +135,7 @@ def dead_letters_of_an_earlier_run_are_a_trouble_until_they_are_moved(place):
     job.is_rid_of("dead_letters_kept")
 
 
-@test(sample=0)
-def the_ids_of_metrics_survive_edits(place):
+def test_the_ids_of_metrics_survive_edits(place):
     script = """local lines = job:text_file_stream("in")
 {}lines:map(string.upper):map(string.{}):filter(string.len):named("some")
    :key_by(string.len):running():count():to_files("out")"""
@@ -173,8 +166,7 @@ def add_numbers(place, first, end):
     place.append("in/1", "".join(f"{n}\n" for n in range(first, end)))
 
 
-@test(sample=0)
-def an_output_that_is_down_is_a_trouble_with_its_backlog(place):
+def test_an_output_that_is_down_is_a_trouble_with_its_backlog(place):
     status = [503]
     with serve(lambda request: request.answer(status[0])) as server:
         job = Watched(place, post_to(server))
@@ -191,8 +183,8 @@ def an_output_that_is_down_is_a_trouble_with_its_backlog(place):
             "sent_rows_total", "backlog_bytes", "backlog_age_seconds")] == [[30], [0], [0]], "it goes")
 
 
-@test(each=["pause", "drop_oldest"], sample=0)
-def a_full_backlog_is_a_trouble(place, when_full):
+@pytest.mark.parametrize("when_full", ["pause", "drop_oldest"])
+def test_a_full_backlog_is_a_trouble(place, when_full):
     status = [503]
     with serve(lambda request: request.answer(status[0])) as server:
         job = Watched(place, post_to(server, f'backlog = "1MiB", when_full = "{when_full}"'))
@@ -212,8 +204,7 @@ def a_full_backlog_is_a_trouble(place, when_full):
                    + job.metric("output_dropped_rows_total")[0] == count, "each row is counted")
 
 
-@test(sample=0)
-def dropped_rows_are_a_trouble_for_a_day(place):
+def test_dropped_rows_are_a_trouble_for_a_day(place):
     clock, status = Clock(place), [503]
     with serve(lambda request: request.answer(status[0])) as server:
         body = post_to(server, 'backlog = "2KiB", when_full = "drop_oldest"').replace(
@@ -233,8 +224,8 @@ def dropped_rows_are_a_trouble_for_a_day(place):
         check_equal(job.metric("output_dropped_rows_total"), dropped, "the counter")
 
 
-@test(each=[(25, True), (6, False)], sample=0)
-def refused_rows_are_a_trouble(place, case):
+@pytest.mark.parametrize("case", [(25, True), (6, False)])
+def test_refused_rows_are_a_trouble(place, case):
     good, is_ready = case
 
     def answer(request):
@@ -253,15 +244,13 @@ def refused_rows_are_a_trouble(place, case):
         job.shows("refused_rows_kept", "refused rows: 12 wait in data/refused")
 
 
-@test(sample=0)
-def a_warning_about_values_is_a_trouble(place):
+def test_a_warning_about_values_is_a_trouble(place):
     place.write("in/1.csv", "item,price\ntea,4\nsalt,1\nTotal,5\n")
     job = Watched(place, 'job:file_stream("in", { format = "csv" }):to_files("out")')
     job.shows("values_doubted", "values: .*1.csv: a row looks like a total")
 
 
-@test(sample=0)
-def a_script_that_fails_in_its_first_batch_leaves_the_counts_of_outputs(place):
+def test_a_script_that_fails_in_its_first_batch_leaves_the_counts_of_outputs(place):
     def answer(request):
         request.answer(400 if 2 in json.loads(request.body) else 200, "not two")
     with serve(answer) as server, socket.socket() as closed:
@@ -280,8 +269,7 @@ def a_script_that_fails_in_its_first_batch_leaves_the_counts_of_outputs(place):
         job.shows("rows_refused", "1 row was refused.*not two")
 
 
-@test(sample=0)
-def a_web_server_that_was_down_is_not_up_because_of_a_reload(place):
+def test_a_web_server_that_was_down_is_not_up_because_of_a_reload(place):
     is_silent, is_asked, ended = threading.Event(), threading.Event(), threading.Event()
 
     def answer(request):
@@ -304,8 +292,7 @@ def a_web_server_that_was_down_is_not_up_because_of_a_reload(place):
         ended.set()
 
 
-@test(sample=0)
-def metrics_are_utf8_whatever_a_folder_is_called(place):
+def test_metrics_are_utf8_whatever_a_folder_is_called(place):
     (place / "caf\udce9").mkdir()
     job = Watched(place, r'job:text_file_stream("caf\233"):to_files("out")')
     check_equal(job.metric("source_up", 'id="text_file_stream:caf\ufffd"'), [1], "the metric")

@@ -2,7 +2,7 @@
 import json
 import re
 
-from harness import check, check_equal, test
+from harness import check, check_equal
 from past_jobs import Job
 
 BODY = """local timed = events:event_time("t", {unit = "s", max_delay = "1m", idle = "never"})
@@ -19,8 +19,7 @@ def records(*times):
     return [{"k": "c", "t": T + t, "n": t} for t in times]
 
 
-@test(sample=0)
-def state_names_the_operator_that_it_shows(place):
+def test_state_names_the_operator_that_it_shows(place):
     job = Job(place, BODY)
     job.once(records(1), "--keep-open")
     shown = job.ask("state", "--json").exits(0).says('state of "spend"; name another.*"total"')
@@ -31,8 +30,7 @@ def state_names_the_operator_that_it_shows(place):
     check("another" not in job.ask("state", "total").exits(0).err, "an operator that is named")
 
 
-@test(sample=0)
-def replay_tells_a_batch_operator_by_operator(place):
+def test_replay_tells_a_batch_operator_by_operator(place):
     job = Job(place, BODY)
     job.once(records(1, 2, 100), "--keep-open")
     job.once(records(200), "--keep-open")
@@ -54,8 +52,7 @@ def replay_tells_a_batch_operator_by_operator(place):
     job.ask("replay", "--key=c", "--operator=nope").exits(1).says('these did: .*"spend".*"total"')
 
 
-@test(sample=0)
-def the_steps_are_listed_once(place):
+def test_the_steps_are_listed_once(place):
     job = Job(place, BODY).start()
     job.feed(records(1))
     said = job.ask("attach", "-e", 'past("nope")').exits(1).err

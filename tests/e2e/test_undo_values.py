@@ -2,8 +2,10 @@
 import json
 import re
 
+import pytest
+
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from repairing import DOUBLES, Ledger
 
 SCALES = "value = value * factor"
@@ -16,8 +18,8 @@ def save(job, mistake=SCALES):
         "local lines", 'local factor = tonumber(mill.arg("factor", "1"))\nlocal lines'))
 
 
-@test(each=["a reload", "a start", "a repair"], sample=0)
-def undo_repair_takes_back_values_and_not_the_text(place, what):
+@pytest.mark.parametrize("what", ["a reload", "a start", "a repair"])
+def test_undo_repair_takes_back_values_and_not_the_text(place, what):
     job = Ledger(place)
     save(job, DOUBLES)
     job.step()
@@ -38,8 +40,7 @@ def undo_repair_takes_back_values_and_not_the_text(place, what):
     end.says("from no values to --set factor=3")
 
 
-@test(sample=0)
-def values_are_taken_back_until_another_text_comes(place):
+def test_values_are_taken_back_until_another_text_comes(place):
     job = Ledger(place)
     save(job)
     for factor in 1, 3:
@@ -53,8 +54,7 @@ def values_are_taken_back_until_another_text_comes(place):
     job.check()
 
 
-@test(sample=0)
-def a_reload_of_values_names_their_first_batch_and_a_start_their_end(place):
+def test_a_reload_of_values_names_their_first_batch_and_a_start_their_end(place):
     job = Ledger(place)
     save(job)
     job.start().step()
@@ -72,8 +72,7 @@ def a_reload_of_values_names_their_first_batch_and_a_start_their_end(place):
     job.run_once().says_not("a reload gave")
 
 
-@test(sample=0)
-def messages_name_the_commands_that_use_the_past(place):
+def test_messages_name_the_commands_that_use_the_past(place):
     windows = 'events:event_time("time"):key_by("key"):tumbling("%s"):count():named("n"):to_files("n")'
     job = Ledger(place, more=windows % "1s")
     job.spoil()

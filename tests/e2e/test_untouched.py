@@ -4,10 +4,12 @@ import json
 import sqlite3
 import struct
 
+import pytest
+
 import jobs
 import oracle
 import untouched
-from harness import SLOW, check_equal, test
+from harness import SLOW, check_equal
 from untouched import PICK, WITH, Number, changed, check_rows, picked, read, without_nulls
 from web_server import serve
 
@@ -89,8 +91,10 @@ ROUTES = {
 }
 
 
-@test(each=[("keep", 1), ("drop", 2)] + [("keep", seed) for seed in range(3, 20 if SLOW else 3)])
-def untouched_fields_pass_each_operator_and_restarts(place, argument):
+@pytest.mark.parametrize(
+    "argument",
+    [("keep", 1), ("drop", 2)] + [("keep", seed) for seed in range(3, 20 if SLOW else 3)])
+def test_untouched_fields_pass_each_operator_and_restarts(place, argument):
     nulls, seed = argument
     given = untouched.lines(300, seed)
     place.write("job.lua", HEAD + "".join(f'{code}:to_files("out/{name}")\n'
@@ -105,14 +109,12 @@ def untouched_fields_pass_each_operator_and_restarts(place, argument):
         check_rows(set(rows) if name == "batch window" else rows, wanted(records), name)
 
 
-@test
-def untouched_fields_reach_standard_output(place):
+def test_untouched_fields_reach_standard_output(place):
     wanted = untouched.write_job(place, ":values():to_stdout()")
     check_rows(place.run(*ONCE).exits(0).out.splitlines(), wanted, "rows")
 
 
-@test
-def untouched_fields_reach_a_web_server(place):
+def test_untouched_fields_reach_a_web_server(place):
     with serve() as server:
         wanted = untouched.write_job(
             place, f":values():to_http {{ url = '{server.url}', format = 'ndjson' }}")
@@ -125,8 +127,7 @@ def select(place, query):
         return connection.execute(query).fetchall()
 
 
-@test
-def untouched_fields_reach_SQLite(place):
+def test_untouched_fields_reach_SQLite(place):
     wanted = untouched.write_job(
         place, ":to_sqlite { file = 'out.db', table = 't', create = true, value = 'v' }")
     place.run(*ONCE).exits(0)
@@ -141,9 +142,9 @@ def write_job(place, body, text, options="", source='format = "json"'):
         {body} return job""")
 
 
-@test(each=["", f":map({WITH})", ":map(function(e) return mill.pick(e, 'n', 's', 'j', 'z') end)"],
-      sample=3)
-def untouched_digits_go_into_columns_of_text_and_SQLite_says_what_it_rounds(place, step):
+@pytest.mark.parametrize("step", [
+    "", f":map({WITH})", ":map(function(e) return mill.pick(e, 'n', 's', 'j', 'z') end)"])
+def test_untouched_digits_go_into_columns_of_text_and_SQLite_says_what_it_rounds(place, step):
     long = "12345678901234567.89"
     write_job(place, f"""source{step}:to_sqlite {{ file = "out.db", table = "t", create = true,
         columns = {{ n = "number", s = "string", j = "json", z = "number" }} }}""",
@@ -162,8 +163,8 @@ DROPPING = {
 }
 
 
-@test(each=list(DROPPING))
-def untouched_nulls_are_dropped_with_one_warning_that_names_the_option(place, name):
+@pytest.mark.parametrize("name", list(DROPPING))
+def test_untouched_nulls_are_dropped_with_one_warning_that_names_the_option(place, name):
     write_job(place, DROPPING[name] + ":to_stdout()",
               '{"n":1}\n' + '{"n":2,"note":null}\n' * 3)
     for option, warnings, has_null in (None, 1, False), ("drop", 0, False), ("keep", 0, True):
@@ -173,8 +174,7 @@ def untouched_nulls_are_dropped_with_one_warning_that_names_the_option(place, na
                      b'"note":null' in result.out), (warnings, warnings, has_null), f"with {option}")
 
 
-@test
-def untouched_sides_of_a_join_do_not_depend_on_which_came_first(place):
+def test_untouched_sides_of_a_join_do_not_depend_on_which_came_first(place):
     left, right = '{"t": 1000, "price": 1.50, "z": null}\n', '{"t": 2000, "r": 1.0}\n'
     for first, second in (left, right), (right, left):
         write_job(place, """local s = source:event_time("t", { max_delay = "10s" })
@@ -191,9 +191,9 @@ def untouched_sides_of_a_join_do_not_depend_on_which_came_first(place):
                     b'{"left":{"price":1.50,"t":1000},"right":{"r":1.0,"t":2000}}\n', "the row")
 
 
-@test(each=["", ":map(mill.copy)", ":map(function(e) return mill.pick(e, 'a', 'b', 'c') end)"],
-      sample=3)
-def untouched_numbers_of_CSV_keep_their_digits(place, step):
+@pytest.mark.parametrize("step", [
+    "", ":map(mill.copy)", ":map(function(e) return mill.pick(e, 'a', 'b', 'c') end)"])
+def test_untouched_numbers_of_CSV_keep_their_digits(place, step):
     write_job(place, f"source{step}:to_stdout()",
               "a;b;c\n12.345.678.901.234.567,89; 1,50 ;007\n1.000;€ 2,0;1e3\n",
               source='format = "csv", types = { a = "number", b = "number", c = "number" }')
@@ -201,8 +201,7 @@ def untouched_numbers_of_CSV_keep_their_digits(place, step):
                 ['{"a":12345678901234567.89,"b":1.50,"c":7}', '{"a":1000,"b":2.0,"c":1e3}'], "rows")
 
 
-@test
-def untouched_fields_of_a_side_table_keep_their_text(place):
+def test_untouched_fields_of_a_side_table_keep_their_text(place):
     place.write("prices.json", '{"k":"a","p":1.50,"q":2,"z":null}\n{"k":"b","p":2.5,"q":3}\n')
     write_job(place, """local prices = mill.table("prices.json", { key = "k" })
         source:map(function(e) return mill.pick(prices[e.k], "p", "q", "z") end):to_stdout()""",
@@ -211,8 +210,8 @@ def untouched_fields_of_a_side_table_keep_their_text(place):
                 ['{"p":1.50,"q":2,"z":null}', '{"p":2.5,"q":3}', '{"p":1.50,"q":2,"z":null}'], "rows")
 
 
-@test(each=("on", "off"))
-def untouched_numbers_of_a_list_keep_their_text_when_they_move(place, jit):
+@pytest.mark.parametrize("jit", ("on", "off"))
+def test_untouched_numbers_of_a_list_keep_their_text_when_they_move(place, jit):
     a, b = "89860012345678901231", "89860012345678901232"  # one Lua number
     write_job(place, """source:map(function(e)
            local shorter, longer, sorted = e.ids, e.ids, e.ids
@@ -227,8 +226,9 @@ def untouched_numbers_of_a_list_keep_their_text_when_they_move(place, jit):
     check_equal(place.run(*ONCE, "--jit", jit).exits(0).out.decode().split(), [row] * 200, "rows")
 
 
-@test(each=["", f":map({WITH})", ":map(function(e) return mill.pick(e, 'a', 'b', 'c', 'd') end)"])
-def untouched_floats_of_msgpack_stay_floats(place, step):
+@pytest.mark.parametrize("step", [
+    "", f":map({WITH})", ":map(function(e) return mill.pick(e, 'a', 'b', 'c', 'd') end)"])
+def test_untouched_floats_of_msgpack_stay_floats(place, step):
     def double(v):
         return b"\xcb" + struct.pack(">d", v)
     record = (b"\x84\xa1a" + double(1) + b"\xa1b\x92\xca" + struct.pack(">f", -3) + b"\x02" +

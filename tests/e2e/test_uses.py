@@ -8,7 +8,7 @@ import json
 import math
 
 import oracle
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 from web_server import serve
 
 SCRIPTS = REPOSITORY / "scripts"
@@ -29,22 +29,19 @@ def data(name):
     return list(csv.DictReader((SCRIPTS / f"data/{name}/{name}.csv").read_text().splitlines()))
 
 
-@test
-def no_example_has_more_than_80_lines(_place):
+def test_no_example_has_more_than_80_lines():
     check_equal([path.name for path in SCRIPTS.glob("*.lua") if path.read_text().count("\n") > 80],
                 [], "longer scripts")
 
 
-@test
-def the_example_posts_both_outages_to_a_webhook(place):
+def test_the_example_posts_both_outages_to_a_webhook(place):
     with serve() as server:
         run(place, "webhook_alerts", "--set", "webhook=HOOK", env={"HOOK": server.url})
     check_equal([json.loads(request.body)["text"].split(":")[0] for request in server.requests],
                 ["payment is failing", "payment has recovered"] * 2, "alerts")
 
 
-@test
-def the_example_recommends_what_was_seen_together(place):
+def test_the_example_recommends_what_was_seen_together(place):
     run(place, "recommend")
     seen, together = collections.defaultdict(set), collections.defaultdict(collections.Counter)
     for view in data("views"):
@@ -58,8 +55,7 @@ def the_example_recommends_what_was_seen_together(place):
                     [(n, n) for _, n in counts.most_common(3)], item)
 
 
-@test
-def the_example_learns_the_weights_that_made_the_labels(place):
+def test_the_example_learns_the_weights_that_made_the_labels(place):
     run(place, "logistic_regression")
     first, *_, last = rows(place)
     check(last["log_loss"] < 0.7 * first["log_loss"] and last["error"] < 0.1, "at last {}", last)
@@ -68,8 +64,7 @@ def the_example_learns_the_weights_that_made_the_labels(place):
     check(cosine > 0.98, "it learned {}", learned)
 
 
-@test
-def the_example_finds_the_centers_that_made_the_points(place):
+def test_the_example_finds_the_centers_that_made_the_points(place):
     run(place, "kmeans")
     _, jump, *_, last = rows(place)
     check(1.5 < last["error"] < 2.5 < jump["error"], "the variance is 2, but: {}", rows(place))
@@ -77,8 +72,7 @@ def the_example_finds_the_centers_that_made_the_points(place):
         check(any(math.dist(made, (c["x"], c["y"])) < 0.6 for c in last["centers"]), "{}", last)
 
 
-@test
-def the_example_averages_trades_and_finds_the_two_wild_ones(place):
+def test_the_example_averages_trades_and_finds_the_two_wild_ones(place):
     run(place, "trades")
     windows = collections.defaultdict(list)
     for trade, back in itertools.product(data("trades"), range(5)):
@@ -91,16 +85,14 @@ def the_example_averages_trades_and_finds_the_two_wild_ones(place):
     check_equal(sorted(row["price"] for row in rows(place, "out/outliers")), [4.2, 109], "outliers")
 
 
-@test
-def the_example_reports_the_sick_patient_but_not_the_slipped_sensor(place):
+def test_the_example_reports_the_sick_patient_but_not_the_slipped_sensor(place):
     run(place, "patients")
     check_equal(sorted((row["patient"], row["sign"], row["status"]) for row in rows(place)),
                 [("bed-2", "oxygen", "low"), ("bed-2", "oxygen", "normal"),
                  ("bed-2", "pulse", "high"), ("bed-2", "pulse", "normal")], "changes")
 
 
-@test
-def the_example_predicts_when_the_worn_pump_must_stop(place):
+def test_the_example_predicts_when_the_worn_pump_must_stop(place):
     run(place, "machines")
     check_equal({row[0] for row in rows(place)}, {"pump"}, "machines")
     # It ends at 4.5 mm/s, and rises by 0.25 an hour.

@@ -4,10 +4,12 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 import bad_scripts
 import jobs
 import reloading
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from reloading import STATES, Live, check_totals
 
 
@@ -47,8 +49,8 @@ def removed(path, text):
     path.write_text(text)
 
 
-@test(each=[in_place, renamed, backed_up, twice, in_halves, removed])
-def a_saved_script_takes_over(place, save):
+@pytest.mark.parametrize("save", [in_place, renamed, backed_up, twice, in_halves, removed])
+def test_a_saved_script_takes_over(place, save):
     with Live(place, STATES, words=["--watch"], lines_s=1000) as job:
         for _ in range(3):
             save(place / "job.lua", job.text())
@@ -58,8 +60,7 @@ def a_saved_script_takes_over(place, save):
     check_totals(place, job.check())
 
 
-@test
-def a_saved_module_takes_over(place):
+def test_a_saved_module_takes_over(place):
     place.write("moon.lua", "return '1 '")
     body = ("local moon = require 'moon'\n"
             "lines:map(function(line) return moon .. line end):to_files('moon')")
@@ -73,8 +74,9 @@ def a_saved_module_takes_over(place):
     job.check([1])
 
 
-@test(each=["a syntax error", "a field that is not there", "a stateful operator is gone"])
-def a_wrong_script_is_said_and_the_next_one_runs(place, what):
+@pytest.mark.parametrize("what", [
+    "a syntax error", "a field that is not there", "a stateful operator is gone"])
+def test_a_wrong_script_is_said_and_the_next_one_runs(place, what):
     body, _, patterns, *options = bad_scripts.BAD[what]
     with Live(place, STATES, words=["--watch"]) as job:
         job.save(body, *options)
@@ -88,8 +90,7 @@ def a_wrong_script_is_said_and_the_next_one_runs(place, what):
     check_totals(place, job.check([1, 3]))
 
 
-@test
-def of_many_scripts_the_last_one_runs(place):
+def test_of_many_scripts_the_last_one_runs(place):
     with Live(place, STATES, words=["--watch"]) as job:
         for n in range(30):
             job.save(bad_scripts.BAD["an error for each record"][0] if n % 3 == 1 else None)
@@ -101,8 +102,7 @@ def of_many_scripts_the_last_one_runs(place):
     check_totals(place, job.check())
 
 
-@test
-def a_script_that_is_saved_while_the_job_ends_is_the_next_start_s(place):
+def test_a_script_that_is_saved_while_the_job_ends_is_the_next_start_s(place):
     with Live(place, STATES, words=["--watch"]) as job:
         job.save()
         job.running.signal(signal.SIGTERM).wait().exits(0)
@@ -114,8 +114,7 @@ def a_script_that_is_saved_while_the_job_ends_is_the_next_start_s(place):
     check_totals(place, job.check())
 
 
-@test
-def a_job_that_fails_waits_for_the_next_save(place):
+def test_a_job_that_fails_waits_for_the_next_save(place):
     """At its start, and in a batch."""
     place.write("in/a", "good\nbad\n")
     body = "lines:map(function(line) {} return line end):to_files('out', {{format = 'text'}})"
@@ -132,8 +131,8 @@ def a_job_that_fails_waits_for_the_next_save(place):
     check_equal(jobs.lines_out(place), [b"good", b"bad"], "rows")
 
 
-@test(each=["SIGINT", "SIGTERM"])
-def who_waits_for_a_save_can_be_stopped(place, name):
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM"])
+def test_who_waits_for_a_save_can_be_stopped(place, name):
     jobs.script(place, "lines:mop()")
     time.sleep(0.05)  # a file that is hardly older than the start counts as saved since
     processors = os.sched_getaffinity(0)
@@ -148,8 +147,7 @@ def who_waits_for_a_save_can_be_stopped(place, name):
         os.sched_setaffinity(0, processors)
 
 
-@test
-def a_script_that_somebody_else_brought_is_watched(place):
+def test_a_script_that_somebody_else_brought_is_watched(place):
     """`tidemill reload` had another file."""
     with Live(place, STATES, words=["--watch"]) as job:
         place.write("new.lua", job.text())
@@ -164,8 +162,7 @@ def a_script_that_somebody_else_brought_is_watched(place):
     check_totals(place, job.check())
 
 
-@test
-def undo_goes_back_to_the_script_before(place):
+def test_undo_goes_back_to_the_script_before(place):
     with Live(place, STATES) as job:
         job.reload()
         place.run("undo", "job").exits(0)

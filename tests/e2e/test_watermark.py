@@ -5,10 +5,12 @@ import re
 import time
 import urllib.request
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 HOUR = 3600000
 OLD = 1700000040000  # a whole minute
@@ -67,8 +69,8 @@ def stall(job, ms, since=OLD):
 
 # --- silence ---
 
-@test(each=("tumbling('100ms')", "sliding('100ms', '50ms')", "session('100ms')"))
-def a_stall_loses_only_records_of_windows_that_gave_a_result(place, window):
+@pytest.mark.parametrize("window", ("tumbling('100ms')", "sliding('100ms', '50ms')", "session('100ms')"))
+def test_a_stall_loses_only_records_of_windows_that_gave_a_result(place, window):
     write_job(place, f":key_by(function(e) return e.k end):{window}:count():to_files('out')",
               "idle = '50ms'")
     running = start(place)
@@ -83,8 +85,7 @@ def a_stall_loses_only_records_of_windows_that_gave_a_result(place, window):
     check_equal(total, 16 if "sliding" in window else 8, "counted after the stall")
 
 
-@test(sample=0)
-def the_clock_does_not_move_the_watermark_towards_a_far_end(place):
+def test_the_clock_does_not_move_the_watermark_towards_a_far_end(place):
     write_job(place, ":key_by(function(e) return e.k end):session('1h'):count():to_files('out')",
               "idle = '50ms'")
     running = start(place)
@@ -93,8 +94,7 @@ def the_clock_does_not_move_the_watermark_towards_a_far_end(place):
     check_equal(event_time(place)["watermark"], OLD, "the watermark")
 
 
-@test(sample=0)
-def a_stall_loses_nothing_with_correct_for(place):
+def test_a_stall_loses_nothing_with_correct_for(place):
     write_job(place, ":key_by(function(e) return e.k end):tumbling('100ms', {correct_for = '50ms'})"
               ":count():values():to_files('out')", "idle = '50ms'")
     running = start(place)
@@ -105,8 +105,7 @@ def a_stall_loses_nothing_with_correct_for(place):
     check_equal(oracle.part_rows(place / "out"), [1, 2], "rows")
 
 
-@test(sample=0)
-def the_watermark_steps_to_a_timer_and_no_further(place):
+def test_the_watermark_steps_to_a_timer_and_no_further(place):
     write_job(place, """:key_by(function(e) return e.k end):map_with_state(function(_, e, state)
         if not e then return state.time end
         state:update(true)
@@ -133,8 +132,8 @@ WITHOUT_ROWS = {
 }
 
 
-@test(each=tuple(WITHOUT_ROWS), sample=0)
-def a_stall_loses_nothing_where_time_gives_no_row(place, name):
+@pytest.mark.parametrize("name", tuple(WITHOUT_ROWS))
+def test_a_stall_loses_nothing_where_time_gives_no_row(place, name):
     steps, rows = WITHOUT_ROWS[name]
     write_job(place, steps, "idle = '50ms'")
     running = start(place)
@@ -145,8 +144,7 @@ def a_stall_loses_nothing_where_time_gives_no_row(place, name):
     check_equal(oracle.part_rows(place / "out"), rows, "rows")
 
 
-@test(sample=0)
-def an_outer_join_goes_on_after_a_stall(place):
+def test_an_outer_join_goes_on_after_a_stall(place):
     write_job(place, JOIN % "left_outer_join", "idle = '50ms'")
     running = start(place)
     feed(running, lines([OLD]))
@@ -160,8 +158,7 @@ def an_outer_join_goes_on_after_a_stall(place):
     check_equal(len(oracle.part_rows(place / "out")), 2, "rows")
 
 
-@test(sample=0)
-def without_idle_a_stall_loses_nothing_and_new_files_close_windows(place):
+def test_without_idle_a_stall_loses_nothing_and_new_files_close_windows(place):
     write_job(place, COUNT % "100ms", "idle = 'never'")
     running = start(place)
     feed(running, lines([OLD]))
@@ -180,8 +177,8 @@ def with_fast_device(first, steps):
             for step in steps for device in range(12)]
 
 
-@test(each=(1000, 1), sample=1)
-def one_fast_device_makes_no_record_late(place, batch):
+@pytest.mark.parametrize("batch", (1000, 1))
+def test_one_fast_device_makes_no_record_late(place, batch):
     first = now_ms() - 180000
     write_job(place, COUNT % "1m", source=f"max_records_per_batch = {batch}")
     times = with_fast_device(first, range(18))
@@ -199,8 +196,7 @@ def one_fast_device_makes_no_record_late(place, batch):
     jobs.run_once(place).exits(0).says_not("late")
 
 
-@test(sample=0)
-def the_clock_does_not_start_from_a_fast_device(place):
+def test_the_clock_does_not_start_from_a_fast_device(place):
     write_job(place, COUNT % "1h", "idle = '50ms'")
     running = start(place, "--http", "0")
     first = running.now_ms()
@@ -220,8 +216,7 @@ def the_clock_does_not_start_from_a_fast_device(place):
     running.signal(15).wait().says_not("late")
 
 
-@test
-def a_feed_that_is_ahead_as_a_whole_closes_its_windows(place):
+def test_a_feed_that_is_ahead_as_a_whole_closes_its_windows(place):
     first = now_ms() // 60000 * 60000 + 2 * HOUR
     write_job(place, COUNT % "1m")
     place.write("in/1.json", lines([first, first + 61000]))
@@ -231,8 +226,7 @@ def a_feed_that_is_ahead_as_a_whole_closes_its_windows(place):
     jobs.run_once(place).exits(0).says("1 record was late.* by the record at in/1.json:2 .*max_ahead")
 
 
-@test
-def the_end_of_once_covers_the_punctual_windows_after_an_outer_join(place):
+def test_the_end_of_once_covers_the_punctual_windows_after_an_outer_join(place):
     first = now_ms() // 1000 * 1000
     write_job(place, (JOIN % "left_outer_join").split(":map(")[0] + COUNT.replace("e.k", "1") % "1s")
     place.write("in/1.json", lines([first, first + 2 * HOUR]))
@@ -244,8 +238,8 @@ def the_end_of_once_covers_the_punctual_windows_after_an_outer_join(place):
 
 # --- max_jump ---
 
-@test(each=((500, 3), (7, 1), (100000, 2)), sample=1)
-def max_jump_follows_a_gap_but_no_fast_device(place, batch_and_workers):
+@pytest.mark.parametrize("batch_and_workers", ((500, 3), (7, 1), (100000, 2)))
+def test_max_jump_follows_a_gap_but_no_fast_device(place, batch_and_workers):
     batch, workers = batch_and_workers
     times = with_fast_device(OLD, [*range(100), *range(5000, 5100)])
     write_job(place, COUNT % "1m", "max_jump = '10m'", f"max_records_per_batch = {batch}",
@@ -264,8 +258,7 @@ def run_away(place):
     jobs.run_once(place, "job.lua", "--keep-open").exits(0)
 
 
-@test
-def the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place):
+def test_the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place):
     run_away(place)
     place.write("in/2.json", lines([OLD + 60000]))
     jobs.run_once(place, "job.lua", "--keep-open").exits(0).says(
@@ -285,8 +278,7 @@ def the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place
     jobs.run_once(place, *reset).exits(0).says("watermark is reset")
 
 
-@test(sample=0)
-def a_reload_does_not_repeat_the_option_of_the_start(place):
+def test_a_reload_does_not_repeat_the_option_of_the_start(place):
     run_away(place)
     running = start(place, "--reset-time", "event_time")
     feed(running, lines([OLD + 60000]))
@@ -295,8 +287,7 @@ def a_reload_does_not_repeat_the_option_of_the_start(place):
     check_equal(event_time(place)["watermark"], OLD + 60000, "the watermark")
 
 
-@test(sample=0)
-def a_reload_takes_the_watermark_back_and_a_kill_keeps_that(place):
+def test_a_reload_takes_the_watermark_back_and_a_kill_keeps_that(place):
     run_away(place)
     running = start(place)
     feed(running, lines([OLD + 2 * HOUR]))

@@ -1,9 +1,11 @@
 """Watermarks of feeds with several faults at once: rotated files, old and fast devices, a pause of
 one partition, and stalls under operators that only forget."""
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 from test_watermark import (COUNT, HOUR, OLD, event_time, feed, lines, now_ms, stall, start,
                             write_job)
 
@@ -16,8 +18,8 @@ def check_none_late(running):
     check("late" not in running.signal(15).wait().err, "records were late: {}", running.err())
 
 
-@test(each=["rotated", "sorted by name"], sample=0)
-def without_idle_an_old_file_holds_nothing(place, how):
+@pytest.mark.parametrize("how", ["rotated", "sorted by name"])
+def test_without_idle_an_old_file_holds_nothing(place, how):
     write_job(place, COUNT % "1s", "idle = 'never'", "" if how == "rotated" else "order = 'name'",
               'batch = "300ms"')
     place.write("in/1.json", lines([OLD]))
@@ -32,8 +34,7 @@ def without_idle_an_old_file_holds_nothing(place, how):
     check_equal(event_time(place)["watermark"], OLD + 9000, "the watermark")
 
 
-@test
-def without_idle_a_file_that_lags_is_waited_for_between_runs(place):
+def test_without_idle_a_file_that_lags_is_waited_for_between_runs(place):
     write_job(place, COUNT % "1m", "idle = 'never'")
     place.write("in/fast.json", lines([OLD, OLD + HOUR]))
     place.write("in/slow.json", lines([OLD], "b"))
@@ -44,8 +45,7 @@ def without_idle_a_file_that_lags_is_waited_for_between_runs(place):
                 [[b"a", 1], [b"b", 2]], "the closed windows")
 
 
-@test(sample=0)
-def the_warning_names_a_first_record_that_was_ahead(place):
+def test_the_warning_names_a_first_record_that_was_ahead(place):
     write_job(place, COUNT % "100ms", "idle = '50ms'")
     running = start(place)
     ahead = running.now_ms() + 3 * HOUR
@@ -55,8 +55,8 @@ def the_warning_names_a_first_record_that_was_ahead(place):
     running.signal(15).wait().says("by the record at in/a.json:1 .*max_ahead.*--reset-time")
 
 
-@test(each=["300000", "state.time / 1000 + 300"])
-def a_timer_in_1970_is_said(place, time):
+@pytest.mark.parametrize("time", ["300000", "state.time / 1000 + 300"])
+def test_a_timer_in_1970_is_said(place, time):
     write_job(place, ":key_by(function(e) return e.k end):map_with_state(function(_, _, state) "
                      f"if not state.woke_at then state:update(1) state:wake_at({time}) end end, "
                      "{order = 'time'}):to_files('out')")
@@ -64,8 +64,7 @@ def a_timer_in_1970_is_said(place, time):
     jobs.run_once(place).exits(0).says("wake_at.* in 1970.*state.time")
 
 
-@test
-def a_device_in_the_year_2000_does_not_stop_a_feed_that_is_ahead(place):
+def test_a_device_in_the_year_2000_does_not_stop_a_feed_that_is_ahead(place):
     write_job(place, COUNT % "1s", "idle = '1ms'")
     place.write("in/a.json", "")
     for run in range(5):
@@ -75,8 +74,7 @@ def a_device_in_the_year_2000_does_not_stop_a_feed_that_is_ahead(place):
     check(b"a" in [row[0] for row in oracle.part_rows(place / "out")], "no window has closed")
 
 
-@test
-def the_backlog_of_a_fast_device_makes_no_record_late(place):
+def test_the_backlog_of_a_fast_device_makes_no_record_late(place):
     write_job(place, COUNT % "10s", "max_delay = '5s'")
     backlog = range(now_ms() - 3 * HOUR, now_ms(), 10000)
     place.write("in/a.json", "".join(lines([t]) + lines([t + 2 * HOUR], "fast") for t in backlog))
@@ -85,8 +83,7 @@ def the_backlog_of_a_fast_device_makes_no_record_late(place):
     check("late" not in keep_open(place).err, "the record was late")
 
 
-@test
-def the_warning_tells_how_far_a_device_is_ahead(place):
+def test_the_warning_tells_how_far_a_device_is_ahead(place):
     write_job(place, COUNT % "1s")
     place.write("in/a.json", lines([now_ms() + 45000]))
     keep_open(place)
@@ -94,8 +91,7 @@ def the_warning_tells_how_far_a_device_is_ahead(place):
     keep_open(place).says(r"is \d\d s ahead of the machine's clock")
 
 
-@test(sample=0)
-def max_jump_believes_a_partition_that_comes_back_to_the_others(place):
+def test_max_jump_believes_a_partition_that_comes_back_to_the_others(place):
     write_job(place, COUNT % "1m", "max_jump = '10m', idle = '1h'")
     running = start(place)
     feed(running, lines(range(OLD, OLD + 2000)), "in/b.json")
@@ -114,8 +110,8 @@ FORGETTING = {
 }
 
 
-@test(each=list(FORGETTING), sample=0)
-def what_is_only_forgotten_does_not_move_the_watermark(place, name):
+@pytest.mark.parametrize("name", list(FORGETTING))
+def test_what_is_only_forgotten_does_not_move_the_watermark(place, name):
     def pairs(first, end):
         return lines(t + i for t in range(OLD + first, OLD + end, 100) for i in (0, 1))
     write_job(place, FORGETTING[name], "idle = '50ms'")
@@ -126,8 +122,7 @@ def what_is_only_forgotten_does_not_move_the_watermark(place, name):
     check_none_late(running)
 
 
-@test(sample=0)
-def an_outer_join_keeps_what_the_clock_has_passed_without_a_row(place):
+def test_an_outer_join_keeps_what_the_clock_has_passed_without_a_row(place):
     write_job(place, SIDES.replace("KEY", "1").replace("10s", "100ms"), "idle = '50ms'")
     running = start(place)
     feed(running, lines([OLD + 1]))
@@ -138,8 +133,7 @@ def an_outer_join_keeps_what_the_clock_has_passed_without_a_row(place):
     check_equal(oracle.part_rows(place / "out"), [1], "left records alone")
 
 
-@test
-def correct_for_warns_of_what_refuses_late_records_before_it(place):
+def test_correct_for_warns_of_what_refuses_late_records_before_it(place):
     write_job(place, ":key_by(function(e) return e.k end):in_time_order()"
                      ":tumbling('1m', {correct_for = '1h'}):count():to_files('out')")
     place.write("in/a.json", "")

@@ -9,8 +9,10 @@ import random
 import re
 import socket
 
+import pytest
+
 import inlet
-from harness import DEBUG, SLOW, check, check_equal, test, wait_until
+from harness import DEBUG, SLOW, check, check_equal, wait_until
 
 URL = "'http://127.0.0.1:0/hooks'"
 
@@ -23,8 +25,7 @@ def post(running, body, path="/hooks", method="POST", **headers):
             return client.getresponse().status
 
 
-@test
-def a_webhook_takes_objects_and_refuses_the_rest(place):
+def test_a_webhook_takes_objects_and_refuses_the_rest(place):
     inlet.write(place, f"listen({URL}):map(function(e) return e.n end)")
     running = inlet.start(place)
     for body in ('{\n "n": 1\n}', '[{"n":2}, {"n":3}]', '{"n":4}\r\n{"n":5}', "", "[]"):
@@ -38,8 +39,7 @@ def a_webhook_takes_objects_and_refuses_the_rest(place):
     check_equal(inlet.rows(place), [1, 2, 3, 4, 5], "rows")
 
 
-@test
-def a_webhook_has_its_token_in_a_header_or_the_url(place):
+def test_a_webhook_has_its_token_in_a_header_or_the_url(place):
     inlet.write(place, f"listen({URL}, {{format = 'text', token = mill.secret('T')}})")
     running = inlet.start(place, env={"T": "a/b+c"})
     check_equal([post(running, ""), post(running, "", "/hooks?token=a"),
@@ -51,16 +51,15 @@ def a_webhook_has_its_token_in_a_header_or_the_url(place):
     check_equal(inlet.rows(place), ["1", "2", "3"], "rows")
 
 
-@test(each=["received_write:kill@1", "received_write:eio@1"])
-def a_webhook_that_is_not_stored_is_not_acknowledged(place, failpoint):
+@pytest.mark.parametrize("failpoint", ["received_write:kill@1", "received_write:eio@1"])
+def test_a_webhook_that_is_not_stored_is_not_acknowledged(place, failpoint):
     inlet.write(place, f"listen({URL})")
     running = inlet.start(place, program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoint})
     check(post(running, "{}") in (None, 503), "it was acknowledged")
     running.wait(may_die=True).exits(1, -9)
 
 
-@test
-def a_reload_changes_and_removes_sources_that_listen(place):
+def test_a_reload_changes_and_removes_sources_that_listen(place):
     def write_job(token):
         inlet.write(place, f"listen({URL}, {{token = '{token}'}}):union("
                            f"job:listen('syslog://127.0.0.1:0', {{token = '{token}'}}),"
@@ -78,8 +77,7 @@ def a_reload_changes_and_removes_sources_that_listen(place):
     inlet.finish(place, running, 1)
 
 
-@test
-def a_reload_changes_the_protocol_of_a_port(place):
+def test_a_reload_changes_the_protocol_of_a_port(place):
     with socket.socket() as reserved:  # it does not listen, but keeps other tests off the port
         reserved.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         reserved.bind(("127.0.0.1", 0))
@@ -92,8 +90,7 @@ def a_reload_changes_the_protocol_of_a_port(place):
     inlet.finish(place, running, 1)
 
 
-@test
-def acknowledged_webhooks_survive_kills_and_reloads(place):
+def test_acknowledged_webhooks_survive_kills_and_reloads(place):
     numbers, acknowledged, chance = itertools.count(), [], random.Random(2)
 
     def send(running):

@@ -6,11 +6,13 @@ import random
 import subprocess
 import time
 
+import pytest
+
 import jobs
 import oracle
 import stepping
 import windows_oracle
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 
 PARSE = ("local function parse(line) return line:match('^(%S+) (%d+) (%d+)$') end\n"
          "local timed = lines:event_time(function(line) local _, t = parse(line) return t end,"
@@ -82,8 +84,8 @@ def late_lines(place, name="job"):
 COMBINATIONS = [f"{w} {a}" for w in WINDOWS for a in AGGREGATES]
 
 
-@test(each=COMBINATIONS)
-def windows_are_what_the_oracle_says(place, combination):
+@pytest.mark.parametrize("combination", COMBINATIONS)
+def test_windows_are_what_the_oracle_says(place, combination):
     window, aggregate = combination.rsplit(" ", 1)
     text, make = WINDOWS[window]
     write_job(place, text, AGGREGATES[aggregate])
@@ -101,8 +103,8 @@ def windows_are_what_the_oracle_says(place, combination):
         check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test(each=["tumbling", "sliding", "session"])
-def the_order_of_rows_does_not_depend_on_the_workers(place, name):
+@pytest.mark.parametrize("name", ["tumbling", "sliding", "session"])
+def test_the_order_of_rows_does_not_depend_on_the_workers(place, name):
     text, _ = WINDOWS[name]
     write_job(place, text, "list()")
     make_files(place, seed=3)
@@ -114,8 +116,8 @@ def the_order_of_rows_does_not_depend_on_the_workers(place, name):
     check(came[0] == came[1] == came[2], "the rows differ")
 
 
-@test(each=["tumbling", "sliding", "session"])
-def two_runs_that_keep_windows_open_are_as_one(place, name):
+@pytest.mark.parametrize("name", ["tumbling", "sliding", "session"])
+def test_two_runs_that_keep_windows_open_are_as_one(place, name):
     text, make = WINDOWS[name]
     write_job(place, text, "sum()", delay=200)
     make_files(place, seed=1, files=2)
@@ -129,8 +131,7 @@ def two_runs_that_keep_windows_open_are_as_one(place, name):
     check_rows(place, rows)
 
 
-@test
-def the_end_of_the_input_closes_what_an_earlier_run_left_open(place):
+def test_the_end_of_the_input_closes_what_an_earlier_run_left_open(place):
     write_job(place, "tumbling('100ms')", "count()")
     make_files(place, seed=1, files=1, lines=30)
     jobs.run_once(place, "job.lua", "--keep-open").exits(0).says("6 windows are open")
@@ -140,8 +141,8 @@ def the_end_of_the_input_closes_what_an_earlier_run_left_open(place):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test(each=["left_outer_join(none, {within = '1s'})", "join_latest(none)"])
-def the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, join):
+@pytest.mark.parametrize("join", ["left_outer_join(none, {within = '1s'})", "join_latest(none)"])
+def test_the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, join):
     jobs.script(place, PARSE.replace("@DELAY@", "20") + "local none = keyed:filter(function() end)\n"
                 f"keyed:{join}:to_files('out')")
     make_files(place, seed=1, files=1, lines=30)
@@ -152,8 +153,7 @@ def the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, join)
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test
-def the_watermark_goes_to_the_end_of_the_last_window_and_not_beyond(place):
+def test_the_watermark_goes_to_the_end_of_the_last_window_and_not_beyond(place):
     write_job(place, "tumbling('100ms')", "count()", delay=0)
     place.write("in/a", "k 5 1\nk 120 1\n")
     jobs.run_once(place).exits(0)
@@ -164,8 +164,7 @@ def the_watermark_goes_to_the_end_of_the_last_window_and_not_beyond(place):
                 [b"k", 1, {b"start_ms": 200, b"end_ms": 300}], "the last row")
 
 
-@test
-def of_eight_shards_of_one_hour_nothing_is_late(place):
+def test_of_eight_shards_of_one_hour_nothing_is_late(place):
     chance = random.Random(8)
     for shard in range(8):
         times = sorted(chance.randint(0, 3600000) for _ in range(2000))
@@ -179,8 +178,7 @@ def of_eight_shards_of_one_hour_nothing_is_late(place):
     check_rows(place, rows)
 
 
-@test
-def files_in_order_of_their_names_do_not_hold_the_watermark(place):
+def test_files_in_order_of_their_names_do_not_hold_the_watermark(place):
     """The first window closes before the last file is read: its row is in an early part."""
     for n in range(6):
         lines = "".join(f"k {n * 1000 + i * 10} 1\n" for i in range(100))
@@ -195,8 +193,7 @@ def files_in_order_of_their_names_do_not_hold_the_watermark(place):
     check(len(oracle.parts_of(place / "out")) > 1, "all windows closed in one epoch")
 
 
-@test
-def a_window_whose_input_went_quiet_closes_by_the_idle_rule(place):
+def test_a_window_whose_input_went_quiet_closes_by_the_idle_rule(place):
     body = ("lines:event_time(function(l) return l:match('%d+') end,"
             " {max_delay = '50ms', idle = '300ms'})"
             ":map_to_pair(function(l) return l:match('%a+'), 1 end)"
@@ -213,8 +210,7 @@ def a_window_whose_input_went_quiet_closes_by_the_idle_rule(place):
     check_equal(late_lines(place), [], "late records")
 
 
-@test
-def an_open_window_outlives_a_stop_without_once(place):
+def test_an_open_window_outlives_a_stop_without_once(place):
     jobs.script(place, PARSE.replace("@DELAY@", "20") + "lines:to_files('seen')\n"
                 "keyed:tumbling('3600000ms'):count():to_files('out')", 'batch = "50ms"')
     place.write("in/a", "k 10 1\nk 20 1\n")
@@ -228,8 +224,7 @@ def an_open_window_outlives_a_stop_without_once(place):
                 [[b"k", 2, {b"start_ms": 0, b"end_ms": 3600000}]], "rows")
 
 
-@test
-def a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
+def test_a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
     write_job(place, "tumbling('1000ms')", "count()", delay=0)
     now = int(time.time() * 1000)
     day = 24 * 3600 * 1000
@@ -245,8 +240,7 @@ def a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
                 "records counted on the virtual clock")
 
 
-@test
-def the_oldest_late_records_go_when_there_are_too_many(place):
+def test_the_oldest_late_records_go_when_there_are_too_many(place):
     write_job(place, "tumbling('10ms')", "count()", delay=0)
     place.write("in/00", "k 1000000 1\n")
     for n in range(1, 6):
@@ -268,8 +262,7 @@ def the_oldest_late_records_go_when_there_are_too_many(place):
     result.says("late records have more than")
 
 
-@test
-def late_records_that_are_dropped_leave_no_file(place):
+def test_late_records_that_are_dropped_leave_no_file(place):
     write_job(place, "tumbling('10ms')", "count()", delay=0, options='late = "drop"')
     place.write("in/a", "k 1000 1\n")
     jobs.run_once(place).exits(0)
@@ -279,8 +272,7 @@ def late_records_that_are_dropped_leave_no_file(place):
     check_equal(len(oracle.part_rows(place / "out")), 1, "rows")
 
 
-@test(sample=0)
-def lists_stay_lists_in_compiled_loops(place):
+def test_lists_stay_lists_in_compiled_loops(place):
     """What was compiled once lost its place in a list of two, in one run of seven: it counted
     wrong, and the list was written as an object."""
     write_job(place, "tumbling('100ms')", AGGREGATES["aggregate"])
@@ -293,8 +285,7 @@ def lists_stay_lists_in_compiled_loops(place):
         check_equal(wrong, [], "rows without a list")
 
 
-@test
-def windows_of_another_size_are_refused(place):
+def test_windows_of_another_size_are_refused(place):
     write_job(place, "tumbling('100ms')", "count()")
     place.write("in/a", "k 5 1\n")
     jobs.run_once(place, "job.lua", "--keep-open").exits(0)
@@ -314,8 +305,7 @@ def event_job(place, body, to_files=":to_files('out')"):
                        ":tumbling('10s'):count()" + to_files)
 
 
-@test
-def an_event_time_of_another_name_keeps_its_windows(place):
+def test_an_event_time_of_another_name_keeps_its_windows(place):
     """What was open in them was lost, and what was closed opened again."""
     event_job(place, "timed(lines)")
     place.write("in/a", "k 1000\nk 2000\n")
@@ -330,8 +320,7 @@ def an_event_time_of_another_name_keeps_its_windows(place):
     check_equal([row[:2] for row in oracle.part_rows(place / "out")], [[b"k", 3]], "rows")
 
 
-@test
-def windows_that_a_branch_reached_outlive_it(place):
+def test_windows_that_a_branch_reached_outlive_it(place):
     """They were taken for new, and what was in them was lost."""
     second = "timed(job:text_file_stream('in2')):named('b')"
     event_job(place, f"timed(lines):named('a'):union({second})")
@@ -345,8 +334,7 @@ def windows_that_a_branch_reached_outlive_it(place):
     check_equal(rows[40000], 3, "records of the last window")
 
 
-@test(sample=0)
-def windows_go_to_disk_when_they_are_many(place):
+def test_windows_go_to_disk_when_they_are_many(place):
     """More keys and windows than a worker's tables have room for."""
     chance = random.Random(5)
     for n in range(3):
@@ -366,8 +354,7 @@ def windows_go_to_disk_when_they_are_many(place):
                                  collections.Counter(wanted), name)
 
 
-@test
-def functions_of_batches_and_print_show_the_window(place):
+def test_functions_of_batches_and_print_show_the_window(place):
     body = (PARSE.replace("@DELAY@", "0") + "local w = keyed:tumbling('10ms'):count()\n"
             "w:print()\n"
             "w:for_each_batch(function(rows)\n"
@@ -389,8 +376,7 @@ def functions_of_batches_and_print_show_the_window(place):
     check(lines[2] in ("310", "320"), "the first row was {}", lines[2])
 
 
-@test(sample=0)
-def an_epoch_that_the_clock_cuts_is_not_the_end_of_the_input(place):
+def test_an_epoch_that_the_clock_cuts_is_not_the_end_of_the_input(place):
     """--cut time: what a batch planned and did not come to is not late in the next one."""
     lines, size = 3_000_000, 1_000_000
     for first in range(0, lines, size):

@@ -8,10 +8,12 @@ import os
 import re
 import signal
 
+import pytest
+
 import jobs
 import oracle
 import reloading
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from watched import Watched
 
 SCRIPT = """local lines = job:text_file_stream("in")
@@ -99,8 +101,8 @@ FAILURES = {
 }
 
 
-@test(each=FAILURES)
-def a_script_that_would_end_the_job_is_withdrawn(place, what):
+@pytest.mark.parametrize("what", FAILURES)
+def test_a_script_that_would_end_the_job_is_withdrawn(place, what):
     mistake, job_options, cause, size = FAILURES[what]
     job = Job(place)
     job.options = job_options
@@ -116,8 +118,8 @@ def a_script_that_would_end_the_job_is_withdrawn(place, what):
     check_equal(job.run_once("c")[1], "good", "the script of the next start")
 
 
-@test(each=[reloading.Files, reloading.Client, reloading.Pipe], sample=0)
-def no_line_is_lost_or_counted_twice_when_a_script_is_withdrawn(place, feed):
+@pytest.mark.parametrize("feed", [reloading.Files, reloading.Client, reloading.Pipe])
+def test_no_line_is_lost_or_counted_twice_when_a_script_is_withdrawn(place, feed):
     """Both workers hang."""
     hangs = reloading.STATES.replace("s.n, s.sum =", "while value > 999 do end s.n, s.sum =")
     with reloading.Live(place, reloading.STATES, feed=feed, lines_s=1000) as job:
@@ -129,8 +131,7 @@ def no_line_is_lost_or_counted_twice_when_a_script_is_withdrawn(place, feed):
     reloading.check_totals(place, job.check([1, 2, 1]))
 
 
-@test(sample=0)
-def without_a_past_no_repair_is_offered(place):
+def test_without_a_past_no_repair_is_offered(place):
     job = Job(place, "--option", "keep=false")
     job.reload(body("bad", FAILS)).exits(0)
     job.give("x", 200)
@@ -138,8 +139,7 @@ def without_a_past_no_repair_is_offered(place):
     job.stop().says("cannot be repaired").says_not("--repair")
 
 
-@test(sample=0)
-def states_get_their_names_back_and_new_ones_go(place):
+def test_states_get_their_names_back_and_new_ones_go(place):
     job = Job(place)
     job.reload(body("bad", FAILS, '"m", {was = "n"}') + EXTRA).exits(0)
     job.give("x", 200)
@@ -149,8 +149,7 @@ def states_get_their_names_back_and_new_ones_go(place):
     job.stop().says("extra")
 
 
-@test(sample=0)
-def wrong_values_are_withdrawn_too(place):
+def test_wrong_values_are_withdrawn_too(place):
     job = Job(place)
     job.reload(body("good", 'if line:find(BAD) then error("no tide") end')
                .replace("local lines", 'local BAD = mill.arg("bad", "^y") local lines')).exits(0)
@@ -162,8 +161,7 @@ def wrong_values_are_withdrawn_too(place):
     job.stop()
 
 
-@test(sample=0)
-def two_bad_scripts_go_one_after_the_other(place):
+def test_two_bad_scripts_go_one_after_the_other(place):
     job = Job(place)
     job.options = FEW_LETTERS
     since = first_batch(job.reload(body("bad", FAILS.replace("^x", "^y"))))
@@ -179,8 +177,7 @@ def two_bad_scripts_go_one_after_the_other(place):
     check_equal(job.run_once("b")[1], "good", "the script of the next start")
 
 
-@test(sample=0)
-def after_its_first_minute_a_script_ends_the_job(place):
+def test_after_its_first_minute_a_script_ends_the_job(place):
     job = Job(place, program=DEBUG, env={"TIDEMILL_TEST_FALLBACK_MS": "1"})
     job.reload(body("bad", FAILS)).exits(0)
     job.version_of("b")
@@ -189,8 +186,7 @@ def after_its_first_minute_a_script_ends_the_job(place):
     job.running.wait().exits(1).says("max_error_ratio").says_not("withdrawn")
 
 
-@test(sample=0)
-def a_job_that_cannot_go_back_ends_and_says_why(place):
+def test_a_job_that_cannot_go_back_ends_and_says_why(place):
     job = Job(place)
     migrates = "end, {version = 2, migrate = function(n) return n end}):named"
     job.reload(body("bad", FAILS).replace("end):named", migrates)).exits(0)
@@ -201,8 +197,7 @@ def a_job_that_cannot_go_back_ends_and_says_why(place):
 
 # --- the trial ------------------------------------------------------------------------------------
 
-@test(sample=0)
-def the_trial_goes_by_the_jobs_error_ratio(place):
+def test_the_trial_goes_by_the_jobs_error_ratio(place):
     """It has fewer than 100 errors, which a first batch may have."""
     job = Job(place)
     job.give("b", 90)
@@ -214,8 +209,7 @@ def the_trial_goes_by_the_jobs_error_ratio(place):
     job.stop()
 
 
-@test(sample=0)
-def a_reload_prints_what_lint_finds(place):
+def test_a_reload_prints_what_lint_finds(place):
     job = Job(place)
     end = job.reload(body("odd", 'if line == "rare" then return rsik.x end')).exits(0)
     check(b'job.lua:4: T101: there is no "rsik"' in end.out, "it printed {}", end.out)
@@ -224,8 +218,7 @@ def a_reload_prints_what_lint_finds(place):
 
 # --- what was withdrawn stays so ------------------------------------------------------------------
 
-@test(sample=0)
-def a_start_after_undo_runs_the_restored_version(place):
+def test_a_start_after_undo_runs_the_restored_version(place):
     job = Job(place)
     since = first_batch(job.reload(body("bad")))
     job.command("undo").exits(0)
@@ -240,8 +233,7 @@ def a_start_after_undo_runs_the_restored_version(place):
     check_equal((version, end.err, job.repair_from()), ("bad", "", None), "the start after that")
 
 
-@test(sample=0)
-def a_watched_file_that_was_withdrawn_is_not_loaded_again(place):
+def test_a_watched_file_that_was_withdrawn_is_not_loaded_again(place):
     job = Job(place, "--watch")
     job.write(body("bad"))
     job.running.wait_for_text("reloaded")
@@ -258,8 +250,8 @@ def a_watched_file_that_was_withdrawn_is_not_loaded_again(place):
 
 # --- the script's path ----------------------------------------------------------------------------
 
-@test(each=[["undo"], ["reload", "job.lua"]], sample=0)
-def operators_keep_their_labels(place, words):
+@pytest.mark.parametrize("words", [["undo"], ["reload", "job.lua"]])
+def test_operators_keep_their_labels(place, words):
     job = Job(place)
     job.reload(body("next")).exits(0)
     job.command(*words).exits(0)
@@ -277,8 +269,7 @@ def release(place, number):
     os.replace(place / "link", place / "current")
 
 
-@test(sample=0)
-def a_link_to_the_next_release_is_the_same_script(place):
+def test_a_link_to_the_next_release_is_the_same_script(place):
     for number in "12":
         release(place, number)
         check_equal(jobs.run_once(place, "current/job.lua").exits(0).out.decode(), f"{number}\n",

@@ -72,6 +72,6 @@ int main(int argument_count, char **arguments)
         }
         total += count;
     }
-    printf("%d inputs\n", total);
+    printf("# %d passed, 0 failed\n", total);
     return 0;
 }

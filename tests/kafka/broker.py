@@ -12,10 +12,8 @@ import contextlib
 import functools
 import os
 import pathlib
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
@@ -24,15 +22,13 @@ import uuid
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "e2e"))
-sys.dont_write_bytecode = True
 
 from client import Client  # noqa: E402
-from harness import REPOSITORY, Wrong, check, wait_until  # noqa: E402
+from harness import REPOSITORY, Wrong, check, free_port, wait_until  # noqa: E402
 
 # The optimizing compiler saves a third, which pays for it only after minutes of work.
 JAVA = ["java", "-Xmx768m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
         "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"]
-OPTIMIZING = "-XX:TieredStopAtLevel=4"
 
 PROPERTIES = {
     "process.roles": "broker,controller",
@@ -65,18 +61,6 @@ KILLABLE = "pom_3.xml"
 PARENT = concurrent.futures.ThreadPoolExecutor(1)
 LOCK = threading.RLock()
 SHARED = contextlib.ExitStack()
-SHARED_JAVA_OPTIONS = []
-# Below the ports that the system gives to connections: none takes that of a broker that is down.
-# tests/connectors/mqtt has those from 20000 on.
-PORTS = iter(random.SystemRandom().sample(range(10000, 20000), 2000))
-
-
-def free_port():
-    for port in PORTS:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            return port
-    raise OSError("no port is free")
 
 
 @functools.cache
@@ -179,7 +163,7 @@ def open_shared():
     address = os.environ.get("TIDEMILL_TEST_KAFKA")
     if address:
         return Client(address)
-    return SHARED.enter_context(Broker(STEADY, java_options=SHARED_JAVA_OPTIONS))
+    return SHARED.enter_context(Broker(STEADY))
 
 
 def shared():

@@ -12,11 +12,9 @@ import pathlib
 import signal
 
 import broker
-import servers
 from harness import check_equal
 from instances import WORDS, Counting
 
-broker.SHARED.callback(servers.close_shared)
 
 SCRIPT = """local mill = require "tidemill"
 local brokers = "{address}"

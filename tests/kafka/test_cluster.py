@@ -5,10 +5,12 @@ import random
 import signal
 import time
 
+import pytest
+
 import broker
 import clicks
 from fleet import Fleet, version
-from harness import check, check_equal, test
+from harness import check, check_equal
 from proxy import Proxy
 
 MINUTES = float(os.environ.get("TIDEMILL_TEST_CLUSTER_MINUTES", 20))
@@ -26,8 +28,7 @@ def check_census(fleet):
     fleet.wait_until(is_at_rest, "`jobs --cluster` shows all instances, and no lag")
 
 
-@test
-def a_cluster_is_exact_while_instances_join_die_freeze_reload_and_leave(place):
+def test_a_cluster_is_exact_while_instances_join_die_freeze_reload_and_leave(place):
     with Fleet(place, broker.shared()) as fleet:
         for name in "abc":
             fleet.start(name)
@@ -50,8 +51,7 @@ def a_cluster_is_exact_while_instances_join_die_freeze_reload_and_leave(place):
         fleet.finish()
 
 
-@test
-def a_cluster_instance_can_be_stopped_while_it_waits_for_its_brokers(place):
+def test_a_cluster_instance_can_be_stopped_while_it_waits_for_its_brokers(place):
     with Fleet(place, broker.shared()) as fleet, Proxy(fleet.kafka) as proxy:
         proxy.refuses = True
         fleet.kafka = proxy
@@ -119,8 +119,9 @@ class Chaos:
         self.fleet.wait_for_results()
 
 
-@test(slow=True, each=["with standby", "without standby"])
-def a_cluster_is_exact_after_twenty_minutes_of_chaos(place, kind):
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["with standby", "without standby"])
+def test_a_cluster_is_exact_after_twenty_minutes_of_chaos(place, kind):
     seed = random.randrange(1 << 32)
     with (broker.Broker(pom=broker.KILLABLE) as kafka,
           Fleet(place, kafka, seed, kind == "with standby") as fleet):

@@ -4,7 +4,6 @@ import random
 import sqlite3
 
 import broker
-from harness import test
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -39,8 +38,7 @@ def change(db, chance):
     return {"key": f"{table} {key}", "value": json.dumps({**event, "source": {"table": table}})}
 
 
-@test
-def a_cluster_follows_a_join_of_changing_rows_through_a_kill(place):
+def test_a_cluster_follows_a_join_of_changing_rows_through_a_kill(place):
     job, db, chance = Counting(place, broker.shared()), sqlite3.connect(":memory:"), random.Random(1)
     db.executescript(TABLES)
     place.write("job.lua", SCRIPT.format(brokers=job.kafka.address, name=job.name,

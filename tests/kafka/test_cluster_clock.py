@@ -3,7 +3,7 @@ librdkafka would wait a day for each answer, so the debug build has its own wron
 import time
 
 import broker
-from harness import check, test
+from harness import check
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -36,8 +36,7 @@ class Timeouts(Counting):
         return self.times(beginning)[0] - time.time()
 
 
-@test
-def cluster_timeouts_go_on_when_shards_come_from_a_clock_that_was_ahead(place):
+def test_cluster_timeouts_go_on_when_shards_come_from_a_clock_that_was_ahead(place):
     job = Timeouts(place, broker.shared())
     job.start("a", TIDEMILL_TEST_CLOCK_AHEAD_MS=str(24 * 3600 * 1000))
     job.kafka.send(job.name, ["ant"])

@@ -2,7 +2,6 @@
 import signal
 
 import broker
-from harness import test
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -19,8 +18,7 @@ return job
 KEYS = [f"k{n}" for n in range(40)]
 
 
-@test
-def a_cluster_corrects_sessions_that_another_instance_has_given(place):
+def test_a_cluster_corrects_sessions_that_another_instance_has_given(place):
     job = Counting(place, broker.shared())
     place.write("job.lua", SCRIPT.format(brokers=job.kafka.address, name=job.name,
                                          output=job.output))

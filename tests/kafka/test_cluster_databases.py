@@ -9,11 +9,12 @@ import sqlite3
 import time
 import urllib.request
 
+import pytest
 import psycopg2
 
 import servers
 from delivering import WORDS, Delivering, Taker
-from harness import SLOW, check_equal, test
+from harness import SLOW, check_equal
 from relay import Relay
 from targets import Postgres, Redis, Sqlite
 
@@ -63,8 +64,8 @@ def mixed(chance):
     return [chance.choice(WORDS) + chance.choice(["", "", " -"]) for _ in range(400)]
 
 
-@test(slow=True)
-def cluster_to_postgres_is_exact_through_kills_and_a_lost_disk(place):
+@pytest.mark.slow
+def test_cluster_to_postgres_is_exact_through_kills_and_a_lost_disk(place):
     db, chance = with_tables(place), random.Random(1)
     job = Delivering(place, to_log(db) + to_totals(db), env={"TIDEMILL_TEST_CHORES_MS": "300"})
     job.start("a")
@@ -80,8 +81,8 @@ def cluster_to_postgres_is_exact_through_kills_and_a_lost_disk(place):
     job.stop("a")
 
 
-@test(each=["with_its_locks", "before_its_transaction"])
-def cluster_to_postgres_fences_an_owner_that_freezes(place, moment):
+@pytest.mark.parametrize("moment", ["with_its_locks", "before_its_transaction"])
+def test_cluster_to_postgres_fences_an_owner_that_freezes(place, moment):
     db = with_tables(place)
     relay = Relay(db)
     job = Delivering(place, to_totals(db))
@@ -105,8 +106,8 @@ def cluster_to_postgres_fences_an_owner_that_freezes(place, moment):
     job.stop("a")
 
 
-@test(slow=True)
-def cluster_to_postgres_ends_no_session_that_works(place):
+@pytest.mark.slow
+def test_cluster_to_postgres_ends_no_session_that_works(place):
     db = with_tables(place)
     db.sql("""CREATE TABLE gate (); CREATE SEQUENCE attempts;
        CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS
@@ -130,8 +131,7 @@ def cluster_to_postgres_ends_no_session_that_works(place):
     check_equal(db.sql("SELECT last_value FROM attempts"), [(1,)], "attempts")
 
 
-@test
-def cluster_to_postgres_survives_a_lost_answer(place):
+def test_cluster_to_postgres_survives_a_lost_answer(place):
     db = with_tables(place)
     relay = Relay(db)
     job = Delivering(place, to_log(db))
@@ -144,8 +144,7 @@ def cluster_to_postgres_survives_a_lost_answer(place):
     job.wait_until(lambda: job.figure("a", "sent") == 400, "each row is counted once")
 
 
-@test
-def cluster_rows_wait_for_a_database_that_is_down_also_when_their_output_is_removed(place):
+def test_cluster_rows_wait_for_a_database_that_is_down_also_when_their_output_is_removed(place):
     with servers.Postgres() as server:
         db = with_tables(place, server)
         job = Delivering(place, to_log(db) + to_totals(db))
@@ -167,8 +166,8 @@ def cluster_rows_wait_for_a_database_that_is_down_also_when_their_output_is_remo
         check_totals(job, db)
 
 
-@test(slow=True)
-def cluster_instances_create_one_table_and_refuse_only_wrong_rows(place):
+@pytest.mark.slow
+def test_cluster_instances_create_one_table_and_refuse_only_wrong_rows(place):
     db = Postgres(place)
     job = Delivering(place, to_log(db, 'create = true, key = { "k", "n" }'))
     rows = if_there(lambda: db.sql("SELECT k, n FROM log ORDER BY n"))
@@ -185,8 +184,8 @@ def cluster_instances_create_one_table_and_refuse_only_wrong_rows(place):
     check_equal(db.sql("SELECT count(*) FROM tidemill_marks"), [(16,)], "marks")
 
 
-@test(slow=True)
-def cluster_reload_tries_a_database_and_corrects_the_options_of_rows_that_wait(place):
+@pytest.mark.slow
+def test_cluster_reload_tries_a_database_and_corrects_the_options_of_rows_that_wait(place):
     db = with_tables(place)
     db.sql("ALTER TABLE log DROP more")
     job = Delivering(place, to_log(db))
@@ -199,8 +198,8 @@ def cluster_reload_tries_a_database_and_corrects_the_options_of_rows_that_wait(p
     check_totals(job, db)
 
 
-@test(slow=True)
-def cluster_heals_a_restored_database_or_says_that_it_cannot(place):
+@pytest.mark.slow
+def test_cluster_heals_a_restored_database_or_says_that_it_cannot(place):
     db = with_tables(place)
     job = Delivering(place, to_log(db))
     restore = ("DELETE FROM log WHERE n > 1; DELETE FROM tidemill_marks;"
@@ -225,8 +224,8 @@ def cluster_heals_a_restored_database_or_says_that_it_cannot(place):
     job.wait_until(lambda: log_of(db)() == [("last", 1)], "what the topic has is sent")
 
 
-@test(slow=True)
-def cluster_notices_that_the_topic_of_an_output_was_deleted(place):
+@pytest.mark.slow
+def test_cluster_notices_that_the_topic_of_an_output_was_deleted(place):
     db = with_tables(place)
     job = Delivering(place, to_totals(db))
     job.start("a")
@@ -242,8 +241,8 @@ def cluster_notices_that_the_topic_of_an_output_was_deleted(place):
     check_totals(job, db)
 
 
-@test(slow=True)
-def cluster_takes_the_table_of_another_only_with_adopt(place):
+@pytest.mark.slow
+def test_cluster_takes_the_table_of_another_only_with_adopt(place):
     db = Postgres(place)
     job = Delivering(place, to_totals(db))
     job.start("a")
@@ -260,8 +259,8 @@ def cluster_takes_the_table_of_another_only_with_adopt(place):
     job.start("c").wait().exits(3).says("--adopt postgres:totals")
 
 
-@test(each=[Redis] + SLOW * [Sqlite])
-def cluster_to_another_database_fences_an_owner_that_freezes(place, kind):
+@pytest.mark.parametrize("kind", [Redis] + SLOW * [Sqlite])
+def test_cluster_to_another_database_fences_an_owner_that_freezes(place, kind):
     db, chance = kind(place), random.Random(2)
     first = to_log(db, "create = true" if kind is Sqlite else "")
     job = Delivering(place, first)
@@ -282,8 +281,8 @@ def cluster_to_another_database_fences_an_owner_that_freezes(place, kind):
     job.check_log(rows)
 
 
-@test(slow=True)
-def cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
+@pytest.mark.slow
+def test_cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
     db = with_tables(place)
     columns = 'columns = { k = "string", n = "integer", %s }'
     job = Delivering(place, to_log(db, columns % ""))
@@ -300,8 +299,8 @@ def cluster_instance_that_has_missed_a_reload_leaves_the_new_rows_alone(place):
     check_equal(db.sql("SELECT sum(more) FROM log"), [(200,)], "the new column")
 
 
-@test(slow=True)
-def cluster_shard_that_takes_no_row_shows_in_monitoring_and_stops_no_other(place):
+@pytest.mark.slow
+def test_cluster_shard_that_takes_no_row_shows_in_monitoring_and_stops_no_other(place):
     db = with_tables(place)
     db.sql("""CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';
        CREATE TRIGGER fail BEFORE INSERT ON totals FOR EACH ROW WHEN (NEW.k = 'bad')
@@ -321,8 +320,8 @@ def cluster_shard_that_takes_no_row_shows_in_monitoring_and_stops_no_other(place
     running.wait_for_text("works again")
 
 
-@test(slow=True)
-def cluster_outputs_are_exact_through_random_faults(place):
+@pytest.mark.slow
+def test_cluster_outputs_are_exact_through_random_faults(place):
     with servers.Postgres() as server:
         db, chance = with_tables(place, server), random.Random(3)
         job = Delivering(place, to_log(db) + to_totals(db) + 'log():to_files("out")',

@@ -6,8 +6,10 @@ import random
 import signal
 import time
 
+import pytest
+
 import broker
-from harness import DEBUG, SLOW, check_equal, test
+from harness import DEBUG, SLOW, check_equal
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -103,8 +105,7 @@ def disturb(job, chance):
         job.ended(data)
 
 
-@test
-def cluster_stages_give_what_they_give_alone_while_shards_move(place):
+def test_cluster_stages_give_what_they_give_alone_while_shards_move(place):
     job, chance = Timed(place, EVERY_KIND), random.Random(1)
 
     def send(part):
@@ -131,8 +132,7 @@ def cluster_stages_give_what_they_give_alone_while_shards_move(place):
     job.check()
 
 
-@test
-def cluster_time_waits_for_the_slowest_partition_wherever_it_moves(place):
+def test_cluster_time_waits_for_the_slowest_partition_wherever_it_moves(place):
     job = Timed(place, COUNTS)
     job.send_events([(0, 0, 0), (0, 9000, 0), (1, 1500, 0), (2, 9000, 0)])
     job.start("a")
@@ -147,8 +147,7 @@ def cluster_time_waits_for_the_slowest_partition_wherever_it_moves(place):
     job.expect(0, 1, 1000).expect(1, 2, 1000).expect(2, 1, 1000).check()
 
 
-@test
-def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
+def test_cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
     job = Timed(place, COUNTS + ' job:on("batch_completed", function() print("batch") end)',
                 idle="1s")
     one = job.start("a")
@@ -167,8 +166,8 @@ def cluster_time_follows_the_clock_when_idle_and_then_nothing_is_written(place):
     job.wait_until(is_silent, "no transactions are made")
 
 
-@test(each=("alone.lua", "job.lua"))
-def cluster_time_goes_on_counting_silence_over_kills(place, script):
+@pytest.mark.parametrize("script", ("alone.lua", "job.lua"))
+def test_cluster_time_goes_on_counting_silence_over_kills(place, script):
     """No run counts for as long as `idle`, or as the window lasts. So does a job that is alone."""
     job = Timed(place, 'show("count", all:tumbling("2s"):count(), true)'
                 ' job:on("batch_completed", function() print("batch") end)', idle="2s")
@@ -183,8 +182,7 @@ def cluster_time_goes_on_counting_silence_over_kills(place, script):
     check_equal(job.rows(), [row], "rows")
 
 
-@test
-def cluster_time_is_not_moved_by_a_stall_or_by_a_partition_that_is_ahead(place):
+def test_cluster_time_is_not_moved_by_a_stall_or_by_a_partition_that_is_ahead(place):
     job = Timed(place, COUNTS, idle="1s")
     job.start("a")
     job.start("b")
@@ -200,8 +198,7 @@ def cluster_time_is_not_moved_by_a_stall_or_by_a_partition_that_is_ahead(place):
         "the instances of a cluster rely on each other")
 
 
-@test
-def cluster_sources_start_once_and_find_new_partitions(place):
+def test_cluster_sources_start_once_and_find_new_partitions(place):
     job = Timed(place, 'show("n", all)', source='start = "latest"')
     job.send_events([(0, 0, 1), (1, 0, 2)])
     job.start("a")
@@ -217,8 +214,7 @@ def cluster_sources_start_once_and_find_new_partitions(place):
     job.check()
 
 
-@test
-def cluster_shuffles_large_values(place):
+def test_cluster_shuffles_large_values(place):
     job = Timed(place, """show("size", all:map_values(function(n) return ("x"):rep(n) end)
        :map_with_state(function(key, text) return { key, #text } end)
        :map_to_pair(function(row) return row[1], row[2] end))""")
@@ -229,8 +225,7 @@ def cluster_shuffles_large_values(place):
     job.check()
 
 
-@test
-def cluster_epochs_that_run_again_keep_what_has_arrived(place):
+def test_cluster_epochs_that_run_again_keep_what_has_arrived(place):
     job = Timed(place, """show("sum", all:map_with_state(function(key, n, state)
        while key == "k0" do end
        state:update((state:get() or 0) + n)

@@ -13,18 +13,18 @@ import contextlib
 import os
 import random
 import signal
-import sys
 import time
+
+import pytest
 
 import clicks
 import psycopg2
 from brokers import Brokers
 from fleet import Fleet, version
-from harness import REPOSITORY, check, shorten, test, wait_until
+from harness import check, shorten, wait_until
 from test_cluster import MINUTES, Chaos
 
-sys.path.append(str(REPOSITORY / "tests/databases"))
-from servers import HOST, Postgres  # noqa: E402
+from servers import HOST, Postgres
 
 STEP_S = 0.4  # with the fleet's own wait, about 40 events a second
 PATIENCE_S = 600  # on a loaded machine, a batch on three brokers can take 20 s
@@ -260,8 +260,8 @@ class Faults(Chaos):
         self.fleet.wait_for_results()
 
 
-@test(slow=True)
-def a_cluster_on_three_brokers_is_exact_in_kafka_and_postgres_through_all_faults(place):
+@pytest.mark.slow
+def test_a_cluster_on_three_brokers_is_exact_in_kafka_and_postgres_through_all_faults(place):
     seed = int(os.environ.get("TIDEMILL_TEST_CLUSTER_SEED", random.randrange(1 << 32)))
     print(f"# seed {seed}", flush=True)
     with (Brokers() as kafka, Postgres() as postgres,

@@ -3,9 +3,11 @@ import json
 import os
 import signal
 
+import pytest
+
 from buckets import Bucket
 from delivering import WORDS, Delivering, Taker, records_of
-from harness import SLOW, check, check_equal, test
+from harness import SLOW, check, check_equal
 from proxy import METADATA, Proxy
 
 CREATE_TOPICS = 19
@@ -33,17 +35,19 @@ def interrupt(job, failpoint, rows):
     job.check_log(rows)
 
 
-@test(each=["file_output_after_sync:stop@1"] + SLOW * [
+@pytest.mark.parametrize("failpoint", ["file_output_after_sync:stop@1"] + SLOW * [
     "file_output_before_rename:stop@2", "file_output_after_rename:kill@3", "publish_before:stop@1"])
-def cluster_to_files_gives_each_part_once(place, failpoint):
+def test_cluster_to_files_gives_each_part_once(place, failpoint):
     job = Delivering(place, f'log():to_files("out", {{ {PARTITIONED} }})')
     interrupt(job, failpoint, Taker(place / "out"))
     left = [path.name for path in place.folder.glob("out/.tidemill-*/*")]
     check_equal(len(left), 5, f"hidden files ({left})")
 
 
-@test(each=["file_output_before_rename:stop@3"] + SLOW * ["file_output_after_rename:kill@3"])
-def cluster_to_s3_gives_each_object_once(place, failpoint):
+@pytest.mark.parametrize(
+    "failpoint",
+    ["file_output_before_rename:stop@3"] + SLOW * ["file_output_after_rename:kill@3"])
+def test_cluster_to_s3_gives_each_object_once(place, failpoint):
     bucket = Bucket()
     job = Delivering(place, f'log():to_files("{bucket.url}/out", {{ {PARTITIONED} }})',
                      env=bucket.env)
@@ -52,8 +56,8 @@ def cluster_to_s3_gives_each_object_once(place, failpoint):
         for row in records_of(key, bucket.get(key))])
 
 
-@test(slow=True)
-def cluster_stop_closes_rolled_files_and_the_next_owner_knows_their_columns(place):
+@pytest.mark.slow
+def test_cluster_stop_closes_rolled_files_and_the_next_owner_knows_their_columns(place):
     job = Delivering(place, 'log():to_files("out", { format = "csv", roll = "1h" })\n'
                      'log():to_files("typed", { format = "parquet", roll = "1h" })\n'
                      'log():to_files("now", { remote = true })')
@@ -73,8 +77,10 @@ def cluster_stop_closes_rolled_files_and_the_next_owner_knows_their_columns(plac
     check_equal(json.loads(json.loads(kept.read_text())["data"])["more"], "many", "the misfit")
 
 
-@test(each=[PLAIN] + SLOW * ['log():to_sqlite { file = "out/db", table = "t", create = true }'])
-def cluster_writes_nothing_to_a_path_that_is_not_shared(place, output):
+@pytest.mark.parametrize(
+    "output",
+    [PLAIN] + SLOW * ['log():to_sqlite { file = "out/db", table = "t", create = true }'])
+def test_cluster_writes_nothing_to_a_path_that_is_not_shared(place, output):
     (place / "out").mkdir()
     job = Delivering(place, output)
     job.start("a").wait_for_text("has 16 of 16")
@@ -92,8 +98,8 @@ def cluster_writes_nothing_to_a_path_that_is_not_shared(place, output):
     job.wait_until(lambda: job.figure("b", "sent") == 200, "the rows that waited are written")
 
 
-@test(slow=True)
-def cluster_and_single_job_never_share_a_folder(place):
+@pytest.mark.slow
+def test_cluster_and_single_job_never_share_a_folder(place):
     job, rows = Delivering(place, PLAIN, is_cluster="nil"), Taker(place / "out")
     job.start("single")
     job.send().check_log(rows)
@@ -108,8 +114,8 @@ def cluster_and_single_job_never_share_a_folder(place):
     job.start("single").wait().exits(3)
 
 
-@test(slow=True)
-def cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
+@pytest.mark.slow
+def test_cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
     job, rows = Delivering(place, PLAIN), Taker(place / "out")
     with Proxy(job.kafka) as proxy:
         job.write(address=proxy.address)
@@ -127,8 +133,8 @@ def cluster_takes_no_topic_for_deleted_because_a_broker_lags(place):
         job.stop("a").says_not("was deleted")
 
 
-@test(slow=True)
-def cluster_rolls_a_large_backlog_by_size(place):
+@pytest.mark.slow
+def test_cluster_rolls_a_large_backlog_by_size(place):
     job = Delivering(place, 'log():map(function(r) return { k = r.k, n = r.n, x = ("x"):rep(9000) } '
                      'end):to_files("out", { roll = "20MiB" })\nlog():to_files("now")')
     job.send(WORDS * 25).start("a")
@@ -140,8 +146,7 @@ def cluster_rolls_a_large_backlog_by_size(place):
     job.check_log(Taker(place / "out"))
 
 
-@test
-def cluster_failed_attempts_leave_no_files(place):
+def test_cluster_failed_attempts_leave_no_files(place):
     job = Delivering(place, PLAIN)
     running = job.send().start("a", TIDEMILL_FAILPOINT="file_output_after_sync:enospc@1+")
     running.wait_for_text("its rows wait")
@@ -149,8 +154,7 @@ def cluster_failed_attempts_leave_no_files(place):
     check_equal(list(place.folder.glob("out/.tidemill-*/2-*")), [], "staged files")
 
 
-@test
-def cluster_reports_a_folder_that_hangs(place):
+def test_cluster_reports_a_folder_that_hangs(place):
     owner = place / "out/.tidemill-mark/MARK"
     owner.parent.mkdir(parents=True)
     os.mkfifo(owner)  # opening it blocks, as on a mount whose server is gone

@@ -3,7 +3,7 @@ import json
 import signal
 
 import broker
-from harness import check_equal, test
+from harness import check_equal
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -34,8 +34,7 @@ def rows(job):
     return [json.loads(m.value()) for m in job.kafka.read(job.output)]
 
 
-@test
-def a_cluster_fills_in_silence_and_corrects_what_another_instance_has_filled(place):
+def test_a_cluster_fills_in_silence_and_corrects_what_another_instance_has_filled(place):
     job = Counting(place, broker.shared())
     write(place, job, more=', correct_for = "1s"')
 
@@ -56,8 +55,7 @@ def a_cluster_fills_in_silence_and_corrects_what_another_instance_has_filled(pla
     job.stop("b")
 
 
-@test
-def top_keys_ranks_the_keys_of_all_instances(place):
+def test_top_keys_ranks_the_keys_of_all_instances(place):
     job = Counting(place, broker.shared())
     write(place, job, then=":top_keys(3)")
     send(job, 1000, lambda n: 0)

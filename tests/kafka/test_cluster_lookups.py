@@ -1,13 +1,12 @@
 """A cluster asks once for a key, and its cache moves with the shards."""
 import collections
 
-from harness import check_equal, test
+from harness import check_equal
 from test_cluster_exchange import Timed
 from web_server import serve
 
 
-@test
-def cluster_lookups_ask_once_wherever_their_shards_move(place):
+def test_cluster_lookups_ask_once_wherever_their_shards_move(place):
     with serve(lambda request: request.answer(200, request.path[-1])) as server:
         server.socket.listen(256)
         job = Timed(place, f'''show("count", events

@@ -1,14 +1,15 @@
 """Databases, folders and buckets follow a job into a cluster and back, without --adopt."""
 import shutil
 
+import pytest
+
 from buckets import Bucket
 from delivering import Delivering, Taker, records_of
-from harness import check_equal, test
+from harness import check_equal
 from test_cluster_databases import check_totals, log_of, to_log, to_totals, with_tables
 
 
-@test
-def cluster_marks_are_handed_over_in_both_directions(place):
+def test_cluster_marks_are_handed_over_in_both_directions(place):
     db, bucket = with_tables(place), Bucket()
     rolled, remote = Taker(place / "out"), Taker(place / "far")
     job = Delivering(place, to_log(db) + to_totals(db) + f"""
@@ -54,8 +55,8 @@ def cluster_marks_are_handed_over_in_both_directions(place):
     check_equal({tuple(sorted(row)) for row in rows}, {("k", "more", "n")}, "the columns")
 
 
-@test(slow=True)
-def cluster_marks_yield_to_an_older_backup_with_publish_again(place):
+@pytest.mark.slow
+def test_cluster_marks_yield_to_an_older_backup_with_publish_again(place):
     db = with_tables(place)
     job = Delivering(place, to_log(db) + """
         log():to_files("out")

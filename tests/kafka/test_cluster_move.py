@@ -7,9 +7,11 @@ import shutil
 import signal
 import time
 
+import pytest
+
 import broker
 import control
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 from instances import WORDS, Counting
 from test_cluster_exchange import EVERY_KIND, Timed
 
@@ -49,8 +51,7 @@ show("large", even:map_values(function(n) return { n, ("x"):rep(9000) } end)
 """
 
 
-@test
-def cluster_move_keeps_every_kind_of_state_while_input_flows(place):
+def test_cluster_move_keeps_every_kind_of_state_while_input_flows(place):
     job, chance = write_single(Timed(place, EVERY_KIND + MORE_KINDS)), random.Random(1)
     numbers = iter(range(10**6))
 
@@ -95,8 +96,7 @@ def cluster_move_keeps_every_kind_of_state_while_input_flows(place):
     command(job, "check", "--data", "single").exits(0)
 
 
-@test
-def cluster_move_keeps_watermarks_and_the_times_of_partitions(place):
+def test_cluster_move_keeps_watermarks_and_the_times_of_partitions(place):
     job = write_single(Timed(place, 'show("count", all:tumbling("1s"):count(), true)'))
     job.send_events([(0, 0, 0), (0, 9000, 0), (1, 1500, 0), (2, 9000, 0)])
     job.start("a")
@@ -113,8 +113,7 @@ def cluster_move_keeps_watermarks_and_the_times_of_partitions(place):
     job.expect(1, 1, 2000).check()
 
 
-@test
-def cluster_move_keeps_the_order_of_records_with_one_time(place):
+def test_cluster_move_keeps_the_order_of_records_with_one_time(place):
     job = write_single(Timed(place, 'show("list", all:tumbling("1s"):list(), true)'))
     job.send_events([(0, 2500, 0), (1, 0, 0), (1, 1100, 0)])
     job.start("a")
@@ -132,8 +131,7 @@ def cluster_move_keeps_the_order_of_records_with_one_time(place):
     check_equal([json.loads(row)[2] for row in job.rows() if '"k0"' in row], [[0, 1, 2]], "values")
 
 
-@test
-def cluster_move_that_is_killed_lets_only_one_side_run(place):
+def test_cluster_move_that_is_killed_lets_only_one_side_run(place):
     job = write_single(Counting(place, broker.shared()))
     job.run("a")
     shutil.copytree(place / "a", place / "old")
@@ -160,8 +158,8 @@ def cluster_move_that_is_killed_lets_only_one_side_run(place):
     job.check()
 
 
-@test(slow=True)
-def cluster_move_by_a_backup_repeats_no_row_unless_told(place):
+@pytest.mark.slow
+def test_cluster_move_by_a_backup_repeats_no_row_unless_told(place):
     job = Counting(place, broker.shared())
     job.start("a")
     job.send().check()
@@ -182,8 +180,8 @@ def cluster_move_by_a_backup_repeats_no_row_unless_told(place):
     job.run("single", []).says("are written again")
 
 
-@test(slow=True)
-def cluster_move_to_another_cluster_outlives_a_killed_backup_and_instance(place):
+@pytest.mark.slow
+def test_cluster_move_to_another_cluster_outlives_a_killed_backup_and_instance(place):
     job = Counting(place, broker.shared())
     job.run("a")
     command(job, "backup", "--data", "a", "none").exits(3).says("start one")
@@ -203,8 +201,8 @@ def cluster_move_to_another_cluster_outlives_a_killed_backup_and_instance(place)
     job.run("c")
 
 
-@test(slow=True)
-def cluster_move_keeps_a_migration_that_is_under_way_and_a_new_name(place):
+@pytest.mark.slow
+def test_cluster_move_keeps_a_migration_that_is_under_way_and_a_new_name(place):
     job = write_single(Counting(place, broker.shared()))
     job.run("a")
     job.write(state="version = 2, migrate = function(v) return { v[1] + 100 } end")
@@ -218,8 +216,8 @@ def cluster_move_keeps_a_migration_that_is_under_way_and_a_new_name(place):
     write_single(job).run("single")
 
 
-@test(slow=True)
-def cluster_move_by_name_refuses_waiting_rows_and_stops_no_job_in_vain(place):
+@pytest.mark.slow
+def test_cluster_move_by_name_refuses_waiting_rows_and_stops_no_job_in_vain(place):
     job = write_single(Counting(place, broker.shared()))
     data = f".tidemill/{job.name}"
     job.run(data)
@@ -242,8 +240,8 @@ def cluster_move_by_name_refuses_waiting_rows_and_stops_no_job_in_vain(place):
     job.run("b")
 
 
-@test(slow=True)
-def cluster_move_warns_of_a_script_that_was_withdrawn(place):
+@pytest.mark.slow
+def test_cluster_move_warns_of_a_script_that_was_withdrawn(place):
     job = Counting(place, broker.shared())
     job.start("a")
     job.send().check()
@@ -261,8 +259,8 @@ end, { timeout = "20s" }):named("waits"):map_to_pair(function(row) return row[1]
 show("seen", all)"""
 
 
-@test(slow=True)
-def cluster_move_keeps_timeouts(place):
+@pytest.mark.slow
+def test_cluster_move_keeps_timeouts(place):
     job = write_single(Timed(place, TIMEOUTS))
 
     def see(data, keys):

@@ -3,7 +3,7 @@ import json
 import signal
 
 import broker
-from harness import check_equal, test
+from harness import check_equal
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -19,8 +19,7 @@ return job
 """
 
 
-@test
-def open_matches_are_completed_and_timed_out_by_another_instance(place):
+def test_open_matches_are_completed_and_timed_out_by_another_instance(place):
     job = Counting(place, broker.shared())
     place.write("job.lua", SCRIPT.format(brokers=job.kafka.address, name=job.name, output=job.output))
 

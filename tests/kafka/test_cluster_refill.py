@@ -2,8 +2,10 @@
 the topics from them. An instance with an empty disk then shows what the topics have."""
 import shutil
 
+import pytest
+
 import broker
-from harness import DEBUG, WAIT_S, check, test
+from harness import DEBUG, WAIT_S, check
 from instances import WORDS, Counting
 
 REMOVALS = [f"{word} -" for word in WORDS[::2]]
@@ -51,8 +53,7 @@ def rewind(job, part, messages):
     job.kafka.send(topic, again)
 
 
-@test
-def cluster_refill_takes_each_shard_from_its_last_owner(place):
+def test_cluster_refill_takes_each_shard_from_its_last_owner(place):
     job = Counting(place, broker.shared())
     job.start("a", TIDEMILL_TEST_CHORES_MS="300")
     job.send().check()
@@ -76,8 +77,8 @@ def cluster_refill_takes_each_shard_from_its_last_owner(place):
     job.run("a").says("from before the changelog was filled again")
 
 
-@test(slow=True)
-def cluster_refill_of_states_and_notes_may_be_killed(place):
+@pytest.mark.slow
+def test_cluster_refill_of_states_and_notes_may_be_killed(place):
     job = Counting(place, broker.shared())
     job.run("old")
     job.run("a", WORDS + REMOVALS)
@@ -95,8 +96,9 @@ def cluster_refill_of_states_and_notes_may_be_killed(place):
     refill(job, "a").exits(0).says("nothing to fill")
 
 
-@test(each=["changelog", "shards"], slow=True)
-def cluster_refill_fixes_the_front_of(place, part):
+@pytest.mark.slow
+@pytest.mark.parametrize("part", ["changelog", "shards"])
+def test_cluster_refill_fixes_the_front_of(place, part):
     job = Counting(place, broker.shared())
     job.run("old")
     job.start("a", TIDEMILL_TEST_CHORES_MS="300")
@@ -109,8 +111,9 @@ def cluster_refill_fixes_the_front_of(place, part):
     job.run("old")
 
 
-@test(each=["changelog", "shards"], slow=True)
-def cluster_refill_fixes_the_tail_of(place, part):
+@pytest.mark.slow
+@pytest.mark.parametrize("part", ["changelog", "shards"])
+def test_cluster_refill_fixes_the_tail_of(place, part):
     job = Counting(place, broker.shared())
     job.run("a")
     earlier = job.kafka.read(*job.topics(part))
@@ -124,8 +127,8 @@ def cluster_refill_fixes_the_tail_of(place, part):
     job.run("d")
 
 
-@test(slow=True)
-def cluster_refill_copes_with_brokers_that_create_topics(place):
+@pytest.mark.slow
+def test_cluster_refill_copes_with_brokers_that_create_topics(place):
     with broker.Broker({"auto.create.topics.enable": "true"}) as kafka:
         job = Counting(place, kafka)
         job.start("a")
@@ -140,8 +143,8 @@ def cluster_refill_copes_with_brokers_that_create_topics(place):
         job.run("b")
 
 
-@test(slow=True)
-def cluster_refill_needs_only_one_standby(place):
+@pytest.mark.slow
+def test_cluster_refill_needs_only_one_standby(place):
     job = Counting(place, broker.shared(), cluster="standby = true")
     job.start("a"), job.start("b", TIDEMILL_TEST_CHORES_MS="300")
     job.wait_for_shares()
@@ -157,8 +160,8 @@ def cluster_refill_needs_only_one_standby(place):
     job.run("a")
 
 
-@test(slow=True)
-def cluster_refill_takes_an_old_copy_only_when_told(place):
+@pytest.mark.slow
+def test_cluster_refill_takes_an_old_copy_only_when_told(place):
     job = Counting(place, broker.shared())
     job.run("a")
     counts = job.counts.copy()

@@ -3,9 +3,11 @@ import json
 import re
 import signal
 
+import pytest
+
 import broker
 from fleet import Fleet, version
-from harness import DEBUG, check, test
+from harness import DEBUG, check
 
 SEEN = 'words:update_state_by_key(function() return 1 end):named("seen"):print(1)\nreturn job'
 
@@ -20,8 +22,7 @@ def start_two(fleet, **options_of_b):
     fleet.wait_for_shares("ab")
 
 
-@test
-def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
+def test_a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet)
         for old, new, why in [
@@ -36,8 +37,9 @@ def a_cluster_refuses_a_script_that_it_could_not_go_on_with(place):
         fleet.finish()
 
 
-@test(each=["cluster_after_drain", "cluster_before_swap", "handover_after_open"])
-def a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "cluster_after_drain", "cluster_before_swap", "handover_after_open"])
+def test_a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet, program=DEBUG, env={"TIDEMILL_FAILPOINT": f"{failpoint}:kill@1"})
         fleet.begin_reload("b", with_state(2))
@@ -48,8 +50,7 @@ def a_cluster_completes_a_reload_whose_instance_dies(place, failpoint):
         fleet.finish()
 
 
-@test
-def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
+def test_a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
     with Fleet(place, broker.shared(), standby=True) as fleet:
         for name in "abc":
             fleet.start(name, script=with_state(1))
@@ -70,8 +71,7 @@ def a_cluster_brings_instances_that_missed_reloads_up_to_date(place):
         fleet.finish()
 
 
-@test
-def a_cluster_tells_a_changed_meaning_and_cannot_rebuild(place):
+def test_a_cluster_tells_a_changed_meaning_and_cannot_rebuild(place):
     def troubles(name):
         end = place.run("errors", "--data", f"{name}/data", "--json").exits(0)
         return [one["kind"] for one in json.loads(end.out)]
@@ -94,8 +94,7 @@ def a_cluster_tells_a_changed_meaning_and_cannot_rebuild(place):
         fleet.finish()
 
 
-@test
-def a_cluster_reloads_when_instances_start_with_a_new_script(place):
+def test_a_cluster_reloads_when_instances_start_with_a_new_script(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet)
         fleet.stop("a").exits(0)
@@ -109,8 +108,7 @@ def a_cluster_reloads_when_instances_start_with_a_new_script(place):
         fleet.finish()
 
 
-@test
-def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
+def test_a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet)
         place.run("pause", "--data", "b/data").exits(0)
@@ -123,8 +121,7 @@ def a_cluster_reloads_while_paused_and_takes_one_of_two_scripts(place):
         fleet.finish()
 
 
-@test
-def a_cluster_gives_up_a_reload_that_takes_too_long(place):
+def test_a_cluster_gives_up_a_reload_that_takes_too_long(place):
     with Fleet(place, broker.shared()) as fleet:
         start_two(fleet, program=DEBUG, env={"TIDEMILL_TEST_VOTE_MS": "100"})
         fleet.reload("a", version(2)).exits(3).says("shards are ready for the script")
@@ -132,8 +129,7 @@ def a_cluster_gives_up_a_reload_that_takes_too_long(place):
         fleet.finish()
 
 
-@test
-def a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
+def test_a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
     with Fleet(place, broker.shared()) as fleet:
         typo = 'events:to_kafka { brokers = brokers, topic = function() return "typo" end }\n'
         fleet.start("a", script=version(1).replace("return job", typo + "return job"))

@@ -3,21 +3,18 @@ are open and keys fire: to an instance that joins, and from one that is killed."
 import collections
 import json
 import math
-import pathlib
 import random
 import signal
-import sys
 
-from harness import check, check_equal, test
+from harness import check, check_equal
 from test_cluster_exchange import BEGINNING, Timed
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "model"))
 
-import law_model  # noqa: E402
-import meter_model  # noqa: E402
-import model  # noqa: E402
-from alert_model import Alert  # noqa: E402
-from match_model import Match, Pattern, Step  # noqa: E402
+import law_model
+import meter_model
+import model
+from alert_model import Alert
+from match_model import Match, Pattern, Step
 
 END = 6000  # the time of the last records, when all that the others began is over
 
@@ -57,8 +54,7 @@ def check_against(place, call, make_model):
     check_equal(sorted(came - wanted)[:5], sorted(wanted - came)[:5], "rows that differ")
 
 
-@test
-def cluster_match_gives_the_rows_of_the_model_while_shards_move(place):
+def test_cluster_match_gives_the_rows_of_the_model_while_shards_move(place):
     pattern = Pattern([Step("low", lambda n, m: n < 50, times=(1, math.inf)),
                        Step("no", lambda n, m: n == 50, never=True),
                        Step("high", lambda n, m: n > m["low"][0] + 50)],
@@ -71,8 +67,7 @@ def cluster_match_gives_the_rows_of_the_model_while_shards_move(place):
                   lambda pairs: Match(pairs, pattern=pattern, fails=lambda n: False))
 
 
-@test
-def cluster_alert_gives_the_rows_of_the_model_while_shards_move(place):
+def test_cluster_alert_gives_the_rows_of_the_model_while_shards_move(place):
     check_against(place, """alert {
    when = function(n) return n > 40 end, clear = function(n) return n < 20 end,
    hold = "60ms", silent_after = "200ms", repeat_every = "300ms", forget_after = "1s",
@@ -80,8 +75,7 @@ def cluster_alert_gives_the_rows_of_the_model_while_shards_move(place):
                           hold=60, silent_after=200, repeat_every=300, forget_after=1000))
 
 
-@test
-def cluster_increase_gives_the_rows_of_the_model_while_shards_move(place):
+def test_cluster_increase_gives_the_rows_of_the_model_while_shards_move(place):
     def windows(pairs):
         each = law_model.compute(meter_model.Windows(
             pairs, size=50, slide=50, counts=False,

@@ -2,14 +2,13 @@
 import signal
 
 import broker
-from harness import check, check_equal, test
+from harness import check, check_equal
 from instances import Counting
 from manager import Manager
 from proxy import Proxy
 
 
-@test
-def an_instance_that_is_a_service_waits_for_its_brokers_and_reloads_by_sighup(place):
+def test_an_instance_that_is_a_service_waits_for_its_brokers_and_reloads_by_sighup(place):
     kafka = broker.shared()
     manager = Manager(place, 1)
     with Proxy(kafka) as proxy:

@@ -3,8 +3,10 @@ import json
 import re
 import urllib.request
 
+import pytest
+
 import broker
-from harness import check, test
+from harness import check
 from instances import WORDS, Counting
 
 MORE = """local words = rows:map_to_pair(function(row) return row:match("^%S+"), 1 end)
@@ -13,8 +15,8 @@ words:running():count():to_metrics("words")"""
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-@test(slow=True)
-def each_instance_of_a_cluster_shows_all_alerts_and_its_own_series(place):
+@pytest.mark.slow
+def test_each_instance_of_a_cluster_shows_all_alerts_and_its_own_series(place):
     def firing(data):
         out = place.run("state", "--data", data, "--json", "--limit", "1000").out
         return [json.loads(line)["key"] for line in out.splitlines()]

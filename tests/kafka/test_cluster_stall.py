@@ -5,7 +5,7 @@ import re
 import urllib.request
 
 import broker
-from harness import check, test
+from harness import check
 from instances import Counting
 from proxy import JOIN_GROUP, METADATA, Proxy
 
@@ -27,8 +27,7 @@ def check_rejoined(job):
     job.stop("a")
 
 
-@test
-def a_cluster_instance_joins_anew_if_its_group_does_not_answer(place):
+def test_a_cluster_instance_joins_anew_if_its_group_does_not_answer(place):
     def lose_answers(link, kind, frame):
         if kind == JOIN_GROUP and is_losing:
             proxy.trap(kind, is_applied=True, hangs_up=False)
@@ -46,8 +45,7 @@ def a_cluster_instance_joins_anew_if_its_group_does_not_answer(place):
         check_rejoined(job)
 
 
-@test
-def a_cluster_instance_joins_anew_if_the_leader_has_assigned_nothing(place):
+def test_a_cluster_instance_joins_anew_if_the_leader_has_assigned_nothing(place):
     def hide_topic(link, kind, frame):
         """From the first leader, as a broker does that has not heard of the topic yet."""
         if kind == JOIN_GROUP:
@@ -62,8 +60,7 @@ def a_cluster_instance_joins_anew_if_the_leader_has_assigned_nothing(place):
         check_rejoined(job)
 
 
-@test
-def a_cluster_instance_joins_anew_if_the_leader_has_given_up_asking_for_metadata(place):
+def test_a_cluster_instance_joins_anew_if_the_leader_has_given_up_asking_for_metadata(place):
     def hang_up(link, kind, frame):
         """On the group's client, from its first JoinGroup on, as a broker does that restarts."""
         client = frame[12:14 + int.from_bytes(frame[12:14], "big")]

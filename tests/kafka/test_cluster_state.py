@@ -5,10 +5,11 @@ import re
 import shutil
 import signal
 
+import pytest
 from confluent_kafka import KafkaException, TopicPartition
 
 import broker
-from harness import WAIT_S, check_equal, test, wait_until
+from harness import WAIT_S, check_equal, wait_until
 from instances import WORDS, Counting
 from proxy import END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 
@@ -16,8 +17,7 @@ from proxy import END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 PATIENT = 'options = { ["transaction.timeout.ms"] = 900000 }'
 
 
-@test
-def cluster_state_is_restored_rolled_forward_and_missed(place):
+def test_cluster_state_is_restored_rolled_forward_and_missed(place):
     job = Counting(place, broker.shared())
     job.run("a", TIDEMILL_TEST_DELTA_BYTES="1000")
     job.run("b", WORDS + [f"{word} -" for word in WORDS[::2]])
@@ -30,8 +30,7 @@ def cluster_state_is_restored_rolled_forward_and_missed(place):
     job.send().check()
 
 
-@test
-def cluster_state_that_fresh_has_set_aside_can_refill_the_changelogs(place):
+def test_cluster_state_that_fresh_has_set_aside_can_refill_the_changelogs(place):
     job = Counting(place, broker.shared())
     job.run("a")
     job.kafka.delete_topic(*job.topics("changelog"))
@@ -42,8 +41,7 @@ def cluster_state_that_fresh_has_set_aside_can_refill_the_changelogs(place):
     job.run("a")
 
 
-@test
-def cluster_state_without_any_copy_begins_empty_under_a_new_name(place):
+def test_cluster_state_without_any_copy_begins_empty_under_a_new_name(place):
     job = Counting(place, broker.shared())
     job.run("a")
     job.kafka.delete_topic(*job.topics("changelog"))
@@ -56,8 +54,7 @@ def cluster_state_without_any_copy_begins_empty_under_a_new_name(place):
     job.run("b")
 
 
-@test
-def cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place):
+def test_cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place):
     job = Counting(place, broker.shared())
     job.run("a")
     changelog, = job.topics("changelog")
@@ -72,8 +69,7 @@ def cluster_state_behind_an_open_transaction_is_waited_for_with_a_warning(place)
     job.stop("b").says("find-hanging")
 
 
-@test
-def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
+def test_cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
     job = Counting(place, broker.shared())
     job.run("a")
     changelog, = job.topics("changelog")
@@ -90,8 +86,7 @@ def cluster_state_is_rebuilt_when_removals_were_compacted_away(place):
     job.run("a").says("older than delete.retention.ms; rebuilding")
 
 
-@test
-def cluster_state_of_an_earlier_life_is_refused(place):
+def test_cluster_state_of_an_earlier_life_is_refused(place):
     job = Counting(place, broker.shared())
     job.run("a")
     for topic in [*job.topics(), job.name]:
@@ -105,25 +100,24 @@ def cluster_state_of_an_earlier_life_is_refused(place):
     job.send().check()
 
 
-@test
-def cluster_state_may_be_larger_than_a_usual_message(place):
+def test_cluster_state_may_be_larger_than_a_usual_message(place):
     job = Counting(place, broker.shared(), padding=15 << 20, state="initial = { ant = { 40 } }")
     job.counts["ant"] = 40
     job.run("a", ["ant", "bee"])
     job.run("b", ["ant", "bee"])
 
 
-@test
-def cluster_state_refuses_a_changelog_that_loses_messages(place):
+def test_cluster_state_refuses_a_changelog_that_loses_messages(place):
     job = Counting(place, broker.shared())
     job.run("a")
     job.kafka.configure(*job.topics("changelog"), {"cleanup.policy": "delete"})
     job.start("a").wait().exits(3).says("set cleanup.policy=compact")
 
 
-@test(each=["kafka_after_messages", "kafka_before_commit", "kafka_after_commit",
-            "commit_after_write"])
-def cluster_state_goes_to_a_successor_after_a_kill_at(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "kafka_after_messages", "kafka_before_commit", "kafka_after_commit",
+    "commit_after_write"])
+def test_cluster_state_goes_to_a_successor_after_a_kill_at(place, failpoint):
     job = Counting(place, broker.shared(), cluster=PATIENT, more="rows:to_stdout()")
     dying = job.start("a", TIDEMILL_FAILPOINT=f"{failpoint}:kill@5")
     wait_until(lambda: not job.send() or not dying.is_running(), "it is killed")
@@ -132,8 +126,8 @@ def cluster_state_goes_to_a_successor_after_a_kill_at(place, failpoint):
     check_equal(set(job.wanted) - printed, set(), "rows that were never printed")
 
 
-@test(each=["before", "after"])
-def cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
+@pytest.mark.parametrize("lost", ["before", "after"])
+def test_cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address)
         job.start("a", TIDEMILL_TEST_KAFKA_SILENCE_MS="3000")
@@ -147,8 +141,7 @@ def cluster_state_follows_a_commit_whose_answer_is_lost(place, lost):
         job.stop("a").says("continuing from what the brokers have committed")
 
 
-@test
-def cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(place):
+def test_cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(place):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address,
                        cluster=f"standby = true, {PATIENT}")
@@ -167,8 +160,7 @@ def cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(place)
         job.send().check()
 
 
-@test
-def cluster_state_may_be_copied_for_a_new_instance(place):
+def test_cluster_state_may_be_copied_for_a_new_instance(place):
     job = Counting(place, broker.shared())
     job.run("a")
     shutil.copytree(place / "a", place / "b")
@@ -179,8 +171,7 @@ def cluster_state_may_be_copied_for_a_new_instance(place):
     job.stop("b").says_not("rebuilding")
 
 
-@test
-def cluster_state_trims_the_repartition_topic(place):
+def test_cluster_state_trims_the_repartition_topic(place):
     job = Counting(place, broker.shared())
     job.start("a", TIDEMILL_TEST_CHORES_MS="200")
     job.send().check()
@@ -191,8 +182,8 @@ def cluster_state_trims_the_repartition_topic(place):
     job.run("b")
 
 
-@test(slow=True)
-def cluster_state_refuses_an_emptied_repartition_topic(place):
+@pytest.mark.slow
+def test_cluster_state_refuses_an_emptied_repartition_topic(place):
     job = Counting(place, broker.shared())
     job.run("a")
     topic, = job.topics("repartition")
@@ -202,8 +193,7 @@ def cluster_state_refuses_an_emptied_repartition_topic(place):
     job.ended("a").exits(3).says("has lost messages")
 
 
-@test
-def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
+def test_cluster_state_trims_nothing_for_offsets_that_were_reset(place):
     job = Counting(place, broker.shared())
     job.run("a")
     topic, = job.topics("repartition")
@@ -221,8 +211,7 @@ def cluster_state_trims_nothing_for_offsets_that_were_reset(place):
     job.run("a").says(f"repartition-0, offset {end - 1}: ignoring")
 
 
-@test
-def cluster_state_passes_over_what_other_programs_write(place):
+def test_cluster_state_passes_over_what_other_programs_write(place):
     job = Counting(place, broker.shared())
     job.run("a")
     stranger = job.kafka.producer({"transactional.id": job.name})
@@ -235,8 +224,7 @@ def cluster_state_passes_over_what_other_programs_write(place):
     job.run("a").says_not("rebuilding")
 
 
-@test
-def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
+def test_cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
     job = Counting(place, broker.shared())
     job.run("a")
     changelog, = job.topics("changelog")
@@ -246,8 +234,7 @@ def cluster_state_is_missed_when_a_changelog_has_lost_its_beginning(place):
     job.start("b").wait().exits(3).says("has lost its first messages")
 
 
-@test
-def cluster_state_without_its_positions_reads_nothing_again(place):
+def test_cluster_state_without_its_positions_reads_nothing_again(place):
     job = Counting(place, broker.shared())
     job.run("a")
     for topic in [*job.topics("shards"), *job.topics("changelog")]:
@@ -262,8 +249,7 @@ GATED = """local gate = os.getenv("GATE")
 while gate and not io.open(gate) do os.execute("sleep 0.05") end"""
 
 
-@test
-def cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
+def test_cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
     job = Counting(place, broker.shared())
     job.start("a", "--allow", "io", "--allow", "os")
     old = job.start("b", "--allow", "io", "--allow", "os", GATE="gate")
@@ -283,8 +269,7 @@ def cluster_state_is_not_judged_by_an_instance_with_an_old_script(place):
     job.stop("b").says_not("changelog-others.*delete that topic")
 
 
-@test
-def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
+def test_cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address)
         job.start("a")
@@ -298,8 +283,7 @@ def cluster_state_stays_whole_when_an_instance_stops_without_brokers(place):
         job.run("a")
 
 
-@test
-def cluster_state_outlives_a_full_disk(place):
+def test_cluster_state_outlives_a_full_disk(place):
     job = Counting(place, broker.shared())
     full = job.start("a", TIDEMILL_FAILPOINT="commit_before_write:enospc@4+")
     wait_until(lambda: not job.send() or not full.is_running(), "it ends")
@@ -318,8 +302,7 @@ side("left"):join(side("right"), {{ within = "1h" }})
 """
 
 
-@test
-def cluster_state_has_the_large_parts_of_a_join(place):
+def test_cluster_state_has_the_large_parts_of_a_join(place):
     kafka = broker.shared()
     events, pairs = kafka.topic(), kafka.topic()
     job = Counting(place, kafka, more=JOIN.format(events, pairs))
@@ -335,8 +318,7 @@ def cluster_state_has_the_large_parts_of_a_join(place):
         job.stop(data)
 
 
-@test
-def cluster_state_that_was_dropped_does_not_come_back(place):
+def test_cluster_state_that_was_dropped_does_not_come_back(place):
     job = Counting(place, broker.shared())
     job.run("b")
     job.start("a")
@@ -355,8 +337,7 @@ def cluster_state_that_was_dropped_does_not_come_back(place):
     job.run("b")
 
 
-@test
-def cluster_state_outlives_a_fence_while_messages_are_on_their_way(place):
+def test_cluster_state_outlives_a_fence_while_messages_are_on_their_way(place):
     """Under a sanitizer, this shows whether closing the producer frees memory twice."""
     with Proxy(broker.shared()) as proxy:
         job = Counting(place, broker.shared(), address=proxy.address)

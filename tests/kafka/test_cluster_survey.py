@@ -8,10 +8,12 @@ import time
 import urllib.error
 import urllib.request
 
+import pytest
+
 import broker
 from confluent_kafka import TopicPartition
 from fleet import Fleet
-from harness import WAIT_S, check, check_equal, test
+from harness import WAIT_S, check, check_equal
 from instances import WORDS, Counting
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -97,8 +99,7 @@ class Asked(Counting):
         return key
 
 
-@test
-def any_instance_answers_for_the_whole_cluster_or_names_a_silent_one(place):
+def test_any_instance_answers_for_the_whole_cluster_or_names_a_silent_one(place):
     def has_totals():
         totals = job.overview()["totals"]
         counts, = (one for one in totals["operators"] if one["name"] == "counts")
@@ -133,8 +134,7 @@ def any_instance_answers_for_the_whole_cluster_or_names_a_silent_one(place):
     job.stop("a")
 
 
-@test
-def why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
+def test_why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
     def why():
         fleet.diary[1:] = [place.run("why", "--data", "a/data").out.decode()]
         return fleet.diary[1]
@@ -150,8 +150,8 @@ def why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
         fleet.wait_until(lambda: re.search(wanted, why(), re.S), "why names b and its partition")
 
 
-@test(slow=True)
-def a_cluster_goes_on_if_acls_forbid_its_survey_topic(place):
+@pytest.mark.slow
+def test_a_cluster_goes_on_if_acls_forbid_its_survey_topic(place):
     def change_acl(change, permission, operation):
         broker.run_tool("org.apache.kafka.tools.AclCommand", "--bootstrap-server", kafka.address,
                         change, "--force", f"--{permission}-principal", "User:ANONYMOUS",
@@ -174,8 +174,8 @@ LAX = {"auto.create.topics.enable": "true", "num.partitions": "3",
        "group.min.session.timeout.ms": "1000"}
 
 
-@test(slow=True)
-def brokers_do_not_create_a_deleted_survey_topic_in_their_own_way(place):
+@pytest.mark.slow
+def test_brokers_do_not_create_a_deleted_survey_topic_in_their_own_way(place):
     with broker.Broker(LAX) as kafka:
         job = Asked(place, kafka).begin()
         job.check_whole()
@@ -187,8 +187,8 @@ def brokers_do_not_create_a_deleted_survey_topic_in_their_own_way(place):
         job.check_whole()
 
 
-@test(slow=True)
-def an_instance_with_the_shortest_session_answers_for_its_keys(place):
+@pytest.mark.slow
+def test_an_instance_with_the_shortest_session_answers_for_its_keys(place):
     with broker.Broker(LAX) as kafka:
         job = Asked(place, kafka, cluster='session_timeout = "1s",')
         job.start("a")

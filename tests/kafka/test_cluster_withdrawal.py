@@ -5,9 +5,11 @@ import random
 import signal
 import time
 
+import pytest
+
 import broker
 from fleet import Fleet, version
-from harness import DEBUG, SLOW, check, check_equal, test
+from harness import DEBUG, SLOW, check, check_equal
 from instances import WORDS, Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -68,8 +70,8 @@ class Changing(Counting):
                                     for one in self.running.values()), f"seen {count}")
 
 
-@test(each=["behind", "before"] if SLOW else ["behind"])
-def a_cluster_goes_back_and_runs_the_failed_batches_again(place, where):
+@pytest.mark.parametrize("where", ["behind", "before"] if SLOW else ["behind"])
+def test_a_cluster_goes_back_and_runs_the_failed_batches_again(place, where):
     job = Changing(place, broker.shared(), more=SEEN.format("old")).begin()
     job.reload("--drop-state", "old", "--option", "on_error=fail", options=FAILS,
                more=SEEN.format("new") + " words:print(1)", **{where: BOOM}).exits(0)
@@ -90,8 +92,7 @@ def a_cluster_goes_back_and_runs_the_failed_batches_again(place, where):
     job.check_seen(1)
 
 
-@test
-def a_cluster_goes_back_after_the_withdrawn_script_has_finished_its_records(place):
+def test_a_cluster_goes_back_after_the_withdrawn_script_has_finished_its_records(place):
     """Its records have another form, and its state another name and version."""
     job = Changing(place, broker.shared()).begin()
     job.reload(before="order = { order }", behind=f"order = order[1] {BOOM}", state_name="others",
@@ -112,8 +113,8 @@ def a_cluster_goes_back_after_the_withdrawn_script_has_finished_its_records(plac
     job.run("empty")
 
 
-@test(each=[None, "cluster_before_swap:kill@2"] if SLOW else [None])
-def a_cluster_goes_back_while_input_flows(place, failpoint=None):
+@pytest.mark.parametrize("failpoint", [None, "cluster_before_swap:kill@2"] if SLOW else [None])
+def test_a_cluster_goes_back_while_input_flows(place, failpoint):
     typo = 'events:to_kafka { brokers = brokers, topic = function() return "typo" end }\n'
     with Fleet(place, broker.shared()) as fleet:
         fleet.start("a", program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoint} if failpoint else {})
@@ -130,8 +131,8 @@ def a_cluster_goes_back_while_input_flows(place, failpoint=None):
         fleet.finish()
 
 
-@test(each=["migrated", "cut off"] if SLOW else ["cut off"])
-def a_cluster_that_cannot_go_back_says_why_and_loses_nothing(place, case):
+@pytest.mark.parametrize("case", ["migrated", "cut off"] if SLOW else ["cut off"])
+def test_a_cluster_that_cannot_go_back_says_why_and_loses_nothing(place, case):
     job = Changing(place, broker.shared()).begin("a")
     parts, drop, why = {
         "migrated": ({"form": 2, "state": FORTH}, [], "no migrate_back"),
@@ -146,8 +147,8 @@ def a_cluster_that_cannot_go_back_says_why_and_loses_nothing(place, case):
     job.check()
 
 
-@test(slow=True)
-def a_cluster_gives_no_parts_of_windows_to_a_script_of_another_version(place):
+@pytest.mark.slow
+def test_a_cluster_gives_no_parts_of_windows_to_a_script_of_another_version(place):
     sums = """words:event_time(function() return 1700000000000 end, { max_delay = "1s" })
        :map_values(function() return FORM end):tumbling("1h")
        :reduce(function(a, b) return a + b end, { version = FORM, %s }):named("sums"):print()"""
@@ -159,8 +160,7 @@ def a_cluster_gives_no_parts_of_windows_to_a_script_of_another_version(place):
     job.ended("a").exits(1).says("boom", "a version of windows")
 
 
-@test
-def a_cluster_refuses_a_migrate_that_fails_for_one_key_also_at_a_start(place):
+def test_a_cluster_refuses_a_migrate_that_fails_for_one_key_also_at_a_start(place):
     bad = 'migrate = function(old, key) assert(key ~= "w7", "boom") return old * 2 end'
     job = Changing(place, broker.shared()).begin()
     for name in "ab":  # one of them lacks the key
@@ -174,15 +174,13 @@ def a_cluster_refuses_a_migrate_that_fails_for_one_key_also_at_a_start(place):
     job.run("a")
 
 
-@test
-def a_cluster_does_not_go_back_after_the_first_minute(place):
+def test_a_cluster_does_not_go_back_after_the_first_minute(place):
     job = Changing(place, broker.shared()).begin("a", TIDEMILL_TEST_FALLBACK_MS="1")
     job.reload(options=FAILS, behind=BOOM).exits(0)
     job.send(BAD).ended("a").exits(1).says("boom").says_not("withdrawn")
 
 
-@test
-def a_cluster_migrates_while_shards_move_and_undoes_it(place):
+def test_a_cluster_migrates_while_shards_move_and_undoes_it(place):
     job = Changing(place, broker.shared())
     job.run("old")
     job.begin(TIDEMILL_TEST_SWEEP="0")
@@ -205,8 +203,7 @@ def a_cluster_migrates_while_shards_move_and_undoes_it(place):
     job.send().check()
 
 
-@test
-def a_cluster_finds_what_was_renamed_with_an_old_or_empty_store(place):
+def test_a_cluster_finds_what_was_renamed_with_an_old_or_empty_store(place):
     def renamed(number, suffix, was=None):
         def named(name):
             return f':named("{name}{suffix}"' + (f', {{ was = "{name}{was}" }})' if was else ")")
@@ -235,8 +232,9 @@ def a_cluster_finds_what_was_renamed_with_an_old_or_empty_store(place):
         fleet.finish()
 
 
-@test(each=range(1, 7), slow=True)
-def a_cluster_goes_back_while_instances_die_at_random(place, seed):
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(1, 7))
+def test_a_cluster_goes_back_while_instances_die_at_random(place, seed):
     chance = random.Random(seed)
     job = Changing(place, broker.shared()).begin("abc")
     job.reload(options=FAILS, form=2, state=FORTH + BACK, state_name="others",

@@ -5,14 +5,18 @@ import subprocess
 import time
 import uuid
 
+import pytest
+
 import broker
 from confluent_kafka import TopicPartition
-from harness import DEBUG, WAIT_S, check, test, wait_until
+from harness import DEBUG, WAIT_S, check, wait_until
 from proxy import END_TXN, PRODUCE, Proxy
 
 PROGRAM = pathlib.Path(DEBUG).parent / "tests/fake_kafka/kafka_contract"
 JOIN_GROUP = 11
 REQUESTS = {"Produce": PRODUCE, "EndTxn(commit)": END_TXN, "JoinGroup": JOIN_GROUP, "SyncGroup": 14}
+
+pytestmark = pytest.mark.needs("debug", "kafka_contract")
 
 
 def let_broker_take_join(kafka):
@@ -68,8 +72,7 @@ def find_failure(name):
     return "" if all(trap.sprung.is_set() for trap in traps) else f"{name} missed its fault\n"
 
 
-@test
-def a_real_broker_keeps_the_contract_of_the_fake(place):
+def test_a_real_broker_keeps_the_contract_of_the_fake(place):
     names = subprocess.check_output([PROGRAM, "--list"], text=True).split()
     with concurrent.futures.ThreadPoolExecutor(6) as pool:  # they mostly wait
         failures = "".join(pool.map(find_failure, names))

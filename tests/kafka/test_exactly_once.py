@@ -10,7 +10,7 @@ import time
 
 import broker
 from copying import read_settled
-from harness import (REPOSITORY, SLOW, WAIT_S, check, check_cost, check_equal, processor_s, test,
+from harness import (REPOSITORY, SLOW, WAIT_S, check, check_cost, check_equal, processor_s,
                      wait_until)
 from proxy import END_TXN, PRODUCE, Proxy
 
@@ -125,8 +125,7 @@ def by_key(messages):
     return found
 
 
-@test
-def each_result_comes_once_from_topic_to_topic_whatever_fails(place):
+def test_each_result_comes_once_from_topic_to_topic_whatever_fails(place):
     place.write("job.lua", SCRIPT)
     faults = [fault for fault, times in FAULTS.items() for _ in range(times[SLOW])]
     (random if SLOW else random.Random(1)).shuffle(faults)
@@ -146,8 +145,7 @@ def each_result_comes_once_from_topic_to_topic_whatever_fails(place):
           f"{max(storm.shares):.1%} of a core while the broker was down")
 
 
-@test
-def the_script_kafka_wordcount_keeps_totals(place):
+def test_the_script_kafka_wordcount_keeps_totals(place):
     kafka = broker.shared()
     lines, counts, totals = kafka.topic(2), kafka.topic(3), collections.Counter()
     for path in sorted((REPOSITORY / "scripts/text").iterdir())[:2]:

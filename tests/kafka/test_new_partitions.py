@@ -3,9 +3,11 @@ import json
 import signal
 import threading
 
+import pytest
+
 import broker
 import control
-from harness import WAIT_S, check, check_equal, test
+from harness import WAIT_S, check, check_equal
 from instances import Counting
 from proxy import FETCH, METADATA, Proxy
 
@@ -73,8 +75,8 @@ class Growing(Counting):
         check_equal(sorted(self.rows()), sorted(self.wanted), "rows")
 
 
-@test(each=["alone", "cluster"])
-def a_new_partition_or_topic_loses_no_record(place, mode):
+@pytest.mark.parametrize("mode", ["alone", "cluster"])
+def test_a_new_partition_or_topic_loses_no_record(place, mode):
     job = Growing(place, mode == "cluster")
     for data in "ab" if mode == "cluster" else "a":
         job.start(data)
@@ -92,8 +94,7 @@ def a_new_partition_or_topic_loses_no_record(place, mode):
     job.send_seconds().check()
 
 
-@test
-def an_empty_partition_loses_no_record_to_a_slow_fetch(place):
+def test_an_empty_partition_loses_no_record_to_a_slow_fetch(place):
     is_held, may_go_on = threading.Event(), threading.Event()
 
     def hold_fetches(_link, kind, frame):
@@ -118,8 +119,7 @@ def an_empty_partition_loses_no_record_to_a_slow_fetch(place):
         job.check()
 
 
-@test
-def batches_go_on_while_the_brokers_cannot_say_which_partitions_there_are(place):
+def test_batches_go_on_while_the_brokers_cannot_say_which_partitions_there_are(place):
     with Proxy(broker.shared()) as proxy:
         job = Growing(place, False, proxy.address)
         running = job.start("a")

@@ -2,11 +2,10 @@
 import shutil
 
 from copying import Copy
-from harness import check_equal, test
+from harness import check_equal
 
 
-@test
-def to_kafka_does_not_take_the_batch_of_a_copy_for_its_own(place):
+def test_to_kafka_does_not_take_the_batch_of_a_copy_for_its_own(place):
     job = Copy(place).add()
     job.once().exits(0)
     shutil.copytree(place / "data", place / "copy")

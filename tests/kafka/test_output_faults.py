@@ -1,15 +1,16 @@
 """to_kafka: one fault at a time, at the worst moment. test_exactly_once.py mixes them."""
 import signal
 
+import pytest
+
 from copying import Copy
-from harness import DEBUG, check_equal, test, wait_until
+from harness import DEBUG, check_equal, wait_until
 from proxy import ADD_OFFSETS_TO_TXN, END_TXN, PRODUCE, TXN_OFFSET_COMMIT, Proxy
 
 IMPATIENT = {"program": DEBUG, "env": {"TIDEMILL_TEST_KAFKA_SILENCE_MS": "3000"}}
 
 
-@test
-def to_kafka_goes_on_in_the_middle_of_an_epoch_after_each_failpoint(place):
+def test_to_kafka_goes_on_in_the_middle_of_an_epoch_after_each_failpoint(place):
     job = Copy(place).script('format = "text", transaction_max = "16KiB"').add(8000)
     names = place.run("failpoints", program=DEBUG).exits(0).out.decode().split()
     for name in names:
@@ -25,8 +26,7 @@ def add_megabytes(job):
     return job.write(*(b"%01000d" % (len(job.lines) + n) for n in range(9000)))
 
 
-@test
-def to_kafka_sends_a_large_epoch_once_after_kills_and_a_full_disk(place):
+def test_to_kafka_sends_a_large_epoch_once_after_kills_and_a_full_disk(place):
     job = add_megabytes(Copy(place).script('format = "text", transaction_max = "3MiB"'))
     for failpoint in "outbox_write:kill@3", "outbox_after_sync:kill@1", "kafka_after_commit:kill@3":
         job.crash(failpoint)
@@ -37,8 +37,7 @@ def to_kafka_sends_a_large_epoch_once_after_kills_and_a_full_disk(place):
     job.check()
 
 
-@test
-def to_kafka_sends_nothing_of_a_large_epoch_that_was_damaged(place):
+def test_to_kafka_sends_nothing_of_a_large_epoch_that_was_damaged(place):
     job = add_megabytes(Copy(place).script('format = "text", transaction_max = "1MiB"'))
     job.crash("commit_after_write:kill@1")
     waiting, = (place / "data/outbox").iterdir()
@@ -51,8 +50,8 @@ def to_kafka_sends_nothing_of_a_large_epoch_that_was_damaged(place):
     check_equal(job.values(), [], "the topic")
 
 
-@test(each=["before", "after"])
-def to_kafka_finds_out_whether_a_commit_without_an_answer_was_applied(place, lost):
+@pytest.mark.parametrize("lost", ["before", "after"])
+def test_to_kafka_finds_out_whether_a_commit_without_an_answer_was_applied(place, lost):
     job = Copy(place).add()
     with Proxy(job.kafka) as proxy:
         running = job.script(via=proxy).start(**IMPATIENT)
@@ -68,15 +67,15 @@ def to_kafka_finds_out_whether_a_commit_without_an_answer_was_applied(place, los
 OFFSETS = {"AddOffsetsToTxn": ADD_OFFSETS_TO_TXN, "TxnOffsetCommit": TXN_OFFSET_COMMIT}
 
 
-@test(each=OFFSETS)
-def to_kafka_does_not_wait_long_for_a_lost_answer_to_its_offsets(place, request):
+@pytest.mark.parametrize("lost", OFFSETS)
+def test_to_kafka_does_not_wait_long_for_a_lost_answer_to_its_offsets(place, lost):
     """The time-out of transactions is longer than the test waits."""
     job = Copy(place).add()
     options = 'format = "text", options = { ["transaction.timeout.ms"] = 600000 }'
     with Proxy(job.kafka) as proxy:
         running = job.script(options, via=proxy).start(**IMPATIENT)
         job.wait_for_lines(running)
-        trap = proxy.trap(OFFSETS[request], is_applied=True, hangs_up=False)
+        trap = proxy.trap(OFFSETS[lost], is_applied=True, hangs_up=False)
         job.add()
         trap.wait()
         job.add().wait_for_lines(running)
@@ -84,8 +83,7 @@ def to_kafka_does_not_wait_long_for_a_lost_answer_to_its_offsets(place, request)
     job.check()
 
 
-@test
-def to_kafka_is_not_torn_by_a_commit_that_arrives_late(place):
+def test_to_kafka_is_not_torn_by_a_commit_that_arrives_late(place):
     """The late request would commit the next transaction's messages without their mark."""
     job = Copy(place).add()
     with Proxy(job.kafka) as proxy:
@@ -102,8 +100,7 @@ def to_kafka_is_not_torn_by_a_commit_that_arrives_late(place):
     job.check()
 
 
-@test
-def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
+def test_to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
     job = Copy(place).add()
     with Proxy(job.kafka) as proxy:
         proxy.refuses = True
@@ -126,8 +123,7 @@ def to_kafka_waits_for_a_broker_that_is_down_and_can_be_stopped(place):
     job.check()
 
 
-@test
-def to_kafka_can_be_stopped_while_a_reload_waits_for_the_broker(place):
+def test_to_kafka_can_be_stopped_while_a_reload_waits_for_the_broker(place):
     job = Copy(place).add()
     running = job.start()
     job.wait_for_lines(running)

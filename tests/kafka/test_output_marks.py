@@ -2,12 +2,13 @@
 import shutil
 import signal
 
+import pytest
+
 from copying import Copy
-from harness import check_equal, test, wait_until
+from harness import check_equal, wait_until
 
 
-@test
-def to_kafka_refuses_a_second_engine_until_it_adopts_the_output(place):
+def test_to_kafka_refuses_a_second_engine_until_it_adopts_the_output(place):
     job = Copy(place).add()
     first = job.start()
     job.wait_for_lines(first)
@@ -24,8 +25,8 @@ def to_kafka_refuses_a_second_engine_until_it_adopts_the_output(place):
     check_equal(job.values(), before + job.lines, "the topic")
 
 
-@test(slow=True)
-def to_kafka_notices_without_rows_that_it_was_taken_over(place):
+@pytest.mark.slow
+def test_to_kafka_notices_without_rows_that_it_was_taken_over(place):
     job = Copy(place).add()
     first = job.start()
     job.wait_for_lines(first)
@@ -34,8 +35,7 @@ def to_kafka_notices_without_rows_that_it_was_taken_over(place):
     first.wait().exits(3).says("was taken over by another data directory")
 
 
-@test
-def to_kafka_goes_on_after_fresh(place):
+def test_to_kafka_goes_on_after_fresh(place):
     job = Copy(place).add()
     job.once().exits(0)
     job.once("--fresh").exits(0).says("keeps the rows that it got before --fresh")
@@ -43,8 +43,7 @@ def to_kafka_goes_on_after_fresh(place):
     check_equal(job.values(), job.lines * 2, "the topic")
 
 
-@test
-def to_kafka_refuses_an_old_copy_of_the_data_directory(place):
+def test_to_kafka_refuses_an_old_copy_of_the_data_directory(place):
     job = Copy(place).add()
     job.once().exits(0)
     shutil.copytree(place / "data", place / "copy")
@@ -54,8 +53,7 @@ def to_kafka_refuses_an_old_copy_of_the_data_directory(place):
     check_equal(job.values(), job.lines + job.lines[3:], "the topic")
 
 
-@test
-def to_kafka_stops_when_a_copy_of_its_data_directory_gets_ahead(place):
+def test_to_kafka_stops_when_a_copy_of_its_data_directory_gets_ahead(place):
     job = Copy(place).add()
     first = job.start()
     job.wait_for_lines(first)
@@ -66,8 +64,8 @@ def to_kafka_stops_when_a_copy_of_its_data_directory_gets_ahead(place):
     job.check()
 
 
-@test(each=["--assume-published", "--publish-again"])
-def to_kafka_stops_when_its_mark_is_gone(place, choice):
+@pytest.mark.parametrize("choice", ["--assume-published", "--publish-again"])
+def test_to_kafka_stops_when_its_mark_is_gone(place, choice):
     job = Copy(place)
     marks = job.kafka.topic()
     job.script(f'format = "text", mark_topic = "{marks}"').add()

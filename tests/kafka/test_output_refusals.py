@@ -4,9 +4,11 @@ import random
 import signal
 import time
 
+import pytest
+
 import broker
 from copying import Copy, read_settled
-from harness import SLOW, check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from proxy import END_TXN, INIT_PRODUCER_ID, Proxy
 
 KEY = 'key = function(line) return not line:find("^bad") and line or nil end'
@@ -49,16 +51,16 @@ class Faulty(Copy):
         check(all(self.reason in row["reason"] for row in kept), "reasons: {}", kept[:1])
 
 
-@test(each=FAULTS)
-def to_kafka_keeps_refused_rows_without_a_failed_transaction(place, fault):
+@pytest.mark.parametrize("fault", FAULTS)
+def test_to_kafka_keeps_refused_rows_without_a_failed_transaction(place, fault):
     job = Faulty(place, fault, 2).fill(20000, {0, 1, 19999, *range(500, 20000, 1000)})
     job.once().exits(0).says("has refused", "refused").says_not("the job waits")
     job.check_parts(is_ordered=False)
     check_equal(len(job.kafka.read(job.topic, "read_uncommitted")), 19977, "messages written")
 
 
-@test(each=FAULTS)
-def to_kafka_learns_what_a_topic_refuses_if_it_may_not_ask(place, fault):
+@pytest.mark.parametrize("fault", FAULTS)
+def test_to_kafka_learns_what_a_topic_refuses_if_it_may_not_ask(place, fault):
     job = Faulty(place, fault).fill(6000, {0, *range(50, 6000, 100)})
     with Proxy(job.kafka) as proxy:
         proxy.hides_configs = True
@@ -67,16 +69,14 @@ def to_kafka_learns_what_a_topic_refuses_if_it_may_not_ask(place, fault):
     job.check_parts()
 
 
-@test
-def to_kafka_lets_the_brokers_judge_large_messages_that_are_compressed(place):
+def test_to_kafka_lets_the_brokers_judge_large_messages_that_are_compressed(place):
     job = Faulty(place, "size").use('options = { ["compression.codec"] = "zstd" }')
     job.write(b"good", b"bad " + random.Random(1).randbytes(9000).hex().encode(), b"good" * 9000)
     job.once().exits(0)
     job.check_parts()
 
 
-@test
-def to_kafka_knows_to_the_byte_what_fits_a_topic(place):
+def test_to_kafka_knows_to_the_byte_what_fits_a_topic(place):
     job = Copy(place, config={"max.message.bytes": "300"})
     job.script('format = "text", key = function() return "k" end, headers = { a = "b" }')
     job.write(*(b"x" * size for size in range(215, 235))).once().exits(0)
@@ -90,8 +90,7 @@ def to_kafka_knows_to_the_byte_what_fits_a_topic(place):
     check_equal(job.values(), sorted(taken), "the topic")
 
 
-@test
-def to_kafka_keeps_each_refused_row_once_through_kills(place):
+def test_to_kafka_keeps_each_refused_row_once_through_kills(place):
     job = Faulty(place, "key").use('transaction_max = "8KiB"').fill(3000, range(0, 3000, 100))
     for failpoint in "kafka_before_commit:kill@3", "kafka_after_commit:kill@2":
         job.crash(failpoint)
@@ -99,8 +98,8 @@ def to_kafka_keeps_each_refused_row_once_through_kills(place):
     job.check_parts()
 
 
-@test(each=["told", "hidden"])
-def to_kafka_waits_if_all_rows_are_refused(place, config):
+@pytest.mark.parametrize("config", ["told", "hidden"])
+def test_to_kafka_waits_if_all_rows_are_refused(place, config):
     job = Faulty(place, "key").fill(30, range(30))
     with Proxy(job.kafka) as proxy:
         proxy.hides_configs = config == "hidden"
@@ -115,8 +114,7 @@ def to_kafka_waits_if_all_rows_are_refused(place, config):
     job.check_parts()
 
 
-@test(sample=0)
-def to_kafka_keeps_no_row_whose_topic_is_mended_before_another_row_is_taken(place):
+def test_to_kafka_keeps_no_row_whose_topic_is_mended_before_another_row_is_taken(place):
     job = Copy(place, config={"max.message.bytes": "300"}).write(b"x" * 400, b"-late")
     topic = f'function(line) return "{job.topic}" .. (line:match("^-.*") or "") end'
     requests = []
@@ -133,8 +131,7 @@ def to_kafka_keeps_no_row_whose_topic_is_mended_before_another_row_is_taken(plac
     check_equal((job.values() + job.values(late), kept_rows(place)), (job.lines, []), "the rows")
 
 
-@test
-def to_kafka_follows_the_changes_of_a_topic(place):
+def test_to_kafka_follows_the_changes_of_a_topic(place):
     job = Faulty(place, "size").fill(2, {1})
     running = job.start()
     wait_until(lambda: kept_rows(place), "a row is kept")
@@ -150,8 +147,7 @@ def to_kafka_follows_the_changes_of_a_topic(place):
     running.signal(signal.SIGINT).wait().exits(0)
 
 
-@test
-def to_kafka_gives_messages_the_timestamp_of_the_script(place):
+def test_to_kafka_gives_messages_the_timestamp_of_the_script(place):
     job = Copy(place).write(b"1714557600123.9", b"1", b"now", b"0", b"-5")
     job.script('format = "text", headers = { a = "b" }, timestamp = function(l) return tonumber(l) end')
     before = time.time() * 1000 - 1
@@ -162,8 +158,7 @@ def to_kafka_gives_messages_the_timestamp_of_the_script(place):
     check_equal((given, now >= before), ([1714557600123, 1], True), "timestamps")
 
 
-@test
-def a_cluster_sets_timestamps_and_keeps_refused_rows(place):
+def test_a_cluster_sets_timestamps_and_keeps_refused_rows(place):
     kafka = broker.shared()
     name, output = kafka.topic(), kafka.topic(config={"max.message.bytes": "2000"})
     place.write("job.lua", f"""local brokers = "{kafka.address}"
@@ -182,8 +177,7 @@ def a_cluster_sets_timestamps_and_keeps_refused_rows(place):
     check_equal({json.loads(row["data"])["timestamp"] for row in kept_rows(place)}, {1300}, "kept")
 
 
-@test
-def to_kafka_sends_a_backlog_in_few_transactions(place):
+def test_to_kafka_sends_a_backlog_in_few_transactions(place):
     job = Copy(place).add()
     with Proxy(job.kafka) as proxy:
         running = job.script(via=proxy, stream='lines:to_files("copy") lines').start()
@@ -202,14 +196,13 @@ def to_kafka_sends_a_backlog_in_few_transactions(place):
     job.check()
 
 
-if SLOW:
-    @test
-    def to_kafka_gets_through_a_low_quota(place):
-        job = Copy(place).write(*(b"%0999d" % n for n in range(2500)))
-        broker.run_tool("kafka.admin.ConfigCommand", "--bootstrap-server", job.kafka.address,
-                        "--alter", "--entity-type", "clients", "--entity-name", job.topic,
-                        "--add-config", "producer_byte_rate=65536")
-        running = job.script(f'format = "text", options = {{ ["client.id"] = "{job.topic}" }}').start()
-        wait_until(lambda: len(job.kafka.read(job.topic)) == 2500, "all rows have come", 150)
-        running.signal(signal.SIGINT).wait().exits(0).says("quota")
-        job.check()
+@pytest.mark.slow
+def test_to_kafka_gets_through_a_low_quota(place):
+    job = Copy(place).write(*(b"%0999d" % n for n in range(2500)))
+    broker.run_tool("kafka.admin.ConfigCommand", "--bootstrap-server", job.kafka.address,
+                    "--alter", "--entity-type", "clients", "--entity-name", job.topic,
+                    "--add-config", "producer_byte_rate=65536")
+    running = job.script(f'format = "text", options = {{ ["client.id"] = "{job.topic}" }}').start()
+    wait_until(lambda: len(job.kafka.read(job.topic)) == 2500, "all rows have come", 150)
+    running.signal(signal.SIGINT).wait().exits(0).says("quota")
+    job.check()

@@ -1,6 +1,6 @@
 """A fork reads the messages of recorded batches from the brokers, or says which are gone."""
 import broker
-from harness import check_equal, test
+from harness import check_equal
 from read_again import Job
 
 
@@ -8,8 +8,7 @@ def reading(place, kafka, topic, options="", value="r"):
     return Job(place, f'kafka{{brokers = "{kafka.address}", topics = "{topic}", {options}}}', value)
 
 
-@test
-def a_fork_reads_the_messages_of_a_running_job(place):
+def test_a_fork_reads_the_messages_of_a_running_job(place):
     kafka = broker.shared()
     topic = kafka.topic(3)
     job = reading(place, kafka, topic, 'start = "earliest", max_records_per_batch = 2000',
@@ -26,8 +25,7 @@ def a_fork_reads_the_messages_of_a_running_job(place):
     job.stop()
 
 
-@test
-def a_fork_passes_over_transactions_that_were_aborted(place):
+def test_a_fork_passes_over_transactions_that_were_aborted(place):
     kafka = broker.shared()
     topic = kafka.topic()
     job = reading(place, kafka, topic, 'start = "earliest"')
@@ -44,8 +42,7 @@ def a_fork_passes_over_transactions_that_were_aborted(place):
     job.repeats(["a", "b"])
 
 
-@test
-def a_fork_says_which_messages_are_gone(place):
+def test_a_fork_says_which_messages_are_gone(place):
     kafka = broker.shared()
     topic = kafka.topic()
     job = reading(place, kafka, topic, 'start = "earliest"')

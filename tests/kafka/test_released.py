@@ -4,19 +4,17 @@ A data directory knows its topics by name, so the tests of one job take turns.
 """
 import json
 import struct
-import sys
 import threading
 
 import broker
 from client import text
 from confluent_kafka import TopicPartition
 from copying import read_settled
-from harness import REPOSITORY, WAIT_S, check_equal
+from harness import WAIT_S, check_equal
 
-sys.path.append(str(REPOSITORY / "tests/released"))
 
-import events  # noqa: E402
-from released import Job, Waiting, add_tests  # noqa: E402
+import events
+from released import Job, Waiting, tests_of
 
 OFFSET_COMMIT, OFFSET_FETCH = 8, 9
 TURNS = {"released-in": threading.Lock(), "released-out": threading.Lock()}
@@ -107,4 +105,4 @@ class ToKafkaTimes(ToKafka):
                 for message in read_settled(self.kafka, self.topic)]
 
 
-add_tests(FromKafka, ToKafka, ToKafkaTimes)
+test_a_released_data_directory_goes_on = tests_of(FromKafka, ToKafka, ToKafkaTimes)

@@ -10,17 +10,17 @@ import json
 import re
 import shutil
 import signal
-import sys
+
+import pytest
 
 import broker
 from confluent_kafka import TopicPartition
 from fleet import PATIENCE_S
-from harness import REPOSITORY, Place, check, test, wait_until
+from harness import Place, check, wait_until
 
-sys.path.append(str(REPOSITORY / "tests/released"))
 
-import events  # noqa: E402
-from released import LAST, Job, cases_of, check_same_rows  # noqa: E402
+import events
+from released import LAST, Job, cases_of, check_same_rows
 
 PARTS_PER_STEP, PART_SIZE = 3, 10
 # In order of time, so that none is late, however they fall into batches.
@@ -238,13 +238,13 @@ class Clusters(Job):
             self.each_cluster(kafka, finish)
 
 
-@test(each=cases_of(Clusters))
-def released_clusters_go_on(place, case):
+@pytest.mark.parametrize("case", cases_of(Clusters))
+def test_released_clusters_go_on(place, case):
     case.run(place)
 
 
-@test(each=[case for case in cases_of(Clusters) if case.archive])
-def released_clusters_go_on_without_a_data_directory(place, case):
+@pytest.mark.parametrize("case", [case for case in cases_of(Clusters) if case.archive])
+def test_released_clusters_go_on_without_a_data_directory(place, case):
     """The instance that ran last has lost its own, and gets the states from the topics."""
     job = case.open(place)
     for data in place.folder.glob("*/a"):

@@ -4,7 +4,7 @@ import json
 
 import broker
 from copying import read_settled
-from harness import check_equal, test
+from harness import check_equal
 from mistaken import Mistaken, table_of
 
 
@@ -16,8 +16,7 @@ def to(kafka, topic):
     return f'to_kafka {{brokers = "{kafka.address}", topic = "{topic}"}}'
 
 
-@test
-def a_repair_ends_keys_on_their_rows_and_sends_other_messages_that_are_missing(place):
+def test_a_repair_ends_keys_on_their_rows_and_sends_other_messages_that_are_missing(place):
     kafka = broker.shared()
     keyed, log = kafka.topic(2), kafka.topic()
     job = Mistaken(place, f"pairs:{to(kafka, keyed)}\nrecords:{to(kafka, log)}", keyed).go_wrong()
@@ -26,8 +25,7 @@ def a_repair_ends_keys_on_their_rows_and_sends_other_messages_that_are_missing(p
     job.check_log(map(value_of, read_settled(kafka, log)), lambda line: line["row"]["value"])
 
 
-@test
-def a_repair_corrects_each_window_and_ends_a_key_on_its_last(place):
+def test_a_repair_corrects_each_window_and_ends_a_key_on_its_last(place):
     kafka = broker.shared()
     topic = kafka.topic()
     job = Mistaken(place, f"""made:event_time("t", {{max_delay = "1ms"}}):key_by("k")

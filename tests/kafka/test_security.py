@@ -3,13 +3,14 @@ end the job with their cause, instead of making it wait. A secret is never shown
 import json
 import signal
 
+import pytest
 import confluent_kafka
 
 import guarded
 import web
 from copying import read_settled
 from guarded import PASSWORD, SCOPE, USER
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 SECRETS = {"RIGHT": PASSWORD, "WRONG": "not-" + PASSWORD}
 TLS = {"security.protocol": "SSL", "ssl.ca.location": "tls/ca.pem"}
@@ -100,20 +101,20 @@ WRONG = {
 }
 
 
-@test(each=RIGHT)
-def security_admits(place, name):
+@pytest.mark.parametrize("name", RIGHT)
+def test_security_admits(place, name):
     job = Job(place, *RIGHT[name])
     job.check_copied(job.start_copying("--once")).says_not("given as text")
 
 
-@test(each=("SCRAM-SHA-256", "SCRAM-SHA-512"), slow=True)
-def security_admits_to_Kafka_3(place, mechanism):
+@pytest.mark.slow
+@pytest.mark.parametrize("mechanism", ("SCRAM-SHA-256", "SCRAM-SHA-512"))
+def test_security_admits_to_Kafka_3(place, mechanism):
     job = Job(place, "SASL_SSL", login(mechanism), "pom_3.xml")
     job.check_copied(job.start_copying("--once"))
 
 
-@test
-def security_admits_SCRAM_to_Kafka_4_or_asks_for_a_newer_library(place):
+def test_security_admits_SCRAM_to_Kafka_4_or_asks_for_a_newer_library(place):
     job = Job(place, "SASL_SSL", login("SCRAM-SHA-256"))
     if confluent_kafka.libversion()[1] >= 0x02060100:
         job.check_copied(job.start_copying("--once"))
@@ -121,34 +122,31 @@ def security_admits_SCRAM_to_Kafka_4_or_asks_for_a_newer_library(place):
         job.check_refused(1, "needs librdkafka 2.6.1")
 
 
-@test(each=WRONG)
-def security_names_what_is_wrong(place, name):
+@pytest.mark.parametrize("name", WRONG)
+def test_security_names_what_is_wrong(place, name):
     Job(place, *WRONG[name][:2]).check_refused(*WRONG[name][2:])
 
 
-@test(each=("SASL_PLAINTEXT", "MUTUAL", "PLAINTEXT"))
-def security_hints_at_the_protocol_when_a_port_hangs_up(place, listener):
+@pytest.mark.parametrize("listener", ("SASL_PLAINTEXT", "MUTUAL", "PLAINTEXT"))
+def test_security_hints_at_the_protocol_when_a_port_hangs_up(place, listener):
     job = Job(place, listener, TLS if listener == "PLAINTEXT" else {})
     running = job.start(READ + ":to_stdout()", "run")
     running.wait_for_text("security.protocol")
     running.wait_for_handler().signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def security_keeps_secrets_out_of_explain_and_the_log(place):
+def test_security_keeps_secrets_out_of_explain_and_the_log(place):
     job = Job(place, "SASL_SSL", {**login("PLAIN"), "debug": "all", "client.id": "$RIGHT"})
     job.start("print(options['sasl.password']) " + READ + WRITE, "explain").wait().exits(0)
     job.check_copied(job.start_copying("--once")).says(r"client.id = \*\*\*")
 
 
-@test
-def security_warns_of_a_password_in_the_script(place):
+def test_security_warns_of_a_password_in_the_script(place):
     job = Job(place, "SASL_SSL", login("PLAIN", "written"))
     job.check_refused(1, "sasl.password is given as text")
 
 
-@test
-def security_gets_tokens_by_OIDC(place):
+def test_security_gets_tokens_by_OIDC(place):
     with web.TokenEndpoint(f"{USER}:{PASSWORD}") as endpoint:
         job = Job(place, "SASL_SSL", oidc(endpoint))
         job.check_copied(job.start_copying("--once"))
@@ -156,8 +154,8 @@ def security_gets_tokens_by_OIDC(place):
         job.check_refused(1, f"cannot get a token from {endpoint.url}: HTTP status 401")
 
 
-@test(slow=True)
-def security_waits_for_the_token_endpoint_and_renews_tokens(place):
+@pytest.mark.slow
+def test_security_waits_for_the_token_endpoint_and_renews_tokens(place):
     with web.TokenEndpoint(f"{USER}:{PASSWORD}") as endpoint:
         endpoint.is_down, endpoint.lifetime_s = True, 3
         job = Job(place, "SASL_SSL", oidc(endpoint))
@@ -170,8 +168,7 @@ def security_waits_for_the_token_endpoint_and_renews_tokens(place):
         job.check_copied(running.signal(signal.SIGTERM))
 
 
-@test
-def security_refuses_a_reload_with_a_wrong_password(place):
+def test_security_refuses_a_reload_with_a_wrong_password(place):
     job = Job(place, "SASL_PLAINTEXT", login("PLAIN", has_tls=False))
     topic, _ = job.topics = job.kafka.topic(), job.kafka.topic()
     body = READ + f":to_kafka {{ brokers = '{job.kafka.address}', topic = to }}"

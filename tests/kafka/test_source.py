@@ -1,10 +1,11 @@
 """job:kafka: what becomes of messages, where a job starts, and what it tells."""
 import json
 
+import pytest
 from confluent_kafka import TopicPartition
 
 import broker
-from harness import WAIT_S, check, check_equal, test, wait_until
+from harness import WAIT_S, check, check_equal, wait_until
 from reading import Job, into, numbers
 
 TIME_MS = 1_700_000_040_000  # a whole minute
@@ -17,8 +18,7 @@ def filled(messages, partitions=1):
     return kafka, topic
 
 
-@test
-def a_message_is_one_record_whatever_it_has(place):
+def test_a_message_is_one_record_whatever_it_has(place):
     values = ["two\nlines\r\n", "", "\ufeffmark", "zero\0", "x" * 600_000, "last"]
     kafka, topic = filled([None, *values])
     job = Job(place, kafka, topic)
@@ -36,8 +36,8 @@ FORMATS = {
 }
 
 
-@test(each=FORMATS)
-def a_message_of_a_format_is_a_record_or_a_dead_letter(place, name):
+@pytest.mark.parametrize("name", FORMATS)
+def test_a_message_of_a_format_is_a_record_or_a_dead_letter(place, name):
     options, good, bad = FORMATS[name]
     job = Job(place, *filled([good, bad, "", good]), f'format = "{name}", {options}',
               ":filter(function(r) return r.n == 10 end)")
@@ -45,8 +45,7 @@ def a_message_of_a_format_is_a_record_or_a_dead_letter(place, name):
     check_equal([letter["offset"] for letter in job.letters()], [1, 2], "dead letters")
 
 
-@test
-def keys_make_pairs_and_a_tombstone_has_no_value(place):
+def test_keys_make_pairs_and_a_tombstone_has_no_value(place):
     pairs = [('"a"', None), ("7", '{"n":1}'), (None, '{"n":2}'), ("?", "{}"), ("[1,2]", '{"n":3}')]
     job = Job(place, *filled([{"key": key, "value": value} for key, value in pairs]),
               'key = "json", format = "json"', ":filter(function(_, v) return v == nil or v.n end)")
@@ -54,8 +53,7 @@ def keys_make_pairs_and_a_tombstone_has_no_value(place):
     check_equal([letter["offset"] for letter in job.letters()], [3], "dead letters")
 
 
-@test
-def keys_and_values_take_an_encoding(place):
+def test_keys_and_values_take_an_encoding(place):
     pairs = [["上海", {"n": "订单"}], ["深圳", None]]
     kafka, topic = filled([{"key": key.encode("gbk"),
                             "value": value and json.dumps(value, ensure_ascii=False).encode("gbk")}
@@ -67,8 +65,7 @@ def keys_and_values_take_an_encoding(place):
     job.gives([*pairs, ["a", {"n": "取消"}]]).says("nothing new")
 
 
-@test
-def a_message_without_a_key_can_be_printed(place):
+def test_a_message_without_a_key_can_be_printed(place):
     kafka, topic = filled([{"key": "k", "value": "a"}, "b"])
     place.write("job.lua", f"""local job = require("tidemill").job("printing")
         job:kafka {{ brokers = "{kafka.address}", topics = "{topic}", key = "text" }}:print()
@@ -77,8 +74,7 @@ def a_message_without_a_key_can_be_printed(place):
     check(b"(k,a)\n(null,b)\n" in out, "it printed {}", out)
 
 
-@test
-def the_origin_has_all_of_a_message(place):
+def test_the_origin_has_all_of_a_message(place):
     kafka, topic = filled([{"partition": 1, "key": "k", "value": "v", "timestamp": TIME_MS,
                             "headers": [("a", "1"), ("b", None), ("a", "2")]}], 2)
     Job(place, kafka, topic, steps=":map(function() return mill.origin() end)").gives(
@@ -86,8 +82,7 @@ def the_origin_has_all_of_a_message(place):
           "timestamp": TIME_MS, "headers": {"a": "2", "b": ""}}])
 
 
-@test
-def every_codec_is_read(place):
+def test_every_codec_is_read(place):
     kafka, topic = filled([])
     codecs = ["gzip", "snappy", "lz4", "zstd"]
     for codec in codecs:
@@ -102,8 +97,7 @@ def with_offsets(kafka, topic):
     return [[message.value().decode(), message.offset()] for message in kafka.read(topic)]
 
 
-@test
-def only_committed_transactions_are_read_and_offsets_have_their_gaps(place):
+def test_only_committed_transactions_are_read_and_offsets_have_their_gaps(place):
     kafka, topic = filled([])
     producer = kafka.producer({"transactional.id": topic})
     producer.init_transactions(WAIT_S)
@@ -124,8 +118,7 @@ def only_committed_transactions_are_read_and_offsets_have_their_gaps(place):
     job.wait_for_stats("lag 0\n")
 
 
-@test
-def compaction_is_no_loss(place):
+def test_compaction_is_no_loss(place):
     kafka = broker.shared()
     topic = kafka.topic(config={"cleanup.policy": "compact", "segment.ms": "1000",
                                 "min.cleanable.dirty.ratio": "0"})
@@ -147,8 +140,8 @@ STARTS = {
 }
 
 
-@test(each=STARTS)
-def start_counts_for_the_first_run_only(place, start):
+@pytest.mark.parametrize("start", STARTS)
+def test_start_counts_for_the_first_run_only(place, start):
     kafka, topic = filled([{"value": str(i), "timestamp": TIME_MS + i} for i in range(4)])
     job = Job(place, kafka, topic, "start = " + start.replace("TOPIC", topic))
     job.gives(STARTS[start])
@@ -157,15 +150,13 @@ def start_counts_for_the_first_run_only(place, start):
     job.gives([*STARTS[start], "more", "new"])
 
 
-@test
-def batches_of_once_depend_only_on_the_topic(place):
+def test_batches_of_once_depend_only_on_the_topic(place):
     messages = into(2, numbers(20_000, 25_000)) + into(0, numbers(20_000))
     Job(place, *filled(messages, 3), "max_records_per_batch = 7000",
         ":map(tonumber):reduce(mill.max)").gives([6999, 13999, 20999, 24999])
 
 
-@test
-def new_topics_and_partitions_are_found(place):
+def test_new_topics_and_partitions_are_found(place):
     kafka, other = filled(["not matched"])
     job = Job(place, kafka, None, f'pattern = "{other}-[0-9]+", start = "latest"')
     job.once().exits(1).says("have no topic that matches")
@@ -185,8 +176,7 @@ def events(partition, *minutes):
     return into(partition, [json.dumps({"t": TIME_MS + 60_000 * minute}) for minute in minutes])
 
 
-@test
-def the_slowest_partition_holds_the_watermark_until_it_is_idle(place):
+def test_the_slowest_partition_holds_the_watermark_until_it_is_idle(place):
     kafka, topic = filled(events(0, 0, 1, 500) + events(1, 0, 1), 2)
     steps = """:event_time("t", { idle = "%s" })
         :key_by(function() return "all" end):tumbling("1m"):count()"""
@@ -201,8 +191,7 @@ def the_slowest_partition_holds_the_watermark_until_it_is_idle(place):
     check_equal([row[1] for row in job.rows()[:3]], [2, 3, 1], "counts")
 
 
-@test
-def the_group_and_the_stats_show_the_lag(place):
+def test_the_group_and_the_stats_show_the_lag(place):
     kafka, topic = filled(numbers(5000))
     job = Job(place, kafka, topic, "max_records_per_batch = 1")
     job.start()
@@ -215,8 +204,7 @@ def the_group_and_the_stats_show_the_lag(place):
     job.wait_for_rows(numbers(5000))
 
 
-@test
-def a_reload_is_tried_on_messages_and_may_add_a_topic(place):
+def test_a_reload_is_tried_on_messages_and_may_add_a_topic(place):
     kafka, topic = filled([{"key": "k", "value": value} for value in numbers(200)])
     _, other = filled([{"key": "o", "value": "0"}])
     rows, steps = [f"k{i}" for i in range(200)], ":map(function(k, v) return k .. v end)"

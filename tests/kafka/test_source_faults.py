@@ -7,9 +7,11 @@ import signal
 import socket
 import time
 
+import pytest
+
 import broker
 from client import Client
-from harness import DEBUG, SLOW, check, check_equal, processor_s, test, wait_until
+from harness import DEBUG, SLOW, check, check_equal, processor_s, wait_until
 from proxy import FETCH, Proxy
 from reading import Job, into, numbers
 from watched import Watched
@@ -29,8 +31,7 @@ def check_each_once_in_order(job, wanted):
     check_equal(sorted(job.rows(), key=partition), sorted(wanted, key=partition), "rows")
 
 
-@test
-def each_message_counts_once_after_kills(place):
+def test_each_message_counts_once_after_kills(place):
     kafka, kills = broker.shared(), 40 if SLOW else 3
     count = (kills + 2) * 3000
     job = Job(place, kafka, three_partitions(kafka, count), "max_records_per_batch = 700")
@@ -46,8 +47,8 @@ def each_message_counts_once_after_kills(place):
     check_each_once_in_order(job, numbers(count))
 
 
-@test(each=["once", "running"])
-def an_epoch_runs_again_without_the_message_that_hangs(place, mode):
+@pytest.mark.parametrize("mode", ["once", "running"])
+def test_an_epoch_runs_again_without_the_message_that_hangs(place, mode):
     kafka = broker.shared()
     job = Job(place, kafka, three_partitions(kafka, 30_000), job='deadline = "1s"',
               steps=':map(function(v) while v == "27001" do end return v end)')
@@ -62,8 +63,8 @@ def an_epoch_runs_again_without_the_message_that_hangs(place, mode):
     check_equal([letter["offset"] for letter in job.letters()], [9000], "dead letters")
 
 
-@test(slow=True)
-def a_backlog_stays_in_kafka(place):
+@pytest.mark.slow
+def test_a_backlog_stays_in_kafka(place):
     kafka = broker.shared()
     topic = kafka.topic(4)
     kafka.send(topic, [b"x" * 10_000] * 40_000)
@@ -79,8 +80,7 @@ def a_backlog_stays_in_kafka(place):
     kafka.delete_topic(topic)
 
 
-@test
-def retention_that_passes_the_offset_stops_the_job(place):
+def test_retention_that_passes_the_offset_stops_the_job(place):
     kafka = broker.shared()
     topic = kafka.topic(2)
     kafka.send(topic, into(0, "ab") + into(1, "cd"))
@@ -94,8 +94,8 @@ def retention_that_passes_the_offset_stops_the_job(place):
     job.gives(list("abcdef"))
 
 
-@test(each=["", "xy", "xyz", "vwxyz"])
-def a_topic_that_was_created_again_stops_the_job(place, values):
+@pytest.mark.parametrize("values", ["", "xy", "xyz", "vwxyz"])
+def test_a_topic_that_was_created_again_stops_the_job(place, values):
     kafka = broker.shared()
     topic = kafka.topic()
     kafka.send(topic, "abc")
@@ -109,8 +109,7 @@ def a_topic_that_was_created_again_stops_the_job(place, values):
     job.gives(list("abc" + values))
 
 
-@test
-def a_running_job_notices_that_its_topic_was_created_again(place):
+def test_a_running_job_notices_that_its_topic_was_created_again(place):
     kafka = broker.shared()
     topic = kafka.topic()
     kafka.send(topic, "abc")
@@ -124,8 +123,7 @@ def a_running_job_notices_that_its_topic_was_created_again(place):
     check_equal(job.rows(), list("abc"), "rows")
 
 
-@test
-def a_topic_that_was_created_again_stops_the_job_also_if_it_fills_between_two_fetches(place):
+def test_a_topic_that_was_created_again_stops_the_job_also_if_it_fills_between_two_fetches(place):
     kafka = broker.shared()
     topic = kafka.topic()
     kafka.send(topic, "abc")
@@ -146,8 +144,7 @@ def a_topic_that_was_created_again_stops_the_job_also_if_it_fills_between_two_fe
     check_equal(job.rows(), list("abc"), "rows")
 
 
-@test
-def a_running_job_notices_that_its_last_message_changed_between_two_connections(place):
+def test_a_running_job_notices_that_its_last_message_changed_between_two_connections(place):
     """It looks the same to the job when a new leader lacks messages, and gets others."""
     kafka = broker.shared()
     topic = kafka.topic()
@@ -165,16 +162,16 @@ def a_running_job_notices_that_its_last_message_changed_between_two_connections(
     check_equal(job.rows(), list("abc"), "rows")
 
 
-@test(each=['["message.max.bytes"] = 10000000', '["receive.message.max.bytes"] = 2000000'])
-def a_source_fits_its_fetches_to_the_sizes_that_the_script_sets(place, option):
+@pytest.mark.parametrize("option", [
+    '["message.max.bytes"] = 10000000', '["receive.message.max.bytes"] = 2000000'])
+def test_a_source_fits_its_fetches_to_the_sizes_that_the_script_sets(place, option):
     kafka = broker.shared()
     topic = kafka.topic()
     kafka.send(topic, "abc")
     Job(place, kafka, topic, f"options = {{ {option} }}").gives(list("abc"))
 
 
-@test
-def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
+def test_without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         job = Job(place, Client("127.0.0.1:%d" % closed.getsockname()[1]), "t")
@@ -187,8 +184,7 @@ def without_a_broker_a_job_answers_and_stops_and_once_gives_up(place):
             "have not reported the offsets")
 
 
-@test
-def without_a_broker_a_reload_cannot_change_the_source(place):
+def test_without_a_broker_a_reload_cannot_change_the_source(place):
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         job = Job(place, Client("127.0.0.1:%d" % closed.getsockname()[1]), "t")
@@ -201,8 +197,8 @@ def without_a_broker_a_reload_cannot_change_the_source(place):
         job.stop()
 
 
-@test(each=["frozen", "gone"])
-def a_stop_does_not_wait_for_the_group(place, fault):
+@pytest.mark.parametrize("fault", ["frozen", "gone"])
+def test_a_stop_does_not_wait_for_the_group(place, fault):
     kafka = broker.shared()
     with Proxy(kafka) as proxy:
         trap = proxy.trap(OFFSET_COMMIT, is_applied=False, hangs_up=False)
@@ -218,8 +214,8 @@ def a_stop_does_not_wait_for_the_group(place, fault):
         job.stop()
 
 
-@test(slow=True)
-def a_job_rests_while_its_broker_is_away(place):
+@pytest.mark.slow
+def test_a_job_rests_while_its_broker_is_away(place):
     with broker.Broker() as kafka:
         topic = three_partitions(kafka, 300)
         job = Job(place, kafka, topic)
@@ -240,8 +236,7 @@ def a_job_rests_while_its_broker_is_away(place):
         job.stop()
 
 
-@test
-def why_names_brokers_that_do_not_answer_and_a_topic_that_is_missing(place):
+def test_why_names_brokers_that_do_not_answer_and_a_topic_that_is_missing(place):
     kafka = broker.shared()
     topic = kafka.topic(1)
     with socket.socket() as closed:
@@ -258,8 +253,7 @@ def why_names_brokers_that_do_not_answer_and_a_topic_that_is_missing(place):
             job.stop()
 
 
-@test
-def an_instance_of_a_cluster_counts_the_rows_that_it_sends(place):
+def test_an_instance_of_a_cluster_counts_the_rows_that_it_sends(place):
     kafka = broker.shared()
     topic, results = kafka.topic(2), kafka.topic(1)
     kafka.send(topic, numbers(20))

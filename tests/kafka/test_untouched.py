@@ -4,11 +4,10 @@ import signal
 import broker
 import untouched
 from copying import read_settled
-from harness import test, wait_until
+from harness import wait_until
 
 
-@test
-def untouched_fields_reach_Kafka(place):
+def test_untouched_fields_reach_Kafka(place):
     kafka = broker.shared()
     topic = kafka.topic()
     wanted = untouched.write_job(
@@ -17,8 +16,7 @@ def untouched_fields_reach_Kafka(place):
     untouched.check_rows([one.value() for one in read_settled(kafka, topic)], wanted, "messages")
 
 
-@test
-def untouched_fields_pass_the_exchange_and_the_changelog_of_a_cluster(place):
+def test_untouched_fields_pass_the_exchange_and_the_changelog_of_a_cluster(place):
     """Each record gives the one before it of its key. Another instance reads the second half."""
     kafka = broker.shared()
     name, output = kafka.topic(3), kafka.topic()

@@ -11,7 +11,9 @@ import patterns
 import running
 from match_model import END, Search
 
-sys.path.append(str(running.REPOSITORY / "bench"))
+# The package bench/harness has the name of the tests' module, which `running` has loaded by now.
+sys.path.insert(0, str(pathlib.Path(running.__file__).parents[2] / "bench"))
+del sys.modules["harness"]
 
 from harness import engines, programs  # noqa: E402
 

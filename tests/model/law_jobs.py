@@ -1,4 +1,4 @@
-"""Random jobs in event time that the law covers, from the streams and expressions of jobs.py.
+"""Random jobs in event time that the law covers, from the streams and expressions of random_jobs.py.
 
 A stream's `order` is that of its rows of equal time: known for "all", for those of each "key", or for
 "none". Where it is not known, no function depends on it. Times are a few milliseconds apart, so that
@@ -9,16 +9,16 @@ import re
 import random
 
 import alert_model
-import jobs
+import random_jobs
 import law_model
 import law_results
 import match_model
 import meter_model
 import model
 import patterns
-from jobs import few_keys, num
+from random_jobs import few_keys, num
 
-PRELUDE = jobs.PRELUDE + patterns.PRELUDE + """
+PRELUDE = random_jobs.PRELUDE + patterns.PRELUDE + """
 -- Joins each result with the number of its window's results.
 local function with_count(results)
    local all = results:map_keys(function() return 1 end)
@@ -64,7 +64,7 @@ def step(o, v, s):
     x = math.floor(n + t if woke or s.timing_out else num(v))
     c = x if woke else x + n + t if o["ties"] else t
     if x % o["fails"] == 1:
-        jobs.dead()
+        random_jobs.dead()
     if s.timing_out:
         return ["out", n]
     if c % o["removes"] == 1:
@@ -83,7 +83,7 @@ def step(o, v, s):
     return [x % 97, o["ties"] and n] if x % 4 else None
 
 
-class Job(jobs.Job):
+class Job(random_jobs.Job):
     """Its sources have `events`, in order of time, and `disorder`: by how much they may be delayed."""
 
     def __init__(self, base):
@@ -168,7 +168,7 @@ def keyed(s, r):
 
 
 def as_records(s, r):
-    return s if s.kind == "records" else jobs.values(s, r)
+    return s if s.kind == "records" else random_jobs.values(s, r)
 
 
 def another(s, r):
@@ -188,7 +188,7 @@ def union(s, r):
 def window(kind, correct_for=False):
     def make(s, r):
         s = keyed(s, r)
-        text, aggregate, number = jobs.an_aggregate(s, r)
+        text, aggregate, number = random_jobs.an_aggregate(s, r)
         size = r.choice([1, 2, 4, 10, 30])
         slide = r.choice([n for n in (1, 2, 5, 10) if size % n == 0 and size <= 6 * n])
         given = [f'"{n}ms"' for n in ([size, slide] if kind == "sliding" else [size])]
@@ -249,7 +249,7 @@ def join_latest(s, r):
         right = right.then("map_values(function() return 1 end)",
                            lambda *i: model.MapValues(*i, f=lambda row: 1))
     return left.then("join_latest(OTHER)", law_model.JoinLatest, right, kind="pairs", number=False,
-                     order=jobs.order_by_key(left), **SHUFFLED)
+                     order=random_jobs.order_by_key(left), **SHUFFLED)
 
 
 def lua_value(value):
@@ -282,17 +282,17 @@ def map_with_state(s, r):
                   f"{{ {', '.join(options)} }})",
                   lambda *i: law_model.MapWithState(*i, f=f, timeout=timeout, gives_pairs=gives_pairs),
                   kind="pairs" if gives_pairs else "records", number=False,
-                  order=jobs.order_by_key(s) if gives_pairs else "none", **SHUFFLED)
+                  order=random_jobs.order_by_key(s) if gives_pairs else "none", **SHUFFLED)
 
 
 def in_time_order(s, r):
     s = keyed(s, r)
-    return s.then("in_time_order()", law_model.InTimeOrder, kind="pairs", order=jobs.order_by_key(s),
+    return s.then("in_time_order()", law_model.InTimeOrder, kind="pairs", order=random_jobs.order_by_key(s),
                   **SHUFFLED)
 
 
 def drop_duplicates(s, r):
-    s, f = as_records(s, r), jobs.a_key(r)
+    s, f = as_records(s, r), random_jobs.a_key(r)
     by = s.function(f.lua)
     if s.order != "all":  # then duplicates are equal as a whole
         s = s.then(f"map({by})", lambda *i, f=f: model.Map(*i, f=f))
@@ -336,8 +336,9 @@ def match(s, r):
 def a_condition(r):
     m, fails = r.choice([2, 3, 5]), r.choice([1, 1, 1, 11])
     below = r.randint(1, m - 1)
-    return jobs.Choice(f"floor(x) % {fails} == 5 and error('bad') or x % {m} < {below}",
-                       lambda x, v: jobs.dead() if math.floor(x) % fails == 5 else x % m < below)
+    return random_jobs.Choice(
+        f"floor(x) % {fails} == 5 and error('bad') or x % {m} < {below}",
+        lambda x, v: random_jobs.dead() if math.floor(x) % fails == 5 else x % m < below)
 
 
 def alert(s, r):
@@ -417,7 +418,7 @@ if (pathlib.Path(__file__).parents[2] / "lua/tidemill/operators/alerts").exists(
     USERS.append(alert)
 # These use it, and only an output follows them.
 LAST_USERS = [window(kind, correct_for=True) for kind in WINDOWS]
-KEEPERS = [*USERS, union, *jobs.ONE_BY_ONE]
+KEEPERS = [*USERS, union, *random_jobs.ONE_BY_ONE]
 
 
 # --- jobs ------------------------------------------------------------------------------------------
@@ -437,11 +438,11 @@ def add_source(job, r):
     """@return its streams with event time"""
     time, events = job.base + r.choice([0, 0, 30]), []
     for number in range(r.randint(8, 40)):
-        events.append({**jobs.an_event(r, number, 0), "t": time})
+        events.append({**random_jobs.an_event(r, number, 0), "t": time})
         time += r.choice([0, 0, 1, 1, 1, 2, 2, 4, 4, 10])
     disorder = r.choice([0, 1, 4, 10, 25])
     source = job.add([], "", lambda: law_model.Source(events=events), events=events, disorder=disorder)
-    streams = [source] if r.random() < 0.7 else [source, jobs.filter_(source, r)]
+    streams = [source] if r.random() < 0.7 else [source, random_jobs.filter_(source, r)]
     return [s.then(f'event_time("t", {{ max_delay = "{disorder + r.choice([0, 0, 0, 6])}ms"OPTIONS }})',
                    law_model.EventTime, timed=True) for s in streams]
 
@@ -467,7 +468,8 @@ def shares(keeper, count):
 
 
 # Each operator that uses time after each that keeps it, spread over jobs.
-PAIRS = [share for keeper in KEEPERS for share in shares(keeper, 2 if keeper in jobs.ONE_BY_ONE else 3)]
+PAIRS = [share for keeper in KEEPERS
+         for share in shares(keeper, 2 if keeper in random_jobs.ONE_BY_ONE else 3)]
 
 
 def a_job(seed):

@@ -1,6 +1,6 @@
 """What may follow the results of tumbling and sliding windows in the jobs of law_jobs.py: the option
 fill, and top_keys (docs/reference/operators/windows.md)."""
-from jobs import num
+from random_jobs import num
 from law_model import by_key
 from model import Row
 

@@ -5,7 +5,7 @@ import collections
 import math
 import operator
 
-from jobs import num
+from random_jobs import num
 from match_model import Pattern, Step
 
 KINDS = "0123"

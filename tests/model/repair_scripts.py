@@ -3,7 +3,7 @@ what each script must give. Two aggregates are added to the job, which write to 
 import collections
 import re
 
-import jobs
+import random_jobs
 import law_jobs
 import model
 import patterns
@@ -105,7 +105,8 @@ class Script:
         text = self.job.script(self.outputs, sources, ', idle = "never"')
         text = text.replace("local s, all", f"{SHOW_READ}local s, all")
         if "step({" not in text and text.count("with_count(") == 1:
-            text = text.replace(law_jobs.PRELUDE, jobs.PRELUDE + patterns.PRELUDE * (":match(" in text))
+            text = text.replace(law_jobs.PRELUDE,
+                                random_jobs.PRELUDE + patterns.PRELUDE * (":match(" in text))
         text = text.replace('batch = "1s"', 'batch = "50ms"')
         if "delay" in self.mistakes:
             text = re.sub(r'max_delay = "\d+ms"', 'max_delay = "0ms"', text)
@@ -143,7 +144,7 @@ def expected(script, right=None, early=()):
                 continue
             events[source].append(event)
             if source is script.source:
-                key, amount = event["id"] % reader.keys, jobs.num(event)
+                key, amount = event["id"] % reader.keys, random_jobs.num(event)
                 totals[key] += amount + ("state" in reader.mistakes)
                 windows[key, event["t"] // script.size * script.size] += amount
                 written.update([key] * ((source, event["id"]) not in early))

@@ -1,32 +1,20 @@
-"""What `run`, `law`, `repair`, `rebuild` and `flink` share: the programs, disorder, a kill, what was
-published, and the loop over seeds."""
+"""What the tests of random jobs share: disorder, a kill, and what was published."""
 import collections
-import concurrent.futures
 import json
 import os
-import pathlib
 import random
 import signal
 import subprocess
-import sys
-import traceback
 
 import model
+from harness import DEBUG, RELEASE, TIMEOUT_S, Wrong
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-RELEASE = str((REPOSITORY / os.environ.get("TIDEMILL", "build/tidemill")).resolve())
 SLICES = {"TIDEMILL_TEST_SLICE_RECORDS": "0"}  # the debug program makes them of small batches too
-DEBUG = str((REPOSITORY / os.environ.get("TIDEMILL_DEBUG", "build/debug/tidemill")).resolve())
-TIMEOUT_S = 120
 # Each epoch reaches the first two; the others if it has rows.
 FAILPOINTS = ("commit_before_write", "commit_after_write", "outbox_before_sync",
               "outbox_after_sync", "publish_before", "publish_after", "epochs_before_write",
               "epochs_after_sync", "file_output_before_sync", "file_output_after_sync",
               "file_output_before_rename", "file_output_after_rename")
-
-
-class Wrong(Exception):
-    """The program and the model differ."""
 
 
 def in_disorder(events, disorder, seed):
@@ -96,27 +84,3 @@ def check_letters(folder, dead, late):
         came = [line for part in parts for line in part.read_text("utf-8").splitlines()]
         if len(came) != wanted:
             raise Wrong(f"{len(came)} lines in {name}, wanted {wanted}; the first: {came[:1]}")
-
-
-def main(one, usual, slow):
-    """@param one gives what is wrong with the job of a seed, or None
-    @param usual, slow how many seeds there are if the command line names none"""
-    def guarded(seed):
-        try:
-            return seed, one(seed)
-        except Exception:  # the others go on
-            return seed, f"the test itself failed\n{traceback.format_exc()}"
-
-    given = [int(word) for word in sys.argv[1:]]
-    all_seeds = (1, slow if os.environ.get("TIDEMILL_TEST_SLOW") == "yes" else usual)
-    first, count = (*given, 1)[:2] if given else all_seeds
-    if sys.argv[1:2] and sys.argv[1].startswith("+"):
-        first, count = 1 + given[0], all_seeds[1] - given[0]
-    failed = 0
-    # Most of the time goes to waiting for the disk.
-    with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
-        for seed, message in pool.map(guarded, range(first, first + count)):
-            print(f"not ok seed {seed}: {message}" if message else f"ok seed {seed}", flush=True)
-            failed += message is not None
-    print(f"# {count - failed} passed, {failed} failed")
-    return failed > 0

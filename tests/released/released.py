@@ -9,19 +9,21 @@ import functools
 import json
 import pathlib
 import re
+import runpy
 import shutil
 import signal
 import subprocess
 
+import pytest
+
 import archives
 import events
 import oracle
-from harness import DEBUG, RELEASE, Skip, check, check_equal, test
+from harness import DEBUG, RELEASE, Skip, check, check_equal
 
 HERE = pathlib.Path(__file__).resolve().parent
 ARCHIVES, SCRIPTS = HERE / "archives", HERE / "scripts"
 LAST = events.PORTIONS - 1
-JOBS = {}
 
 
 @functools.cache
@@ -42,10 +44,6 @@ class Job:
     options = ("--clock", "virtual")
     has_late = False
     fails_in = ()  # names of archives whose second step ends with an error, a fault of its release
-
-    def __init_subclass__(cls):
-        if "name" in vars(cls):
-            JOBS[cls.name] = cls
 
     def __init__(self, place, program, can_kill=True):
         """@param can_kill: the program has failpoints"""
@@ -180,11 +178,21 @@ def cases_of(*jobs):
             for archive in sorted(ARCHIVES.glob(f"*/{job.name}.tar.gz")) or [None]]
 
 
-def add_tests(*jobs):
-    """A test for each archive of these jobs. The sample has the oldest one of each job."""
-    oldest = [min(cases_of(job), key=lambda case: case.steps_done) for job in jobs]
-    others = [case for case in cases_of(*jobs) if case.archive not in (c.archive for c in oldest)]
-
-    @test(each=oldest + others, sample=len(oldest))
-    def a_released_data_directory_goes_on(place, case):
+def tests_of(*jobs):
+    """@return a test with a parameter for each archive of these jobs"""
+    @pytest.mark.parametrize("case", cases_of(*jobs))
+    def test(place, case):
         case.run(place)
+    return test
+
+
+def load_jobs(paths):
+    """@return the jobs that these files of tests define, by their names"""
+    found = [value for path in paths for value in runpy.run_path(str(path)).values()]
+    return {job.name: job for job in found if isinstance(job, type) and issubclass(job, Job)
+            and vars(job).get("name")}
+
+
+@functools.cache
+def jobs_without_servers():
+    return load_jobs(sorted(set(HERE.glob("test_*.py")) - {HERE / "test_between.py"}))

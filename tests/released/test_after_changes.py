@@ -12,17 +12,17 @@ import sqlite3
 import statistics
 
 import events
-import test_sketches
+import test_kept_sketches
 import windows_oracle
 from events import KEYS, keys_of, of_key
 from harness import check, check_equal
-from released import Job, add_tests, check_same_rows
+from released import Job, check_same_rows, tests_of
 
 AGGREGATES = {
     **{name: events.AGGREGATES[name] for name in (
         "aggregate", "avg", "count", "distinct", "first", "last", "list", "max", "min", "reduce",
         "sum", "top")},
-    **{name: test_sketches.AGGREGATES[name]
+    **{name: test_kept_sketches.AGGREGATES[name]
        for name in ("approx_distinct", "histogram", "percentile")},
     "stddev": lambda values: statistics.stdev(values) if len(values) > 1 else 0,
     "summarize": lambda values: {
@@ -174,4 +174,4 @@ class AfterChanges(Job):
                 check_equal(came, {key: n for key, n in counts.items() if n < RARE}, table)
 
 
-add_tests(AfterUpdates, AfterRunning, AfterChanges)
+test_a_released_data_directory_goes_on = tests_of(AfterUpdates, AfterRunning, AfterChanges)

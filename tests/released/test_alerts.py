@@ -1,7 +1,7 @@
 """The states of alerts that a release left."""
 import alerts_oracle
 from events import KEYS
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Alerts(Job):
@@ -13,4 +13,4 @@ class Alerts(Job):
         return [["alerts", KEYS[k], row] for k, rows in by_key.items() for row in rows]
 
 
-add_tests(Alerts)
+test_a_released_data_directory_goes_on = tests_of(Alerts)

@@ -5,7 +5,7 @@ import sqlite3
 
 import events
 from harness import check, check_equal
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 
 class Backlog(Job):
@@ -40,4 +40,4 @@ class Backlog(Job):
         check_equal(came[-10:], events.ids()[-10:], "the newest rows")
 
 
-add_tests(Backlog)
+test_a_released_data_directory_goes_on = tests_of(Backlog)

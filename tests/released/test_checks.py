@@ -1,8 +1,10 @@
 """`tidemill check` and `restore` read what releases wrote, and leave it as it is."""
 import json
 
+import pytest
+
 import archives
-from harness import check, check_equal, test
+from harness import check, check_equal
 from released import ARCHIVES
 
 
@@ -10,9 +12,9 @@ def files_of(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-@test(each=sorted(f"{path.parent.name}/{path.name.removesuffix('.tar.gz')}"
-                  for path in ARCHIVES.glob("*/*.tar.gz")), sample=0)
-def a_released_data_directory_is_sound(place, archive):
+@pytest.mark.parametrize("archive", sorted(f"{path.parent.name}/{path.name.removesuffix('.tar.gz')}"
+                                           for path in ARCHIVES.glob("*/*.tar.gz")))
+def test_a_released_data_directory_is_sound(place, archive):
     archives.unpack(ARCHIVES / f"{archive}.tar.gz", place / "folder")
     before = files_of(place / "folder")
     found = list((place / "folder").glob("*/[ab]" if "cluster" in archive else ".tidemill/job"))
@@ -25,15 +27,14 @@ def a_released_data_directory_is_sound(place, archive):
     check(files_of(place / "folder") == before, "it changed something")
 
 
-@test(each=sorted(path.parent.name for path in ARCHIVES.glob("*/windows.tar.gz")), sample=0)
-def a_released_data_directory_is_restored(place, origin):
+@pytest.mark.parametrize("origin", sorted(path.parent.name for path in ARCHIVES.glob("*/windows.tar.gz")))
+def test_a_released_data_directory_is_restored(place, origin):
     archives.unpack(ARCHIVES / origin / "windows.tar.gz", place / "folder")
     place.run("restore", place / "folder/.tidemill/job", "job").exits(0).says(
         "no such list of files")
 
 
-@test(sample=0)
-def a_cut_in_an_older_log_of_a_release_is_found(place):
+def test_a_cut_in_an_older_log_of_a_release_is_found(place):
     """Its writes have no numbers, so only the records of batches tell."""
     archives.unpack(ARCHIVES / "0.2.0/outputs.tar.gz", place.folder)
     oldest = min(place.folder.glob(".tidemill/job/store/*.log"))

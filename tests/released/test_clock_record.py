@@ -1,7 +1,7 @@
 """What a job keeps of the machine's clock."""
 import itertools
 
-from released import Job, add_tests
+from released import Job, tests_of
 from wrong_clock import Clock
 
 
@@ -16,4 +16,4 @@ class WrongClock(Job):
         return [["count", "all", n] for n in itertools.accumulate(map(len, self.portions()))]
 
 
-add_tests(WrongClock)
+test_a_released_data_directory_goes_on = tests_of(WrongClock)

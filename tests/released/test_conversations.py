@@ -4,8 +4,10 @@ Today's commands run against today's job, with a relay in between. It gives the 
 the release's command sent, and the command the frames that the release's job sent. Where that cannot
 work (`is_live`), it passes on today's. All of today's must have the form of the release's.
 """
+import pytest
+
 from conversations import FOLDER, converse, load, map_of
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 RELEASES = sorted(path.stem for path in FOLDER.glob("*.txt"))
 
@@ -34,8 +36,8 @@ def kind_of(request):
     return names["verb"], names.get("step"), *sorted(names)
 
 
-@test(each=RELEASES, sample=len(RELEASES))
-def commands_and_jobs_understand_those_of(place, release):
+@pytest.mark.parametrize("release", RELEASES)
+def test_commands_and_jobs_understand_those_of(place, release):
     recorded = load(FOLDER / f"{release}.txt")
     known = {(line, kind_of(frames[0])): frames for line in recorded for frames in recorded[line]}
     seen = set()

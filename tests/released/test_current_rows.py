@@ -4,7 +4,7 @@ import json
 import events
 import windows_oracle
 from harness import check_equal
-from released import Job, add_tests, check_same_rows
+from released import Job, check_same_rows, tests_of
 
 
 class CurrentRows(Job):
@@ -35,4 +35,4 @@ class CurrentRows(Job):
         self.check_no_dead_letters()
 
 
-add_tests(CurrentRows)
+test_a_released_data_directory_goes_on = tests_of(CurrentRows)

@@ -4,7 +4,7 @@ import sqlite3
 
 import events
 from harness import check_equal
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Deletions(Job):
@@ -29,4 +29,4 @@ class Deletions(Job):
             check_equal(self.ids(table), sorted(events.ids()), table)
 
 
-add_tests(Deletions)
+test_a_released_data_directory_goes_on = tests_of(Deletions)

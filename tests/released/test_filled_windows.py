@@ -4,7 +4,7 @@ import json
 import events
 import fill_oracle
 from harness import check_equal
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Filled(Job):
@@ -29,4 +29,4 @@ class Filled(Job):
                         name)
 
 
-add_tests(Filled)
+test_a_released_data_directory_goes_on = tests_of(Filled)

@@ -7,8 +7,8 @@ import sqlite3
 
 import events
 import jobs
-from harness import check, check_equal, test, wait_until
-from released import HERE, Job, add_tests, cases_of
+from harness import check, check_equal, wait_until
+from released import HERE, Job, cases_of, tests_of
 
 TOTAL, DAY = "running_sum#2", "tumbling_sum#2"
 COUNTS_AGAIN = '"{}" counts each version of a changing row again.* --drop-state {}'
@@ -60,7 +60,7 @@ class ChangingTargets(Printing):
                     "alerts")
 
 
-add_tests(FormerMeanings, ChangingTargets)
+test_a_released_data_directory_goes_on = tests_of(FormerMeanings, ChangingTargets)
 
 
 def open_job(place, kind):
@@ -69,15 +69,13 @@ def open_job(place, kind):
     return job
 
 
-@test
-def each_start_warns_of_a_former_meaning(place):
+def test_each_start_warns_of_a_former_meaning(place):
     job = open_job(place, FormerMeanings)
     for _ in range(2):
         job.once("--keep-open").says(*(COUNTS_AGAIN.format(x, x) for x in (TOTAL, DAY)))
 
 
-@test
-def the_repair_that_the_warning_names_gives_the_right_total(place):
+def test_the_repair_that_the_warning_names_gives_the_right_total(place):
     job = open_job(place, FormerMeanings)
     job.once("--keep-open", "--drop-state", TOTAL).says_not(COUNTS_AGAIN.format(TOTAL, TOTAL))
     check_equal(job.newest("total"), sum_of([0, 1]), "the total")
@@ -86,8 +84,7 @@ def the_repair_that_the_warning_names_gives_the_right_total(place):
     check_equal(job.newest("total"), sum_of([0, 1, 2]), "the total")
 
 
-@test
-def a_reload_keeps_a_former_meaning_until_it_drops_the_state(place):
+def test_a_reload_keeps_a_former_meaning_until_it_drops_the_state(place):
     job = open_job(place, FormerMeanings)
     job.options = ("--option", "batch=50ms")
     running = job.start()
@@ -104,8 +101,7 @@ def a_reload_keeps_a_former_meaning_until_it_drops_the_state(place):
     wait_until(lambda: wanted in running.out(), "the total is right")
 
 
-@test
-def a_repair_keeps_a_former_meaning_unless_it_drops_the_state(place):
+def test_a_repair_keeps_a_former_meaning_unless_it_drops_the_state(place):
     job = open_job(place, FormerMeanings)
     job.once("--keep-open")
     place.run("reload", "--since", "batch:2", "--drop-state", TOTAL, "--yes", "job").exits(0)
@@ -114,15 +110,13 @@ def a_repair_keeps_a_former_meaning_unless_it_drops_the_state(place):
     check_equal(job.newest("total"), sum_of([0, 1, 2]), "the total")
 
 
-@test
-def an_empty_state_takes_the_new_meaning(place):
+def test_an_empty_state_takes_the_new_meaning(place):
     job = open_job(place, FormerMeanings)
     job.once()  # closes all windows
     job.once().says(COUNTS_AGAIN.format(TOTAL, TOTAL)).says_not(DAY)
 
 
-@test
-def a_former_meaning_gets_no_row_of_a_refresh(place):
+def test_a_former_meaning_gets_no_row_of_a_refresh(place):
     job = cases_of(FormerMeanings)[0].open(place)
     job.edit('keyed:running():sum():', 'local sums = keyed:running():sum()\n'
              'sums:map_to_pair(as "rows"):running():count():to_files("rows")\nsums:')
@@ -130,16 +124,14 @@ def a_former_meaning_gets_no_row_of_a_refresh(place):
     check_equal(job.rows("rows"), [["rows", 3]], "the new count")
 
 
-@test
-def updates_keeps_a_former_meaning_without_the_warning(place):
+def test_updates_keeps_a_former_meaning_without_the_warning(place):
     job = open_job(place, FormerMeanings)
     job.edit(':map_to_pair(as "', ':updates():map_to_pair(as "')
     job.once("--keep-open").says_not("counts each version")
     job.finish(2)
 
 
-@test
-def the_first_start_tells_which_rows_stay_in_a_table(place):
+def test_the_first_start_tells_which_rows_stay_in_a_table(place):
     job = open_job(place, ChangingTargets)
     job.once("--keep-open").says("to_sqlite:.*running: gets all current rows").says_not(
         "corrected: gets all", "counts each version")

@@ -1,6 +1,6 @@
 """Sessions with parts, and sets whose values are entries of their own."""
 from events import window_rows
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 def values_of(ids):
@@ -20,4 +20,4 @@ class Growing(Job):
         return rows
 
 
-add_tests(Growing)
+test_a_released_data_directory_goes_on = tests_of(Growing)

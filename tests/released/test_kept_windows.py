@@ -2,7 +2,7 @@
 import json
 
 import events
-from released import Job, add_tests, check_same_rows
+from released import Job, check_same_rows, tests_of
 
 
 class Corrections(Job):
@@ -45,4 +45,4 @@ class Sums(Job):
                 for row in events.window_rows(name, self.portions(), sum)]
 
 
-add_tests(Corrections, Ids, Sums)
+test_a_released_data_directory_goes_on = tests_of(Corrections, Ids, Sums)

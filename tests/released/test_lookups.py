@@ -2,7 +2,7 @@
 import contextlib
 import sqlite3
 
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 def name_of(v, step):
@@ -26,4 +26,4 @@ class Lookups(Job):
                 for step, portion in enumerate(self.portions()) for e in portion]
 
 
-add_tests(Lookups)
+test_a_released_data_directory_goes_on = tests_of(Lookups)

@@ -3,7 +3,7 @@ import collections
 
 import events
 from meters_oracle import Meter, aligned, rounded
-from released import Job, add_tests
+from released import Job, tests_of
 
 METERS = [Meter("increase", 150, rolls_over_at=16), Meter("rate", 150),
           Meter("time_avg", 150, is_line=True), Meter("integral", 150, unit=1),
@@ -29,4 +29,4 @@ class Meters(Job):
         return rows
 
 
-add_tests(Meters)
+test_a_released_data_directory_goes_on = tests_of(Meters)

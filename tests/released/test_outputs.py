@@ -9,7 +9,7 @@ import sqlite3
 import events
 import web_server
 from harness import check_equal
-from released import LAST, Job, Waiting, add_tests, check_same_rows
+from released import LAST, Job, Waiting, check_same_rows, tests_of
 
 
 class Outputs(Waiting):
@@ -103,4 +103,5 @@ class Metrics(Job):
         return [int(key) for key in re.findall(r'^ids\{key="(\d+)"\} 1$', text, re.M)]
 
 
-add_tests(Outputs, Rolling, RemoteFolder, Sqlite, Http, Dashboard, Metrics)
+test_a_released_data_directory_goes_on = tests_of(
+    Outputs, Rolling, RemoteFolder, Sqlite, Http, Dashboard, Metrics)

@@ -2,7 +2,7 @@
 import contextlib
 import sqlite3
 
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 
 class OwnConnector(Job):
@@ -26,4 +26,4 @@ class OwnConnector(Job):
             return [one for one, in database.execute("SELECT id FROM sent")]
 
 
-add_tests(OwnConnector)
+test_a_released_data_directory_goes_on = tests_of(OwnConnector)

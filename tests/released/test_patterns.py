@@ -1,7 +1,7 @@
 """Open matches."""
 import funnel_oracle
 from events import KEYS, keys_of, of_key
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Patterns(Job):
@@ -13,4 +13,4 @@ class Patterns(Job):
                 for row in funnel_oracle.rows(of_key(seen, k), 400, choice)]
 
 
-add_tests(Patterns)
+test_a_released_data_directory_goes_on = tests_of(Patterns)

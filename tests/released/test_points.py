@@ -1,7 +1,7 @@
 """Receivers that log their input as messages."""
 import urllib.request
 
-from released import add_tests
+from released import tests_of
 from test_sources import Received
 
 
@@ -19,4 +19,4 @@ class Influx(Received):
         return running
 
 
-add_tests(Influx)
+test_a_released_data_directory_goes_on = tests_of(Influx)

@@ -1,7 +1,7 @@
 """Binary rows that wait, and a descriptor set that only the data directory has."""
 import struct
 
-from released import LAST, add_tests, check_same_rows
+from released import LAST, check_same_rows, tests_of
 from test_spools import Spools
 
 # message Row { required fixed32 id = 1; required fixed32 k = 2; }
@@ -29,4 +29,4 @@ class Protobuf(Spools):
             check_same_rows([n for n, in struct.iter_unpack("<2xI5x", data)], self.wanted(), folder)
 
 
-add_tests(Protobuf)
+test_a_released_data_directory_goes_on = tests_of(Protobuf)

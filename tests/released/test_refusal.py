@@ -1,12 +1,11 @@
 """A format that no release wrote."""
 import archives
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from released import HERE
 
 
-@test
-def a_format_that_was_never_released_is_refused(place):
+def test_a_format_that_was_never_released_is_refused(place):
     archives.unpack(HERE / "format_2.tar.gz", place.folder)
     place.write("job.lua", 'local job = require("tidemill").job("job")\n'
                            'job:queue_stream{{1}}:to_stdout()\nreturn job\n')

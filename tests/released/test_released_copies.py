@@ -4,9 +4,10 @@ import contextlib
 import shutil
 import sqlite3
 
+import pytest
+
 import events
-from harness import test
-from released import ARCHIVES, JOBS, LAST, Waiting, add_tests, check_same_rows, with_failpoints
+from released import ARCHIVES, LAST, Waiting, check_same_rows, jobs_without_servers, with_failpoints, tests_of
 
 
 class BatchIds(Waiting):
@@ -28,13 +29,13 @@ class BatchIds(Waiting):
         self.start("--once", "--data", "copy").wait().exits(3).says("from a copy")
 
 
-add_tests(BatchIds)
+test_a_released_data_directory_goes_on = tests_of(BatchIds)
 
 
-@test(each=["0.2.0/sqlite", "0.1.0/rolling", "0.2.0/rolling"], sample=0)
-def copies_of_a_released_data_directory_are_told_apart(place, archive):
+@pytest.mark.parametrize("archive", ["0.2.0/sqlite", "0.1.0/rolling", "0.2.0/rolling"])
+def test_copies_of_a_released_data_directory_are_told_apart(place, archive):
     """The copy has a batch with the number of the newest that was published."""
-    job = JOBS[archive.split("/")[1]](place, with_failpoints())
+    job = jobs_without_servers()[archive.split("/")[1]](place, with_failpoints())
     job.resume(ARCHIVES / f"{archive}.tar.gz")
     job.once("--keep-open")
     shutil.copytree(place / ".tidemill/job", place / "copy")

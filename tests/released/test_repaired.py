@@ -1,5 +1,5 @@
 """What a repair leaves."""
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Repaired(Job):
@@ -14,4 +14,4 @@ class Repaired(Job):
                                     "reload", "job", "--set", "wrong=no", "--since", "all", "--yes")
 
 
-add_tests(Repaired)
+test_a_released_data_directory_goes_on = tests_of(Repaired)

@@ -1,5 +1,5 @@
 """What a retry leaves."""
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Retried(Job):
@@ -15,4 +15,4 @@ class Retried(Job):
         return self.kill_command_at("retry_before_removal:kill@1", "retry", "job")
 
 
-add_tests(Retried)
+test_a_released_data_directory_goes_on = tests_of(Retried)

@@ -14,7 +14,7 @@ import urllib.request
 import events
 import web_server
 from harness import check, wait_until
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 
 def lines(values, form="{}\n"):
@@ -201,4 +201,4 @@ class Notes(Received):
         return running
 
 
-add_tests(Logs, Files, Packed, Made, Received, Protocols, Notes)
+test_a_released_data_directory_goes_on = tests_of(Logs, Files, Packed, Made, Received, Protocols, Notes)

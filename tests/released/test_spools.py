@@ -1,6 +1,6 @@
 """Rows that wait to become CSV in partitions."""
 import file_rows
-from released import LAST, Job, add_tests, check_same_rows
+from released import LAST, Job, check_same_rows, tests_of
 
 
 class Spools(Job):
@@ -18,4 +18,4 @@ class Spools(Job):
             check_same_rows(came, self.wanted(), folder)
 
 
-add_tests(Spools)
+test_a_released_data_directory_goes_on = tests_of(Spools)

@@ -6,7 +6,7 @@ import events
 import oracle
 from events import KEYS, keys_of, of_key, window_rows
 from harness import check_equal
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 KINDS = ("tumbling", "sliding", "session", "update")
 FIRST = ("count", "sum", "min", "max", "avg", "distinct", "list", "reduce", "aggregate")
@@ -245,6 +245,6 @@ class Jumps(Job):
             for portion in self.portions()])
 
 
-add_tests(Windows, Lists, Tops, Summaries, Running, States, Redo, Bulk, Changes, Forms,
-          BatchWindows, Joins,
-          Timers, DayParts, Jumps, Ordered)
+test_a_released_data_directory_goes_on = tests_of(
+    Windows, Lists, Tops, Summaries, Running, States, Redo, Bulk, Changes, Forms, BatchWindows,
+    Joins, Timers, DayParts, Jumps, Ordered)

@@ -2,7 +2,7 @@
 from typing import Any
 
 from events import KEYS, of_key
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 class Trailing(Job):
@@ -24,4 +24,4 @@ class Trailing(Job):
         return rows
 
 
-add_tests(Trailing)
+test_a_released_data_directory_goes_on = tests_of(Trailing)

@@ -4,7 +4,7 @@ import json
 import events
 import untouched
 from oracle import part_bytes
-from released import Job, add_tests
+from released import Job, tests_of
 
 
 def line_of(e):
@@ -26,4 +26,4 @@ class Untouched(Job):
                                         for e in sorted(wanted, key=lambda e: e["id"])], name)
 
 
-add_tests(Untouched)
+test_a_released_data_directory_goes_on = tests_of(Untouched)

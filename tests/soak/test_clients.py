@@ -6,9 +6,11 @@ import signal
 import socket
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 CLIENTS = 200
 LINES = 50_000  # of each
@@ -130,8 +132,8 @@ def check_lines(place, logged):
     return sum(seen.values())
 
 
-@test(slow=True)
-def ten_million_lines_of_two_hundred_clients_count_once_over_kills(place):
+@pytest.mark.slow
+def test_ten_million_lines_of_two_hundred_clients_count_once_over_kills(place):
     """What a client has handed over counts when it was in the log; the rest was on the wire."""
     place.write("job.lua", SCRIPT.replace("SOCKET", "in.sock"))
     crowd, logged, chance = Crowd(place / "in.sock"), set(), random.Random(20261126)

@@ -3,9 +3,11 @@ import os
 import signal
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 SIZE = 4 << 30
 FILE_BYTES = 256 << 20
@@ -42,8 +44,8 @@ class Log:
             data = data[self.file.write(data):]
 
 
-@test(slow=True)
-def a_log_that_grows_fast_and_is_rotated_is_followed(place):
+@pytest.mark.slow
+def test_a_log_that_grows_fast_and_is_rotated_is_followed(place):
     """Written in pieces that end within lines, as fast as the disk takes them."""
     (place / "in").mkdir()
     jobs.script(place, SCRIPT, 'batch = "200ms"')

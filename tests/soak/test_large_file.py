@@ -5,9 +5,11 @@ import random
 import shutil
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import Skip, check, test
+from harness import Skip, check
 from pressure import Peak
 
 SIZE = int(os.environ.get("TIDEMILL_SOAK_FILE_MB", "5000")) * 1_000_000
@@ -43,8 +45,8 @@ def run(place, workers):
     return oracle.sum_by_key(oracle.part_rows(place / out)), seconds, memory
 
 
-@test(slow=True)
-def a_large_file_is_read_by_all_workers_in_bounded_memory(place):
+@pytest.mark.slow
+def test_a_large_file_is_read_by_all_workers_in_bounded_memory(place):
     if shutil.disk_usage(place.folder).free < SIZE + (4 << 30):
         raise Skip("no room for a file of 5 GB")
     piece, counts = make_piece()

@@ -7,8 +7,10 @@ import subprocess
 import threading
 import time
 
+import pytest
+
 import oracle
-from harness import RELEASE, Wrong, check, check_equal, test
+from harness import RELEASE, Wrong, check, check_equal
 from pressure import resident
 
 MINUTES = float(os.environ.get("TIDEMILL_SOAK_MINUTES", "30"))
@@ -151,8 +153,8 @@ def check_totals(place, feeder):
     check_equal(sum(json.loads(c) for c in counts), feeder.lines, "lines counted")
 
 
-@test(slow=True)
-def load_with_kills_ends_right_and_nothing_grows(place):
+@pytest.mark.slow
+def test_load_with_kills_ends_right_and_nothing_grows(place):
     (place / "in").mkdir()
     place.write("job.lua", SCRIPT)
     speed = capacity(place) * LOAD

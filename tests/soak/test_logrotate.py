@@ -4,9 +4,11 @@ import shutil
 import signal
 import time
 
+import pytest
+
 import jobs
 import rotation
-from harness import Skip, check, test, wait_until
+from harness import Skip, check, wait_until
 
 SECONDS = float(os.environ.get("TIDEMILL_SOAK_MINUTES", "2")) * 60
 KILLS = 3
@@ -32,8 +34,8 @@ def configure(place, name, way):
     return place.write(f"{name}.conf", text)
 
 
-@test(slow=True)
-def logs_under_load_are_rotated_by_logrotate_and_the_engine_is_killed(place):
+@pytest.mark.slow
+def test_logs_under_load_are_rotated_by_logrotate_and_the_engine_is_killed(place):
     program = shutil.which("logrotate", path="/usr/sbin:/usr/bin:/sbin")
     if program is None:
         raise Skip("logrotate is not installed")

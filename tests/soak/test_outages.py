@@ -10,12 +10,14 @@ import re
 import threading
 import time
 
+import pytest
+
 import broker
 import confluent_kafka
 import psycopg2
 import servers
 import web_server
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 ROWS_PER_SECOND = 5000  # and a batch takes a second
 DOWN_S = float(os.environ.get("TIDEMILL_SOAK_MINUTES", 30)) * 10
@@ -193,8 +195,8 @@ def time_backlog(job, target):
     return DOWN_S / (time.monotonic() - begin)
 
 
-@test(slow=True)
-def each_target_in_turn_is_down(place):
+@pytest.mark.slow
+def test_each_target_in_turn_is_down(place):
     chance, figures = random.Random(1), []
     with servers.Postgres() as database, broker.Broker(pom=broker.KILLABLE) as kafka, \
             kafka.consumer({"isolation.level": "read_committed"}) as consumer, \

@@ -5,11 +5,13 @@ import os
 import pathlib
 import time
 
+import pytest
+
 import bad_scripts
 import control
 import jobs
 import reloading
-from harness import check, check_equal, test
+from harness import check, check_equal
 from pressure import resident
 from reloading import STATES, Live, check_totals, check_windows
 
@@ -109,18 +111,17 @@ def run(place, feed, count, kills=(), watches=False, lines_s=50_000):
     print_figures(job, reloads)
 
 
-@test
-def a_short_run_of_reloads_equals_the_oracle(place):
+def test_a_short_run_of_reloads_equals_the_oracle(place):
     run(place, reloading.File, 14, kills=[3], lines_s=10_000)
 
 
-@test(slow=True)
-def two_hundred_reloads_and_two_kills_equal_the_oracle(place):
+@pytest.mark.slow
+def test_two_hundred_reloads_and_two_kills_equal_the_oracle(place):
     run(place, reloading.File, RELOADS, kills=[RELOADS // 6, RELOADS // 3])
 
 
-@test(slow=True)
-def two_hundred_saved_files_and_a_client_that_stays_equal_the_oracle(place):
+@pytest.mark.slow
+def test_two_hundred_saved_files_and_a_client_that_stays_equal_the_oracle(place):
     run(place, reloading.Client, RELOADS, watches=True)
 
 
@@ -143,8 +144,8 @@ def reload_often(job, count):
     time.sleep(1)  # what is left of the last script is closed beside the next batches
 
 
-@test(slow=True)
-def a_thousand_reloads_leave_nothing(place):
+@pytest.mark.slow
+def test_a_thousand_reloads_leave_nothing(place):
     """No lines come meanwhile: what they need would hide it."""
     with Live(place, STATES, OPTIONS, reloading.Client) as job:
         job.flow.end()

@@ -1,7 +1,9 @@
 """Outputs that are slow, or down, for minutes: bounded memory, a source that waits, nothing lost."""
 import time
 
-from harness import check, test
+import pytest
+
+from harness import check
 from pressure import GROWTH_MAX, LINE_BYTES, Flow, Peak
 
 WARM_BYTES = 200 << 20
@@ -30,16 +32,16 @@ def end(flow, warm, speed, peak, held):
     check(grown <= GROWTH_MAX, "{} bytes of memory more", grown)
 
 
-@test(slow=True)
-def an_output_at_one_per_cent_of_the_speed_loses_nothing(place):
+@pytest.mark.slow
+def test_an_output_at_one_per_cent_of_the_speed_loses_nothing(place):
     flow, warm, speed, peak = begin(place)
     stop = time.monotonic() + SLOW_S
     flow.reader.slowly(speed / 100, until=lambda: time.monotonic() > stop)
     end(flow, warm, speed, peak, flow.writer.written - flow.reader.read)
 
 
-@test(slow=True)
-def an_output_that_is_down_for_two_minutes_loses_nothing(place):
+@pytest.mark.slow
+def test_an_output_that_is_down_for_two_minutes_loses_nothing(place):
     flow, warm, speed, peak = begin(place)
     stop = time.monotonic() + SLOW_S
     flow.wait_until_the_writer_is_held(SLOW_S)

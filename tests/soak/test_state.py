@@ -3,9 +3,11 @@ import os
 import subprocess
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from pressure import Peak
 
 KEYS = int(os.environ.get("TIDEMILL_SOAK_KEYS", "50_000_000"))
@@ -62,8 +64,8 @@ def opening_time(place):
     return time.monotonic() - begin
 
 
-@test(slow=True)
-def state_larger_than_memory_is_right(place):
+@pytest.mark.slow
+def test_state_larger_than_memory_is_right(place):
     (place / "in").mkdir()
     place.write("job.lua", SCRIPT)
     write_keys(place / "in" / "a", range(KEYS))

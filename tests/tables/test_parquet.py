@@ -2,11 +2,15 @@
 import json
 from decimal import Decimal
 
+import pytest
+
+pytest.importorskip("duckdb", reason="tools/readers cannot install DuckDB and pyarrow")
+
 import pyarrow.dataset
 import pyarrow.parquet
 
-from harness import check, check_equal, test
-from reading import columns_of, connect, select
+from harness import check, check_equal
+from readers import columns_of, connect, select
 from writing import convert, files
 
 
@@ -23,8 +27,7 @@ def write_columns(place, columns):
     return pyarrow.parquet.read_metadata(*files(place, "parquet"))
 
 
-@test
-def row_groups_have_their_own_dictionaries_and_bounds(place):
+def test_row_groups_have_their_own_dictionaries_and_bounds(place):
     rows = range(300_000)
     metadata = write_columns(place, {
         "n": list(rows),
@@ -41,21 +44,18 @@ def row_groups_have_their_own_dictionaries_and_bounds(place):
     check_equal(len(file.split_by_row_group(pyarrow.dataset.field("n") == 5)), 1, "groups to read")
 
 
-@test
-def a_file_has_1024_columns(place):
+def test_a_file_has_1024_columns(place):
     write_columns(place, {f"c{i}": [n * i if n % (1 + i % 5) == 0 else None for n in range(300)]
                           for i in range(1024)})
 
 
-@test
-def values_of_15_mib_leave_the_footer_small(place):
+def test_values_of_15_mib_leave_the_footer_small(place):
     metadata = write_columns(place, {"text": [letter * (15 << 20) for letter in "abc"]})
     check_equal(metadata.num_row_groups, 2, "row groups")
     check(metadata.serialized_size < 1000, "the footer has {} bytes", metadata.serialized_size)
 
 
-@test
-def files_whose_columns_have_changed_are_read_by_name(place):
+def test_files_whose_columns_have_changed_are_read_by_name(place):
     convert(place, ['{"a":1,"b":null}'], parquet={}).says_not("union_by_name")
     convert(place, ['{"a":2.5,"b":true,"c":"x"}', '{"a":"many"}'], parquet={}).says(
         '"a" has integers in earlier files', '"b" has only nulls', 'new column "c"', '"many" is a string')
@@ -64,14 +64,12 @@ def files_whose_columns_have_changed_are_read_by_name(place):
     check_equal(repr(found), repr([[1.0, 2.5, 3.0], [None, True, None], [None, "x", None]]), "DuckDB")
 
 
-@test
-def names_that_differ_in_case_keep_their_values(place):
+def test_names_that_differ_in_case_keep_their_values(place):
     convert(place, ['{"e":"trade","E":17,"":true}'], parquet={}).says("differ only in case")
     check_both(place, [["trade"], [17], [True]])
 
 
-@test
-def declared_columns_tell_once_what_they_lose(place):
+def test_declared_columns_tell_once_what_they_lose(place):
     result = convert(place, ['{"n":9007199254740993,"t":1715594400123456789}'] * 2,
                      parquet={"columns": {"n": "number", "t": "time"}})
     for words in "more digits", "lose their nanoseconds", "was guessed":
@@ -79,14 +77,12 @@ def declared_columns_tell_once_what_they_lose(place):
     check_both(place, [[2.0**53] * 2, [1715594400123456] * 2])
 
 
-@test
-def bytes_that_are_not_utf8_leave_the_file_readable(place):
+def test_bytes_that_are_not_utf8_leave_the_file_readable(place):
     convert(place, ["{}"], r':map(function() return { ["a\255"] = "\233", b = { "\233" } } end)', parquet={})
     check_both(place, [[r"\xe9"], [r'["\\xe9"]']])
 
 
-@test
-def a_window_fills_two_columns_of_times(place):
+def test_a_window_fills_two_columns_of_times(place):
     convert(place, ['{"k":"a","t":1715594400700}'], ':event_time("t"):key_by("k"):tumbling("500ms"):count()',
             parquet={}, csv={})
     check_both(place, [["a"], [1715594400_500_000], [1715594401_000_000], [1]])
@@ -94,8 +90,7 @@ def a_window_fills_two_columns_of_times(place):
                 "a,2024-05-13T10:00:00.500Z,2024-05-13T10:00:01Z,1\n", "CSV")
 
 
-@test
-def a_local_day_is_that_day_for_readers_in_any_zone(place):
+def test_a_local_day_is_that_day_for_readers_in_any_zone(place):
     convert(place, ['{"k":"a","t":1715594400700}'],
             ':event_time("t"):key_by("k"):tumbling("1d", {zone = "Asia/Shanghai"}):count()',
             parquet={"local_times": True})
@@ -105,8 +100,7 @@ def a_local_day_is_that_day_for_readers_in_any_zone(place):
                 [["TIMESTAMP"], ["2024-05-14 00:00:00"]], "DuckDB")
 
 
-@test
-def a_field_that_the_key_of_its_folder_hides_is_told(place):
+def test_a_field_that_the_key_of_its_folder_hides_is_told(place):
     options = {"through": ':key_by("k")', "parquet": {"partition_by": "key"}}
     convert(place, ['{"k":"a","key":"a"}'], **options).says_not("two values")
     convert(place, ['{"k":"a","key":"b"}'], **options).says('"key": a row has two values')
@@ -114,13 +108,11 @@ def a_field_that_the_key_of_its_folder_hides_is_told(place):
                 [["a", "a"], ["a", "a"]], "k and key")
 
 
-@test
-def the_option_key_needs_pairs(place):
+def test_the_option_key_needs_pairs(place):
     convert(place, ['{"id":1}'], code=2, parquet={"key": "id"}).says("key needs pairs")
 
 
-@test
-def the_option_types_leaves_the_other_fields(place):
+def test_the_option_types_leaves_the_other_fields(place):
     convert(place, ['{"id":1,"price":3}'], parquet={"types": {"price": "number"}})
     check_equal(select(connect(), "SELECT id, typeof(price) FROM read_parquet(?)",
                        str(place / "parquet/*.parquet")), [[1], ["DOUBLE"]], "id and type")
@@ -140,8 +132,9 @@ def price_types(place):
             for path in files(place, "parquet")]
 
 
-@test(each=[("38, 18", "19.90"), ("38, 3", "1" * 35 + ".125"), ("38, 30", "0." + "3" * 30)])
-def decimals_choose_their_places(place, case):
+@pytest.mark.parametrize("case", [
+    ("38, 18", "19.90"), ("38, 3", "1" * 35 + ".125"), ("38, 30", "0." + "3" * 30)])
+def test_decimals_choose_their_places(place, case):
     prices = [case[1], "-0.001", None, 7] + [str(n % 9 - 5) for n in range(2000)]
     write_prices(place, prices)
     wanted = [p and Decimal(p) for p in prices]
@@ -154,16 +147,14 @@ def decimals_choose_their_places(place, case):
     check_equal((bounds.min, bounds.max), (-5, max(p for p in wanted if p)), "the bounds")
 
 
-@test
-def a_declared_decimal_rounds_nothing(place):
+def test_a_declared_decimal_rounds_nothing(place):
     done = write_prices(place, ["1.500", "-99.99", 0.25, "0.001", "100", 0.1 + 0.2],
                         columns={"price": "decimal(4,2)"})
     check_both(place, [[Decimal("1.50"), Decimal("-99.99"), Decimal("0.25")]])
     check("has more places than the column" in done.err, "no reason in {}", done.err)
 
 
-@test
-def a_decimal_widens_a_column_of_integers(place):
+def test_a_decimal_widens_a_column_of_integers(place):
     for prices in [0], ["0.10"], ["2", "0." + "1" * 19]:
         write_prices(place, prices)
     check_equal(price_types(place), ["int64"] + ["decimal128(38, 18)"] * 2, "the types")

@@ -4,14 +4,18 @@ import operator
 import random
 import shutil
 
+import pytest
+
+pytest.importorskip("duckdb", reason="tools/readers cannot install DuckDB and pyarrow")
+
 import pyarrow
 import pyarrow.csv
 import pyarrow.dataset
 import pyarrow.parquet
 
-from harness import Wrong, check, check_equal, test
+from harness import Wrong, check, check_equal
 from random_tables import NULL, Table
-from reading import columns_of, connect, select
+from readers import columns_of, connect, select
 from writing import convert, files
 
 SEEDS_EACH = 25
@@ -86,8 +90,8 @@ def check_csv(db, path, table, separator, null):
     check_values(select(db, query, separator, null), wanted, "DuckDB, CSV")
 
 
-@test(each=range(0, 500, SEEDS_EACH))
-def random_tables_are_read_back_from_seed(place, first):
+@pytest.mark.parametrize("first", range(0, 500, SEEDS_EACH))
+def test_random_tables_are_read_back_from_seed(place, first):
     db = connect()
     for seed in range(first, first + SEEDS_EACH):
         r = random.Random(seed)

@@ -5,7 +5,9 @@ import pathlib
 import shutil
 from xml.etree import ElementTree
 
-from harness import Place, Skip, check, check_equal, test
+import pytest
+
+from harness import Place, Skip, check, check_equal
 from writing import convert, files
 
 TABLE = "{urn:oasis:names:tc:opendocument:xmlns:table:1.0}"
@@ -35,22 +37,23 @@ def formulas_in(rows):
             for row in rows for cell in row if cell.get(TABLE + "formula")]
 
 
-@test(slow=True)
-def libreoffice_runs_no_formula(place):
+@pytest.mark.slow
+def test_libreoffice_runs_no_formula(place):
     rows = open_in_libreoffice(place, {})
     check_equal(formulas_in(rows), [], "formulas")
     check_equal([[cell.get(OFFICE + "value") for cell in row] for row in rows[1:]],
                 [[None, "-1.5", "-7", None]] * len(TEXTS), "numbers")
 
 
-@test(slow=True)
-def libreoffice_runs_formulas_that_are_written_unchanged(place):
+@pytest.mark.slow
+def test_libreoffice_runs_formulas_that_are_written_unchanged(place):
     found = formulas_in(open_in_libreoffice(place, {"formulas": True}))
     check({("of:=2+2", "4"), ("of:=1+1", "2")} <= set(found), "it ran {}", found)
 
 
-@test(slow=True, each=("1033", "1031", "1036"))  # the USA, Germany, France
-def a_file_for_excel_is_read_alike_in_each_locale(place: Place, locale: str) -> None:
+@pytest.mark.slow
+@pytest.mark.parametrize("locale", ("1033", "1031", "1036"))  # the USA, Germany, France
+def test_a_file_for_excel_is_read_alike_in_each_locale(place: Place, locale: str) -> None:
     numbers = [12.5, -0.05, 1.234, 1.5e-7, 3]
     texts = ["007", "1-2", "1,5", "+45 1234", "Zoë 茶 a;b"]
     lines = [json.dumps({"n": n, "s": s}) for n, s in zip(numbers, texts)]

@@ -3,9 +3,11 @@ import json
 import re
 import urllib.request
 
+import pytest
+
 import jobs
 from e2e_to_metrics import DIRECT
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from past_jobs import Job, SteppedJob
 
 SHOWN = """
@@ -67,8 +69,8 @@ def check_kills(job):
         check_equal(shown(job.start(*HTTP)), before, f"what is shown after the {kill} kill")
 
 
-@test(each=(3, 3000))
-def charts_and_series_survive_kills(place, keys):
+@pytest.mark.parametrize("keys", (3, 3000))
+def test_charts_and_series_survive_kills(place, keys):
     """Many keys fill the log, so that copies are made."""
     job = started(place, keys=keys)
     check_kills(job)
@@ -78,9 +80,9 @@ def charts_and_series_survive_kills(place, keys):
     check_kills(job)
 
 
-@test(each=("commit_before_write", "commit_after_write", "publish_before", "publish_after"),
-      sample=0)
-def charts_and_series_have_each_row_once_after_a_kill_at(place, failpoint):
+@pytest.mark.parametrize("failpoint", (
+    "commit_before_write", "commit_after_write", "publish_before", "publish_after"))
+def test_charts_and_series_have_each_row_once_after_a_kill_at(place, failpoint):
     def values(job):
         lines, charts = shown(job)
         return lines, {title: [row[1:] for row in rows] for title, rows in charts.items()}
@@ -100,8 +102,8 @@ def charts_and_series_have_each_row_once_after_a_kill_at(place, failpoint):
     check_equal(values(job.start(*HTTP)), wanted, "what is shown")
 
 
-@test(each=("reload", "repair", "edit"), sample=0)
-def charts_and_series_survive_a_kill_after_a(place, change):
+@pytest.mark.parametrize("change", ("reload", "repair", "edit"))
+def test_charts_and_series_survive_a_kill_after_a(place, change):
     job = started(place)
     if change == "reload":
         job.reload(SHOWN.replace('"m_total"', '"m_total", {help = "Sums."}'))
@@ -115,8 +117,7 @@ def charts_and_series_survive_a_kill_after_a(place, change):
     check_kills(job)
 
 
-@test(sample=0)
-def a_kill_brings_back_no_series_that_a_script_has_dropped(place):
+def test_a_kill_brings_back_no_series_that_a_script_has_dropped(place):
     job = started(place)
     job.reload(SHOWN.replace('sums:to_metrics("m_total")', ""))
     job.feed(sales(4))
@@ -126,8 +127,8 @@ def a_kill_brings_back_no_series_that_a_script_has_dropped(place):
     check(lines and not any("m_total" in line for line in lines), "it shows {}", lines)
 
 
-@test(each=("with input", "without input"), sample=0)
-def series_are_not_outdated_after_a_kill_and_a_run_without_http(place, how):
+@pytest.mark.parametrize("how", ("with input", "without input"))
+def test_series_are_not_outdated_after_a_kill_and_a_run_without_http(place, how):
     """Without input, that run drops the rows which the kill has left in the outbox."""
     job = started(place)
     job.kill()
@@ -139,8 +140,7 @@ def series_are_not_outdated_after_a_kill_and_a_run_without_http(place, how):
         job.kill()
 
 
-@test(sample=0)
-def a_series_goes_on_ageing_over_kills(place):
+def test_a_series_goes_on_ageing_over_kills(place):
     """No run is as long as `expire_after`, and none has input."""
     job = Job(place, 'events:to_metrics("m_n", {labels = "k", expire_after = "3s"})',
               'batch = "100ms"').start(*HTTP)

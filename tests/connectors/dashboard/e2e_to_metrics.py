@@ -4,7 +4,7 @@ import re
 import signal
 import urllib.request
 
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 LABEL = r'([a-zA-Z_]\w*)="((?:[^"\\\n]|\\["\\n])*)"'
 SAMPLE = re.compile(rf"([a-zA-Z_]\w*)(?:\{{((?:{LABEL},?)+)\}})? (?P<value>\S+)", re.ASCII)
@@ -59,8 +59,7 @@ class Job:
         wait_until(lambda: sum(self.series(name).values()) == wanted, f"{name} is {wanted}")
 
 
-@test
-def to_metrics_shows_numbers_pairs_and_rows(place):
+def test_to_metrics_shows_numbers_pairs_and_rows(place):
     odd = 'a "b"\\\né'
     job = Job(place, """
         events:map("n"):to_metrics("last", { help = [[a \\ b]] })
@@ -85,8 +84,7 @@ def to_metrics_shows_numbers_pairs_and_rows(place):
     job.stop().says_not("leaves out")
 
 
-@test(sample=0)
-def to_metrics_shows_the_newest_window(place):
+def test_to_metrics_shows_the_newest_window(place):
     job = Job(place, """
         local sums = events:event_time("t", { max_delay = "0s", idle = "never" }):key_by("k")
            :tumbling("1m", { correct_for = "1h" }):sum("n")
@@ -103,8 +101,7 @@ def to_metrics_shows_the_newest_window(place):
     check_equal(job.series("newest"), {("key", "a"): 3}, "after corrections of an older window")
 
 
-@test(sample=0)
-def to_metrics_outlives_a_stop_and_a_reload_but_is_never_outdated(place):
+def test_to_metrics_outlives_a_stop_and_a_reload_but_is_never_outdated(place):
     script = 'events:key_by("k"):running():sum("n"):to_metrics("sums", {%s})'
     job = Job(place, script % "", {"k": "a", "n": 1})
     job.shows("sums", {("key", "a"): 1})
@@ -124,8 +121,7 @@ def to_metrics_outlives_a_stop_and_a_reload_but_is_never_outdated(place):
     job.shows("sums", {("key", "a"): 3})
 
 
-@test(sample=0)
-def to_metrics_says_and_counts_what_it_leaves_out(place):
+def test_to_metrics_says_and_counts_what_it_leaves_out(place):
     script = ('events:map_to_pair(function(e) return e.k, e.n or mill.null end)'
               ':to_metrics("m", { max_series = 200, labels = "k", %s })')
     job = Job(place, script % "", {"k": "text", "n": "7"}, {"k": [1, 2], "n": 1},

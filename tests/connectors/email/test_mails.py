@@ -3,11 +3,12 @@ import json
 import random
 import ssl
 
+import pytest
 from aiosmtpd.smtp import AuthResult
 
 import certificates
 import web_server
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from mail_server import serve
 
 LOGIN = 'ca_file = "ca.pem", user = "ann", password = mill.secret("PASSWORD")'
@@ -35,8 +36,7 @@ def refused(place):
             for line in path.read_text().splitlines()]
 
 
-@test
-def an_alert_is_readable(place):
+def test_an_alert_is_readable(place):
     with serve() as box:
         write(place, box, 'zone = "Europe/Oslo"', """:event_time("t")
             :map_to_pair(function(e) return "Süd", e.v end)
@@ -52,8 +52,7 @@ def an_alert_is_readable(place):
                 "  time: 2024-05-01 14:00:00 +02:00\n  value: 93\n", "the body")
 
 
-@test
-def a_window_is_readable(place):
+def test_a_window_is_readable(place):
     with serve() as box:
         write(place, box, "", ':event_time("t"):key_by("k"):tumbling("1h"):count()')
         start(place, {"t": "2024-05-01T12:10:00Z", "k": "a"}).wait().exits(0)
@@ -61,16 +60,14 @@ def a_window_is_readable(place):
         "a: 1\n  from 2024-05-01 12:00:00 +00:00 to 2024-05-01 13:00:00 +00:00\n"], "the mails")
 
 
-@test
-def functions_get_a_pair_as_map_does(place):
+def test_functions_get_a_pair_as_map_does(place):
     with serve() as box:
         write(place, box, 'subject = function(k, e) return k .. " has " .. e.n end', ':key_by("k")')
         start(place, {"k": "a", "n": 2}).wait().exits(0)
     check_equal([mail["Subject"] for mail in box.mails], ["a has 2"], "the subjects")
 
 
-@test
-def numbers_keep_their_digits(place):
+def test_numbers_keep_their_digits(place):
     with serve() as box:
         write(place, box, "", ":map(function(e) return { id = e.id, sum = mill.decimal(e.sum) } end)")
         start(place, {"id": 2**63 + 1, "sum": "1234567890123456.70"}).wait().exits(0)
@@ -81,8 +78,8 @@ def numbers_keep_their_digits(place):
     check_equal(box.mails[0].text, f"id: {2**63 + 1}\nsum: 1234567890123456.70\n", "the body")
 
 
-@test(each=["", "--resend to_email"])
-def a_repair_mails_only_on_request(place, flags):
+@pytest.mark.parametrize("flags", ["", "--resend to_email"])
+def test_a_repair_mails_only_on_request(place, flags):
     with serve() as box:
         write(place, box, "", ":map(function(n) return n * 2 end)")
         start(place, 1).wait().exits(0)
@@ -93,8 +90,8 @@ def a_repair_mails_only_on_request(place, flags):
                 ["2", "3", "30"] if flags else ["2", "30"], "the mails")
 
 
-@test(each=["on", "off"])
-def any_text_arrives_as_text(place, jit):
+@pytest.mark.parametrize("jit", ["on", "off"])
+def test_any_text_arrives_as_text(place, jit):
     pieces = ["\n.\n", "\r\nBcc: c@example.org", ".", "=", "=?UTF-8?B?YQ==?=", " ", " \n", "\t", "ä",
               "€", "🌊", "x" * 18, "\r\n.\r\nQUIT\r\n"]
     dice = random.Random(jit)
@@ -122,8 +119,8 @@ def tls_of(place):
     return certificates.Authority(place).context("server", ssl.PROTOCOL_TLS_SERVER)
 
 
-@test(each=["smtp", "smtps"])
-def a_login_is_encrypted_and_stays_secret(place, scheme):
+@pytest.mark.parametrize("scheme", ["smtp", "smtps"])
+def test_a_login_is_encrypted_and_stays_secret(place, scheme):
     how = ({"tls_context": tls_of(place)} if scheme == "smtp" else
            {"ssl": tls_of(place), "auth_require_tls": False, "auth_exclude_mechanism": ["PLAIN"]})
     with serve(authenticator=authenticate, **how) as box:
@@ -135,16 +132,15 @@ def a_login_is_encrypted_and_stays_secret(place, scheme):
         check(not path.is_file() or b"sesame" not in path.read_bytes(), "{} has the secret", path)
 
 
-@test(each=["not offer STARTTLS", "certificate"])
-def a_server_that_is_not_trusted_gets_nothing(place, why):
+@pytest.mark.parametrize("why", ["not offer STARTTLS", "certificate"])
+def test_a_server_that_is_not_trusted_gets_nothing(place, why):
     with serve(tls_context=tls_of(place) if why == "certificate" else None) as box:
         write(place, box, "starttls = true")
         start(place, "a").wait_for_text(why)
     check_equal(box.mails, [], "the mails")
 
 
-@test
-def a_mail_comes_again_unchanged_after_4xx_and_after_a_kill(place):
+def test_a_mail_comes_again_unchanged_after_4xx_and_after_a_kill(place):
     def on_mail(_):
         if len(box.mails) == 2:
             wait_until(lambda: place.started, "the job is known")
@@ -160,8 +156,7 @@ def a_mail_comes_again_unchanged_after_4xx_and_after_a_kill(place):
     check_equal(others, [first] * 2, "the repeats")
 
 
-@test
-def a_refused_mail_or_recipient_stops_no_other(place):
+def test_a_refused_mail_or_recipient_stops_no_other(place):
     with serve() as box:
         box.on_mail = lambda mail: "554 spam" if mail.text == "bad\n" else None
         box.on_recipient = lambda address: "550 unknown" if address[0] == "a" else None
@@ -171,8 +166,7 @@ def a_refused_mail_or_recipient_stops_no_other(place):
     check_equal(["bad" in line for line in refused(place)], [True], "the refused rows")
 
 
-@test
-def rows_wait_if_all_recipients_are_refused(place):
+def test_rows_wait_if_all_recipients_are_refused(place):
     with serve() as box:
         box.on_recipient = lambda _: "554 no relay"
         write(place, box)
@@ -184,8 +178,7 @@ def rows_wait_if_all_recipients_are_refused(place):
     check_equal([mail.text for mail in box.mails], ["a\n"], "the mails")
 
 
-@test
-def a_large_batch_is_no_flood(place):
+def test_a_large_batch_is_no_flood(place):
     with serve() as box:
         write(place, box)
         start(place, *range(6200)).wait().says("raise max_mails")
@@ -195,8 +188,8 @@ def a_large_batch_is_no_flood(place):
     check_equal(len(refused(place)), 1200, "the refused rows")
 
 
-@test(each=["at least once", "exactly once"])
-def it_passes_the_kit(place, guarantee):
+@pytest.mark.parametrize("guarantee", ["at least once", "exactly once"])
+def test_it_passes_the_kit(place, guarantee):
     """It is exactly once for a mailbox that drops known ids."""
     def stored(request):
         own = [m for m in box.mails if m["To"] == request.path[3:] + "@example.org"]

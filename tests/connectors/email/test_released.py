@@ -2,7 +2,7 @@
 import events
 from harness import check_equal
 from mail_server import serve
-from released import Waiting, add_tests
+from released import Waiting, tests_of
 
 
 class Email(Waiting):
@@ -19,4 +19,4 @@ class Email(Waiting):
         check_equal(sorted(came), sorted(events.ids()), "the rows")
 
 
-add_tests(Email)
+test_a_released_data_directory_goes_on = tests_of(Email)

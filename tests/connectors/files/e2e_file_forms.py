@@ -5,9 +5,11 @@ import resource
 import shutil
 import signal
 
+import pytest
+
 import file_rows
 import oracle
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 DATA = ".tidemill/job"
 
@@ -44,8 +46,8 @@ def numbered(first, end):
     return [{"n": n, "p": n % 4} for n in range(first, end)]
 
 
-@test(each=("gzip", "zstd"), sample=2)
-def compressed_files_hold_the_rows_as_they_were_read(place, packing):
+@pytest.mark.parametrize("packing", ("gzip", "zstd"))
+def test_compressed_files_hold_the_rows_as_they_were_read(place, packing):
     write_job(place, f'compress = "{packing}", roll = "1h"')
     feed(place, *numbered(0, 50000), {"long": "x" * 2**21})
     once(place, "--option", "batch_bytes=256KiB").exits(0)
@@ -56,8 +58,7 @@ def compressed_files_hold_the_rows_as_they_were_read(place, packing):
     oracle.check_nothing_temporary(place / DATA, place / "out")
 
 
-@test(sample=0)
-def large_batches_that_roll_keep_their_bytes(place):
+def test_large_batches_that_roll_keep_their_bytes(place):
     write_job(place, 'compress = "zstd", roll = "1h"')
     feed(place, *({"n": n, "pad": str(n) * 2001} for n in range(5000)))
     once(place, "--option", "batch_bytes=17MiB").exits(0)
@@ -66,8 +67,9 @@ def large_batches_that_roll_keep_their_bytes(place):
                 (place / "in/0000.json").read_text(), "rows")
 
 
-@test(each=('"p"', "{ p = function(e) return e.p end }", "function(e) return { p = e.p } end"))
-def no_value_leaves_its_partition(place, by):
+@pytest.mark.parametrize("by", (
+    '"p"', "{ p = function(e) return e.p end }", "function(e) return { p = e.p } end"))
+def test_no_value_leaves_its_partition(place, by):
     good = ["..", "../../x", "/etc", ".", "a b", "a=b", "a+b", "潮", "%2F", "a\nb\tc\0", "NULL",
             "__HIVE_DEFAULT_PARTITION__", "a\\b", "x" * 253, 7, -0.5, True, 2**63 - 1]
     write_job(place, f"partition_by = {by}")
@@ -80,8 +82,7 @@ def no_value_leaves_its_partition(place, by):
     check_equal(len(oracle.dead_letters(place / DATA)), 3, "dead letters")
 
 
-@test
-def a_partition_that_a_script_spells_out_stays_inside(place):
+def test_a_partition_that_a_script_spells_out_stays_inside(place):
     write_job(place, 'partition_by = function(e) return "a=1/b=" .. e.p end')
     feed(place, {"p": "x:y"}, {"p": "x/../../.."}, {"p": "x/..=.."})
     once(place).exits(0).says("NAME=VALUE")
@@ -89,8 +90,7 @@ def a_partition_that_a_script_spells_out_stays_inside(place):
                 ["a=1/b=x/%2E.=..", "a=1/b=x%3Ay"], "folders")
 
 
-@test
-def partitions_take_keys_windows_and_texts_of_several_lines(place):
+def test_partitions_take_keys_windows_and_texts_of_several_lines(place):
     write_job(place, 'format = "text", partition_by = { "key", "window_start" }',
               ':event_time("t"):key_by("k"):tumbling("1h"):count()')
     feed(place, {"t": 1715594400000, "k": "a\n#rows 1 - txt "})
@@ -113,18 +113,17 @@ def check_many_partitions(place, count, rows):
     check_equal(len(file_rows.parts(place / "out")), count, "files")
 
 
-@test(sample=0)
-def more_partitions_than_open_files_lose_no_row(place):
+def test_more_partitions_than_open_files_lose_no_row(place):
     check_many_partitions(place, 1200, 40_000)
 
 
-@test(slow=True)
-def a_hundred_thousand_partitions_lose_no_row(place):
+@pytest.mark.slow
+def test_a_hundred_thousand_partitions_lose_no_row(place):
     check_many_partitions(place, 100_000, 200_000)
 
 
-@test(each=("false", "true"))
-def a_partition_that_was_taken_away_is_not_written_again(place, remote):
+@pytest.mark.parametrize("remote", ("false", "true"))
+def test_a_partition_that_was_taken_away_is_not_written_again(place, remote):
     write_job(place, f'partition_by = "p", remote = {remote}')
     feed(place, *numbered(0, 20))
     kill_at(place, "file_output_after_rename:kill@2")
@@ -136,8 +135,8 @@ def a_partition_that_was_taken_away_is_not_written_again(place, remote):
                 (10, list(range(20))), "rows")
 
 
-@test(each=("false", "true"))
-def a_new_field_begins_a_new_file_and_columns_outlast_a_restart(place, remote):
+@pytest.mark.parametrize("remote", ("false", "true"))
+def test_a_new_field_begins_a_new_file_and_columns_outlast_a_restart(place, remote):
     write_job(place, f'format = "csv", roll = "1h", remote = {remote}')
     feed(place, *({"a": n} for n in range(1000)), {"a": 1, "b": 2})
     once(place, "--option", "batch_bytes=4KiB").exits(0)
@@ -148,9 +147,9 @@ def a_new_field_begins_a_new_file_and_columns_outlast_a_restart(place, remote):
     check_equal(len(file_rows.read(place / "out")), 1002, "rows")
 
 
-@test(each=[(old, new) for old in ("false", "true") for new in (
+@pytest.mark.parametrize("change", [(old, new) for old in ("false", "true") for new in (
     'format = "csv", compress = "zstd", roll = "1h", remote = OLD', "remote = OLD")])
-def rows_that_roll_keep_their_form_when_the_script_changes(place, change):
+def test_rows_that_roll_keep_their_form_when_the_script_changes(place, change):
     old, new = change
     write_job(place, f'format = "csv", partition_by = "p", roll = "1h", remote = {old}')
     feed(place, *numbered(0, 1000))
@@ -161,8 +160,7 @@ def rows_that_roll_keep_their_form_when_the_script_changes(place, change):
     check_equal(len(list((place / "out").glob("p=*/*.csv"))), 4, "files of the old form")
 
 
-@test
-def fresh_removes_partitions_but_no_other_files(place):
+def test_fresh_removes_partitions_but_no_other_files(place):
     write_job(place, 'partition_by = { "p", "n" }')
     feed(place, *numbered(0, 8))
     once(place).exits(0)
@@ -172,8 +170,9 @@ def fresh_removes_partitions_but_no_other_files(place):
     check_equal(sorted((place / "out").glob("p=*/*")), [place / "out/p=0/n=9", notes], "left")
 
 
-@test(each=("commit_after_write:kill@2", "file_output_after_rename:kill@2", "publish_after:kill@3"))
-def a_restored_backup_writes_each_partition_once(place, failpoint):
+@pytest.mark.parametrize("failpoint", (
+    "commit_after_write:kill@2", "file_output_after_rename:kill@2", "publish_after:kill@3"))
+def test_a_restored_backup_writes_each_partition_once(place, failpoint):
     write_job(place, 'format = "csv", partition_by = "p", roll = "12KiB"')
     feed(place, *numbered(0, 2000))
     kill_at(place, failpoint, "--option", "batch_bytes=4KiB")
@@ -183,8 +182,7 @@ def a_restored_backup_writes_each_partition_once(place, failpoint):
     check_equal(numbers(place), list(range(2000)), "rows")
 
 
-@test
-def a_backup_keeps_its_own_copy_of_rows_that_roll_remotely(place):
+def test_a_backup_keeps_its_own_copy_of_rows_that_roll_remotely(place):
     write_job(place, 'roll = "1h", remote = true')
     feed(place, *numbered(0, 1000))
     kill_at(place, "commit_after_write:kill@2", "--option", "batch_bytes=4KiB")
@@ -196,8 +194,7 @@ def a_backup_keeps_its_own_copy_of_rows_that_roll_remotely(place):
     check_equal(numbers(place), list(range(1000)), "rows")
 
 
-@test
-def damage_in_rows_that_roll_remotely_is_named(place):
+def test_damage_in_rows_that_roll_remotely_is_named(place):
     write_job(place, 'roll = "1h", remote = true')
     feed(place, *numbered(0, 1000))
     kill_at(place, "commit_after_write:kill@2", "--option", "batch_bytes=4KiB")
@@ -208,8 +205,7 @@ def damage_in_rows_that_roll_remotely_is_named(place):
     check_equal(numbers(place), [], "rows")
 
 
-@test
-def rows_that_roll_remotely_go_out_while_the_job_is_idle(place):
+def test_rows_that_roll_remotely_go_out_while_the_job_is_idle(place):
     write_job(place, 'roll = "300ms", remote = true')
     feed(place, *numbered(0, 3))
     place.start("run", "job.lua")
@@ -217,8 +213,7 @@ def rows_that_roll_remotely_go_out_while_the_job_is_idle(place):
     check_equal(numbers(place), [0, 1, 2], "rows")
 
 
-@test
-def standard_output_has_a_head_for_each_set_of_columns(place):
+def test_standard_output_has_a_head_for_each_set_of_columns(place):
     write_job(place, 'format = "csv"', output="to_stdout {%s}")
     feed(place, *({"a": n} for n in range(2000)), {"b": "=1"})
     lines = once(place, "--option", "batch_bytes=4KiB").exits(0).says("another header").out.split()
@@ -226,8 +221,7 @@ def standard_output_has_a_head_for_each_set_of_columns(place):
     check_equal(len(lines), 2003, "lines")
 
 
-@test
-def a_warning_about_a_column_comes_once(place):
+def test_a_warning_about_a_column_comes_once(place):
     write_job(place, 'format = "csv", key = "n"', ':key_by("p")')
     feed(place, *numbered(0, 1000))
     said = once(place, "--option", "batch_bytes=4KiB").exits(0).err
@@ -250,8 +244,7 @@ def misfits(place):
     return [json.loads(line)["row"]["n"] for p in paths for line in p.read_text().splitlines()]
 
 
-@test
-def a_row_that_does_not_fit_is_a_dead_letter_that_can_be_retried(place):
+def test_a_row_that_does_not_fit_is_a_dead_letter_that_can_be_retried(place):
     make_misfits(place).exits(0).says("to_files at job.lua:3: .* failed")
     kept = misfits(place)
     check_equal(kept[-2:], ["twenty", []], "letters")
@@ -264,8 +257,7 @@ def a_row_that_does_not_fit_is_a_dead_letter_that_can_be_retried(place):
                 ['{"n": "twenty", "p": 2}\n'], "the row")
 
 
-@test
-def the_letter_of_a_row_outlasts_repairs(place):
+def test_the_letter_of_a_row_outlasts_repairs(place):
     make_misfits(place).exits(0)
     kept = misfits(place)
     for before in (':filter("p")', ':filter("n")'):
@@ -274,23 +266,21 @@ def the_letter_of_a_row_outlasts_repairs(place):
         check_equal(misfits(place), kept, "letters")
 
 
-@test(each=(('on_error = "fail"', 1, '"n"'), ('on_error = "skip"', 0, "skipped"),
-            ('dead_letters_max = "1MiB"', 1, "dead_letters_max")))
-def a_row_that_does_not_fit_follows_the_options_of_the_job(place, case):
+@pytest.mark.parametrize("case", (('on_error = "fail"', 1, '"n"'), ('on_error = "skip"', 0, "skipped"),
+                                  ('dead_letters_max = "1MiB"', 1, "dead_letters_max")))
+def test_a_row_that_does_not_fit_follows_the_options_of_the_job(place, case):
     make_misfits(place, case[0]).exits(case[1]).says(case[2])
     check_equal(misfits(place), [], "letters")
 
 
-@test
-def a_row_that_does_not_fit_declared_columns_is_a_letter_with_its_record(place):
+def test_a_row_that_does_not_fit_declared_columns_is_a_letter_with_its_record(place):
     write_job(place, 'format = "parquet", columns = { n = "integer" }')
     feed(place, *numbered(0, 5), {"n": "many"})
     once(place).exits(0).says("in/0000.json:6")
     check_equal([x["record"] for x in oracle.dead_letters(place / DATA)], [b'{"n": "many"}'], "it")
 
 
-@test
-def a_repair_keeps_a_row_that_does_not_fit_and_sends_the_others(place):
+def test_a_repair_keeps_a_row_that_does_not_fit_and_sends_the_others(place):
     write_job(place, 'format = "parquet"', ':filter("p")')
     feed(place, *numbered(0, 3), {"n": 4}, {"n": "five"})
     once(place).exits(0)
@@ -301,8 +291,8 @@ def a_repair_keeps_a_row_that_does_not_fit_and_sends_the_others(place):
 
 # --- repairs and overrides
 
-@test(each=(("", "r.x"), ('columns = { "n", "t" }, partition_by = "p"', "0")), sample=2)
-def a_repair_compares_what_the_files_hold(place, case):
+@pytest.mark.parametrize("case", (("", "r.x"), ('columns = { "n", "t" }, partition_by = "p"', "0")))
+def test_a_repair_compares_what_the_files_hold(place, case):
     write_job(place, f'format = "csv", {case[0]}')
     feed(place, *({"x": 1.0, "t": "é", "z": None, "n": n, "p": 1} for n in range(4)))
     once(place).exits(0)
@@ -312,8 +302,7 @@ def a_repair_compares_what_the_files_hold(place, case):
     check_equal(numbers(place), [0, 1, 2, 3, 30], "rows")
 
 
-@test
-def a_repair_reads_old_rows_with_their_own_partitions(place):
+def test_a_repair_reads_old_rows_with_their_own_partitions(place):
     write_job(place, 'partition_by = "p"')
     feed(place, *numbered(0, 2))
     once(place).exits(0)
@@ -322,8 +311,7 @@ def a_repair_reads_old_rows_with_their_own_partitions(place):
     check([json.loads(line) for line in shown.splitlines()], "no difference")
 
 
-@test
-def partitions_of_another_data_directory_are_refused(place):
+def test_partitions_of_another_data_directory_are_refused(place):
     write_job(place, 'partition_by = { "p", "n" }')
     feed(place, *numbered(0, 2))
     once(place).exits(0)
@@ -333,8 +321,7 @@ def partitions_of_another_data_directory_are_refused(place):
     once(place, "--adopt", "out").exits(0)
 
 
-@test
-def rows_that_roll_are_never_assumed_to_be_published(place):
+def test_rows_that_roll_are_never_assumed_to_be_published(place):
     both = 'to_files("out", {%s}) job:file_stream("in"):named("again"):to_files("local")'
     write_job(place, 'remote = true, roll = "1h"', output=both)
     feed(place, *numbered(0, 4))

@@ -5,10 +5,12 @@ import random
 import signal
 import time
 
+import pytest
+
 import growing
 import jobs
 import oracle
-from harness import DEBUG, Skip, check, check_equal, test, wait_until
+from harness import DEBUG, Skip, check, check_equal, wait_until
 
 MIB = 2**20
 
@@ -25,8 +27,7 @@ def copy_of(place, wanted, *options, **more):
 
 # --- which files are seen, and in what order ------------------------------------------------------
 
-@test
-def hidden_and_unfinished_names_and_subfolders_are_not_seen(place):
+def test_hidden_and_unfinished_names_and_subfolders_are_not_seen(place):
     for name in (".a", "_b", "c.tmp", "sub/d.txt", "e.txt", "f", "g.tmp.txt"):
         place.write(f"in/{name}", f"{name}\n")
     os.mkfifo(place / "in/pipe")
@@ -35,8 +36,7 @@ def hidden_and_unfinished_names_and_subfolders_are_not_seen(place):
     copy_of(place, sorted([b"e.txt", b"f", b"g.tmp.txt"]))
 
 
-@test
-def a_link_to_a_file_is_read(place):
+def test_a_link_to_a_file_is_read(place):
     place.write("far/a.txt", "a\n")
     (place / "in").mkdir()
     (place / "in/link.txt").symlink_to("../far/a.txt")
@@ -44,16 +44,14 @@ def a_link_to_a_file_is_read(place):
     copy_of(place, [b"a"])
 
 
-@test
-def a_pattern_chooses_files(place):
+def test_a_pattern_chooses_files(place):
     for name in ("a.log", "b.txt", "c.log", "log"):
         place.write(f"in/{name}", f"{name}\n")
     jobs.copy_lines(place, '{pattern = "*.log"}')
     copy_of(place, [b"a.log", b"c.log"])
 
 
-@test
-def new_files_only_leaves_out_what_was_there(place):
+def test_new_files_only_leaves_out_what_was_there(place):
     place.write("in/old.txt", "old\n")
     jobs.copy_lines(place, "{new_files_only = true}")
     jobs.run_once(place).exits(0)
@@ -64,8 +62,7 @@ def new_files_only_leaves_out_what_was_there(place):
     check_copy(place, [b"new"])
 
 
-@test
-def files_are_read_in_order_of_time_then_name(place):
+def test_files_are_read_in_order_of_time_then_name(place):
     for n, (name, age) in enumerate([("b", 10), ("a", 20), ("d", 10), ("c", 30)]):
         path = place.write(f"in/{name}", f"{name}\n")
         os.utime(path, ns=(10**18, 10**18 - age * 10**9))
@@ -89,15 +86,15 @@ BYTES = {
 }
 
 
-@test(each=BYTES)
-def bytes_are_kept_as_they_are(place, name):
+@pytest.mark.parametrize("name", BYTES)
+def test_bytes_are_kept_as_they_are(place, name):
     place.write("in/a", BYTES[name])
     jobs.copy_lines(place)
     copy_of(place, oracle.lines_of(BYTES[name]))
 
 
-@test(each=[1, 4])
-def words_of_binary_files_are_counted_as_python_does(place, workers):
+@pytest.mark.parametrize("workers", [1, 4])
+def test_words_of_binary_files_are_counted_as_python_does(place, workers):
     chance = random.Random(workers)
     alphabet = bytes(range(256)) + b" \n\t" * 40
     for n in range(4):
@@ -106,8 +103,7 @@ def words_of_binary_files_are_counted_as_python_does(place, workers):
     oracle.check_word_count(place)
 
 
-@test
-def an_empty_file_has_no_record_and_may_grow(place):
+def test_an_empty_file_has_no_record_and_may_grow(place):
     place.write("in/a", b"")
     place.write("in/b", b"b\n")
     jobs.copy_lines(place)
@@ -116,15 +112,14 @@ def an_empty_file_has_no_record_and_may_grow(place):
     copy_of(place, [b"b", b"a"])
 
 
-@test
-def an_empty_folder_is_nothing_new(place):
+def test_an_empty_folder_is_nothing_new(place):
     (place / "in").mkdir()
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0).says("nothing new: 0 files done")
 
 
-@test(each=[16 * MIB, 16 * MIB + 1, 40 * MIB])
-def a_line_over_16_mib_is_a_dead_letter(place, size):
+@pytest.mark.parametrize("size", [16 * MIB, 16 * MIB + 1, 40 * MIB])
+def test_a_line_over_16_mib_is_a_dead_letter(place, size):
     place.write("in/a", b"before\n" + b"x" * size + b"\nafter\n")
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0)
@@ -139,8 +134,7 @@ def a_line_over_16_mib_is_a_dead_letter(place, size):
         check(b"16 MiB" in letters[0]["reason"], "the reason is {}", letters[0]["reason"])
 
 
-@test
-def a_file_of_many_blocks_is_read_whole_whatever_its_lines(place):
+def test_a_file_of_many_blocks_is_read_whole_whatever_its_lines(place):
     chance = random.Random(7)
     lines = [b"%d:" % n + b"y" * chance.choice((0, 10, 1000, 300_000)) for n in range(300)]
     place.write("in/a", b"\n".join(lines) + b"\n")
@@ -150,8 +144,7 @@ def a_file_of_many_blocks_is_read_whole_whatever_its_lines(place):
 
 # --- files that change ----------------------------------------------------------------------------
 
-@test
-def a_file_that_grows_is_read_on(place):
+def test_a_file_that_grows_is_read_on(place):
     place.write("in/a", b"1\n2\n")
     jobs.copy_lines(place)
     copy_of(place, [b"1", b"2"])
@@ -159,8 +152,7 @@ def a_file_that_grows_is_read_on(place):
     copy_of(place, [b"1", b"2", b"3"])
 
 
-@test
-def once_waits_for_a_file_without_last_line_end(place):
+def test_once_waits_for_a_file_without_last_line_end(place):
     place.write("in/a", b"1\n2")
     jobs.copy_lines(place)
     begin = time.monotonic()
@@ -170,8 +162,7 @@ def once_waits_for_a_file_without_last_line_end(place):
     copy_of(place, [b"1", b"2", b"3"])
 
 
-@test
-def once_leaves_the_last_line_of_a_file_that_still_changes(place):
+def test_once_leaves_the_last_line_of_a_file_that_still_changes(place):
     place.write("in/a", b"1\n2")
     jobs.copy_lines(place)
     grows = growing.environment(place, "in/a", b"1\n" + b"2" * 1000, 1)
@@ -183,8 +174,7 @@ def once_leaves_the_last_line_of_a_file_that_still_changes(place):
     check_copy(place, oracle.lines_in(place / "in"))
 
 
-@test
-def a_renamed_file_is_not_read_again(place):
+def test_a_renamed_file_is_not_read_again(place):
     place.write("in/a", b"1\n")
     jobs.copy_lines(place)
     copy_of(place, [b"1"])
@@ -194,8 +184,7 @@ def a_renamed_file_is_not_read_again(place):
     copy_of(place, [b"1", b"2"])
 
 
-@test
-def a_file_is_seen_when_it_gets_its_name(place):
+def test_a_file_is_seen_when_it_gets_its_name(place):
     place.write("in/a.tmp", b"1\n")
     place.write("in/.b", b"2\n")
     jobs.copy_lines(place)
@@ -205,8 +194,7 @@ def a_file_is_seen_when_it_gets_its_name(place):
     copy_of(place, [b"1", b"2"])
 
 
-@test
-def a_new_file_under_an_old_name_is_read(place):
+def test_a_new_file_under_an_old_name_is_read(place):
     place.write("in/a", b"1\n")
     jobs.copy_lines(place)
     copy_of(place, [b"1"])
@@ -214,8 +202,7 @@ def a_new_file_under_an_old_name_is_read(place):
     copy_of(place, [b"1", b"2"])
 
 
-@test
-def two_files_that_swap_names_are_not_read_again(place):
+def test_two_files_that_swap_names_are_not_read_again(place):
     place.write("in/a", b"1\n")
     place.write("in/b", b"2\n")
     jobs.copy_lines(place)
@@ -226,8 +213,7 @@ def two_files_that_swap_names_are_not_read_again(place):
     copy_of(place, [b"1", b"2"]).says("nothing new: 2 files")
 
 
-@test
-def a_copy_is_another_file(place):
+def test_a_copy_is_another_file(place):
     place.write("in/a", b"1\n")
     jobs.copy_lines(place)
     copy_of(place, [b"1"])
@@ -235,8 +221,7 @@ def a_copy_is_another_file(place):
     copy_of(place, [b"1", b"1"])
 
 
-@test
-def a_file_written_anew_is_read_from_its_beginning(place):
+def test_a_file_written_anew_is_read_from_its_beginning(place):
     path = place.write("in/a", b"old 1\nold 2\n")
     jobs.copy_lines(place)
     copy_of(place, [b"old 1", b"old 2"])
@@ -246,8 +231,7 @@ def a_file_written_anew_is_read_from_its_beginning(place):
     copy_of(place, [b"old 1", b"old 2", b"new"])
 
 
-@test
-def a_file_that_was_cut_short_is_refused_with_both_ways_out(place):
+def test_a_file_that_was_cut_short_is_refused_with_both_ways_out(place):
     place.write("in/a", b"1\n2\n3\n")
     place.write("in/b", b"b\n")
     jobs.copy_lines(place)
@@ -261,8 +245,7 @@ def a_file_that_was_cut_short_is_refused_with_both_ways_out(place):
     copy_of(place, [b"1", b"2", b"3", b"b", b"4", b"more"])
 
 
-@test
-def removed_files_change_nothing(place):
+def test_removed_files_change_nothing(place):
     place.write("in/a", b"1\n")
     place.write("in/b", b"2\n")
     jobs.copy_lines(place)
@@ -280,8 +263,7 @@ def start_and_freeze(place):
     return running.wait_until_frozen()
 
 
-@test
-def a_file_removed_before_it_was_begun_is_warned_about(place):
+def test_a_file_removed_before_it_was_begun_is_warned_about(place):
     for n in range(9):
         place.write(f"in/{n}", b"%d\n" % n * 3000)
     jobs.copy_lines(place)
@@ -292,8 +274,7 @@ def a_file_removed_before_it_was_begun_is_warned_about(place):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test
-def a_file_removed_while_it_is_read_is_read_to_its_end_or_named(place):
+def test_a_file_removed_while_it_is_read_is_read_to_its_end_or_named(place):
     place.write("in/a", b"a\n" * 10_000)
     place.write("in/b", b"b\n")
     jobs.copy_lines(place)
@@ -307,8 +288,7 @@ def a_file_removed_while_it_is_read_is_read_to_its_end_or_named(place):
         end.says("in/a")
 
 
-@test
-def a_file_cut_short_while_it_is_read_is_refused(place):
+def test_a_file_cut_short_while_it_is_read_is_refused(place):
     place.write("in/a", b"a\n" * 40_000)
     jobs.copy_lines(place)
     running = start_and_freeze(place)
@@ -317,8 +297,7 @@ def a_file_cut_short_while_it_is_read_is_refused(place):
     check_equal(set(jobs.lines_out(place)), {b"a"}, "lines")
 
 
-@test
-def a_file_that_is_copied_in_slowly_is_read_line_by_line(place):
+def test_a_file_that_is_copied_in_slowly_is_read_line_by_line(place):
     """A run without --once; the pieces end in the middle of lines, and the file never stands
     still."""
     place.write("in/slow", b"")
@@ -331,8 +310,7 @@ def a_file_that_is_copied_in_slowly_is_read_line_by_line(place):
     check_copy(place, wanted)
 
 
-@test
-def a_last_line_is_taken_when_its_file_stands_still(place):
+def test_a_last_line_is_taken_when_its_file_stands_still(place):
     place.write("in/a", b"1\n2")
     jobs.copy_lines(place)
     running = place.start("run", "--option", "batch=100ms", "job.lua")
@@ -340,8 +318,7 @@ def a_last_line_is_taken_when_its_file_stands_still(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def the_input_folder_may_go_away_and_come_back(place):
+def test_the_input_folder_may_go_away_and_come_back(place):
     place.write("in/a", b"1\n")
     jobs.copy_lines(place)
     running = place.start("run", "--option", "batch=50ms", "job.lua")
@@ -355,8 +332,7 @@ def the_input_folder_may_go_away_and_come_back(place):
     copy_of(place, [b"1", b"2"]).says("nothing new: 1 file ")
 
 
-@test(sample=0)
-def what_happens_in_a_large_folder_is_noticed(place):
+def test_what_happens_in_a_large_folder_is_noticed(place):
     """A large folder without any change is not listed again. Files that grow do not change it."""
     for n in range(5000):
         place.write(f"in/{n}", b"0\n")
@@ -389,8 +365,7 @@ def run_as_nobody(place, *arguments):
         raise Skip("another user cannot run the program") from None
 
 
-@test
-def an_unreadable_file_is_named_and_the_others_are_read(place):
+def test_an_unreadable_file_is_named_and_the_others_are_read(place):
     place.write("in/a", b"a\n")
     os.chmod(place.write("in/b", b"b\n"), 0)
     place.write("in/c", b"c\n")
@@ -402,8 +377,7 @@ def an_unreadable_file_is_named_and_the_others_are_read(place):
     check_copy(place, [b"a", b"c", b"b"])
 
 
-@test
-def folders_without_rights_are_named(place):
+def test_folders_without_rights_are_named(place):
     jobs.copy_lines(place)
     for name in ("in", "out", ".tidemill"):
         (place / name).mkdir()
@@ -420,8 +394,7 @@ def folders_without_rights_are_named(place):
 
 # --- where a record came from ---------------------------------------------------------------------
 
-@test
-def a_function_can_ask_for_the_file_and_offset_of_its_record(place):
+def test_a_function_can_ask_for_the_file_and_offset_of_its_record(place):
     place.write("job.lua", """
 local mill = require "tidemill"
 local job = mill.job("job", { workers = 2 })
@@ -458,8 +431,7 @@ return job
 
 # --- .gz ------------------------------------------------------------------------------------------
 
-@test
-def gz_files_are_unpacked_among_others(place):
+def test_gz_files_are_unpacked_among_others(place):
     lines = [b"%d packed" % n for n in range(100_000)]
     packed = gzip.compress(b"\n".join(lines[:60_000]) + b"\n") + \
         gzip.compress(b"\n".join(lines[60_000:]))
@@ -470,8 +442,8 @@ def gz_files_are_unpacked_among_others(place):
     copy_of(place, [b"a", *lines, b"c"]).says("nothing new: 3 files")
 
 
-@test(each=["zeros", "text"])
-def a_gz_file_is_read_up_to_what_is_no_gzip_after_it(place, kind):
+@pytest.mark.parametrize("kind", ["zeros", "text"])
+def test_a_gz_file_is_read_up_to_what_is_no_gzip_after_it(place, kind):
     lines = [b"%d packed" % n for n in range(100_000)]
     rest = bytes(512) if kind == "zeros" else b"no gzip\n"
     place.write("in/a.gz", gzip.compress(b"\n".join(lines) + b"\n") + rest)
@@ -483,16 +455,15 @@ def a_gz_file_is_read_up_to_what_is_no_gzip_after_it(place, kind):
         end.says_not("gzip|left out")
 
 
-@test
-def a_text_that_only_its_name_calls_packed_is_read(place):
+def test_a_text_that_only_its_name_calls_packed_is_read(place):
     """Programs that download files may unpack them, and keep the name."""
     place.write("in/a.gz", b"plain\n")
     jobs.copy_lines(place)
     copy_of(place, [b"plain"]).says_not("left out")
 
 
-@test(each=["cut short", "damaged"])
-def a_bad_gz_file_is_named_and_the_others_are_read(place, kind):
+@pytest.mark.parametrize("kind", ["cut short", "damaged"])
+def test_a_bad_gz_file_is_named_and_the_others_are_read(place, kind):
     packed = bytearray(gzip.compress(b"".join(b"%d\n" % n for n in range(50_000))))
     if kind == "cut short":
         packed = packed[:len(packed) // 2]

@@ -2,8 +2,10 @@
 import shutil
 import signal
 
+import pytest
+
 import control
-from harness import DEBUG, check_equal, test
+from harness import DEBUG, check_equal
 
 OUTPUTS = {
     "files": 'to_files("out")',
@@ -52,8 +54,8 @@ return job
         check_equal(sorted(found), list(rows), "the rows")
 
 
-@test(each=OUTPUTS)
-def a_copy_with_higher_numbers_is_refused_after_the_other_has_written(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_a_copy_with_higher_numbers_is_refused_after_the_other_has_written(place, kind):
     job = Copies(place, kind).copy()
     for nothing in range(-3, 0):
         job.once("b", nothing).exits(0)
@@ -67,8 +69,8 @@ def a_copy_with_higher_numbers_is_refused_after_the_other_has_written(place, kin
     job.holds(1, 2, 4, 6)
 
 
-@test(each=OUTPUTS, sample=0)
-def an_old_copy_is_refused_although_a_reader_took_the_files(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_an_old_copy_is_refused_although_a_reader_took_the_files(place, kind):
     job = Copies(place, kind).copy()
     job.once("a", 2).exits(0)
     for part in job.parts():
@@ -78,8 +80,8 @@ def an_old_copy_is_refused_although_a_reader_took_the_files(place, kind):
     job.holds(4)
 
 
-@test(each=OUTPUTS, sample=0)
-def a_copy_does_not_start_while_the_other_runs(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_a_copy_does_not_start_while_the_other_runs(place, kind):
     job = Copies(place, kind).copy()
     running = job.start("b")
     control.wait_for_job(place / "b")
@@ -90,8 +92,8 @@ def a_copy_does_not_start_while_the_other_runs(place, kind):
     job.holds(1, 2)
 
 
-@test(each=OUTPUTS, sample=0)
-def a_copy_leaves_the_waiting_rows_of_the_other_alone(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_a_copy_leaves_the_waiting_rows_of_the_other_alone(place, kind):
     job = Copies(place, kind).copy()
     job.once("a", 2, failpoint="publish_before:kill@1")
     job.once("b").exits(3).says(COPY)
@@ -99,8 +101,8 @@ def a_copy_leaves_the_waiting_rows_of_the_other_alone(place, kind):
     job.holds(1, 2)
 
 
-@test(each=["files", "folders"], sample=0)
-def rows_that_a_copy_has_removed_do_not_count_as_published(place, kind):
+@pytest.mark.parametrize("kind", ["files", "folders"])
+def test_rows_that_a_copy_has_removed_do_not_count_as_published(place, kind):
     """The kill comes before the folder's mark is written, so the copy starts."""
     job = Copies(place, kind).copy()
     job.once("a", 2, failpoint="commit_after_write:kill@1")
@@ -112,8 +114,8 @@ def rows_that_a_copy_has_removed_do_not_count_as_published(place, kind):
     job.holds(1, 5)
 
 
-@test(each=OUTPUTS, sample=0)
-def of_copies_with_the_same_waiting_rows_either_goes_on(place, kind):
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_of_copies_with_the_same_waiting_rows_either_goes_on(place, kind):
     job = Copies(place, kind)
     job.once("a", 2, failpoint="publish_before:kill@1")
     job.copy().once("b", 3).exits(0)
@@ -123,8 +125,7 @@ def of_copies_with_the_same_waiting_rows_either_goes_on(place, kind):
     job.holds(1, 2, 3, 5)
 
 
-@test(sample=0)
-def fresh_leaves_the_results_of_a_running_copy_alone(place):
+def test_fresh_leaves_the_results_of_a_running_copy_alone(place):
     job = Copies(place, "files").copy()
     running = job.start("b")
     control.wait_for_job(place / "b")

@@ -4,8 +4,10 @@ import json
 import os
 import time
 
+import pytest
+
 import jobs
-from harness import Skip, check, check_equal, test, wait_until
+from harness import Skip, check, check_equal, wait_until
 
 # The options, and a file in two parts, whose records are "one" and "two".
 FORMS = {
@@ -44,8 +46,8 @@ def check_rows(running, wanted):
     check_equal([json.loads(line) for line in running.out().splitlines()], wanted, "rows")
 
 
-@test(each=FORMS, sample=1)
-def a_line_waits_while_its_file_is_open(place, name):
+@pytest.mark.parametrize("name", FORMS)
+def test_a_line_waits_while_its_file_is_open(place, name):
     options, first, rest = FORMS[name]
     script(place, options)
     write_aged(place, first, 3600)
@@ -57,8 +59,7 @@ def a_line_waits_while_its_file_is_open(place, name):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test(sample=0)
-def a_line_counts_when_its_file_is_closed_and_a_split_is_said(place):
+def test_a_line_counts_when_its_file_is_closed_and_a_split_is_said(place):
     script(place, "")
     write_aged(place, b"one\ntw", 3600)
     with open_for_writing(place):
@@ -69,8 +70,7 @@ def a_line_counts_when_its_file_is_closed_and_a_split_is_said(place):
     running.wait_for_text("in/a, byte 6: a line counts as two")
 
 
-@test(sample=0)
-def begun_json_waits_for_ten_minutes_without_a_writer(place):
+def test_begun_json_waits_for_ten_minutes_without_a_writer(place):
     options, first, rest = FORMS["json"]
     script(place, options)
     write_aged(place, first, 120)
@@ -82,8 +82,7 @@ def begun_json_waits_for_ten_minutes_without_a_writer(place):
     running.wait_for_text("a string that does not end")
 
 
-@test(sample=0)
-def whole_json_does_not_wait(place):
+def test_whole_json_does_not_wait(place):
     script(place, 'format = "json"')
     write_aged(place, b'{"s":"one"}', 3600)
     with open_for_writing(place) as file:
@@ -94,8 +93,7 @@ def whole_json_does_not_wait(place):
     check("counts as two" not in str(end.err), "{}", end.err)
 
 
-@test(sample=0)
-def once_leaves_the_line_of_an_open_file(place):
+def test_once_leaves_the_line_of_an_open_file(place):
     script(place, "")
     write_aged(place, b"one\ntw", 3600)
     with open_for_writing(place) as file:

@@ -1,8 +1,10 @@
 """to_files with `remote`: a folder that can be away."""
 import shutil
 
+import pytest
+
 import jobs
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 BODY = """\
 lines:to_files("far", {format = "text", remote = true})
@@ -23,8 +25,7 @@ def begin(place, body=BODY):
     jobs.run_once(place).exits(0)
 
 
-@test
-def rows_wait_for_a_folder_that_is_away(place):
+def test_rows_wait_for_a_folder_that_is_away(place):
     """Through a kill, and while an empty mount point stands in its place."""
     begin(place)
     running = place.start("run", "job.lua")
@@ -43,9 +44,10 @@ def rows_wait_for_a_folder_that_is_away(place):
     check_equal(jobs.lines_out(place, "far"), lines(0, 21), "lines")
 
 
-@test(sample=0, each=["file_output_write", "file_output_after_sync", "file_output_before_rename",
-                      "file_output_after_rename"])
-def a_part_that_was_taken_from_a_remote_folder_does_not_come_again(place, failpoint):
+@pytest.mark.parametrize("failpoint", [
+    "file_output_write", "file_output_after_sync", "file_output_before_rename",
+    "file_output_after_rename"])
+def test_a_part_that_was_taken_from_a_remote_folder_does_not_come_again(place, failpoint):
     begin(place, BODY.rpartition("\n")[0])
     add(place, 1)
     killed = place.run("run", "--once", "job.lua", program=DEBUG, may_die=True,
@@ -60,8 +62,7 @@ def a_part_that_was_taken_from_a_remote_folder_does_not_come_again(place, failpo
     check_equal([p.name for p in (place / "far/.tidemill-mark").iterdir()], ["MARK"], "hidden")
 
 
-@test(sample=0)
-def a_remote_folder_that_was_emptied_is_taken_up_on_request(place):
+def test_a_remote_folder_that_was_emptied_is_taken_up_on_request(place):
     begin(place)
     shutil.rmtree(place / "far")
     add(place, 1)
@@ -69,8 +70,7 @@ def a_remote_folder_that_was_emptied_is_taken_up_on_request(place):
     check_equal(jobs.lines_out(place, "far"), lines(1, 2), "lines")
 
 
-@test(sample=0)
-def a_remote_folder_refuses_a_copy_of_the_data_directory(place):
+def test_a_remote_folder_refuses_a_copy_of_the_data_directory(place):
     begin(place, BODY.rpartition("\n")[0])
     shutil.copytree(jobs.data_of(place), place / "copy")
     add(place, 1)
@@ -81,8 +81,7 @@ def a_remote_folder_refuses_a_copy_of_the_data_directory(place):
     check_equal(jobs.lines_out(place, "far"), [b"0", b"1", b"1"], "no part is replaced")
 
 
-@test(sample=0)
-def a_folder_becomes_remote_and_local_again(place):
+def test_a_folder_becomes_remote_and_local_again(place):
     local = BODY.replace("remote = true", "remote = false")
     begin(place, local)
     for number, body in enumerate((BODY, local, BODY), 1):
@@ -92,8 +91,7 @@ def a_folder_becomes_remote_and_local_again(place):
     check_equal(jobs.lines_out(place, "far"), lines(0, 4), "lines")
 
 
-@test(sample=0)
-def two_outputs_do_not_share_a_remote_folder(place):
+def test_two_outputs_do_not_share_a_remote_folder(place):
     """They have the same marks, so each would take the batch of the other for its own."""
     (place / "far").mkdir()
     (place / "too").symlink_to("far")
@@ -102,8 +100,7 @@ def two_outputs_do_not_share_a_remote_folder(place):
     jobs.run_once(place).exits(3).says("(far and too|too and far) are one folder")
 
 
-@test(sample=0)
-def the_path_of_a_remote_folder_changes(place):
+def test_the_path_of_a_remote_folder_changes(place):
     begin(place)
     jobs.script(place, BODY.replace('"far"', '"./far/"'))
     add(place, 1)

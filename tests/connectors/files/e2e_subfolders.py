@@ -8,11 +8,13 @@ import shutil
 import threading
 import urllib.request
 
+import pytest
+
 import jobs
 import oracle
 import stepping
 from e2e_files import NOBODY, run_as_nobody
-from harness import DEBUG, Place, Skip, check, check_equal, test, wait_until
+from harness import DEBUG, Place, Skip, check, check_equal, wait_until
 
 RECURSIVE = "{recursive = true}"
 TREE = ["a.log", "2024/05/a.log", "2024/05/b.txt", "2024/06/x/a.log", "dt=1/a.log", "_day=1/a.log"]
@@ -59,8 +61,8 @@ CHOICES = {
 }
 
 
-@test(each=CHOICES)
-def subfolders_are_chosen(place: Place, source: str) -> None:
+@pytest.mark.parametrize("source", CHOICES)
+def test_subfolders_are_chosen(place: Place, source: str) -> None:
     write_names(place, TREE + HIDDEN)
     copy_source(place, source)
     jobs.run_once(place).exits(0).says_not("warning")
@@ -68,8 +70,7 @@ def subfolders_are_chosen(place: Place, source: str) -> None:
     jobs.run_once(place).exits(0).says(f"nothing new: {len(CHOICES[source])} file")
 
 
-@test
-def unread_subfolders_are_named_until_the_script_decides(place: Place) -> None:
+def test_unread_subfolders_are_named_until_the_script_decides(place: Place) -> None:
     write_names(place, ["a", "2024/a"])
     jobs.copy_lines(place)
     jobs.run_once(place).exits(0).says("such as in/2024, are not read; recursive = true")
@@ -81,8 +82,7 @@ def unread_subfolders_are_named_until_the_script_decides(place: Place) -> None:
     check_lines(place, ["a", "2024/a"])
 
 
-@test
-def a_subfolder_that_appears_is_named_once(place: Place) -> None:
+def test_a_subfolder_that_appears_is_named_once(place: Place) -> None:
     write_names(place, ["a", "_temporary/a"])
     copy_source(place, 'text_file_stream("in")', "in/out")
     job = stepping.start(place, "job.lua")
@@ -93,8 +93,8 @@ def a_subfolder_that_appears_is_named_once(place: Place) -> None:
     check_equal(err.count("subfolders"), 1, "warnings")
 
 
-@test(each=["{}", RECURSIVE])
-def unread_subfolders_are_counted(place: Place, options: str) -> None:
+@pytest.mark.parametrize("options", ["{}", RECURSIVE])
+def test_unread_subfolders_are_counted(place: Place, options: str) -> None:
     def count() -> int:
         job.advance(2)
         return int(job.ask("stats")["sources"][0]["unread_folders"])
@@ -118,16 +118,14 @@ def unread_subfolders_are_counted(place: Place, options: str) -> None:
     check_equal(count(), 0, "folders that the script leaves out")
 
 
-@test
-def by_name_the_whole_path_counts(place: Place) -> None:
+def test_by_name_the_whole_path_counts(place: Place) -> None:
     write_names(place, ["14/a", "13/z", "13/b/c", "2"])
     jobs.copy_lines(place, '{recursive = true, order = "name"}')
     jobs.run_once(place).exits(0)
     check_equal(lines(place), ["13/b/c", "13/z", "14/a", "2"], "lines")
 
 
-@test
-def links_to_folders_and_long_paths_are_named(place: Place) -> None:
+def test_links_to_folders_and_long_paths_are_named(place: Place) -> None:
     write_names(place, ["a/x", "/".join(["d" * 250] * 5) + "/x"])
     (place / "in/a/loop").symlink_to("..")
     (place / "in/a/self").symlink_to("self")
@@ -136,8 +134,7 @@ def links_to_folders_and_long_paths_are_named(place: Place) -> None:
     check_lines(place, ["a/x"])
 
 
-@test
-def a_job_does_not_read_its_own_files(place: Place) -> None:
+def test_a_job_does_not_read_its_own_files(place: Place) -> None:
     place.write("in/a/x", "x\n")
     jobs.script(place, 'local all = job:text_file_stream("in/**")\nall:to_files("in/b/out")\n'
                        'all:save_as_text_files("in/saved")\nall:to_files("out", {format = "text"})')
@@ -147,8 +144,7 @@ def a_job_does_not_read_its_own_files(place: Place) -> None:
     check_lines(place, ["x"])
 
 
-@test
-def a_file_of_a_subfolder_can_be_skipped_and_read_again(place: Place) -> None:
+def test_a_file_of_a_subfolder_can_be_skipped_and_read_again(place: Place) -> None:
     place.write("in/1/a", "one\ntwo\n")
     place.write("in/2/a", "2\n")
     place.write("in/3/a", "3\n")
@@ -213,9 +209,9 @@ class Shuffler:
             self.write(f"{folder}/a")
 
 
-@test(each=[(1, None), (2, 0), (3, 5)])
-def each_line_counts_once_whatever_happens_to_folders(place: Place,
-                                                      case: tuple[int, int | None]) -> None:
+@pytest.mark.parametrize("case", [(1, None), (2, 0), (3, 5)])
+def test_each_line_counts_once_whatever_happens_to_folders(place: Place,
+                                                           case: tuple[int, int | None]) -> None:
     seed, watches = case
     env = {} if watches is None else {"TIDEMILL_TEST_WATCHES": str(watches)}
     tree = Shuffler(place, seed)
@@ -242,8 +238,7 @@ def each_line_counts_once_whatever_happens_to_folders(place: Place,
 IN_OPEN = 0x20
 
 
-@test
-def a_folder_that_moves_while_the_tree_is_listed_is_read(place: Place) -> None:
+def test_a_folder_that_moves_while_the_tree_is_listed_is_read(place: Place) -> None:
     """Folders are listed level by level. The move comes while a large one between the two is."""
     def move() -> None:
         os.read(events, 4096)
@@ -268,8 +263,7 @@ def a_folder_that_moves_while_the_tree_is_listed_is_read(place: Place) -> None:
     check_lines(place, ["a/x"])
 
 
-@test
-def a_folder_that_comes_back_as_a_copy_is_not_read_again(place: Place) -> None:
+def test_a_folder_that_comes_back_as_a_copy_is_not_read_again(place: Place) -> None:
     write_names(place, ["a/x", "b/x"])
     jobs.copy_lines(place, RECURSIVE)
     job = stepping.start(place, "job.lua")
@@ -282,8 +276,8 @@ def a_folder_that_comes_back_as_a_copy_is_not_read_again(place: Place) -> None:
     check_lines(place, ["a/x", "b/x", "more"])
 
 
-@test(each=[(pattern, old) for pattern in ("*", "app.log") for old in ("", "old/")], sample=4)
-def logs_rotate_in_subfolders(place: Place, case: tuple[str, str]) -> None:
+@pytest.mark.parametrize("case", [(pattern, old) for pattern in ("*", "app.log") for old in ("", "old/")])
+def test_logs_rotate_in_subfolders(place: Place, case: tuple[str, str]) -> None:
     pattern, old = case
     written: list[str] = []
     log = place / "in/web/app.log"
@@ -318,8 +312,7 @@ def logs_rotate_in_subfolders(place: Place, case: tuple[str, str]) -> None:
         check_lines(place, written, f"lines after rotation {n}")
 
 
-@test
-def a_removed_file_is_forgotten_after_a_week(place: Place) -> None:
+def test_a_removed_file_is_forgotten_after_a_week(place: Place) -> None:
     write_names(place, ["a/x", "b/x"])
     jobs.copy_lines(place, RECURSIVE)
     job = stepping.start(place, "--option", "batch=24h", "job.lua")
@@ -335,8 +328,8 @@ def a_removed_file_is_forgotten_after_a_week(place: Place) -> None:
     check_lines(place, ["a/x", "b/x", "more"])
 
 
-@test(each=["watched", "not watched"])
-def changes_are_found_with_the_machines_clock(place: Place, how: str) -> None:
+@pytest.mark.parametrize("how", ["watched", "not watched"])
+def test_changes_are_found_with_the_machines_clock(place: Place, how: str) -> None:
     write_names(place, ["a/x", "b/x"])
     jobs.copy_lines(place, RECURSIVE)
     job = place.start("run", "--option", "batch=20ms", "job.lua", program=DEBUG,
@@ -356,8 +349,9 @@ def troubles(job: stepping.Stepped) -> str:
     return str(job.ask("stats")["troubles"])
 
 
-@test(each=[(options, how) for options in ("{}", RECURSIVE) for how in ("gone", "closed")])
-def a_folder_that_cannot_be_listed_is_an_outage(place: Place, case: tuple[str, str]) -> None:
+@pytest.mark.parametrize("case", [
+    (options, how) for options in ("{}", RECURSIVE) for how in ("gone", "closed")])
+def test_a_folder_that_cannot_be_listed_is_an_outage(place: Place, case: tuple[str, str]) -> None:
     options, how = case
     write_names(place, ["a"])
     jobs.copy_lines(place, options)
@@ -376,8 +370,7 @@ def a_folder_that_cannot_be_listed_is_an_outage(place: Place, case: tuple[str, s
     check_lines(place, ["a", "more"])
 
 
-@test
-def a_closed_subfolder_stops_no_other_and_loses_no_file(place: Place) -> None:
+def test_a_closed_subfolder_stops_no_other_and_loses_no_file(place: Place) -> None:
     write_names(place, ["a/deep/x", "b/x"])
     jobs.copy_lines(place, RECURSIVE)
     job = start_as_nobody(place)
@@ -398,8 +391,8 @@ REFUSED = {"closed file": b"x\n", "closed folder": b"x\n", "no text": b"%PDF-1.4
            "cut gzip": gzip.compress(b"x\n" * 1000)[:-12]}
 
 
-@test(each=REFUSED)
-def once_fails_if_all_input_is_refused(place: Place, how: str) -> None:
+@pytest.mark.parametrize("how", REFUSED)
+def test_once_fails_if_all_input_is_refused(place: Place, how: str) -> None:
     path = place.write("in/sub/x" if how == "closed folder" else "in/x", REFUSED[how])
     os.utime(path, (1, 1))
     if how.startswith("closed"):
@@ -417,8 +410,7 @@ def once_fails_if_all_input_is_refused(place: Place, how: str) -> None:
     check_lines(place, ["good"])
 
 
-@test
-def once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
+def test_once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
     os.chmod(place.write("far/x", "x\n").parent, 0)
     (place / "in").mkdir()
     (place / "in/x").symlink_to("../far/x")
@@ -426,8 +418,7 @@ def once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
     run_as_nobody(place, "run", "--once", "job.lua").exits(1).says("cannot follow the link in/x")
 
 
-@test
-def the_prompt_and_lint_look_into_subfolders(place: Place) -> None:
+def test_the_prompt_and_lint_look_into_subfolders(place: Place) -> None:
     place.write("in/2024/05/a.csv", "name,n\ntide,1\n")
     end = place.run("repl", "-e", 'mill.file("in", {recursive = true})')
     check("tide,1" not in str(end.exits(0).out) and "tide" in str(end.out), "rows: {}", end.out)
@@ -447,8 +438,7 @@ return job
 HOUR = 1_715_594_400
 
 
-@test
-def a_quiet_file_holds_the_watermark_for_idle_also_over_a_restart(place: Place) -> None:
+def test_a_quiet_file_holds_the_watermark_for_idle_also_over_a_restart(place: Place) -> None:
     def counts() -> list[int]:
         return [row[1] for row in oracle.part_rows(place / "out")]
 
@@ -474,8 +464,7 @@ def a_quiet_file_holds_the_watermark_for_idle_also_over_a_restart(place: Place) 
     check_equal(counts(), [2], "rows while the slow file counts again")
 
 
-@test
-def the_past_is_found_in_a_folder_that_was_renamed(place: Place) -> None:
+def test_the_past_is_found_in_a_folder_that_was_renamed(place: Place) -> None:
     write_names(place, ["new/a", "other/a"])
     jobs.copy_lines(place, RECURSIVE)
     job = stepping.start(place, "job.lua")
@@ -490,8 +479,7 @@ def the_past_is_found_in_a_folder_that_was_renamed(place: Place) -> None:
     check(all(f"{line}!" in str(out) for line in ("new/a", "other/a", "more")), "diff: {}", out)
 
 
-@test
-def a_closed_subfolder_holds_the_watermark_beyond_idle(place: Place) -> None:
+def test_a_closed_subfolder_holds_the_watermark_beyond_idle(place: Place) -> None:
     place.write("job.lua", WINDOWS)
     for name in ("in/slow/a", "in/fast/a"):
         place.write(name, f'{{"at":{HOUR}}}\n')

@@ -3,7 +3,7 @@ import time
 
 import inlet
 import jobs
-from harness import check_equal, test
+from harness import check_equal
 from web_server import serve
 
 
@@ -12,8 +12,7 @@ def write_job(place, server, options=""):
                        ":map(function(e) return e.n end)")
 
 
-@test
-def an_http_stream_connects_again_after_a_break(place):
+def test_an_http_stream_connects_again_after_a_break(place):
     def answer(request):
         if request.number == 1:
             request.answer(200, '{"n":1}\r\n\r\n{"n"', Content_Length=99)
@@ -29,8 +28,7 @@ def an_http_stream_connects_again_after_a_break(place):
     check_equal(server.requests[2].headers["Authorization"], "Bearer sesame", "the token")
 
 
-@test
-def an_http_stream_of_events_goes_on_after_the_last_id_when_it_stalls(place):
+def test_an_http_stream_of_events_goes_on_after_the_last_id_when_it_stalls(place):
     def answer(request):
         n = int(request.headers.get("Last-Event-ID", 0)) + 1
         request.answer(200, f'retry: 1\n\nid: {n}\ndata: {{"n":\ndata: {n}}}\n\nid: 99\ndata: {{\n',
@@ -42,8 +40,7 @@ def an_http_stream_of_events_goes_on_after_the_last_id_when_it_stalls(place):
     check_equal(inlet.rows(place)[:3], [1, 2, 3], "rows")
 
 
-@test
-def an_http_stream_that_is_limited_waits_and_can_be_stopped(place):
+def test_an_http_stream_that_is_limited_waits_and_can_be_stopped(place):
     with serve(lambda request: request.answer(429, "slow down", Retry_After=900)) as server:
         write_job(place, server)
         running = place.start("run", "job.lua")
@@ -52,8 +49,7 @@ def an_http_stream_that_is_limited_waits_and_can_be_stopped(place):
     check_equal(len(server.requests), 1, "requests")
 
 
-@test
-def an_http_stream_makes_one_request_with_once(place):
+def test_an_http_stream_makes_one_request_with_once(place):
     once = ("run", "--once", "--option", "batch=1h", "job.lua")
     with serve(lambda r: r.answer(401 if r.number == 1 else 200, '{"n":1}')) as server:
         write_job(place, server)
@@ -62,8 +58,7 @@ def an_http_stream_makes_one_request_with_once(place):
     check_equal(inlet.rows(place), [1], "rows")
 
 
-@test
-def a_server_that_is_polled_and_has_nothing_is_quiet_and_not_down(place):
+def test_a_server_that_is_polled_and_has_nothing_is_quiet_and_not_down(place):
     def answer(request):
         time.sleep(0.5)
         request.answer(200, 'retry: 1\n\ndata: {"t":1700000040000}\n\n' if request.number == 1 else "",

@@ -2,9 +2,11 @@
 import base64
 import signal
 
+import pytest
+
 import inlet
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from web_server import serve
 
 ONCE = ("run", "--once", "--option", "batch=1h", "job.lua")
@@ -24,8 +26,7 @@ def ids_of(server):
     return [request.headers["Last-Event-ID"] for request in server.requests]
 
 
-@test(sample=0)
-def a_restart_goes_on_after_the_last_id_unless_the_url_has_changed(place):
+def test_a_restart_goes_on_after_the_last_id_unless_the_url_has_changed(place):
     with serve(answer_next) as server:
         def run(query="", options=""):
             write_job(place, "mill.secret('U')", options)
@@ -41,8 +42,7 @@ def a_restart_goes_on_after_the_last_id_unless_the_url_has_changed(place):
     check_equal(inlet.rows(place), [1, 2, 3, 1, 2, 1, 2], "rows")
 
 
-@test(sample=0)
-def an_id_is_kept_without_a_record_and_can_be_taken_back(place):
+def test_an_id_is_kept_without_a_record_and_can_be_taken_back(place):
     bodies = ["id: 7\n\n", None, 'id: 8\ndata: "%s"\n\n' % ("x" * (16 << 20)), "id\n\n", ":\n"]
 
     def answer(request):
@@ -56,8 +56,7 @@ def an_id_is_kept_without_a_record_and_can_be_taken_back(place):
     check_equal(len(jobs.letters_of(place)), 1, "dead letters")
 
 
-@test(sample=0)
-def credentials_follow_a_redirect_only_within_their_origin(place):
+def test_credentials_follow_a_redirect_only_within_their_origin(place):
     def at_home(request):
         if request.path == "/back":
             answer_next(request)
@@ -80,8 +79,7 @@ def credentials_follow_a_redirect_only_within_their_origin(place):
     check_equal(inlet.rows(place), [1, 2], "rows")
 
 
-@test(sample=0)
-def a_redirect_to_a_file_or_in_a_circle_is_not_followed(place):
+def test_a_redirect_to_a_file_or_in_a_circle_is_not_followed(place):
     place.write("records", '{"n":1}\n')
     with serve(lambda r: r.answer(302, Location=f"file://{place / 'records'}"
                                   if r.number == 1 else "/x")) as server:
@@ -91,8 +89,7 @@ def a_redirect_to_a_file_or_in_a_circle_is_not_followed(place):
     check_equal(len(server.requests), 12, "requests")
 
 
-@test(sample=0)
-def status_204_ends_a_stream(place):
+def test_status_204_ends_a_stream(place):
     with serve() as server:
         write_job(place, f"'{server.url}'", "format = 'sse'")
         running = place.start("run", "job.lua")
@@ -101,8 +98,7 @@ def status_204_ends_a_stream(place):
     check_equal(len(server.requests), 1, "requests")
 
 
-@test(sample=0)
-def status_204_does_not_end_a_stream_of_lines(place):
+def test_status_204_does_not_end_a_stream_of_lines(place):
     """A server for long polling answers so while it has nothing."""
     with serve(lambda r: r.answer(*((200, '{"n":1}\n') if r.number == 2 else (204,)))) as server:
         write_job(place, f"'{server.url}'")
@@ -110,8 +106,8 @@ def status_204_does_not_end_a_stream_of_lines(place):
         wait_until(lambda: inlet.rows(place) == [1], "the row after 204")
 
 
-@test(sample=0, each=["http://", "//"])
-def the_login_in_a_url_follows_a_redirect_only_within_its_origin(place, start):
+@pytest.mark.parametrize("start", ["http://", "//"])
+def test_the_login_in_a_url_follows_a_redirect_only_within_its_origin(place, start):
     def at_home(request):
         to = home.url[:-1] + "y" if request.path == "/x" else other.url
         request.answer(302, Location=to.replace("http://", start))

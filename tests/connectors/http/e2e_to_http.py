@@ -4,7 +4,7 @@ import random
 import signal
 import time
 
-from harness import SLOW, check, check_equal, test, wait_until
+from harness import SLOW, check, check_equal, wait_until
 from web_server import serve
 
 ONCE = ("run", "--once", "job.lua")
@@ -23,8 +23,7 @@ def keys(server):
     return [request.headers["Idempotency-Key"] for request in server.requests]
 
 
-@test
-def to_http_repeats_only_the_failed_request_with_its_key(place):
+def test_to_http_repeats_only_the_failed_request_with_its_key(place):
     def answer(request):
         request.time = time.monotonic()
         if request.number == 2:
@@ -41,8 +40,7 @@ def to_http_repeats_only_the_failed_request_with_its_key(place):
     check_equal(server.requests[0].headers["Authorization"], "Bearer sesame", "the token")
 
 
-@test
-def to_http_sends_refused_rows_as_the_corrected_script_says(place):
+def test_to_http_sends_refused_rows_as_the_corrected_script_says(place):
     def answer(request):
         request.answer(200 if request.body in b"1245" else 400, "invalid_payload")
     with serve(answer) as server:
@@ -54,8 +52,7 @@ def to_http_sends_refused_rows_as_the_corrected_script_says(place):
     check_equal(bodies(server), [[1, 2, 3, 4, 5], 1, 2, 3, 4, 3, 5], "bodies")
 
 
-@test
-def to_http_stops_on_a_signal_while_the_server_is_silent(place):
+def test_to_http_stops_on_a_signal_while_the_server_is_silent(place):
     with serve(lambda r: r.rfile.read() if r.number == 1 else r.answer(200)) as server:
         write_job(place, server, "timeout = '1h'")
         running = place.start(*ONCE)
@@ -65,8 +62,7 @@ def to_http_stops_on_a_signal_while_the_server_is_silent(place):
     check_equal(keys(server), keys(server)[:1] * 2, "keys")
 
 
-@test
-def to_http_gives_loki_streams_in_which_equal_lines_differ(place):
+def test_to_http_gives_loki_streams_in_which_equal_lines_differ(place):
     with serve() as server:
         write_job(place, server, "format = 'loki', labels = function(e) return {app = e.app} end,"
                                  "time = function() return 1700000000000 end",
@@ -78,8 +74,7 @@ def to_http_gives_loki_streams_in_which_equal_lines_differ(place):
         {"stream": {"app": "b"}, "values": [["1700000000000000002", '{"app":"b"}']]}]}], "bodies")
 
 
-@test
-def to_http_fills_a_busy_elasticsearch_once(place):
+def test_to_http_fills_a_busy_elasticsearch_once(place):
     index = {}
 
     def bulk(request):
@@ -96,8 +91,7 @@ def to_http_fills_a_busy_elasticsearch_once(place):
     check_equal(list(index.values()), [{"value": n} for n in range(1, 6)], "documents")
 
 
-@test
-def to_http_gives_each_row_one_key_despite_kills(place):
+def test_to_http_gives_each_row_one_key_despite_kills(place):
     kills, chance = 30 if SLOW else 3, random.Random(1)
     lines = [str(n) for n in range(200 * kills)]
     place.write("in/a", "\n".join(lines) + "\n")
@@ -113,8 +107,7 @@ def to_http_gives_each_row_one_key_despite_kills(place):
     check_equal(sum(dict(zip(keys(server), bodies(server))).values(), []), lines, "rows")
 
 
-@test
-def to_http_hides_the_path_of_a_secret_url_that_the_server_quotes(place):
+def test_to_http_hides_the_path_of_a_secret_url_that_the_server_quotes(place):
     def answer(request):
         request.answer(404, f"Cannot POST {request.path.partition('?')[0]} ({request.path})")
     with serve(answer) as server:
@@ -123,8 +116,7 @@ def to_http_hides_the_path_of_a_secret_url_that_the_server_quotes(place):
     result.exits(1).says("Cannot POST").says_not("sesame")
 
 
-@test(sample=0)
-def the_log_ends_a_servers_answer_before_the_advice(place):
+def test_the_log_ends_a_servers_answer_before_the_advice(place):
     with serve(lambda request: request.answer(400, "no")) as server:
         write_job(place, server)
         place.start("run", "job.lua").wait_for_text(r"status 400: no\.\sTo give its rows up")

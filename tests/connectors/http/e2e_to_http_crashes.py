@@ -2,8 +2,10 @@
 import json
 import signal
 
+import pytest
+
 from e2e_to_http_refusals import ONCE, Hook, kept, write_job, write_lines
-from harness import Place, check_equal, test, wait_until
+from harness import Place, check_equal, wait_until
 from web_server import serve
 
 SKIPS = "skip_refused = true, skip_after = '100ms'"
@@ -19,8 +21,8 @@ def kept_rows(place: Place) -> list[str]:
     return [json.loads(row["data"])[0] for row in kept(place)]
 
 
-@test(each=CASES, sample=0)
-def to_http_keeps_the_rows_that_always_get_500(place: Place, name: str) -> None:
+@pytest.mark.parametrize("name", CASES)
+def test_to_http_keeps_the_rows_that_always_get_500(place: Place, name: str) -> None:
     count, bad, per_batch, per_request = CASES[name]
     lines, hook = write_lines(place, range(count)), Hook(lambda row: int(row) in bad, refusal=500)
     with serve(hook) as server:
@@ -32,8 +34,8 @@ def to_http_keeps_the_rows_that_always_get_500(place: Place, name: str) -> None:
     check_equal(kept_rows(place), [str(row) for row in sorted(bad)], "kept")
 
 
-@test(each=[(0, 1000), (2, 1), (7, 1), (5, 1000)], sample=0)
-def to_http_keeps_no_row_in_an_outage_with_500(place: Place, case: tuple[int, int]) -> None:
+@pytest.mark.parametrize("case", [(0, 1000), (2, 1), (7, 1), (5, 1000)])
+def test_to_http_keeps_no_row_in_an_outage_with_500(place: Place, case: tuple[int, int]) -> None:
     """The outage begins after so many rows; in the last case, during the search for a bad row."""
     before, per_request = case
     bad = ["3"] if before == 5 else []
@@ -51,8 +53,8 @@ def to_http_keeps_no_row_in_an_outage_with_500(place: Place, case: tuple[int, in
     check_equal(kept_rows(place), bad, "kept")
 
 
-@test(each=["skip_refused = true, skip_after = '1h'", ""], sample=0)
-def to_http_repeats_a_request_with_500_until_its_time(place: Place, options: str) -> None:
+@pytest.mark.parametrize("options", ["skip_refused = true, skip_after = '1h'", ""])
+def test_to_http_repeats_a_request_with_500_until_its_time(place: Place, options: str) -> None:
     lines, hook = write_lines(place, range(3)), Hook(lambda row: row == "1", refusal=500)
     with serve(hook) as server:
         write_job(place, server, options)
@@ -64,8 +66,8 @@ def to_http_repeats_a_request_with_500_until_its_time(place: Place, options: str
     check_equal((hook.rows, len(hook.bodies), kept(place)), (lines, 1, []), "rows and keys")
 
 
-@test(each=["a run that has sent nothing", "a job that goes on"], sample=0)
-def to_http_keeps_no_lone_row_with_500_in(place: Place, how: str) -> None:
+@pytest.mark.parametrize("how", ["a run that has sent nothing", "a job that goes on"])
+def test_to_http_keeps_no_lone_row_with_500_in(place: Place, how: str) -> None:
     """Nothing shows that the server works, or a later row may still show it."""
     is_once = how.startswith("a run")
     lines = write_lines(place, range(1 if is_once else 2))

@@ -5,7 +5,9 @@ import json
 import signal
 import time
 
-from harness import check, check_equal, test, wait_until
+import pytest
+
+from harness import check, check_equal, wait_until
 from web_server import serve
 
 ONCE = ("run", "--once", "job.lua")
@@ -52,8 +54,7 @@ class Hook:
             request.answer(status, "" if status == 200 else "no good")
 
 
-@test
-def to_http_ends_a_request_before_the_row_that_passes_its_limit(place):
+def test_to_http_ends_a_request_before_the_row_that_passes_its_limit(place):
     lines = write_lines(place, ["a" * 30] * 7 + ["b" * 200] + ["c" * 30] * 2)
     with serve() as server:
         write_job(place, server, "max_bytes_per_request = '100B'")
@@ -62,8 +63,7 @@ def to_http_ends_a_request_before_the_row_that_passes_its_limit(place):
     check_equal([row for r in server.requests for row in json.loads(r.body)], lines, "rows")
 
 
-@test(sample=0)
-def to_http_shrinks_its_requests_after_413_and_they_stay_small(place):
+def test_to_http_shrinks_its_requests_after_413_and_they_stay_small(place):
     lines, hook = write_lines(place, (f"{n:0200}" for n in range(3000))), Hook(bytes_max=10000)
     with serve(hook) as server:
         write_job(place, server, per_batch=300)
@@ -72,8 +72,7 @@ def to_http_shrinks_its_requests_after_413_and_they_stay_small(place):
     check(0 < hook.statuses.count(413) <= 12 and len(hook.statuses) < 150, "{}", hook.statuses)
 
 
-@test(sample=0)
-def to_http_keeps_only_the_rows_at_fault(place):
+def test_to_http_keeps_only_the_rows_at_fault(place):
     def is_bad(row):
         return row in ("0", "500", "2999") or 1200 <= int(row) < 1230
     lines, hook = write_lines(place, range(3000)), Hook(is_bad)
@@ -87,8 +86,8 @@ def to_http_keeps_only_the_rows_at_fault(place):
                 [([row], "HTTP status 400: no good") for row in lines if is_bad(row)], "kept")
 
 
-@test(each=[403, 404], sample=0)
-def to_http_keeps_a_row_that_is_denied_while_others_are_taken(place, status):
+@pytest.mark.parametrize("status", [403, 404])
+def test_to_http_keeps_a_row_that_is_denied_while_others_are_taken(place, status):
     lines, hook = write_lines(place, range(300)), Hook(lambda row: row in ("0", "170"))
     hook.refusal = status
     with serve(hook) as server:
@@ -98,8 +97,8 @@ def to_http_keeps_a_row_that_is_denied_while_others_are_taken(place, status):
     check_equal([row["data"] for row in kept(place)], ['["0"]', '["170"]'], "kept")
 
 
-@test(each=[401, 403], sample=0)
-def to_http_keeps_no_row_when_its_rights_end_before_the_last(place, status):
+@pytest.mark.parametrize("status", [401, 403])
+def test_to_http_keeps_no_row_when_its_rights_end_before_the_last(place, status):
     lines, hook = write_lines(place, range(3)), Hook(lambda _: len(hook.rows) == 2, refusal=status)
     with serve(hook) as server:
         write_job(place, server, "skip_refused = true, max_rows_per_request = 1")
@@ -109,8 +108,7 @@ def to_http_keeps_no_row_when_its_rights_end_before_the_last(place, status):
     check_equal((hook.rows, kept(place)), (lines, []), "rows")
 
 
-@test(sample=0)
-def to_http_keeps_a_row_that_is_too_large_alone(place):
+def test_to_http_keeps_a_row_that_is_too_large_alone(place):
     lines, hook = write_lines(place, [1, 2, "x" * 5000, 4, 5]), Hook(bytes_max=1000)
     with serve(hook) as server:
         write_job(place, server, "skip_refused = true")
@@ -119,8 +117,7 @@ def to_http_keeps_a_row_that_is_too_large_alone(place):
     check_equal([row["reason"] for row in kept(place)], ["HTTP status 413: no good"], "kept")
 
 
-@test(sample=0)
-def to_http_repeats_halves_and_shrunk_requests_with_their_keys(place):
+def test_to_http_repeats_halves_and_shrunk_requests_with_their_keys(place):
     lines = write_lines(place, (f"{n:0{20 + n % 50}}" for n in range(2000)))
     hook = Hook(lambda row: int(row) % 190 == 77, bytes_max=3000)
     with serve(hook) as server:
@@ -137,8 +134,7 @@ def to_http_repeats_halves_and_shrunk_requests_with_their_keys(place):
     check_equal({len(bodies) for bodies in hook.bodies.values()}, {1}, "bodies of a key")
 
 
-@test(sample=0)
-def to_http_skips_nothing_while_the_server_refuses_all(place):
+def test_to_http_skips_nothing_while_the_server_refuses_all(place):
     lines, hook = write_lines(place, range(900)), Hook(lambda row: True)
     with serve(hook) as server:
         write_job(place, server, "skip_refused = true", per_batch=300)
@@ -148,8 +144,7 @@ def to_http_skips_nothing_while_the_server_refuses_all(place):
     check_equal((hook.rows, kept(place)), (lines, []), "rows")
 
 
-@test(sample=0)
-def to_http_passes_batches_of_bad_rows_when_a_later_row_is_taken(place):
+def test_to_http_passes_batches_of_bad_rows_when_a_later_row_is_taken(place):
     lines, hook = write_lines(place, range(20)), Hook(lambda row: int(row) < 6)
     with serve(hook) as server:
         write_job(place, server, "skip_refused = true", per_batch=2, job="batch = '50ms'")
@@ -160,8 +155,7 @@ def to_http_passes_batches_of_bad_rows_when_a_later_row_is_taken(place):
     check_equal(len(kept(place)), 6, "kept")
 
 
-@test(sample=0)
-def to_http_does_not_wait_for_good_with_a_lone_bad_row(place):
+def test_to_http_does_not_wait_for_good_with_a_lone_bad_row(place):
     write_lines(place, ["bad"])
     with serve(Hook(lambda row: True)) as server:
         write_job(place, server, "skip_refused = true")
@@ -169,8 +163,8 @@ def to_http_does_not_wait_for_good_with_a_lone_bad_row(place):
     check_equal([row["data"] for row in kept(place)], ['["bad"]'], "kept")
 
 
-@test(each=["lost answer", "Retry-After", "crash", "conflict"], sample=0)
-def to_http_waits_after_409_unless_it_is_a_conflict(place, cause):
+@pytest.mark.parametrize("cause", ["lost answer", "Retry-After", "crash", "conflict"])
+def test_to_http_waits_after_409_unless_it_is_a_conflict(place, cause):
     def answer(request):
         if request.number == 1 and cause in ("lost answer", "crash"):
             return request.rfile.read() if cause == "crash" else None
@@ -189,8 +183,8 @@ def to_http_waits_after_409_unless_it_is_a_conflict(place, cause):
                      .values()), [1 if cause == "conflict" else 3], "requests of each key")
 
 
-@test(each=[1, 2], sample=0)
-def to_http_bounds_a_pause_and_says_how_long_it_is(place, at):
+@pytest.mark.parametrize("at", [1, 2])
+def test_to_http_bounds_a_pause_and_says_how_long_it_is(place, at):
     write_lines(place, ["a"])
     with serve(lambda r: r.answer(503, **({"Retry_After": 1800000000} if r.number == at else {}))
                ) as server:
@@ -219,8 +213,7 @@ class Index:
         request.answer(200, json.dumps({"errors": True, "items": items}))
 
 
-@test(sample=0)
-def to_http_sends_elasticsearch_only_the_failed_items_again(place):
+def test_to_http_sends_elasticsearch_only_the_failed_items_again(place):
     def fail(number, value):
         if number == 1:
             return 400, "index_closed_exception"
@@ -237,8 +230,7 @@ def to_http_sends_elasticsearch_only_the_failed_items_again(place):
                 [(3, "document_parsing_exception"), (4, "illegal_argument_exception")], "kept")
 
 
-@test(sample=0)
-def to_http_keeps_a_document_that_a_pipeline_fails(place):
+def test_to_http_keeps_a_document_that_a_pipeline_fails(place):
     write_lines(place, ["a", "b", "c"])
     index = Index(lambda _, value: (500, "fail_processor_exception") if value == "b" else None)
     with serve(index) as server:
@@ -248,8 +240,7 @@ def to_http_keeps_a_document_that_a_pipeline_fails(place):
     check_equal([row["row"] for row in kept(place)], [2], "kept")
 
 
-@test(sample=0)
-def to_http_does_not_overwrite_a_document_with_an_older_one(place):
+def test_to_http_does_not_overwrite_a_document_with_an_older_one(place):
     write_lines(place, ["a1", "b1", "a2", "b2"])
     index = Index(lambda number, value: (429, "busy") if number == 1 and value != "a2" else None)
     with serve(index) as server:
@@ -264,8 +255,7 @@ def loki_times(server):
             for stream in json.loads(request.body)["streams"] for entry in stream["values"]]
 
 
-@test(sample=0)
-def to_http_keeps_equal_lines_apart_for_loki_over_batches_and_restarts(place):
+def test_to_http_keeps_equal_lines_apart_for_loki_over_batches_and_restarts(place):
     with serve(lambda r: r.rfile.read() if r.number == 2 else r.answer(204)) as server:
         write_job(place, server, "format = 'loki', time = function() return 1700000000000 end", 3)
         write_lines(place, ["same"] * 9)
@@ -279,8 +269,7 @@ def to_http_keeps_equal_lines_apart_for_loki_over_batches_and_restarts(place):
                 "times")
 
 
-@test(sample=0)
-def to_http_gives_loki_no_time_in_the_future(place):
+def test_to_http_gives_loki_no_time_in_the_future(place):
     write_lines(place, range(30))
     with serve() as server:
         write_job(place, server, "format = 'loki'", 1, "batch = '1m'")

@@ -2,8 +2,10 @@
 import collections
 import random
 
+import pytest
+
 from connected import Connected
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from released import check_same_rows
 from series_servers import InfluxDB, VictoriaMetrics
 from web_server import serve
@@ -23,8 +25,8 @@ def check_points(server, wanted):
     check_same_rows(server.points(), wanted, "points")
 
 
-@test(each=SERVERS)
-def a_rollup_through_kills_and_a_restart_of_the_server(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_rollup_through_kills_and_a_restart_of_the_server(place, kind):
     server, chance, values = kind(place), random.Random(1), collections.defaultdict(list)
     job = Connected(place, """local rows = events:event_time("t", { idle = "never" })
         :key_by { "host", "disk" }:tumbling("1m"):summarize { n = mill.count(), avg = mill.avg("v") }
@@ -47,8 +49,8 @@ def a_rollup_through_kills_and_a_restart_of_the_server(place, kind):
                           for (host, disk, t), v in values.items()])
 
 
-@test(each=SERVERS)
-def texts_stay_texts(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_texts_stay_texts(place, kind):
     server, chance = kind(place), random.Random(2)
     texts = ["".join(chance.choices("aaé ,=\"'\\#\n", k=chance.randint(1, 4))) for _ in range(300)]
     job = Connected(place, "events" + output(server, 'measurement = "m ,=", tags = "t =,"'))
@@ -65,8 +67,8 @@ def texts_stay_texts(place, kind):
         job.once("--fresh").exits(1).says("use to_victoriametrics")
 
 
-@test(each=("", ':map(function(e) return mill.with(e, { more = 1 }) end)'))
-def lines_pass_through_to_the_api_of_version_2(place, step):
+@pytest.mark.parametrize("step", ("", ':map(function(e) return mill.with(e, { more = 1 }) end)'))
+def test_lines_pass_through_to_the_api_of_version_2(place, step):
     lines = (b'c\\ p\\,u,a\\==b\\ c,d=e\\f a=1.0,b=-9223372036854775808i,c=true,d="\\"\\\\ ,",e=1e+30,'
              b'f=18446744073709551615u,g=3i 1700000000123456789\nm v=0.10 5\nm v=-0.0 -5')
     place.write("lines/a", lines + b"\n")
@@ -79,8 +81,7 @@ def lines_pass_through_to_the_api_of_version_2(place, step):
                 ("/x/api/v2/write?bucket=a%26b&org=o&precision=ns", "Token s3cret", lines), "request")
 
 
-@test
-def refused_points_are_found_among_the_others(place):
+def test_refused_points_are_found_among_the_others(place):
     server = InfluxDB(place, "max-body-size = 500", password="pass-word")
     job = Connected(place, "events" + output(
         server, 'measurement = "m", user = "mill", password = mill.secret("P")'), P="wrong-word")
@@ -94,8 +95,8 @@ def refused_points_are_found_among_the_others(place):
     check_points(server, [("m", {}, {"v": n / 2}, (T0 + n) * MS) for n in range(50) if n not in wrong])
 
 
-@test(each=SERVERS)
-def a_withdrawal_deletes_only_its_point(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_a_withdrawal_deletes_only_its_point(place, kind):
     server, odd = kind(place), "a' OR \"b\" = '%20\\x,"
     job = Connected(place, """events:key_by("id"):latest():filter(function(_, e) return e.v > 0 end)
         :values()""" + output(server, 'measurement = "m m", tags = { "a", "b" }'))
@@ -111,8 +112,7 @@ def a_withdrawal_deletes_only_its_point(place, kind):
                               ("m m", {}, {"id": 3, "v": 1}, (T0 + 1) * MS)])
 
 
-@test
-def a_wrong_database_leaves_no_rows_behind(place):
+def test_a_wrong_database_leaves_no_rows_behind(place):
     server = InfluxDB(place)
     job = Connected(place, "events" + output(server).replace('"db"', '"bd"'))
     job.feed([{"v": 1, "time": T0}]).once().exits(1).says("database not found")
@@ -120,8 +120,7 @@ def a_wrong_database_leaves_no_rows_behind(place):
     check_points(server, [("m", {}, {"v": 1}, T0 * MS)])
 
 
-@test
-def the_points_of_windows_follow_their_updates(place):
+def test_the_points_of_windows_follow_their_updates(place):
     server = InfluxDB(place)
     job = Connected(place, """events:event_time("t", { max_delay = "1h" }):key_by("k")
         :tumbling("1m", { emit = "update" }):count():filter(function(_, n) return n < 3 end)"""
@@ -131,8 +130,7 @@ def the_points_of_windows_follow_their_updates(place):
     check_points(server, [("m", {"key": "a"}, {"value": 2}, (T0 + 60000) * MS)])
 
 
-@test
-def a_row_without_a_time_has_the_same_one_after_a_kill(place):
+def test_a_row_without_a_time_has_the_same_one_after_a_kill(place):
     with serve(lambda r: r.answer(400 if r.body else 204, "the proxy has no route")) as server:
         job = Connected(place, 'events:key_by("k"):running():count()' + output(server))
         job.feed([{"k": "a"}]).start().running.wait_for_text("the proxy has no route")
@@ -144,15 +142,13 @@ def a_row_without_a_time_has_the_same_one_after_a_kill(place):
           "the bodies are {}", bodies)
 
 
-@test
-def values_that_would_replace_each_other_are_named(place):
+def test_values_that_would_replace_each_other_are_named(place):
     job = Connected(place, "events" + output(VictoriaMetrics(place)))
     job.feed([{"a_b": 1, "a": {"b": 2}}, *({"v": n, "time": T0 * MS + n} for n in (1, 2))])
     job.once().exits(0).says("the same tags and time", "two fields get the name")
 
 
-@test
-def a_repair_corrects_a_point(place):
+def test_a_repair_corrects_a_point(place):
     server = InfluxDB(place)
     script = "events:map(function(e) return { v = e.%s, time = e.time } end)" + output(server)
     job = Connected(place, script % "a").feed([{"a": 1, "b": 2, "time": T0}])
@@ -177,8 +173,8 @@ STORED = {
 }
 
 
-@test(each=SERVERS)
-def it_passes_the_kit(place, kind):
+@pytest.mark.parametrize("kind", SERVERS)
+def test_it_passes_the_kit(place, kind):
     server = kind(place)
     Connected(place, "events" + output(server) + """
         local url, sends, stores = "%s", {}, {}

@@ -1,19 +1,16 @@
 """format = "influx" reads a line as InfluxDB does."""
 import random
-import sys
 
 import inlet
-from harness import REPOSITORY, Skip, check_equal, test
+from harness import REPOSITORY, Skip, check_equal
 from series_servers import OPENER, InfluxDB
 
 SAMPLES = REPOSITORY / "tests/formats/influx"
 
 
-@test
-def a_job_and_influxdb_read_the_same_points(place):
+def test_a_job_and_influxdb_read_the_same_points(place):
     if not SAMPLES.exists():
         raise Skip("this build has no format influx")
-    sys.path.append(str(SAMPLES))
     from influx_samples import line, point
     chance = random.Random(3)
     body = "".join(line(point(chance, n, ["\n"])) for n in range(200)).encode()

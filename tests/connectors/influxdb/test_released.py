@@ -1,7 +1,7 @@
 """Points that wait for their servers, as a release left them."""
 import events
 from harness import check_equal
-from released import Waiting, add_tests
+from released import Waiting, tests_of
 from web_server import serve
 
 
@@ -20,4 +20,4 @@ class Points(Waiting):
                     "lines")
 
 
-add_tests(Points)
+test_a_released_data_directory_goes_on = tests_of(Points)

@@ -1,17 +1,9 @@
 """For tests/outages/run: a broker that hangs up on the job for a while."""
 import contextlib
-import pathlib
-import runpy
-import sys
 import types
 
-FOLDER = pathlib.Path(__file__).resolve().parents[2] / "kafka"
-sys.path.append(str(FOLDER))
-
-import broker  # noqa: E402
-
-# The tests of S3 have a module of the same name.
-Proxy = runpy.run_path(str(FOLDER / "proxy.py"))["Proxy"]
+import broker
+from proxy import Proxy
 
 
 @contextlib.contextmanager
@@ -31,4 +23,3 @@ def a_topic(place):
 
 
 LINES = [("kafka", a_topic)]
-AT_END = [broker.close_shared]

@@ -7,9 +7,11 @@ import pathlib
 import re
 import shutil
 
+import pytest
+
 import oracle
 import web_server
-from harness import Skip, check, check_equal, test, wait_until
+from harness import Skip, check, check_equal, wait_until
 
 HERE = pathlib.Path(__file__).parent
 WORDS = {"EXACT": "exactly once", "REPEATS": "at least once", "LOSES": "loses rows",
@@ -26,13 +28,12 @@ def check_verdict(place, name, *more):
     return end.exits(0 if ZOO[name] == "exactly once" else 1).out.decode()
 
 
-@test(each=ZOO)
-def the_kit_gives_its_verdict(place, name):
+@pytest.mark.parametrize("name", ZOO)
+def test_the_kit_gives_its_verdict(place, name):
     check_verdict(place, name)
 
 
-@test
-def the_kit_tells_the_shortest_story(place):
+def test_the_kit_tells_the_shortest_story(place):
     told = check_verdict(place, "acks_before_sync", "--jit", "off")
     check("\n  http POST /peek\n  give 2 records, position 2\n> http POST /drop: then the job is "
           "KILLED, and loses what it has not synced\n  the job starts again without a position\n"
@@ -88,14 +89,15 @@ def compare_with_kills(place, name):
     check_equal(found, ZOO[name], f"the verdict of real kills, with {outcomes}")
 
 
-@test(each=["cursor", "pops", "appends", "marks"], sample=0)
-def the_kit_agrees_with_real_kills(place, name):
+@pytest.mark.parametrize("name", ["cursor", "pops", "appends", "marks"])
+def test_the_kit_agrees_with_real_kills(place, name):
     compare_with_kills(place, name)
 
 
-@test(each=["position_in_memory", "acks_all_up_to", "mark_first", "mark_last", "idempotent"],
-      slow=True)
-def the_kit_agrees_with_more_real_kills(place, name):
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [
+    "position_in_memory", "acks_all_up_to", "mark_first", "mark_last", "idempotent"])
+def test_the_kit_agrees_with_more_real_kills(place, name):
     compare_with_kills(place, name)
 
 
@@ -127,15 +129,13 @@ SERVERS = {
 }
 
 
-@test
-def the_kit_names_the_mistakes_of_a_test(place):
+def test_the_kit_names_the_mistakes_of_a_test(place):
     for server, wanted in SERVERS.items():
         told = run_test(place, READ, f"reads = {{ 1 }}, server = function() return {{{server}}} end")
         check(wanted in told, told)
 
 
-@test
-def the_kit_adds_records_while_the_job_is_down(place):
+def test_the_kit_adds_records_while_the_job_is_down(place):
     options = """reads = { 1, 2, 3 }, server = function()
         local last = 0
         return { more = function() last = last + 1 return last <= 3 end, http = function(request)
@@ -148,8 +148,7 @@ def the_kit_adds_records_while_the_job_is_down(place):
         check(wanted in told, told)
 
 
-@test
-def the_kit_follows_keys_and_refusals(place):
+def test_the_kit_follows_keys_and_refusals(place):
     connector = """key = function(_, _, key) return key end, send = function(o, rows, batch, net)
         for i, key in ipairs(batch.keys) do
            if key == "bad" then %s else net.http { url = o.url .. "/" .. key, body = rows[i] } end
@@ -167,8 +166,7 @@ def the_kit_follows_keys_and_refusals(place):
         check(wanted in told, told)
 
 
-@test
-def the_kit_checks_a_format(place):
+def test_the_kit_checks_a_format(place):
     place.write("t.lua", """
         local mill = require "tidemill"
         local job = mill.job("t")
@@ -184,15 +182,14 @@ def the_kit_checks_a_format(place):
     check("all records come back" in told and '256} comes back as {"n":0}' in told, told)
 
 
-@test(slow=True)
-def the_kit_stops_an_endless_loop(place):
+@pytest.mark.slow
+def test_the_kit_stops_an_endless_loop(place):
     told = run_test(place, "read = function() while true do end end",
                     "reads = { 1 }, server = function() return { http = {} } end")
     check("t.lua:4: a trial does not end" in told, told)
 
 
-@test
-def the_kit_shows_no_secret(place):
+def test_the_kit_shows_no_secret(place):
     with web_server.serve(lambda request: request.answer(500)) as web:
         told = run_test(place, READ, 'reads = { 1 }, patience = "0s", server = function() end',
                         'job:from(c, { url = mill.secret("URL") }):to_stdout()',
@@ -200,8 +197,8 @@ def the_kit_shows_no_secret(place):
     check(web.requests and "gets stuck" in told and "sesame" not in told, told)
 
 
-@test(each=["BEGIN", "SELECT 1"])
-def the_kit_checks_the_transactions_of_a_real_database(place, begin):
+@pytest.mark.parametrize("begin", ["BEGIN", "SELECT 1"])
+def test_the_kit_checks_the_transactions_of_a_real_database(place, begin):
     told = run_test(place, """
         read_mark = function(o, _, net) return sql(o, net, "SELECT m FROM marks")[1].m end,
         put_mark = function(o, _, mark, net) sql(o, net, "UPDATE marks SET m = $1", mark) end,
@@ -224,8 +221,7 @@ def the_kit_checks_the_transactions_of_a_real_database(place, begin):
     check(("c: exactly once" if begin == "BEGIN" else "once, but should be exactly") in told, told)
 
 
-@test
-def a_new_connector_passes_the_kit(place):
+def test_a_new_connector_passes_the_kit(place):
     place.run("new", "--connector", "tickets").exits(0)
     told = place.run("test", "tickets/tickets_test.lua").exits(0).out
     check_equal(told.count(b" tickets: exactly once"), 2, "the verdicts")
@@ -236,8 +232,7 @@ def a_new_connector_passes_the_kit(place):
         check(b"connector" in place.run(*command).exits(0).out, "{} lacks the option", command)
 
 
-@test
-def a_new_connector_is_installed_by_luarocks(place):
+def test_a_new_connector_is_installed_by_luarocks(place):
     if not shutil.which("luarocks"):
         raise Skip("it needs luarocks")
     place.run("new", "--connector", "tickets").exits(0)

@@ -12,8 +12,10 @@ import threading
 import time
 import urllib.parse
 
+import pytest
+
 from certificates import Authority
-from harness import SLOW, check, check_equal, test, wait_until
+from harness import SLOW, check, check_equal, wait_until
 from watched import Watched
 from web_server import serve
 
@@ -94,8 +96,8 @@ def stored(place):
     return []
 
 
-@test(each=("on", "off"))
-def a_lua_connector_is_exactly_once_through_kills_with_the_jit(place, jit):
+@pytest.mark.parametrize("jit", ("on", "off"))
+def test_a_lua_connector_is_exactly_once_through_kills_with_the_jit(place, jit):
     items, chance = [], random.Random(jit)
     with serve(pages_of(items)) as server:
         write_job(place, f"{PAGES}{TABLE}job:from(pages, {{ url = '{server.url}' }}){INTO}")
@@ -112,8 +114,7 @@ def a_lua_connector_is_exactly_once_through_kills_with_the_jit(place, jit):
     place.run("run", "--once", "--data", "other", "job.lua").exits(3).says("--adopt")
 
 
-@test
-def a_lua_connector_acknowledges_only_what_a_kill_cannot_lose(place):
+def test_a_lua_connector_acknowledges_only_what_a_kill_cannot_lose(place):
     queue = ["a", "b", "c", "d"]
 
     def answer(request):
@@ -141,8 +142,8 @@ FAULTS = {
 }
 
 
-@test(each=FAULTS, sample=2)
-def a_lua_connector_stops_only_itself_if_it(place, fault):
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_lua_connector_stops_only_itself_if_it(place, fault):
     code, message = FAULTS[fault]
 
     def body(read, send):
@@ -163,8 +164,7 @@ job:queue_stream({{ {{ 1 }} }}):to(mill.connector {{ name = "out",
     job.running.signal(signal.SIGINT).wait().exits(0)
 
 
-@test(sample=0)
-def a_lua_connector_that_waits_for_ever_is_shown_and_can_be_replaced(place):
+def test_a_lua_connector_that_waits_for_ever_is_shown_and_can_be_replaced(place):
     def body(code):
         return source(f"give('a', 1) {code} net.sleep('1h')") + f""":to(mill.connector {{
    name = "out", send = function(_, _, _, net) {code} end }})"""
@@ -184,8 +184,8 @@ WAITS = {
 }
 
 
-@test(each=WAITS, sample=0)
-def a_lua_connector_ends_with_ctrl_c_while_it(place, wait):
+@pytest.mark.parametrize("wait", WAITS)
+def test_a_lua_connector_ends_with_ctrl_c_while_it(place, wait):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         code = WAITS[wait].replace("PORT", str(silent.getsockname()[1]))
         write_job(place, source(f"give('a', 1) {code}") + f""":to(mill.connector {{ name = "out",
@@ -195,8 +195,7 @@ def a_lua_connector_ends_with_ctrl_c_while_it(place, wait):
         running.signal(signal.SIGINT).wait().exits(1).says("The next start publishes it")
 
 
-@test
-def a_lua_connector_keeps_its_position_through_reloads_until_its_version_changes(place):
+def test_a_lua_connector_keeps_its_position_through_reloads_until_its_version_changes(place):
     def body(last, version=1):
         return source(f"local n = (position or 0) + 1 if n <= {last} then give({{ n }}, n) end",
                       f"version = {version}, open = function(_, net) net.count('opened') end,"
@@ -213,8 +212,7 @@ def a_lua_connector_keeps_its_position_through_reloads_until_its_version_changes
     job.running.wait_for_text("position is from c v1, so c v2 begins without one")
 
 
-@test
-def a_lua_connector_shows_and_stores_no_secret(place):
+def test_a_lua_connector_shows_and_stores_no_secret(place):
     with serve(lambda request: request.answer(401, "bad " + request.path)) as server:
         write_job(place, f"""job:from(mill.connector {{ name = "c", options = {{ url = "url" }},
    read = function(o, position, net, give)
@@ -230,8 +228,7 @@ def a_lua_connector_shows_and_stores_no_secret(place):
         check(not path.is_file() or b"sesame" not in path.read_bytes(), "{} has the secret", path)
 
 
-@test
-def a_lua_connector_repeats_only_the_failed_call_and_keeps_refused_rows(place):
+def test_a_lua_connector_repeats_only_the_failed_call_and_keeps_refused_rows(place):
     def answer(request):
         request.at = time.monotonic()
         request.answer(429, Retry_After=1) if request.number == 2 else request.answer(204)
@@ -250,8 +247,7 @@ all:to(mill.connector {{ name = "picky", max_rows = 3, encode = function(_, n) r
     check_equal([(k["row"], k["data_base64"]) for k in kept], [(5, "/wo1")], "refused rows")
 
 
-@test
-def a_lua_connector_that_has_never_opened_holds_no_other_output(place):
+def test_a_lua_connector_that_has_never_opened_holds_no_other_output(place):
     def body(code):
         return TABLE.replace("function(_, net)", "function(_, net) " + code) + f"""
 local all = job:file_stream("in", {{ format = "json" }}) all:to_stdout() all{INTO}"""
@@ -267,8 +263,7 @@ local all = job:file_stream("in", {{ format = "json" }}) all:to_stdout() all{INT
     check_equal(stored(place), [2, 3], "the table")
 
 
-@test
-def a_lua_connector_cannot_be_removed_while_rows_wait(place):
+def test_a_lua_connector_cannot_be_removed_while_rows_wait(place):
     write_job(place, """job:queue_stream({ { 1 } }):to(mill.connector { name = "out",
        send = function(_, _, _, net) net.fail("wrong password") end })""")
     place.run(*ONCE).exits(1).says("wrong password", "--skip-epoch")
@@ -277,8 +272,7 @@ def a_lua_connector_cannot_be_removed_while_rows_wait(place):
     place.run(*ONCE, "--drop-output", said.split("--drop-output ")[1].strip("'\n")).exits(0)
 
 
-@test
-def a_lua_connector_gets_changing_rows_as_upserts_and_deletions(place):
+def test_a_lua_connector_gets_changing_rows_as_upserts_and_deletions(place):
     chance, current, target = random.Random(1), {}, {}
     with serve() as server:
         write_job(place, POSTS % "key = function(_, e, k) return k .. '/' .. e.room end," + f"""
@@ -295,8 +289,7 @@ job:file_stream("in", {{ format = "json" }}):key_by("id"):latest()
             check_equal(target, {f"{k}/{e['room']}": e for k, e in current.items() if e["room"]}, "rows")
 
 
-@test
-def a_lua_connector_is_not_called_by_tests_the_prompt_or_the_past(place):
+def test_a_lua_connector_is_not_called_by_tests_the_prompt_or_the_past(place):
     items = numbered(1, 3)
     with serve(pages_of(items)) as server, serve() as target:
         def body(factor):
@@ -323,8 +316,7 @@ job:test("it works", function(t)
     check_equal(sorted(key for key, gone in changes.items() if not gone), ["2", "4", "6"], "keys")
 
 
-@test
-def a_lua_connector_that_is_installed_needs_only_net(place):
+def test_a_lua_connector_that_is_installed_needs_only_net(place):
     folder = "home/.luarocks/share/lua/5.1/"
     place.write(folder + "meter/frames.lua", 'return string.pack(">I2I2", 10, 266)')
     place.write(folder + "meter/init.lua", """local mill = require "tidemill"
@@ -343,8 +335,8 @@ return mill.connector { name = "meter",
     place.run(*ONCE, env=env).exits(2).says("not beside the script")
 
 
-@test(each=("at once", "later"), sample=0)
-def a_lua_connector_speaks_tls(place, when):
+@pytest.mark.parametrize("when", ("at once", "later"))
+def test_a_lua_connector_speaks_tls(place, when):
     context = Authority(place).context("server", ssl.PROTOCOL_TLS_SERVER)
     context.verify_mode = ssl.CERT_NONE
 

@@ -4,14 +4,15 @@ import pathlib
 import signal
 import subprocess
 
+import pytest
+
 from e2e_lua_connectors import NET, ONCE, RUN, rows_of, source, write_job
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from watched import Watched
 from web_server import serve
 
 
-@test
-def a_lua_connector_opens_only_the_database_that_the_job_names(place):
+def test_a_lua_connector_opens_only_the_database_that_the_job_names(place):
     def run(file, sql):
         write_job(place, f"""job:from(mill.connector {{ name = "c",
    options = {{ file = "string", other = {{ type = "string", default = "b.db" }} }},
@@ -28,8 +29,7 @@ def a_lua_connector_opens_only_the_database_that_the_job_names(place):
     check(not (place / "b.db").exists(), "it has made another file")
 
 
-@test
-def a_lua_connector_follows_redirects_without_its_token_and_unpacks(place):
+def test_a_lua_connector_follows_redirects_without_its_token_and_unpacks(place):
     with serve(lambda r: r.answer(200, gzip.compress(b"a"), Content_Encoding="gzip")) as other, \
             serve(lambda r: r.answer(302, Location="/y" if r.path == "/x" else other.url)) as server:
         write_job(place, source(f"""local url = "{server.url}"
@@ -41,8 +41,7 @@ def a_lua_connector_follows_redirects_without_its_token_and_unpacks(place):
                 ["Bearer t", "Bearer t", None], "logins")
 
 
-@test
-def a_lua_connector_with_marks_posts_once_if_a_kept_connection_ends(place):
+def test_a_lua_connector_with_marks_posts_once_if_a_kept_connection_ends(place):
     marks, rows = [""], []
 
     def answer(request):
@@ -64,8 +63,7 @@ job:queue_stream({{ {{ 1 }} }}):to(mill.connector {{ name = "out",
     check_equal(rows, [b"1"], "rows")
 
 
-@test
-def a_lua_connector_begins_again_with_reread(place):
+def test_a_lua_connector_begins_again_with_reread(place):
     job = Watched(place, source("if not position then give('a', 1) end net.sleep('1h')")
                   + ":to_stdout()", options=NET)
     wait_until(lambda: rows_of(job.running.out()) == ["a"], "the row comes")
@@ -80,8 +78,7 @@ def a_lua_connector_begins_again_with_reread(place):
     check_equal(rows_of(place.run(*ONCE).exits(0).out), ["nil"], "the position after a failure")
 
 
-@test
-def a_lua_connector_that_only_pauses_is_shown(place):
+def test_a_lua_connector_that_only_pauses_is_shown(place):
     job = Watched(place, source("net.pause(20)") + ":to_stdout()", options=NET + ', deadline = "100ms"')
     job.shows("connector_notice", "gives no records", is_ready=None)
 
@@ -93,16 +90,15 @@ FULL = {"disk": ({"TIDEMILL_FAILPOINT": "received_write:enospc@3"}, "No space le
                 "is full")}
 
 
-@test(each=FULL)
-def a_lua_connector_waits_for_a_full(place, what):
+@pytest.mark.parametrize("what", FULL)
+def test_a_lua_connector_waits_for_a_full(place, what):
     env, message = FULL[what]
     write_job(place, COUNTING + ":to_stdout()")
     out = place.run(*ONCE, program=DEBUG, env=env).exits(0).says(message).out
     check_equal(rows_of(out), list(range(1, 61)), "rows")
 
 
-@test
-def a_lua_connector_loses_nothing_to_a_full_backlog(place):
+def test_a_lua_connector_loses_nothing_to_a_full_backlog(place):
     came, is_up = [], False
 
     def answer(request):
@@ -120,8 +116,7 @@ def a_lua_connector_loses_nothing_to_a_full_backlog(place):
     check_equal(came, list(range(1, 61)), "rows")
 
 
-@test(sample=0)
-def a_lua_connector_that_is_stuck_in_a_library_keeps_no_lock_of_malloc(place):
+def test_a_lua_connector_that_is_stuck_in_a_library_keeps_no_lock_of_malloc(place):
     subprocess.run(["cc", "-shared", "-fPIC", "-o", place / "endless.so",
                     pathlib.Path(__file__).with_name("endless.c")], check=True)
     job = Watched(place, 'local ffi = require "ffi" ffi.cdef "void endless(void); int malloc_trim(size_t);"'

@@ -1,7 +1,6 @@
 """Debian's mosquitto in a test's folder, and clients of it (Eclipse Paho)."""
 import contextlib
 import getpass
-import random
 import signal
 import socket
 import threading
@@ -10,18 +9,10 @@ import paho.mqtt.client as paho
 
 import control
 import inlet
-from harness import check, wait_until
+from harness import check, free_port, wait_until
 
 HOST = "127.0.0.1"
 VERSIONS = ("5", "3.1.1")
-# Below the ports that the kernel gives out, so that none is taken while its broker restarts.
-PORTS = iter(random.sample(range(20000, 32000), 12000))
-
-
-def free_port():
-    for port in PORTS:
-        with contextlib.suppress(OSError), socket.create_server((HOST, port)):
-            return port
 
 
 class Reachable:

@@ -8,10 +8,10 @@ import os
 import shutil
 import subprocess
 import tempfile
-import threading
 
-from harness import REPOSITORY, Place, Running, Skip, check, wait_until
-from mosquitto import HOST, Reachable, free_port
+import servers
+from harness import REPOSITORY, Place, Skip, check, free_port, wait_until
+from mosquitto import HOST, Reachable
 
 HOSTS_MAX = 30
 QUEUE_MAX = 5
@@ -37,13 +37,11 @@ def definitions(ports: list[int]) -> dict[str, object]:
 
 class Server:
     def __init__(self) -> None:
-        self.lock = threading.Lock()
         self.place: Place | None = None
-        self.running: Running | None = None
         self.ports: list[int] = []
 
-    def start(self) -> Running:
-        found = subprocess.run([REPOSITORY / "tools/rabbitmq"], capture_output=True, text=True)
+    def start(self) -> "Server":
+        found = subprocess.run([REPOSITORY / "tools/conda", "rabbitmq"], capture_output=True, text=True)
         if found.returncode != 0:
             raise Skip(found.stderr.strip().splitlines()[-1])
         prefix = found.stdout.strip()
@@ -69,30 +67,26 @@ class Server:
             "RABBITMQ_MNESIA_BASE": str(place / "data"), "RABBITMQ_LOG_BASE": str(place / "log"),
         }
         place.start(program=f"{prefix}/bin/epmd", env=env)  # else Erlang starts one that stays
-        return place.start(program=f"{prefix}/lib/rabbitmq/sbin/rabbitmq-server", env=env)
+        self.running = place.start(program=f"{prefix}/lib/rabbitmq/sbin/rabbitmq-server", env=env)
+        return self
 
     def take_port(self) -> int:
-        with self.lock:
-            running = self.running = self.running or self.start()
-            wait_until(lambda: b"Server startup complete" in running.out()
-                       or not running.is_running(), "RabbitMQ starts", pause_s=0.1)
-            check(running.is_running(), "RabbitMQ has ended: {}", running.out()[-3000:])
-            check(self.ports, "raise HOSTS_MAX")
-            return self.ports.pop()
+        running = self.running
+        wait_until(lambda: b"Server startup complete" in running.out() or not running.is_running(),
+                   "RabbitMQ starts", servers.START_S, pause_s=0.1)
+        check(running.is_running(), "RabbitMQ has ended: {}", running.out()[-3000:])
+        check(self.ports, "raise HOSTS_MAX")
+        return self.ports.pop()
 
-    def stop(self) -> None:
+    def close(self) -> None:
         if self.place:
             self.place.close()
             shutil.rmtree(self.place.folder, ignore_errors=True)
-
-
-SERVER = Server()
-stop = SERVER.stop
 
 
 class RabbitMQ(Reachable):
     qos_max = 1
 
     def __init__(self) -> None:
-        self.port = self.job_port = SERVER.take_port()
+        self.port = self.job_port = servers.shared(Server).take_port()
         self.url = f"mqtt://{HOST}:{self.port}"

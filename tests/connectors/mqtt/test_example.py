@@ -4,14 +4,13 @@ import re
 import signal
 
 import duck
-from harness import REPOSITORY, check_equal, test
+from harness import REPOSITORY, check_equal
 from mosquitto import Broker, Subscriber, serve
 
 SCRIPT = REPOSITORY / "scripts/sensors.lua"
 
 
-@test
-def the_example_alerts_and_archives_through_a_kill(place):
+def test_the_example_alerts_and_archives_through_a_kill(place):
     broker = Broker(place)
     alerts = Subscriber(broker, ("alerts/#",))
     for hours, celsius, status, end in ((10, 95, b"firing", signal.SIGKILL),

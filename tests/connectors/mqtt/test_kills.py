@@ -5,9 +5,11 @@ import signal
 import threading
 import time
 
+import pytest
+
 import duck
 import inlet
-from harness import DEBUG, SLOW, check_equal, test, wait_until
+from harness import DEBUG, SLOW, check_equal, wait_until
 from mosquitto import VERSIONS, Broker, Relay, finish, start, write
 
 PORTION = 100
@@ -65,8 +67,8 @@ def kill_broker(place, numbers, relay, chance):
     finish(place, running, numbers.count - 1).says_not("forgotten")
 
 
-@test(each=[("5", 2), ("3.1.1", 2), ("5", 1)])
-def kills_of_the_engine_and_the_broker_lose_nothing_and_qos_2_counts_once(place, case):
+@pytest.mark.parametrize("case", [("5", 2), ("3.1.1", 2), ("5", 1)])
+def test_kills_of_the_engine_and_the_broker_lose_nothing_and_qos_2_counts_once(place, case):
     numbers, chance = Numbers(Broker(place, RESTORES_ALL)), random.Random(str(case))
     relay = Relay(numbers.broker)
     write(place, relay, "version = '{}', qos = {}".format(*case), ":map(tonumber)")
@@ -84,8 +86,7 @@ def kills_of_the_engine_and_the_broker_lose_nothing_and_qos_2_counts_once(place,
         check_equal(duck.query(place, counts), [[numbers.count] * 2], "as DuckDB reads them")
 
 
-@test
-def reloads_under_load_count_each_message_once(place):
+def test_reloads_under_load_count_each_message_once(place):
     numbers = Numbers(Broker(place))
     write(place, numbers.broker, then=":map(tonumber)")
     running = start(place)
@@ -102,8 +103,8 @@ def reloads_under_load_count_each_message_once(place):
     check_equal(inlet.rows(place), list(range(numbers.count)), "rows")
 
 
-@test(each=VERSIONS)
-def a_broker_that_returns_with_an_old_session_hides_no_new_message(place, version):
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_broker_that_returns_with_an_old_session_hides_no_new_message(place, version):
     broker = Broker(place)
     relay = Relay(broker)
     write(place, relay, f"version = '{version}'")

@@ -6,10 +6,11 @@ import lzma
 import subprocess
 import zlib
 
+import pytest
+
 import inlet
 import oracle
-from brokers import on_each_broker
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 from mosquitto import Broker, Reachable, finish, start, stats, wait_for_row, write
 
 WITH_TOPIC = ":map(function(e) return {mill.origin().topic, e.n} end)"
@@ -23,8 +24,7 @@ def letters(place: Place) -> list[bytes]:
     return [letter["reason"] for letter in oracle.dead_letters(place / ".tidemill/job")]
 
 
-@on_each_broker()
-def arrays_packed_payloads_and_nuls_give_their_records(place: Place, broker: Reachable) -> None:
+def test_arrays_packed_payloads_and_nuls_give_their_records(place: Place, broker: Reachable) -> None:
     def array(records: list[dict[str, object]]) -> bytes:
         return json.dumps(records).encode()
     forms = [
@@ -47,8 +47,7 @@ def arrays_packed_payloads_and_nuls_give_their_records(place: Place, broker: Rea
     check_equal(inlet.rows(place), wanted, "rows")
 
 
-@test
-def a_payload_may_have_several_frames_or_influx_lines(place: Place) -> None:
+def test_a_payload_may_have_several_frames_or_influx_lines(place: Place) -> None:
     broker = Broker(place)
     frames = "mill.format {name = 'n', frame = {size = 2}, decode = mill.hex.encode}"
     for form, then, payload, last in [
@@ -62,8 +61,7 @@ def a_payload_may_have_several_frames_or_influx_lines(place: Place) -> None:
     check_equal([b"within a frame" in reason for reason in letters(place)], [True], "letters")
 
 
-@test
-def a_bad_item_or_payload_costs_only_itself(place: Place) -> None:
+def test_a_bad_item_or_payload_costs_only_itself(place: Place) -> None:
     broker, bomb = Broker(place), b" " * (2**24 + 1)
     write(place, broker, "format = 'json'", ":map(function(e) return e.n end)")
     running = start(place)
@@ -78,8 +76,7 @@ def a_bad_item_or_payload_costs_only_itself(place: Place) -> None:
                 [7, 1, 2, 1], f"dead letters {reasons}")
 
 
-@test
-def msgpack_gives_its_records_too(place: Place) -> None:
+def test_msgpack_gives_its_records_too(place: Place) -> None:
     def item(n: int) -> bytes:
         return b"\x81\xa1n%c" % n
     broker = Broker(place)
@@ -94,8 +91,7 @@ def msgpack_gives_its_records_too(place: Place) -> None:
     check_equal(len(letters(place)), 6, "dead letters: two items, and four payloads")
 
 
-@test
-def messages_that_fill_several_records_of_the_log_count_once(place: Place) -> None:
+def test_messages_that_fill_several_records_of_the_log_count_once(place: Place) -> None:
     broker = Broker(place)
     write(place, broker, "lines = true", ":map(function(v) return tonumber(v) end)")
     inlet.finish(place, start(place), 0)
@@ -113,8 +109,8 @@ LINES = {
 }
 
 
-@on_each_broker(each=LINES)
-def each_line_can_be_a_record(place: Place, broker: Reachable, form: str) -> None:
+@pytest.mark.parametrize("form", LINES)
+def test_each_line_can_be_a_record(place: Place, broker: Reachable, form: str) -> None:
     payload, rows = LINES[form]
     write(place, broker, "lines = true, " + form)
     running = start(place)
@@ -123,8 +119,8 @@ def each_line_can_be_a_record(place: Place, broker: Reachable, form: str) -> Non
     check_equal(inlet.rows(place), rows * 2, "rows")
 
 
-@test(each=["", "false", "true"])
-def a_text_keeps_its_bytes_and_the_options_are_named(place: Place, choice: str) -> None:
+@pytest.mark.parametrize("choice", ["", "false", "true"])
+def test_a_text_keeps_its_bytes_and_the_options_are_named(place: Place, choice: str) -> None:
     broker, names = Broker(place), ("unpack", "trim_nul", "lines")
     payloads = [b"80", b"x^2", b"21.5\0", b"a\nb", gzip.compress(b"c"), b"22\0"]
     write(place, broker, "".join(f"{name} = {choice}, " for name in names if choice),
@@ -139,8 +135,7 @@ def a_text_keeps_its_bytes_and_the_options_are_named(place: Place, choice: str) 
     check_equal([said.count(f"{name} = true") for name in names], [int(not choice)] * 3, said)
 
 
-@test
-def a_topic_that_a_function_chooses_is_named_if_the_job_reads_it(place: Place) -> None:
+def test_a_topic_that_a_function_chooses_is_named_if_the_job_reads_it(place: Place) -> None:
     broker = Broker(place)
     source = f"mqtt{{url = '{broker.url}', topics = {{'in', 't/+/c', '$share/g/u/#'}}}}"
     inlet.write(place, f"{source}:filter(function() return mill.origin().topic == 'in' end)"

@@ -2,9 +2,11 @@
 import json
 import socket
 
+import pytest
+
 import inlet
 import test_writing
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from mosquitto import HOST, finish, wait_for_row, write
 
 CONNECT, CONNACK, PUBACK, PUBREC, PUBREL, PUBCOMP = 0x10, 0x20, 0x40, 0x50, 0x62, 0x70
@@ -59,8 +61,7 @@ def begin(place, broker, has_session=False, **env):
     return running
 
 
-@test
-def ids_outlive_kills_and_segments_but_not_their_release_or_their_session(place):
+def test_ids_outlive_kills_and_segments_but_not_their_release_or_their_session(place):
     broker = Played()
     write(place, broker)
     running = begin(place, broker, TIDEMILL_TEST_LOG_FILE_BYTES="1")
@@ -84,8 +85,7 @@ def ids_outlive_kills_and_segments_but_not_their_release_or_their_session(place)
                 ["held", "reused", "reused", "new", "end"], "rows")
 
 
-@test
-def all_ids_can_be_held_at_once(place):
+def test_all_ids_can_be_held_at_once(place):
     broker, ids = Played(), range(1, 65536)
     write(place, broker, then=":map(tonumber)")
     for again in False, True:
@@ -99,8 +99,8 @@ def all_ids_can_be_held_at_once(place):
     check_equal(inlet.rows(place), list(ids), "rows")
 
 
-@test(each=["qos 1", "qos 2", "release"])
-def nothing_is_acknowledged_before_its_sync(place, what):
+@pytest.mark.parametrize("what", ["qos 1", "qos 2", "release"])
+def test_nothing_is_acknowledged_before_its_sync(place, what):
     """Each answer needs a sync of its own here, and the tenth sync kills the job."""
     broker, answers = Played(), 0
     write(place, broker, job="batch = '1d'")
@@ -118,8 +118,8 @@ def nothing_is_acknowledged_before_its_sync(place, what):
     running.wait(may_die=True).exits(-9)
 
 
-@test(each=["full disk", "slow job"])
-def without_room_pings_go_on_and_nothing_is_acknowledged(place, why):
+@pytest.mark.parametrize("why", ["full disk", "slow job"])
+def test_without_room_pings_go_on_and_nothing_is_acknowledged(place, why):
     broker = Played()
     write(place, broker, "max_bytes_per_batch = '1B'")
     env = ({"TIDEMILL_FAILPOINT": "received_write:enospc@4+"} if why == "full disk"
@@ -137,8 +137,7 @@ def without_room_pings_go_on_and_nothing_is_acknowledged(place, why):
     running.signal(2).wait().exits(0, 130).says_not("keeps trying")
 
 
-@test
-def each_fault_of_a_broker_is_named_and_the_job_connects_again(place):
+def test_each_fault_of_a_broker_is_named_and_the_job_connects_again(place):
     broker = Played()
     write(place, broker, topics="{'t', 'u'}")
     running = place.start("run", "job.lua")
@@ -156,8 +155,7 @@ def each_fault_of_a_broker_is_named_and_the_job_connects_again(place):
     inlet.finish(place, running, 0)
 
 
-@test
-def a_silent_broker_is_left(place):
+def test_a_silent_broker_is_left(place):
     broker = Played()
     write(place, broker, "keep_alive = '1s', timeout = '3s'")
     running = begin(place, broker)
@@ -166,8 +164,7 @@ def a_silent_broker_is_left(place):
     broker.accept()
 
 
-@test
-def a_quiet_source_pings_and_is_down_until_a_packet_comes(place):
+def test_a_quiet_source_pings_and_is_down_until_a_packet_comes(place):
     """The keep-alive asks for no ping here, and a reload brings the short `idle`."""
     broker, options = Played(), "keep_alive = '1h', timeout = '1h', format = 'json'"
     write(place, broker, options, ":event_time('t', {idle = '1h'})")
@@ -186,8 +183,7 @@ def a_quiet_source_pings_and_is_down_until_a_packet_comes(place):
     check(is_up(place), "the source is still down")
 
 
-@test
-def subscribing_keeps_to_the_highest_qos_and_to_eight_filters_a_packet(place):
+def test_subscribing_keeps_to_the_highest_qos_and_to_eight_filters_a_packet(place):
     """AWS IoT answers no other SUBSCRIBE."""
     broker = Played()
     write(place, broker, topics="{%s}" % ", ".join(map(repr, "abcdefghij")))
@@ -205,8 +201,7 @@ def subscribing_keeps_to_the_highest_qos_and_to_eight_filters_a_packet(place):
     inlet.finish(place, running, 0)
 
 
-@test
-def a_subscription_without_an_answer_is_named(place):
+def test_a_subscription_without_an_answer_is_named(place):
     broker = Played()
     write(place, broker, "keep_alive = '1s'")
     running = place.start("run", "job.lua")
@@ -219,8 +214,8 @@ def a_subscription_without_an_answer_is_named(place):
     inlet.finish(place, running, 0).says("but not the subscription")
 
 
-@test(each=[0x90, 0x95])
-def a_row_that_is_refused_by_a_disconnect_stops_no_others(place, reason):
+@pytest.mark.parametrize("reason", [0x90, 0x95])
+def test_a_row_that_is_refused_by_a_disconnect_stops_no_others(place, reason):
     broker = Played()
     test_writing.write(place, broker, "topic = 't'", rows=[1, 2])
     running = place.start("run", "--once", "job.lua")

@@ -3,23 +3,23 @@ import json
 import re
 import urllib.request
 
+import pytest
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
 import inlet
 import oracle
 import stepping
-from brokers import on_each_broker
 from certificates import Authority, Certificate
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from mosquitto import HOST, VERSIONS, Broker, finish, free_port, start, stats, wait_for_row, write
 
 WITH_TOPIC = ":map(function(v) return mill.origin().topic .. ' ' .. v end)"
 SUBSCRIBED_TWICE = r"(?s)subscribed at.*subscribed at"
 
 
-@test(each=VERSIONS)
-def a_message_is_one_record_with_its_origin(place, version):
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_message_is_one_record_with_its_origin(place, version):
     broker = Broker(place)
     write(place, broker, f"version = '{version}', format = 'json'",
           ":map(function(e) local o = mill.origin() o.n, o.offset = e.n, nil return o end)",
@@ -51,8 +51,8 @@ FORMS = {"": (b"a\nb\0\r\n", "a\nb\0\r\n"), "format = 'msgpack'": (b"\x81\xa1n\n
          "format = 'csv', columns = {'a', 'b'}": (b"x,y", {"a": "x", "b": "y"})}
 
 
-@on_each_broker(each=FORMS)
-def payloads_have_formats_and_batches_have_limits(place, broker, form):
+@pytest.mark.parametrize("form", FORMS)
+def test_payloads_have_formats_and_batches_have_limits(place, broker, form):
     payload, row = FORMS[form]
     write(place, broker, "max_records_per_batch = 3, max_bytes_per_batch = '70B', " + form)
     inlet.finish(place, start(place), 0)
@@ -62,8 +62,9 @@ def payloads_have_formats_and_batches_have_limits(place, broker, form):
     check(len(oracle.parts_of(place / "out")) >= 7, "a batch has more than 3 records")
 
 
-@test(each=[(version, counts) for version in VERSIONS for counts in ("true", "false")])
-def retained_messages_count_once_or_never(place, case):
+@pytest.mark.parametrize("case", [
+    (version, counts) for version in VERSIONS for counts in ("true", "false")])
+def test_retained_messages_count_once_or_never(place, case):
     broker = Broker(place)
     broker.publish("t/a", "old", retain=True)
     write(place, broker, "version = '{}', retained = {}".format(*case),
@@ -75,8 +76,8 @@ def retained_messages_count_once_or_never(place, case):
     check_equal(inlet.rows(place), ["old!"] * (case[1] == "true") + ["first", "second"], "rows")
 
 
-@test(each=VERSIONS)
-def shared_subscriptions_divide_the_messages(place, version):
+@pytest.mark.parametrize("version", VERSIONS)
+def test_shared_subscriptions_divide_the_messages(place, version):
     broker = Broker(place)
     source = f"mqtt{{url = '{broker.url}', topics = '$share/g/t/#', version = '{version}'}}"
     tag = ":map(function(v) return {mill.origin().source, tonumber(v)} end)"
@@ -90,8 +91,8 @@ def shared_subscriptions_divide_the_messages(place, version):
     check_equal({name for name, _ in inlet.rows(place)}, {"a", "b"}, "sources")
 
 
-@on_each_broker(each=VERSIONS)
-def changed_topics_replace_the_subscriptions(place, broker, version):
+@pytest.mark.parametrize("version", VERSIONS)
+def test_changed_topics_replace_the_subscriptions(place, broker, version):
     def change(topics):
         write(place, broker, f"version = '{version}'", WITH_TOPIC, topics)
 
@@ -113,8 +114,7 @@ def changed_topics_replace_the_subscriptions(place, broker, version):
     check_equal(inlet.rows(place), ["a 1", "z 1", "b 2", "z 2", "c 3", "z 3"], "rows")
 
 
-@test
-def no_tool_takes_the_session_of_a_running_job(place):
+def test_no_tool_takes_the_session_of_a_running_job(place):
     def change(then):
         write(place, broker, "client_id = 'only'", then)
     broker = Broker(place)
@@ -139,8 +139,7 @@ def no_tool_takes_the_session_of_a_running_job(place):
     place.run("check", "job").exits(0)
 
 
-@on_each_broker()
-def a_repair_keeps_the_session(place, broker):
+def test_a_repair_keeps_the_session(place, broker):
     write(place, broker)
     running = start(place)
     broker.publish("t", "1")
@@ -153,8 +152,8 @@ def a_repair_keeps_the_session(place, broker):
     finish(place, start(place), "t 3").says_not("forgotten", "earlier session", "client id")
 
 
-@test(each=VERSIONS)
-def a_broker_restarts_and_then_forgets_the_session(place, version):
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_broker_restarts_and_then_forgets_the_session(place, version):
     broker, port = Broker(place), free_port()
     write(place, broker, f"version = '{version}'")
     running = place.start("run", "--http", f"{HOST}:{port}", "job.lua")
@@ -178,8 +177,7 @@ def a_broker_restarts_and_then_forgets_the_session(place, version):
     check_equal(inlet.rows(place), ["kept", "new"], "rows")
 
 
-@test
-def a_second_client_with_the_id_and_a_changed_id_are_named(place):
+def test_a_second_client_with_the_id_and_a_changed_id_are_named(place):
     broker = Broker(place)
     write(place, broker, "client_id = 'twin'")
     running = start(place)
@@ -192,8 +190,7 @@ def a_second_client_with_the_id_and_a_changed_id_are_named(place):
     place.start("run", "--fresh", "job.lua").wait_for_text("has an earlier session of single")
 
 
-@test
-def a_message_of_256_mib_is_a_dead_letter_and_costs_no_memory(place):
+def test_a_message_of_256_mib_is_a_dead_letter_and_costs_no_memory(place):
     def peak_kib():
         with open(f"/proc/{running.pid}/status") as status:
             return int(re.search(r"VmHWM:\s*(\d+)", status.read())[1])
@@ -217,8 +214,8 @@ def a_message_of_256_mib_is_a_dead_letter_and_costs_no_memory(place):
     check_equal(len(oracle.dead_letters(place / ".tidemill/job")), 2, "dead letters")
 
 
-@on_each_broker(each=["TIDEMILL_TEST_UNREAD_BYTES", "TIDEMILL_TEST_RECEIVED_BYTES"])
-def a_backlog_passes_a_small_log(place, broker, limit):
+@pytest.mark.parametrize("limit", ["TIDEMILL_TEST_UNREAD_BYTES", "TIDEMILL_TEST_RECEIVED_BYTES"])
+def test_a_backlog_passes_a_small_log(place, broker, limit):
     rows = [f"{n:5000}" for n in range(1000)]
     write(place, broker)
     inlet.finish(place, start(place), 0)
@@ -228,8 +225,7 @@ def a_backlog_passes_a_small_log(place, broker, limit):
     check_equal(inlet.rows(place), rows, "rows")
 
 
-@test
-def messages_that_wait_outlive_a_change_of_the_kind_of_source(place):
+def test_messages_that_wait_outlive_a_change_of_the_kind_of_source(place):
     broker = Broker(place, "log_type all")
     write(place, broker, then=":named('in')")
     running = stepping.start(place, "job.lua")
@@ -246,8 +242,7 @@ def messages_that_wait_outlive_a_change_of_the_kind_of_source(place):
     check_equal(inlet.rows(place), ["a\nb", "c"], "rows")
 
 
-@test
-def once_reads_what_waits_and_fails_without_a_broker(place):
+def test_once_reads_what_waits_and_fails_without_a_broker(place):
     broker = Broker(place)
     write(place, broker)
     inlet.finish(place, start(place), 0)
@@ -260,8 +255,8 @@ def once_reads_what_waits_and_fails_without_a_broker(place):
     check(end.code != 0, end.describe())
 
 
-@test(each=VERSIONS)
-def tls_and_a_login_work_and_each_mistake_is_named(place, version):
+@pytest.mark.parametrize("version", VERSIONS)
+def test_tls_and_a_login_work_and_each_mistake_is_named(place, version):
     def fails(options, cause, password="sesame"):
         write(place, broker, f"version = '{version}', {options}")
         end = place.run("run", "--once", "--option", "batch=1m", "job.lua", env={"P": password})

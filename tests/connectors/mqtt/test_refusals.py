@@ -9,13 +9,14 @@ import threading
 import time
 from collections.abc import Callable
 
+import pytest
 import paho.mqtt.client as paho
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 
 import inlet
 import test_writing
-from harness import Place, Running, check, check_equal, test, wait_until
+from harness import Place, Running, check, check_equal, wait_until
 from mosquitto import HOST, VERSIONS, Broker, Subscriber, serve, stats, wait_for_row, write
 from rabbitmq import QUEUE_MAX, RabbitMQ
 
@@ -110,8 +111,8 @@ def numbered(count: int) -> list[str]:
 
 # --- the window -----------------------------------------------------------------------------------
 
-@test(each=[(version, qos) for version in VERSIONS for qos in (1, 2)])
-def a_small_window_of_the_broker_loses_no_row(place: Place, case: tuple[str, int]) -> None:
+@pytest.mark.parametrize("case", [(version, qos) for version in VERSIONS for qos in (1, 2)])
+def test_a_small_window_of_the_broker_loses_no_row(place: Place, case: tuple[str, int]) -> None:
     broker = Broker(place, "max_inflight_messages 1\nmax_queued_messages 1000")
     heard = Subscriber(broker)
     publish_once(place, broker, numbered(100), "version = '{}', qos = {}".format(*case))
@@ -120,8 +121,8 @@ def a_small_window_of_the_broker_loses_no_row(place: Place, case: tuple[str, int
 
 # --- full queues and rate limits ------------------------------------------------------------------
 
-@test(each=[0x80, 0x83, 0x97, DISCONNECT + 0x96, SILENCE, HANG_UP])
-def rows_that_are_put_off_come_once_and_in_order(place: Place, answer: int) -> None:
+@pytest.mark.parametrize("answer", [0x80, 0x83, 0x97, DISCONNECT + 0x96, SILENCE, HANG_UP])
+def test_rows_that_are_put_off_come_once_and_in_order(place: Place, answer: int) -> None:
     """After each 300 messages, the broker takes none until it is asked for the next one again."""
     def decide(row: str) -> int:
         is_next = row == f"t {len(broker.taken)}"
@@ -136,8 +137,8 @@ def rows_that_are_put_off_come_once_and_in_order(place: Place, answer: int) -> N
     check(not TAKE < answer < DISCONNECT or broker.logins == 1, "{} logins", broker.logins)
 
 
-@test(each=["false", "true"])
-def a_row_that_overtakes_is_named_or_with_retain_repeated(place: Place, retain: str) -> None:
+@pytest.mark.parametrize("retain", ["false", "true"])
+def test_a_row_that_overtakes_is_named_or_with_retain_repeated(place: Place, retain: str) -> None:
     answers = iter([TAKE, 0x97, TAKE, TAKE])
     broker = Scripted(lambda _: next(answers, TAKE))
     said = publish_once(place, broker, ["t 0", "t 1", "t 2", "u 3"], f"retain = {retain}")
@@ -145,8 +146,7 @@ def a_row_that_overtakes_is_named_or_with_retain_repeated(place: Place, retain: 
     check_equal("max_in_flight = 1" in said, retain == "false", said)
 
 
-@test
-def a_rate_is_kept_and_max_wait_ends_a_wait(place: Place) -> None:
+def test_a_rate_is_kept_and_max_wait_ends_a_wait(place: Place) -> None:
     broker, begin = Scripted(lambda row: 0x83 if row == "t 50" else TAKE), time.monotonic()
     publish_once(place, broker, numbered(100),
                  "max_messages_per_second = 50, max_in_flight = 1, max_wait = '50ms'")
@@ -154,8 +154,8 @@ def a_rate_is_kept_and_max_wait_ends_a_wait(place: Place) -> None:
     check_equal((len(broker.taken), kept(place)), (99, ["t 50"]), "taken and kept rows")
 
 
-@test(each=VERSIONS)
-def a_full_queue_of_RabbitMQ_is_waited_for(place: Place, version: str) -> None:
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_full_queue_of_RabbitMQ_is_waited_for(place: Place, version: str) -> None:
     def connect(name: str) -> paho.Client:
         client = paho.Client(name, protocol=paho.MQTTv5)
         client.on_message = lambda _, __, message: came.append(message.payload.decode())
@@ -188,8 +188,8 @@ def split(rows: list[str]) -> tuple[list[str], list[str]]:
     return [r for r in rows if r[:2] == "ok"], [r for r in rows if r[:2] == "no"]
 
 
-@test(each=[("5", 1), ("3.1.1", 1), ("5", 0)])
-def forbidden_topics_of_RabbitMQ_stop_no_others(place: Place, case: tuple[str, int]) -> None:
+@pytest.mark.parametrize("case", [("5", 1), ("3.1.1", 1), ("5", 0)])
+def test_forbidden_topics_of_RabbitMQ_stop_no_others(place: Place, case: tuple[str, int]) -> None:
     broker = RabbitMQ()
     heard = Subscriber(broker)
     publish_once(place, broker, MIXED, "version = '{}', qos = {}".format(*case))
@@ -197,8 +197,8 @@ def forbidden_topics_of_RabbitMQ_stop_no_others(place: Place, case: tuple[str, i
     check_equal((came, kept(place)), split(MIXED), "taken and kept rows")
 
 
-@test(each=[HANG_UP, DISCONNECT + 0x87])
-def many_rows_of_a_forbidden_topic_cost_few_connections(place: Place, answer: int) -> None:
+@pytest.mark.parametrize("answer", [HANG_UP, DISCONNECT + 0x87])
+def test_many_rows_of_a_forbidden_topic_cost_few_connections(place: Place, answer: int) -> None:
     rows = [f"{'no' if n % 2 else 'ok'} {n:04}" for n in range(2000)]
     broker = Scripted(lambda row: answer if row[:2] == "no" else TAKE)
     publish_once(place, broker, rows)
@@ -206,16 +206,14 @@ def many_rows_of_a_forbidden_topic_cost_few_connections(place: Place, answer: in
     check(broker.logins < 200, "{} logins", broker.logins)
 
 
-@test
-def a_row_that_is_too_large_does_not_bar_its_topic(place: Place) -> None:
+def test_a_row_that_is_too_large_does_not_bar_its_topic(place: Place) -> None:
     rows = ["t " + "x" * 2000] * 12 + numbered(5)
     broker = Scripted(lambda row: HANG_UP if len(row) > 1000 else TAKE)
     publish_once(place, broker, rows)
     check_equal((broker.taken, kept(place)), (rows[12:], rows[:12]), "taken and kept rows")
 
 
-@test
-def a_forbidden_last_row_lets_once_end(place: Place) -> None:
+def test_a_forbidden_last_row_lets_once_end(place: Place) -> None:
     broker = Scripted(lambda row: HANG_UP if row == "no" else TAKE)
     publish_once(place, broker, ["ok", "no"])
     check_equal((broker.taken, kept(place)), (["ok"], ["no"]), "taken and kept rows")
@@ -228,8 +226,7 @@ def start_stuck(place: Place, broker: Scripted, rows: list[str]) -> Running:
     return running
 
 
-@test
-def a_row_of_a_later_batch_shows_that_the_first_is_forbidden(place: Place) -> None:
+def test_a_row_of_a_later_batch_shows_that_the_first_is_forbidden(place: Place) -> None:
     broker = Scripted(lambda row: HANG_UP if row == "no" else TAKE)
     running = start_stuck(place, broker, ["no"])
     place.write("in/b", '"no"\n"ok 1"\n"ok 2"\n')
@@ -238,8 +235,8 @@ def a_row_of_a_later_batch_shows_that_the_first_is_forbidden(place: Place) -> No
     check_equal((broker.taken, kept(place)), (["ok 1", "ok 2"], ["no", "no"]), "taken and kept")
 
 
-@test(each=["t {}", "t/{}"])
-def a_broker_that_hangs_up_for_every_row_is_waited_for(place: Place, form: str) -> None:
+@pytest.mark.parametrize("form", ["t {}", "t/{}"])
+def test_a_broker_that_hangs_up_for_every_row_is_waited_for(place: Place, form: str) -> None:
     rows, is_mended = [form.format(n) for n in range(30)], threading.Event()
     broker = Scripted(lambda row: TAKE if row == rows[0] or is_mended.is_set() else HANG_UP)
     start_stuck(place, broker, rows)
@@ -253,8 +250,8 @@ def a_broker_that_hangs_up_for_every_row_is_waited_for(place: Place, form: str) 
 
 # --- forbidden filters ----------------------------------------------------------------------------
 
-@test(each=VERSIONS)
-def forbidden_filters_of_RabbitMQ_stop_no_others(place: Place, version: str) -> None:
+@pytest.mark.parametrize("version", VERSIONS)
+def test_forbidden_filters_of_RabbitMQ_stop_no_others(place: Place, version: str) -> None:
     broker = RabbitMQ()
     write(place, broker, f"version = '{version}', qos = 1, session_expiry = '1h'",
           topics="{'a', 'no/1', 'no/2/#', 'z'}")
@@ -272,8 +269,7 @@ def forbidden_filters_of_RabbitMQ_stop_no_others(place: Place, version: str) -> 
     check_equal(inlet.rows(place), ["a1", "z1", "a2", "z2"], "rows")
 
 
-@test
-def asking_RabbitMQ_again_repeats_no_message(place: Place) -> None:
+def test_asking_RabbitMQ_again_repeats_no_message(place: Place) -> None:
     def publish_some() -> bool:
         nonlocal count
         for count in range(count + 1, count + 1001):
@@ -294,8 +290,8 @@ def asking_RabbitMQ_again_repeats_no_message(place: Place) -> None:
     check_equal(sorted(filter(None, inlet.rows(place))), list(range(1, count + 1)), "rows")
 
 
-@test(each=[0x87, HANG_UP, DISCONNECT + 0x87])
-def a_refused_filter_is_asked_for_again(place: Place, answer: int) -> None:
+@pytest.mark.parametrize("answer", [0x87, HANG_UP, DISCONNECT + 0x87])
+def test_a_refused_filter_is_asked_for_again(place: Place, answer: int) -> None:
     forbidden = {"b", "c"}
     broker = Scripted(lambda name: answer if name in forbidden else TAKE)
     write(place, broker, "qos = 0", topics="{'a', 'b', 'c', 'd'}")
@@ -307,8 +303,8 @@ def a_refused_filter_is_asked_for_again(place: Place, answer: int) -> None:
     inlet.finish(place, running, 0).says("now allows b", "now allows c").says_not("same id")
 
 
-@test(each=[0x87, HANG_UP])
-def only_a_source_without_any_filter_is_down_and_fails_once(place: Place, answer: int) -> None:
+@pytest.mark.parametrize("answer", [0x87, HANG_UP])
+def test_only_a_source_without_any_filter_is_down_and_fails_once(place: Place, answer: int) -> None:
     broker = Scripted(lambda name: answer if name != "ok" else TAKE)
     write(place, broker, "qos = 0", topics="{'a', 'ok'}")
     wait_until(lambda: place.run("run", "--once", "job.lua").exits(0) and inlet.rows(place), "a row")

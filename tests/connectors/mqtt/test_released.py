@@ -2,7 +2,7 @@
 import events
 from harness import check_equal
 from mosquitto import Broker, Subscriber
-from released import LAST, Waiting, add_tests
+from released import LAST, Waiting, tests_of
 
 
 class Mqtt(Waiting):
@@ -33,4 +33,4 @@ class Mqtt(Waiting):
                     "rows")
 
 
-add_tests(Mqtt)
+test_a_released_data_directory_goes_on = tests_of(Mqtt)

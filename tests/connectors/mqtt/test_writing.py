@@ -3,9 +3,10 @@ import json
 import random
 import signal
 
+import pytest
+
 import oracle
-from brokers import on_each_broker
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from mosquitto import VERSIONS, Broker, Relay, Subscriber
 
 BY_KEY = "topic = function(k) return k end"
@@ -22,9 +23,10 @@ def write(place, broker, options, then="", rows=None):
         place.write("in/a", "".join(json.dumps(row) + "\n" for row in rows))
 
 
-@on_each_broker(each=[(version, qos) for version in VERSIONS for qos in range(3)],
-                but_rabbitmq=[(version, 2) for version in VERSIONS])
-def rows_become_messages_in_order(place, broker, case):
+@pytest.mark.parametrize("broker, case", [
+    (broker, (version, qos)) for broker, levels in (("mosquitto", 3), ("RabbitMQ", 2))
+    for version in VERSIONS for qos in range(levels)], indirect=["broker"])
+def test_rows_become_messages_in_order(place, broker, case):
     heard = Subscriber(broker)
     write(place, broker, "version = '{}', qos = {}, ".format(*case) + BY_KEY, PAIRS,
           [[f"北/{n % 7}", {"n": n}] for n in range(1100)])
@@ -32,16 +34,14 @@ def rows_become_messages_in_order(place, broker, case):
     check_equal(heard.so_far(), [(f"北/{n % 7}", b'{"n":%d}' % n) for n in range(1100)], "messages")
 
 
-@on_each_broker()
-def a_fixed_topic_gets_whole_pairs(place, broker):
+def test_a_fixed_topic_gets_whole_pairs(place, broker):
     heard = Subscriber(broker)
     write(place, broker, "topic = 't'", PAIRS, [["k", 1], ["l", None]])
     place.run("run", "--once", "job.lua").exits(0)
     check_equal(heard.so_far(), [("t", b'["k",1]'), ("t", b'["l",null]')], "messages")
 
 
-@test
-def retain_keeps_the_last_null_deletes_and_wrong_topics_are_dead_letters(place):
+def test_retain_keeps_the_last_null_deletes_and_wrong_topics_are_dead_letters(place):
     broker, wrong = Broker(place), ["", "a/+", "#", "a\0", "\x85", "\U0001ffff", "/" * 300, 5]
     write(place, broker, "retain = true, format = 'text', " + BY_KEY, PAIRS,
           [["b", "x"], *([topic, "x"] for topic in wrong), *[["a", "on"]] * 50, ["b", None]])
@@ -50,8 +50,8 @@ def retain_keeps_the_last_null_deletes_and_wrong_topics_are_dead_letters(place):
     check_equal(len(oracle.dead_letters(place / ".tidemill/job")), len(wrong), "dead letters")
 
 
-@test(each=[(qos, queued) for qos in (1, 2) for queued in (0, 1000)])
-def refused_messages_are_kept_and_stop_no_others(place, case):
+@pytest.mark.parametrize("case", [(qos, queued) for qos in (1, 2) for queued in (0, 1000)])
+def test_refused_messages_are_kept_and_stop_no_others(place, case):
     """With max_queued_messages 0, Debian's mosquitto also hangs up after each refusal."""
     qos, queued = case
     place.write("rules", "topic readwrite open\ntopic readwrite end\n")
@@ -69,16 +69,14 @@ def refused_messages_are_kept_and_stop_no_others(place, case):
     check("closed: not authorized" in kept[0]["reason"] and "large" in kept[1]["reason"], str(kept))
 
 
-@test
-def what_the_broker_lacks_is_named(place):
+def test_what_the_broker_lacks_is_named(place):
     broker = Broker(place, "retain_available false", "allow_anonymous true\nmax_qos 1")
     for option, cause in ("qos = 2", "at most qos = 1"), ("retain = true", "remove retain"):
         write(place, broker, "topic = 't', " + option, rows=[1])
         check(place.run("run", "--once", "job.lua").says(cause).code != 0, "the job went on")
 
 
-@on_each_broker()
-def kills_and_lost_answers_lose_no_row(place, broker):
+def test_kills_and_lost_answers_lose_no_row(place, broker):
     chance = random.Random(1)
     heard, relay = Subscriber(broker), Relay(broker)
     write(place, relay, "topic = 't', timeout = '1s'", rows=range(8000))
@@ -93,8 +91,7 @@ def kills_and_lost_answers_lose_no_row(place, broker):
     check_equal(list(dict.fromkeys(int(n) for _, n in heard.so_far())), list(range(8000)), "rows")
 
 
-@test
-def an_idle_connection_may_end_and_a_trial_does_not_end_it(place):
+def test_an_idle_connection_may_end_and_a_trial_does_not_end_it(place):
     broker = Broker(place)
     heard = Subscriber(broker)
     write(place, broker, "topic = 't', client_id = 'only'", rows=[1])

@@ -3,9 +3,11 @@ import json
 import re
 import subprocess
 
+import pytest
+
 from certificates import Authority
 from connected import Connected
-from harness import SLOW, check_equal, test
+from harness import SLOW, check_equal
 from jetstream import Nats
 
 
@@ -23,8 +25,7 @@ def numbered(*bounds):
     return [{"n": n} for n in range(*bounds)]
 
 
-@test
-def a_stream_is_copied_through_kills_and_a_restart_of_the_server(place):
+def test_a_stream_is_copied_through_kills_and_a_restart_of_the_server(place):
     nats = Nats(place).create("IN").create("OUT", duplicate_window=3600 * 10**9)
     job = Connected(place, f"""job:nats {{ url = "{nats.url}", stream = "IN" }}
         :to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a", max_rows = 5 }}""").start()
@@ -44,8 +45,7 @@ def a_stream_is_copied_through_kills_and_a_restart_of_the_server(place):
     check_equal([json.loads(data) for _, data in nats.messages("OUT")], sent, "messages")
 
 
-@test
-def removed_messages_are_counted(place):
+def test_removed_messages_are_counted(place):
     nats = Nats(place).create("IN", max_msgs=5)
     job = reader(place, nats)
     nats.publish("in.a", numbered(7))
@@ -60,8 +60,8 @@ def removed_messages_are_counted(place):
     check_equal([row["n"] for row in job.rows()], [2, 3, 4, 5, 6, 10, 11, 13, 14], "rows")
 
 
-@test(each=(0, 2, 9))
-def a_stream_that_is_made_again_is_read_from_its_start(place, count):
+@pytest.mark.parametrize("count", (0, 2, 9))
+def test_a_stream_that_is_made_again_is_read_from_its_start(place, count):
     nats = Nats(place).create("IN")
     job = reader(place, nats)
     nats.publish("in.a", numbered(5))
@@ -77,8 +77,7 @@ def a_stream_that_is_made_again_is_read_from_its_start(place, count):
     check_equal(job.rows(), numbered(22), "rows")
 
 
-@test
-def an_edited_stream_is_not_taken_for_a_new_one(place):
+def test_an_edited_stream_is_not_taken_for_a_new_one(place):
     nats = Nats(place).create("IN")
     job = reader(place, nats)
     for number in range(3):
@@ -90,8 +89,7 @@ def an_edited_stream_is_not_taken_for_a_new_one(place):
     check_equal(job.rows(), numbered(3), "rows")
 
 
-@test
-def a_filter_with_metadata_from_the_latest_message(place):
+def test_a_filter_with_metadata_from_the_latest_message(place):
     nats = Nats(place).create("IN", max_msgs=6)
     job = reader(place, nats, 'subject = "in.*.a", start = "latest", metadata = true')
     nats.publish("in.old.a", [0])
@@ -109,8 +107,7 @@ def a_filter_with_metadata_from_the_latest_message(place):
     job.stop().says_not("warning")
 
 
-@test
-def large_many_and_wrong_payloads(place):
+def test_large_many_and_wrong_payloads(place):
     nats = Nats(place).create("IN")
     sent = numbered(2100) + [{"text": "x" * 1000000}] * 4
     nats.publish("in.a", [b"MSG a 1 2\r\nPING\r\n", *sent])
@@ -119,8 +116,7 @@ def large_many_and_wrong_payloads(place):
     check_equal((job.rows(), len(job.dead_letters())), (sent, 1), "rows and dead letters")
 
 
-@test
-def a_server_that_limits_pulls_is_read(place):
+def test_a_server_that_limits_pulls_is_read(place):
     nats = Nats(place, limits="max_request_batch: 3").create("IN")
     nats.publish("in.a", numbered(10))
     job = reader(place, nats)
@@ -128,8 +124,7 @@ def a_server_that_limits_pulls_is_read(place):
     check_equal(job.rows(), numbered(10), "rows")
 
 
-@test
-def a_message_that_no_pull_can_take_is_named(place):
+def test_a_message_that_no_pull_can_take_is_named(place):
     nats = Nats(place, "max_payload: 4MB").create("IN")
     nats.publish("in.a", ["x" * 3500000])
     nats.stop()
@@ -138,8 +133,7 @@ def a_message_that_no_pull_can_take_is_named(place):
     reader(place, nats).once().exits(1).says("gives no messages", "max_payload")
 
 
-@test
-def a_new_stream_is_noticed_before_the_first_message(place):
+def test_a_new_stream_is_noticed_before_the_first_message(place):
     nats = Nats(place).create("IN")
     nats.publish("in.a", numbered(2))
     job = reader(place, nats, 'start = "latest"')
@@ -150,8 +144,7 @@ def a_new_stream_is_noticed_before_the_first_message(place):
     check_equal(job.rows(), numbered(2, 5), "rows")
 
 
-@test
-def a_repeated_header_keeps_its_values(place):
+def test_a_repeated_header_keeps_its_values(place):
     nats = Nats(place).create("IN")
     nats.ask([("in.a", b"1")], b"NATS/1.0\r\nA: b\r\nA: c\r\n\r\n")
     job = reader(place, nats, "metadata = true")
@@ -166,8 +159,8 @@ FORMATS = {
 }
 
 
-@test(each=FORMATS)
-def payloads_that_are_not_json(place, options):
+@pytest.mark.parametrize("options", FORMATS)
+def test_payloads_that_are_not_json(place, options):
     nats, (payloads, rows) = Nats(place).create("IN"), FORMATS[options]
     nats.publish("in.a", payloads)
     job = reader(place, nats, options)
@@ -175,8 +168,7 @@ def payloads_that_are_not_json(place, options):
     check_equal(job.rows(), rows, "rows")
 
 
-@test
-def a_withdrawal_is_a_null(place):
+def test_a_withdrawal_is_a_null(place):
     nats = Nats(place).create("OUT")
     job = Connected(place, f"""events:key_by("k"):map_values("n"):latest()
         :filter(function(_, n) return n < 2 end)
@@ -186,8 +178,7 @@ def a_withdrawal_is_a_null(place):
     check_equal(nats.messages("OUT"), [("out.a", b"1"), ("out.a", b"null")], "messages")
 
 
-@test
-def a_repair_publishes_on_request(place):
+def test_a_repair_publishes_on_request(place):
     nats = Nats(place).create("OUT")
     output = f':to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a" }}'
     job = Connected(place, 'events:map("a")' + output).feed([{"a": 1, "b": 2}])
@@ -198,8 +189,7 @@ def a_repair_publishes_on_request(place):
     check_equal([data for _, data in nats.messages("OUT")], [b"1", b"2"], "messages")
 
 
-@test
-def a_decimal_keeps_its_digits(place):
+def test_a_decimal_keeps_its_digits(place):
     nats = Nats(place).create("OUT")
     Connected(place, f"""events:map(function(e) return {{ v = mill.decimal(e.v) }} end)
         :to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a" }}"""
@@ -207,14 +197,12 @@ def a_decimal_keeps_its_digits(place):
     check_equal(nats.messages("OUT"), [("out.a", b'{"v":123456789012345678.90}')], "messages")
 
 
-@test
-def a_work_queue_is_left_alone(place):
+def test_a_work_queue_is_left_alone(place):
     nats = Nats(place).create("IN", retention="workqueue")
     reader(place, nats).once().exits(1).says('the retention "limits"')
 
 
-@test
-def rows_that_cannot_be_published_stop_no_others(place):
+def test_rows_that_cannot_be_published_stop_no_others(place):
     nats = Nats(place, """max_payload: 4096
         authorization { timeout: 120, users = [{ user: mill, password: "pass-word",
             permissions: { publish: { deny: "out.denied" } } }] }""",
@@ -231,8 +219,7 @@ def rows_that_cannot_be_published_stop_no_others(place):
     check_equal((len(job.dead_letters()), len(job.refused())), (3, 5), "dead and refused rows")
 
 
-@test
-def a_full_stream_makes_pairs_wait_and_a_fresh_job_has_new_ids(place):
+def test_a_full_stream_makes_pairs_wait_and_a_fresh_job_has_new_ids(place):
     nats = Nats(place).create("OUT", max_msgs=1, discard="new")
     job = Connected(place, f"""events:key_by("n"):map_values("n")
         :to_nats {{ url = "{nats.url}", stream = "OUT", subject = "out.a" }}""").feed(numbered(3))
@@ -244,8 +231,7 @@ def a_full_stream_makes_pairs_wait_and_a_fresh_job_has_new_ids(place):
     check_equal([data for _, data in nats.messages("OUT")], [b"[0,0]", b"[1,1]", b"[2,2]"] * 2, "rows")
 
 
-@test
-def tls_and_a_token(place):
+def test_tls_and_a_token(place):
     token, authority = 'a "s3cret" token', Authority(place)
     nats = Nats(place, f"""authorization {{ token: '{token}', timeout: 120 }}
         tls {{ cert_file: server.pem, key_file: server.key, ca_file: ca.pem, verify: true,
@@ -261,8 +247,7 @@ def tls_and_a_token(place):
     reader(place, nats).once().exits(1).says("certificate")
 
 
-@test
-def tls_is_not_given_up(place):
+def test_tls_is_not_given_up(place):
     nats = Nats(place).create("IN")
     nats.url = nats.url.replace("nats:", "tls:")
     reader(place, nats).once().exits(1).says("has no TLS")
@@ -306,14 +291,13 @@ ROLES = {
 }
 
 
-@test(each=ROLES)
-def it_passes_the_kit(place, role):
+@pytest.mark.parametrize("role", ROLES)
+def test_it_passes_the_kit(place, role):
     nats = Nats(place)
     Connected(place, KIT.replace("PORT", str(nats.port)) + ROLES[role]).passes_the_kit()
 
 
-@test
-def protobuf_is_written_and_read(place):
+def test_protobuf_is_written_and_read(place):
     place.write("a.proto", 'syntax = "proto3"; message A { string name = 1; }')
     subprocess.run(["protoc", "-oa.desc", "a.proto"], cwd=place.folder, check=True)
     nats = Nats(place).create("OUT")

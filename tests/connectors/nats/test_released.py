@@ -2,7 +2,7 @@
 import events
 from harness import check_equal
 from jetstream import Nats
-from released import LAST, Waiting, add_tests
+from released import LAST, Waiting, tests_of
 
 
 class JetStream(Waiting):
@@ -24,4 +24,4 @@ class JetStream(Waiting):
         check_equal(self.stored, sorted(events.ids()), "rows")
 
 
-add_tests(JetStream)
+test_a_released_data_directory_goes_on = tests_of(JetStream)

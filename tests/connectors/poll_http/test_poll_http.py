@@ -3,8 +3,10 @@ import collections
 import json
 import time
 
+import pytest
+
 from connected import Connected
-from harness import check, check_equal, test
+from harness import check, check_equal
 from paged_api import STYLES, answer_page, paged_api, record
 from web_server import serve
 
@@ -13,8 +15,8 @@ def reader(place, url, options="", **env):
     return Connected(place, f'job:poll_http {{ url = "{url}", {options} }}:to_files("out")', **env)
 
 
-@test(each=STYLES)
-def pages_grow_while_the_job_is_killed_and_the_server_is_down(place, style):
+@pytest.mark.parametrize("style", STYLES)
+def test_pages_grow_while_the_job_is_killed_and_the_server_is_down(place, style):
     with paged_api(style) as api:
         job = Connected(place, api.source + ':to_files("out")').start()
         for number, count in enumerate((1, 2, 4, 5, 60, 62)):
@@ -32,8 +34,8 @@ def pages_grow_while_the_job_is_killed_and_the_server_is_down(place, style):
         check_equal(job.lines(), api.records, "rows")
 
 
-@test(each=("link", "since"))
-def it_passes_the_kit(place, style):
+@pytest.mark.parametrize("style", ("link", "since"))
+def test_it_passes_the_kit(place, style):
     counts = collections.defaultdict(lambda: 5)
 
     def answer(request):
@@ -53,8 +55,7 @@ def it_passes_the_kit(place, style):
                              api.url)).passes_the_kit()
 
 
-@test
-def it_waits_as_long_as_the_server_says(place):
+def test_it_waits_as_long_as_the_server_says(place):
     times = []
 
     def answer(request):
@@ -68,8 +69,8 @@ def it_waits_as_long_as_the_server_says(place):
     check_equal(job.rows(), [{"id": 1}] * 2, "rows")
 
 
-@test(each=(200, 302))
-def the_login_goes_to_no_other_origin(place, status):
+@pytest.mark.parametrize("status", (200, 302))
+def test_the_login_goes_to_no_other_origin(place, status):
     with serve() as other, serve(lambda r: r.answer(
             status, "[]", Location=other.url, Link=f"<{other.url}>; rel=next")) as api:
         job = reader(place, api.url, 'token = mill.secret("T")', T="s3cret-token")
@@ -78,8 +79,7 @@ def the_login_goes_to_no_other_origin(place, status):
     check_equal(other.requests, [], "requests to the other server")
 
 
-@test
-def a_secret_in_a_link_stays_off_the_disk(place):
+def test_a_secret_in_a_link_stays_off_the_disk(place):
     def answer(request):
         request.answer(200, [f'[{{"n":{request.number}}}]', "[]"]["k=s3cret" not in request.path],
                        Link="<?page=2&k=s3cret%2Bkey>; rel=next")
@@ -103,8 +103,8 @@ MISTAKES = {
 }
 
 
-@test(each=MISTAKES)
-def an_api_that_does_not_fit_is_named(place, words):
+@pytest.mark.parametrize("words", MISTAKES)
+def test_an_api_that_does_not_fit_is_named(place, words):
     options, body, code = MISTAKES[words]
     with serve(lambda request: request.answer(200, json.dumps(body))) as api:
         job = reader(place, api.url, options)
@@ -112,8 +112,7 @@ def an_api_that_does_not_fit_is_named(place, words):
     check_equal(job.rows(), [] if code else body, "rows")
 
 
-@test
-def a_key_identifies_the_changed_records_of_the_largest_page(place):
+def test_a_key_identifies_the_changed_records_of_the_largest_page(place):
     def answer(request):
         request.answer(200, json.dumps([{"id": n, "age": request.number}
                                         for n in range((2999, 5, 3000)[request.number - 1])]))
@@ -125,8 +124,7 @@ def a_key_identifies_the_changed_records_of_the_largest_page(place):
     check_equal([row["id"] for row in job.rows()], list(range(3000)), "ids")
 
 
-@test
-def empty_pages_are_passed_but_not_for_ever(place):
+def test_empty_pages_are_passed_but_not_for_ever(place):
     with serve(lambda r: r.answer(200, '[{"id":1}]' if r.number == 3 else "[]",
                                   Link=f"<?page={r.number}>; rel=next")) as api:
         job = reader(place, api.url)
@@ -135,8 +133,8 @@ def empty_pages_are_passed_but_not_for_ever(place):
         reader(place, api.url + "?state=open").once().exits(1).says("belongs to another url")
 
 
-@test(each=("newest first", "deleted"))
-def numbered_pages_that_shift_are_named(place, cause):
+@pytest.mark.parametrize("cause", ("newest first", "deleted"))
+def test_numbered_pages_that_shift_are_named(place, cause):
     with paged_api("link", 6) as api:
         job = reader(place, api.url)
         job.once().exits(0).says_not("warning")
@@ -144,8 +142,7 @@ def numbered_pages_that_shift_are_named(place, cause):
         job.once().exits(0).says("records have moved")
 
 
-@test
-def pages_in_a_circle_are_named(place):
+def test_pages_in_a_circle_are_named(place):
     with serve(lambda r: r.answer(200, "[{}]", X_Next=r.number % 3 if r.number < 50 else "")) as api:
         job = reader(place, api.url, 'next_header = "X-Next", parameter = "page"')
         job.once().exits(1).says("in a circle")

@@ -1,7 +1,7 @@
 """A position in the middle of the last page, as a release left it."""
 from harness import check_equal
 from paged_api import paged_api
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 
 class PollHttp(Job):
@@ -16,4 +16,4 @@ class PollHttp(Job):
         check_equal([row["id"] - 2**63 for row in self.rows()], list(range(5 * (LAST + 1))), "ids")
 
 
-add_tests(PollHttp)
+test_a_released_data_directory_goes_on = tests_of(PollHttp)

@@ -3,10 +3,11 @@ import itertools
 import random
 import sqlite3
 
+import pytest
 import psycopg2
 import servers
 from connected import Connected
-from harness import check_equal, test
+from harness import check_equal
 
 NUMBERS = itertools.count()
 
@@ -44,8 +45,7 @@ def ids(job):
     return [row["id"] for row in job.rows()]
 
 
-@test
-def commits_out_of_order_with_kills_and_a_restart_of_the_server(place):
+def test_commits_out_of_order_with_kills_and_a_restart_of_the_server(place):
     chance = random.Random(1)
     with servers.Postgres() as server:
         database = Postgres(place, server)
@@ -94,8 +94,8 @@ LATE = {
 }
 
 
-@test(each=LATE)
-def a_commit_after_the_overlap_is_awaited(place, kind):
+@pytest.mark.parametrize("kind", LATE)
+def test_a_commit_after_the_overlap_is_awaited(place, kind):
     database, (cursor, begin, end) = two_rows(place), LATE[kind]
     writer = database.run(f"BEGIN; {begin}")
     database.run(INSERT)
@@ -109,8 +109,8 @@ def a_commit_after_the_overlap_is_awaited(place, kind):
     check_equal(sorted(ids(job)), [1, 2, 3, 4], "ids")
 
 
-@test(each=("id", "at"))
-def a_server_that_always_has_open_transactions(place, cursor):
+@pytest.mark.parametrize("cursor", ("id", "at"))
+def test_a_server_that_always_has_open_transactions(place, cursor):
     database, chance = two_rows(place), random.Random(2)
     writers = [database.run(f"BEGIN; {INSERT}") for _ in range(4)]
     job = reader(place, database, f'cursor = "{cursor}", key = "id", overlap = "1ms", page_rows = 3')
@@ -129,8 +129,7 @@ def a_server_that_always_has_open_transactions(place, cursor):
     check_equal(sorted(ids(job)), [n for n, in database.run("SELECT id FROM t ORDER BY 1")], "ids")
 
 
-@test
-def a_prepared_transaction_and_one_of_the_primary_are_awaited(place):
+def test_a_prepared_transaction_and_one_of_the_primary_are_awaited(place):
     with servers.Postgres(("fsync=off", "max_prepared_transactions=1")) as server:
         database = two_rows(place, server)
         database.run(f"BEGIN; {INSERT}; PREPARE TRANSACTION 'a'")
@@ -151,8 +150,7 @@ def a_prepared_transaction_and_one_of_the_primary_are_awaited(place):
     check_equal(ids(job), [1, 2, 4, 3], "ids")
 
 
-@test
-def a_reader_holds_up_no_ids_and_a_writer_only_for_max_wait(place):
+def test_a_reader_holds_up_no_ids_and_a_writer_only_for_max_wait(place):
     database = two_rows(place)
     other = database.run("BEGIN; SELECT * FROM t")
     job = reader(place, database, 'cursor = "id", overlap = "1ms", max_wait = "5ms", page_rows = 1')
@@ -165,8 +163,7 @@ def a_reader_holds_up_no_ids_and_a_writer_only_for_max_wait(place):
     check_equal(ids(job), [1, 2, 4, 5], "ids")
 
 
-@test
-def rows_that_appear_before_the_position_or_without_a_cursor_are_named(place):
+def test_rows_that_appear_before_the_position_or_without_a_cursor_are_named(place):
     database = Sqlite(place)
     database.run("CREATE TABLE t (id integer UNIQUE)")
     database.run("INSERT INTO t VALUES " + ", ".join(f"({n})" for n in [*range(25000), 10**9]))
@@ -181,8 +178,7 @@ def rows_that_appear_before_the_position_or_without_a_cursor_are_named(place):
     job.stop().says_not("have appeared")
 
 
-@test
-def a_new_column_with_the_word_from_keeps_the_position(place):
+def test_a_new_column_with_the_word_from_keeps_the_position(place):
     database = two_rows(place)
     for columns in ("id", "id, extract(epoch FROM at)"):
         job = Connected(place, f"""job:poll_sql {{ {database.address}, cursor = "id",
@@ -191,8 +187,8 @@ def a_new_column_with_the_word_from_keeps_the_position(place):
     check_equal(ids(job), [1, 2], "ids")
 
 
-@test(each=("", 'types = { a = "decimal" }'))
-def a_numeric_is_a_decimal(place, types):
+@pytest.mark.parametrize("types", ("", 'types = { a = "decimal" }'))
+def test_a_numeric_is_a_decimal(place, types):
     database = Postgres(place)
     database.run("""CREATE DOMAIN price AS numeric(30, 2);
         CREATE TABLE t (id serial, j json DEFAULT '{"a":[1]}', a price, b numeric[], f float8);
@@ -221,8 +217,8 @@ CURSORS = {
 }
 
 
-@test(each=CURSORS)
-def ties_cross_the_borders_of_pages(place, kind):
+@pytest.mark.parametrize("kind", CURSORS)
+def test_ties_cross_the_borders_of_pages(place, kind):
     database, value = CURSORS[kind][0](place), CURSORS[kind][1].format
     database.run(f'CREATE TABLE t (id integer, "A ""t" {kind})')
     database.run("INSERT INTO t VALUES " + ", ".join(f"({n}, {value(n % 5)})" for n in range(25)))
@@ -233,8 +229,7 @@ def ties_cross_the_borders_of_pages(place, kind):
     check_equal(ids(job), sorted(range(25), key=lambda n: n % 5) + [24], "ids")
 
 
-@test
-def more_recent_rows_than_a_position_can_remember(place):
+def test_more_recent_rows_than_a_position_can_remember(place):
     database = Sqlite(place)
     database.run("CREATE TABLE t (id INTEGER PRIMARY KEY)")
     database.run("INSERT INTO t VALUES " + ", ".join(f"({n})" for n in range(0, 8000, 2)))
@@ -246,8 +241,7 @@ def more_recent_rows_than_a_position_can_remember(place):
     check_equal(sorted(ids(job)), list(range(8000)), "ids")
 
 
-@test
-def rows_that_a_cursor_cannot_reach_are_named(place):
+def test_rows_that_a_cursor_cannot_reach_are_named(place):
     database = Sqlite(place)
     database.run("CREATE TABLE t (id)")
     job = reader(place, database, 'cursor = "id", page_rows = 2')
@@ -270,8 +264,8 @@ KIT = {
 }
 
 
-@test(each=KIT)
-def it_passes_the_kit(place, name):
+@pytest.mark.parametrize("name", KIT)
+def test_it_passes_the_kit(place, name):
     kind, options, first, later = KIT[name]
     database = kind(place)
     database.run("CREATE TABLE t (id integer)")

@@ -3,7 +3,7 @@ import contextlib
 import sqlite3
 
 from harness import check_equal
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 
 class PollSql(Job):
@@ -21,4 +21,4 @@ class PollSql(Job):
             check_equal([row["up"] for row in self.rows(folder)], list(range(LAST + 1)), folder)
 
 
-add_tests(PollSql)
+test_a_released_data_directory_goes_on = tests_of(PollSql)

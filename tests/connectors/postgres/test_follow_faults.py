@@ -7,9 +7,11 @@ import sqlite3
 import subprocess
 import time
 
+import pytest
+
 import stepping
 from followed import Database, Follower, Logical, mirror
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 IS_SLOW = os.environ.get("TIDEMILL_TEST_SLOW") == "yes"
 
@@ -28,8 +30,7 @@ JOINED = """SELECT tid, sum(delta + abalance) FROM pgbench_history JOIN pgbench_
     GROUP BY 1 ORDER BY 1"""
 
 
-@test
-def pgbench_with_kills_restarts_and_a_truncation(place):
+def test_pgbench_with_kills_restarts_and_a_truncation(place):
     """The slow tier takes two minutes for it. pgbench begins before the snapshot does."""
     kills, seconds = (20, 120) if IS_SLOW else (6, 5)
     with Logical() as server:
@@ -77,8 +78,8 @@ FAILPOINTS = ("received_write:kill@6", "received_after_roll:kill@2", "commit_aft
               "received_after_remove:kill@1")
 
 
-@test(each=FAILPOINTS)
-def a_snapshot_and_large_transactions_count_once_after(place, failpoint):
+@pytest.mark.parametrize("failpoint", FAILPOINTS)
+def test_a_snapshot_and_large_transactions_count_once_after(place, failpoint):
     """Without a key, a change that came twice would count twice."""
     db = Database(f"{KEYLESS}; {FILL}")
     job = Follower(place, db, COUNTED, 'batch_bytes = "1MiB"')
@@ -96,8 +97,7 @@ def a_snapshot_and_large_transactions_count_once_after(place, failpoint):
     check_equal(die_and_finish()[len(snapshot):], [20000, 30000], "the counts")
 
 
-@test
-def a_transaction_beyond_received_max_waits_for_a_larger_limit(place):
+def test_a_transaction_beyond_received_max_waits_for_a_larger_limit(place):
     db = Database(KEYLESS)
     job = Follower(place, db, COUNTED)
     job.run().exits(0)
@@ -118,8 +118,7 @@ def a_transaction_beyond_received_max_waits_for_a_larger_limit(place):
     check_equal(job.lines("n"), [["all", 10000]], "the counts")
 
 
-@test
-def only_a_commit_confirms_but_the_server_can_shut_down_before_it(place):
+def test_only_a_commit_confirms_but_the_server_can_shut_down_before_it(place):
     with Logical() as server:
         db = Database("CREATE TABLE t (id int PRIMARY KEY)", server)
         job = Follower(place, db, mirror("t"))
@@ -139,8 +138,7 @@ def only_a_commit_confirms_but_the_server_can_shut_down_before_it(place):
         job.agrees("t")
 
 
-@test
-def an_idle_table_retains_no_wal(place):
+def test_an_idle_table_retains_no_wal(place):
     db = Database("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE busy (n int)")
     job = Follower(place, db, mirror("t"))
     job.run().exits(0).says("ALTER SYSTEM SET max_slot_wal_keep_size")
@@ -153,8 +151,8 @@ def an_idle_table_retains_no_wal(place):
     check(job.figures()["slot_retained_bytes"] > 0, "stats has no size")
 
 
-@test(each=("t ALTER n SET NOT NULL", "u ALTER x TYPE bigint"))
-def a_snapshot_gives_way_to_alter_table(place, alteration):
+@pytest.mark.parametrize("alteration", ("t ALTER n SET NOT NULL", "u ALTER x TYPE bigint"))
+def test_a_snapshot_gives_way_to_alter_table(place, alteration):
     """Without batches, it stays in the first table. A rewrite hides the rows of the second."""
     db = Database(f"""{KEYLESS}; {FILL}; CREATE TABLE u (id int PRIMARY KEY, n int, x int);
         INSERT INTO u VALUES (1, 1, 1)""")

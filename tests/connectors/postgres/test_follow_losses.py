@@ -2,8 +2,10 @@
 import shutil
 import subprocess
 
+import pytest
+
 from followed import Database, Follower, Logical, mirror
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 TABLE = "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)"
 
@@ -27,8 +29,7 @@ def check_loss(job, why):
     check_equal([c for c in job.lines("t") if c["key"] == 1][1:], [], "a row that has stayed")
 
 
-@test
-def a_dropped_slot_stops_only_the_source_until_a_reload_rereads(place):
+def test_a_dropped_slot_stops_only_the_source_until_a_reload_rereads(place):
     db, job = begin(place)
     db.run("SELECT pg_drop_replication_slot(%s); DELETE FROM t WHERE id = 2", db.slot)
     job.start().running.wait_for_text("the slot was dropped")
@@ -37,15 +38,13 @@ def a_dropped_slot_stops_only_the_source_until_a_reload_rereads(place):
     job.agrees("t")
 
 
-@test
-def a_dropped_publication(place):
+def test_a_dropped_publication(place):
     db, job = begin(place)
     db.run(f"DROP PUBLICATION {db.slot}")
     check_loss(job, "the publication was dropped")
 
 
-@test
-def a_data_directory_from_a_backup(place):
+def test_a_data_directory_from_a_backup(place):
     db, job = begin(place)
     shutil.copytree(place.folder, place / "old", ignore=shutil.ignore_patterns("old"))
     db.run("INSERT INTO t VALUES (4)")
@@ -58,8 +57,7 @@ def a_data_directory_from_a_backup(place):
     check_loss(job, "the slot is ahead")
 
 
-@test
-def a_slot_beyond_its_limit_and_then_another_server(place):
+def test_a_slot_beyond_its_limit_and_then_another_server(place):
     with Logical("max_slot_wal_keep_size=1MB") as server:
         db, job = begin(place, server)
         job.run().exits(0).says_not("nothing limits")
@@ -84,8 +82,8 @@ def replace_data(server, is_standby):
     server.start()
 
 
-@test(each=("the same timeline", "a new timeline"))
-def a_server_that_is_put_back_to_a_copy_on(place, timeline):
+@pytest.mark.parametrize("timeline", ("the same timeline", "a new timeline"))
+def test_a_server_that_is_put_back_to_a_copy_on(place, timeline):
     with Logical("restore_command=false") as server:
         db, job = begin(place, server)
         server.shut_down()

@@ -1,9 +1,11 @@
 """What cannot be followed is refused, with SQL that works. The application's writes never fail."""
 import re
 
+import pytest
+
 import servers
 from followed import Database, Follower, Logical, mirror
-from harness import Skip, check_equal, test
+from harness import Skip, check_equal
 
 SQL = r"[Rr]un[^:]*: ([A-Z].*?;)"
 KEYED = "CREATE TABLE t (id int PRIMARY KEY)"
@@ -20,8 +22,8 @@ MENDED = {
 }
 
 
-@test(each=MENDED)
-def the_sql_of_the_message_mends_a_table_with(place, name):
+@pytest.mark.parametrize("name", MENDED)
+def test_the_sql_of_the_message_mends_a_table_with(place, name):
     db = Database()
     if "VIRTUAL" in MENDED[name] and db.version() < 18:
         raise Skip("this server has no virtual columns")
@@ -37,8 +39,7 @@ def the_sql_of_the_message_mends_a_table_with(place, name):
     job.agrees("t")
 
 
-@test
-def missing_rights_are_named_one_by_one(place):
+def test_missing_rights_are_named_one_by_one(place):
     db = Database("""CREATE SCHEMA "My shop"; CREATE TABLE "My shop"."it's" (id int PRIMARY KEY);
         INSERT INTO "My shop"."it's" VALUES (1); CREATE USER "Reader" PASSWORD 'tide';
         ALTER TABLE "My shop"."it's" ENABLE ROW LEVEL SECURITY""")
@@ -51,8 +52,7 @@ def missing_rights_are_named_one_by_one(place):
     job.agrees("t", """TABLE "My shop"."it's" """)
 
 
-@test
-def what_no_sql_mends_is_explained(place):
+def test_what_no_sql_mends_is_explained(place):
     db = Database(f"""{KEYED} PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t DEFAULT;
         CREATE VIEW v AS TABLE t; CREATE TABLE loose (id int) PARTITION BY LIST (id);
         CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child () INHERITS (parent)""")
@@ -64,15 +64,13 @@ def what_no_sql_mends_is_explained(place):
     check_equal(db.run("TABLE pg_publication"), [], "the publications")
 
 
-@test
-def a_server_without_logical_wal(place):
+def test_a_server_without_logical_wal(place):
     with servers.Postgres() as server:
         job = Follower(place, Database(KEYED, server), mirror("t"))
         job.run().exits(1).says("ALTER SYSTEM SET wal_level = logical;")
 
 
-@test
-def a_second_job_leaves_the_slot_and_the_publication_alone(place):
+def test_a_second_job_leaves_the_slot_and_the_publication_alone(place):
     db = Database(f"{KEYED}; INSERT INTO t VALUES (1); CREATE TABLE u (id int PRIMARY KEY)")
     job = Follower(place, db, mirror("t")).start()
     job.agrees("t")
@@ -83,8 +81,7 @@ def a_second_job_leaves_the_slot_and_the_publication_alone(place):
     job.check_no_reread()
 
 
-@test
-def the_job_is_no_synchronous_standby_and_says_when_it_waits_for_one(place):
+def test_the_job_is_no_synchronous_standby_and_says_when_it_waits_for_one(place):
     with Logical("synchronous_commit=local") as server:
         db = Database(KEYED, server)
         job = Follower(place, db, mirror("t")).start()

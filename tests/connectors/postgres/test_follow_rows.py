@@ -1,8 +1,10 @@
 """The job's rows equal the table's, whatever happens to the table."""
 import random
 
+import pytest
+
 from followed import LARGE, Database, Follower, mirror
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 VALUES = {
     "boolean": ["t", "f"],
@@ -24,8 +26,7 @@ VALUES = {
 }
 
 
-@test
-def values_are_those_of_to_json_in_the_snapshot_and_in_changes(place):
+def test_values_are_those_of_to_json_in_the_snapshot_and_in_changes(place):
     columns = ", ".join(f'"{t}" {t}, "list ""{t}" {t}[]' for t in VALUES)
     db = Database("CREATE DOMAIN price AS numeric(9, 2); CREATE TYPE mood AS ENUM ('so so');"
                   f"CREATE TABLE t (id serial PRIMARY KEY, {columns})")
@@ -41,8 +42,7 @@ def values_are_those_of_to_json_in_the_snapshot_and_in_changes(place):
         job.agrees("t")
 
 
-@test
-def numeric_is_a_decimal_and_keys_join(place):
+def test_numeric_is_a_decimal_and_keys_join(place):
     db = Database("""CREATE TABLE a (id numeric PRIMARY KEY, rate numeric);
         CREATE TABLE b (x bigint, y text, a numeric, price numeric, PRIMARY KEY (y, x));
         INSERT INTO a VALUES (1.5, 3); INSERT INTO b VALUES (9007199254740993, 'q"', 1.50, 0.10)""")
@@ -81,8 +81,8 @@ def random_statement(chance):
     ], [8, 4, 4, 3, 8, 4, 0.5])[0]
 
 
-@test(each=TABLES)
-def random_changes_of_a_table_with(place, name):
+@pytest.mark.parametrize("name", TABLES)
+def test_random_changes_of_a_table_with(place, name):
     chance, db = random.Random(name), Database(TABLES[name])
     job = Follower(place, db, mirror("t"))
     for turn in range(20):
@@ -139,8 +139,8 @@ ALTERATIONS = {  # each with whether it needs a snapshot
 }
 
 
-@test(each=ALTERATIONS)
-def a_table_is_read_again_only_when_it_must_be_after_changes_of(place, name):
+@pytest.mark.parametrize("name", ALTERATIONS)
+def test_a_table_is_read_again_only_when_it_must_be_after_changes_of(place, name):
     table, steps = ALTERATIONS[name]
     db = Database(f"{table}; INSERT INTO t SELECT n, n FROM generate_series(0, 9) n;"
                   "CREATE TABLE other (id serial PRIMARY KEY)")
@@ -156,8 +156,7 @@ def a_table_is_read_again_only_when_it_must_be_after_changes_of(place, name):
         job.agrees("other")
 
 
-@test
-def a_running_job_notices_a_new_default(place):
+def test_a_running_job_notices_a_new_default(place):
     db = Database("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
     job = Follower(place, db, mirror("t")).start()
     job.agrees("t")
@@ -166,8 +165,7 @@ def a_running_job_notices_a_new_default(place):
     check_equal(job.figures()["snapshots"], 2, "the snapshots")
 
 
-@test
-def a_row_that_cannot_be_a_record_is_withdrawn_until_its_column_is_left_out(place):
+def test_a_row_that_cannot_be_a_record_is_withdrawn_until_its_column_is_left_out(place):
     db = Database("""CREATE TABLE t (id int PRIMARY KEY, n int, doc json);
         INSERT INTO t SELECT n, n FROM generate_series(1, 9) n""")
     job = Follower(place, db, mirror("t"), "max_error_ratio = 1")
@@ -182,8 +180,7 @@ def a_row_that_cannot_be_a_record_is_withdrawn_until_its_column_is_left_out(plac
     job.agrees("t", "SELECT id, n FROM t")
 
 
-@test
-def a_generated_column_is_there_or_named(place):
+def test_a_generated_column_is_there_or_named(place):
     db = Database("""CREATE TABLE t (id int PRIMARY KEY, n int,
         twice int GENERATED ALWAYS AS (2 * n) STORED); INSERT INTO t VALUES (1, 1), (2, 2)""")
     job, is_sent = Follower(place, db, mirror("t")), db.version() >= 18
@@ -193,8 +190,7 @@ def a_generated_column_is_there_or_named(place):
     job.agrees("t", "TABLE t" if is_sent else "SELECT id, n FROM t")
 
 
-@test
-def windows_follow_the_time_in_a_column(place):
+def test_windows_follow_the_time_in_a_column(place):
     db = Database(f"""CREATE TABLE t (id int PRIMARY KEY, placed timestamptz, doc text);
         INSERT INTO t SELECT n, '2024-05-01Z'::timestamptz - n * interval '25 min', {LARGE}
         FROM generate_series(1, 20) n""")
@@ -225,8 +221,7 @@ def years_by(expression):
         end):to_files("years")"""
 
 
-@test
-def a_row_has_the_time_of_its_version_and_of_the_present_script(place):
+def test_a_row_has_the_time_of_its_version_and_of_the_present_script(place):
     db = Database(f"""CREATE TABLE t (id int PRIMARY KEY, a date, doc jsonb, n numeric);
         INSERT INTO t
         VALUES (1, '2020-01-01', jsonb_build_object('at', '2022-01-01', 'pad', {LARGE}), 0.5)""")
@@ -255,8 +250,8 @@ def sum_of(column):
         :map_values(function(n) return {{ n = n }} end):changes():to_files("sums")"""
 
 
-@test(each=("a primary key", "no key"))
-def a_column_that_the_script_reads_is_renamed_and_dropped_with(place, name):
+@pytest.mark.parametrize("name", ("a primary key", "no key"))
+def test_a_column_that_the_script_reads_is_renamed_and_dropped_with(place, name):
     db = Database(f"{TABLES[name]}; INSERT INTO t SELECT n, 1 FROM generate_series(1, 300) n")
     job = Follower(place, db, sum_of("n")).start()
     job.agrees("sums", "SELECT 300 n")
@@ -281,8 +276,7 @@ def a_column_that_the_script_reads_is_renamed_and_dropped_with(place, name):
     check_equal(job.letters(), [], "dead letters")
 
 
-@test
-def too_many_failed_rows_lead_to_retry_and_reread(place):
+def test_too_many_failed_rows_lead_to_retry_and_reread(place):
     db = Database("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 200)")
     body = 'db:table("t"):updates():map_values(function(row) return row.%s + 1 end):to_files("t")'
     job = Follower(place, db, body % "absent")

@@ -7,14 +7,13 @@ import sqlite3
 import psycopg2
 
 from followed import Database, Follower, Logical, mirror
-from harness import REPOSITORY, check, check_equal, test, wait_until
+from harness import REPOSITORY, check, check_equal, wait_until
 
 TABLES = """CREATE TABLE t (id int PRIMARY KEY, n numeric); INSERT INTO t VALUES (1, 1.50), (2, 2);
     CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (7)"""
 
 
-@test
-def the_job_of_the_readme(place):
+def test_the_job_of_the_readme(place):
     db = Database("""CREATE TABLE orders (id int PRIMARY KEY, country text, amount numeric);
         INSERT INTO orders VALUES (1, 'DK', 0.1), (2, 'DK', 0.2), (3, 'SE', 5)""")
     script = re.search(r"```lua sales.lua\n(.*?)```", (REPOSITORY / "README.md").read_text(), re.S)
@@ -29,8 +28,7 @@ def the_job_of_the_readme(place):
                                  "GROUP BY 1 ORDER BY 1"), "the rollup")
 
 
-@test
-def tables_come_and_go_by_reloads(place):
+def test_tables_come_and_go_by_reloads(place):
     db = Database(TABLES)
     job = Follower(place, db, mirror("t")).start()
     job.agrees("t")
@@ -50,8 +48,7 @@ def tables_come_and_go_by_reloads(place):
     db.run(re.search("until you run: (.*)", job.running.err())[1])
 
 
-@test
-def a_state_that_is_reset_is_read_again(place):
+def test_a_state_that_is_reset_is_read_again(place):
     db = Database(TABLES)
     job = Follower(place, db, mirror("t"))
     job.run().exits(0)
@@ -64,8 +61,7 @@ def a_state_that_is_reset_is_read_again(place):
     check_equal(json.loads(shown)["value"], {"id": 1, "n": 1.5}, "the state")
 
 
-@test
-def tables_are_streams_at_the_prompt(place):
+def test_tables_are_streams_at_the_prompt(place):
     db = Database(f"""{TABLES}; CREATE TABLE v (n int); ALTER TABLE v REPLICA IDENTITY FULL;
         INSERT INTO v VALUES (4), (4)""")
     job = Follower(place, db, mirror("v") + '\ndb:table("t"):map_values("n"):named("n")'
@@ -76,8 +72,7 @@ def tables_are_streams_at_the_prompt(place):
     check_equal(end.exits(0).out.split(), [b'{"n":4}', b'{"n":4}', b"[1,1.50]", b"[2,2]"], "rows")
 
 
-@test
-def a_reload_that_is_refused_reads_nothing_again(place):
+def test_a_reload_that_is_refused_reads_nothing_again(place):
     db = Database(f"{TABLES}; INSERT INTO t SELECT generate_series(3, 9000)")
     body = 'db:table("t"):map_keys(function(id) return %s end):running():count():to_files("n")'
     job = Follower(place, db, body % "1").start()
@@ -91,8 +86,7 @@ def a_reload_that_is_refused_reads_nothing_again(place):
                 .count("has read t"), 1, "snapshots")
 
 
-@test
-def a_diff_and_a_repair_take_the_log(place):
+def test_a_diff_and_a_repair_take_the_log(place):
     def doubled(factor):
         return f"""db:table("t"):map_values(function(row) return row.id * {factor} end):to_sqlite {{
             file = "out.db", table = "t", key = "id", value = "n", create = true }}"""
@@ -113,8 +107,7 @@ def a_diff_and_a_repair_take_the_log(place):
     job.check_no_reread()
 
 
-@test
-def a_snapshot_that_waits_says_why_and_can_be_stopped(place):
+def test_a_snapshot_that_waits_says_why_and_can_be_stopped(place):
     with Logical() as server:
         db = Database(TABLES, server)
         job = Follower(place, db, mirror("t"))

@@ -1,6 +1,6 @@
 """A followed table as a release left it."""
 from followed import Database, Logical
-from released import LAST, Job, add_tests
+from released import LAST, Job, tests_of
 
 
 class PostgresTables(Job):
@@ -24,4 +24,4 @@ class PostgresTables(Job):
         return [*range(1, 6 + LAST), *range(-LAST, 0)]
 
 
-add_tests(PostgresTables)
+test_a_released_data_directory_goes_on = tests_of(PostgresTables)

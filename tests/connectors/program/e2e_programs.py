@@ -5,7 +5,7 @@ import signal
 
 import jobs
 import oracle
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 LOOP = """#!/bin/sh
 echo "begin $$ $*"
@@ -51,8 +51,7 @@ def start(place):
     return running, begun(place)[-1]
 
 
-@test
-def a_program_beside_the_script_is_started_again(place):
+def test_a_program_beside_the_script_is_started_again(place):
     write_program(place, "#!/bin/sh\necho \"begin $$ $1\"\nprintf last\n", "jobs/receiver")
     job_of(place, "'./receiver', 'a b'", path="jobs/job.lua")
     running = place.start("run", "jobs/job.lua")
@@ -64,8 +63,7 @@ def a_program_beside_the_script_is_started_again(place):
     check_equal(end.err.count("has ended; restarting it"), 1, "how often it is said")
 
 
-@test
-def what_it_prints_at_its_end_counts_once(place):
+def test_what_it_prints_at_its_end_counts_once(place):
     write_program(place, LOOP.replace("echo", "trap 'echo bye; exit' TERM\necho", 1))
     job_of(place, "'./receiver'")
     for n in range(3):
@@ -76,8 +74,7 @@ def what_it_prints_at_its_end_counts_once(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_program_goes_when_its_job_is_killed(place):
+def test_a_program_goes_when_its_job_is_killed(place):
     write_program(place, DEAF)
     job_of(place, "'./receiver'")
     for n in range(3):
@@ -87,8 +84,7 @@ def a_program_goes_when_its_job_is_killed(place):
         check_equal(len(begun(place)), n + 1, "programs that began")
 
 
-@test
-def a_deaf_program_is_killed(place):
+def test_a_deaf_program_is_killed(place):
     write_program(place, DEAF)
     job_of(place, "'./receiver'")
     running, pid = start(place)
@@ -97,8 +93,7 @@ def a_deaf_program_is_killed(place):
     check(not is_alive(pid), "it still runs")
 
 
-@test
-def a_second_signal_does_not_wait_for_it(place):
+def test_a_second_signal_does_not_wait_for_it(place):
     write_program(place, DEAF)
     job_of(place, "'./receiver'")
     running, pid = start(place)
@@ -111,8 +106,7 @@ def a_second_signal_does_not_wait_for_it(place):
     wait_until(lambda: not is_alive(pid), "the program has ended")
 
 
-@test
-def a_flood_waits_in_its_pipe(place):
+def test_a_flood_waits_in_its_pipe(place):
     job_of(place, "'yes', 'a line of a flood'")
     running = place.start("run", "job.lua", program=DEBUG,
                           env={"TIDEMILL_TEST_UNREAD_BYTES": "300000"})
@@ -121,16 +115,14 @@ def a_flood_waits_in_its_pipe(place):
     check_equal(set(came(place).splitlines()), {b"a line of a flood"}, "lines")
 
 
-@test
-def a_full_disk_makes_it_wait(place):
+def test_a_full_disk_makes_it_wait(place):
     job_of(place, "'seq', 20000")
     end = jobs.run_once(place, program=DEBUG, env={"TIDEMILL_FAILPOINT": "received_write:enospc@1"})
     end.exits(0).says("No space left on device; waiting")
     check_equal(came(place), b"".join(b"%d\n" % n for n in range(1, 20001)), "lines")
 
 
-@test
-def once_fails_with_the_program_after_its_lines(place):
+def test_once_fails_with_the_program_after_its_lines(place):
     job_of(place, "'sh', '-c', 'echo one; echo why >&2; printf half; exit 3'")
     end = jobs.run_once(place).exits(1)
     end.says("exit 3': why\n", "has failed with exit code 3; what it had printed was processed")
@@ -138,8 +130,7 @@ def once_fails_with_the_program_after_its_lines(place):
     check_equal([x["record"] for x in jobs.letters_of(place)], [b"half"], "dead letters")
 
 
-@test
-def what_it_left_behind_ends_too(place):
+def test_what_it_left_behind_ends_too(place):
     """It has ended, but a program that it started has its pipe."""
     job_of(place, "'sh', '-c', 'sleep 1000 & echo begin $!'")
     jobs.run_once(place).exits(0).says("has ended, but its child processes are still running and get SIGTERM")
@@ -147,8 +138,7 @@ def what_it_left_behind_ends_too(place):
     wait_until(lambda: not is_alive(pid), "the other one has ended")
 
 
-@test
-def what_has_left_it_is_not_waited_for(place):
+def test_what_has_left_it_is_not_waited_for(place):
     """A daemon that has its pipe, in a session of its own."""
     write_program(place, """#!/bin/sh
 setsid sh -c 'touch left; exec sleep 1000' &
@@ -162,8 +152,7 @@ echo begin $!
     os.kill(pid, signal.SIGKILL)
 
 
-@test
-def a_changed_script_keeps_its_program(place):
+def test_a_changed_script_keeps_its_program(place):
     write_program(place, LOOP)
     job = job_of(place, "'./receiver', 'a'")
     running, pid = start(place)
@@ -188,8 +177,7 @@ def a_changed_script_keeps_its_program(place):
     running.signal(signal.SIGTERM).wait().exits(0).says_not("cannot open", "is lost")
 
 
-@test
-def the_tests_of_a_reload_run_while_a_program_ends_again_and_again(place):
+def test_the_tests_of_a_reload_run_while_a_program_ends_again_and_again(place):
     """Both are children of the job, and two threads wait for them."""
     write_program(place, "#!/bin/sh\necho begin $$\n")
     job = job_of(place, "'./receiver'")
@@ -204,8 +192,7 @@ def the_tests_of_a_reload_run_while_a_program_ends_again_and_again(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def looking_at_a_script_starts_nothing(place):
+def test_looking_at_a_script_starts_nothing(place):
     write_program(place, "#!/bin/sh\ntouch began\n")
     job_of(place, "'./receiver'")
     place.run("explain", "job.lua").exits(0)
@@ -214,16 +201,14 @@ def looking_at_a_script_starts_nothing(place):
     check(not os.path.exists(place / "began"), "the program began")
 
 
-@test
-def the_prompt_says_that_only_a_job_has_its_lines(place):
+def test_the_prompt_says_that_only_a_job_has_its_lines(place):
     entry = "job:program{'./receiver'}"
     place.run("repl", "-e", entry).exits(1).says("--allow os")
     end = place.run("repl", "--allow", "os", "-e", entry).exits(0)
     check(b"program gets records only while the job runs" in end.out, "it says {}", end.out)
 
 
-@test
-def only_a_job_that_may_starts_programs(place):
+def test_only_a_job_that_may_starts_programs(place):
     job = job_of(place, "'echo', 'a'")
     job.write_text(job.read_text().replace("allow = {'os'}, ", ""))
     jobs.run_once(place).exits(2).says(r'job.lua:3: program is not allowed in scripts; allow it with '

@@ -4,9 +4,11 @@ import random
 import signal
 import time
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 
 def job_of(place, rate, options="batch = '50ms'"):
@@ -21,8 +23,8 @@ def rows(place):
     return [json.loads(x) for x in oracle.part_bytes(place / "out").splitlines()]
 
 
-@test(each=(1, 4))
-def once_gives_all_rows_of_a_rate(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_once_gives_all_rows_of_a_rate(place, workers):
     job_of(place, "rows_per_second = 1000, rows = 100000",
            f"workers = {workers}, batch_bytes = '1MiB'")
     jobs.run_once(place).exits(0)
@@ -33,22 +35,20 @@ def once_gives_all_rows_of_a_rate(place, workers):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-@test
-def once_without_an_end_of_a_rate_is_refused(place):
+def test_once_without_an_end_of_a_rate_is_refused(place):
     job_of(place, "rows_per_second = 1000")
     jobs.run_once(place).exits(2).says("rate_stream at job.lua:3 never ends", "rows = N")
 
 
-@test
-def a_rate_steps_with_the_virtual_clock(place):
+def test_a_rate_steps_with_the_virtual_clock(place):
     job_of(place, "rows_per_second = 10, rows = 35", "batch = '1s'")
     jobs.run_once(place, "job.lua", "--clock", "virtual").exits(0)
     check_equal(rows(place), [{"time": 100 * n, "value": n} for n in range(35)], "rows")
     check_equal(len(list((place / "out").glob("part-*"))), 4, "epochs with rows")
 
 
-@test(each=(1, 4))
-def a_rate_goes_on_after_kills_with_what_was_due(place, workers):
+@pytest.mark.parametrize("workers", (1, 4))
+def test_a_rate_goes_on_after_kills_with_what_was_due(place, workers):
     job_of(place, "rows_per_second = 2000", f"batch = '20ms', workers = {workers}")
     chance = random.Random(workers)
     for _ in range(5):
@@ -67,8 +67,7 @@ def a_rate_goes_on_after_kills_with_what_was_due(place, workers):
     check(late < 60_000, "the last row is of {} ms ago: what was due meanwhile is missing", late)
 
 
-@test
-def a_jobs_test_gets_the_records_of_a_rate_by_time(place):
+def test_a_jobs_test_gets_the_records_of_a_rate_by_time(place):
     place.write("job.lua", """local mill = require 'tidemill'
 local job = mill.job('job')
 job:rate_stream{rows_per_second = 2}:map(function(e) return e.value end):print()

@@ -14,6 +14,7 @@ import http.client
 import itertools
 import json
 import os
+import shutil
 import subprocess
 import threading
 
@@ -24,7 +25,7 @@ import botocore.handlers
 
 import servers
 from harness import REPOSITORY, Skip, check, wait_until
-from servers import HOST, close_shared  # noqa: F401
+from servers import HOST
 
 KEY_ID, SECRET = "AKIDOFTHETESTS", "not/a+real=secret"
 
@@ -45,7 +46,7 @@ WEED = os.environ.get("TIDEMILL_TEST_SEAWEEDFS")
 
 @functools.cache
 def fetch_minio():
-    return subprocess.run([REPOSITORY / "tools/minio"], capture_output=True, text=True)
+    return subprocess.run([REPOSITORY / "tools/conda", "minio"], capture_output=True, text=True)
 
 
 class S3Server(servers.Server):
@@ -86,7 +87,7 @@ class S3Server(servers.Server):
 class Minio(S3Server):
     def __init__(self, region=None):
         """@param region: it then refuses requests that are signed for another"""
-        if fetch_minio().returncode != 0:
+        if not shutil.which("minio") and fetch_minio().returncode != 0:
             raise Skip(fetch_minio().stderr.strip())
         super().__init__(region)
         self.env = {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CALLHOME_ENABLE": "off",
@@ -94,7 +95,8 @@ class Minio(S3Server):
                     "MINIO_SITE_REGION": region or ""}
 
     def command(self):
-        return [fetch_minio().stdout.strip(), "server", "--address", f"{HOST}:{self.port}", "data"]
+        program = shutil.which("minio") or fetch_minio().stdout.strip() + "/bin/minio"
+        return [program, "server", "--address", f"{HOST}:{self.port}", "data"]
 
     def is_ready(self):
         with contextlib.closing(http.client.HTTPConnection(HOST, self.port)) as connection:

@@ -9,10 +9,12 @@ import ssl
 import threading
 import time
 
+import pytest
+
 from buckets import HOST, KEY_ID, SECRET, Bucket, Minio
 from certificates import Authority
-from harness import DEBUG, Skip, check, check_equal, test, wait_until
-from proxy import BUSY, CUT_ANSWER, ETAG, LOST_ANSWER, LOST_REQUEST, NO_MD5, SLOW, Proxy, error
+from harness import DEBUG, Skip, check, check_equal, wait_until
+from s3_proxy import BUSY, CUT_ANSWER, ETAG, LOST_ANSWER, LOST_REQUEST, NO_MD5, SLOW, Proxy, error
 from wrong_clock import Clock
 
 PROGRAM = str(pathlib.Path(DEBUG).parent / "tests/s3_client")
@@ -20,6 +22,8 @@ KEYS = ["a b", "day=2024-05-13/x", "a+b", "订单/一.json", "100%2F", "q?a&b#c"
         "tab\tand\nline", "${secret:AWS_SECRET_ACCESS_KEY}"]
 LARGE = random.Random(1).randbytes(9 * 2**20)
 OK, UNMET, DOWN, FAILED = "^MILL_OK $", "^S3_UNMET", "^MILL_EDOWN", "^MILL_EFAILED"
+
+pytestmark = pytest.mark.needs("debug", "s3_client")
 
 
 class Client:
@@ -43,8 +47,7 @@ class Client:
         return [entry[4] for entry in self.entries("list", prefix, **fields)]
 
 
-@test
-def client_keeps_any_key_as_it_is(place):
+def test_client_keeps_any_key_as_it_is(place):
     bucket = Bucket()
     s3 = Client(place, f"{bucket.url}/p q=+文/", bucket.env)
     bucket.put("p q=+文x", "beside the folder")
@@ -63,8 +66,7 @@ def client_keeps_any_key_as_it_is(place):
     check_equal(bucket.keys(), ["p q=+文x"], "what is left")
 
 
-@test
-def client_reads_ranges_of_one_version(place):
+def test_client_reads_ranges_of_one_version(place):
     bucket = Bucket()
     s3 = Client(place, bucket.url, bucket.env)
     for data in b"", b"abcdefgh":
@@ -80,8 +82,7 @@ def client_reads_ranges_of_one_version(place):
     s3("head", "none").says("^MILL_ENOENT s3://bucket-.*/none: there is no such object")
 
 
-@test
-def client_writes_on_conditions(place):
+def test_client_writes_on_conditions(place):
     bucket = Bucket()
     s3 = Client(place, bucket.url, bucket.env)
     etag = s3.entries("put", "k", body="one", if_absent=True)[0][2]
@@ -95,8 +96,8 @@ def client_writes_on_conditions(place):
         Client(place, bucket.url, proxy.env)("put", "gone", body="x", if_match=etag).says(UNMET)
 
 
-@test(each=(0, 8 * 2**20, 8 * 2**20 + 1))
-def client_uploads_a_file(place, size):
+@pytest.mark.parametrize("size", (0, 8 * 2**20, 8 * 2**20 + 1))
+def test_client_uploads_a_file(place, size):
     bucket = Bucket()
     s3 = Client(place, bucket.url, bucket.env)
     s3("upload", "a =+文", file=place.write("f", LARGE[:size]), label="mine", if_absent=True,
@@ -107,8 +108,8 @@ def client_uploads_a_file(place, size):
                 ("text/csv", size > 8 * 2**20, "mine"), "type, parts and label")
 
 
-@test(each=(0, 100, len(LARGE)))
-def client_writes_to_a_bucket_with_object_lock(place, size):
+@pytest.mark.parametrize("size", (0, 100, len(LARGE)))
+def test_client_writes_to_a_bucket_with_object_lock(place, size):
     """The proxy asks for the checksum as AWS does, and MinIO checks its value."""
     bucket = Bucket()
     with Proxy(bucket) as proxy:
@@ -119,8 +120,8 @@ def client_writes_to_a_bucket_with_object_lock(place, size):
     check(bucket.get("k") == LARGE[:size], "the bytes differ")
 
 
-@test(each=("KMS", "quota", "region"))
-def client_does_not_blame_the_wrong_right(place, case):
+@pytest.mark.parametrize("case", ("KMS", "quota", "region"))
+def test_client_does_not_blame_the_wrong_right(place, case):
     fault, cause = {
         "KMS": (error(403, "AccessDenied", "User: u is not authorized to perform: kms:Decrypt on"),
                 r"need the permission kms:Decrypt \("),
@@ -132,8 +133,7 @@ def client_does_not_blame_the_wrong_right(place, case):
         Client(place, bucket.url, proxy.env)("put", "k", body="x").says(FAILED, cause)
 
 
-@test
-def client_leaves_no_upload_open(place):
+def test_client_leaves_no_upload_open(place):
     bucket = Bucket()
     place.write("f", LARGE)
     with Proxy(bucket) as proxy:
@@ -159,8 +159,7 @@ def client_leaves_no_upload_open(place):
     check(bucket.get("p/a +文") == LARGE and not bucket.open_uploads(), "the upload is not whole")
 
 
-@test
-def client_names_what_a_person_must_mend(place):
+def test_client_names_what_a_person_must_mend(place):
     with Minio(region="eu-west-3") as server:
         bucket = Bucket(server)
         good = {**bucket.env, "AWS_REGION": "eu-west-3"}
@@ -184,8 +183,7 @@ def client_names_what_a_person_must_mend(place):
     Client(place, bucket.url, {})("get", "k").says("^MILL_EINVAL.*no credentials")
 
 
-@test
-def client_names_the_faults_of_a_server(place):
+def test_client_names_the_faults_of_a_server(place):
     bucket = Bucket()
     bucket.put("k", "abcdefgh")
     endless = (b"<ListBucketResult><IsTruncated>true</IsTruncated>"
@@ -208,8 +206,7 @@ def client_names_the_faults_of_a_server(place):
         Client(place, bucket.url, proxy.env, timeout_ms=1000)("get", "k").says(DOWN, "slow.* 1 s")
 
 
-@test
-def client_verifies_the_certificate(place):
+def test_client_verifies_the_certificate(place):
     bucket = Bucket()
     with Proxy(bucket, Authority(place).context("server", ssl.PROTOCOL_TLS_SERVER)) as proxy:
         Client(place, bucket.url, proxy.env)("list", "").says(FAILED, "certificate")
@@ -223,8 +220,7 @@ def session_of(bucket):
         RoleArn="arn:xxx:xxx:xxx:xxxx", RoleSessionName="tests")["Credentials"]
 
 
-@test
-def client_takes_secrets_before_variables(place):
+def test_client_takes_secrets_before_variables(place):
     bucket = Bucket()
     keys = session_of(bucket)
     env = {**bucket.env, "AWS_ACCESS_KEY_ID": keys["AccessKeyId"],
@@ -237,8 +233,7 @@ def client_takes_secrets_before_variables(place):
            secret_access_key="${secret:KEY}")("list", "").says(OK)
 
 
-@test
-def client_keeps_its_token_while_the_file_is_replaced(place):
+def test_client_keeps_its_token_while_the_file_is_replaced(place):
     bucket = Bucket()
     keys = session_of(bucket)
     token = place.write("token", keys["SessionToken"])
@@ -253,8 +248,7 @@ def client_keeps_its_token_while_the_file_is_replaced(place):
         s3("list", "").says("^MILL_EINVAL.*AWS_SESSION_TOKEN.*cannot read")
 
 
-@test
-def client_names_a_key_with_a_line_end(place):
+def test_client_names_a_key_with_a_line_end(place):
     bucket = Bucket()
     for name, value, what in (("AWS_ACCESS_KEY_ID", KEY_ID, "access key"),
                               ("AWS_SECRET_ACCESS_KEY", SECRET, "secret key"),
@@ -281,8 +275,7 @@ class Metadata(http.server.BaseHTTPRequestHandler):
     do_PUT = do_GET
 
 
-@test
-def client_asks_only_the_metadata_service_that_is_named(place):
+def test_client_asks_only_the_metadata_service_that_is_named(place):
     bucket = Bucket()
     keys = session_of(bucket)
     for key in "ab":

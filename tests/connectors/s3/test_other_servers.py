@@ -7,12 +7,14 @@ import signal
 import time
 from collections.abc import Callable
 
+import pytest
+
 from buckets import Bucket
-from harness import Place, check, check_equal, test, wait_until
-from proxy import FORBIDDEN, Answer, Handler, Proxy, error
-from reading import FETCH, Reader, lines
-from test_output import Job
-from test_source_faults import NUMBER, large
+from harness import Place, check, check_equal, wait_until
+from s3_proxy import FORBIDDEN, Answer, Handler, Proxy, error
+from s3_reading import FETCH, Reader, lines
+from test_s3_output import Job
+from test_s3_source_faults import NUMBER, large
 
 Ask = Callable[[], Answer]
 MARK = "out +=潮/.tidemill-mark/MARK"
@@ -27,8 +29,7 @@ def writes_mark(request: Handler) -> bool:
     return request.command == "PUT" and request.path.endswith("MARK")
 
 
-@test
-def output_goes_to_a_server_that_takes_only_bare_etags(place: Place) -> None:
+def test_output_goes_to_a_server_that_takes_only_bare_etags(place: Place) -> None:
     def as_ceph(request: Handler, ask: Ask) -> Answer:
         is_quoted = request.command == "PUT" and '"' in request.headers.get("If-Match", "")
         return refusal(412, "PreconditionFailed") if is_quoted else ask()
@@ -61,8 +62,8 @@ class R2:
         return ask()
 
 
-@test(each=["nil", '"1B"'])
-def output_writes_its_mark_once_a_second(place: Place, roll: str) -> None:
+@pytest.mark.parametrize("roll", ["nil", '"1B"'])
+def test_output_writes_its_mark_once_a_second(place: Place, roll: str) -> None:
     """An output that must catch up hurries, but only until the server objects."""
     job, as_r2 = Job(place), R2()
     job.write(f"roll = {roll}", "max_records_per_batch = 1")
@@ -76,8 +77,8 @@ def output_writes_its_mark_once_a_second(place: Place, roll: str) -> None:
     check(as_r2.too_soon <= (roll != "nil"), "{} writes came too soon", as_r2.too_soon)
 
 
-@test(each=["a short roll", "a large file"])
-def output_keeps_the_pace_of_its_mark_with(place: Place, what: str) -> None:
+@pytest.mark.parametrize("what", ["a short roll", "a large file"])
+def test_output_keeps_the_pace_of_its_mark_with(place: Place, what: str) -> None:
     job, as_r2 = Job(place, 'roll = "100ms"'), R2()
     with Proxy(job.bucket) as proxy:
         job.env, proxy.edit = proxy.env, as_r2
@@ -94,8 +95,7 @@ def output_keeps_the_pace_of_its_mark_with(place: Place, what: str) -> None:
     check_equal(as_r2.too_soon, 0, "writes that came too soon")
 
 
-@test
-def output_that_waits_for_its_turn_notices_another_writer(place: Place) -> None:
+def test_output_that_waits_for_its_turn_notices_another_writer(place: Place) -> None:
     def take_over(request: Handler, ask: Ask) -> Answer:
         answer = ask()
         if writes_mark(request) and request.headers["If-Match"]:
@@ -109,8 +109,7 @@ def output_that_waits_for_its_turn_notices_another_writer(place: Place) -> None:
     check_equal(job.parts(), [], "parts")
 
 
-@test
-def output_leaves_one_version_of_its_mark(place: Place) -> None:
+def test_output_leaves_one_version_of_its_mark(place: Place) -> None:
     def count_versions(key: str) -> int:
         found = job.bucket.client.list_object_versions(Bucket=job.bucket.name, Prefix=key)
         return sum(version["Key"] == key for version in found["Versions"])
@@ -132,8 +131,7 @@ def output_leaves_one_version_of_its_mark(place: Place) -> None:
     check_equal((count_versions(MARK), count_versions(MARK + "2")), (1, 2), "versions")
 
 
-@test
-def output_asks_once_for_versions_that_the_server_does_not_list(place: Place) -> None:
+def test_output_asks_once_for_versions_that_the_server_does_not_list(place: Place) -> None:
     """R2 gives each write the id of a version, but keeps none."""
     job = Job(place)
     job.bucket.client.put_bucket_versioning(Bucket=job.bucket.name,
@@ -146,8 +144,9 @@ def output_asks_once_for_versions_that_the_server_does_not_list(place: Place) ->
     check_equal(len(proxy.faults), 1, "listings of versions")
 
 
-@test(each=["unless asked", "and has no ranges", "always", "always, with another ETag"])
-def a_source_reads_objects_that_the_server_unpacks(place: Place, how: str) -> None:
+@pytest.mark.parametrize("how", [
+    "unless asked", "and has no ranges", "always", "always, with another ETag"])
+def test_a_source_reads_objects_that_the_server_unpacks(place: Place, how: str) -> None:
     def as_gcs(request: Handler, ask: Ask) -> Answer:
         data = stored.get(request.path.rpartition("/")[2])
         is_asked = "gzip" in request.headers.get("Accept-Encoding", "") and "always" not in how
@@ -178,8 +177,8 @@ def a_source_reads_objects_that_the_server_unpacks(place: Place, how: str) -> No
     check_equal(sorted(job.rows()), list(range(count)), "rows")
 
 
-@test(each=["stays", "is replaced"])
-def a_source_reads_an_object_that_is_listed_with_another_etag(place: Place, how: str) -> None:
+@pytest.mark.parametrize("how", ["stays", "is replaced"])
+def test_a_source_reads_an_object_that_is_listed_with_another_etag(place: Place, how: str) -> None:
     def as_gateway(request: Handler, ask: Ask) -> Answer:
         if how == "is replaced" and len(proxy.requests) == 2:
             bucket.put("in/a", large(10000))
@@ -197,8 +196,8 @@ def a_source_reads_an_object_that_is_listed_with_another_etag(place: Place, how:
     check_equal(job.rows(), list(range(first, first + 10000)), "rows")
 
 
-@test(each=["ThrottlingException", "KMS.ThrottlingException"])
-def a_source_waits_when_it_is_throttled_with_status_400(place: Place, code: str) -> None:
+@pytest.mark.parametrize("code", ["ThrottlingException", "KMS.ThrottlingException"])
+def test_a_source_waits_when_it_is_throttled_with_status_400(place: Place, code: str) -> None:
     bucket = Bucket()
     bucket.put("in/a", b"a\n")
     with Proxy(bucket) as proxy:

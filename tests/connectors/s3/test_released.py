@@ -1,15 +1,12 @@
 """What a release has noted of a bucket (tests/released). The bucket's name is stored, so each step
 has its own server."""
 import json
-import sys
 
 from buckets import Bucket, Store
-from harness import REPOSITORY
 
-sys.path.append(str(REPOSITORY / "tests/released"))
 
-import events  # noqa: E402
-from released import Job, add_tests  # noqa: E402
+import events
+from released import Job, tests_of
 
 
 class FromS3(Job):
@@ -24,4 +21,4 @@ class FromS3(Job):
             self.once("--set", f"endpoint={server.endpoint}", env=Bucket(server).env)
 
 
-add_tests(FromS3)
+test_a_released_data_directory_goes_on = tests_of(FromS3)

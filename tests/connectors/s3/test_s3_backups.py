@@ -12,10 +12,12 @@ import subprocess
 import threading
 import time
 
+import pytest
+
 import jobs
 from buckets import SECRET, Bucket, Store
-from harness import DEBUG, check, check_equal, test, wait_until
-from proxy import BUSY, CUT_ANSWER, ETAG, FORBIDDEN, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy
+from harness import DEBUG, check, check_equal, wait_until
+from s3_proxy import BUSY, CUT_ANSWER, ETAG, FORBIDDEN, LOST_ANSWER, LOST_REQUEST, SLOW, Proxy
 from services import Service
 
 JOB = """local mill = require "tidemill"
@@ -107,8 +109,7 @@ def tree(folder):
             if path.is_file() and path.name != "LOCK"}
 
 
-@test
-def backup_sends_only_what_is_new(place):
+def test_backup_sends_only_what_is_new(place):
     data = random.Random(1).randbytes(9 * MIB)
     with Vault(place) as v:
         place.write(LARGE, data[:8 * MIB])
@@ -127,8 +128,7 @@ def backup_sends_only_what_is_new(place):
         check((place / LARGE).read_bytes() == data[:8 * MIB], "it is not the older file")
 
 
-@test
-def backup_of_a_running_job_has_its_open_file(place):
+def test_backup_of_a_running_job_has_its_open_file(place):
     with Vault(place) as v:
         job = place.start("run", "job.lua")
         wait_until(lambda: place.run("stats", "job").code == 0, "the job has its data directory")
@@ -140,8 +140,7 @@ def backup_of_a_running_job_has_its_open_file(place):
         v.check_restore()
 
 
-@test
-def backup_has_the_beginning_of_files_that_grow_meanwhile(place):
+def test_backup_has_the_beginning_of_files_that_grow_meanwhile(place):
     def send(line):
         job.process.stdin.write(line)
         job.process.stdin.flush()
@@ -164,8 +163,7 @@ return job""")
         check_equal(list(v.bucket.objects("rows/part-").values()), [b"before\n"], "rows")
 
 
-@test
-def backup_is_not_called_damaged_when_another_server_answers(place):
+def test_backup_is_not_called_damaged_when_another_server_answers(place):
     with Vault(place) as v:
         v.back_up().exits(0)
         v.fail((200, b"<html>Down for maintenance</html>"), "GET " + LIST)
@@ -173,8 +171,7 @@ def backup_is_not_called_damaged_when_another_server_answers(place):
         v.verify().exits(1).says_not("damaged")
 
 
-@test
-def backup_to_another_kind_of_url_does_not_stay_on_this_disk(place):
+def test_backup_to_another_kind_of_url_does_not_stay_on_this_disk(place):
     with Vault(place) as v:
         for url in "s3a://b/p", "S3://b", "gs://b", "s3:/b":
             v.run("backup", "job", url).exits(2).says("s3://BUCKET/PREFIX")
@@ -183,8 +180,7 @@ def backup_to_another_kind_of_url_does_not_stay_on_this_disk(place):
         v.run("backup", "job", "--into", "gs://b").exits(0)
 
 
-@test
-def backup_frees_its_lease_at_a_signal(place):
+def test_backup_frees_its_lease_at_a_signal(place):
     """Else a backup after a reboot, or of the restored job, would wait for ten minutes."""
     with Vault(place) as v:
         with v.held_at("PUT " + SLAB, "backup", "job", v.url) as running:
@@ -192,8 +188,7 @@ def backup_frees_its_lease_at_a_signal(place):
         wait_until(lambda: list(v.bucket.objects().values()) == [b"free\n"], "it is free")
 
 
-@test
-def backup_keep_removes_only_what_is_its_own(place):
+def test_backup_keep_removes_only_what_is_its_own(place):
     with Vault(place) as v:
         v.back_up().exits(0)
         v.bucket.put(PREFIX + "notes", "text")
@@ -215,8 +210,7 @@ def backup_keep_removes_only_what_is_its_own(place):
         v.verify().exits(3).says("1 of 3 backups failed")
 
 
-@test
-def backup_damage_is_named_refused_and_fixed(place):
+def test_backup_damage_is_named_refused_and_fixed(place):
     with Vault(place) as v:
         place.write(LARGE, "good")
         v.back_up().exits(0)
@@ -240,8 +234,7 @@ def backup_damage_is_named_refused_and_fixed(place):
         v.run("restore", v.url, "job").exits(3).says("dead_letters", "the backup before it is")
 
 
-@test
-def backup_killed_at_each_write_leaves_whole_backups(place):
+def test_backup_killed_at_each_write_leaves_whole_backups(place):
     with Vault(place) as v:
         for count in itertools.count():
             v.back_up("--keep", 1).exits(0).says_not("waiting")
@@ -255,8 +248,8 @@ def backup_killed_at_each_write_leaves_whole_backups(place):
         v.check_restore()
 
 
-@test(each=("SIGINT", "SIGKILL"))
-def backup_and_restore_end_at_a_signal_while_the_server_is_silent(place, name):
+@pytest.mark.parametrize("name", ("SIGINT", "SIGKILL"))
+def test_backup_and_restore_end_at_a_signal_while_the_server_is_silent(place, name):
     def interrupt(pattern, *words):
         with v.held_at(pattern, *words, after=2) as running:
             running.signal(signal.Signals[name]).wait(may_die=True).exits(-signal.Signals[name])
@@ -276,8 +269,8 @@ def backup_and_restore_end_at_a_signal_while_the_server_is_silent(place, name):
         v.run("restore", v.url, "job").exits(0).says("replaced-")
 
 
-@test(each=("503", LOST_REQUEST, LOST_ANSWER, CUT_ANSWER))
-def backup_and_restore_bear_a_fault_at_each_second_request(place, fault):
+@pytest.mark.parametrize("fault", ("503", LOST_REQUEST, LOST_ANSWER, CUT_ANSWER))
+def test_backup_and_restore_bear_a_fault_at_each_second_request(place, fault):
     with Vault(place) as v:
         v.back_up().exits(0)
         v.work()
@@ -288,8 +281,7 @@ def backup_and_restore_bear_a_fault_at_each_second_request(place, fault):
         v.check_restore()
 
 
-@test
-def backup_goes_on_after_a_kill_of_the_server(place):
+def test_backup_goes_on_after_a_kill_of_the_server(place):
     with Store() as server, Vault(place, server) as v:
         with v.held_at("PUT " + SLAB, "backup", "job", v.url, "--verify", after=2) as running:
             server.kill()
@@ -299,8 +291,8 @@ def backup_goes_on_after_a_kill_of_the_server(place):
         v.check_restore()
 
 
-@test(each=(".tidemill/job", "copy/job"))
-def backup_waits_for_another_of(place, data):
+@pytest.mark.parametrize("data", (".tidemill/job", "copy/job"))
+def test_backup_waits_for_another_of(place, data):
     with Vault(place) as v:
         shutil.copytree(place / ".tidemill", place / "copy")
         v.work()
@@ -312,8 +304,7 @@ def backup_waits_for_another_of(place, data):
         check_equal(v.verify().exits(0).err.count("is sound"), 2, "backups")
 
 
-@test
-def backup_that_lost_its_lease_lists_nothing(place):
+def test_backup_that_lost_its_lease_lists_nothing(place):
     with Vault(place) as v:
         shutil.copytree(place / ".tidemill", place / "copy")
         v.work()
@@ -324,8 +315,7 @@ def backup_that_lost_its_lease_lists_nothing(place):
         v.verify().exits(0)
 
 
-@test
-def backup_takes_another_name_and_restore_notices_a_removal(place):
+def test_backup_takes_another_name_and_restore_notices_a_removal(place):
     with Vault(place) as v:
         with v.held_at("PUT " + LIST, "backup", "job", v.url) as running:
             taken = PREFIX + v.requests[-1].rpartition("/")[2]
@@ -339,8 +329,7 @@ def backup_takes_another_name_and_restore_notices_a_removal(place):
         running.wait().exits(1).says("removed while it was read").says_not("missing")
 
 
-@test
-def backup_names_what_is_wrong(place):
+def test_backup_names_what_is_wrong(place):
     with Vault(place) as v:
         one = v.url + "job-20200101T000000Z"
         for code, text, *words in (
@@ -368,8 +357,7 @@ def backup_names_what_is_wrong(place):
         v.run("backup", "--verify", v.url, hooks=full).exits(1).says("set TMPDIR")
 
 
-@test
-def backup_and_restore_show_progress_on_a_terminal(place):
+def test_backup_and_restore_show_progress_on_a_terminal(place):
     with Vault(place) as v:
         for step, *words in ("sending", "backup", "job", v.url), ("fetch", "restore", v.url, "job"):
             v.env["TERM"] = "xterm"
@@ -382,8 +370,7 @@ def backup_and_restore_show_progress_on_a_terminal(place):
             check(re.search(step + r"\w*: 0 of 0 MiB", shown), "it shows {!r}", shown)
 
 
-@test
-def backup_by_root_uses_its_key_file_and_leaves_no_files_of_its_own(place):
+def test_backup_by_root_uses_its_key_file_and_leaves_no_files_of_its_own(place):
     bucket, s = Bucket(), Service(place, is_strangers=True)
     s.put("a")
     s.begin("--once").wait().exits(0)

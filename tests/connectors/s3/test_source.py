@@ -4,12 +4,14 @@ import gzip
 import lzma
 import re
 
+import pytest
+
 import oracle
 from buckets import Bucket
 from control import wait_for_job
-from harness import DEBUG, check, check_equal, test, wait_until
-from proxy import BUSY, SLOW, Proxy
-from reading import FETCH, Reader, lines
+from harness import DEBUG, check, check_equal, wait_until
+from s3_proxy import BUSY, SLOW, Proxy
+from s3_reading import FETCH, Reader, lines
 
 ORIGIN = (':map(function(e) local o = mill.origin() '
           'return { e, o.file:match("in/.*"), o.offset, o.line } end)')
@@ -50,8 +52,8 @@ def reader(place, objects, *how, **named):
     return bucket, Reader(place, bucket.url, bucket.env, *how, **named)
 
 
-@test(each=FOLDERS)
-def a_source_gives_the_batches_of_a_folder(place, name):
+@pytest.mark.parametrize("name", FOLDERS)
+def test_a_source_gives_the_batches_of_a_folder(place, name):
     options, files = FOLDERS[name]
     options += ', order = "name"'
     _, job = reader(place, files, options, ORIGIN)
@@ -71,8 +73,7 @@ def a_source_gives_the_batches_of_a_folder(place, name):
     job.command("diff", "job").exits(0)
 
 
-@test
-def a_source_reads_odd_keys_and_no_hidden_ones(place):
+def test_a_source_reads_odd_keys_and_no_hidden_ones(place):
     keys = ["a b", "a+b", "a%20b", "day=2024-05-13/国家=中国/1", "a..b", "x&<y>?#", "_c=1/a",
             "/".join(["k" * 200] * 4)]
     hidden = [".tidemill-mark/mark", "_temporary/0/a", "d/_SUCCESS", "d/a.tmp"]
@@ -85,8 +86,7 @@ def a_source_reads_odd_keys_and_no_hidden_ones(place):
         check_equal(sorted(job.rows()), [[k, f"{bucket.url}/in/{k}"] for k in sorted(keys)], "rows")
 
 
-@test
-def a_source_chooses_objects_by_pattern(place):
+def test_a_source_chooses_objects_by_pattern(place):
     keys = ["d=1/a.log", "d=1/b.txt", "e=1/a.log"]
     _, job = reader(place, {k: lines(k) for k in keys}, 'format = "text", files = "d=*/*.log"')
     job.once().exits(0)
@@ -96,17 +96,16 @@ def a_source_chooses_objects_by_pattern(place):
 DEEP = ["d=1/a.log", "d=1/x/a.log", "d=1/x/y/a.log", "e/a.log"]
 
 
-@test(each=[("recursive = true", DEEP), ('files = "d=*/**/*.log"', DEEP[:3]),
-            ('files = {"**/y/*", "e/**"}', DEEP[2:])])
-def two_stars_stand_for_any_number_of_folders(place, case):
+@pytest.mark.parametrize("case", [("recursive = true", DEEP), ('files = "d=*/**/*.log"', DEEP[:3]),
+                                  ('files = {"**/y/*", "e/**"}', DEEP[2:])])
+def test_two_stars_stand_for_any_number_of_folders(place, case):
     options, wanted = case
     _, job = reader(place, {k: lines(k) for k in DEEP}, f'format = "text", {options}')
     job.once().exits(0)
     check_equal(sorted(job.rows()), wanted, "rows")
 
 
-@test
-def a_source_reads_keys_in_any_order_and_fetches_each_once(place):
+def test_a_source_reads_keys_in_any_order_and_fetches_each_once(place):
     bucket = Bucket()
     with Proxy(bucket) as proxy:
         job = Reader(place, bucket.url, proxy.env)
@@ -121,8 +120,8 @@ def a_source_reads_keys_in_any_order_and_fetches_each_once(place):
         check_equal(sum(bool(re.search(FETCH, line)) for line in proxy.requests), 3, "fetches")
 
 
-@test(each=["machine", "virtual"])
-def a_source_can_leave_out_what_was_there(place, clock):
+@pytest.mark.parametrize("clock", ["machine", "virtual"])
+def test_a_source_can_leave_out_what_was_there(place, clock):
     bucket, job = reader(place, {"old": b"old\n"}, 'format = "text", new_files_only = true')
     job.once("--clock", clock).exits(0)
     bucket.put("in/new", b"new\n")
@@ -130,8 +129,7 @@ def a_source_can_leave_out_what_was_there(place, clock):
     check_equal(job.rows(), ["new"], "rows")
 
 
-@test
-def a_source_takes_as_new_what_came_before_its_first_listing(place):
+def test_a_source_takes_as_new_what_came_before_its_first_listing(place):
     bucket = Bucket()
     bucket.put("in/old", b"old\n")
     with Proxy(bucket) as proxy:
@@ -145,8 +143,7 @@ def a_source_takes_as_new_what_came_before_its_first_listing(place):
         check_equal(job.rows(), ["new"], "rows")
 
 
-@test
-def a_source_says_that_it_reads_what_was_left_out(place):
+def test_a_source_says_that_it_reads_what_was_left_out(place):
     bucket, job = reader(place, {"a": b"old\n"}, 'format = "text", new_files_only = true')
     job.once().exits(0)
     bucket.put("in/a", b"old\nnew\n")
@@ -156,8 +153,7 @@ def a_source_says_that_it_reads_what_was_left_out(place):
     check_equal(job.rows(), ["old", "new", "last"], "rows")
 
 
-@test
-def a_source_keeps_no_copy_of_an_object_without_text(place):
+def test_a_source_keeps_no_copy_of_an_object_without_text(place):
     bucket = Bucket()
     bucket.put("in/a.zip", MIXED["7.zip"])
     bucket.put("in/b", b"b\n")
@@ -169,8 +165,7 @@ def a_source_keeps_no_copy_of_an_object_without_text(place):
         wait_until(lambda: len(job.copies()) == 1, "the first copy is removed")
 
 
-@test
-def a_source_fetches_the_same_bytes_with_another_etag_once(place):
+def test_a_source_fetches_the_same_bytes_with_another_etag_once(place):
     bucket = Bucket()
     bucket.put("in/a", b"a\n")
     with Proxy(bucket) as proxy:
@@ -187,8 +182,8 @@ def a_source_fetches_the_same_bytes_with_another_etag_once(place):
         check_equal(sum(bool(re.search(FETCH, line)) for line in proxy.requests), 2, "fetches")
 
 
-@test(each=["plain", "packed"])
-def a_source_reads_on_only_if_an_object_has_grown(place, kind):
+@pytest.mark.parametrize("kind", ["plain", "packed"])
+def test_a_source_reads_on_only_if_an_object_has_grown(place, kind):
     pack = bytes if kind == "plain" else gzip.compress
     old = [str(n) for n in range(30000)]
     first, second = pack(lines(*old)), pack(b"more\n")
@@ -204,16 +199,14 @@ def a_source_reads_on_only_if_an_object_has_grown(place, kind):
     check_equal(job.rows(), old + ["more"] + other, "rows")
 
 
-@test
-def a_source_names_the_object_of_a_dead_letter(place):
+def test_a_source_names_the_object_of_a_dead_letter(place):
     bucket, job = reader(place, {"a b": b'{"a":1}\n{oops\n{"a":2}\n'}, 'format = "json"')
     job.once().says(re.escape(f"{bucket.url}/in/a b") + "(:|, line )2")
     [letter] = oracle.dead_letters(place / ".tidemill/job")
     check_equal((letter["partition"], letter["offset"]), (f"{bucket.url}/in/a b".encode(), 8), "at")
 
 
-@test
-def a_source_skips_an_object_that_it_refuses(place):
+def test_a_source_skips_an_object_that_it_refuses(place):
     bucket, job = reader(place, {"a": b"x,z\n1,2\n", "b": b"id,y\n1,2\n"}, 'format = "csv"',
                          ":map(function(e) return { e.id, e.y } end)")
     job.once().exits(3).says(f"--skip-file {bucket.url}/in/a")
@@ -222,16 +215,14 @@ def a_source_skips_an_object_that_it_refuses(place):
     check_equal(job.rows(), [["1", "2"]], "rows")
 
 
-@test
-def a_source_says_why_an_override_is_refused(place):
+def test_a_source_says_why_an_override_is_refused(place):
     bucket, job = reader(place, {"a": b"a\n"})
     job.once().exits(0)
     job.once("--reread", f"{bucket.url}/in/a").exits(2).says("copy it to a new key")
     job.once("--skip-file", f"{bucket.url}/other/a").exits(2).says("no source .* reads")
 
 
-@test
-def a_source_holds_the_watermark_for_unread_objects(place):
+def test_a_source_holds_the_watermark_for_unread_objects(place):
     _, job = reader(place, {"a": lines(1000, 90000), "b": lines(2000, 91000)},
                     'format = "text", max_records_per_batch = 1',
                     ':event_time(function(t) return 1.7e12 + t end, { max_delay = "1s" })'
@@ -240,8 +231,7 @@ def a_source_holds_the_watermark_for_unread_objects(place):
     check_equal([row[1] for row in job.rows()], [2, 2], "counts")
 
 
-@test
-def a_source_goes_on_through_reloads(place):
+def test_a_source_goes_on_through_reloads(place):
     wanted = [str(n) for n in range(400)]
     slowly = 'format = "text", max_records_per_batch = 1'
     bucket, job = reader(place, {"a": lines(*wanted[:390]), "b": lines(*wanted[390:])}, slowly)
@@ -261,8 +251,8 @@ def a_source_goes_on_through_reloads(place):
     check_equal((job.rows(), job.copies()), (wanted, []), "rows and copies")
 
 
-@test(each=["stopped", "running"])
-def a_source_gives_its_past_again(place, how):
+@pytest.mark.parametrize("how", ["stopped", "running"])
+def test_a_source_gives_its_past_again(place, how):
     steps = (':map_to_pair(function(n) return "k", n * mill.arg("factor", 1) end)'
              ':update_state_by_key(function(new, sum) sum = sum or 0 '
              'for _, n in ipairs(new) do sum = sum + n end return sum end):named("sums")')
@@ -287,8 +277,7 @@ def a_source_gives_its_past_again(place, how):
         job.command("diff", "job").says("in/c was removed or replaced after the job had read it")
 
 
-@test
-def a_source_works_at_the_prompt_and_in_tests(place):
+def test_a_source_works_at_the_prompt_and_in_tests(place):
     bucket, job = reader(place, {"a": b"first\n"}, more='''
 job:test("t", function(t) t:input("x") t:advance("50ms") t:expect { "x" } end)''')
     shown = job.command("repl", "-e", f'job:text_file_stream("{bucket.url}/in")').exits(0).out

@@ -7,8 +7,10 @@ import re
 import threading
 import urllib.parse
 
-from harness import SLOW, check, check_equal, test
-from reading import Reader
+import pytest
+
+from harness import SLOW, check, check_equal
+from s3_reading import Reader
 from servers import HOST
 
 LINE = 64
@@ -68,8 +70,7 @@ class Mock(http.server.ThreadingHTTPServer):
         self.server_close()
 
 
-@test
-def a_source_reads_the_objects_of_many_pages(place):
+def test_a_source_reads_the_objects_of_many_pages(place):
     count = 100000 if SLOW else 3000
     with Mock(count, LINE) as mock:
         job = Reader(place, "s3://mock", mock.env, steps=":map(function(n) return tonumber(n) end)")
@@ -79,8 +80,8 @@ def a_source_reads_the_objects_of_many_pages(place):
             check_equal(mock.pages, run * count // 1000, "pages that were sent")
 
 
-@test(slow=True)
-def a_source_does_not_keep_an_object_in_memory(place):
+@pytest.mark.slow
+def test_a_source_does_not_keep_an_object_in_memory(place):
     with Mock(1, 2 ** 30) as mock:
         job = Reader(place, "s3://mock", mock.env, steps=":count()")
         running = job.start()
@@ -93,7 +94,6 @@ def a_source_does_not_keep_an_object_in_memory(place):
         check(peak < 128 * 1024, "it took {} KiB", peak)
 
 
-@test
-def a_source_does_not_fill_the_disk(place):
+def test_a_source_does_not_fill_the_disk(place):
     with Mock(1, 2 ** 50) as mock:
         Reader(place, "s3://mock", mock.env).start().wait_for_text("no room for its copy")

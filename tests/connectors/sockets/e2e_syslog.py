@@ -7,16 +7,17 @@ import socket
 import subprocess
 import time
 
+import pytest
+
 import inlet
 import jobs
 import syslog_headers
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 URL = "'syslog://127.0.0.1:0'"
 
 
-@test
-def syslog_reads_both_forms_over_udp_and_tcp(place):
+def test_syslog_reads_both_forms_over_udp_and_tcp(place):
     inlet.write(place, f"listen({URL}, {{zone = 'Asia/Tokyo'}})")
     running, begin = inlet.start(place), time.time() - 2
     ways = [f"{form} {way}" for form in ("--rfc3164", "--rfc5424")
@@ -36,8 +37,7 @@ def syslog_reads_both_forms_over_udp_and_tcp(place):
         check(begin <= row["time"] / 1000 <= time.time(), "a wrong time: {}", row)
 
 
-@test
-def syslog_reports_what_it_cannot_take_as_it_is(place):
+def test_syslog_reports_what_it_cannot_take_as_it_is(place):
     inlet.write(place, f"listen({URL}, {{token = 'key', clients = 1}})")
     running = inlet.start(place)
     address = ("127.0.0.1", running.port)
@@ -51,8 +51,7 @@ def syslog_reports_what_it_cannot_take_as_it_is(place):
     check_equal([letter["record"] for letter in jobs.letters_of(place)], [b"half"], "dead letters")
 
 
-@test
-def syslog_takes_sizes_before_messages_without_a_priority(place):
+def test_syslog_takes_sizes_before_messages_without_a_priority(place):
     inlet.write(place, f"listen({URL})")
     running, texts = inlet.start(place), ["two\nlines", "404 not found", "last"]
     with socket.create_connection(("127.0.0.1", running.port)) as client:
@@ -61,8 +60,7 @@ def syslog_takes_sizes_before_messages_without_a_priority(place):
     check_equal([row["message"] for row in inlet.rows(place)], texts, "messages")
 
 
-@test
-def syslog_takes_no_header_from_the_text_of_a_program(place):
+def test_syslog_takes_no_header_from_the_text_of_a_program(place):
     inlet.write(place, f"listen({URL})")
     running, begin = inlet.start(place), time.time() - 2
     texts = [f"2024-05-13 10:00:00{rest} started" for rest in (",123 shop", " INFO", " - shop -")]
@@ -76,14 +74,13 @@ def syslog_takes_no_header_from_the_text_of_a_program(place):
     check_equal([top.get("host"), top.get("app")], [None, "top"], "before a percent sign")
 
 
-@test
-def syslog_refuses_a_token_that_looks_like_a_size(place):
+def test_syslog_refuses_a_token_that_looks_like_a_size(place):
     inlet.write(place, f"listen({URL}, {{token = mill.secret('T')}})")
     place.run("run", "--once", "job.lua", env={"T": "1234"}).exits(2).says("add a letter")
 
 
-@test(slow=True)
-def syslog_counts_the_datagrams_that_the_kernel_drops(place):
+@pytest.mark.slow
+def test_syslog_counts_the_datagrams_that_the_kernel_drops(place):
     inlet.write(place, f"listen({URL}):map(function() return 1 end)")
     running = inlet.start(place).signal(signal.SIGSTOP)
     with socket.socket(type=socket.SOCK_DGRAM) as client:
@@ -95,8 +92,7 @@ def syslog_counts_the_datagrams_that_the_kernel_drops(place):
     check_equal(len(inlet.rows(place)) + lost, 1000, "messages")
 
 
-@test
-def syslog_reads_the_headers_of_devices(place):
+def test_syslog_reads_the_headers_of_devices(place):
     inlet.write(place, f"listen({URL}, {{zone = '{syslog_headers.ZONE}'}})")
     running, messages = inlet.start(place), list(syslog_headers.messages())
     with socket.create_connection(("127.0.0.1", running.port)) as client:

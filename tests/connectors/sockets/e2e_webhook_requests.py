@@ -9,7 +9,7 @@ import urllib.parse
 
 import inlet
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from test_webhooks import URL, post
 
 FORM = "application/x-www-form-urlencoded"
@@ -37,8 +37,7 @@ def stored(place):
     return b"".join(path.read_bytes() for path in jobs.data_of(place).rglob("*") if path.is_file())
 
 
-@test
-def headers_and_query_survive_a_kill_without_the_credentials(place):
+def test_headers_and_query_survive_a_kill_without_the_credentials(place):
     token = "open/sesame+1"
     inlet.write(place, f"listen({URL}, {{token = mill.secret('T')}}){ORIGIN}")
     running = place.start("run", "--clock", "manual", "job.lua", env={"T": token})
@@ -64,8 +63,7 @@ def headers_and_query_survive_a_kill_without_the_credentials(place):
     check_equal([letter["request"] for letter in letters], [request], "requests of dead letters")
 
 
-@test(sample=0)
-def each_record_has_its_own_request_among_many_large_ones(place):
+def test_each_record_has_its_own_request_among_many_large_ones(place):
     inlet.write(place, f"listen({URL}, {{format = 'text'}}):flat_map(mill.words):map(function(w) "
                        "return {w, mill.origin().query.n, #mill.origin().headers.pad} end)")
     running = place.start("run", "--clock", "manual", "job.lua")
@@ -79,8 +77,7 @@ def each_record_has_its_own_request_among_many_large_ones(place):
                                     for _ in range(3)], "rows")
 
 
-@test(sample=0)
-def headers_are_kept_once_a_script_asks_and_a_reload_is_tried_with_them(place):
+def test_headers_are_kept_once_a_script_asks_and_a_reload_is_tried_with_them(place):
     inlet.write(place, f"listen({URL})")
     running = inlet.start(place)
 
@@ -101,8 +98,7 @@ def headers_are_kept_once_a_script_asks_and_a_reload_is_tried_with_them(place):
     check_equal(inlet.rows(place), [{"n": 1}, "event2", "EVENT3"], "rows")
 
 
-@test(sample=0)
-def a_test_gives_each_line_its_request_in_each_batch(place):
+def test_a_test_gives_each_line_its_request_in_each_batch(place):
     place.write("job.lua", f"""local mill = require "tidemill"
         local job = mill.job("job")
         job:listen({URL}, {{format = "text"}})
@@ -119,8 +115,7 @@ def a_test_gives_each_line_its_request_in_each_batch(place):
     place.run("test", "job.lua").exits(0)
 
 
-@test(sample=0)
-def a_body_may_be_gzip_up_to_the_limit(place):
+def test_a_body_may_be_gzip_up_to_the_limit(place):
     inlet.write(place, f"listen({URL}):map(function(e) return e.n end)")
     running = inlet.start(place)
     one, full = gzip.compress(b'{"n":1}'), b'{"n":3}'.ljust(16 << 20)
@@ -132,8 +127,7 @@ def a_body_may_be_gzip_up_to_the_limit(place):
     check_equal(inlet.rows(place), [1, 2, 3], "rows")
 
 
-@test(sample=0)
-def a_form_is_a_record(place):
+def test_a_form_is_a_record(place):
     inlet.write(place, f"listen({URL})")
     running = inlet.start(place)
     fields = {"text": 'søen "x"\n& more', "a b": "", "to": ["1", "2"]}
@@ -155,8 +149,7 @@ def a_form_is_a_record(place):
                                     {"f": "l1\r\nl2", "g": ""}], "rows")
 
 
-@test(sample=0)
-def a_form_is_in_the_encoding_of_its_source(place):
+def test_a_form_is_in_the_encoding_of_its_source(place):
     inlet.write(place, f"listen({URL}, {{encoding = 'latin1'}})")
     running = inlet.start(place)
     check_equal(post(running, b"s%F8=\xe9", Content_Type=FORM), 200, "the status")
@@ -164,8 +157,7 @@ def a_form_is_in_the_encoding_of_its_source(place):
     check_equal(inlet.rows(place), [{"sø": "é"}], "rows")
 
 
-@test(sample=0)
-def only_a_body_with_its_signature_counts(place):
+def test_only_a_body_with_its_signature_counts(place):
     secret = "It's a secret"
     inlet.write(place, f"listen({URL}, {{signature = {{header = 'X-Sig', "
                        f"secret = mill.secret('S')}}}}){ORIGIN}")
@@ -193,8 +185,7 @@ def only_a_body_with_its_signature_counts(place):
     check(secret.encode() not in stored(place), "the secret is kept")
 
 
-@test(sample=0)
-def a_byte_order_mark_a_whole_url_and_a_half_closed_connection_are_taken(place):
+def test_a_byte_order_mark_a_whole_url_and_a_half_closed_connection_are_taken(place):
     inlet.write(place, f"listen({URL}):map(function(e) return e.n end)")
     running = inlet.start(place)
     answers = [exchange(running, raw(b'\xef\xbb\xbf{"n":1}')),

@@ -5,8 +5,10 @@ import json
 import time
 import urllib.request
 
+import pytest
+
 import inlet
-from harness import Place, Running, check_equal, test
+from harness import Place, Running, check_equal
 from test_webhooks import URL, post
 
 KEY = bytes(range(32))  # with a NUL
@@ -37,8 +39,8 @@ def start(place: Place, options: str, secret: str = SECRET) -> Running:
     return inlet.start(place, env={"S": secret})
 
 
-@test(each=SCHEMES)
-def only_a_fresh_signature_of_time_and_body_counts(place: Place, scheme: str) -> None:
+@pytest.mark.parametrize("scheme", SCHEMES)
+def test_only_a_fresh_signature_of_time_and_body_counts(place: Place, scheme: str) -> None:
     running, sign = start(place, f"scheme = '{scheme}'"), SCHEMES[scheme]
     body, now = '{"n":1}', int(time.time())
     good, old = sign(body, now), sign(body, now - 400)
@@ -54,8 +56,7 @@ def only_a_fresh_signature_of_time_and_body_counts(place: Place, scheme: str) ->
     check_equal(inlet.rows(place), [{"n": 1}] * 3, "rows")
 
 
-@test(sample=0)
-def a_signature_may_have_other_headers_and_another_age(place: Place) -> None:
+def test_a_signature_may_have_other_headers_and_another_age(place: Place) -> None:
     running = start(place, "scheme = 'standard', header = 'Svix-Signature', max_age = '1h'",
                     SECRET.removeprefix("whsec_").rstrip("="))
     statuses = [post(running, "{}", **{name.replace("webhook", "svix"): value for name, value
@@ -67,8 +68,8 @@ def a_signature_may_have_other_headers_and_another_age(place: Place) -> None:
         "must be base64").says_not("sesame")
 
 
-@test(each=["", "header = 'Stripe-Signature'"], sample=0)
-def a_signature_of_another_scheme_names_the_option(place: Place, options: str) -> None:
+@pytest.mark.parametrize("options", ["", "header = 'Stripe-Signature'"])
+def test_a_signature_of_another_scheme_names_the_option(place: Place, options: str) -> None:
     running = start(place, options)
     check_equal({post(running, "{}", **sign("{}", int(time.time()))) for sign in SCHEMES.values()},
                 {401}, "statuses")
@@ -76,8 +77,7 @@ def a_signature_of_another_scheme_names_the_option(place: Place, options: str) -
         "same secret")
 
 
-@test(sample=0)
-def the_challenge_of_slack_is_answered_and_is_no_record(place: Place) -> None:
+def test_the_challenge_of_slack_is_answered_and_is_no_record(place: Place) -> None:
     running = start(place, "scheme = 'slack'")
 
     def ask(body: str) -> bytes:

@@ -6,7 +6,9 @@ import sqlite3
 import subprocess
 import urllib.request
 
-from harness import check, check_equal, test, wait_until
+import pytest
+
+from harness import check, check_equal, wait_until
 from services import NOBODY, Service
 from test_service import http_port
 
@@ -17,8 +19,8 @@ return job
 """
 
 
-@test(each=[0o007, 0o022, 0o077])
-def a_new_database_follows_the_umask(place, umask):
+@pytest.mark.parametrize("umask", [0o007, 0o022, 0o077])
+def test_a_new_database_follows_the_umask(place, umask):
     place.write("job.lua", SCRIPT)
     place.write("in/1", "a\n")
     place.run("run", "--once", "job.lua", umask=umask).exits(0)
@@ -29,8 +31,7 @@ def a_new_database_follows_the_umask(place, umask):
     check_equal(oct((place / "shop.db").stat().st_mode & 0o777), oct(0o604), "the mode, later")
 
 
-@test(sample=0)
-def files_that_a_reader_has_left_are_named_with_their_chown(place):
+def test_files_that_a_reader_has_left_are_named_with_their_chown(place):
     s = Service(place, script=SCRIPT, is_strangers=True)
     s.put("a")
     s.begin("--once").wait().exits(0)

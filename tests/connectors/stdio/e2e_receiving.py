@@ -6,10 +6,12 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 
 def copy_stdin(place, options=""):
@@ -36,8 +38,7 @@ def feed(running, data):
     running.process.stdin.flush()
 
 
-@test
-def a_million_lines_are_counted(place):
+def test_a_million_lines_are_counted(place):
     place.write("job.lua", "local mill = require 'tidemill'\nlocal job = mill.job('job')\n"
                            "job:stdin():count():print()\nreturn job\n")
     numbers = subprocess.Popen(["seq", "1", "1000000"], stdout=subprocess.PIPE)
@@ -46,8 +47,7 @@ def a_million_lines_are_counted(place):
     check(b"\n1000000\n" in out, "it printed {!r}", out)
 
 
-@test
-def a_last_line_without_its_end_counts(place):
+def test_a_last_line_without_its_end_counts(place):
     copy_stdin(place)
     jobs.run_once(place, stdin=given(place, b"a\r\n\nb")).exits(0)
     check_equal(came(place), b"a\n\nb\n", "lines")
@@ -56,8 +56,7 @@ def a_last_line_without_its_end_counts(place):
     jobs.run_once(place).exits(0).says("nothing new: all that was received is done at batch 2")
 
 
-@test
-def epochs_do_not_depend_on_how_fast_input_comes(place):
+def test_epochs_do_not_depend_on_how_fast_input_comes(place):
     data = numbered(5000)
     for name, pause in ("slow", 0.002), ("fast", 0):
         inner = place / name
@@ -78,16 +77,14 @@ def epochs_do_not_depend_on_how_fast_input_comes(place):
     check_equal(b"".join(parts[0]), data, "lines")
 
 
-@test
-def lines_stay_in_order_with_many_workers(place):
+def test_lines_stay_in_order_with_many_workers(place):
     copy_stdin(place, "workers = 8")
     data = numbered(1500000)
     jobs.run_once(place, stdin=given(place, data)).exits(0)
     check(came(place) == data, "{} bytes came", len(came(place)))
 
 
-@test
-def a_job_that_reads_nothing_else_ends_with_standard_input(place):
+def test_a_job_that_reads_nothing_else_ends_with_standard_input(place):
     """As a filter does, also without --once; the rows of an open file get their name."""
     place.write("job.lua", """local mill = require "tidemill"
         local job = mill.job("job", {batch = "1h"})
@@ -99,8 +96,7 @@ def a_job_that_reads_nothing_else_ends_with_standard_input(place):
     check_equal(came(place), b"a\nb\n", "rows after an empty input")
 
 
-@test
-def a_job_with_another_source_goes_on_after_its_end(place):
+def test_a_job_with_another_source_goes_on_after_its_end(place):
     jobs.script(place, "job:stdin():union(lines):to_files('out', {format = 'text'})",
                 "batch = '50ms'")
     place.write("in/1", "")
@@ -113,8 +109,7 @@ def a_job_with_another_source_goes_on_after_its_end(place):
     running.stop()
 
 
-@test
-def tail_of_a_log_shows_results_each_interval(place):
+def test_tail_of_a_log_shows_results_each_interval(place):
     """tail -f app.log | tidemill run job.lua; and ends when tail does."""
     jobs.script(place, "job:stdin():count():print()", "batch = '100ms'")
     place.write("app.log", "before\n")
@@ -136,8 +131,7 @@ def tail_of_a_log_shows_results_each_interval(place):
     check(all(t % 100 == 0 for t in times) and times == sorted(set(times)), "batches of {}", times)
 
 
-@test
-def lines_come_out_while_input_goes_on(place):
+def test_lines_come_out_while_input_goes_on(place):
     copy_stdin(place, "batch = '50ms'")
     running = place.start("run", "job.lua", stdin=subprocess.PIPE)
     for n in range(3):
@@ -152,8 +146,7 @@ def lines_come_out_while_input_goes_on(place):
                 [(b"half", b"the connection ended within the line")], "dead letters")
 
 
-@test
-def a_terminal_is_read_until_its_end(place):
+def test_a_terminal_is_read_until_its_end(place):
     copy_stdin(place)
     controller, terminal = pty.openpty()
     running = place.start("run", "--once", "job.lua", stdin=terminal)
@@ -164,8 +157,7 @@ def a_terminal_is_read_until_its_end(place):
     check_equal(came(place), b"one\ntwo\n", "lines")
 
 
-@test
-def a_signal_leaves_what_was_received_to_the_next_start(place):
+def test_a_signal_leaves_what_was_received_to_the_next_start(place):
     copy_stdin(place)
     running = place.start("run", "--once", "job.lua", stdin=subprocess.PIPE)
     feed(running, b"a\nb\n")
@@ -175,8 +167,7 @@ def a_signal_leaves_what_was_received_to_the_next_start(place):
     check_equal(came(place), b"a\nb\n", "lines")
 
 
-@test
-def what_is_in_the_log_counts_once_over_kills(place):
+def test_what_is_in_the_log_counts_once_over_kills(place):
     copy_stdin(place, "batch = '20ms'")
     data, begin = numbered(30000), 0
     for n in range(6):
@@ -201,8 +192,7 @@ def what_is_in_the_log_counts_once_over_kills(place):
     check(begin > 0, "nothing came")
 
 
-@test
-def a_log_that_is_gone_is_refused_and_fresh_starts_over(place):
+def test_a_log_that_is_gone_is_refused_and_fresh_starts_over(place):
     copy_stdin(place)
     jobs.run_once(place, stdin=given(place, b"a\n")).exits(0)
     (log,) = (jobs.data_of(place) / "received" / "1").glob("*.log")
@@ -213,8 +203,7 @@ def a_log_that_is_gone_is_refused_and_fresh_starts_over(place):
     check_equal(came(place), b"b\n", "lines")
 
 
-@test
-def fresh_says_what_it_drops(place):
+def test_fresh_says_what_it_drops(place):
     copy_stdin(place)
     running = place.start("run", "--once", "job.lua", stdin=subprocess.PIPE)
     feed(running, b"a\nb\n")
@@ -225,8 +214,8 @@ def fresh_says_what_it_drops(place):
     check_equal(came(place), b"", "lines")
 
 
-@test(each=("commit_before_write", "commit_after_write"))
-def a_log_goes_with_its_source_whenever_it_is_killed(place, failpoint):
+@pytest.mark.parametrize("failpoint", ("commit_before_write", "commit_after_write"))
+def test_a_log_goes_with_its_source_whenever_it_is_killed(place, failpoint):
     folder = jobs.data_of(place) / "received" / "1"
     copy_stdin(place)
     jobs.run_once(place, stdin=given(place, b"a\n")).exits(0)
@@ -242,8 +231,7 @@ def a_log_goes_with_its_source_whenever_it_is_killed(place, failpoint):
     check_equal(came(place), b"a\nb\nc\nd\n", "lines")
 
 
-@test
-def explain_reads_nothing(place):
+def test_explain_reads_nothing(place):
     copy_stdin(place)
     place.run("explain", "job.lua", stdin=given(place, b"a\n")).exits(0)
     check(not jobs.data_of(place).exists(), "it made a data directory")

@@ -6,13 +6,15 @@ import signal
 import ssl
 from decimal import Decimal
 
+import pytest
+
 import broker
 import guarded
 import jobs
 import web
 from avro_samples import EPOCH, MS, Samples, as_json, decode, encode, record
 from copying import Copy, read_settled
-from harness import SLOW, check, check_equal, test, wait_until
+from harness import SLOW, check, check_equal, wait_until
 from test_output_refusals import kept_rows
 
 ORDER = record("Order", n="long")
@@ -74,8 +76,8 @@ class Job:
               "dead letters: {}", reasons)
 
 
-@test(each=range(20 if SLOW else 1))
-def avro_is_read_and_written_as_by_Apaches_library(place, seed):
+@pytest.mark.parametrize("seed", range(20 if SLOW else 1))
+def test_avro_is_read_and_written_as_by_Apaches_library(place, seed):
     schema, make = Samples(random.Random(seed)).record_of_everything()
     values = [make() for _ in range(100)]
     with web.Registry() as registry:
@@ -88,8 +90,7 @@ def avro_is_read_and_written_as_by_Apaches_library(place, seed):
                 check_equal(written[name], value[name], "what was written")
 
 
-@test
-def avro_is_read_with_the_schema_that_each_message_names(place):
+def test_avro_is_read_with_the_schema_that_each_message_names(place):
     item = record("shop.Item", name="string")
     with web.Registry() as registry:
         job = Job(place, registry)
@@ -104,8 +105,7 @@ def avro_is_read_with_the_schema_that_each_message_names(place):
         check_equal(len(registry.paths), 5, "requests: one for each subject and id")
 
 
-@test
-def avro_unions_keep_their_branch_in_a_copy(place):
+def test_avro_unions_keep_their_branch_in_a_copy(place):
     """Apache's library would choose the branches by itself, so the bytes are made here."""
     events = [record("shop.Paid", id="long"), record("shop.Refunded", id="long")]
     schema = record("Entry", event=events, size=["float", "double", "long"],
@@ -128,8 +128,7 @@ def avro_unions_keep_their_branch_in_a_copy(place):
     check_equal(last["note"], {"@type": "bytes", "value": "YQ=="}, "the note")
 
 
-@test
-def avro_bytes_alone_have_no_length(place):
+def test_avro_bytes_alone_have_no_length(place):
     with web.Registry() as registry:
         job = Job(place, registry)
         values = [b"", b"\2a", bytes(range(200))]
@@ -149,8 +148,7 @@ class Contexts(web.Registry):
         return 200, {"schema": json.dumps(schema)}
 
 
-@test
-def avro_ids_mean_what_the_context_of_their_subject_says(place):
+def test_avro_ids_mean_what_the_context_of_their_subject_says(place):
     with Contexts() as registry:
         job = Job(place, registry)
         registry.schemas = {f"{job.source}-key": "long", f"{job.source}-value": record("A", a="int"),
@@ -167,16 +165,14 @@ class Lagging(web.Registry):
         return super().answer(words if len(self.paths) > 2 else ["subjects", "x"], body or "0")
 
 
-@test
-def avro_waits_for_a_schema_that_a_node_of_the_registry_lacks(place):
+def test_avro_waits_for_a_schema_that_a_node_of_the_registry_lacks(place):
     with Lagging() as registry:
         job = Job(place, registry)
         job.send_orders(1, 2)
         check_equal(job.rows("read {}:to_stdout()"), [{"n": 1}, {"n": 2}], "rows")
 
 
-@test
-def avro_times_are_event_times(place):
+def test_avro_times_are_event_times(place):
     schema = record("Click", at={"type": "long", "logicalType": "timestamp-micros"})
     with web.Registry() as registry:
         job = Job(place, registry)
@@ -186,8 +182,7 @@ def avro_times_are_event_times(place):
         check_equal(rows, [1715594400000], "times")
 
 
-@test
-def avro_that_cannot_be_read_is_a_dead_letter(place):
+def test_avro_that_cannot_be_read_is_a_dead_letter(place):
     with web.Registry() as registry:
         job = Job(place, registry)
         wrong = [b"{}", b"\0\0\0\1\0", registry.add(ORDER) + b"\x80",
@@ -199,8 +194,7 @@ def avro_that_cannot_be_read_is_a_dead_letter(place):
         check_equal([letter["record"] for letter in jobs.letters_of(place)], wrong, "their bytes")
 
 
-@test
-def avro_can_replace_another_format_in_a_job(place):
+def test_avro_can_replace_another_format_in_a_job(place):
     with web.Registry() as registry:
         job = Job(place, registry)
         job.send_orders(1)
@@ -212,8 +206,7 @@ def avro_can_replace_another_format_in_a_job(place):
                         [{"n": first}, {"n": first + 1}], "rows")
 
 
-@test
-def avro_takes_a_new_schema_and_registry_at_a_reload(place):
+def test_avro_takes_a_new_schema_and_registry_at_a_reload(place):
     newer = record("Order", note=["null", "string"], n="long")
     with web.Registry() as old, web.Registry() as new:
         new.entries = old.entries
@@ -237,8 +230,8 @@ LOGINS = {
 }
 
 
-@test(each=LOGINS)
-def avro_refuses_a_reload_with_a_wrong_password(place, name):
+@pytest.mark.parametrize("name", LOGINS)
+def test_avro_refuses_a_reload_with_a_wrong_password(place, name):
     body = """local good = { url = url, user = "ann", password = "sesame" }
         local given = mill.with(good, { password = "%s" }) """ + LOGINS[name]
     with web.Registry(login="ann:sesame") as registry:
@@ -252,8 +245,7 @@ def avro_refuses_a_reload_with_a_wrong_password(place, name):
         running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def avro_rows_that_do_not_fit_are_dead_letters(place):
+def test_avro_rows_that_do_not_fit_are_dead_letters(place):
     with web.Registry() as registry:
         job = Job(place, registry)
         job.rows("""local values = { { n = 1 }, { n = "two" }, { m = 3 }, mill.null, { n = 5 } }
@@ -273,8 +265,8 @@ WAITING = {
 }
 
 
-@test(each=WAITING)
-def avro_waits_while_the_registry_is_down(place, name):
+@pytest.mark.parametrize("name", WAITING)
+def test_avro_waits_while_the_registry_is_down(place, name):
     with web.Registry() as registry:
         job = Job(place, registry)
         job.decode = json.loads if name == "a source" else job.decode
@@ -291,8 +283,7 @@ def avro_waits_while_the_registry_is_down(place, name):
         job.check_reasons()
 
 
-@test
-def avro_schemas_that_the_registry_refuses_stop_the_job(place):
+def test_avro_schemas_that_the_registry_refuses_stop_the_job(place):
     with web.Registry() as registry:
         job = Job(place, registry)
         job.send_orders(1)
@@ -305,8 +296,7 @@ def avro_schemas_that_the_registry_refuses_stop_the_job(place):
         check_equal(job.written(), [{"n": 1}], "values")
 
 
-@test
-def avro_registries_can_have_TLS_and_a_password(place):
+def test_avro_registries_can_have_TLS_and_a_password(place):
     guarded.make_certificates(place.folder)
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=place / "stranger.pem")
     tls.load_cert_chain(place / "server.pem", place / "server.key")
@@ -323,8 +313,7 @@ def avro_registries_can_have_TLS_and_a_password(place):
         check_equal(rows, [{"n": 1}, {"n": 2}], "rows")
 
 
-@test
-def JSON_can_have_Confluents_header(place):
+def test_JSON_can_have_Confluents_header(place):
     with web.Registry() as registry:
         job = Job(place, registry)
         job.send([b'\0\0\0\0\n{"n":1}', b'{"n":2}'])
@@ -335,8 +324,7 @@ def JSON_can_have_Confluents_header(place):
                     [header + b'{"n":1}', header + b'{"n":2}'], "values")
 
 
-@test
-def to_kafka_keeps_waiting_rows_that_do_not_fit_a_new_schema(place):
+def test_to_kafka_keeps_waiting_rows_that_do_not_fit_a_new_schema(place):
     with web.Registry() as registry:
         def use(kind):
             return job.script(f"""format = "avro", registry = "{registry.url}",
@@ -350,8 +338,7 @@ def to_kafka_keeps_waiting_rows_that_do_not_fit_a_new_schema(place):
     check("needs the type long, not 2.5" in kept["reason"], "the reason: {}", kept)
 
 
-@test
-def types_makes_Avros_decimals_exact(place):
+def test_types_makes_Avros_decimals_exact(place):
     money = {"type": "bytes", "logicalType": "decimal", "precision": 38, "scale": 2}
     schema = record("Sale", price=money)
     prices = [Decimal("0.10"), Decimal("-" + "1" * 25 + ".01")]

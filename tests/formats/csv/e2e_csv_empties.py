@@ -1,6 +1,6 @@
 """An empty field of CSV is "", which is true. A script that tests it for nil gets a warning."""
 import jobs
-from harness import Place, check_equal, test
+from harness import Place, check_equal
 
 DEFAULT = ':map(e -> e.ward or "unknown")'
 FULL = "id,ward,note\n" + "1,a,\n" * 3000
@@ -12,8 +12,7 @@ def warnings(place: Place, steps: str, options: str = "", before: str = "") -> i
     return jobs.run_once(place, "job.lua", "--fresh").exits(0).err.count('null = ""')
 
 
-@test
-def an_empty_field_that_is_tested_warns_once(place: Place) -> None:
+def test_an_empty_field_that_is_tested_warns_once(place: Place) -> None:
     place.write("in/a.csv", FULL)
     check_equal(warnings(place, DEFAULT), 0, "without an empty field")
     place.write("in/b.csv", "Ward,id,note\n" + "a,1,x\n" * 3000 + ",2,x\n,3,x\n")
@@ -25,8 +24,7 @@ def an_empty_field_that_is_tested_warns_once(place: Place) -> None:
     check_equal(warnings(place, ':filter(e -> e.ward ~= "")' + DEFAULT), 0, "compared")
 
 
-@test
-def an_empty_field_of_a_side_table_warns(place: Place) -> None:
+def test_an_empty_field_of_a_side_table_warns(place: Place) -> None:
     place.write("in/a.csv", "id,n\n1,2\n")
     place.write("t.csv", "id,ward\n1,\n")
     for options, count in ("", 1), ('null = ""', 0), ('types = { ward = "number" }', 0):

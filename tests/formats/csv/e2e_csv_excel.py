@@ -8,7 +8,7 @@ import sys
 import unicodedata
 
 import jobs
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 
 NUMBERS = ["12.50", "-0.05", "0.0", "1250", "0.30000000000000004", "1.5e-7", "-2.25E+3"]
 TEXTS = ["007", "1-2", "1,5", "MAR1", "1E5", "+45 1234", "4006381333931", "true", "Zoë 🌊 茶",
@@ -29,8 +29,7 @@ def cells(data: bytes) -> list[list[str]]:
     return list(csv.reader(io.StringIO(data.decode("utf-16"), newline=""), delimiter="\t"))
 
 
-@test
-def no_value_depends_on_the_locale(place: Place) -> None:
+def test_no_value_depends_on_the_locale(place: Place) -> None:
     found = cells(write(place, [f'{{"v":{n}}}' for n in NUMBERS], "excel = true"))
     check_equal([fractions.Fraction(v.lstrip("=")) for [v] in found[1:]],
                 list(map(fractions.Fraction, NUMBERS)), "numbers")
@@ -40,8 +39,7 @@ def no_value_depends_on_the_locale(place: Place) -> None:
                 + [f'="{2**60}"', "'=A1"], "texts")
 
 
-@test
-def a_file_for_excel_reads_back(place: Place) -> None:
+def test_a_file_for_excel_reads_back(place: Place) -> None:
     rows = [f'{{"at":1715594400250,"n":{n},"s":{json.dumps(s)}}}'
             for n, s in zip(NUMBERS * 2, TEXTS + TEXTS)]
     data = write(place, rows, 'excel = true, units = { at = "ms" }')
@@ -56,8 +54,7 @@ def a_file_for_excel_reads_back(place: Place) -> None:
     check("excel = true" in jobs.run_once(place, "job.lua", "--fresh").err, "no warning")
 
 
-@test
-def the_script_may_choose_the_decimal_mark(place: Place) -> None:
+def test_the_script_may_choose_the_decimal_mark(place: Place) -> None:
     row = ['{"n":-12.50,"s":"a.b"}']
     check_equal(write(place, row, 'decimal = ","'), b'n,s\n"-12,50",a.b\n', "with commas")
     check_equal(write(place, row, 'decimal = ",", separator = ";"'), b"n;s\n-12,50;a.b\n", "file")
@@ -65,8 +62,7 @@ def the_script_may_choose_the_decimal_mark(place: Place) -> None:
     check_equal(cells(write(place, row, 'decimal = ".", excel = true'))[1], ["-12.50", "a.b"], "cells")
 
 
-@test
-def a_formula_after_anything_invisible_gets_its_apostrophe(place: Place) -> None:
+def test_a_formula_after_anything_invisible_gets_its_apostrophe(place: Place) -> None:
     unseen = [chr(c) for c in range(sys.maxunicode + 1)
               if unicodedata.category(chr(c)) in ("Zs", "Zl", "Zp", "Cf", "Cc") and c > 0]
     texts = [c + " " + c + "=1+1" for c in unseen + ["\u3164", "\ufe0f"]]

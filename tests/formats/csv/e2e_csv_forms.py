@@ -3,9 +3,11 @@ at the prompt."""
 import gzip
 import json
 
+import pytest
+
 import jobs
 import stepping
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 MIB = 1 << 20
 PAIR = ":map(function(e) return {e.town, e.store} end):to_stdout()"
@@ -31,8 +33,8 @@ def gives(end, rows):
     check_equal(end.err.count("warning"), end.err.count("leads to no output"), "warnings")
 
 
-@test(each=("，", "；", "｜"))
-def a_full_width_separator_is_found(place, mark):
+@pytest.mark.parametrize("mark", ("，", "；", "｜"))
+def test_a_full_width_separator_is_found(place, mark):
     table = 'town，store\n苏州，"茶，馆"\n，\n无锡，1,5，\n'.replace("，", mark)
     rows = [["苏州", f"茶{mark}馆"], ["无锡", "1,5"]]
     gives(run(place, source() + PAIR, table), rows)
@@ -41,23 +43,21 @@ def a_full_width_separator_is_found(place, mark):
     gives(run(place, source('encoding = "gbk"') + ":count():to_stdout()", table.encode("gbk")), [2])
 
 
-@test
-def full_width_commas_of_a_text_separate_nothing(place):
+def test_full_width_commas_of_a_text_separate_nothing(place):
     for table in ("评论\n好，很快\n差，太慢\n", "号,评论，备注\n1,好，很快\n2,差，太慢\n"):
         values = [list(row.values())[-1] for row in
                   rows_of(run(place, source() + ":to_stdout()", table))]
         check_equal(values, ["好，很快", "差，太慢"], "values")
 
 
-@test(each=("、", "::", "|~|"))
-def a_separator_may_have_several_bytes(place, mark):
+@pytest.mark.parametrize("mark", ("、", "::", "|~|"))
+def test_a_separator_may_have_several_bytes(place, mark):
     table = f'town{mark}store\na{mark[:-1]}b{mark}"c{mark}\n"\n'
     gives(run(place, source(f'separator = "{mark}", multiline = true') + PAIR, table),
           [[f"a{mark[:-1]}b", f"c{mark}\n"]])
 
 
-@test
-def full_width_characters_in_a_script_are_named(place):
+def test_full_width_characters_in_a_script_are_named(place):
     run(place, "lines:print（）").exits(2).says(r'job.lua:4: "（" in column 12 .*; write \(')
     run(place, source() + ":map(function(e) return {e.a，1} end):print()", "a\n1\n").says(
         'warning: job.lua:4: "，" in column .* full-width')
@@ -66,8 +66,7 @@ def full_width_characters_in_a_script_are_named(place):
     place.run("repl", "-e", "mill.stream{1}:count（）").exits(1).says('"（" in column 21')
 
 
-@test
-def the_name_of_the_only_column_is_no_title(place):
+def test_the_name_of_the_only_column_is_no_title(place):
     count = source() + ":count():to_stdout()"
     gives(run(place, count, "labels\nnew|sale\nold|new\nsale|x\n"), [3])
     gives(run(place, count, "pairs\n1;2\n3;4\n"), [2])
@@ -77,8 +76,7 @@ def the_name_of_the_only_column_is_no_title(place):
     gives(run(place, source('columns = {"name"}') + ":count():to_stdout()", names), [2])
 
 
-@test
-def rows_of_totals_and_units_are_said(place):
+def test_rows_of_totals_and_units_are_said(place):
     count = source() + ":count():to_stdout()"
     run(place, count, "a,b,n\r\nx,y,1\r\n合计,,1\r\n").says('looks like a total: "合计,,1"')
     run(place, count, "a,b,n\n,-,(kg)\nx,y,1\n").says('looks like units: ",-,.kg."')
@@ -92,8 +90,8 @@ def long_field(size):
 KEYS = source("multiline = true") + ":map(function(e) return e.k end):to_stdout()"
 
 
-@test(each=(False, True), sample=0)
-def a_quoted_field_over_the_limit_is_one_dead_letter(place, is_packed):
+@pytest.mark.parametrize("is_packed", (False, True))
+def test_a_quoted_field_over_the_limit_is_one_dead_letter(place, is_packed):
     rest = "".join(f"{n},v\n" for n in range(9))
     text = f"k,v\nfirst,v\nlong,{long_field(17 * MIB)}\n{rest}".encode()
     place.write("in/a.csv" + ".gz" * is_packed, gzip.compress(text, 1) if is_packed else text)
@@ -102,8 +100,8 @@ def a_quoted_field_over_the_limit_is_one_dead_letter(place, is_packed):
     check_equal(len(jobs.letters_of(place)), 1, "dead letters")
 
 
-@test(each=("open", "packed", "after a long one"), sample=0)
-def rows_after_a_long_or_open_quote_stay_whole(place, kind):
+@pytest.mark.parametrize("kind", ("open", "packed", "after a long one"))
+def test_rows_after_a_long_or_open_quote_stay_whole(place, kind):
     # The second of them makes the reader's window as large as it may be.
     long_ones = f"{long_field(5 * MIB)}\nsecond,{long_field(13 * MIB)}"
     first = long_ones if kind == "after a long one" else '"open'
@@ -114,8 +112,7 @@ def rows_after_a_long_or_open_quote_stay_whole(place, kind):
     check_equal(len(jobs.letters_of(place)), int(first == '"open'), "dead letters")
 
 
-@test(sample=0)
-def a_long_field_that_is_still_written_is_waited_for(place):
+def test_a_long_field_that_is_still_written_is_waited_for(place):
     field = long_field(17 * MIB)
     place.write("in/a.csv", "k,v\nfirst,v\nlong," + field[:-5000])
     jobs.script(place, KEYS, 'batch = "2s"')
@@ -127,16 +124,14 @@ def a_long_field_that_is_still_written_is_waited_for(place):
     check_equal(running.out().split(), [b'"first"', b'"last"'], "rows")
 
 
-@test(sample=0)
-def records_of_msgpack_after_a_long_one_stay_whole(place):
+def test_records_of_msgpack_after_a_long_one_stay_whole(place):
     def record(size):
         return b"\x81\xa1v\xdb" + size.to_bytes(4, "big") + b"x" * size
     place.write("in/a", record(5 * MIB) + record(13 * MIB) + record(1000) * 9000)
     gives(run(place, 'job:file_stream("in", {format = "msgpack"}):count():to_stdout()'), [9002])
 
 
-@test
-def a_head_in_another_order_is_followed_or_said(place):
+def test_a_head_in_another_order_is_followed_or_said(place):
     columns = 'columns = {"town", "store"}'
     place.write("in/a.csv", "Store,Town\nInn,Oslo\n")
     place.write("in/b.csv", "Rome,Bar\n")
@@ -155,8 +150,7 @@ def look_up(place, name, text, field):
                       f":map(function(k) return t[k].{field} or 0 end):to_stdout()")
 
 
-@test
-def a_side_table_says_which_column_it_lacks(place):
+def test_a_side_table_says_which_column_it_lacks(place):
     look_up(place, "t.csv", "id,titel\na,x\n", "title").says(
         'job.lua:4: t.csv: there is no column "title"; did you mean "titel"')
     look_up(place, "t.json", '{"id":"a","titel":1}\n', "title").says('did you mean "titel"')
@@ -165,8 +159,7 @@ def a_side_table_says_which_column_it_lacks(place):
     gives(look_up(place, "t.csv", "id，Title\na，x\n", "title"), ["x"])
 
 
-@test
-def a_side_table_says_that_its_keys_are_of_the_other_kind(place):
+def test_a_side_table_says_that_its_keys_are_of_the_other_kind(place):
     def find(name, text, key):
         place.write(name, text)
         return run(place, f'local t = mill.table("{name}", {{key = "id"}}) '
@@ -178,8 +171,7 @@ def a_side_table_says_that_its_keys_are_of_the_other_kind(place):
     gives(find("t.csv", "id,a\n7,x\n", "'8'"), [0])
 
 
-@test
-def a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
+def test_a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
     place.write("t.csv", "town,stars,n\n" + "Oslo,1,2\n" * 300 + "Oslo,many,2\n")
     typed = 'mill.file("t.csv"):map(function(e) return e.n end):reduce(mill.sum)\nsave "s.lua"'
     check(b"602" in place.run("repl", "-e", typed).exits(0).out, "the prompt loses a row")
@@ -200,8 +192,8 @@ FORMS = {
 }
 
 
-@test(each=tuple(FORMS), sample=2)
-def the_prompt_guesses_types_as_the_options_read_the_file(place, options):
+@pytest.mark.parametrize("options", tuple(FORMS))
+def test_the_prompt_guesses_types_as_the_options_read_the_file(place, options):
     place.write("in/a.csv", "other\n1\n")
     place.write("in/b.csv", FORMS[options])
     path = "in" if "files" in options else "in/b.csv"
@@ -210,8 +202,7 @@ def the_prompt_guesses_types_as_the_options_read_the_file(place, options):
     check(b"4.5" in out and b"failed" not in out, "it shows {}", out.decode())
 
 
-@test
-def a_refusal_at_a_limit_names_the_cause_and_the_script(place):
+def test_a_refusal_at_a_limit_names_the_cause_and_the_script(place):
     run(place, 'for i = 1, 65 do lines:to_files("o" .. i) end').exits(2).says(
         "^tidemill: job.lua: the job has 65 outputs")
     wide = ",".join(f"c{n}" for n in range(1025)) + "\n"
@@ -220,13 +211,11 @@ def a_refusal_at_a_limit_names_the_cause_and_the_script(place):
                 "reasons that name the limit")
 
 
-@test(sample=0)
-def a_script_that_needs_too_much_memory_is_named(place):
+def test_a_script_that_needs_too_much_memory_is_named(place):
     run(place, 'local t, s = {}, ("x"):rep(2 ^ 20) for i = 1, 1100 do t[i] = i .. s end '
         "lines:map(function() return #t end):print()", "").exits(2).says(
         r"job\.lua.*loading the script needs more than \d+ MiB")
 
 
-@test
-def a_row_that_looks_like_a_comment_is_said(place):
+def test_a_row_that_looks_like_a_comment_is_said(place):
     run(place, source() + ":to_stdout()", "id,total\n1,5\n# 2,600\n").says('"# 2,600".*comment = "#"')

@@ -6,7 +6,7 @@ import json
 from typing import Any
 
 import jobs
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 
 MARK = "\ufeff"
 ROWS = [{"shop": "north", "qty": "3"}, {"shop": "south", "qty": "4"}]
@@ -39,8 +39,7 @@ def gives(place: Place, text: str, rows: list[Any], options: str = "", body: str
           "the warnings for {!r}: {}", text[:200], err)
 
 
-@test
-def comments_are_above_the_header(place: Place) -> None:
+def test_comments_are_above_the_header(place: Place) -> None:
     for above in ("#exported,2024-05-13\n", "#from,till\n#may,june\n",
                   "".join(f"#note {n}, more\n" for n in range(30))):
         gives(place, above + table(ROWS), ROWS, says="skipped as a comment")
@@ -53,8 +52,7 @@ def comments_are_above_the_header(place: Place) -> None:
     gives(place, "//from,till\n" + table(ROWS) + "//the,end\n", ROWS, 'comment = "//"')
 
 
-@test
-def a_header_and_rows_may_begin_with_the_sign_of_a_comment(place: Place) -> None:
+def test_a_header_and_rows_may_begin_with_the_sign_of_a_comment(place: Place) -> None:
     for rows in ([{"#": "1", "a": "x"}, {"#": "2", "a": "y"}], [{"#group": "a", "n": "1"}] * 2,
                  [{"#colour": "#fff", "a": "white"}, {"#colour": "red", "a": "red"}],
                  [{"tag": "#timezone x", "n": "1"}, {"tag": "#constant y", "n": "2"}]):
@@ -71,8 +69,7 @@ def influx(name: str, count: int) -> str:
             + "".join(f",,0,{n},x\r\n" for n in range(count)) + "\r\n")
 
 
-@test
-def each_table_of_influxdb_has_its_own_names(place: Place) -> None:
+def test_each_table_of_influxdb_has_its_own_names(place: Place) -> None:
     def rows(name: str, count: int) -> list[Any]:
         return [{"result": "", "table": "0", "_value": n, name: "x"} for n in range(count)]
     options = 'types = { _value = "number" }'
@@ -82,8 +79,7 @@ def each_table_of_influxdb_has_its_own_names(place: Place) -> None:
     check_equal(read(place, None, options, fresh=())[0], rows("host", 1) + rows("rack", 1), "later")
 
 
-@test
-def zeek_names_its_fields_in_a_comment(place: Place) -> None:
+def test_zeek_names_its_fields_in_a_comment(place: Place) -> None:
     def log(names: str) -> str:
         return ("#separator \\x09\n#set_separator\t,\n#unset_field\t-\n#path\tconn\n"
                 f"#fields\t{names}\n#types\tstring\tcount\na b\t-\n#close\t2024-05-13-10-00-00\n")
@@ -92,8 +88,7 @@ def zeek_names_its_fields_in_a_comment(place: Place) -> None:
     check_equal(read(place, None, fresh=())[0], [{"id": "c", "n": "1"}], "rows after a restart")
 
 
-@test
-def files_may_be_joined(place: Place) -> None:
+def test_files_may_be_joined(place: Place) -> None:
     plain = table(ROWS)
     joined = "as a repeated header"
     for later in (plain, table(ROWS, quoting=csv.QUOTE_ALL, lineterminator="\r\n"),
@@ -114,8 +109,7 @@ def files_may_be_joined(place: Place) -> None:
           'columns = { "a", "b" }')
 
 
-@test
-def what_only_resembles_the_header_is_said_or_stays(place: Place) -> None:
+def test_what_only_resembles_the_header_is_said_or_stays(place: Place) -> None:
     rows = [{"shop": "shop", "qty": "shop"}, {"shop": "qty", "qty": "1"}]
     gives(place, table(rows), rows)
     gives(place, "word\na\nword\n", [{"word": "a"}, {"word": "word"}], says="looks like the header")
@@ -124,15 +118,13 @@ def what_only_resembles_the_header_is_said_or_stays(place: Place) -> None:
     gives(place, "a,b\nA,B\n", [{"x": "a", "y": "b"}, {"x": "A", "y": "B"}], 'columns = { "x", "y" }')
 
 
-@test
-def columns_of_one_name_get_numbers(place: Place) -> None:
+def test_columns_of_one_name_get_numbers(place: Place) -> None:
     gives(place, "a,a,a_2,a,,,\n1,2,3,4,5,6,\n",
           [{"a": "1", "a_3": 2, "a_2": "3", "a_4": "4", "": "5", "_2": "6"}],
           'types = { a_3 = "number" }', says='the second is read as "a_3"')
 
 
-@test
-def blanks_separate(place: Place) -> None:
+def test_blanks_separate(place: Place) -> None:
     flows = [{"version": "2", "srcaddr": f"192.0.2.{n}", "port": "22", "bytes": "-", "action": "OK"}
              for n in range(3)]
     gives(place, table(flows, delimiter=" "), flows, says="blanks are read as separators")
@@ -147,8 +139,7 @@ def blanks_separate(place: Place) -> None:
     gives(place, table(rows[::-1], delimiter=" "), rows[::-1], 'separator = " "')
 
 
-@test
-def single_blanks_keep_their_meaning(place: Place) -> None:
+def test_single_blanks_keep_their_meaning(place: Place) -> None:
     rows = [{"a": "1", "b": "2", "c": "3"}, {"a": "#", "b": "5", "c": "6"},
             {"a": "1\t2", "b": "", "c": "3"}]
     text = table(rows, delimiter=" ")
@@ -156,21 +147,18 @@ def single_blanks_keep_their_meaning(place: Place) -> None:
     gives(place, text.split("\n", 1)[1], rows, 'separator = " ", columns = { "a", "b", "c" }')
 
 
-@test
-def a_title_does_not_choose_the_separator(place: Place) -> None:
+def test_a_title_does_not_choose_the_separator(place: Place) -> None:
     gives(place, "Daily report\nMay\nnorth,3\nsouth,4\n", ROWS, 'columns = { "shop", "qty" }',
           says="a.csv:1: 1 fields")
 
 
-@test
-def a_column_of_texts_stays_one(place: Place) -> None:
+def test_a_column_of_texts_stays_one(place: Place) -> None:
     gives(place, "Full name\nAnn Lee\n", [{"Full name": "Ann Lee"}])
     gives(place, "Date of birth\n13 May 2024\n", [{"Date of birth": "13 May 2024"}],
           says='separator = " "')
 
 
-@test
-def standard_input_and_side_tables_have_the_same_forms(place: Place) -> None:
+def test_standard_input_and_side_tables_have_the_same_forms(place: Place) -> None:
     place.write("shops.csv", "#exported,2024\n" + "shop,city,city\nnorth,Oslo,NO\n"
                 + MARK + "shop,city,city\nsouth,Rome,IT\n")
     jobs.script(place, 'local shops = mill.table("shops.csv", { key = "shop" })\n'

@@ -4,9 +4,11 @@ import gzip
 import random
 import time
 
+import pytest
+
 import inlet
 import jobs
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from influx_samples import line, point
 from test_webhooks import post
 
@@ -18,8 +20,8 @@ WRONG = ["m", "m,t f=1", "m,t= f=1", "m,t=a=b f=1", ",t=a f=1", "m f=", "m =1", 
          "m f=1 9223372036854775808", "m\udcff f=1", 'm f="a']
 
 
-@test(each=["", BY_FIELDS])
-def influx_lines_give_their_points_and_wrong_ones_are_kept(place, steps):
+@pytest.mark.parametrize("steps", ["", BY_FIELDS])
+def test_influx_lines_give_their_points_and_wrong_ones_are_kept(place, steps):
     chance = random.Random(1)
     points = [point(chance, n) for n in range(3000)]
     wrong = [text.encode(errors="surrogateescape") for text in WRONG]
@@ -32,8 +34,7 @@ def influx_lines_give_their_points_and_wrong_ones_are_kept(place, steps):
     check_equal([letter["record"] for letter in jobs.letters_of(place)], wrong, "dead letters")
 
 
-@test
-def influx_writes_of_telegraf_survive_a_kill(place):
+def test_influx_writes_of_telegraf_survive_a_kill(place):
     inlet.write(place, "listen('http://127.0.0.1:0', { format = 'influx', token = 'sesame' })")
     running, chance = inlet.start(place), random.Random(2)
     basic = "Basic " + base64.b64encode(b"telegraf:sesame").decode()
@@ -60,8 +61,7 @@ def influx_writes_of_telegraf_survive_a_kill(place):
     check_equal(inlet.rows(place), points * 2, "points")
 
 
-@test
-def influx_requests_give_points_their_time_and_database(place):
+def test_influx_requests_give_points_their_time_and_database(place):
     def save(more):
         inlet.write(place, "listen('http://127.0.0.1:0/in', { format = 'influx' }):map(function(e) "
                            "local query = mill.origin().query "

@@ -6,10 +6,12 @@ import json
 import random
 import signal
 
+import pytest
+
 import growing
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 MIB = 2**20
 
@@ -51,8 +53,8 @@ def check_rows(place, records):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test(each=list(FORMS))
-def json_of_any_form_is_read_in_batches(place, form):
+@pytest.mark.parametrize("form", list(FORMS))
+def test_json_of_any_form_is_read_in_batches(place, form):
     records = make_records(1, 5000)
     place.write("in/a.json", FORMS[form](records))
     copy(place, 'batch_bytes = "50KiB", workers = 2')
@@ -60,8 +62,8 @@ def json_of_any_form_is_read_in_batches(place, form):
     check_rows(place, records)
 
 
-@test(each=list(FORMS))
-def packed_json_of_any_form_is_read(place, form):
+@pytest.mark.parametrize("form", list(FORMS))
+def test_packed_json_of_any_form_is_read(place, form):
     records = make_records(2, 3000)
     place.write("in/a.json.gz", gzip.compress(FORMS[form](records).encode()))
     copy(place)
@@ -69,8 +71,8 @@ def packed_json_of_any_form_is_read(place, form):
     check_rows(place, records)
 
 
-@test(each=["an array", "an indented array", "indented objects"])
-def json_that_is_being_written_is_read_on(place, form):
+@pytest.mark.parametrize("form", ["an array", "an indented array", "indented objects"])
+def test_json_that_is_being_written_is_read_on(place, form):
     records = make_records(3, 60)
     data = FORMS[form](records).encode()
     place.write("in/a.json", data[:99])
@@ -81,8 +83,7 @@ def json_that_is_being_written_is_read_on(place, form):
     check_rows(place, records)
 
 
-@test
-def an_array_whose_last_record_grows_between_runs(place):
+def test_an_array_whose_last_record_grows_between_runs(place):
     copy(place)
     records = [{"a": i, "b": "x", "c": []} for i in range(5)]
     text = json.dumps(records)
@@ -94,8 +95,7 @@ def an_array_whose_last_record_grows_between_runs(place):
     check_rows(place, records)
 
 
-@test
-def one_object_around_all_records_is_named(place):
+def test_one_object_around_all_records_is_named(place):
     records = [{"a": i, "b": "x" * 1000} for i in range(20000)]
     answer = {"type": "FeatureCollection", "features": records}
     advice = "16 MiB; jq -c '.features[]' writes the records in it one per line"
@@ -107,8 +107,7 @@ def one_object_around_all_records_is_named(place):
     check(f"in/b.json: it has a record of more than {advice}" in end.err, end.err)
 
 
-@test
-def a_table_may_be_an_array(place):
+def test_a_table_may_be_an_array(place):
     place.write("prices.json", json.dumps([{"id": "a", "price": 3}, {"id": "b", "price": 4}], indent=2))
     place.write("job.lua", """
 local mill = require "tidemill"

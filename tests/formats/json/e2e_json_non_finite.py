@@ -4,8 +4,10 @@ import random
 import re
 import urllib.request
 
+import pytest
+
 import jobs
-from harness import Place, check, check_equal, test, wait_until
+from harness import Place, check, check_equal, wait_until
 
 VALUES = [1.5, -2, float("nan"), float("inf"), float("-inf"), 'NaN", Infinity', None]
 
@@ -30,8 +32,8 @@ BODIES = {
 }
 
 
-@test(each=tuple(BODIES))
-def they_cost_one_field(place: Place, name: str) -> None:
+@pytest.mark.parametrize("name", tuple(BODIES))
+def test_they_cost_one_field(place: Place, name: str) -> None:
     body, expected = BODIES[name]
     jobs.script(place, f'job:file_stream("in", {{ format = "json" }}){body}:to_stdout()')
     for seed, text in enumerate(("".join(json.dumps(r) + "\n" for r in records(0)),
@@ -46,16 +48,14 @@ def they_cost_one_field(place: Place, name: str) -> None:
         check(f" {count} records have a number that is not finite" in end.err, "it said {}", end.err)
 
 
-@test
-def a_table_gets_a_null(place: Place) -> None:
+def test_a_table_gets_a_null(place: Place) -> None:
     place.write("in/a.json", '{"a":-nan,"b":[inf],"c":1}\n')
     jobs.script(place, 'job:file_stream("in", { format = "json" }):to_stdout { format = "csv" }')
     out = jobs.run_once(place).exits(0).out
     check(out == b"a,b,c\n,[null],1\n", "it wrote {}", out)
 
 
-@test
-def an_infinity_in_a_table_is_said(place: Place) -> None:
+def test_an_infinity_in_a_table_is_said(place: Place) -> None:
     place.write("in/a.csv", "a,b\n1,NaN\n2,-inf\n3,\n")
     place.write("t.json", '{"id":"1","v":NaN}\n')
     place.write("logs/a", "b=+Inf\nb=NaN\n")
@@ -68,8 +68,8 @@ def an_infinity_in_a_table_is_said(place: Place) -> None:
     check(re.search("t.json.*are read as null", err), "it said {}", err)
 
 
-@test(each=("false", "true"))
-def those_of_a_webhook_are_counted_or_refused(place: Place, strict: str) -> None:
+@pytest.mark.parametrize("strict", ("false", "true"))
+def test_those_of_a_webhook_are_counted_or_refused(place: Place, strict: str) -> None:
     jobs.script(place, f'job:listen("http://127.0.0.1:0", {{ format = "json", strict = {strict} }})'
                 ':to_stdout()')
     running = place.start("run", "--http", "127.0.0.1:0", "job.lua")

@@ -9,7 +9,7 @@ import random
 import jobs
 import oracle
 import syslog_headers
-from harness import check_equal, test
+from harness import check_equal
 
 
 def read(place, options, text, body=""):
@@ -28,8 +28,7 @@ def by_fields(*names):
     return f":map(function(e) return {{ {', '.join(f'{n} = e.{n}' for n in names)} }} end)"
 
 
-@test
-def logfmt_has_its_keys_in_any_order(place):
+def test_logfmt_has_its_keys_in_any_order(place):
     chance, lines, records = random.Random(1), [], []
     for n in range(2000):
         record = {key: "".join(chance.choices('ab =\\"\n\té🌊', k=chance.randrange(5)))
@@ -43,8 +42,7 @@ def logfmt_has_its_keys_in_any_order(place):
         check_equal(rows, records, "rows")
 
 
-@test
-def what_is_not_logfmt_costs_its_line(place):
+def test_what_is_not_logfmt_costs_its_line(place):
     _, rows = read(place, 'format = "logfmt", types = { t = "time" }, zone = "Asia/Tokyo"',
                    'panic: boom\na="open\n{"a":1}\nt=soon\n\nt="2024-05-13 09:00" a=1 a=2\n',
                    by_fields("a", "t"))
@@ -55,8 +53,7 @@ def what_is_not_logfmt_costs_its_line(place):
                 "reasons")
 
 
-@test
-def files_of_syslog_have_the_headers_of_devices(place):
+def test_files_of_syslog_have_the_headers_of_devices(place):
     messages = list(syslog_headers.messages())
     for body in ("", by_fields("host", "app", "time", "message")):
         result, rows = read(place, f'format = "syslog", zone = "{syslog_headers.ZONE}"',
@@ -66,8 +63,7 @@ def files_of_syslog_have_the_headers_of_devices(place):
             check_equal(syslog_headers.meaning(row), wanted, message)
 
 
-@test
-def a_file_of_syslog_goes_over_new_year(place):
+def test_a_file_of_syslog_goes_over_new_year(place):
     def ms(*parts):
         return calendar.timegm(parts) * 1000
 
@@ -90,8 +86,7 @@ def a_file_of_syslog_goes_over_new_year(place):
     check_equal(rows[1]["message"][:12], "late\n\tat a.b", "lines that are joined")
 
 
-@test
-def an_access_log_keeps_what_the_server_adds(place):
+def test_an_access_log_keeps_what_the_server_adds(place):
     added = ['"-" "curl" 0.125 "10.0.0.1, 10.0.0.2" 502, 200 : 200 more', '"-" "curl" - "-"',
              '"-" "curl" via="a b" uct="0.1" took=2.5', "7", '"-" "curl"']
     text = "".join(f'::1 - - [10/Oct/2000:13:55:36 -0700] "GET / HTTP/1.1" 200 5 {a}\n' for a in added)
@@ -108,8 +103,7 @@ def an_access_log_keeps_what_the_server_adds(place):
                  [2.5, "a b", None, None], [7, None, None, None], [None] * 4], "by name")
 
 
-@test
-def a_named_field_of_an_access_log_overwrites_no_unnamed_one(place):
+def test_a_named_field_of_an_access_log_overwrites_no_unnamed_one(place):
     wanted = {
         "7 rt=1": ["1", "7", None, None],
         "7 8 rt=1 more": ["1", "7", "8", "more"],
@@ -125,8 +119,7 @@ def a_named_field_of_an_access_log_overwrites_no_unnamed_one(place):
                 list(wanted.values()), "fields")
 
 
-@test
-def whole_records_of_an_access_log_gain_no_field_unasked(place):
+def test_whole_records_of_an_access_log_gain_no_field_unasked(place):
     text = '::1 - - [10/Oct/2000:13:55:36 -0700] "GET / HTTP/1.1" 200 5 "-" "curl" 0.125\n' * 3
     hint = 'extra = {"request_time"} names them'
     result, rows = read(place, 'format = "access_log"', text)
@@ -176,8 +169,7 @@ OF_NLB = {
     "alpn_client_preference_list": '"h2","http/1.1"', "tls_connection_creation_time": TEN - 1000}
 
 
-@test
-def load_balancers_have_all_their_fields(place):
+def test_load_balancers_have_all_their_fields(place):
     plain = '::1 - - [13/May/2024:10:00:00 +0000] "-" 408 0\n'
     _, rows = read(place, 'format = "access_log", load_balancer = true', ALB + plain + CLASSIC + NLB)
     check_equal(rows, [
@@ -187,8 +179,7 @@ def load_balancers_have_all_their_fields(place):
          "received_bytes": 0, "sent_bytes": 0}, OF_NLB], "rows")
 
 
-@test
-def the_fields_of_load_balancers_come_when_they_are_asked_for(place):
+def test_the_fields_of_load_balancers_come_when_they_are_asked_for(place):
     result, rows = read(place, 'format = "access_log"', ALB)
     check_equal((rows, "load_balancer = true" in result.err), ([SHARED], True), "by default")
     _, rows = read(place, 'format = "access_log", extra = { "cipher", "target_processing_time" }', ALB)
@@ -199,8 +190,7 @@ def the_fields_of_load_balancers_come_when_they_are_asked_for(place):
     check_equal(rows, [{"t": 0.048}], "an aggregate")
 
 
-@test
-def a_repeated_message_counts_each_time(place):
+def test_a_repeated_message_counts_each_time(place):
     lines = [f"May 13 10:00:00 box sshd[1]: {text}\n" for text in
              ("no [root]", "message repeated 9000 times: [ no [root]]", "yes",
               "message repeated 100001 times: [ flood]")]

@@ -5,10 +5,12 @@ import random
 import socket
 import struct
 
+import pytest
+
 import inlet
 import jobs
 import oracle
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from test_webhooks import post
 
 
@@ -44,8 +46,8 @@ def check_reasons(place, *wanted):
           "dead letters: {}", reasons)
 
 
-@test(each=HEADS)
-def frames_of_files_survive_a_kill_and_are_written_back(place, frame):
+@pytest.mark.parametrize("frame", HEADS)
+def test_frames_of_files_survive_a_kill_and_are_written_back(place, frame):
     data, rows = sample(frame, 60000)
     place.write("in/a", data)
     place.write("in/b.gz", gzip.compress(data + b"\1", 1))
@@ -60,8 +62,8 @@ def frames_of_files_survive_a_kill_and_are_written_back(place, frame):
     check_reasons(place, "ends within a frame")
 
 
-@test(each=["stdin {", "program { 'cat', 'data',"])
-def frames_come_through_a_pipe(place, source):
+@pytest.mark.parametrize("source", ["stdin {", "program { 'cat', 'data',"])
+def test_frames_come_through_a_pipe(place, source):
     data, rows = sample("size = 5", 60000)
     place.write("data", data + b"abcd")
     inlet.write(place, f"{source} {form('size = 5')}, max_records_per_batch = 25000 }}",
@@ -72,8 +74,7 @@ def frames_come_through_a_pipe(place, source):
     check_reasons(place, "within a frame")
 
 
-@test
-def frames_wait_for_their_rest_between_two_runs(place):
+def test_frames_wait_for_their_rest_between_two_runs(place):
     inlet.write(place, f"file_stream('in', {{ {form('size = 2')} }})")
     place.write("in/a", b"aabbc")
     first = place.run("run", "--once", "job.lua").exits(0)
@@ -83,8 +84,8 @@ def frames_wait_for_their_rest_between_two_runs(place):
     first.says("ends within a record")
 
 
-@test(each=["another frame", "cut off"])
-def frames_of_a_file_with_a_wrong_length_are_not_lost(place, way_on):
+@pytest.mark.parametrize("way_on", ["another frame", "cut off"])
+def test_frames_of_a_file_with_a_wrong_length_are_not_lost(place, way_on):
     inlet.write(place, f"file_stream('in', {{ {form(FOUR)} }})")
     place.write("in/a", b"\0\0\0\0\1\0\0\0a")
     place.run("run", "--once", "job.lua").exits(3).says("in/a", "at byte 4", "--skip-file")
@@ -101,8 +102,8 @@ PIPES = {"stdin": "stdin {", "program": "program { 'cat', 'data',",
          "endless": "program { 'sh', '-c', 'while cat data; do sleep 0.1; done',"}
 
 
-@test(each=PIPES)
-def frames_of_a_pipe_end_with_an_error_at_a_wrong_length(place, source):
+@pytest.mark.parametrize("source", PIPES)
+def test_frames_of_a_pipe_end_with_an_error_at_a_wrong_length(place, source):
     data, rows = sample(FOUR, 3000)
     place.write("data", data + b"text" + data)
     inlet.write(place, f"{PIPES[source]} {form(FOUR)} }}", "allow = { 'os' }")
@@ -111,8 +112,7 @@ def frames_of_a_pipe_end_with_an_error_at_a_wrong_length(place, source):
     check_equal(inlet.rows(place), rows, "rows")
 
 
-@test
-def frames_that_begin_like_gzip_are_reported_and_a_program_reads_them(place):
+def test_frames_that_begin_like_gzip_are_reported_and_a_program_reads_them(place):
     place.write("in/a", b"\x1f\x8b\x08\0" * 9)
     inlet.write(place, f"file_stream('in', {{ {form('size = 4')} }})")
     place.run("run", "--once", "job.lua").exits(1).says("in/a is not a valid .gz")
@@ -121,8 +121,7 @@ def frames_that_begin_like_gzip_are_reported_and_a_program_reads_them(place):
     check_equal(inlet.rows(place), ["1f8b0800"] * 9, "rows")
 
 
-@test
-def frames_of_clients_do_not_mix_and_a_wrong_length_ends_only_its_connection(place):
+def test_frames_of_clients_do_not_mix_and_a_wrong_length_ends_only_its_connection(place):
     inlet.write(place, f"listen('tcp://127.0.0.1:0', {{ {form(FOUR)} }})"
                        ":map(function(v) return { mill.origin().client, v } end)")
     running = inlet.start(place)
@@ -141,8 +140,8 @@ def frames_of_clients_do_not_mix_and_a_wrong_length_ends_only_its_connection(pla
     check_reasons(place, "above 8 MiB")
 
 
-@test(each=["file_stream('in'", "listen('http://127.0.0.1:0/hooks'"])
-def frames_that_decode_fails_on_are_retried_after_a_reload(place, source):
+@pytest.mark.parametrize("source", ["file_stream('in'", "listen('http://127.0.0.1:0/hooks'"])
+def test_frames_that_decode_fails_on_are_retried_after_a_reload(place, source):
     def save(decode):
         inlet.write(place, f"{source}, {{ {form('length = 1', decode)} }})")
 
@@ -172,8 +171,7 @@ def frames_that_decode_fails_on_are_retried_after_a_reload(place, source):
     check_equal(oracle.dead_letters(place / ".tidemill/job"), [], "dead letters")
 
 
-@test
-def frames_are_cut_from_the_messages_of_a_test(place):
+def test_frames_are_cut_from_the_messages_of_a_test(place):
     place.write("job.lua", r"""local mill = require "tidemill"
         local job = mill.job("job", { max_error_ratio = 1 })
         local format = mill.format { name = "n", frame = { length = 1 },

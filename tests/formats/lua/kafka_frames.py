@@ -1,6 +1,5 @@
 """A mill.format in a cluster, with a real broker. tests/kafka/run runs this."""
 import broker
-from harness import test
 from instances import WORDS, Counting
 
 FORMAT = """format = mill.format { name = "words", frame = { length = 1 },
@@ -11,8 +10,7 @@ def framed(text):
     return chr(len(text)) + text.upper()
 
 
-@test
-def a_cluster_counts_each_frame_of_a_message_once(place):
+def test_a_cluster_counts_each_frame_of_a_message_once(place):
     cluster = Counting(place, broker.shared())
     script = (place / "job.lua").read_text()
     place.write("job.lua", script.replace("topics =", FORMAT + ", topics =")

@@ -2,14 +2,13 @@
 import broker
 import jobs
 import protoc
-from harness import check_equal, test
+from harness import check_equal
 from instances import WORDS, Counting
 
 ORDER = 'local Order = mill.protobuf("shop.desc", "shop.Order")\n'
 
 
-@test
-def protobuf_example_reads_and_writes_confluents_header(place):
+def test_protobuf_example_reads_and_writes_confluents_header(place):
     (order, sales), kafka = protoc.shop(place), broker.shared()
     place.run("test", "large.lua").exits(0)
     source, target = kafka.topic(), kafka.topic()
@@ -23,8 +22,7 @@ def protobuf_example_reads_and_writes_confluents_header(place):
                  for n in range(3)], "values")
 
 
-@test
-def protobuf_keeps_keys_tombstones_and_empty_messages_apart(place):
+def test_protobuf_keeps_keys_tombstones_and_empty_messages_apart(place):
     protoc.shop(place)
     kafka = broker.shared()
     source, target, values = kafka.topic(), kafka.topic(), [b"", None, b"\x08\n", b""]
@@ -38,8 +36,7 @@ def protobuf_keeps_keys_tombstones_and_empty_messages_apart(place):
                 [(b"\x08\xff\x01", v) for v in values], "messages")
 
 
-@test
-def protobuf_in_a_cluster_reaches_files_and_takes_a_new_descriptor_set(place):
+def test_protobuf_in_a_cluster_reaches_files_and_takes_a_new_descriptor_set(place):
     (order, _), kafka = protoc.shop(place), broker.shared()
     topic = kafka.topic(4)
     job = Counting(place, kafka, more=ORDER + f"""

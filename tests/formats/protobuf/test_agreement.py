@@ -5,11 +5,13 @@ import re
 import subprocess
 from decimal import Decimal
 
+import pytest
+
 import jobs
 import protobuf_samples as samples
 import protoc
 from google.protobuf.message import DecodeError
-from harness import SLOW, check, check_equal, test
+from harness import SLOW, check, check_equal
 
 ROUNDS = [(syntax, seed) for syntax in ("proto2", "proto3")
           for seed in (range(12) if SLOW else [int(syntax[-1])])]
@@ -35,8 +37,8 @@ def compare(place, folder, wanted):
             check_equal(record.get(name), row.get(name), f"{name} in {folder}")
 
 
-@test(each=ROUNDS)
-def a_source_sees_what_the_library_sees(place, case):
+@pytest.mark.parametrize("case", ROUNDS)
+def test_a_source_sees_what_the_library_sees(place, case):
     """Many payloads are several messages in a row, which must be merged."""
     chance, kind = random.Random(case[1]), prepare(place, *case)
     writers = [kind, prepare(place, *case, "flipped", flips_packing=True)]
@@ -75,8 +77,8 @@ def as_json(record):
     return re.sub(r'"#(.*?)"', r"\1", json.dumps(record, default=lambda exact: f"#{exact:f}"))
 
 
-@test(each=ROUNDS)
-def protoc_reads_what_an_output_writes(place, case):
+@pytest.mark.parametrize("case", ROUNDS)
+def test_protoc_reads_what_an_output_writes(place, case):
     chance, kind = random.Random(case[1]), prepare(place, *case)
     messages = [kind()] + [samples.fill(chance, kind()) for _ in range(COUNT)]
     place.write("json/a", "".join(as_json(samples.seen(m, defaults=False)) + "\n" for m in messages))
@@ -96,8 +98,8 @@ def protoc_reads_what_an_output_writes(place, case):
                     "the bytes, but for the order of maps")
 
 
-@test(each=("proto2", "proto3"))
-def both_refuse_the_same_cut_messages(place, syntax):
+@pytest.mark.parametrize("syntax", ("proto2", "proto3"))
+def test_both_refuse_the_same_cut_messages(place, syntax):
     kind = prepare(place, syntax, 0)
     whole = samples.fill(random.Random(0), kind()).SerializeToString()
     for character in "é北😀":  # the library would log each that is cut

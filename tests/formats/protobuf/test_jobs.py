@@ -5,9 +5,11 @@ import re
 import signal
 import urllib.request
 
+import pytest
+
 import jobs
 import protoc
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 PB = 'local pb = { format = "protobuf", message = mill.protobuf("shop.desc", "shop.Order") }\n'
 READ = PB + 'job:file_stream("orders", pb)'
@@ -17,8 +19,7 @@ def rows(place):
     return [json.loads(line) for line in jobs.lines_out(place)]
 
 
-@test
-def the_first_example_runs_from_any_folder(place):
+def test_the_first_example_runs_from_any_folder(place):
     order, sales = protoc.shop(place)
     place.run("test", "sales.lua").exits(0)
     place.run("lint", "sales.lua").exits(0)
@@ -32,16 +33,14 @@ def the_first_example_runs_from_any_folder(place):
                 sales(item="tea", total=sum(range(60)), minute={"seconds": 1714550400}), "the first minute")
 
 
-@test
-def a_job_test_finds_a_row_that_does_not_fit(place):
+def test_a_job_test_finds_a_row_that_does_not_fit(place):
     protoc.shop(place)
     place.write("sales.lua", (place / "sales.lua").read_text().replace("total =", "sum ="))
     end = place.run("test", "sales.lua").exits(1)
     check("sum: shop.Sales has no such field" in end.out.decode() + end.err, "{}", end.describe())
 
 
-@test
-def the_prompt_reads_a_file(place):
+def test_the_prompt_reads_a_file(place):
     order, _ = protoc.shop(place)
     place.write("a.pb", protoc.join([order(id=2**60 + 1, item="tea")]))
     with open(place.write("typed", 'Order = mill.protobuf("shop.desc", "shop.Order")\n'
@@ -50,8 +49,7 @@ def the_prompt_reads_a_file(place):
     check(re.search(rb"%d +\| tea" % (2**60 + 1), end.out), "{}", end.describe())
 
 
-@test
-def a_pipe_carries_messages_and_a_misspelt_field_is_said(place):
+def test_a_pipe_carries_messages_and_a_misspelt_field_is_said(place):
     order, _ = protoc.shop(place)
     data = protoc.join([order(), *(order(id=n, item="\n" * n) for n in range(300)), order()])
     jobs.script(place, PB + "job:stdin(pb):filter(function(e) return not e.Item end):to_stdout(pb)")
@@ -60,8 +58,7 @@ def a_pipe_carries_messages_and_a_misspelt_field_is_said(place):
     check_equal(end.out, data, "the bytes")
 
 
-@test
-def a_changed_descriptor_set_is_a_version_of_the_script(place):
+def test_a_changed_descriptor_set_is_a_version_of_the_script(place):
     order, _ = protoc.shop(place)
     jobs.script(place, READ + ':to_files("out")', 'batch = "50ms"')
 
@@ -91,8 +88,7 @@ def a_changed_descriptor_set_is_a_version_of_the_script(place):
     running.signal(signal.SIGTERM).wait().exits(0)
 
 
-@test
-def dead_letters_name_the_field_and_pass_with_a_better_schema(place):
+def test_dead_letters_name_the_field_and_pass_with_a_better_schema(place):
     order, _ = protoc.shop(place)
     right = (place / "shop.proto").read_text()
     protoc.make(place, "shop", right.replace("double price", "float price").replace("int64", "int32"))
@@ -106,8 +102,7 @@ def dead_letters_name_the_field_and_pass_with_a_better_schema(place):
     check_equal(sorted(m.id for m in protoc.read(place / "out", order)), [2, 4, 2**31], "ids")
 
 
-@test
-def unknown_fields_are_counted_once_for_a_record(place):
+def test_unknown_fields_are_counted_once_for_a_record(place):
     protoc.shop(place)
     place.write("orders/a", protoc.join([b"\x08\x01\x48\x01", b"\x08\x02", b"\x48\x01\x08\x03\x48\x01"]))
     jobs.script(place, READ + ':map(function(e) return e.id + e.price end):to_files("out")')
@@ -120,8 +115,8 @@ def unknown_fields_are_counted_once_for_a_record(place):
     check(re.search(rb"source_unknown_field_records_total\{.*\} 2\n", metrics), "{}", metrics)
 
 
-@test(each=("commit_after_write", "file_output_before_rename"))
-def packed_partitions_have_each_message_once_after_a_kill(place, failpoint):
+@pytest.mark.parametrize("failpoint", ("commit_after_write", "file_output_before_rename"))
+def test_packed_partitions_have_each_message_once_after_a_kill(place, failpoint):
     order, _ = protoc.shop(place)
     sent = [order(id=n, item="ab"[n % 2], price=n / 7) for n in range(500)]
     place.write("orders/a", protoc.join(sent))

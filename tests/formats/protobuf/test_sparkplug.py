@@ -1,9 +1,14 @@
 """The page's job for Sparkplug B, with mosquitto."""
 import json
 
+import pytest
+
 import jobs
 import protoc
-from harness import check_equal, test, wait_until
+from harness import check_equal, wait_until
+
+pytest.importorskip("mosquitto", reason="it needs the room connectors/mqtt")
+
 from mosquitto import Broker, Subscriber
 
 # The fields of the specification that the job uses.
@@ -20,8 +25,7 @@ message Payload {
 }"""
 
 
-@test
-def the_example_asks_for_births_and_keeps_them_through_a_kill(place):
+def test_the_example_asks_for_births_and_keeps_them_through_a_kill(place):
     protoc.shop(place)
     payload = protoc.make(place, "sparkplug_b", SCHEMA)("org.eclipse.tahu.protobuf.Payload")
     place.run("test", "plant.lua").exits(0)

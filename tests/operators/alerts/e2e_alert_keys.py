@@ -6,10 +6,12 @@ import collections
 import json
 import random
 
+import pytest
+
 import jobs
 import stepping
 from e2e_alerts import BY_CLOCK, T0, Rows, add, write_job
-from harness import Place, check_equal, test
+from harness import Place, check_equal
 
 Record = tuple[int, int, int]  # key, time, value
 NAMES = {"hold": "hold", "clear_hold": "clear_hold", "silent": "silent_after", "repeat": "repeat_every",
@@ -109,8 +111,8 @@ def check_rows(came: dict[int, list[list[object]]], wanted: dict[int, list[list[
         check_equal(came[key], rows, f"the rows of key {key}")
 
 
-@test(each=(1, 2, 3, 4, 5, 6))
-def listed_keys_and_clear_hold_give_the_rows_of_a_plain_loop(place: Place, seed: int) -> None:
+@pytest.mark.parametrize("seed", (1, 2, 3, 4, 5, 6))
+def test_listed_keys_and_clear_hold_give_the_rows_of_a_plain_loop(place: Place, seed: int) -> None:
     chance = random.Random(seed)
     rules = {name: chance.randint(*span) * (seed == 1 or chance.random() < 0.7) for name, span in
              {"hold": (2, 9), "clear_hold": (2, 30), "repeat": (30, 200), "forget": (151, 300)}.items()}
@@ -129,8 +131,8 @@ def listed_keys_and_clear_hold_give_the_rows_of_a_plain_loop(place: Place, seed:
                wanted_rows(records, end, rules, {key: times.get(key, first) for key in range(20, 70)}))
 
 
-@test(each=((1, 20, 20), (2, 40, 10), (3, 30, 30), (4, 20, 5)))
-def a_window_without_records_counts_as_zero(place: Place, case: tuple[int, int, int]) -> None:
+@pytest.mark.parametrize("case", ((1, 20, 20), (2, 40, 10), (3, 30, 30), (4, 20, 5)))
+def test_a_window_without_records_counts_as_zero(place: Place, case: tuple[int, int, int]) -> None:
     seed, size, slide = case
     chance = random.Random(seed)
     rules = {"hold": (seed > 2) * slide, "clear_hold": (seed % 2) * 45, "repeat": (seed > 1) * 33}
@@ -148,17 +150,18 @@ def a_window_without_records_counts_as_zero(place: Place, case: tuple[int, int, 
                wanted_rows(results, max(r[1] for r in records), rules, {}, slide))
 
 
-@test(each=((":tumbling('1m'):avg('v')", "", "give the window fill, or the alert forget_after"),
-            (":session('1m'):count()", "", "give the alert forget_after"),
-            (":tumbling('1m'):count():filter(function() return true end)", "", "give the alert forget_after"),
-            (":tumbling('1m', {fill = 0}):avg('v')", "", None),
-            (":tumbling('1m', {fill = 0}):count():map_values(tonumber)", "", None),
-            (":tumbling('1m', {fill = 0}):count():filter(tostring):map_values(tonumber)", "",
-             "if filter at"),
-            (":tumbling('1m', {fill = 0, fill_gaps_only = true}):count()", "", "give the alert forget_after"),
-            (":tumbling('1m'):count_distinct('v')", "", None),
-            (":tumbling('1m'):avg('v')", "forget_after = '1h'", None)), sample=0)
-def the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str, str, str | None]) -> None:
+@pytest.mark.parametrize("case", (
+    (":tumbling('1m'):avg('v')", "", "give the window fill, or the alert forget_after"),
+    (":session('1m'):count()", "", "give the alert forget_after"),
+    (":tumbling('1m'):count():filter(function() return true end)", "", "give the alert forget_after"),
+    (":tumbling('1m', {fill = 0}):avg('v')", "", None),
+    (":tumbling('1m', {fill = 0}):count():map_values(tonumber)", "", None),
+    (":tumbling('1m', {fill = 0}):count():filter(tostring):map_values(tonumber)", "",
+     "if filter at"),
+    (":tumbling('1m', {fill = 0, fill_gaps_only = true}):count()", "", "give the alert forget_after"),
+    (":tumbling('1m'):count_distinct('v')", "", None),
+    (":tumbling('1m'):avg('v')", "forget_after = '1h'", None)))
+def test_the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str, str, str | None]) -> None:
     jobs.script(place, f"""job:file_stream('in', {{format = 'json'}}):event_time('t'):key_by('k'){case[0]}
         :alert{{{JUDGED}, {case[1]}}}:to_files('out')""")
     add(place)
@@ -169,8 +172,7 @@ def the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str, str
         result.says_not("stays firing")
 
 
-@test
-def the_warnings_about_joined_windows_name_the_join(place: Place) -> None:
+def test_the_warnings_about_joined_windows_name_the_join(place: Place) -> None:
     jobs.script(place, f"""local input = job:file_stream('in', {{format = 'json'}})
         local function counts() return input:event_time('t'):key_by('k'):tumbling('1m'):count() end
         counts():join(counts()):map_values(v -> v.left):alert{{{JUDGED}}}:to_files('out')""")
@@ -178,8 +180,8 @@ def the_warnings_about_joined_windows_name_the_join(place: Place) -> None:
     jobs.run_once(place).exits(0).says("join: rows will be lost", "alert: if join at .* stays firing")
 
 
-@test(each=((0, True), (1, False)), sample=0)
-def it_is_said_if_no_record_reaches_the_listed_keys(place: Place, case: tuple[int, bool]) -> None:
+@pytest.mark.parametrize("case", ((0, True), (1, False)))
+def test_it_is_said_if_no_record_reaches_the_listed_keys(place: Place, case: tuple[int, bool]) -> None:
     jobs.script(place, """job:file_stream('in', {format = 'json'}):event_time('t', {max_delay = '5s'})
         :key_by('k'):filter(function(_, e) return e.v == 1 end)
         :alert{silent_after = '10s', keys = {'a', 'b'}}:to_files('out')""")
@@ -204,8 +206,7 @@ def times_of(rows: Rows, field: str = "time") -> list[int]:
     return [row[field] - T0 for row in rows.new]
 
 
-@test
-def keys_come_and_go_with_the_rows_of_the_table(place: Place) -> None:
+def test_keys_come_and_go_with_the_rows_of_the_table(place: Place) -> None:
     write_job(place, LISTED, before=TABLE)
     write_keys(place, "never,", "once,", "z,")
     rows = Rows(place)
@@ -219,8 +220,7 @@ def keys_come_and_go_with_the_rows_of_the_table(place: Place) -> None:
     check_equal((times_of(rows), times_of(rows, "since")), ([25000], [15000]), "time and since")
 
 
-@test(sample=0)
-def a_later_time_in_the_table_postpones_a_key_and_an_overdue_key_is_silent_at_once(place: Place) -> None:
+def test_a_later_time_in_the_table_postpones_a_key_and_an_overdue_key_is_silent_at_once(place: Place) -> None:
     write_job(place, LISTED + ", keys_since = 'since'", before=TABLE)
     write_keys(place, f"a,{T0}")
     rows = Rows(place)
@@ -233,8 +233,7 @@ def a_later_time_in_the_table_postpones_a_key_and_an_overdue_key_is_silent_at_on
     check_equal((rows.after_run(), times_of(rows)), (["a silent"], [30000]), "later")
 
 
-@test(sample=0)
-def the_option_is_added_to_an_alert_and_removed_again(place: Place) -> None:
+def test_the_option_is_added_to_an_alert_and_removed_again(place: Place) -> None:
     rows = Rows(place)
     write_job(place, "silent_after = '10s'")
     add(place, ("old", 0, 1), ("z", 5000, 1))
@@ -248,8 +247,8 @@ def the_option_is_added_to_an_alert_and_removed_again(place: Place) -> None:
     check_equal(rows.after_run(), ["new resolved unlisted"], "without it")
 
 
-@test(each=("idle = '50ms'", BY_CLOCK), sample=0)
-def a_running_job_follows_its_table_while_all_input_is_silent(place: Place, timed: str) -> None:
+@pytest.mark.parametrize("timed", ("idle = '50ms'", BY_CLOCK))
+def test_a_running_job_follows_its_table_while_all_input_is_silent(place: Place, timed: str) -> None:
     write_job(place, "silent_after = '200ms', keys = keys, when = function(v, k) return #keys[k].k > v end",
               timed, before=TABLE)
     write_keys(place, "a,", "b,")
@@ -264,8 +263,7 @@ def a_running_job_follows_its_table_while_all_input_is_silent(place: Place, time
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test(sample=0)
-def what_is_wrong_with_the_table_is_said(place: Place) -> None:
+def test_what_is_wrong_with_the_table_is_said(place: Place) -> None:
     write_job(place, LISTED + ", keys_since = 'since'", before=TABLE)
     write_keys(place, "1,soon", "2,")
     add(place, (1, 0, 1), (1, 11000, 1))
@@ -276,14 +274,15 @@ def what_is_wrong_with_the_table_is_said(place: Place) -> None:
     jobs.run_once(place).exits(0).says('no column "from"')
 
 
-@test(each=(("'k'", "mill.decimal('1.5')", "strings, but the stream has decimals"),
-            ("'k', types = {k = 'number'}", "mill.decimal('1.5')", "numbers, but the stream has decimals"),
-            ("'k', types = {k = 'decimal'}", "1.5", "decimals, but the stream has numbers"),
-            ("'k'", "mill.number('123456789012345678901234')", "strings, but the stream has numbers"),
-            ("{'since', 'k'}", "{'x', 1.5}", "strings in their column 2, but the stream has numbers"),
-            ("{'since', 'k'}", "'x'", "lists, but the stream has strings"),
-            ("{'since', 'k'}, types = {k = 'number'}", "{'y', 2}", None)), sample=0)
-def keys_of_another_sort_are_said(place: Place, case: tuple[str, str, str | None]) -> None:
+@pytest.mark.parametrize("case", (
+    ("'k'", "mill.decimal('1.5')", "strings, but the stream has decimals"),
+    ("'k', types = {k = 'number'}", "mill.decimal('1.5')", "numbers, but the stream has decimals"),
+    ("'k', types = {k = 'decimal'}", "1.5", "decimals, but the stream has numbers"),
+    ("'k'", "mill.number('123456789012345678901234')", "strings, but the stream has numbers"),
+    ("{'since', 'k'}", "{'x', 1.5}", "strings in their column 2, but the stream has numbers"),
+    ("{'since', 'k'}", "'x'", "lists, but the stream has strings"),
+    ("{'since', 'k'}, types = {k = 'number'}", "{'y', 2}", None)))
+def test_keys_of_another_sort_are_said(place: Place, case: tuple[str, str, str | None]) -> None:
     jobs.script(place, f"""job:file_stream('in', {{format = 'json'}}):event_time('t')
         :key_by(function() return {case[1]} end)
         :alert{{silent_after = '10s', keys = mill.table('keys.csv', {{key = {case[0]}}})}}:to_files('out')""")
@@ -296,10 +295,12 @@ def keys_of_another_sort_are_said(place: Place, case: tuple[str, str, str | None
         result.says_not("count as different keys")
 
 
-@test(each=(("", "clear_hold = '1h'", []), ("", "clear_hold = '5s'", ["a resolved cleared"]),
-            ("", "", ["a resolved changed"]),
-            (" + 9", "clear_hold = '1h'", ["a resolved changed"])), sample=0)
-def a_change_judges_a_key_that_waits_for_clear_hold(place: Place, case: tuple[str, str, list[str]]) -> None:
+@pytest.mark.parametrize("case", (
+    ("", "clear_hold = '1h'", []), ("", "clear_hold = '5s'", ["a resolved cleared"]),
+    ("", "", ["a resolved changed"]),
+    (" + 9", "clear_hold = '1h'", ["a resolved changed"])))
+def test_a_change_judges_a_key_that_waits_for_clear_hold(
+        place: Place, case: tuple[str, str, list[str]]) -> None:
     rows = Rows(place)
     write_job(place, "when = function(v) return v > 90 end, clear_hold = '30s'")
     add(place, ("a", 0, 92), ("a", 1000, 0), ("z", 10000, 0))

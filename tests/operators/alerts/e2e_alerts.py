@@ -5,12 +5,14 @@ import random
 import re
 import urllib.request
 
+import pytest
+
 import alerts_oracle
 import control
 import jobs
 import oracle
 import stepping
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 BY_CLOCK = "without event time"
 T0 = 1700000040000
@@ -59,8 +61,8 @@ class Rows:
         return self.take()
 
 
-@test(each=(1, 2, 3, 4))
-def the_rows_are_those_of_a_plain_loop(place, seed):
+@pytest.mark.parametrize("seed", (1, 2, 3, 4))
+def test_the_rows_are_those_of_a_plain_loop(place, seed):
     chance = random.Random(seed)
     times = {name: chance.randint(*span) * (seed == 1 or chance.random() < 0.7) for name, span in
              {"hold": (5, 40), "silent": (20, 90), "repeat": (9, 60), "forget": (91, 200)}.items()}
@@ -84,8 +86,7 @@ def the_rows_are_those_of_a_plain_loop(place, seed):
 
 # --- the end of the input ---
 
-@test
-def a_later_run_goes_on_from_the_latest_record(place):
+def test_a_later_run_goes_on_from_the_latest_record(place):
     write_job(place, "silent_after = '1m'")
     rows = Rows(place)
     add(place, ("a", 0, 1), ("b", 1000, 1), ("c", 61000, 1))
@@ -95,8 +96,7 @@ def a_later_run_goes_on_from_the_latest_record(place):
     check_equal(rows.after_run(), ["a resolved back"], "the next run")
 
 
-@test(sample=0)
-def a_watermark_at_the_end_of_a_window_makes_no_key_silent(place):
+def test_a_watermark_at_the_end_of_a_window_makes_no_key_silent(place):
     def write(comment):
         jobs.script(place, f"""-- {comment}
             local pairs = job:file_stream('in', {{format = 'json'}}):event_time('t'):key_by('k')
@@ -108,15 +108,13 @@ def a_watermark_at_the_end_of_a_window_makes_no_key_silent(place):
         check_equal(Rows(place).after_run(), [], comment)
 
 
-@test(sample=0)
-def a_record_that_is_ahead_makes_no_other_key_silent(place):
+def test_a_record_that_is_ahead_makes_no_other_key_silent(place):
     write_job(place, "silent_after = '1m'", "max_jump = '10m'")
     add(place, *[("a", n, 1) for n in range(500)], ("wrong", 86400000, 1))
     check_equal(Rows(place).after_run(), [], "rows")
 
 
-@test(sample=0)
-def a_leap_in_time_gives_a_limited_number_of_repeats(place):
+def test_a_leap_in_time_gives_a_limited_number_of_repeats(place):
     write_job(place, ABOVE_90 + ", repeat_every = '1ms'", row="a.status")
     add(place, ("a", 0, 99), ("a", 10 ** 10, 0))
     jobs.run_once(place).exits(0).says("more than 100000 times repeat_every")
@@ -126,8 +124,8 @@ def a_leap_in_time_gives_a_limited_number_of_repeats(place):
 
 # --- silence ---
 
-@test(each=("idle = '50ms', max_delay = '30ms'", BY_CLOCK), sample=0)
-def keys_are_reported_when_all_input_is_silent(place, timed):
+@pytest.mark.parametrize("timed", ("idle = '50ms', max_delay = '30ms'", BY_CLOCK))
+def test_keys_are_reported_when_all_input_is_silent(place, timed):
     write_job(place, "silent_after = '200ms'", timed)
     rows = Rows(place)
     add(place, ("a", 0, 1), ("b", 10, 1))
@@ -139,8 +137,7 @@ def keys_are_reported_when_all_input_is_silent(place, timed):
     check_equal(rows.after_batches(job, 8)[0], "a resolved back", "the next row")
 
 
-@test(sample=0)
-def a_start_without_new_input_reports_silence(place):
+def test_a_start_without_new_input_reports_silence(place):
     write_job(place, "silent_after = '200ms'", "idle = '50ms'")
     rows = Rows(place)
     add(place, ("a", 0, 1))
@@ -148,8 +145,7 @@ def a_start_without_new_input_reports_silence(place):
     check_equal(rows.after_batches(stepping.start(place, "job.lua"), 20), ["a silent"], "rows")
 
 
-@test(sample=0)
-def only_a_live_test_has_silence_and_another_one_says_so(place):
+def test_only_a_live_test_has_silence_and_another_one_says_so(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {batch = "10s"})
         local pairs = job:file_stream("in", {format = "json"}):event_time("t"):key_by("k")
         pairs:alert{silent_after = "10m"}:map("status"):to_stdout()
@@ -170,9 +166,9 @@ def only_a_live_test_has_silence_and_another_one_says_so(place):
         check(text in shown, "{} is not in {}", text, shown)
 
 
-@test(each=(("idle = 'never'", 'idle = "never", so no key is reported'),
-            ("max_delay = '5s'", "reported only after 45s")))
-def a_job_says_when_silence_is_reported_late(place, case):
+@pytest.mark.parametrize("case", (("idle = 'never'", 'idle = "never", so no key is reported'),
+                                  ("max_delay = '5s'", "reported only after 45s")))
+def test_a_job_says_when_silence_is_reported_late(place, case):
     write_job(place, "silent_after = '10s'", case[0])
     add(place)
     jobs.run_once(place).exits(0).says(case[1])
@@ -180,8 +176,8 @@ def a_job_says_when_silence_is_reported_late(place, case):
 
 # --- changes ---
 
-@test(each=("idle = '1h'", BY_CLOCK), sample=0)
-def a_reload_resolves_what_does_not_fire_any_more(place, timed):
+@pytest.mark.parametrize("timed", ("idle = '1h'", BY_CLOCK))
+def test_a_reload_resolves_what_does_not_fire_any_more(place, timed):
     write_job(place, ABOVE_90, timed)
     rows = Rows(place)
     add(place, ("a", 0, 92), ("b", 0, 99), ("c", 1, 0))
@@ -192,8 +188,7 @@ def a_reload_resolves_what_does_not_fire_any_more(place, timed):
     check_equal(rows.after_batches(job, 3), ["a resolved changed"], "after")
 
 
-@test(sample=0)
-def a_reload_is_refused_only_if_its_function_fails_for_most_kept_values(place):
+def test_a_reload_is_refused_only_if_its_function_fails_for_most_kept_values(place):
     write_job(place, ABOVE_90, BY_CLOCK)
     rows = Rows(place)
     add(place, *[(f"k{n:03}", 0, 100 + n) for n in range(100)])
@@ -207,8 +202,9 @@ def a_reload_is_refused_only_if_its_function_fails_for_most_kept_values(place):
     check_equal(rows.wait_for(98), [f"k{n:03} resolved changed" for n in range(98)], "rows")
 
 
-@test(each=("tonumber(mill.arg('limit'))", "tonumber(os.getenv('LIMIT'))", "require 'limit'"))
-def a_start_with_another_threshold_judges_all_keys(place, limit):
+@pytest.mark.parametrize("limit", (
+    "tonumber(mill.arg('limit'))", "tonumber(os.getenv('LIMIT'))", "require 'limit'"))
+def test_a_start_with_another_threshold_judges_all_keys(place, limit):
     write_job(place, "when = function(v) return v > limit end", before=f"local limit = {limit}")
     rows = Rows(place)
     add(place, *[(f"k{n:04}", 0, n) for n in range(3000)])
@@ -219,8 +215,7 @@ def a_start_with_another_threshold_judges_all_keys(place, limit):
         check_equal(rows.take(), [f"k{n + 1:04} {what}" for n in range(count)], f"limit {value}")
 
 
-@test(sample=0)
-def new_rows_of_a_side_table_judge_all_keys(place):
+def test_new_rows_of_a_side_table_judge_all_keys(place):
     def write_limits(limit):
         place.write("new.json", f'{{"k":"a","limit":{limit}}}\n{{"k":"b","limit":1}}\n')
         (place / "new.json").rename(place / "limits.json")
@@ -268,8 +263,8 @@ CHANGES = {
 }
 
 
-@test(each=tuple(CHANGES), sample=0)
-def a_change_is_right_for_keys_with_a_state(place, name):
+@pytest.mark.parametrize("name", tuple(CHANGES))
+def test_a_change_is_right_for_keys_with_a_state(place, name):
     before, after, values, wanted = CHANGES[name]
     rows = Rows(place)
     add(place, *[("a", 1000 * n, v) for n, v in enumerate(values)], ("z", 10000, 0))
@@ -281,8 +276,7 @@ def a_change_is_right_for_keys_with_a_state(place, name):
     check_equal(len(jobs.letters_of(place)), "fails" in name, "dead letters")
 
 
-@test(sample=0)
-def what_is_due_later_follows_the_new_durations(place):
+def test_what_is_due_later_follows_the_new_durations(place):
     rows = Rows(place)
     add(place, ("a", 0, 92), ("z", 1000, 0))
     write_job(place, ABOVE_90 + ", hold = '1h'")
@@ -294,8 +288,8 @@ def what_is_due_later_follows_the_new_durations(place):
     check_equal(rows.new[0]["time"], T0 + 5000, "its time")
 
 
-@test(each=(("", BY_CLOCK), (BY_CLOCK, "")), sample=0)
-def keys_are_forgotten_when_the_kind_of_time_changes(place, timed):
+@pytest.mark.parametrize("timed", (("", BY_CLOCK), (BY_CLOCK, "")))
+def test_keys_are_forgotten_when_the_kind_of_time_changes(place, timed):
     rows = Rows(place)
     add(place, ("a", 0, 92))
     write_job(place, ABOVE_90, timed[0])
@@ -310,8 +304,7 @@ def keys_are_forgotten_when_the_kind_of_time_changes(place, timed):
 
 # --- figures ---
 
-@test(sample=0)
-def stats_and_metrics_count_keys_and_rows(place):
+def test_stats_and_metrics_count_keys_and_rows(place):
     write_job(place, ABOVE_90 + ", hold = '2s', silent_after = '5s'", "idle = 'never'")
     add(place, ("quiet", 0, 1), ("gone", 0, 1), ("back", 0, 1), ("back", 6000, 1),
         ("hot", 5000, 99), ("new", 9000, 99), ("z", 10000, 1))
@@ -335,8 +328,7 @@ def stats_and_metrics_count_keys_and_rows(place):
         check(re.search(rf"^{metric}{{.*}} {count}$", text, re.M), "{} is not {}", metric, count)
 
 
-@test(sample=0)
-def a_key_that_is_well_keeps_no_state_without_silent_after(place):
+def test_a_key_that_is_well_keeps_no_state_without_silent_after(place):
     write_job(place, ABOVE_90 + ", hold = '1s', repeat_every = '1h'")
     add(place, *[(f"k{n}", t, v) for t, v in ((0, 99), (5000, 0)) for n in range(100)],
         ("hot", 5000, 99), ("z", 9000, 0))

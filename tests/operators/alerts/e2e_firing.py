@@ -6,7 +6,9 @@ import re
 import signal
 import time
 
-from harness import check, check_equal, test, wait_until
+import pytest
+
+from harness import check, check_equal, wait_until
 from web_server import serve
 
 ONCE = ("run", "--once", "job.lua")
@@ -34,8 +36,7 @@ def listed(place, *arguments):
             for line in out.splitlines()]
 
 
-@test
-def state_lists_what_fires_in_a_running_and_a_stopped_job(place):
+def test_state_lists_what_fires_in_a_running_and_a_stopped_job(place):
     chance = random.Random(1)
     readings = [(n, f"key {n}", chance.randrange(100)) for n in range(600)]
     wanted = [(k, "firing", NOON_MS + n * 1000, v) for n, k, v in readings if v > 90]
@@ -89,8 +90,8 @@ class Alertmanager:
                 if (seconds(alert["endsAt"]) if "endsAt" in alert else now + 300) > now + after_s]
 
 
-@test(each=("past", "future"), sample=0)
-def alerts_fire_in_alertmanager_until_they_are_resolved(place, era):
+@pytest.mark.parametrize("era", ("past", "future"))
+def test_alerts_fire_in_alertmanager_until_they_are_resolved(place, era):
     start = 0 if era == "past" else int(time.time()) - NOON_MS // 1000 + 1800
     manager = Alertmanager()
     with serve(manager.answer) as server:
@@ -112,8 +113,7 @@ def alerts_fire_in_alertmanager_until_they_are_resolved(place, era):
         check_equal(manager.firing(after_s=-20), [], "by a clock that is behind")
 
 
-@test(sample=0)
-def alertmanager_gets_the_script_s_labels_and_only_alerts(place):
+def test_alertmanager_gets_the_script_s_labels_and_only_alerts(place):
     manager = Alertmanager()
     with serve(manager.answer) as server:
         write_job(place, f"""
@@ -132,8 +132,7 @@ def alertmanager_gets_the_script_s_labels_and_only_alerts(place):
     check_equal(manager.firing(after_s=3601), [], "after resolve_after")
 
 
-@test(sample=0)
-def alerts_that_wait_in_another_format_reach_alertmanager(place):
+def test_alerts_that_wait_in_another_format_reach_alertmanager(place):
     manager = Alertmanager()
     with serve(manager.answer) as server:
         job = f"readings:alert{{ when = is_hot }}:to_http{{ url = '{server.url}', %s }}"

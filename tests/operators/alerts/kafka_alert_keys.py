@@ -4,14 +4,13 @@ from __future__ import annotations
 import json
 import signal
 
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 from test_cluster_exchange import BEGINNING, Timed
 
 NEVER = [-201, *range(100, 140)]  # in most shards; those that are odd have a time of their own
 
 
-@test
-def cluster_alert_reports_listed_keys_once_while_shards_move(place: Place) -> None:
+def test_cluster_alert_reports_listed_keys_once_while_shards_move(place: Place) -> None:
     place.write("keys.csv", "key,since\nk0,\n" + "".join(
         f"k{n},{BEGINNING + 10 * n if n % 2 else ''}\n" for n in NEVER))
     job = Timed(place, """rows = all:alert { silent_after = "1s", keys_since = "since",

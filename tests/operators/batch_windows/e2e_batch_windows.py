@@ -1,8 +1,10 @@
 """What comes after a window over batches: states when a run ends within a window, and operators
 that act on a batch without records, which run only when the window gives its results."""
+import pytest
+
 import jobs
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 
 PAIRS = "lines:map_to_pair(function(s) local k, v = s:match('^(%S+) (%d+)$') return k, tonumber(v) end)"
 WINDOW = PAIRS + ":reduce_by_key_and_window(mill.sum, '4s', '4s')"
@@ -17,8 +19,8 @@ STATES = {
 }
 
 
-@test(each=list(STATES))
-def a_window_that_is_not_complete_changes_no_state(place, name):
+@pytest.mark.parametrize("name", list(STATES))
+def test_a_window_that_is_not_complete_changes_no_state(place, name):
     """Batches of a second each: the first window ends with the fourth one, the second with the
     eighth."""
     jobs.script(place, f"{WINDOW}{STATES[name]}:to_files('out')")
@@ -34,8 +36,7 @@ def a_window_that_is_not_complete_changes_no_state(place, name):
     check_equal(came, [[b"a", v] for v in wanted], "sums")
 
 
-@test
-def what_acts_on_each_batch_waits_for_the_window(place):
+def test_what_acts_on_each_batch_waits_for_the_window(place):
     for name in ("print()", "save_as_text_files('out/rows')",
                  "for_each_batch(function(rows, time) print('batch', time, rows:count()) end)"):
         place.write("job.lua", f"""
@@ -52,8 +53,7 @@ return job""")
         check_equal(times, [2, 4], name)
 
 
-@test
-def late_records_of_a_join_are_not_said_to_have_windows(place):
+def test_late_records_of_a_join_are_not_said_to_have_windows(place):
     place.write("in/1.txt", "a 100000\na 200000\n")
     jobs.script(place, """
 local timed = lines:event_time(function(s) return s:match("%d+") end)

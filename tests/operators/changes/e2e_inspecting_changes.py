@@ -4,8 +4,10 @@ import json
 import re
 import urllib.request
 
+import pytest
+
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 from past_jobs import Job, SteppedJob, lines_of
 
 SHOP = """local orders = events:debezium { key = "id", table = "orders" }:named("orders")
@@ -64,8 +66,7 @@ def lines_of_export(job):
 # --- state
 
 
-@test
-def state_shows_rows_sides_and_results(place):
+def test_state_shows_rows_sides_and_results(place):
     job = shop(place)
     job.once([order(100 + i, 2, i) for i in range(300)])
     check_equal(states(job, "orders", 2), {2: {"id": 2, "customer": 2, "cents": 21}}, "a row")
@@ -78,8 +79,7 @@ def state_shows_rows_sides_and_results(place):
     job.ask("state").exits(2).says("key: orders, customers, pairs, totals\n")
 
 
-@test
-def state_shows_windows_and_each_aggregate(place):
+def test_state_shows_windows_and_each_aggregate(place):
     job = Job(place, """local rows = events:event_time("t", { unit = "ms" }):key_by("id"):latest()
    :values():key_by("k")
 rows:tumbling("1s"):summarize { most = mill.max("n"), us = mill.distinct("n"), avg = mill.avg("n"),
@@ -101,16 +101,14 @@ rows:running():count():map_keys(tostring):latest():named("shown"):to_files("e")"
                 [(1100, 2200, 2), (5000, 6100, 2)], "sessions")
 
 
-@test
-def the_default_operator_is_never_one_that_the_planner_added(place):
+def test_the_default_operator_is_never_one_that_the_planner_added(place):
     job = Job(place, 'events:key_by("k"):latest():filter("ok"):to_files("out")')
     job.once([{"k": "a", "ok": True}])
     shown = job.ask("state", "--json").exits(0).says_not("rows").out
     check_equal(json.loads(shown), {"key": "a", "value": {"k": "a", "ok": True}}, "the state")
 
 
-@test
-def an_alert_shows_the_withdrawal_that_it_holds(place):
+def test_an_alert_shows_the_withdrawal_that_it_holds(place):
     job = Job(place, """events:event_time("t", { unit = "ms", max_delay = "5s" }):key_by("k")
    :latest():filter("on"):alert { when = "on" }:to_files("out")""")
     job.once([{"k": "a", "on": True, "t": 1000}, {"k": "b", "t": 7000}], "--keep-open")
@@ -123,8 +121,7 @@ def an_alert_shows_the_withdrawal_that_it_holds(place):
 # --- edits
 
 
-@test
-def an_edit_of_a_producer_reaches_what_follows(place):
+def test_an_edit_of_a_producer_reaches_what_follows(place):
     job = shop(place, SteppedJob).start(at=None)
     job.ask("state", "customers", 1, "--set", '{"id": 1, "country": "it"}').exits(0)
     job.ask("state", "orders", 3, "--delete").exits(0)
@@ -139,8 +136,7 @@ def an_edit_of_a_producer_reaches_what_follows(place):
     job.check()
 
 
-@test
-def an_edit_of_running_events_reaches_what_follows(place):
+def test_an_edit_of_running_events_reaches_what_follows(place):
     job = Job(place, """events:key_by("k"):running():sum("n"):named("sums")
    :map_keys(function() return "all" end):running():sum():to_files("out")""")
     job.once([{"k": "a", "n": 1}, {"k": "b", "n": 2}, {"k": "c", "n": 4}])
@@ -150,8 +146,7 @@ def an_edit_of_running_events_reaches_what_follows(place):
     check_equal(table(place), {"all": 104}, "the total")
 
 
-@test
-def a_row_that_was_set_follows_the_ttl(place):
+def test_a_row_that_was_set_follows_the_ttl(place):
     job = SteppedJob(place, 'events:key_by("k"):latest { ttl = "1s" }:updates():to_files("out")')
     job.start().feed([{"k": k} for k in range(100)])
     job.ask("state", "latest", "new", "--set", 1).exits(0)
@@ -170,16 +165,14 @@ def move(place, lines):
     return job, place.run("state", "--data", job.data, "--import", "state.jsonl")
 
 
-@test
-def an_import_goes_on_and_takes_back_what_the_export_had(place):
+def test_an_import_goes_on_and_takes_back_what_the_export_had(place):
     job, imported = move(place, lines_of_export(shop(place)))
     imported.exits(0).says('"totals": 2 keys set').says_not("not imported")
     job.once([order(4, op="d")])
     check_equal(rows(place), [["de", None]], "the only row")
 
 
-@test
-def another_target_gets_all_rows_of_an_import(place):
+def test_another_target_gets_all_rows_of_an_import(place):
     place.write("state.jsonl", "".join(lines_of_export(shop(place))))
     for folder in "in", ".tidemill":
         (place / folder).rename(place.new_path("old"))
@@ -190,8 +183,7 @@ def another_target_gets_all_rows_of_an_import(place):
     check_equal(table(place, "other"), AFTER_BOTH, "the table")
 
 
-@test
-def an_import_without_parts_computes_the_readers_again(place):
+def test_an_import_without_parts_computes_the_readers_again(place):
     lines = [line for line in lines_of_export(shop(place)) if '"part":' not in line]
     job, imported = move(place, lines)
     imported.exits(0).says('"totals" is not imported, because it has no line with "part"')
@@ -199,8 +191,7 @@ def an_import_without_parts_computes_the_readers_again(place):
     check_equal(table(place), AFTER_BOTH, "the table")
 
 
-@test
-def readers_follow_the_rows_that_an_import_changes_or_leaves_out(place):
+def test_readers_follow_the_rows_that_an_import_changes_or_leaves_out(place):
     lines = [line.replace('"country":"de","id":1', '"country":"it","id":1')
              .replace('"id":1,"country":"de"', '"id":1,"country":"it"')
              if '"operator":"customers"' in line else line for line in lines_of_export(shop(place))
@@ -212,8 +203,7 @@ def readers_follow_the_rows_that_an_import_changes_or_leaves_out(place):
                 "the results")
 
 
-@test
-def a_job_with_rows_takes_only_the_producers_of_an_import(place):
+def test_a_job_with_rows_takes_only_the_producers_of_an_import(place):
     job = shop(place)
     place.write("state.jsonl", "".join(lines_of_export(job)))
     job.once([customer(1, "it"), order(5, 2, 1)])
@@ -223,8 +213,7 @@ def a_job_with_rows_takes_only_the_producers_of_an_import(place):
     job.ask("state", "totals", "--import", "state.jsonl").exits(2).says("follows the changing")
 
 
-@test
-def an_import_that_lacks_a_part_or_changes_a_result_is_refused(place):
+def test_an_import_that_lacks_a_part_or_changes_a_result_is_refused(place):
     job = shop(place)
     job.once([event("orders", {"id": 10 + i, "customer": 3, "text": "x" * 3000})
               for i in range(100)])
@@ -244,8 +233,7 @@ def operators(job):
     return {o["name"]: o for o in job.running.ask("stats")["operators"]}
 
 
-@test
-def stats_and_metrics_tell_what_is_kept(place):
+def test_stats_and_metrics_tell_what_is_kept(place):
     job = SteppedJob(place, PLAIN).start("--http", "127.0.0.1:0")
     job.feed(FIRST + [order(100 + i, 2, i) for i in range(50)])
     job.feed([customer(2, "it")])
@@ -265,8 +253,7 @@ def stats_and_metrics_tell_what_is_kept(place):
     job.ask("why").exits(0)
 
 
-@test(sample=0)
-def a_large_state_of_rows_with_deadlines_is_estimated(place):
+def test_a_large_state_of_rows_with_deadlines_is_estimated(place):
     job = SteppedJob(place, """events:event_time("t", { unit = "ms" }):key_by("t")
    :latest { ttl = "1h" }:named("rows"):updates():filter(function() end):to_files("out")""").start()
     job.feed([{"t": 1000 + i} for i in range(20000)])
@@ -274,8 +261,7 @@ def a_large_state_of_rows_with_deadlines_is_estimated(place):
     check(size["is"] == "estimated" and 16000 < size["keys"] < 24000, "{}", size)
 
 
-@test
-def stats_count_corrections_late_changes_disorder_and_lacking_fields(place):
+def test_stats_count_corrections_late_changes_disorder_and_lacking_fields(place):
     job = SteppedJob(place, """events:event_time("t", { unit = "ms" }):key_by("id"):latest()
    :named("rows"):values():key_by("k"):tumbling("1s", { correct_for = "5s" })
    :summarize { n = mill.sum("cnets") }:named("sums"):to_files("out")""").start()
@@ -295,8 +281,7 @@ def stats_count_corrections_late_changes_disorder_and_lacking_fields(place):
 # --- the past
 
 
-@test
-def diff_and_repair_compare_and_correct_the_results(place):
+def test_diff_and_repair_compare_and_correct_the_results(place):
     job = shop(place)
     job.ask("diff", "job.lua", "--since", "all").exits(0)
     job.save(DOUBLED)
@@ -310,8 +295,7 @@ def diff_and_repair_compare_and_correct_the_results(place):
     check_equal(table(place), states(job, "totals"), "the table")
 
 
-@test
-def a_restored_backup_takes_rows_back(place):
+def test_a_restored_backup_takes_rows_back(place):
     job = shop(place)
     job.ask("backup", "copy").exits(0)
     place.run("backup", "--verify", "copy").exits(0)
@@ -321,8 +305,7 @@ def a_restored_backup_takes_rows_back(place):
     check_equal(table(place), {"fr": AFTER_BOTH["fr"]}, "the table")
 
 
-@test
-def replay_tells_the_states_of_a_key(place):
+def test_replay_tells_the_states_of_a_key(place):
     job = shop(place)
     told = [json.loads(line) for line in job.ask("replay", "--key", "de", "--json").exits(0)
             .out.splitlines()]
@@ -362,8 +345,8 @@ def retry(job):
     return collections.Counter({name: answer[name] for name in ("fed", "failed", "left", "passed")})
 
 
-@test(each=list(FAILING))
-def retry_gives_the_current_row_once(place, name):
+@pytest.mark.parametrize("name", list(FAILING))
+def test_retry_gives_the_current_row_once(place, name):
     rates(place, eur=1)
     job = Job(place, FAILING[name])
     job.once([{"id": 1, "k": "a", "c": "eur", "n": 1}])
@@ -378,8 +361,7 @@ def retry_gives_the_current_row_once(place, name):
     check_equal(table(place), {"a": 1, "b": 3}, "after the row has moved")
 
 
-@test
-def retry_ends_a_letter_whose_row_has_changed_since(place):
+def test_retry_ends_a_letter_whose_row_has_changed_since(place):
     rates(place, eur=1)
     job = SteppedJob(place, CONVERTED).start()
     job.feed([{"id": 1, "k": "a", "c": "usd", "n": 10}])
@@ -389,8 +371,7 @@ def retry_ends_a_letter_whose_row_has_changed_since(place):
     check_equal(rows(place), [["a", 3]], "rows")
 
 
-@test
-def retry_leaves_the_letter_of_a_window_that_has_expired(place):
+def test_retry_leaves_the_letter_of_a_window_that_has_expired(place):
     rates(place, eur=1)
     job = Job(place, RATED.splitlines()[0] + """
 events:event_time("t", { unit = "ms" }):key_by("c"):tumbling("1s", { correct_for = "2s" }):count()
@@ -402,8 +383,7 @@ events:event_time("t", { unit = "ms" }):key_by("c"):tumbling("1s", { correct_for
     check_equal(table(place), {"usd": 2}, "the window that is kept")
 
 
-@test
-def retry_gives_a_failed_version_once_to_a_branch_of_events(place):
+def test_retry_gives_a_failed_version_once_to_a_branch_of_events(place):
     rates(place, eur=1)
     job = Job(place, RATED + """local sums = rows:map_values(function(e) return rates[e.c].rate end)
 sums:running():sum():to_files("out")
@@ -416,8 +396,7 @@ sums:updates():to_files("versions")""")
     check_equal([rows(place), rows(place, "versions")], [[["a", 2]]] * 2, "rows")
 
 
-@test
-def retry_does_not_raise_an_alert_for_a_row_that_has_gone(place):
+def test_retry_does_not_raise_an_alert_for_a_row_that_has_gone(place):
     rates(place, eur=1)
     job = Job(place, RATED + """rows:alert { when = function(e) return rates[e.c].rate > 1 end }
    :to_files("out")""")

@@ -3,9 +3,11 @@ themselves, and a state of events is never read as one of changing rows."""
 import contextlib
 import sqlite3
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 PAIRS = "lines:map_to_pair(function(s) return s:sub(1, 1), tonumber(s:sub(2)) end)"
 SMALL = ":filter(function(_, n) return n < 10 end)"
@@ -42,8 +44,9 @@ def reload(place, body, *options):
     return place.run("reload", *options, "job").exits(0).out.decode()
 
 
-@test(each=[(":updates()", "", "events", 7), ("", ":updates()", "changing rows", 5)], sample=2)
-def a_state_of_another_meaning_is_refused_until_it_is_dropped(place, change):
+@pytest.mark.parametrize("change", [
+    (":updates()", "", "events", 7), ("", ":updates()", "changing rows", 5)])
+def test_a_state_of_another_meaning_is_refused_until_it_is_dropped(place, change):
     before, after, built_from, total = change
     rest = SUM + ":to_files('out')"
     run(place, f"{PAIRS}:latest(){before}{rest}", "a1 b2").exits(0)
@@ -53,8 +56,7 @@ def a_state_of_another_meaning_is_refused_until_it_is_dropped(place, change):
     check_equal(oracle.part_rows(place / "out")[-1], [b"all", total], "the sum")
 
 
-@test
-def a_join_of_another_kind_is_not_called_windows(place):
+def test_a_join_of_another_kind_is_not_called_windows(place):
     def join(left, right):
         return (f"lines = lines:event_time(function() return 1000 end)\nlocal p = {PAIRS}\n"
                 f"local rows = p:latest()\n{left}:join({right}):to_stdout()")
@@ -64,8 +66,7 @@ def a_join_of_another_kind_is_not_called_windows(place):
         "reads events now")
 
 
-@test
-def a_derived_state_comes_and_goes_by_itself(place):
+def test_a_derived_state_comes_and_goes_by_itself(place):
     sums = PAIRS + ":running():sum()"
     plain = ":map_values(function(n) return {n = n} end)" + to_table()
     run(place, sums + plain, "a1 b2").exits(0)
@@ -77,8 +78,7 @@ def a_derived_state_comes_and_goes_by_itself(place):
     run(place, sums + plain, None, "--drop-state", "x").exits(2).says_not("rows of")
 
 
-@test
-def a_derived_state_stays_with_an_output_that_gets_a_name(place):
+def test_a_derived_state_stays_with_an_output_that_gets_a_name(place):
     def script(state, output):
         return f"{PAIRS}:running():sum(){state}{SMALL}{ROWS}{to_table()}{output}"
     run(place, script("", ""), "a1 b2").exits(0)
@@ -86,8 +86,7 @@ def a_derived_state_stays_with_an_output_that_gets_a_name(place):
     check_equal(table(place), {"b": 2}, "the table")
 
 
-@test
-def another_target_gets_all_current_rows(place):
+def test_another_target_gets_all_current_rows(place):
     def script(name):
         return f"{PAIRS}:latest(){SMALL}{ROWS}{to_table(name)}:named('small')"
     run(place, script("t"), "a1 b2").exits(0)
@@ -95,8 +94,7 @@ def another_target_gets_all_current_rows(place):
     check_equal(table(place, "u"), {"b": 2, "c": 3}, "the new table")
 
 
-@test
-def derived_states_follow_their_alerts_when_these_change_places(place):
+def test_derived_states_follow_their_alerts_when_these_change_places(place):
     def script(*keys):
         return f"local rows = {PAIRS}:latest()\n" + "\n".join(
             f"rows:filter(function(k) return k == '{key}' end){SMALL}{ALERT}:named('{key}')"
@@ -107,8 +105,7 @@ def derived_states_follow_their_alerts_when_these_change_places(place):
     check_equal(oracle.part_rows(place / "b"), [b"b firing", b"b resolved"], "alerts")
 
 
-@test
-def a_reload_tells_of_a_refresh(place):
+def test_a_reload_tells_of_a_refresh(place):
     def script(limit, aggregates):
         return (f"{PAIRS}:latest():filter(function(_, n) return n < {limit} end)"
                 f"{SUM.removesuffix(':sum()')}:summarize{{{aggregates}}}:to_files('out')")
@@ -121,8 +118,7 @@ def a_reload_tells_of_a_refresh(place):
     check(text in said and "!" not in said, "it says {}", said)
 
 
-@test
-def going_back_removes_a_derived_state_without_a_word(place):
+def test_going_back_removes_a_derived_state_without_a_word(place):
     sums = PAIRS + ":running():sum()"
     plain = ":map_values(function(n) return {n = n} end)" + to_table()
     place.write("in/1", "a1\n")

@@ -11,7 +11,7 @@ import time
 import urllib.request
 
 import stepping
-from harness import WAIT_S, Wrong, check, check_equal, test, wait_until
+from harness import WAIT_S, Wrong, check, check_equal, wait_until
 from moving_rows import ROWS, by_city, lines, steps
 from web_server import serve
 
@@ -53,8 +53,7 @@ def check_no_failure(job):
     job.stop().says_not("dead letter|refused")
 
 
-@test
-def a_table_has_the_current_rows_whatever_fills_its_key(place):
+def test_a_table_has_the_current_rows_whatever_fills_its_key(place):
     job = start(place, """
         to(rows:filter(function(_, r) return r.n < 100 end), "own", { key = "id" })
         to(rows:values(), "field", { key = "CITY" })
@@ -78,16 +77,14 @@ def a_table_has_the_current_rows_whatever_fills_its_key(place):
     check_no_failure(job)
 
 
-@test(sample=0)
-def a_key_in_a_field_moves_straight_after_running(place):
+def test_a_key_in_a_field_moves_straight_after_running(place):
     job = start(place, 'to(records:key_by("id"):running():last(), "t", { key = { "id", "city" } })')
     job.feed("in/a", lines([{"id": 1, "city": "Rome"}]))
     job.feed("in/a", lines([{"id": 1, "city": "Oslo"}]))
     check_equal(select(place, "t", "id, city"), [(1, "Oslo")], "rows")
 
 
-@test(sample=0)
-def one_key_as_a_number_and_as_a_text_is_claimed_twice(place):
+def test_one_key_as_a_number_and_as_a_text_is_claimed_twice(place):
     job = start(place, 'to(rows:values(), "t", { key = "code" })')
     job.feed("in/a", lines([{"id": 1, "code": 7}]))
     job.feed("in/a", lines([{"id": 2, "code": "7"}]))
@@ -97,8 +94,7 @@ def one_key_as_a_number_and_as_a_text_is_claimed_twice(place):
     job.wait_for_text('no value for the key "code"')
 
 
-@test(sample=0)
-def a_script_that_makes_other_keys_deletes_the_old_ones(place):
+def test_a_script_that_makes_other_keys_deletes_the_old_ones(place):
     job = start(place, 'to(rows, "t", { key = "k" })')
     job.feed("in/a", lines({"id": i, "n": i} for i in (1, 2, 3)))
     for steps_before, wanted in ((":map_keys(function(k) return k + 1 end)", [2, 3, 4]),
@@ -110,8 +106,7 @@ def a_script_that_makes_other_keys_deletes_the_old_ones(place):
         check_equal(select(place, "t", "k, n"), list(zip(wanted, (1, 2, 3))), "rows")
 
 
-@test(sample=0)
-def a_session_that_shrinks_keeps_the_row_of_its_start(place):
+def test_a_session_that_shrinks_keeps_the_row_of_its_start(place):
     job = start(place, """
         local visits = records:event_time("t", { max_delay = "1ms" })
            :map_to_pair(function(r) return r.id, r.gone and mill.null or r end):latest()
@@ -129,8 +124,7 @@ def a_session_that_shrinks_keeps_the_row_of_its_start(place):
     wait_until(lambda: read_series(url, "visits") == {"Rome": 2}, "the series has 2 visits")
 
 
-@test(sample=0)
-def elasticsearch_has_the_current_rows_also_after_its_ids_change(place):
+def test_elasticsearch_has_the_current_rows_also_after_its_ids_change(place):
     documents = {}
 
     def bulk(request):
@@ -173,8 +167,7 @@ def read_series(url, name):
     return {city: int(n) for city, n in found}
 
 
-@test(sample=0)
-def charts_and_metrics_show_the_current_rows(place):
+def test_charts_and_metrics_show_the_current_rows(place):
     job = start(place, """
         local numbers = rows:map_to_pair(function(_, r) return r.city, r.n end)
         numbers:to_dashboard("pairs", { kind = "bar" })
@@ -195,8 +188,7 @@ def charts_and_metrics_show_the_current_rows(place):
     check_no_failure(job)
 
 
-@test(sample=0)
-def outputs_that_append_get_a_null(place):
+def test_outputs_that_append_get_a_null(place):
     with serve() as server:
         job = start(place, f"""
             rows:to_stdout()
@@ -235,8 +227,7 @@ def outputs_that_append_get_a_null(place):
     check_equal(select(place, "log", "key, city IS NULL"), [(1, 0), (1, 1)], "the table")
 
 
-@test(sample=0)
-def diff_takes_two_deletions_of_a_key_for_equal(place):
+def test_diff_takes_two_deletions_of_a_key_for_equal(place):
     body = 'to(rows:map(function(_, r) return { city = r.city, n = r.n * %d } end), "t", ' \
            '{ key = "city" })'
     job = start(place, body % 1)

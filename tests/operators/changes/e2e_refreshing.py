@@ -2,7 +2,7 @@
 import json
 
 import oracle
-from harness import check_equal, test, wait_until
+from harness import check_equal, wait_until
 
 SCRIPT = """local mill = require "tidemill"
 local job = mill.job("job")
@@ -25,24 +25,21 @@ def total_after(place, body, records, *words):
     return oracle.part_rows(place / "out")[-1][1]
 
 
-@test
-def a_changed_function_of_a_module_takes_back_old_rows(place):
+def test_a_changed_function_of_a_module_takes_back_old_rows(place):
     body = 'local rules = require "rules" rows("a"):filter(function(_, x) return rules.ok(x) end)'
     for limit, records, total in (1, [("a", 1, 2), ("a", 2, 30)], 32), (5, [("a", 3, 100)], 130):
         place.write("rules.lua", f"return {{ ok = function(x) return x > {limit} end }}")
         check_equal(total_after(place, body, records), total, "the total")
 
 
-@test
-def the_rows_of_removed_producers_are_withdrawn(place):
+def test_the_rows_of_removed_producers_are_withdrawn(place):
     union = 'rows("a"):union(rows("b")):union(rows("c"))'
     check_equal(total_after(place, union, [("a", 1, 1), ("c", 1, 20)]), 21, "the total")
     check_equal(total_after(place, 'rows("a")', [("a", 2, 300)], "--drop-state", "b",
                             "--drop-state", "c"), 301, "the total")
 
 
-@test
-def a_reload_is_not_refused_for_rows_of_the_old_script(place):
+def test_a_reload_is_not_refused_for_rows_of_the_old_script(place):
     """The function after the join needs a new field, which the stored rows lack."""
     def body(field, factor):
         side = f":map_values(function(x) return {{ {field} = {factor} * x }} end)"
@@ -61,8 +58,7 @@ def a_reload_is_not_refused_for_rows_of_the_old_script(place):
     wait_for(44)
 
 
-@test
-def rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
+def test_rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
     """They are far more than the one record of that batch."""
     def body(factor):
         return f'rows("a"):map_values(function(x) return assert(x > 0) and x * {factor} end)'
@@ -72,8 +68,7 @@ def rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
     check_equal(total_after(place, body(2), [("a", -1, 1)]), 19602, "the total")
 
 
-@test
-def many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
+def test_many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
     def body(factor):
         return f'rows("a"):map_values(function(x) return assert(x > 0) and x * {factor} end)'
 
@@ -83,8 +78,7 @@ def many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
     place.run("run", "--once", "job.lua").exits(1).says("200 of 400 records")
 
 
-@test
-def a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
+def test_a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
     """The join still has the window's first result, which nothing takes back."""
     body = ('records:filter(function(r) return r.s == "a" end)'
             ':event_time("k", { max_delay = "0s" }):named("time")'
@@ -98,8 +92,7 @@ def a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
                 "the total")
 
 
-@test
-def a_row_that_an_edit_deleted_comes_back_in_the_refresh(place):
+def test_a_row_that_an_edit_deleted_comes_back_in_the_refresh(place):
     """It is new to its producer, but not to the ledger."""
     check_equal(total_after(place, 'rows("a")', [("a", "x", 1), ("a", "y", 20)]), 21, "the total")
     place.run("state", "job", "a", "x", "--delete").exits(0)

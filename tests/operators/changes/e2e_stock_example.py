@@ -3,7 +3,7 @@ import json
 import sqlite3
 
 import oracle
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 
 SCRIPTS = REPOSITORY / "scripts"
 TABLES = """
@@ -37,8 +37,7 @@ def replay(lines):
     return shop
 
 
-@test
-def the_example_stock_follows_its_database(place):
+def test_the_example_stock_follows_its_database(place):
     place.run("new", "mine", "--from", "stock").exits(0)
     lines = (SCRIPTS / "data/stock/changes.json").read_text().splitlines(keepends=True)
     (place / "in").mkdir()
@@ -57,8 +56,7 @@ def the_example_stock_follows_its_database(place):
                 "products that run low")
 
 
-@test
-def the_job_of_the_example_stock_has_at_most_25_lines(_place):
+def test_the_job_of_the_example_stock_has_at_most_25_lines():
     job = (SCRIPTS / "stock.lua").read_text().split("local function change(")[0] + "return job"
     lines = [line for line in job.splitlines() if line and not line.startswith("--")]
     check(len(lines) <= 25, f"{len(lines)} lines")

@@ -2,7 +2,9 @@
 tombstones that sources skip for debezium."""
 import json
 
-from harness import check, check_equal, test
+import pytest
+
+from harness import check, check_equal
 from past_jobs import Job
 
 HEAD = 'local mill = require "tidemill"\nlocal job = mill.job("j")\n'
@@ -37,14 +39,13 @@ end)"""
 KAFKA = 'kafka { brokers = "127.0.0.1:1", topics = "t", format = "json"%s }'
 
 
-@test(each=[KAFKA % "", KAFKA % ', key = "json"',
-            'mqtt { url = "mqtt://127.0.0.1:1", topics = "t", format = "json" }'], sample=3)
-def tombstones_of_brokers_are_skipped(place, source):
+@pytest.mark.parametrize("source", [KAFKA % "", KAFKA % ', key = "json"',
+                                    'mqtt { url = "mqtt://127.0.0.1:1", topics = "t", format = "json" }'])
+def test_tombstones_of_brokers_are_skipped(place, source):
     run_tests(place, TOMBSTONES % source).exits(0).says_not("tombstones")
 
 
-@test
-def another_reader_keeps_the_tombstones_of_pairs(place):
+def test_another_reader_keeps_the_tombstones_of_pairs(place):
     run_tests(place, "local pairs = job:" + KAFKA % ', key = "text"' + """
 pairs:latest():map_values("op"):to_stdout()
 pairs:debezium { key = "id" }:to_stdout()
@@ -60,8 +61,7 @@ job:test("both", function(t)
 end)""").exits(0)
 
 
-@test
-def a_nil_of_msgpack_is_skipped(place):
+def test_a_nil_of_msgpack_is_skipped(place):
     place.write("in/a", b"\xc0\x82\xa2op\xa1c\xa5after\x81\xa2id\x01\xc0")
     place.write("j.lua", HEAD + 'job:file_stream("in", { format = "msgpack" })'
                 ':debezium { key = "id" }:to_stdout() return job')
@@ -97,15 +97,13 @@ job:test("tables", function(t)
 end)"""
 
 
-@test
-def expect_table_folds_the_rows_of_each_output(place):
+def test_expect_table_folds_the_rows_of_each_output(place):
     run_tests(place, TABLES % '{ { "a", 1 } }', "--workers", "3").exits(0)
     out = run_tests(place, TABLES % "{}").exits(1).out.decode()
     check('extra     ["a",1]\n  this output is not told when a row is withdrawn' in out, "{}", out)
 
 
-@test
-def tests_refuse_what_changing_rows_cannot_do(place):
+def test_tests_refuse_what_changing_rows_cannot_do(place):
     out = run_tests(place, """
 job:queue_stream {}:key_by("id"):latest():values():key_by("c"):running():count():values():print()
 job:test("keyless", function(t) t:expect_table {} end)
@@ -115,10 +113,10 @@ job:test("state of a reader", function(t) t:state(nil, { a = 1 }) end)""").exits
     check_equal(out.count("t:state: the state of changing rows cannot be given"), 2, out)
 
 
-@test(each=["reduce(function(a, b) return a - b end)", """aggregate {
+@pytest.mark.parametrize("fold", ["reduce(function(a, b) return a - b end)", """aggregate {
     init = function() return 0 end, add = function(a, v) return a + v end,
-    merge = function(a, b) return a - b end }"""], sample=2)
-def folds_of_changing_rows_are_held_to_the_rules(place, fold):
+    merge = function(a, b) return a - b end }"""])
+def test_folds_of_changing_rows_are_held_to_the_rules(place, fold):
     out = run_tests(place, """
 job:queue_stream {}:key_by("id"):latest():map_to_pair(function(_, o) return "k", o.id end)
    :running():%s:print()
@@ -134,8 +132,7 @@ ORDERS = """orders = job:queue_stream {
 """.replace("\n", " ") + "\n"
 
 
-@test
-def the_prompt_shows_the_current_rows(place):
+def test_the_prompt_shows_the_current_rows(place):
     def shows(code):
         end = place.run("repl", "-e", ORDERS + code)
         end.says_not("warning")
@@ -151,8 +148,7 @@ def the_prompt_shows_the_current_rows(place):
     check_equal(len(shows("orders:updates()")), 4, "the first batch of events")
 
 
-@test(sample=0)
-def a_saved_stream_of_changing_rows_passes_its_test(place):
+def test_a_saved_stream_of_changing_rows_passes_its_test(place):
     place.write("a.json", '{"op":"c","after":{"id":1}}\n{"op":"c","after":{"id":2}}\n'
                 '{"op":"d","before":{"id":1}}\nnull\n')
     end = place.run("repl", "-e", 'mill.file("a.json"):debezium { key = "id" }\nsave "j.lua"')
@@ -167,8 +163,7 @@ large:values():map("n"):named("sizes"):map_to_pair(function(n) return "all", n e
    :running():sum():named("sum"):to_files("sum")"""
 
 
-@test(sample=0)
-def a_running_job_shows_its_steps_and_its_past(place):
+def test_a_running_job_shows_its_steps_and_its_past(place):
     job = Job(place, BODY).start()
     job.feed([{"id": 1, "n": 5}, {"id": 2, "n": 6}, {"id": 3, "n": 6}, {"id": 4, "n": 7}])
     job.feed([{"id": 1, "n": 0}, {"id": 4, "n": 8}])

@@ -3,9 +3,11 @@ it. The pairs are those of a search through all records. Each job has three batc
 import json
 import random
 
+import pytest
+
 import jobs
 import oracle
-from harness import check_equal, test
+from harness import check_equal
 
 SCRIPT = """local events = job:file_stream("in", { format = "json", max_records_per_batch = 600 })
    :event_time("t", { max_delay = "50ms", unit = "ms" })
@@ -35,8 +37,8 @@ JOINS = {
 }
 
 
-@test(each=list(JOINS), sample=0)
-def a_hot_key_loses_no_record(place, name):
+@pytest.mark.parametrize("name", list(JOINS))
+def test_a_hot_key_loses_no_record(place, name):
     join, pairs_of = JOINS[name]
     chance = random.Random(1)
     records = [{"id": i, "t": 100 + i // 2 * 3 - chance.randrange(50),

@@ -4,10 +4,12 @@ import collections
 import json
 import random
 
+import pytest
+
 import control
 import jobs
 import oracle
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 SCRIPT = """local function parse(line) return line:match("^(%S+) (%S+) (%d+) (%d+)$") end
 local timed = lines:event_time(function(line)
@@ -51,8 +53,8 @@ def rows_out(place):
         for k, row in rows)
 
 
-@test(each=list(JOINS))
-def joins_in_time_are_what_a_join_of_the_whole_input_is(place, name):
+@pytest.mark.parametrize("name", list(JOINS))
+def test_joins_in_time_are_what_a_join_of_the_whole_input_is(place, name):
     within = 40
     jobs.script(place, SCRIPT.replace("@JOIN@", name).replace("@WITHIN@", str(within)))
     events = make_events(len(name), 3000, 5000)
@@ -75,8 +77,7 @@ def joins_in_time_are_what_a_join_of_the_whole_input_is(place, name):
         check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test
-def a_record_that_is_kept_for_ever_outlives_the_end_of_the_input(place):
+def test_a_record_that_is_kept_for_ever_outlives_the_end_of_the_input(place):
     jobs.script(place, SCRIPT.replace("@JOIN@", "join").replace(
         '"@WITHIN@ms"', '"forever", until_time = function() return math.huge end'))
     place.write("in/1.txt", "a k 10 1\n")
@@ -86,8 +87,7 @@ def a_record_that_is_kept_for_ever_outlives_the_end_of_the_input(place):
     check_equal(sorted(rows_out(place).elements()), [("k", "10:1", "30:3"), ("k", "20:2", "30:3")], "rows")
 
 
-@test
-def people_see_the_records_that_a_join_keeps(place):
+def test_people_see_the_records_that_a_join_keeps(place):
     """Small ones are kept beside the key, large ones in a part of their own."""
     records = [{"side": side, "key": key, "at": at, "text": text * size}
                for side, key, at, text, size in (("a", 1, 10, "x", 3000), ("b", 1, 20, "y", 5),

@@ -8,7 +8,9 @@ import time
 import urllib.parse
 import zlib
 
-from harness import WAIT_S, Place, check, check_cost, check_equal, test, wait_until
+import pytest
+
+from harness import WAIT_S, Place, check, check_cost, check_equal, wait_until
 from web_server import Request, serve
 
 ONCE = ("run", "--once", "job.lua")
@@ -33,8 +35,7 @@ def echo(request):
     request.answer(200, json.dumps({"key": key_of(request)}, indent=1))
 
 
-@test
-def lookup_keeps_keys_text_in_a_url(place):
+def test_lookup_keeps_keys_text_in_a_url(place):
     keys = ["a/b", "../a", "a?b=c#d", "@h", "a\r\nX: y", "\0", "%41 +é", "${secret:T}", 2**53 + 1]
     with serve(echo) as server:
         write_job(place, [*keys, ".", ".."], f"url = '{server.url}/{{key}}', on_error = 'nil', "
@@ -47,8 +48,7 @@ def lookup_keeps_keys_text_in_a_url(place):
                  for r in server.requests}, {("Bearer sesame", "a", None)}, "the headers")
 
 
-@test(sample=0)
-def lookup_asks_side_by_side_and_keeps_its_connections(place):
+def test_lookup_asks_side_by_side_and_keeps_its_connections(place):
     together = threading.Barrier(4)
 
     def answer(request):
@@ -67,8 +67,7 @@ def lookup_asks_side_by_side_and_keeps_its_connections(place):
     check_equal(len(ports), 4, "the connections")
 
 
-@test(sample=0)
-def lookup_gives_another_origin_no_credentials(place):
+def test_lookup_gives_another_origin_no_credentials(place):
     with serve(echo) as other:
         with serve(lambda r: r.answer(302, Location=f"{other.url}/moved")) as server:
             write_job(place, ["a"], f"url = '{server.url}/{{key}}', token = mill.secret('T')")
@@ -77,8 +76,7 @@ def lookup_gives_another_origin_no_credentials(place):
                 ["Bearer sesame", None], "the tokens")
 
 
-@test(sample=0)
-def lookup_shows_no_secret_of_a_url(place):
+def test_lookup_shows_no_secret_of_a_url(place):
     with serve(lambda request: request.answer(401, f"no {request.path}")) as server:
         write_job(place, range(100), "url = mill.secret('U'), concurrency = 1")
         place.run(*ONCE, env={"U": "http://127.0.0.1:{key}/sesame"}).exits(1, 2).says(
@@ -88,8 +86,7 @@ def lookup_shows_no_secret_of_a_url(place):
     check(len(server.requests) < 10, "{} keys were asked after a 401", len(server.requests))
 
 
-@test(sample=0)
-def lookup_does_not_wait_for_each_key_of_a_silent_server(place):
+def test_lookup_does_not_wait_for_each_key_of_a_silent_server(place):
     end = threading.Event()
     with serve(lambda request: end.wait(WAIT_S)) as server:
         write_job(place, range(5000), f"url = '{server.url}/{{key}}', concurrency = 4, "
@@ -99,8 +96,7 @@ def lookup_does_not_wait_for_each_key_of_a_silent_server(place):
     check(len(server.requests) < 100, "{} keys were asked", len(server.requests))
 
 
-@test(sample=0)
-def lookup_stops_while_a_request_hangs(place):
+def test_lookup_stops_while_a_request_hangs(place):
     end = threading.Event()
     with serve(lambda request: end.wait()) as server:
         write_job(place, ["a"], f"url = '{server.url}/{{key}}', timeout = '1h'")
@@ -110,8 +106,7 @@ def lookup_stops_while_a_request_hangs(place):
         end.set()
 
 
-@test
-def lookup_unpacks_answers_up_to_its_limit(place: Place) -> None:
+def test_lookup_unpacks_answers_up_to_its_limit(place: Place) -> None:
     text = b"Berlin " * 5000
     packed = gzip.compress(text)
     good = [("gzip", packed), ("X-GZIP", packed), ("deflate", zlib.compress(text)),
@@ -132,8 +127,8 @@ def lookup_unpacks_answers_up_to_its_limit(place: Place) -> None:
                     "the answers")
 
 
-@test(sample=0, each=["auto", "text"])
-def lookup_takes_a_page_only_as_text(place: Place, form: str) -> None:
+@pytest.mark.parametrize("form", ["auto", "text"])
+def test_lookup_takes_a_page_only_as_text(place: Place, form: str) -> None:
     pages = [("text/html", "<h1>Sign in</h1>"), ("text/html", "Please <a>sign in</a>"),
              ("application/json", "\n<!-- a -->\n<!DOCTYPE html><p>"),
              ("text/plain", '<?xml version="1.0"?><HTML lang="en">')]
@@ -149,8 +144,8 @@ def lookup_takes_a_page_only_as_text(place: Place, form: str) -> None:
                     else [None] * 4 + ["Berlin", {"a": "</b>"}, "<a>1</a>"], "the answers")
 
 
-@test(sample=0, each=[1, 30])
-def lookup_loses_no_record_to_a_login_page(place: Place, count: int) -> None:
+@pytest.mark.parametrize("count", [1, 30])
+def test_lookup_loses_no_record_to_a_login_page(place: Place, count: int) -> None:
     def ask_to_log_in(request: Request) -> None:
         if request.path == "/login":
             return request.answer(200, "<html>Sign in</html>", Content_Type="text/html")
@@ -166,8 +161,9 @@ def lookup_loses_no_record_to_a_login_page(place: Place, count: int) -> None:
                     [{"key": str(n)} for n in range(count)], "the answers")
 
 
-@test(slow=True, last=True, each=("close", "keep-alive"))
-def lookup_asks_5000_keys_of_a_slow_server_once_each(place, connection):
+@pytest.mark.slow
+@pytest.mark.parametrize("connection", ("close", "keep-alive"))
+def test_lookup_asks_5000_keys_of_a_slow_server_once_each(place, connection):
     def answer(request):
         time.sleep(0.05)
         asked[request.path] += 1

@@ -10,8 +10,10 @@ import signal
 import subprocess
 import threading
 
+import pytest
+
 import oracle
-from harness import DEBUG, WAIT_S, check, check_equal, test, wait_until
+from harness import DEBUG, WAIT_S, check, check_equal, wait_until
 from watched import Watched
 from web_server import serve
 
@@ -95,8 +97,7 @@ def cached(job):
 
 # --- how often it asks
 
-@test
-def a_lookup_asks_once_for_a_key_and_after_a_kill_only_for_the_last_batch(place):
+def test_a_lookup_asks_once_for_a_key_and_after_a_kill_only_for_the_last_batch(place):
     holds, killed = threading.Event(), threading.Event()
 
     def function(request):
@@ -120,8 +121,7 @@ def a_lookup_asks_once_for_a_key_and_after_a_kill_only_for_the_last_batch(place)
         check_equal((times["77"], max(times.values())), (2, 2), "requests for the others")
 
 
-@test(sample=0)
-def concurrency_holds_for_the_whole_lookup(place):
+def test_concurrency_holds_for_the_whole_lookup(place):
     lock, running, most, together = threading.Lock(), [0], [0], threading.Barrier(5)
 
     def function(request):
@@ -140,8 +140,8 @@ def concurrency_holds_for_the_whole_lookup(place):
         check_equal(most[0], 5, "requests at a time")
 
 
-@test(each=("keys", "answers"), sample=0)
-def a_lookup_has_more_than_fits_in_memory(place, what):
+@pytest.mark.parametrize("what", ("keys", "answers"))
+def test_a_lookup_has_more_than_fits_in_memory(place, what):
     def function(request):
         if what == "keys":
             return answer(request)
@@ -159,8 +159,7 @@ def a_lookup_has_more_than_fits_in_memory(place, what):
         check_equal(set(asked(server).values()), {1}, "requests for each key")
 
 
-@test(sample=0)
-def a_batch_that_runs_again_does_not_ask_again(place):
+def test_a_batch_that_runs_again_does_not_ask_again(place):
     with squares() as server:
         after = ":map(function(e) while e.k == 5 do end return e end)"
         write_job(place, body(server, after=after), 'deadline = "300ms"')
@@ -170,8 +169,7 @@ def a_batch_that_runs_again_does_not_ask_again(place):
         check_equal(set(asked(server).values()), {1}, "requests for each key")
 
 
-@test(sample=0)
-def workers_share_the_records_after_a_lookup(place):
+def test_workers_share_the_records_after_a_lookup(place):
     chance, seen = random.Random(2), []
     after = ":map(function(e) return mill.with(e, { r = math.random(1e6) }) end)"
     with squares() as server:
@@ -193,8 +191,8 @@ def workers_share_the_records_after_a_lookup(place):
     check(seen[0] == seen[1] == seen[2], "math.random depends on the workers")
 
 
-@test(each=[("64MiB", "100"), ("64MiB", "30"), ("1MiB", "100"), ("1MiB", "30")], sample=0)
-def workers_share_batches_of_known_and_new_keys(place, case):
+@pytest.mark.parametrize("case", [("64MiB", "100"), ("64MiB", "30"), ("1MiB", "100"), ("1MiB", "30")])
+def test_workers_share_batches_of_known_and_new_keys(place, case):
     """Records are in memory or on disk, and from the third batch on the keys may be too many."""
     with squares() as server:
         write_job(place, body(server).replace("format =", "max_records_per_batch = 12000, format ="),
@@ -206,8 +204,8 @@ def workers_share_batches_of_known_and_new_keys(place, case):
         check_equal(set(asked(server).values()), {1}, "requests for each key")
 
 
-@test(each=(1, 2), sample=0)
-def repartition_deals_evenly_after_a_lookup(place, workers):
+@pytest.mark.parametrize("workers", (1, 2))
+def test_repartition_deals_evenly_after_a_lookup(place, workers):
     with squares() as server:
         after = ":repartition(3000):glom():map(function(list) return #list end)"
         write_job(place, body(server, after=after), f"workers = {workers}")
@@ -218,8 +216,7 @@ def repartition_deals_evenly_after_a_lookup(place, workers):
 
 # --- the cache
 
-@test
-def a_test_sees_answers_expire(place):
+def test_a_test_sees_answers_expire(place):
     write_job(place, """job:queue_stream({})
    :lookup(function(k) return k end, { url = "http://127.0.0.1:1/{key}", ttl = "3s" })
    :map(function(e) return e.answer or "none" end):to_stdout()
@@ -239,8 +236,7 @@ end)""")
     check_equal((result.code, result.out), (0, b"# 1 passed, 0 failed\n"), result.err)
 
 
-@test(sample=0)
-def answers_that_stay_in_memory_expire(place):
+def test_answers_that_stay_in_memory_expire(place):
     write_job(place, """job:queue_stream({})
    :lookup(function(k) return k end, { url = "http://127.0.0.1:1/{key}", ttl = "4s" })
    :map(function(e) return e.answer or "none" end):to_stdout()
@@ -258,8 +254,7 @@ end)""")
     check_equal((result.code, result.out), (0, b"# 1 passed, 0 failed\n"), result.err)
 
 
-@test(sample=0)
-def a_reload_keeps_the_answers_that_still_hold(place):
+def test_a_reload_keeps_the_answers_that_still_hold(place):
     with squares() as server:
         job, given = Watched(place, body(server)), Input(place)
         given.add([1, 10, 1]).check()
@@ -283,8 +278,7 @@ def a_reload_keeps_the_answers_that_still_hold(place):
         job.command("reload").exits(0)
 
 
-@test(sample=0)
-def a_trial_asks_for_few_keys(place):
+def test_a_trial_asks_for_few_keys(place):
     with squares() as server:
         job = Watched(place, 'job:file_stream("in", { format = "json" }):to_files("out")')
         given = Input(place).add(range(300))
@@ -295,8 +289,7 @@ def a_trial_asks_for_few_keys(place):
         check("a trial asks for at most 100 keys" in job.running.err(), "it is not said")
 
 
-@test(sample=0)
-def the_loops_of_a_lookup_are_compiled(place):
+def test_the_loops_of_a_lookup_are_compiled(place):
     with squares() as server:
         after = ":filter(function(e) return e.answer.square > 4 end)"
         write_job(place, body(server, after=after))
@@ -318,8 +311,8 @@ class Failing:
         return request.answer(status) if status and "/good/" not in request.path else answer(request)
 
 
-@test(each=(503, 500, 401, 403), sample=0)
-def a_lookup_waits_for_its_server(place, status):
+@pytest.mark.parametrize("status", (503, 500, 401, 403))
+def test_a_lookup_waits_for_its_server(place, status):
     failing = Failing()
     with squares(failing) as server:
         job = Watched(place, body(server), options='deadline = "300ms"', **FAST)
@@ -335,8 +328,7 @@ def a_lookup_waits_for_its_server(place, status):
         check_equal(job.running.err().count("keeps trying"), 1, "warnings")
 
 
-@test(sample=0)
-def a_job_that_waits_for_a_lookup_reloads_and_stops(place):
+def test_a_job_that_waits_for_a_lookup_reloads_and_stops(place):
     failing = Failing()
     with squares(failing) as server:
         job, given = Watched(place, body(server), **FAST), Input(place)
@@ -358,8 +350,7 @@ def a_job_that_waits_for_a_lookup_reloads_and_stops(place):
         given.check()
 
 
-@test(sample=0)
-def a_job_stops_while_the_server_of_its_first_batch_is_silent(place):
+def test_a_job_stops_while_the_server_of_its_first_batch_is_silent(place):
     ends = threading.Event()
     with squares(lambda request: ends.wait(WAIT_S)) as server:
         write_job(place, body(server))
@@ -370,8 +361,7 @@ def a_job_stops_while_the_server_of_its_first_batch_is_silent(place):
         ends.set()
 
 
-@test(sample=0)
-def a_reload_is_refused_while_the_first_batch_waits_for_a_lookup(place):
+def test_a_reload_is_refused_while_the_first_batch_waits_for_a_lookup(place):
     failing = Failing()
     failing.status = 503
     with squares(failing) as server:
@@ -386,8 +376,7 @@ def a_reload_is_refused_while_the_first_batch_waits_for_a_lookup(place):
         given.check()
 
 
-@test(sample=0)
-def a_key_that_keeps_failing_does_not_stop_the_others(place):
+def test_a_key_that_keeps_failing_does_not_stop_the_others(place):
     with squares(Failing(k3=500, k4=400)) as server:
         job, given = Watched(place, body(server), **FAST), Input(place)
         given.add([1, 3, 4, 2]).check(without=[3, 4])
@@ -400,8 +389,8 @@ def a_key_that_keeps_failing_does_not_stop_the_others(place):
         check_equal([letter["values"][0][b"n"] for letter in letters], [1, 2, 4], "dead letters")
 
 
-@test(each=((1, 503), (40, 500), (40, 403)), sample=0)
-def keys_whose_failures_look_like_an_outage_do_not_stop_the_others(place, case):
+@pytest.mark.parametrize("case", ((1, 503), (40, 500), (40, 403)))
+def test_keys_whose_failures_look_like_an_outage_do_not_stop_the_others(place, case):
     bad = range(100, 100 + case[0])
     with squares(Failing(**{f"k{k}": case[1] for k in bad})) as server:
         write_job(place, body(server, "concurrency = 2"))
@@ -412,8 +401,7 @@ def keys_whose_failures_look_like_an_outage_do_not_stop_the_others(place, case):
         given.check(without=bad)
 
 
-@test(sample=0)
-def a_server_that_is_down_for_many_keys_is_reported_and_a_reload_helps(place):
+def test_a_server_that_is_down_for_many_keys_is_reported_and_a_reload_helps(place):
     bad = range(100, 120)
     with squares(Failing(**{f"k{k}": 503 for k in bad})) as server:
         job, given = Watched(place, body(server), **FAST), Input(place)
@@ -425,8 +413,8 @@ def a_server_that_is_down_for_many_keys_is_reported_and_a_reload_helps(place):
         given.check(unanswered=bad)
 
 
-@test(each=("nil", "dead_letter"), sample=0)
-def a_lookup_goes_on_without_its_server_and_caches_no_error(place, mode):
+@pytest.mark.parametrize("mode", ("nil", "dead_letter"))
+def test_a_lookup_goes_on_without_its_server_and_caches_no_error(place, mode):
     failing = Failing()
     with squares(failing) as server:
         write_job(place, body(server, f'on_error = "{mode}"'))
@@ -442,8 +430,8 @@ def a_lookup_goes_on_without_its_server_and_caches_no_error(place, mode):
         check_equal(given.rows()[-1], given.wanted()[-1], "the last row")
 
 
-@test(each=(401, 403), sample=0)
-def once_ends_if_waiting_cannot_help_a_lookup(place, status):
+@pytest.mark.parametrize("status", (401, 403))
+def test_once_ends_if_waiting_cannot_help_a_lookup(place, status):
     with squares(lambda request: request.answer(status)) as server:
         write_job(place, body(server, 'headers = { Authorization = mill.secret("TOKEN") }'))
         Input(place).add([1] if status == 401 else range(10))
@@ -451,8 +439,7 @@ def once_ends_if_waiting_cannot_help_a_lookup(place, status):
         result.exits(1).says(f"lookup at.*{status}").says_not("sesame")
 
 
-@test(sample=0)
-def a_batch_that_gives_way_to_a_reload_keeps_received_input_and_windows(place):
+def test_a_batch_that_gives_way_to_a_reload_keeps_received_input_and_windows(place):
     def script(path):
         return f'''job:stdin {{ format = "json" }}:event_time("t", {{ unit = "ms", idle = "never" }})
    :key_by("k"):tumbling("1s"):count()
@@ -475,8 +462,7 @@ def a_batch_that_gives_way_to_a_reload_keeps_received_input_and_windows(place):
         check_equal(given.rows(), [[0, 2, 9], [1000, 2, 9]], "the rows")
 
 
-@test(sample=0)
-def a_lone_key_that_fails_is_given_up_but_once_waits_for_a_server(place):
+def test_a_lone_key_that_fails_is_given_up_but_once_waits_for_a_server(place):
     failing = Failing(k3=500)
     with squares(failing) as server:
         write_job(place, body(server))

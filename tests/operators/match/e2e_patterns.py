@@ -4,10 +4,12 @@ import random
 import re
 import urllib.request
 
+import pytest
+
 import funnel_oracle
 import jobs
 import stepping
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 
 A, B, C = (f"{{'{kind}', function(e) return e.kind == '{kind}' end" for kind in "abc")
 A_THEN_B = f"{A}}}, {B}}}"
@@ -49,8 +51,8 @@ def wait_for_records(place, count):
 CHOICES = {"apart": "", "overlapping": "overlap = true", "single": "one_at_a_time = true"}
 
 
-@test(each=list(CHOICES))
-def keys_with_thousands_of_records_in_a_batch_give_the_same_rows(place, choice):
+@pytest.mark.parametrize("choice", list(CHOICES))
+def test_keys_with_thousands_of_records_in_a_batch_give_the_same_rows(place, choice):
     write_job(place, """{'low', function(e) return e.v <= 5 end},
         {'middle', function(e) return e.v > 5 and e.v <= 12 end, times = {1, math.huge}},
         {'high', function(e, m) return e.v > 12 and e.v % 2 == m.low.v % 2 end}""",
@@ -69,8 +71,8 @@ def keys_with_thousands_of_records_in_a_batch_give_the_same_rows(place, choice):
     check_equal(sorted(came), sorted(wanted), "rows")
 
 
-@test(each=["", "one_at_a_time = true"], sample=0)
-def a_long_step_is_one_open_match(place, option):
+@pytest.mark.parametrize("option", ["", "one_at_a_time = true"])
+def test_a_long_step_is_one_open_match(place, option):
     write_job(place, f"""{A}}}, {{'b', function(e, m) return e.kind == 'b'
            and (not m.b or m.b[#m.b].t == e.t - 1 and m.b[1].t == 1) end, times = {{1, math.huge}}}},
         {{'c', function(e, m) return e.kind == 'c' and e.k == m.a.k end}}""",
@@ -81,8 +83,7 @@ def a_long_step_is_one_open_match(place, option):
     check_equal(rows(place), [[20000, 20000]], "rows")
 
 
-@test
-def long_steps_go_through_runs_and_an_export(place):
+def test_long_steps_go_through_runs_and_an_export(place):
     """Their records are in parts of the store meanwhile."""
     write_job(place, f"{A}}}, {B}, times = {{1, math.huge}}}}, {C}}}", "within = '1h', partial = true",
               "(function() for i, e in ipairs(r.b) do r.b[i] = e.t end return {r.key, r.b} end)()",
@@ -106,8 +107,7 @@ def long_steps_go_through_runs_and_an_export(place):
 
 # --- limits ---
 
-@test(sample=0)
-def a_key_with_too_many_open_matches_is_named_and_counted(place):
+def test_a_key_with_too_many_open_matches_is_named_and_counted(place):
     write_job(place, A_THEN_B, "within = '1h', overlap = true, max_open = 2")
     add(place, *[("bot", "a", t) for t in range(5)], ("ann", "a", 5), ("ann", "b", 6),
         ("bot", "b", 7), ("end", "c", 8))
@@ -122,8 +122,7 @@ def a_key_with_too_many_open_matches_is_named_and_counted(place):
     check(re.search(r"tidemill_operator_dropped_matches_total{.*} 3\n", metrics), "{}", metrics)
 
 
-@test(sample=0)
-def a_key_whose_records_do_not_fit_loses_its_oldest_matches(place):
+def test_a_key_whose_records_do_not_fit_loses_its_oldest_matches(place):
     write_job(place, A_THEN_B, "within = '1h', overlap = true")
     add(place, ("ann", "a", 0))
     add(place, *[("bot", "a", t) for t in range(10)], pad="x" * 10**6)
@@ -134,8 +133,7 @@ def a_key_whose_records_do_not_fit_loses_its_oldest_matches(place):
 
 # --- changes ---
 
-@test(sample=0)
-def a_reload_keeps_open_matches_for_other_functions(place):
+def test_a_reload_keeps_open_matches_for_other_functions(place):
     write_job(place, A_THEN_B, "within = '1h'", timed="idle = 'never'")
     add(place, (1, "a", 0), (1, "c", 1))
     place.start("run", "job.lua")
@@ -149,10 +147,10 @@ def a_reload_keeps_open_matches_for_other_functions(place):
     wait_until(lambda: rows(place) == [[1, 0, 3600001]], "the row")
 
 
-@test(each=[("100ms", [[1, 0, 60], [2, 0, "timed out"]]),
-            ("20ms", [[1, 0, "timed out"], [2, 0, "timed out"]]),
-            ("1h", [[1, 0, 60], [2, 0, "timed out"]])], sample=0)
-def another_within_holds_for_open_matches(place, case):
+@pytest.mark.parametrize("case", [("100ms", [[1, 0, 60], [2, 0, "timed out"]]),
+                                  ("20ms", [[1, 0, "timed out"], [2, 0, "timed out"]]),
+                                  ("1h", [[1, 0, 60], [2, 0, "timed out"]])])
+def test_another_within_holds_for_open_matches(place, case):
     write_job(place, A_THEN_B, f"within = '{'50ms' if case[0] != '20ms' else '1h'}', partial = true")
     add(place, (1, "a", 0), (2, "a", 0), (3, "c", 1))
     once(place, "--keep-open")
@@ -162,9 +160,10 @@ def another_within_holds_for_open_matches(place, case):
     check_equal(rows(place), case[1], "rows")
 
 
-@test(each=[(f"{A}}}, {B}, next = true}}", "within = '1h'"), (A_THEN_B, "within = 'forever'"),
-            (A_THEN_B, "within = '1h', overlap = true")], sample=0)
-def other_steps_are_refused_with_the_way_on(place, case):
+@pytest.mark.parametrize("case", [
+    (f"{A}}}, {B}, next = true}}", "within = '1h'"), (A_THEN_B, "within = 'forever'"),
+    (A_THEN_B, "within = '1h', overlap = true")])
+def test_other_steps_are_refused_with_the_way_on(place, case):
     write_job(place, A_THEN_B, "within = '1h'")
     add(place, (1, "a", 0), (1, "c", 1))
     once(place, "--keep-open")
@@ -179,8 +178,7 @@ def other_steps_are_refused_with_the_way_on(place, case):
 
 # --- silence ---
 
-@test(sample=0)
-def the_clock_times_matches_out_if_that_gives_rows(place):
+def test_the_clock_times_matches_out_if_that_gives_rows(place):
     """The other match gives none then, so it waits for the feed."""
     jobs.script(place, f"""local function found(name, partial)
    return job:file_stream('in', {{format = 'json'}}):named(name)
@@ -203,8 +201,7 @@ found('one', true):union(found('other', false)):to_files('out')""", 'batch = "20
 
 # --- looking ---
 
-@test(sample=0)
-def state_shows_the_open_matches_of_a_key(place):
+def test_state_shows_the_open_matches_of_a_key(place):
     write_job(place, f"{A}}}, {B}, times = {{1, 20}}}}, {C}, never = true}}, {{'d', 'd'}}",
               "within = '1h'", timed="idle = 'never'")
     add(place, (1, "a", 0), *[(1, "b", t) for t in range(1, 13)], (2, "c", 13), (2, "c", 14))

@@ -7,7 +7,7 @@ import sqlite3
 import zoneinfo
 
 import oracle
-from harness import REPOSITORY, check, check_equal, test
+from harness import REPOSITORY, check, check_equal
 from meters_oracle import Meter, aligned
 
 DATA = REPOSITORY / "scripts/data/energy"
@@ -38,8 +38,7 @@ def wanted_tables(lines: list[str]) -> dict[str, dict]:
             "day, share FROM shares": shares}
 
 
-@test
-def the_example_energy_shares_its_readings_out_over_hours_and_days(place) -> None:
+def test_the_example_energy_shares_its_readings_out_over_hours_and_days(place) -> None:
     place.run("new", "mine", "--from", "energy").exits(0)
     head, *lines = (DATA / "readings/1.csv").read_text().splitlines(keepends=True)
     for at in range(0, len(lines), 50):

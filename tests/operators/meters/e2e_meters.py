@@ -4,9 +4,11 @@ import random
 import re
 import urllib.request
 
+import pytest
+
 import jobs
 import stepping
-from harness import check, check_equal, test, wait_until
+from harness import check, check_equal, wait_until
 from meters_oracle import Meter, aligned
 
 T0 = 1700000040000
@@ -38,8 +40,7 @@ def step(place, records: list[tuple], *options: str):
     return jobs.run_once(place, "job.lua", "--keep-open", *options)
 
 
-@test
-def results_have_the_same_bits_in_any_batches(place) -> None:
+def test_results_have_the_same_bits_in_any_batches(place) -> None:
     """Many readings have one time. Only a debug build takes the limit for bundles."""
     chance, total, records = random.Random(1), 0.0, []
     for n in range(3000):
@@ -65,8 +66,7 @@ def results_have_the_same_bits_in_any_batches(place) -> None:
             check(abs(row[name] - wanted[tuple(window)]) < 1e-9, "{} of {} is {}", name, window, row)
 
 
-@test
-def in_silence_the_clock_ends_the_wait_for_a_reading(place) -> None:
+def test_in_silence_the_clock_ends_the_wait_for_a_reading(place) -> None:
     write_job(place, MINUTES, "idle = '5s'")
     add(place, ("a", 0, 0), ("a", 30, 3))
     job = stepping.start(place, "job.lua")
@@ -83,16 +83,14 @@ def in_silence_the_clock_ends_the_wait_for_a_reading(place) -> None:
     check(b'"key"' not in place.run("state", "job", "--export", "-").exits(0).out, "a key is left")
 
 
-@test
-def the_end_of_the_input_finishes_a_key_that_was_never_held(place) -> None:
+def test_the_end_of_the_input_finishes_a_key_that_was_never_held(place) -> None:
     write_job(place, MINUTES)
     step(place, [("a", 0, 1), ("a", 10, 3), ("no reading", 20, None)]).exits(0)
     jobs.run_once(place).exits(0)
     check_equal(rows(place), [("a", 0, 2)], "the rows")
 
 
-@test
-def running_results_go_on_between_runs_that_end(place) -> None:
+def test_running_results_go_on_between_runs_that_end(place) -> None:
     write_job(place, "keyed:running():increase('v')")
     for records in [("a", 0, 1), ("a", 10, 3)], [("a", 20, 10)]:
         add(place, *records)
@@ -100,8 +98,7 @@ def running_results_go_on_between_runs_that_end(place) -> None:
     check_equal(rows(place), [("a", 2), ("a", 9)], "the totals")
 
 
-@test(sample=0)
-def gaps_and_resets_are_said_and_counted(place) -> None:
+def test_gaps_and_resets_are_said_and_counted(place) -> None:
     write_job(place, MINUTES.replace("{max", "{rolls_over_at = 100, max"))
     add(place, ("a", 0, 90), ("a", 1, 5), ("a", 2, 1), ("a", 3, 0), ("b", 0, 1), ("c", 0, 1), ("z", 200, 1))
     running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
@@ -119,14 +116,12 @@ def gaps_and_resets_are_said_and_counted(place) -> None:
                 [1, 1], "warnings")
 
 
-@test
-def a_misspelt_field_is_said(place) -> None:
+def test_a_misspelt_field_is_said(place) -> None:
     write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('vv'), n = mill.sum('v') }")
     step(place, [("a", 0, 1)]).exits(0).says('no record so far has the field "vv"').says_not('field "v",')
 
 
-@test(sample=0)
-def a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
+def test_a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
     row = "keyed:tumbling('1m'):summarize { up = mill.increase('v'), n = mill.count(function(e) %s end) }"
     write_job(place, row % "return assert(e.v > 0)")
     step(place, [("a", 0, 0), ("a", 30, 1), ("a", 60, 2), ("a", 61, 2)]).exits(0).says("1 record failed")
@@ -142,12 +137,13 @@ def a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
 ALL = "local all = keyed:tumbling('1m'):increase('v', {max_gap = '2m'}):map_keys(function() return 1 end)\n"
 
 
-@test(each=("all:by_window():last()", "all:tumbling('2m'):first()", "all:by_window():list()",
-            "all:join(all:by_window():sum())", "all:join(keyed:tumbling('1m'):rate('v', {max_gap = '2m'})"
-            ":map_keys(function() return 1 end):by_window():count())",
-            "all:by_window():sum():latest():join(keyed:map_keys(function() return 1 end):tumbling('1m')"
-            ":count():latest())"), sample=0)
-def what_follows_a_window_does_not_depend_on_which_key_is_complete_first(place, after: str) -> None:
+@pytest.mark.parametrize("after", (
+    "all:by_window():last()", "all:tumbling('2m'):first()", "all:by_window():list()",
+    "all:join(all:by_window():sum())", "all:join(keyed:tumbling('1m'):rate('v', {max_gap = '2m'})"
+    ":map_keys(function() return 1 end):by_window():count())",
+    "all:by_window():sum():latest():join(keyed:map_keys(function() return 1 end):tumbling('1m')"
+    ":count():latest())"))
+def test_what_follows_a_window_does_not_depend_on_which_key_is_complete_first(place, after: str) -> None:
     write_job(place, ALL + after)
     results = []
     for slow, fast in "ab", "ba":
@@ -166,8 +162,8 @@ def what_follows_a_window_does_not_depend_on_which_key_is_complete_first(place, 
 
 # --- another script ---
 
-@test(each=(True, False), sample=0)
-def each_row_comes_once_if_a_reader_that_needs_all_keys_comes_or_goes(place, comes: bool) -> None:
+@pytest.mark.parametrize("comes", (True, False))
+def test_each_row_comes_once_if_a_reader_that_needs_all_keys_comes_or_goes(place, comes: bool) -> None:
     plain = f"local used = {MINUTES}\nused"
     bodies = [plain, plain + ":group_by_key():to_files('lists')\nused"]
     write_job(place, bodies[not comes])
@@ -178,8 +174,7 @@ def each_row_comes_once_if_a_reader_that_needs_all_keys_comes_or_goes(place, com
     check_equal([row for row in rows(place) if row[1] == 0], [("a", 0, 2), ("b", 0, 3)], "the rows")
 
 
-@test(sample=0)
-def a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:
+def test_a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:
     write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('v') }:named('used')")
     step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
     write_job(place, "keyed:tumbling('1m'):summarize { avg = mill.time_avg('v'), kwh = mill.increase('v') }"
@@ -191,19 +186,19 @@ def a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:
 UP, LINE, STEP = "mill.increase('v')", "mill.time_avg('v', {between = 'line'})", "mill.time_avg('v')"
 
 
-@test(each=((f"b = {UP}", f"a = mill.rate('v'), b = {UP}", {"b": 60}),
-            (f"b = {STEP}", f"a = {LINE}, b = {STEP}", {"b": 25}),
-            (f"a = {LINE}, b = {STEP}", f"b = {STEP}", {"b": 25}),
-            (f"a = {LINE}, b = {STEP}", f"d = {LINE}, c = {STEP}", {"c": 25, "d": 30})), sample=0)
-def aggregates_of_one_field_keep_their_own_series(place, case: tuple[str, str, dict[str, int]]) -> None:
+@pytest.mark.parametrize("case", (
+    (f"b = {UP}", f"a = mill.rate('v'), b = {UP}", {"b": 60}),
+    (f"b = {STEP}", f"a = {LINE}, b = {STEP}", {"b": 25}),
+    (f"a = {LINE}, b = {STEP}", f"b = {STEP}", {"b": 25}),
+    (f"a = {LINE}, b = {STEP}", f"d = {LINE}, c = {STEP}", {"c": 25, "d": 30})))
+def test_aggregates_of_one_field_keep_their_own_series(place, case: tuple[str, str, dict[str, int]]) -> None:
     for row, times in (case[0], range(0, 50, 10)), (case[1], (50, 60, 61)):
         write_job(place, f"keyed:tumbling('1m'):summarize {{ {row} }}:named('used')")
         step(place, [("a", t, t) for t in times]).exits(0)
     check_equal({name: rows(place)[0][2][name] for name in case[2]}, case[2], "the row")
 
 
-@test(sample=0)
-def another_name_for_the_readings_of_a_function_is_reported(place) -> None:
+def test_another_name_for_the_readings_of_a_function_is_reported(place) -> None:
     row = "keyed:tumbling('1m'):summarize { %s = mill.increase(function(e) return e.v end) }:named('used')"
     write_job(place, row % "old")
     step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
@@ -211,8 +206,7 @@ def another_name_for_the_readings_of_a_function_is_reported(place) -> None:
     step(place, []).exits(0).says('"new" is new')
 
 
-@test(sample=0)
-def a_changed_function_is_no_gap(place) -> None:
+def test_a_changed_function_is_no_gap(place) -> None:
     """The start tries both scripts on the recent records, with a watermark that closes all windows."""
     for reading, times in ("e.v", (0, 10, 20)), ("e.v * 2", (30, 40)):
         write_job(place, f"keyed:tumbling('1h'):increase(function(e) return {reading} end, "
@@ -221,16 +215,14 @@ def a_changed_function_is_no_gap(place) -> None:
     end.says("its values changed").says_not("has had no reading")
 
 
-@test(sample=0)
-def another_meaning_is_reported(place) -> None:
+def test_another_meaning_is_reported(place) -> None:
     write_job(place, MINUTES)
     step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
     write_job(place, MINUTES.replace("{max", "{rolls_over_at = 100, max"))
     step(place, []).exits(0).says("rolls over at 100")
 
 
-@test(sample=0)
-def another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None:
+def test_another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None:
     write_job(place, MINUTES.replace("1m", "10m"))
     step(place, [("a", 360, 0), ("a", 370, 1), ("a", 600, 5), ("a", 610, 7)]).exits(0)
     write_job(place, MINUTES.replace("1m", "10m").replace("2m", "5m"))
@@ -239,24 +231,21 @@ def another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None:
     check_equal(rows(place), [("a", 6, 10)], "the rows")
 
 
-@test(sample=0)
-def an_emptied_window_forgets_its_readings_too(place) -> None:
+def test_an_emptied_window_forgets_its_readings_too(place) -> None:
     write_job(place, MINUTES)
     step(place, [("a", 0, 0), ("a", 10, 100), ("z", 11, 0)]).exits(0)
     step(place, [("a", 20, 200), ("a", 60, 201), ("z", 61, 0)], "--reset-state", "used").exits(0)
     check_equal([row for row in rows(place) if row[0] == "a"], [("a", 0, 1)], "the rows")
 
 
-@test(sample=0)
-def readings_are_dropped_with_their_window(place) -> None:
+def test_readings_are_dropped_with_their_window(place) -> None:
     write_job(place, MINUTES)
     step(place, [("a", 0, 0), ("a", 10, 100), ("z", 11, 0)]).exits(0)
     write_job(place, "keyed:values()")
     step(place, [], "--drop-state", "used").exits(0)
 
 
-@test(sample=0)
-def a_watermark_that_is_taken_back_begins_a_new_series(place) -> None:
+def test_a_watermark_that_is_taken_back_begins_a_new_series(place) -> None:
     write_job(place, MINUTES)
     step(place, [("a", 6000, 0), ("a", 6010, 5), ("a", 6011, 5)]).exits(0)
     add(place, ("a", 0, 1), ("a", 10, 3))

@@ -2,9 +2,11 @@
 states stay in memory from record to record and from batch to batch."""
 import random
 
+import pytest
+
 import jobs
 import oracle
-from harness import DEBUG, check, check_equal, test, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 BODY = """
 local function step(line, _, state)
@@ -80,8 +82,9 @@ def one(states, key, op, v):
     return [op, len(s), sum((i + 1) * n for i, n in enumerate(s))]
 
 
-@test(each=[(pad, workers, batch) for pad in (0, 3000) for workers, batch in ((1, 10**6), (3, 700))])
-def a_state_is_what_its_records_made_of_it(place, settings):
+@pytest.mark.parametrize("settings", [
+    (pad, workers, batch) for pad in (0, 3000) for workers, batch in ((1, 10**6), (3, 700))])
+def test_a_state_is_what_its_records_made_of_it(place, settings):
     pad, workers, batch = settings
     chance = random.Random(pad + batch)
     states, wanted, failed, text = {}, [], 0, ""
@@ -118,8 +121,8 @@ SECOND = """, {
 })"""
 
 
-@test(each=[(pad, batch) for pad in (0, 3000) for batch in (10**6, 300)])
-def a_state_of_another_form_is_what_its_records_made_of_it(place, settings):
+@pytest.mark.parametrize("settings", [(pad, batch) for pad in (0, 3000) for batch in (10**6, 300)])
+def test_a_state_of_another_form_is_what_its_records_made_of_it(place, settings):
     """The same, and each batch of the second half also changes some states without a record."""
     pad, batch = settings
     chance = random.Random(pad + batch)
@@ -161,8 +164,8 @@ lines:map_to_pair(function(line) return line:match("^(%S+) (%S+)$") end)
 """
 
 
-@test(each=[(pad, batch) for pad in (0, 3000) for batch in (50, 10**6)])
-def a_state_that_is_mostly_looked_at_is_right(place, settings):
+@pytest.mark.parametrize("settings", [(pad, batch) for pad in (0, 3000) for batch in (50, 10**6)])
+def test_a_state_that_is_mostly_looked_at_is_right(place, settings):
     pad, batch = settings
     chance = random.Random(pad + batch)
     seen, wanted, text = {}, [], ""
@@ -183,8 +186,7 @@ def a_state_that_is_mostly_looked_at_is_right(place, settings):
         check_equal([r for r in came if r[0] == key], [r for r in wanted if r[0] == key], key)
 
 
-@test
-def a_state_that_is_too_deep_to_show_can_be_exported(place):
+def test_a_state_that_is_too_deep_to_show_can_be_exported(place):
     place.write("in/a", "29\n32\n")
     place.write("job.lua", """local job = require("tidemill").job("job", {batch = "50ms"})
 job:text_file_stream("in"):key_by(tostring):map_with_state(function(_, depth, state)

@@ -6,9 +6,11 @@ import random
 import re
 import time
 
+import pytest
+
 import oracle
 import stepping
-from harness import DEBUG, check, check_equal, test
+from harness import DEBUG, check, check_equal
 
 DELAY = 300
 HEAD = """local mill = require "tidemill"
@@ -123,8 +125,8 @@ SHAPES = {
 }
 
 
-@test(each=list(SHAPES), sample=2)
-def calls_are_those_of_the_sorted_records(place, shape):
+@pytest.mark.parametrize("shape", list(SHAPES))
+def test_calls_are_those_of_the_sorted_records(place, shape):
     count, keys, step, batch = SHAPES[shape]
     r = random.Random(shape)
     events = make_events(r, count, keys, step)
@@ -155,8 +157,7 @@ return job
 """
 
 
-@test
-def held_records_are_said_and_survive_a_change_of_the_order(place):
+def test_held_records_are_said_and_survive_a_change_of_the_order(place):
     place.write("job.lua", TIMES % ', { order = "time" }')
     write_events(place, 1, [{"k": 1, "t": t} for t in (1200, 500, 1100)])
     once(place, "--keep-open").says("2 records wait for the watermark")
@@ -175,8 +176,7 @@ return job
 """
 
 
-@test
-def a_timeout_by_the_clock_does_not_become_a_timer(place):
+def test_a_timeout_by_the_clock_does_not_become_a_timer(place):
     place.write("job.lua", SWITCHED % ("", "arrival", '"1h"'))
     write_events(place, 1, [{"k": 1, "t": 1000}])
     once(place)
@@ -187,8 +187,7 @@ def a_timeout_by_the_clock_does_not_become_a_timer(place):
     check_equal(rows_in(place), ["timeout"] * 3, "rows")
 
 
-@test
-def a_timer_does_not_become_a_timeout_that_is_over(place):
+def test_a_timer_does_not_become_a_timeout_that_is_over(place):
     place.write("job.lua", SWITCHED % ("state:wake_at(5000)", "time", "nil"))
     write_events(place, 1, [{"k": 1, "t": 1000}, {"k": 2, "t": 2000}])
     once(place, "--keep-open")
@@ -197,8 +196,7 @@ def a_timer_does_not_become_a_timeout_that_is_over(place):
     check_equal(oracle.part_bytes(place / "out"), b"", "rows")
 
 
-@test
-def timers_that_the_end_left_behind_are_not_late(place):
+def test_timers_that_the_end_left_behind_are_not_late(place):
     place.write("job.lua", HEAD + """events:map_with_state(function(k, _, state)
    state:update(true)
    state:wake_at(state.time + 1000)
@@ -211,8 +209,7 @@ return job""")
     check_equal(rows_in(place), [2, 5], "rows")  # 1000, 2000; 10000 to 12000, 12500, 13500
 
 
-@test(sample=0)
-def a_large_held_record_is_written_once(place):
+def test_a_large_held_record_is_written_once(place):
     place.write("job.lua", HEAD + 'events:in_time_order():keys():to_files("out") return job')
     small = [{"k": 1, "t": at} for i in range(10) for at in (1001 + i, 1301 + i)]
     write_events(place, 1, [{"k": 1, "t": 1299, "pad": "x" * 2**20}, {"k": 1, "t": 1000}, *small])
@@ -221,8 +218,8 @@ def a_large_held_record_is_written_once(place):
     check(logs < 2 * 2**20, "the store's log has {} bytes", logs)
 
 
-@test(each=["in a batch", "between runs", "in order", "arrival"], sample=2)
-def records_out_of_order_are_said_once(place, how):
+@pytest.mark.parametrize("how", ["in a batch", "between runs", "in order", "arrival"])
+def test_records_out_of_order_are_said_once(place, how):
     place.write("job.lua", TIMES % (', { order = "arrival" }' if how == "arrival" else ""))
     later = [{"k": 2 if how == "in order" else 1, "t": t} for t in (900, 950)]
     write_events(place, 1, [{"k": 1, "t": 1000}])
@@ -234,8 +231,7 @@ def records_out_of_order_are_said_once(place, how):
     check_equal(rows_in(place), [1000, 900, 950], "rows")
 
 
-@test
-def stats_count_held_records_and_those_out_of_order(place):
+def test_stats_count_held_records_and_those_out_of_order(place):
     place.write("job.lua", HEAD + """events:in_time_order():named("sorted"):to_files("out")
 events:map_with_state(function() end):named("unsorted"):to_files("none")
 return job""")
@@ -253,8 +249,8 @@ return job""")
     check("3 records wait for the watermark" in shown and "3 records came after" in shown, shown)
 
 
-@test(each=["timeout", "timer"])
-def once_without_input_fires_what_is_due_by_the_clock(place, kind):
+@pytest.mark.parametrize("kind", ["timeout", "timer"])
+def test_once_without_input_fires_what_is_due_by_the_clock(place, kind):
     wake, options = ("", ', { timeout = "1ms" }') if kind == "timeout" else (
         "state:wake_at(state.time + 1)", "")
     place.write("job.lua", f"""local job = require("tidemill").job("job")
@@ -272,8 +268,7 @@ return job""")
     check_equal(rows_in(place), ["a"], "rows")
 
 
-@test(sample=0)
-def a_call_that_runs_past_its_deadline_costs_only_itself(place):
+def test_a_call_that_runs_past_its_deadline_costs_only_itself(place):
     place.write("job.lua", HEAD + """events:map_with_state(function(_, e, state)
    state:update(true)
    while state.woke_for == "slow" do end
@@ -288,8 +283,8 @@ return job""")
     check_equal(rows_in(place), [0, 1, 2, 4, 5], "rows")
 
 
-@test(slow=True)
-def a_key_holds_more_than_fits_into_memory(place):
+@pytest.mark.slow
+def test_a_key_holds_more_than_fits_into_memory(place):
     count = 5_000_000
     place.write("job.lua", HEAD.replace(f"{DELAY}ms", "1d") + """
 events:map_with_state(function(_, e, state)

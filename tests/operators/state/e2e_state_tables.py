@@ -3,9 +3,11 @@ written and read each time. The pairs of join_latest are those of a search throu
 import json
 import random
 
+import pytest
+
 import jobs
 import oracle
-from harness import check, check_equal, test
+from harness import check, check_equal
 
 SOURCE = """local events = job:file_stream("in", { format = "json", max_records_per_batch = %d })
    :event_time("t", { max_delay = "50ms", unit = "ms" })
@@ -52,8 +54,8 @@ def rows_of_calls(records):
     return rows
 
 
-@test(each=[(1, "", 5000), (2, "s.sum = -1", 5000), (3, "", 97)], sample=1)
-def a_table_is_as_if_it_were_written_after_each_call(place, argument):
+@pytest.mark.parametrize("argument", [(1, "", 5000), (2, "s.sum = -1", 5000), (3, "", 97)])
+def test_a_table_is_as_if_it_were_written_after_each_call(place, argument):
     seed, loses, batch = argument
     chance = random.Random(seed)
     records = [{"id": i, "t": i, "k": min(chance.randrange(40), chance.choice([0, 40])),
@@ -67,8 +69,7 @@ def a_table_is_as_if_it_were_written_after_each_call(place, argument):
     check_equal(len(jobs.letters_of(place)), sum(r["does"] == "fail" for r in records), "letters")
 
 
-@test(sample=0)
-def a_function_that_prints_is_called_once_for_each_record(place):
+def test_a_function_that_prints_is_called_once_for_each_record(place):
     write_records(place, [{"id": i, "t": i, "k": 1, "does": "fail" if i == 8 else "add"}
                           for i in range(10)])
     jobs.script(place, SOURCE % 100 + CALLS.replace("@LOSE@", "")
@@ -108,8 +109,8 @@ end, { order = "arrival" }):to_files("out")
 """
 
 
-@test(each=[1, 2], sample=1)
-def what_is_in_a_small_table_only_between_two_calls_counts(place, seed):
+@pytest.mark.parametrize("seed", [1, 2])
+def test_what_is_in_a_small_table_only_between_two_calls_counts(place, seed):
     """A function that counts in a captured variable has its state written and read for each call."""
     chance = random.Random(seed)
     place.write("in/a.json", "".join(
@@ -142,8 +143,8 @@ end, @OPTIONS@):to_files("out")
 """
 
 
-@test(each=['{ order = "time", timeout = "40ms" }', '{ order = "arrival" }'], sample=0)
-def timers_and_failures_do_not_show_whether_a_table_waited(place, options):
+@pytest.mark.parametrize("options", ['{ order = "time", timeout = "40ms" }', '{ order = "arrival" }'])
+def test_timers_and_failures_do_not_show_whether_a_table_waited(place, options):
     chance = random.Random(5)
     write_records(place, [{"t": 1000 + i - chance.randrange(40), "k": int(chance.expovariate(0.3)),
                            "does": chance.choice([0, 1, 6] + [2, 3, 4, 5] * 3)} for i in range(3000)])
@@ -158,16 +159,14 @@ def timers_and_failures_do_not_show_whether_a_table_waited(place, options):
     check(found[0] == found[1], "other rows or letters")
 
 
-@test(sample=0)
-def a_table_that_is_twice_in_a_state_for_two_calls_becomes_two(place):
+def test_a_table_that_is_twice_in_a_state_for_two_calls_becomes_two(place):
     write_records(place, [{"id": i, "t": i, "k": 1, "does": does} for i, does in enumerate([16, 1, 14, 16])])
     jobs.script(place, SOURCE % 5000 + PASSING.replace("@COUNT@", ""))
     jobs.run_once(place).exits(0)
     check_equal(rows_of(place)[2][1:3], [{"n": 0}, {"n": 2}], "the two members")
 
 
-@test(sample=0)
-def a_long_list_of_picked_fields_is_not_read_again_for_each_record(place):
+def test_a_long_list_of_picked_fields_is_not_read_again_for_each_record(place):
     """Reading it for each record would take many minutes."""
     place.write("in/a.json", "".join(f'{{"id":{i},"t":{i},"k":1,"x":1.0}}\n' for i in range(60000)))
     jobs.script(place, SOURCE % 60000 + """events:key_by("k"):map_with_state(function(_, e, state)
@@ -201,8 +200,8 @@ def pairs_of(records):
                                   default=(0, -1))[1]] for r in records if r["side"] == "left"]
 
 
-@test(each=[(1, 61), (2, 5000)], sample=0)
-def each_left_record_meets_the_newest_right_one(place, argument):
+@pytest.mark.parametrize("argument", [(1, 61), (2, 5000)])
+def test_each_left_record_meets_the_newest_right_one(place, argument):
     seed, batch = argument
     chance = random.Random(seed)
     records = [{"id": i, "t": 100 + i // 3 - chance.randrange(50), "k": chance.randrange(9),
@@ -213,8 +212,7 @@ def each_left_record_meets_the_newest_right_one(place, argument):
     check_equal(sorted(rows_of(place)), sorted(pairs_of(records)), "pairs")
 
 
-@test(sample=0)
-def left_records_that_need_not_wait_take_no_room_in_the_state(place):
+def test_left_records_that_need_not_wait_take_no_room_in_the_state(place):
     records = [{"id": i, "t": 10 * i, "k": 1, "side": "left" if i % 100 else "right", "pad": 10000}
                for i in range(2500)]
     write_records(place, records)
@@ -223,8 +221,7 @@ def left_records_that_need_not_wait_take_no_room_in_the_state(place):
     check_equal(rows_of(place), pairs_of(records), "pairs in the order of arrival")
 
 
-@test(sample=0)
-def a_left_record_that_has_no_room_to_wait_is_a_dead_letter(place):
+def test_a_left_record_that_has_no_room_to_wait_is_a_dead_letter(place):
     write_records(place, [{"id": i, "t": 7, "k": 1, "side": "left", "pad": 6000000}
                           for i in range(3)])
     jobs.script(place, SOURCE % 5000 + JOIN)

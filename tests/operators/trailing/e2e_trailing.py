@@ -7,7 +7,7 @@ from typing import Any
 
 import oracle
 import stepping
-from harness import Place, Result, check, check_equal, test
+from harness import Place, Result, check, check_equal
 
 SCRIPT = """local mill = require "tidemill"
 local job = mill.job("job")
@@ -49,8 +49,7 @@ def bytes_written(pid: int) -> int:
     return int(re.findall(r"wchar: (\d+)", pathlib.Path(f"/proc/{pid}/io").read_text())[0])
 
 
-@test(sample=0)
-def a_batch_writes_no_more_for_a_large_window(place: Place) -> None:
+def test_a_batch_writes_no_more_for_a_large_window(place: Place) -> None:
     size, batch = 50_000, 100
     write_script(place, f'over("{size}ms"):{ALL}', RESULTS + ":filter(function(r) return r.low == 399 end)")
     write_times(place, range(size))
@@ -68,8 +67,7 @@ def a_batch_writes_no_more_for_a_large_window(place: Place) -> None:
                                   "sum": sum(range(399, size + 400))}], "rows")
 
 
-@test
-def a_state_is_shown_until_its_window_is_empty(place: Place) -> None:
+def test_a_state_is_shown_until_its_window_is_empty(place: Place) -> None:
     write_script(place, f'over("1s"):{ALL}')
     write_times(place, range(1, 501))
     once(place, "--keep-open")
@@ -82,8 +80,7 @@ def a_state_is_shown_until_its_window_is_empty(place: Place) -> None:
     check_equal([line["key"] for line in exported(place)], ["b"], "keys")
 
 
-@test
-def aggregates_may_be_added_renamed_and_removed(place: Place) -> None:
+def test_aggregates_may_be_added_renamed_and_removed(place: Place) -> None:
     write_script(place, 'over("1h"):summarize { n = mill.count(), us = mill.distinct("n") }', delay="2ms")
     write_times(place, range(1, 501))
     once(place, "--keep-open")
@@ -95,8 +92,7 @@ def aggregates_may_be_added_renamed_and_removed(place: Place) -> None:
     check(len(exported(place)[0]["stored"]) < large / 2, "the removed aggregate is still stored")
 
 
-@test
-def a_longer_window_is_reported_and_a_shorter_one_is_right(place: Place) -> None:
+def test_a_longer_window_is_reported_and_a_shorter_one_is_right(place: Place) -> None:
     for size, times in ("10ms", range(1, 31)), ("5ms", [31]), ("20ms", [32]):
         write_script(place, f'over("{size}"):count()')
         write_times(place, times)
@@ -105,8 +101,7 @@ def a_longer_window_is_reported_and_a_shorter_one_is_right(place: Place) -> None
     check_equal(rows_in(place)[-3:], [11, 6, 7], "rows")
 
 
-@test
-def another_half_life_is_reported(place: Place) -> None:
+def test_another_half_life_is_reported(place: Place) -> None:
     write_times(place, [1])
     write_script(place, 'ewma("1m", "n")')
     once(place)
@@ -114,8 +109,7 @@ def another_half_life_is_reported(place: Place) -> None:
     once(place).says('half_life = "1m" -> half_life = "2m"')
 
 
-@test
-def a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
+def test_a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
     write_script(place, 'over("1s"):count_distinct(function(e) return e.n % 400 end)')
     write_times(place, range(9000, 9500))
     once(place)
@@ -129,8 +123,7 @@ def a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
     check_equal([line["key"] for line in exported(place)], ["b"], "keys")
 
 
-@test
-def a_misspelt_field_is_said(place: Place) -> None:
+def test_a_misspelt_field_is_said(place: Place) -> None:
     write_script(place, 'over("1s"):summarize { sum = mill.sum("nn") }')
     write_times(place, [1, 2])
     once(place).says('no record so far has the field "nn", so none counts in its aggregate')

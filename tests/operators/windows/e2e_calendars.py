@@ -13,10 +13,12 @@ import sqlite3
 import urllib.parse
 import zoneinfo
 
+import pytest
+
 import jobs
 import oracle
 import stepping
-from harness import SLOW, Place, check, check_equal, test
+from harness import SLOW, Place, check, check_equal
 from test_corrections import feed
 from test_windows import PARSE
 
@@ -114,9 +116,9 @@ def random_batch(chance: random.Random, zones: dict[str, str], season: int, shap
     return [record for record in batch if record[1] > season - 10 * DAY]
 
 
-@test(each=[(shape, seed) for seed in range(6 if SLOW else 1) for shape in range(len(SHAPES))],
-      sample=0)
-def each_key_has_the_windows_of_its_zone(place: Place, case: tuple[int, int]) -> None:
+@pytest.mark.parametrize("case", [
+    (shape, seed) for seed in range(6 if SLOW else 1) for shape in range(len(SHAPES))])
+def test_each_key_has_the_windows_of_its_zone(place: Place, case: tuple[int, int]) -> None:
     """Each batch is a run. Results come, and records are late, by the end in the key's zone."""
     shape, chance = SHAPES[case[0]], random.Random(str(case))
     season, delay = SEASONS[sum(case) % 2], chance.choice((0, 5 * HOUR))
@@ -164,8 +166,8 @@ total(sums, 'all_final') total(corrected, 'all_corrected')""", zones, delay)
                  for at in wanted["final"]}, "the local starts")
 
 
-@test(each=[1, 3, 6], sample=0)
-def windows_that_start_later_are_filled(place: Place, number: int) -> None:
+@pytest.mark.parametrize("number", [1, 3, 6])
+def test_windows_that_start_later_are_filled(place: Place, number: int) -> None:
     shape, season, zone = SHAPES[number], SEASONS[0], "Europe/Berlin"
     write_job(place, call(shape, repr(zone), "fill = 0, fill_for = '60d'") + ":sum():to_files('out')",
               {})
@@ -184,8 +186,7 @@ MONTHS = ("keyed:tumbling('month', {zone = zone_of}):sum()"
           ":map(function(k, n, w) return {k, w:format('%F %R'), n} end):to_files('out')")
 
 
-@test(sample=0)
-def a_key_that_gets_another_zone_keeps_its_open_window(place: Place) -> None:
+def test_a_key_that_gets_another_zone_keeps_its_open_window(place: Place) -> None:
     """Paris has the bounds of Berlin, so that key's window goes on."""
     for a, b in (("Europe/Berlin", "Europe/Berlin"), ("America/New_York", "Europe/Paris")):
         write_job(place, MONTHS, {"a": a, "b": b})
@@ -198,8 +199,7 @@ def a_key_that_gets_another_zone_keeps_its_open_window(place: Place) -> None:
                  [b"b", b"2024-05-01 00:00", 2]], "the rows")
 
 
-@test(sample=0)
-def updates_warn_of_another_zone_while_the_job_runs(place: Place) -> None:
+def test_updates_warn_of_another_zone_while_the_job_runs(place: Place) -> None:
     """The window of the earlier zone gives no further row."""
     write_job(place, "keyed:tumbling('month', {zone = zone_of, emit = 'update'}):sum():to_files('out')",
               {"a": "Europe/Berlin"})
@@ -215,8 +215,7 @@ def updates_warn_of_another_zone_while_the_job_runs(place: Place) -> None:
     check_equal(sorted(table_of(place / "out").values()), [1, 2], "the two windows")
 
 
-@test(sample=0)
-def another_start_is_refused_and_another_function_reported(place: Place) -> None:
+def test_another_start_is_refused_and_another_function_reported(place: Place) -> None:
     body = "keyed:tumbling('1d', {zone = zone_of, starts_at = '06:00'}):sum():to_files('out')"
     write_job(place, body, {"a": "Asia/Tokyo"})
     feed(place, [(b"a", MAY_13, 1)])
@@ -229,8 +228,7 @@ def another_start_is_refused_and_another_function_reported(place: Place) -> None
     jobs.run_once(place, "job.lua", "--keep-open").says(r"zone")
 
 
-@test(sample=0)
-def the_state_of_a_key_has_the_bounds_of_its_zone(place: Place) -> None:
+def test_the_state_of_a_key_has_the_bounds_of_its_zone(place: Place) -> None:
     write_job(place, "keyed:tumbling('1d', {zone = zone_of}):sum():named('days'):to_files('out')",
               {"a": "Asia/Tokyo"})
     feed(place, [(b"a", MAY_13, 1)])
@@ -255,8 +253,7 @@ def folders(folder: pathlib.Path) -> list[str]:
     return sorted(urllib.parse.unquote(path.name) for path in folder.glob("window_*"))
 
 
-@test(sample=0)
-def files_get_the_local_day_if_the_script_asks_for_it(place: Place) -> None:
+def test_files_get_the_local_day_if_the_script_asks_for_it(place: Place) -> None:
     body = """local days = keyed:tumbling('1d', {zone = 'Asia/Shanghai'}):sum()
 days:to_files('rows', {format = 'csv', OPTION})
 days:to_files('parts', {partition_by = 'window_start', OPTION})
@@ -275,8 +272,7 @@ days:to_files('ms', {format = 'csv', columns = {{'window_start', 'integer'}, 'va
                  "window_start=2024-05-13T16:00:00.000+00:00", "window_start=2024-05-15"], "folders")
 
 
-@test(sample=0)
-def files_get_the_local_times_of_each_key(place: Place) -> None:
+def test_files_get_the_local_times_of_each_key(place: Place) -> None:
     """The days of the two keys have the same bounds. The hours are those that clocks show twice."""
     write_job(place, """local days = keyed:tumbling('1d', {zone = zone_of}):sum():named('days')
 days:to_files('days', {format = 'csv'})
@@ -296,8 +292,9 @@ keyed:tumbling('1h', {zone = 'Europe/Berlin', starts_at = '00:30'}):sum():named(
                                             ["2024-10-27T02:30:00+02:00", "1"]], "the hours")
 
 
-@test(each=(("1h", "06:00", "2024-05-13T08:00:00+08:00"), ("1d", "00:00", "2024-05-13")), sample=0)
-def a_start_that_moves_no_bound_gives_local_times_too(place: Place, case: tuple[str, str, str]) -> None:
+@pytest.mark.parametrize("case", (
+    ("1h", "06:00", "2024-05-13T08:00:00+08:00"), ("1d", "00:00", "2024-05-13")))
+def test_a_start_that_moves_no_bound_gives_local_times_too(place: Place, case: tuple[str, str, str]) -> None:
     write_job(place, f"keyed:tumbling('{case[0]}', {{zone = 'Asia/Shanghai', starts_at = '{case[1]}'}}):sum()"
               ":to_files('out', {format = 'csv', columns = {'window_start'}})", {})
     feed(place, [(b"a", 1715558400000, 1)])
@@ -305,8 +302,7 @@ def a_start_that_moves_no_bound_gives_local_times_too(place: Place, case: tuple[
     check_equal(csv_rows(place / "out"), [[case[2]]], "the rows")
 
 
-@test(sample=0)
-def a_dead_letter_without_local_times_gets_no_empty_bounds(place: Place) -> None:
+def test_a_dead_letter_without_local_times_gets_no_empty_bounds(place: Place) -> None:
     body = "keyed:tumbling('1d', {zone = 'Asia/Tokyo'}):sum():to_files('out', {format = 'csv', %s})"
     write_job(place, body % "types = {value = 'boolean'}", {})
     feed(place, [(b"a", MAY_13, 1)])
@@ -321,8 +317,8 @@ def a_dead_letter_without_local_times_gets_no_empty_bounds(place: Place) -> None
                 "the rows at last")
 
 
-@test(each=["", "units = {sold_at = 'ms'}"], sample=0)
-def a_column_of_times_is_written_as_times_or_named(place: Place, option: str) -> None:
+@pytest.mark.parametrize("option", ["", "units = {sold_at = 'ms'}"])
+def test_a_column_of_times_is_written_as_times_or_named(place: Place, option: str) -> None:
     place.write("sales/a.csv", "sold_at,item\n2024-05-13T10:00:00Z,hat\n")
     jobs.script(place, f"""local sales = job:file_stream('sales',
    {{format = 'csv', types = {{sold_at = 'time'}}}})

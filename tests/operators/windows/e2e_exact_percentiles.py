@@ -8,7 +8,7 @@ import random
 import statistics
 
 import jobs
-from harness import Place, check, check_equal, test
+from harness import Place, check, check_equal
 
 PERCENTS = (1, 25, 50, 90, 99)
 ASKED = f"mill.percentiles('x', {{{', '.join(map(str, PERCENTS))}}}, {{exact = true}})"
@@ -41,8 +41,7 @@ def events() -> list[dict[str, float]]:
             for n in range(3000)]
 
 
-@test
-def windows_have_the_same_exact_results_for_any_workers_and_batches(place: Place) -> None:
+def test_windows_have_the_same_exact_results_for_any_workers_and_batches(place: Place) -> None:
     stream = ":event_time('t', {max_delay = '500ms', unit = 'ms'}):key_by('k'):sliding('2s', '1s')"
     one, many = (sorted(run_in_parts(place, stream, *how), key=str)
                  for how in (("one", 1, 9000), ("many", 3, 170)))
@@ -56,8 +55,7 @@ def windows_have_the_same_exact_results_for_any_workers_and_batches(place: Place
         check_row(row["p"], wanted[k, at["start_ms"]], (k, at))
 
 
-@test(sample=0)
-def changing_rows_have_the_results_of_the_current_rows(place: Place) -> None:
+def test_changing_rows_have_the_results_of_the_current_rows(place: Place) -> None:
     stream = ":key_by('id'):latest():map_keys('k'):running()"
     came = {k: row for k, row in run_in_parts(place, stream, "a", 2, 300)}
     wanted = collections.defaultdict(list)

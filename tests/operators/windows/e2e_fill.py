@@ -6,6 +6,8 @@ import re
 import time
 import urllib.request
 
+import pytest
+
 import corrections_oracle
 import fill_oracle
 import jobs
@@ -13,7 +15,7 @@ import oracle
 import stepping
 import windows_oracle
 from fill_oracle import table_of
-from harness import SLOW, check, check_equal, test
+from harness import SLOW, check, check_equal
 from test_corrections import feed
 from test_windows import PARSE
 
@@ -46,8 +48,8 @@ def check_table(came, wanted, what):
                 what)
 
 
-@test(each=[(kind, seed) for seed in range(20 if SLOW else 1) for kind in SHAPES], sample=0)
-def a_table_of_the_rows_is_that_of_all_records_however_late_they_come(place, case):
+@pytest.mark.parametrize("case", [(kind, seed) for seed in range(20 if SLOW else 1) for kind in SHAPES])
+def test_a_table_of_the_rows_is_that_of_all_records_however_late_they_come(place, case):
     """A filter finds each row that replaces another without saying so."""
     (call, size, slide), chance = SHAPES[case[0]], random.Random(str(case))
     body = ""
@@ -86,8 +88,7 @@ def a_table_of_the_rows_is_that_of_all_records_however_late_they_come(place, cas
                     f"the filtered table of {FILLS[n]}")
 
 
-@test(sample=0)
-def a_later_run_goes_on_from_the_last_window_with_a_record(place):
+def test_a_later_run_goes_on_from_the_last_window_with_a_record(place):
     """The window of an hour takes the watermark far beyond it."""
     write_job(place, "keyed:tumbling('1s', {fill = 0, fill_for = '4s'}):sum():to_files('out')\n"
                      "keyed:tumbling('1h'):count():to_files('hours')")
@@ -99,8 +100,7 @@ def a_later_run_goes_on_from_the_last_window_with_a_record(place):
     check_equal(seconds(place)[3:], [(3, 0, True), (4, 0, True)], "after the last")
 
 
-@test(sample=0)
-def a_record_that_is_ahead_fills_nothing_for_others(place):
+def test_a_record_that_is_ahead_fills_nothing_for_others(place):
     now = int(time.time()) - 30
     write_sums(place, "fill = 0")
     run_with(place, [(b"a", now * 1000, 5), (b"b", now * 1000 + 1000, 1),
@@ -112,8 +112,7 @@ def a_record_that_is_ahead_fills_nothing_for_others(place):
     check_equal(seconds(place, b"fast")[1:], [(now + 2, 2, False), (now + 3, 0, True)], "its own")
 
 
-@test(sample=0)
-def keys_begin_anew_when_the_watermark_is_taken_back(place):
+def test_keys_begin_anew_when_the_watermark_is_taken_back(place):
     write_sums(place, "fill = 0, fill_for = '2s'")
     run_with(place, [(b"a", 0, 5), (b"a", 900000, 6), (b"b", 901000, 1)])
     before = len(seconds(place))
@@ -121,8 +120,7 @@ def keys_begin_anew_when_the_watermark_is_taken_back(place):
     check_equal(seconds(place)[before:], [(5, 7, False), (6, 0, True), (7, 0, True)], "the rows")
 
 
-@test(sample=0)
-def a_script_adds_changes_and_removes_fill(place):
+def test_a_script_adds_changes_and_removes_fill(place):
     """Each step has a record of `b`, up to which it fills."""
     steps = [
         ("", [(b"a", 0, 1), (b"a", 2000, 2), (b"b", 3000, 1)], [(0, 1, False), (2, 2, False)]),
@@ -145,8 +143,7 @@ def a_script_adds_changes_and_removes_fill(place):
         check_equal(seconds(place), wanted, f"with {{{given}}}")
 
 
-@test(sample=0)
-def the_clock_fills_while_all_input_is_silent(place):
+def test_the_clock_fills_while_all_input_is_silent(place):
     def write(given):
         write_job(place, f"keyed:tumbling('50ms', {{{given}}}):sum():to_files('out')",
                   "idle = '50ms'", "batch = '20ms'")

@@ -5,12 +5,14 @@ import collections
 import random
 import time
 
+import pytest
+
 import fill_oracle
 import jobs
 import oracle
 import stepping
 import windows_oracle
-from harness import SLOW, check, check_equal, test
+from harness import SLOW, check, check_equal
 from test_corrections import (CALLS, DELAY, VALUES, WINDOWS, check_same, feed, make_records,
                               rows_of, write_job)
 from test_windows import PARSE
@@ -47,9 +49,10 @@ def run(place, chance, ends):
                          *(() if ends else ("--keep-open",))).exits(0)
 
 
-@test(each=[(kind, seed) for seed in range(10 if SLOW else 1)
-            for kind in ("update", "uneven", "session", "tumbling")[:None if SLOW else 3]], sample=0)
-def a_changed_function_is_applied_to_the_windows_that_are_kept(place, case):
+@pytest.mark.parametrize("case", [
+    (kind, seed) for seed in range(10 if SLOW else 1)
+    for kind in ("update", "uneven", "session", "tumbling")[:None if SLOW else 3]])
+def test_a_changed_function_is_applied_to_the_windows_that_are_kept(place, case):
     kind, chance = case[0], random.Random(str(case))
     model, gap = WINDOWS[kind][1](), 12 if kind == "session" else 0
     rows, plain = {}, []
@@ -79,9 +82,9 @@ def a_changed_function_is_applied_to_the_windows_that_are_kept(place, case):
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
-@test(each=[(fill, gaps_only, seed) for seed in range(10 if SLOW else 1)
-            for fill, gaps_only in (("previous", False), (0, True))], sample=0)
-def a_changed_function_is_applied_to_filled_rows(place, case):
+@pytest.mark.parametrize("case", [(fill, gaps_only, seed) for seed in range(10 if SLOW else 1)
+                                  for fill, gaps_only in (("previous", False), (0, True))])
+def test_a_changed_function_is_applied_to_filled_rows(place, case):
     (fill, gaps_only, _), chance = case, random.Random(str(case))
     stream = (f"keyed:tumbling('20ms', {{fill = {fill!r}, fill_for = '70ms', correct_for = '1h', "
               f"fill_gaps_only = {str(gaps_only).lower()}}}):sum()")
@@ -102,8 +105,7 @@ def a_changed_function_is_applied_to_filled_rows(place, case):
     check(len(set(map(repr, rows))) == len(rows), "a row came twice")
 
 
-@test(sample=0)
-def windows_that_closed_before_the_script_had_fill_keep_their_rows(place):
+def test_windows_that_closed_before_the_script_had_fill_keep_their_rows(place):
     for version, (fill, batch) in enumerate([("", [(b"a", 1000, 1), (b"a", 3000, 2)]),
                                              ("fill = 0, ", [(b"a", 4000, 3), (b"a", 6000, 4)])]):
         stream = f"keyed:tumbling('1s', {{{fill}correct_for = '1h'}}):sum()"
@@ -114,8 +116,7 @@ def windows_that_closed_before_the_script_had_fill_keep_their_rows(place):
                 {1000: 1, 3000: 2, 4000: 3, 5000: 0, 6000: 4}, "rows")
 
 
-@test(sample=0)
-def windows_that_closed_before_the_watermark_was_taken_back_keep_their_rows(place):
+def test_windows_that_closed_before_the_watermark_was_taken_back_keep_their_rows(place):
     for version, (batch, options) in enumerate([([(b"a", 1000, 1), (b"a", 3000, 2)], ()),
                                                 ([(b"a", 500, 3)], ("--reset-time", "sum"))]):
         stream = "keyed:tumbling('1s', {emit = 'update'}):sum()"
@@ -126,8 +127,7 @@ def windows_that_closed_before_the_watermark_was_taken_back_keep_their_rows(plac
                 {0: [1, 3], 1000: [0, 1], 3000: [0, 2]}, "rows")
 
 
-@test(sample=0)
-def a_new_reader_gets_the_sessions_that_are_kept_and_many_may_be_withdrawn_at_once(place):
+def test_a_new_reader_gets_the_sessions_that_are_kept_and_many_may_be_withdrawn_at_once(place):
     sessions = "local s = keyed:session('10ms', {correct_for = '1h'}):sum():named('s')\n"
     counted = "s:map_to_pair(function() return 'all', 1 end):running():sum():to_files('count')"
     times = range(1000, 61_000, 20)
@@ -150,8 +150,8 @@ EXPIRING = {
 }
 
 
-@test(each=list(EXPIRING), sample=0)
-def the_ledger_forgets_the_windows_that_have_expired_and_the_reader_keeps_them(place, case):
+@pytest.mark.parametrize("case", list(EXPIRING))
+def test_the_ledger_forgets_the_windows_that_have_expired_and_the_reader_keeps_them(place, case):
     """A refresh comes with the fourth day, and reaches the one window that is still stored."""
     def write(version):
         jobs.script(place, PARSE.replace("@DELAY@", "0")
@@ -176,8 +176,7 @@ def write_running(place, body):
     jobs.script(place, PARSE.replace("@DELAY@", str(DELAY)) + body)
 
 
-@test(sample=0)
-def running_gives_all_its_rows_with_their_times_to_a_changed_function(place):
+def test_running_gives_all_its_rows_with_their_times_to_a_changed_function(place):
     """The set of the key `large` grows until it has members, or a stored count."""
     chance, records, plain = random.Random(1), collections.defaultdict(list), []
     for version in range(5):
@@ -207,8 +206,7 @@ def running_gives_all_its_rows_with_their_times_to_a_changed_function(place):
                    [[key, windows_oracle.AGGREGATES[name](items)] for key, items in plain], name)
 
 
-@test(sample=0)
-def a_reload_adds_readers_to_running_without_new_input(place):
+def test_a_reload_adds_readers_to_running_without_new_input(place):
     sums = "local sums = keyed:running():sum():named('sums') sums:to_files('plain')\n"
     total = ("sums:filter(function(_, v) return v > %d end):map_to_pair(function(_, v) "
              "return 'all', v end):running():sum():named('total'):to_files('total')\n")
@@ -225,8 +223,7 @@ def a_reload_adds_readers_to_running_without_new_input(place):
     check_equal(len(oracle.part_rows(place / "plain")), 10, "rows straight from running")
 
 
-@test(sample=0)
-def keys_that_were_stored_without_a_time_get_that_of_the_watermark(place):
+def test_keys_that_were_stored_without_a_time_get_that_of_the_watermark(place):
     sums = "local sums = keyed:running():sum():named('sums') sums:to_files('plain')\n"
     timed = "sums:tumbling('1ms', {emit = 'update'}):sum():changes():to_files('changes/at')"
     write_running(place, sums)
@@ -238,8 +235,8 @@ def keys_that_were_stored_without_a_time_get_that_of_the_watermark(place):
     check_table(place, "at", {(b"a", 5000 - DELAY, 5001 - DELAY): 1, (b"b", 7000, 7001): 5}, "")
 
 
-@test(each=["sum", "distinct"], sample=0)
-def a_key_that_the_clock_forgets_between_two_runs_is_withdrawn_without_input(place, name):
+@pytest.mark.parametrize("name", ["sum", "distinct"])
+def test_a_key_that_the_clock_forgets_between_two_runs_is_withdrawn_without_input(place, name):
     jobs.script(place, "lines:map_to_pair(function(k) return k, 1 end):running {ttl = '200ms'}"
                        f":{name}():changes():to_files('changes/keys')")
     place.write("in/a", "a\n")
@@ -250,8 +247,7 @@ def a_key_that_the_clock_forgets_between_two_runs_is_withdrawn_without_input(pla
                 [1, None], "the versions of the row")
 
 
-@test(sample=0)
-def a_refresh_does_not_bring_back_a_key_that_its_batch_forgets(place):
+def test_a_refresh_does_not_bring_back_a_key_that_its_batch_forgets(place):
     def write(version):
         jobs.script(place, "local all = lines:map_to_pair(function(k) return k, 1 end)"
                            ":running {ttl = '2s'}\n" + readers("all:sum()", "sum", version)
