@@ -128,7 +128,7 @@ add_custom_command(OUTPUT ${EMBEDDED}
 
 add_library(embedded OBJECT ${EMBEDDED})
 target_link_libraries(embedded PRIVATE tidemill_flags)
-target_compile_options(embedded PRIVATE -Wno-overlength-strings)
+set_source_files_properties(${EMBEDDED} PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings)
 
 add_executable(tidemill engine/main.c $<TARGET_OBJECTS:embedded>)
 target_link_libraries(tidemill PRIVATE

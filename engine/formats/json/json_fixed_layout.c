@@ -81,7 +81,7 @@ static void add_fixed(struct pen *p, struct json_shape shape, int32_t field)
 
 static void end_run(struct pen *p, int32_t field)
 {
-    add_range(p, -p->at % sizeof(bytes16), 0, UINT8_MAX);
+    add_range(p, -p->at % (uint32_t)sizeof(bytes16), 0, UINT8_MAX);
     p->run->field = field;
     p->run++;
 }

@@ -455,7 +455,7 @@ void state_changes_clear(struct job *job)
 {
     for (uint32_t i = 0; i < LIMIT_STAGES_MAX; i++) {
         lineage_change_deinit(&job->states[i].lineage);
-        job->states[i] = (struct state_decision){STATE_KEPT};
+        job->states[i] = (struct state_decision){.outcome = STATE_KEPT};
     }
 }
 

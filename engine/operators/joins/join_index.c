@@ -44,7 +44,7 @@ static int compare_places(const void *left, const void *right)
 static double set_last(struct join_index_entry *entries, uint32_t count)
 {
     if (count == 0) {
-        return -INFINITY;
+        return -(double)INFINITY;
     }
     struct join_index_entry *middle = &entries[count / 2];
     double before = set_last(entries, count / 2);

@@ -114,7 +114,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
     k->expiring_ms = expiring_ms;
     k->sides[0].count = k->sides[1].count = 0;
     k->passing = 0;
-    k->passed_ms = INFINITY;
+    k->passed_ms = (double)INFINITY;
     k->is_changed = false;
     k->is_read = k->is_stale = 0;
     k->header.indexed_ms = k->header.part_count = 0;
@@ -329,11 +329,11 @@ static struct store_batch *changes(const struct join_keep *k)
 static struct join_part no_part(uint8_t side)
 {
     return (struct join_part){.side = side,
-                              .least_ms = INFINITY,
-                              .last_ms = -INFINITY,
-                              .lonely_ms = INFINITY,
-                              .from_ms = INFINITY,
-                              .to_ms = -INFINITY};
+                              .least_ms = (double)INFINITY,
+                              .last_ms = -(double)INFINITY,
+                              .lonely_ms = (double)INFINITY,
+                              .from_ms = (double)INFINITY,
+                              .to_ms = -(double)INFINITY};
 }
 
 /* Update a part's count and time bounds for one more record. */
@@ -410,7 +410,7 @@ static void renew_parts(struct join_keep *k)
         } else if ((k->is_stale >> i & 1) != 0) {
             *p = write_part(k, changes(k), p->side, p->number, p->number, p->number);
         } else if (is_given) {
-            p->lonely_ms = INFINITY;
+            p->lonely_ms = (double)INFINITY;
             p->count = 0;
             (void)collect(k, p, p->number, p->number, NULL);
             k->is_changed = true;

@@ -91,10 +91,11 @@ static struct join_reach reach_of(const struct joins *w, const struct join_recor
 {
     double within_ms = w->keep.within_ms + 1;
     if (!is_by_time(w)) {
-        return (struct join_reach){r->time_ms - within_ms, r->time_ms + within_ms, -INFINITY};
+        return (struct join_reach){r->time_ms - within_ms, r->time_ms + within_ms,
+                                   -(double)INFINITY};
     }
-    return r->side == 0 ? (struct join_reach){r->time_ms, r->until_ms, -INFINITY}
-                        : (struct join_reach){-INFINITY, r->time_ms, r->time_ms};
+    return r->side == 0 ? (struct join_reach){r->time_ms, r->until_ms, -(double)INFINITY}
+                        : (struct join_reach){-(double)INFINITY, r->time_ms, r->time_ms};
 }
 
 static void add_side(struct joins *w, const struct join_record *r)
@@ -306,7 +307,7 @@ static int run_slices(void *context, struct merge *m, struct error *e)
         r.value.data = arena_copy(&w->large.values, r.value.data, r.value.size);
         collect(w, &r);
     }
-    return rc == 0 ? run_slice(w, k, INFINITY, e) : rc;
+    return rc == 0 ? run_slice(w, k, (double)INFINITY, e) : rc;
 }
 
 static void forget_large(struct large_key *l)

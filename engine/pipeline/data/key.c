@@ -276,7 +276,7 @@ static bool read_number(struct reader *r, struct key_element *element)
 double mill_key_as_number(const char *key, size_t size)
 {
     if (size != KEY_NUMBER_BYTES || key[0] != KEY_NUMBER || bytes_get_u16(key + 9) != 0) {
-        return NAN;
+        return (double)NAN;
     }
     double number = number_of(bytes_get_u64(key + 1));
     bool is_double = is_canonical(number, 0) && !has_64_bits(number) && !is_short_long(number);

@@ -413,7 +413,8 @@ struct lineage_change lineage_compare(const char *before_text, const char *now_t
     OWNED_LINEAGE mirrored = read_items(before_text, true);
     OWNED_LINEAGE now = read_items(now_text, false);
     bool has_moved = count_like(&now, &mirrored) > count_like(&now, &straight);
-    struct comparison c = {has_moved ? &mirrored : &straight, &now, how, {LINEAGE_SAME}, 0};
+    struct comparison c = {
+        has_moved ? &mirrored : &straight, &now, how, {.verdict = LINEAGE_SAME}, 0};
     c.change.is_mirrored = has_moved && how->may_mirror;
     if (has_moved && !how->may_mirror) {
         note(&c, LINEAGE_CHANGED, memory_text("its sides have changed places"));
@@ -438,5 +439,5 @@ void lineage_change_deinit(struct lineage_change *c)
     memory_free(c->what);
     memory_free(c->line);
     memory_free(c->rules);
-    *c = (struct lineage_change){LINEAGE_SAME};
+    *c = (struct lineage_change){.verdict = LINEAGE_SAME};
 }

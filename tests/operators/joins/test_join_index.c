@@ -8,7 +8,8 @@
 enum { RECORDS = 4096 };
 
 static struct join_record records[RECORDS];
-static const struct join_reach everything = {-INFINITY, INFINITY, -INFINITY};
+static const struct join_reach everything = {-(double)INFINITY, (double)INFINITY,
+                                             -(double)INFINITY};
 
 static bool is_within(const struct join_record *r, const struct join_reach *reach)
 {
@@ -56,9 +57,9 @@ static void a_search_looks_at_few_records(void **state)
     }
     join_index_build(&x, records, RECORDS, &everything);
     for (uint32_t time = 2; time < RECORDS - 1; time++) {
-        join_index_find(&x, &(struct join_reach){time - 1, time + 1, -INFINITY});
+        join_index_find(&x, &(struct join_reach){time - 1, time + 1, -(double)INFINITY});
         assert_int_equal(x.found_count, 3);
-        join_index_find(&x, &(struct join_reach){-INFINITY, time, time});
+        join_index_find(&x, &(struct join_reach){-(double)INFINITY, time, time});
         assert_int_equal(x.found_count, 3);
     }
     assert_true(x.steps < 2 * 50 * RECORDS);

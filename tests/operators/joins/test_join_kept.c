@@ -10,13 +10,14 @@
 
 static const struct join_record records[] = {
     {.time_ms = 1.5, .until_ms = 12, .value = {"\x01", 1}, .side = 0, .is_matched = true},
-    {.time_ms = 2, .until_ms = INFINITY, .value = {"\xa3xyz", 4}, .side = 1},
+    {.time_ms = 2, .until_ms = (double)INFINITY, .value = {"\xa3xyz", 4}, .side = 1},
 };
 
 static void write_header(struct buffer *b)
 {
     struct join_header h = {.indexed_ms = 7, .closed_ms = -1, .part_count = 2};
-    h.parts[0] = (struct join_part){.number = 3, .size = 100, .count = 5, .lonely_ms = INFINITY};
+    h.parts[0] =
+        (struct join_part){.number = 3, .size = 100, .count = 5, .lonely_ms = (double)INFINITY};
     h.parts[1] = (struct join_part){
         .number = 8, .side = 1, .least_ms = 1, .last_ms = 2, .count = 1, .from_ms = 4, .to_ms = 5};
     buffer_init(b, 1000);
@@ -105,7 +106,7 @@ static void a_shuffled_value_has_its_times(void **state)
     double time_ms = 0;
     double until_ms = 0;
     buffer_init(&b, 100);
-    mill_join_begin(&b, 1.25, INFINITY);
+    mill_join_begin(&b, 1.25, (double)INFINITY);
     mill_pack_number(&b, 7);
     struct slice value = join_times_take(buffer_slice(&b), &time_ms, &until_ms);
     assert_true(time_ms == 1.25 && isinf(until_ms));

@@ -13,7 +13,7 @@ enum { EACH = 200 };
 static const char *const aggregates[] = {
     "distinct()",
     "summarize{n = mill.distinct()}:map_values(function(r) return r.n end)",
-    "list()" LIST,
+    ("list()" LIST),
 };
 
 /* A record [time, value] stands for EACH records from this time and value on. */

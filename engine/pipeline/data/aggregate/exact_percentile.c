@@ -100,7 +100,7 @@ bool exact_percentile_is_sound(struct slice bytes, double count)
         msgpack_array_header(bytes.data, bytes.size, &length) == 0 || length != count) {
         return false;
     }
-    double before = -INFINITY;
+    double before = -(double)INFINITY;
     for (struct sorted_cursor c = sorted_open(bytes); c.raw.size > 0; sorted_next(&c)) {
         if (!isfinite(c.number) || c.number < before) {
             return false;

@@ -200,7 +200,7 @@ static const char *read_tagged(struct reading *r, const struct json_item *only)
         return read_decimal(r, text) ? NULL : "$decimal must be a string of up to 38 digits";
     }
     if (slice_is(only->name, "$number")) {
-        double infinite = slice_is(text, "inf") ? INFINITY : -INFINITY;
+        double infinite = slice_is(text, "inf") ? (double)INFINITY : -(double)INFINITY;
         mill_pack_number(r->into, slice_is(text, "nan") ? (double)NAN : infinite);
         return slice_is(text, "nan") || slice_is(text, "inf") || slice_is(text, "-inf")
                    ? NULL
