@@ -6,6 +6,7 @@ all rows. docs/internals/releases.md says more.
 """
 import collections
 import functools
+import inspect
 import json
 import pathlib
 import re
@@ -41,6 +42,7 @@ def with_failpoints():
 class Job:
     """A subclass with a `name` is a job, and its script is scripts/NAME.lua."""
     name = None
+    script = None  # the name of another job, whose script it runs
     options = ("--clock", "virtual")
     has_late = False
     fails_in = ()  # names of archives whose second step ends with an error, a fault of its release
@@ -54,12 +56,12 @@ class Job:
         return re.match(r"-- Since ([\d.]+)\. ", (SCRIPTS / f"{cls.name}.lua").read_text())[1]
 
     def install(self):
-        shutil.copy(SCRIPTS / f"{self.name}.lua", self.place / "job.lua")
+        shutil.copy(SCRIPTS / f"{self.script or self.name}.lua", self.place / "job.lua")
         shutil.copy(SCRIPTS / "common.lua", self.place / "common.lua")
 
     def resume(self, archive):
         archives.unpack(archive, self.place.folder)
-        for name, path in (("job.lua", f"{self.name}.lua"), ("common.lua", "common.lua")):
+        for name, path in (("job.lua", f"{self.script or self.name}.lua"), ("common.lua", "common.lua")):
             check((self.place / name).read_bytes() == (SCRIPTS / path).read_bytes(),
                   "scripts/{} has changed since its release; add a new job instead", path)
 
@@ -183,12 +185,14 @@ def tests_of(*jobs):
     @pytest.mark.parametrize("case", cases_of(*jobs))
     def test(place, case):
         case.run(place)
+    test.jobs = jobs
     return test
 
 
 def load_jobs(paths):
     """@return the jobs that these files of tests define, by their names"""
     found = [value for path in paths for value in runpy.run_path(str(path)).values()]
+    found += [job for test in found if inspect.isfunction(test) for job in getattr(test, "jobs", ())]
     return {job.name: job for job in found if isinstance(job, type) and issubclass(job, Job)
             and vars(job).get("name")}
 
