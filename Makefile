@@ -77,7 +77,7 @@ image: package
 archive:
 	@tools/archive
 
-# All downloads of a release and their checksums, in build/release/.
+# All files of a release and their checksums, in build/release/.
 release:
 	@tools/release
 
