@@ -2,7 +2,7 @@
 ---   luajit tests/coverage/instrument.lua SOURCE_DIR TARGET_DIR MODULE...
 --- Statement N sets byte N of the file that TIDEMILL_TEST_LUA_LINES names, and line N of
 --- TARGET_DIR/lines says where the statement is. The file is mapped, so kill -9 loses nothing.
---- A line hook, which LuaCov uses, would turn off the JIT compiler and displace the watchdog's hook.
+--- A line hook, which LuaCov uses, would turn off the JIT and displace the watchdog's hook.
 package.path = "/usr/share/lua/5.1/?.lua;/usr/share/lua/5.1/?/init.lua;" .. package.path
 local decoder = require "luacheck.decoder"
 local parser = require "luacheck.parser"
@@ -32,9 +32,14 @@ local function is_block(node, i)
    return i == #node and (tag == "Function" or tag == "While" or tag == "Fornum" or tag == "Forin")
 end
 
+--- The line of such a function counts where it is defined. api/upvalues.lua reads their bytecode.
+local function is_one_line_function(node)
+   return node.tag == "Function" and node.line == node.end_range.line
+end
+
 local function find_statements(node, has_statements, found)
    for i, child in ipairs(node) do
-      if type(child) == "table" then
+      if type(child) == "table" and not is_one_line_function(child) then
          if has_statements and child.tag ~= "Label" then found[#found + 1] = child end
          find_statements(child, child.tag == "Do" or is_block(node, i), found)
       end
