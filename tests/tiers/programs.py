@@ -47,8 +47,9 @@ def output_of(command, env):
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
         log.seek(0)
-        return process.wait(), log.read().decode("utf-8", "replace")
+        return process.returncode, log.read().decode("utf-8", "replace")
 
 
 def run(item, *command, **env):
