@@ -1,5 +1,5 @@
 """What SQL says of the Nexmark queries over a folder of events (tests/nexmark/queries.sql), and the
-rows of our scripts in the same form. tests/nexmark/run and bench/run compare the two."""
+rows of our scripts in the same form. tests/nexmark and bench/run compare the two."""
 import collections
 import json
 import re

@@ -1,4 +1,4 @@
-"""Absent is not idle, and quiet is not absent. tests/outages/run cuts off real servers."""
+"""Absent is not idle, and quiet is not absent. tests/outages cuts off real servers."""
 import json
 
 import pytest

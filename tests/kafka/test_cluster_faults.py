@@ -1,7 +1,7 @@
 """Three instances on three brokers write to Kafka and PostgreSQL, while all of them fail, and the
 script is reloaded and migrated. The results must equal those of the oracle in clicks.py.
 
-    TIDEMILL_TEST_SLOW=yes tests/kafka/run 'three brokers'
+    TIDEMILL_TEST_SLOW=yes tools/test kafka -k three_brokers
     TIDEMILL_TEST_CLUSTER_MINUTES=20    how long faults are made; each kind is made at least once
     TIDEMILL_TEST_CLUSTER_SEED=N        the same events, and the same faults in the same order
 

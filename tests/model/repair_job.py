@@ -1,4 +1,4 @@
-"""A job's folder for tests/model/repair and rebuild: its processes, and what its outputs hold."""
+"""A job's folder for test_repair.py and test_rebuild.py: its processes, and what its outputs hold."""
 import collections
 import contextlib
 import json

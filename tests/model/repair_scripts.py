@@ -1,4 +1,4 @@
-"""The scripts of tests/model/repair: a random job of law_jobs.py, the mistakes that can be made in it, and
+"""The scripts of test_repair.py: a random job of law_jobs.py, the mistakes that can be made in it, and
 what each script must give. Two aggregates are added to the job, which write to SQLite."""
 import collections
 import re

@@ -1,4 +1,4 @@
-"""What tests/model/repair and tests/model/rebuild share: a random job gets its input in pieces, and it
+"""What test_repair.py and test_rebuild.py share: a random job gets its input in pieces, and it
 and its commands are killed."""
 import pathlib
 import random

@@ -1,4 +1,4 @@
-"""For tests/outages/run: a folder that is away for a while, as one on another machine may be."""
+"""For tests/outages: a folder that is away for a while, as one on another machine may be."""
 import contextlib
 import itertools
 import types

@@ -1,4 +1,4 @@
-"""For tests/outages/run: a server of events that goes on after Last-Event-ID, and is down for a while."""
+"""For tests/outages: a server of events that goes on after Last-Event-ID, and is down for a while."""
 import contextlib
 import threading
 import types

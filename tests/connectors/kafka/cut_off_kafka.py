@@ -1,4 +1,4 @@
-"""For tests/outages/run: a broker that hangs up on the job for a while."""
+"""For tests/outages: a broker that hangs up on the job for a while."""
 import contextlib
 import types
 

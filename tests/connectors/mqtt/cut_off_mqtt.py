@@ -1,4 +1,4 @@
-"""For tests/outages/run: a broker that keeps the job's session while the way to it is cut."""
+"""For tests/outages: a broker that keeps the job's session while the way to it is cut."""
 import contextlib
 import socket
 import threading

@@ -1,4 +1,4 @@
-"""For tests/outages/run: a server that listens at another port for a while."""
+"""For tests/outages: a server that listens at another port for a while."""
 import contextlib
 import types
 

@@ -1,4 +1,4 @@
-"""For tests/outages/run: an API with one page that grows, and is down for a while."""
+"""For tests/outages: an API with one page that grows, and is down for a while."""
 import contextlib
 import types
 

@@ -1,4 +1,4 @@
-"""For tests/outages/run: a table that is read through a view, which is gone for a while."""
+"""For tests/outages: a table that is read through a view, which is gone for a while."""
 import contextlib
 import json
 import sqlite3

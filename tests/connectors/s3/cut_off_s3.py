@@ -1,4 +1,4 @@
-"""For tests/outages/run: a bucket that refuses all requests for a while."""
+"""For tests/outages: a bucket that refuses all requests for a while."""
 import contextlib
 import itertools
 import types

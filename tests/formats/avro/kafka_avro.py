@@ -1,4 +1,4 @@
-"""Avro and Confluent's header, with a real broker and a mock registry. tests/kafka/run runs these."""
+"""Avro and Confluent's header, with a real broker and a mock registry."""
 import itertools
 import json
 import random

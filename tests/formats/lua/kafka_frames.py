@@ -1,4 +1,4 @@
-"""A mill.format in a cluster, with a real broker. tests/kafka/run runs this."""
+"""A mill.format in a cluster, with a real broker."""
 import broker
 from instances import WORDS, Counting
 

@@ -1,4 +1,4 @@
-"""Protobuf with a real broker, alone and in a cluster. tests/kafka/run runs these."""
+"""Protobuf with a real broker, alone and in a cluster."""
 import broker
 import jobs
 import protoc

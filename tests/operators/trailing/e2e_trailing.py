@@ -1,5 +1,5 @@
 """Trailing windows in jobs that run: what a large window costs, and what changes of the script or of
-time do to its state. tests/model/trailing checks the rows of random jobs."""
+time do to its state. tests/model/test_trailing.py checks the rows of random jobs."""
 import json
 import pathlib
 import re

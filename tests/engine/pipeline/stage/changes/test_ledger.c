@@ -1,6 +1,6 @@
 /* Goal: a ledger takes back exactly what a row gave, also after its functions have changed or
  * failed, and keeps an entry only for rows that gave something. Method: jobs with a store in
- * memory. tests/operators/changes/run compares random graphs with SQLite. */
+ * memory. operators/changes/test_graphs.py compares random graphs with SQLite. */
 #include "base/text.h"
 #include "job_world.h"
 #include "pipeline/stage/changes/ledger_note.h"
