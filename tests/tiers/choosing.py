@@ -85,7 +85,7 @@ def tier_of(item):
 def pytest_make_collect_report(collector):
     """Refuses marks that would take a test out of the gate unseen."""
     report = (yield).get_result()
-    tests = [item for item in report.result if isinstance(item, pytest.Function)]
+    tests = report.result if isinstance(collector, pytest.Module) else []
     named = {(item.originalname, name) for item in tests for mark in item.own_markers
              if mark.name in ("quick", "gate") for name in mark.args}
     unknown = named - {(item.originalname, id_of(item)) for item in tests}

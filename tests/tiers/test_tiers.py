@@ -51,6 +51,10 @@ def test_a_tier_has_its_tests_and_only_the_full_one_fresh_seeds(place, tier, wan
     assert re.findall(r"::\w+\[?(\w*)", listed) == wanted.split()
 
 
+def test_one_test_can_be_named(place):
+    assert run(place, TIERED, "tests/some/test_it.py::test_one[a]").endswith("\n1 passed, 0 failed\n")
+
+
 def test_a_mark_for_a_parameter_that_is_gone_is_refused(place):
     assert "('test_one', 'b')" in run(place, TIERED.replace("abc", "ac"), code=2)
 
