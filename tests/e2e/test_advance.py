@@ -321,7 +321,9 @@ def test_an_advance_answers_when_rows_are_published(place):
         check_equal(first.result()["batches"], 2, "the batches")
 
 
+@pytest.mark.gate
 def test_an_advance_names_an_output_that_fails(place):
+    """Real time alone must end the back-off too."""
     status = [503]
     with serve(lambda request: request.answer(status[0])) as server:
         job = start(place, f'{COPY}\nlines:to_http{{url = "{server.url}"}}')
@@ -348,12 +350,14 @@ def test_an_advance_does_not_wait_for_a_failing_output_at_the_end_of_the_input(p
         place.run("advance", "job", "--lines", "2", timeout=WAIT_S).exits(1).says("to_http.*503")
 
 
-def test_an_advance_waits_for_space_on_a_full_disk(place):
+@pytest.mark.parametrize("time_left", [[], ["1999ms"]], ids=["no time left", "time left"])
+def test_an_advance_waits_for_space_on_a_full_disk(place, time_left):
     script(place, COPY)
     job = stepping.start(place, "job.lua", program=DEBUG,
                          env={"TIDEMILL_FAILPOINT": "commit_before_write:enospc@1"})
     place.write("in/a", "a\n")
-    place.run("advance", "job").exits(0).says("the advance waits: the disk is full", "1 batch ran")
+    place.run("advance", "job", *time_left).exits(0).says(
+        "the advance waits: the disk is full", "1 batch ran")
     job.feed("in/a", "b\n")
     check_equal(batches(place), [["a"], ["b"]], "the batches")
 

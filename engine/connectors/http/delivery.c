@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "connectors/http/bulk_answer.h"
 #include "connectors/http/request.h"
 #include "pipeline/output/kept_rows.h"
@@ -194,8 +195,7 @@ static bool is_overdue(struct attempt *a, uint64_t first, struct error *e)
 {
     const struct graph_output *g = a->remote->base.graph;
     int64_t wait_ms = (int64_t)settings_count_or_zero(&g->settings, "skip_after_ms");
-    int64_t failing_us =
-        crashes_note_request(&a->d->crashes, span_of(a, first), clock_elapsed_us());
+    int64_t failing_us = crashes_note_request(&a->d->crashes, span_of(a, first), wait_clock_us());
     bool is_over = wait_ms > 0 && failing_us / 1000 >= wait_ms;
     if (is_over && !a->skips) {
         OWNED char *topic = text_format("%s: status 500", g->label);

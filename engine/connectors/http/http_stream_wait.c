@@ -1,6 +1,7 @@
 #include "connectors/http/http_stream_wait.h"
 
 #include "base/backoff.h"
+#include "base/wait_clock.h"
 
 #define STEADY_MS       10000
 #define NETWORK_STEP_MS 250
@@ -14,10 +15,12 @@ int64_t http_stream_wait_next(struct http_stream_waits *w, int status, int64_t l
                               uint32_t random)
 {
     if (status == 420 || status == 429) {
-        return backoff_ms(LIMITED_MS_MIN, LIMITED_MS_MAX, w->limited++, random);
+        return wait_clock_limit_ms(
+            LIMITED_MS_MIN, backoff_ms(LIMITED_MS_MIN, LIMITED_MS_MAX, w->limited++, random));
     }
     if (status >= 300) {
-        return backoff_ms(STATUS_MS_MIN, STATUS_MS_MAX, w->status++, random);
+        return wait_clock_limit_ms(STATUS_MS_MIN,
+                                   backoff_ms(STATUS_MS_MIN, STATUS_MS_MAX, w->status++, random));
     }
     if (status != 0 && lasted_ms >= STEADY_MS) {
         *w = (struct http_stream_waits){0};
@@ -26,5 +29,7 @@ int64_t http_stream_wait_next(struct http_stream_waits *w, int status, int64_t l
     if (w->network < NETWORK_MS_MAX / NETWORK_STEP_MS) {
         w->network++;
     }
-    return backoff_ms(w->network * NETWORK_STEP_MS, NETWORK_MS_MAX, 0, random); /* not doubled */
+    uint32_t ms =
+        backoff_ms(w->network * NETWORK_STEP_MS, NETWORK_MS_MAX, 0, random); /* not doubled */
+    return wait_clock_limit_ms(NETWORK_STEP_MS, ms);
 }

@@ -7,7 +7,7 @@
  *     status 420 or 429                           1 minute, doubled each time, up to 16
  *     another status                              5 s, doubled each time, up to 320 s
  *
- * Each wait has the jitter of base/backoff.h. Pure.
+ * Each wait has the jitter of base/backoff.h, and the limit of base/wait_clock.h.
  */
 #pragma once
 

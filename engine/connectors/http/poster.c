@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "pipeline/client/http_settings.h"
 
 #define US_PER_S       INT64_C(1000000)
@@ -27,8 +28,8 @@ void poster_disconnect(struct poster *p)
 
 int poster_check_pause(const struct poster *p, struct error *e)
 {
-    return clock_elapsed_us() < p->quiet_until_us ? error_set(e, MILL_EDOWN, "%s", p->pause.message)
-                                                  : 0;
+    return wait_clock_us() < p->quiet_until_us ? error_set(e, MILL_EDOWN, "%s", p->pause.message)
+                                               : 0;
 }
 
 static void begin_pause(struct poster *p, int64_t asked_ms, struct error *e)
@@ -48,7 +49,7 @@ static void begin_pause(struct poster *p, int64_t asked_ms, struct error *e)
         log_warn("%s: %s", p->remote->base.graph->label, e->message);
     }
     p->longest_ms = pause_ms > p->longest_ms ? pause_ms : p->longest_ms;
-    p->quiet_until_us = clock_elapsed_us() + pause_ms * 1000;
+    p->quiet_until_us = wait_clock_us() + pause_ms * 1000;
     p->pause = *e;
 }
 

@@ -254,7 +254,7 @@ static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const str
                  e->code != 0 ? e->message : "the response has ended", (double)ms / 1000);
     }
     s->trouble = status;
-    return receive_thread_sleep(&s->thread, ms);
+    return receive_thread_rest(&s->thread, ms);
 }
 
 static void *read_forever(void *context)

@@ -1,8 +1,8 @@
 #include "connectors/lua/connector.h"
 
-#include "base/backoff.h"
 #include "base/log.h"
 #include "base/secret.h"
+#include "base/wait_clock.h"
 
 #define PAUSE_MS_MIN       200
 #define PAUSE_MS_MAX       30000
@@ -74,7 +74,7 @@ static int note_failure(struct connector *c, const char *message, bool is_final,
                         struct error *e)
 {
     OWNED char *shown = secret_hide(message);
-    int64_t ms = backoff_ms(PAUSE_MS_MIN, PAUSE_MS_MAX, c->failures++, backoff_random());
+    int64_t ms = wait_clock_backoff_ms(PAUSE_MS_MIN, PAUSE_MS_MAX, c->failures++);
     ms = is_final ? PAUSE_MS_MAX : ms;
     asked_ms = asked_ms < RETRY_AFTER_MS_MAX ? asked_ms : RETRY_AFTER_MS_MAX;
     c->pause_ms = asked_ms > ms ? asked_ms : ms;

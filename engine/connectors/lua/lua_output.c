@@ -6,9 +6,9 @@
  */
 #include <inttypes.h>
 
-#include "base/clock.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "connectors/lua/connector.h"
 #include "connectors/lua/lua_row.h"
 #include "pipeline/output/kept_rows.h"
@@ -21,7 +21,7 @@ struct lua_output {
     struct connector connector;
     struct mark progress; /* without marks: how far the last call has come */
     struct error failure;
-    int64_t retry_us; /* until then each attempt fails with `failure` */
+    int64_t retry_us; /* by wait_clock_us; until then each attempt fails with `failure` */
 
     /* Of the running `send`. */
     const struct manifest *manifest;
@@ -71,7 +71,7 @@ static int run_request(struct lua_output *o, const char **result, struct error *
     }
     e->code = o->remote.base.env->is_once && o->connector.is_hopeless ? MILL_EREJECTED : rc;
     o->failure = *e;
-    o->retry_us = clock_elapsed_us() + o->connector.pause_ms * 1000;
+    o->retry_us = wait_clock_us() + o->connector.pause_ms * 1000;
     return e->code;
 }
 
@@ -86,7 +86,7 @@ static void add_mark(struct buffer *request, const struct mark *mark)
 static int connect_output(struct remote *r, struct mark *found, struct error *e)
 {
     struct lua_output *o = (struct lua_output *)r;
-    if (clock_elapsed_us() < o->retry_us) {
+    if (wait_clock_us() < o->retry_us) {
         *e = o->failure;
         return e->code;
     }

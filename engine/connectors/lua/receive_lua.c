@@ -23,6 +23,7 @@ struct receive_lua {
     int64_t warned_us;  /* 0: the last call has worked */
     int64_t moved_us;   /* when `read` gave or slept, or after a failure */
     int64_t stall_us;
+    atomic_bool polls; /* it sleeps when it has caught up, and does not wait on a connection */
 };
 
 static void note_progress(struct receive_lua *s)
@@ -115,16 +116,30 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
     return append_page(s, &record, bytes);
 }
 
+/* A rest is no stall. @return false: stop */
+static bool rest_source(struct receive_lua *s, int64_t ms)
+{
+    end_stall(s);
+    bool goes_on = receive_thread_rest(&s->thread, ms);
+    s->moved_us = clock_elapsed_us();
+    return goes_on;
+}
+
+static bool is_polling(struct receiver *x, int64_t since_us)
+{
+    return ((struct receive_lua *)x)->polls && receive_thread_is_awake(x, since_us);
+}
+
 static int sleep_on_thread(struct receive_lua *s, struct slice given)
 {
     int64_t ms = (int64_t)tuple_take_number(&given);
-    if (tuple_take_flag(&given)) {
-        note_progress(s);
-        end_stall(s);
-        s->moved_us += ms * 1000;
-        s->has_caught_up = s->is_once;
+    if (!tuple_take_flag(&given)) { /* net.pause */
+        return !s->has_caught_up && receive_thread_sleep(&s->thread, ms) ? 0 : MILL_ESTOPPED;
     }
-    return !s->has_caught_up && receive_thread_sleep(&s->thread, ms) ? 0 : MILL_ESTOPPED;
+    note_progress(s);
+    s->polls = ms > 0;
+    s->has_caught_up = s->is_once;
+    return rest_source(s, s->is_once ? 0 : ms) && !s->has_caught_up ? 0 : MILL_ESTOPPED;
 }
 
 static int answer_source(void *context, const char *name, struct slice given, struct buffer *into,
@@ -163,9 +178,7 @@ static bool bear_failure(struct receive_lua *s, struct error *e)
         log_warn("%s: %s; trying again in %.1f s", x->name, e->message,
                  (double)s->connector.pause_ms / 1000);
     }
-    end_stall(s);
-    s->moved_us += s->connector.pause_ms * 1000;
-    return receive_thread_sleep(&s->thread, s->connector.pause_ms);
+    return rest_source(s, s->connector.pause_ms);
 }
 
 /* Waiting for the job is no stall. @return false: stop */
@@ -250,6 +263,7 @@ const struct receiver_ops receiver_from = {
     .start = start_source,
     .update = update_source,
     .heard = receive_thread_heard,
+    .is_polling = is_polling,
     .stop = stop_source,
     .deinit = receive_thread_deinit,
     .has_end = true,

@@ -15,12 +15,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "connectors/mqtt/filters.h"
 #include "connectors/mqtt/heartbeat.h"
 #include "connectors/mqtt/inbox.h"
@@ -392,8 +392,8 @@ static bool back_off(struct receive_mqtt *m, const struct error *e)
         log_warn("%s: %s; the job keeps trying", x->name, e->message);
         m->reported = *e;
     }
-    return receive_thread_sleep(
-        &m->thread, backoff_ms(RETRY_MIN_MS, RETRY_MAX_MS, m->failures++, backoff_random()));
+    return receive_thread_rest(&m->thread,
+                               wait_clock_backoff_ms(RETRY_MIN_MS, RETRY_MAX_MS, m->failures++));
 }
 
 static void *run_forever(void *context)

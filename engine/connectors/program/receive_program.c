@@ -16,17 +16,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/wait_clock.h"
 #include "connectors/program/error_lines.h"
 #include "connectors/program/program_end.h"
 #include "connectors/program/program_start.h"
 #include "pipeline/receive/process.h"
 #include "pipeline/receive/receive_stream.h"
 #include "pipeline/receive/receiver.h"
+#include "pipeline/receive/wait_timer.h"
 #include "pipeline/source/received/receiver_source.h"
 
 #define WAIT_MS_MIN  100
@@ -43,7 +44,8 @@ struct receive_program {
     struct stream_set set;
     struct texts command;
     char label[LABEL_BYTES];
-    uv_timer_t timer;      /* to start the program, or to end its remains */
+    uv_timer_t timer; /* to end the program, or its remains */
+    struct wait_timer restart;
     uv_process_t *process; /* NULL: the process has ended */
     pid_t group;           /* the process group; 0: all its processes have ended */
     struct stream_peer *output;
@@ -142,28 +144,26 @@ static void say_end(struct receive_program *x, const char *cannot_start)
     log_with(x->end == 0 ? LOG_INFO : LOG_WARN, NULL, "%s %s; restarting it", x->label, how);
 }
 
-static void on_start(uv_timer_t *timer);
-
 static uint32_t wait_ms(const struct receive_program *x)
 {
-    return backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, x->attempt, backoff_random());
+    return wait_clock_backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, x->attempt);
 }
 
 static void wait_to_start(struct receive_program *x)
 {
-    uv_timer_start(&x->timer, on_start, wait_ms(x), 0);
+    wait_timer_start(&x->restart, wait_ms(x));
     x->attempt++;
 }
 
-static void on_start(uv_timer_t *timer)
+static void on_start(void *context)
 {
-    struct receive_program *x = timer->data;
+    struct receive_program *x = context;
     struct error e = {0};
     if (x->base.all->is_stopping) {
         return; /* the same signal may have ended the job and the program */
     }
     if (x->base.is_held) {
-        uv_timer_start(timer, on_start, wait_ms(x), 0);
+        wait_timer_start(&x->restart, wait_ms(x));
         return;
     }
     if (x->end != CANNOT_START) {
@@ -381,6 +381,7 @@ static int start(struct receiver *base, struct error *e)
     x->set.disconnected = disconnected;
     uv_timer_init(base->all->options.loop, &x->timer);
     x->timer.data = x;
+    wait_timer_init(&x->restart, x->timer.loop, on_start, x);
     x->attempt = 0;
     read_command(settings_text(&base->settings, "command"), &x->command);
     bool is_cut = strlen(base->name) >= LABEL_BYTES;
@@ -405,6 +406,7 @@ static void on_end_time(uv_timer_t *timer)
 static void end(struct receiver *base)
 {
     struct receive_program *x = of(base);
+    wait_timer_stop(&x->restart);
     uv_timer_stop(&x->timer);
     if (x->process != NULL) {
         x->asked_us = clock_elapsed_us();
@@ -421,6 +423,7 @@ static void stop(struct receiver *base)
         return;
     }
     x->is_open = false;
+    wait_timer_stop(&x->restart);
     uv_timer_stop(&x->timer);
     if (x->output != NULL) {
         end_program(x);

@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/failpoint.h"
@@ -11,6 +10,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/thread.h"
+#include "base/wait_clock.h"
 #include "connectors/s3/object_list.h"
 
 #define LANES          8
@@ -134,6 +134,7 @@ static bool wait_after(struct download_lane *l, const struct error *e)
         return false;
     }
     int64_t now_us = clock_elapsed_us();
+    int64_t failed_us = wait_clock_us(); /* before a test can see the failure */
     struct outage slow;
     if (l->failures >= QUIET_FAILURES || e->code != MILL_EDOWN || outage_read(&l->outage, &slow)) {
         outage_note(&l->outage, "%s", e->message);
@@ -142,15 +143,13 @@ static bool wait_after(struct download_lane *l, const struct error *e)
             log_warn("%s: %s; the job tries again", d->label, e->message);
         }
     }
-    int64_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, l->failures, backoff_random());
-    int64_t until_us = now_us + (e->code == MILL_ELIMIT ? LONG_WAIT_MS : wait_ms) * 1000;
-    struct timespec until = {until_us / 1000000, until_us % 1000000 * 1000};
+    int64_t wait_ms = wait_clock_backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, l->failures);
+    int64_t until_us = failed_us + (e->code == MILL_ELIMIT ? LONG_WAIT_MS : wait_ms) * 1000;
     d->failing += l->failures++ == 0;
     while (d->spent.count > 0) { /* all lanes may be waiting for the disk space */
         remove_one(d);
     }
-    if (!d->must_stop) {
-        (void)pthread_cond_timedwait(&d->stops, &d->lock, &until);
+    while (!d->must_stop && wait_clock_wait(&d->stops, &d->lock, until_us)) {
     }
     return !d->must_stop;
 }

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/wait_clock.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/last_line.h"
 #include "connectors/files/source/packed_file.h"
@@ -51,7 +52,7 @@ struct s3_source {
     int64_t now_ms;   /* of the last poll */
     int64_t apart_ms; /* least time between two listings */
     int64_t idle_ms;  /* as in source_options */
-    int64_t asked_us; /* when the last listing was asked for */
+    int64_t asked_us; /* when the last listing was asked for, by wait_clock_us */
     bool is_current;  /* the last listing is recent enough for the running epoch */
     bool has_moved;   /* a partition has moved since the partitions were noted */
 };
@@ -200,9 +201,9 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
     if (!w->once || w->registry.backlog.bytes > 0) { /* --once prints its messages at the end */
         remove_spent(s);
     }
-    int64_t now_us = clock_elapsed_us();
+    int64_t now_us = wait_clock_us();
     s->now_ms = now_ms;
-    s->is_current = w->was_listed && (now_us - w->listed_us) / 1000 < s->idle_ms;
+    s->is_current = w->was_listed && (clock_elapsed_us() - w->listed_us) / 1000 < s->idle_ms;
     bool is_due = !w->was_listed || (!w->once && (now_us - s->asked_us) / 1000 >= s->apart_ms);
     if (is_due && w->registry.backlog.bytes == 0 && downloader_ask_list(s->downloader)) {
         s->asked_us = now_us;

@@ -8,13 +8,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/wait_clock.h"
 #include "pipeline/receive/receive_stream.h"
 #include "pipeline/receive/receiver.h"
 #include "pipeline/receive/tls_server.h"
+#include "pipeline/receive/wait_timer.h"
 #include "pipeline/source/received/receiver_source.h"
 
 #define WAIT_MS_MIN 100
@@ -26,7 +27,8 @@ struct receive_socket {
     struct stream_set set;
     struct tls_context *tls;  /* NULL: plain text */
     struct error tls_failure; /* of the connection that is ending; code 0: no failure */
-    uv_timer_t timer;         /* connect again, or give up a handshake */
+    uv_timer_t timer;         /* to give up a handshake */
+    struct wait_timer retry;  /* to connect again */
     uv_getaddrinfo_t resolve; /* in use while is_resolving */
     uv_connect_t connect;     /* in use while `peer` is set */
     struct addrinfo *addresses;
@@ -45,9 +47,9 @@ static struct receive_socket *of(struct receiver *x)
 
 static void resolve(struct receive_socket *s);
 
-static void on_timer(uv_timer_t *timer)
+static void connect_again(void *context)
 {
-    resolve(timer->data);
+    resolve(context);
 }
 
 static void forget_addresses(struct receive_socket *s)
@@ -69,8 +71,8 @@ static void wait(struct receive_socket *s, const char *why)
         s->said_down = true;
         log_warn("%s: %s; connecting again", s->base.name, why);
     }
-    uint32_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, s->attempt++, backoff_random());
-    uv_timer_start(&s->timer, on_timer, wait_ms, 0);
+    uint32_t wait_ms = wait_clock_backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, s->attempt++);
+    wait_timer_start(&s->retry, wait_ms);
 }
 
 static void fail(struct receive_socket *s, const char *why)
@@ -235,6 +237,7 @@ static int start(struct receiver *base, struct error *e)
     s->set.disconnected = disconnected;
     uv_timer_init(base->all->options.loop, &s->timer);
     s->timer.data = s;
+    wait_timer_init(&s->retry, s->timer.loop, connect_again, s);
     s->attempt = 0;
     s->is_open = true;
     outage_end(&base->source->outage); /* clear the outage of a receiver with other settings */
@@ -254,6 +257,7 @@ static void stop(struct receiver *base)
         return;
     }
     s->is_open = false;
+    wait_timer_stop(&s->retry);
     uv_timer_stop(&s->timer);
     bool is_connecting = s->is_resolving || s->peer != NULL ||
                          (s->set.peers != NULL && stream_peer_is_in_handshake(s->set.peers));

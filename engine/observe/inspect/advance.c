@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/received/receiver_source.h"
 #include "pipeline/source/source_report.h"
@@ -14,6 +15,9 @@
 #define NAMES_MAX    5                        /* of unread files, in an answer */
 #define NUMBER_MAX   INT64_C(1000000000000)   /* in a request */
 #define CLOCK_MS_MAX INT64_C(253402300799999) /* the end of the year 9999 */
+
+#define ATTEMPT_LOOK_MS 1
+#define BATCH_LOOK_MS   20
 
 static struct driver *driver_of(const struct advance *a)
 {
@@ -235,6 +239,51 @@ static void begin_batch(struct advance *a, bool has_sequel)
     loop_notify(&a->runner->loop); /* an empty epoch has ended already */
 }
 
+/* Return where the request moves the clock, if the advance begins now. */
+static int64_t find_end_ms(const struct advance *a)
+{
+    int64_t now_ms = advance_now_ms(a);
+    int64_t interval_ms = driver_of(a)->job->graph->options.batch_ms;
+    if (a->wanted_ms >= 0) {
+        return now_ms + a->wanted_ms;
+    }
+    return a->wanted_batches == 0
+               ? now_ms
+               : batch_time_after(a, now_ms) + (a->wanted_batches - 1) * interval_ms;
+}
+
+static void on_look(uv_timer_t *timer)
+{
+    (void)timer; /* on_turn follows */
+}
+
+/* A batch that waits for a server or the disk blocks all later ones, so its wait gets the time of
+ * the whole advance. */
+static void hurry_batch(struct advance *a)
+{
+    const struct driver *d = driver_of(a);
+    if (d->status == DRIVER_WAITS_FOR_SPACE || stages_wait_for_server(&d->stages)) {
+        int64_t ms =
+            a->until_ms != 0 ? a->until_ms - a->from_ms : find_end_ms(a) - advance_now_ms(a);
+        advance_waits_skip(&a->waits, a->runner, ms);
+    }
+    uv_timer_start(&a->look, on_look, BATCH_LOOK_MS, 0);
+}
+
+/* Move the waits to the next batch, or to the end of the advance if an output blocks that batch.
+ * @return false: not done yet */
+static bool move_waits(struct advance *a, int64_t next_ms, bool is_blocked)
+{
+    bool has_batch = next_ms <= a->until_ms;
+    int64_t ms = (has_batch && !is_blocked ? next_ms : a->until_ms) - a->from_ms;
+    if (ms == 0 || (has_batch && a->runner->is_paused) ||
+        advance_waits_reach(&a->waits, a->runner, ms)) {
+        return true;
+    }
+    uv_timer_start(&a->look, on_look, ATTEMPT_LOOK_MS, 0);
+    return false;
+}
+
 /* Run the next batch of the advance, or end it. */
 static void step(struct advance *a, const struct output_backlog *down)
 {
@@ -243,9 +292,11 @@ static void step(struct advance *a, const struct output_backlog *down)
     int64_t interval_ms = driver_of(a)->job->graph->options.batch_ms;
     const char *obstacle = find_obstacle(a->runner);
     if (a->until_ms == 0) {
-        a->until_ms = a->wanted_ms >= 0        ? now_ms + a->wanted_ms
-                      : a->wanted_batches == 0 ? now_ms
-                                               : next_ms + (a->wanted_batches - 1) * interval_ms;
+        a->from_ms = now_ms;
+        a->until_ms = find_end_ms(a);
+    }
+    if (!move_waits(a, next_ms, obstacle != NULL)) {
+        return;
     }
     if (next_ms > a->until_ms) {
         driver_of(a)->manual_ms = a->until_ms;
@@ -304,6 +355,7 @@ static void on_turn(uv_prepare_t *handle)
         give_up(a, MILL_EREFUSED, find_obstacle(r));
     } else if (!is_at_rest(r) || !is_published(a, &down)) {
         say_wait(a);
+        hurry_batch(a);
     } else if (a->lines == 0 || await_lines(a)) {
         step(a, &down);
     }
@@ -388,6 +440,7 @@ void advance_begin(void *context, struct control_call *call, struct slice reques
     a->batches = a->counted_bytes = 0;
     a->records = a->failed = a->late = 0;
     a->said = NULL;
+    a->waits = (struct advance_waits){0};
 }
 
 /* --- the start and the end of the job --- */
@@ -402,6 +455,8 @@ void advance_start(struct advance *a, struct runner *r)
     if (o->manual_clock) {
         check(r->cluster == NULL && !o->once);
         *a = (struct advance){.runner = r};
+        wait_clock_allow_skips();
+        uv_timer_init(&r->loop.uv, &a->look);
         uv_prepare_init(&r->loop.uv, &a->turn);
         a->turn.data = a;
         uv_prepare_start(&a->turn, on_turn);
@@ -415,6 +470,7 @@ void advance_stop(struct advance *a, const struct error *e)
         return;
     }
     uv_prepare_stop(&a->turn);
+    uv_timer_stop(&a->look);
     if (a->call == NULL) {
         return;
     }

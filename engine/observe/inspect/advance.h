@@ -14,17 +14,20 @@
  */
 #pragma once
 
+#include "observe/inspect/advance_waits.h"
 #include "runtime/run/runner.h"
 
 struct advance {
     struct runner *runner; /**< NULL: the clock is not manual */
     uv_prepare_t turn;
+    uv_timer_t look; /**< makes the loop turn, for changes that do not wake it */
 
     /* Of the advance that is under way. */
     struct control_call *call; /**< NULL: no advance is under way */
     int64_t wanted_ms;         /**< -1: the request has no `ms` */
     int64_t wanted_batches;    /**< used if wanted_ms is -1 */
     int64_t until_ms;          /**< 0: not known yet, since an earlier batch has not ended */
+    int64_t from_ms;           /**< the clock when until_ms was set */
     uint64_t lines;            /**< that the advance still waits for */
     uint64_t counted_bytes;    /**< of the receiver logs, when their lines were too few */
     uint64_t batches;          /**< that the advance has let begin */
@@ -32,6 +35,7 @@ struct advance {
     uint64_t failed;           /**< dead letters and skips of these epochs */
     uint64_t late;             /**< times that a record was late in these epochs */
     const char *said;          /**< the wait that was last reported to the client; or NULL */
+    struct advance_waits waits;
 };
 
 /**

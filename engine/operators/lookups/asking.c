@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "pipeline/stage/recorded_answers.h"
 
 #define WAIT_MS_MIN        50
@@ -346,19 +347,32 @@ static enum verdict hear_witnesses(struct work *w, const struct attempt *t)
 
 /* --- waiting --- */
 
-/*
- * @param tries  that have failed in a row before this one
- * @param is_down  if false, the job waits for single keys, which does not take long
- */
-static int pause_after(struct asking *a, const struct attempt *t, uint32_t tries, bool is_down,
-                       struct error *e)
+/* How the tries since the last answer went. */
+struct failures {
+    uint32_t tries;
+    uint32_t of_keys; /* the latest tries in which the server was not known to be down */
+    bool is_for_many; /* the server has failed for more keys than can be at fault themselves */
+    enum verdict verdict;
+};
+
+/* Tries of single keys are counted, so an advance must not use them up. */
+static int64_t pause_clock_us(const struct failures *f)
 {
+    return f->verdict == SERVER_IS_DOWN ? wait_clock_us() : clock_elapsed_us();
+}
+
+/* @param failed_us  by pause_clock_us */
+static int pause_after(struct asking *a, const struct attempt *t, struct failures *f,
+                       int64_t failed_us, struct error *e)
+{
+    uint32_t tries = f->tries++;
+    bool is_down = f->verdict != SERVER_IS_UP; /* a wait for single keys does not take long */
     uint32_t ms_max = (uint32_t)failpoint_limit("TIDEMILL_TEST_LOOKUP_WAIT_MS", WAIT_MS_MAX);
     int64_t ms = backoff_ms(WAIT_MS_MIN, ms_max, tries, backoff_random());
     int64_t wanted_ms =
         t->retry_after_ms < RETRY_AFTER_MS_MAX ? t->retry_after_ms : RETRY_AFTER_MS_MAX;
-    int64_t until_us = clock_elapsed_us() + 1000 * (wanted_ms > ms ? wanted_ms : ms);
-    for (int64_t left_us = 1; left_us > 0; left_us = until_us - clock_elapsed_us()) {
+    int64_t until_us = failed_us + 1000 * (wanted_ms > ms ? wanted_ms : ms);
+    for (int64_t left_us = 1; left_us > 0; left_us = until_us - pause_clock_us(f)) {
         enum stage_on_down on_down = is_down ? a->server->on_down : ON_DOWN_WAITS;
         on_down = is_down && a->options.is_recorded ? ON_DOWN_FAILS : on_down;
         if (a->server->is_stopped || on_down == ON_DOWN_GIVES_WAY) {
@@ -371,14 +385,6 @@ static int pause_after(struct asking *a, const struct attempt *t, uint32_t tries
     }
     return 0;
 }
-
-/* How the tries since the last answer went. */
-struct failures {
-    uint32_t tries;
-    uint32_t of_keys; /* the latest tries in which the server was not known to be down */
-    bool is_for_many; /* the server has failed for more keys than can be at fault themselves */
-    enum verdict verdict;
-};
 
 static int wait_after(struct work *w, const struct attempt *t, struct failures *f, struct error *e)
 {
@@ -400,12 +406,13 @@ static int wait_after(struct work *w, const struct attempt *t, struct failures *
                          t->pages > 0 ? "; if only these keys are at fault, set on_error" : "");
     }
     f->of_keys = f->verdict == SERVER_IS_DOWN ? 0 : f->of_keys + 1;
+    int64_t failed_us = pause_clock_us(f); /* before an advance can see the failure */
     if (f->verdict == SERVER_IS_UP) {
         note_up(a);
     } else if (!a->server->is_stopped) {
         note_down(a, t->reason);
     }
-    return pause_after(a, t, f->tries++, f->verdict != SERVER_IS_UP, e);
+    return pause_after(a, t, f, failed_us, e);
 }
 
 static int ask_server(struct work *w, struct error *e)

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/lock.h"
 #include "base/thread.h"
+#include "base/wait_clock.h"
 #include "pipeline/source/received/receiver_source.h"
 
 static struct receive_thread *of(struct receiver *x)
@@ -56,6 +57,20 @@ static bool wait_ms(struct receive_thread *t, int64_t ms, bool ends_with_commit)
 bool receive_thread_sleep(struct receive_thread *t, int64_t ms)
 {
     return wait_ms(t, ms, false);
+}
+
+/* Skips during the attempt count too. A test may see the attempt, and advance before the thread is
+ * here. */
+bool receive_thread_rest(struct receive_thread *t, int64_t ms)
+{
+    LOCKED(&t->lock);
+    t->rest_until_us = clock_elapsed_us() + t->skipped_us + ms * 1000;
+    while (!t->stop_wanted && wait_clock_wait(&t->changed, &t->lock, t->rest_until_us)) {
+    }
+    t->rest_until_us = 0;
+    t->woken_us = clock_elapsed_us();
+    t->skipped_us = wait_clock_skipped_us();
+    return !t->stop_wanted;
 }
 
 static void report(struct receive_thread *t, struct error *field, const struct error *e)
@@ -167,6 +182,7 @@ void receive_thread_init(struct receiver *x)
 int receive_thread_start(struct receiver *x, void *(*run)(void *), struct error *e)
 {
     of(x)->handed = receiver_source_handed(x->source);
+    of(x)->skipped_us = wait_clock_skipped_us();
     int rc = thread_try_start(&of(x)->thread, run, x);
     return rc == 0 ? 0 : error_set_system(e, rc, "cannot make a thread for %s", x->name);
 }
@@ -197,6 +213,15 @@ void receive_thread_heard(struct receiver *x)
     if (failed.code != 0) {
         receiver_failed(x, &failed);
     }
+}
+
+bool receive_thread_is_awake(struct receiver *x, int64_t since_us)
+{
+    struct receive_thread *t = of(x);
+    LOCKED(&t->lock);
+    bool is_awake =
+        t->rest_until_us != 0 ? t->rest_until_us <= wait_clock_us() : t->woken_us > since_us;
+    return is_awake && has_room(t) && t->blocked.code == 0;
 }
 
 void receive_thread_stop(struct receiver *x)

@@ -18,8 +18,11 @@ struct receive_thread {
 
     pthread_mutex_t lock; /**< protects the fields below */
     pthread_cond_t changed;
-    uint64_t handed;  /**< workers have the text up to here */
-    uint64_t commits; /**< changes when there may be room in the log */
+    uint64_t handed;       /**< workers have the text up to here */
+    uint64_t commits;      /**< changes when there may be room in the log */
+    int64_t rest_until_us; /**< by wait_clock_us; 0: the thread does not rest */
+    int64_t woken_us;      /**< when its last rest ended, by clock_elapsed_us; 0: never */
+    int64_t skipped_us;    /**< wait_clock_skipped_us at that time */
     bool is_held;
     bool has_ended;
     struct error fault;   /**< with which the input has ended; code 0: no fault */
@@ -34,6 +37,8 @@ void receive_thread_init(struct receiver *x);
 int receive_thread_start(struct receiver *x, void *(*run)(void *), struct error *e);
 void receive_thread_update(struct receiver *x);
 void receive_thread_heard(struct receiver *x);
+/** Whether the thread's rest is over, since since_us at most, and it has room for input. */
+bool receive_thread_is_awake(struct receiver *x, int64_t since_us);
 /** Waits until the thread has returned. */
 void receive_thread_stop(struct receiver *x);
 void receive_thread_deinit(struct receiver *x);
@@ -42,7 +47,10 @@ void receive_thread_deinit(struct receiver *x);
 
 /** Call this before reading more. */
 bool receive_thread_wait_for_room(struct receive_thread *t);
+/** Wait in real time, within an attempt. */
 bool receive_thread_sleep(struct receive_thread *t, int64_t ms);
+/** Wait for the next attempt or poll, by base/wait_clock.h. */
+bool receive_thread_rest(struct receive_thread *t, int64_t ms);
 /** Write bytes of the current connection to the log. */
 bool receive_thread_take(struct receive_thread *t, struct slice bytes);
 /** Like receive_thread_take, for whole lines, as line_receiver_put takes them. */

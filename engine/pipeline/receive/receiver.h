@@ -39,6 +39,8 @@ struct receiver_ops {
     void (*update)(struct receiver *x);
     /** Look at what the receiver's own thread has done. NULL: the receiver has no thread. */
     void (*heard)(struct receiver *x);
+    /** For an advance: whether a poll is due, or runs and began after since_us. May be NULL. */
+    bool (*is_polling)(struct receiver *x, int64_t since_us);
     /** Note unfinished lines in the log. NULL: its thread does that. */
     void (*save)(struct receiver *x);
     /** Called when the job ends: asks the receiver's program to end. is_ending stays set until the

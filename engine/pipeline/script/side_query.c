@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/thread.h"
+#include "base/wait_clock.h"
 #include "pipeline/client/lookup/query_ops.h"
 
 struct side_query {
@@ -14,12 +15,14 @@ struct side_query {
     const struct query_ops *ops;
     pthread_t thread;
     bool is_running;
+    int64_t begun_us;         /* by clock_elapsed_us */
+    struct side_result ready; /* for the next poll */
     struct outage outage;
     bool has_failed; /* the last refresh */
     atomic_bool is_stopped;
     atomic_bool is_done; /* until then, the thread owns the fields below */
-    int64_t ended_us;
-    uint64_t checksum; /* of the last good result */
+    int64_t ended_us;    /* by wait_clock_us */
+    uint64_t checksum;   /* of the last good result */
     struct side_result result;
     struct error error;
 };
@@ -83,7 +86,7 @@ static int run(struct side_query *q, struct error *e)
         q->result.text = lines;
         lines = (struct buffer){.data = NULL};
     }
-    q->ended_us = clock_elapsed_us();
+    q->ended_us = wait_clock_us();
     return rc;
 }
 
@@ -98,14 +101,23 @@ int side_query_open(struct side_query **result, const struct graph_side *graph,
     return rc;
 }
 
+static void discard_result(struct side_result *result)
+{
+    side_destroy(result->rows);
+    buffer_deinit(&result->text);
+}
+
 void side_query_close(struct side_query *q)
 {
-    if (q != NULL && q->is_running) {
+    if (q == NULL) {
+        return;
+    }
+    if (q->is_running) {
         q->is_stopped = true;
         pthread_join(q->thread, NULL);
-        side_destroy(q->result.rows);
-        buffer_deinit(&q->result.text);
+        discard_result(&q->result);
     }
+    discard_result(&q->ready);
     memory_free(q);
 }
 
@@ -142,10 +154,11 @@ bool side_query_find_outage(const struct side_query *q, struct outage *found)
 static void begin_if_due(struct side_query *q)
 {
     int64_t refresh_ms = (int64_t)settings_count(&q->graph->settings, "refresh");
-    if (refresh_ms == 0 || (clock_elapsed_us() - q->ended_us) / 1000 < refresh_ms) {
+    if (refresh_ms == 0 || (wait_clock_us() - q->ended_us) / 1000 < refresh_ms) {
         return;
     }
     q->is_done = false;
+    q->begun_us = clock_elapsed_us();
     int failure = thread_try_start(&q->thread, refresh, q);
     q->is_running = failure == 0;
     if (failure != 0) {
@@ -154,17 +167,31 @@ static void begin_if_due(struct side_query *q)
     }
 }
 
-struct side_result side_query_poll(struct side_query *q)
+void side_query_refresh(struct side_query *q)
 {
-    struct side_result result = {.rows = NULL};
     if (q->is_running && q->is_done) {
         pthread_join(q->thread, NULL);
         q->is_running = false;
-        result = q->result;
+        if (q->result.rows != NULL) {
+            discard_result(&q->ready);
+            q->ready = q->result;
+        }
         report(q);
     }
     if (!q->is_running) {
         begin_if_due(q);
     }
+}
+
+bool side_query_is_refreshing(const struct side_query *q, int64_t since_us)
+{
+    return q->is_running && !q->is_done && q->begun_us > since_us;
+}
+
+struct side_result side_query_poll(struct side_query *q)
+{
+    side_query_refresh(q);
+    struct side_result result = q->ready;
+    q->ready = (struct side_result){.rows = NULL};
     return result;
 }

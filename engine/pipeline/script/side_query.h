@@ -35,6 +35,10 @@ void side_query_close(struct side_query *q);
 /** Whether the last refresh has failed; see outage_read. */
 bool side_query_find_outage(const struct side_query *q, struct outage *found);
 
-/** Begin a refresh if it is due. Warn if the last refresh has failed.
+/** Begin a refresh if it is due. Warn if the last refresh has failed. */
+void side_query_refresh(struct side_query *q);
+/** Whether a refresh runs that began after since_us, a time of clock_elapsed_us. */
+bool side_query_is_refreshing(const struct side_query *q, int64_t since_us);
+/** As side_query_refresh.
  *  @return the rows of a refresh that has ended, if they have changed */
 struct side_result side_query_poll(struct side_query *q);

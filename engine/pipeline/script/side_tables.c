@@ -334,6 +334,25 @@ bool side_tables_poll(struct side_tables *t)
     return t != NULL && t->version_count != before;
 }
 
+void side_tables_refresh(struct side_tables *t)
+{
+    for (uint32_t i = 0; t != NULL && !t->is_fed && i < t->count; i++) {
+        if (t->list[i].query != NULL) {
+            side_query_refresh(t->list[i].query);
+        }
+    }
+}
+
+bool side_tables_are_refreshing(const struct side_tables *t, int64_t since_us)
+{
+    for (uint32_t i = 0; t != NULL && i < t->count; i++) {
+        if (t->list[i].query != NULL && side_query_is_refreshing(t->list[i].query, since_us)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* --- readers --- */
 
 void side_reader_init(struct side_reader *r, struct side_tables *tables)

@@ -41,6 +41,12 @@ void side_tables_close(struct side_tables *t);
  *  @thread coordinator, between epochs */
 bool side_tables_poll(struct side_tables *t);
 
+/** Begin the queries that are due; a later poll takes their rows.
+ *  @param t  may be NULL  @thread coordinator */
+void side_tables_refresh(struct side_tables *t);
+/** Whether a query runs that began after since_us. @param t  may be NULL  @thread coordinator */
+bool side_tables_are_refreshing(const struct side_tables *t, int64_t since_us);
+
 /** A hash of the newest rows of all tables.
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_hash(struct side_tables *t);

@@ -329,6 +329,38 @@ void publishing_close(struct publishing *p)
     p->thread_count = 0;
 }
 
+/* --- a manual clock --- */
+
+/* The wait before an attempt that may end the job stays in real time. Otherwise the advance that
+ * shows a test the failure would leave it no time to remove the cause. */
+void publishing_skip(struct publishing *p, int64_t us)
+{
+    int64_t now_us = clock_elapsed_us();
+    for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
+        struct lane *l = publishing_lane(p, i);
+        LOCKED(&p->job->publisher.lock);
+        if (l->course.retry_us > now_us && l->course.retry_us != INT64_MAX &&
+            !publishing_failure_has_one_try_left(l, p->is_patient)) {
+            l->course.retry_us -= us;
+        }
+    }
+    publishing_start(p);
+}
+
+bool publishing_is_trying(const struct publishing *p, int64_t since_us)
+{
+    for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
+        const struct lane *l = publishing_lane(p, i);
+        const struct publishing_thread *t = running(p, l->thread);
+        struct lane_view v = publishing_view(p, l);
+        bool awaits_store = (v.needs_commit || v.is_unloaded) && !p->lacks_space;
+        if (t != NULL ? t->begun_us > since_us : v.is_down && !v.is_resting && awaits_store) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* --- another script --- */
 
 enum publishing_yield publishing_yield(struct publishing *p)

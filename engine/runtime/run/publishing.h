@@ -75,6 +75,11 @@ void publishing_say_behind(struct publishing *p, uint64_t last_epoch);
 /** Count the epochs from the oldest unpublished epoch up to last_epoch; 0: no epoch waits. */
 uint64_t publishing_behind(struct publishing *p, uint64_t last_epoch);
 
+/** The wait clock has skipped `us`: shorten the waits of lanes that have failed. */
+void publishing_skip(struct publishing *p, int64_t us);
+/** Whether a round runs that began after since_us, or a retry is between two of its rounds. */
+bool publishing_is_trying(const struct publishing *p, int64_t since_us);
+
 enum publishing_yield {
     PUBLISHING_IDLE,
     PUBLISHING_SOON, /**< ask again after `published` */

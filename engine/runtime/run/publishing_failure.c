@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "job/past/past.h"
 #include "pipeline/output/remote.h"
 
@@ -74,6 +75,12 @@ static int64_t judge_function(const struct job *job, const struct lane *l, const
     return l->is_patient ? DOWN_WAIT_MS_MAX : -1;
 }
 
+bool publishing_failure_has_one_try_left(const struct lane *l, bool is_patient)
+{
+    return l->thread == PUBLISHER_FUNCTION_THREAD && !is_patient && !l->is_patient &&
+           l->failures == ATTEMPTS_MAX - 1;
+}
+
 /* Whether the error is an answer of a web server (which keeps no mark), or a target has refused
  * every row. */
 static bool may_be_repaired(const struct lane *l, const struct error *e)
@@ -97,7 +104,7 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
 {
     bool is_refused = l->remote != NULL && l->remote->is_refused;
     if (e->code == MILL_EDOWN) { /* the output has logged this */
-        return backoff_ms(DOWN_WAIT_MS_MIN, DOWN_WAIT_MS_MAX, l->failures - 1, backoff_random());
+        return wait_clock_backoff_ms(DOWN_WAIT_MS_MIN, DOWN_WAIT_MS_MAX, l->failures - 1);
     }
     if (error_is_fatal(e->code) || is_refused || publishing_failure_check_folder(job->data, e)) {
         return -1;

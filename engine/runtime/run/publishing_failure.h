@@ -21,6 +21,9 @@
 int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bool is_patient,
                                  struct error *e);
 
+/** Whether the next failure of a function ends the job. The publisher's lock is held. */
+bool publishing_failure_has_one_try_left(const struct lane *l, bool is_patient);
+
 /**
  * If the data directory was removed under the job, put that into the error. @return whether the
  * directory was removed

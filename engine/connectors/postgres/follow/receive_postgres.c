@@ -5,10 +5,10 @@
  * A failure stops only this source, which keeps trying. But with --once it ends the job, and so
  * does a mistake in the first attempt to read a table.
  */
-#include "base/backoff.h"
 #include "base/check.h"
 #include "base/lock.h"
 #include "base/log.h"
+#include "base/wait_clock.h"
 #include "connectors/postgres/follow/snapshot.h"
 #include "connectors/postgres/follow/stream.h"
 #include "connectors/postgres/follow/table_stage.h"
@@ -153,8 +153,8 @@ static void *follow(void *context)
         before = e;
         f->is_of_start = false;
         figures_add(&pg_source(f)->figures, "failed_attempts", 1);
-        goes_on = receive_thread_sleep(
-            &f->thread, backoff_ms(RETRY_MS_MIN, RETRY_MS_MAX, f->failures++, backoff_random()));
+        goes_on = receive_thread_rest(
+            &f->thread, wait_clock_backoff_ms(RETRY_MS_MIN, RETRY_MS_MAX, f->failures++));
     }
     return NULL;
 }
