@@ -4,6 +4,7 @@ import signal
 
 import pytest
 
+import stepping
 from harness import check_equal, wait_until
 from targets import SQL, Job, Postgres
 
@@ -47,21 +48,22 @@ def test_the_times_amounts_and_networks_of_postgresql_are_searched(place):
 def test_a_refresh_brings_new_rows_and_one_that_fails_keeps_the_old(place, kind):
     target = kind(place)
     target.sql("CREATE TABLE t AS SELECT 1 AS id, 'old' AS name")
-    job = Job(place, looking_up(target, "SELECT * FROM t", 'refresh = "50ms"'))
-    running = job.start()
+    job = Job(place, looking_up(target, "SELECT * FROM t", 'refresh = "1h"'))
+    running = stepping.start(place, "job.lua", "--data", "data", "--option", "batch=1h")
 
     def look():
         job.write({"k": 1, "n": job.count})
-        wait_until(lambda: running.out().count(b"\n") == job.count, "the row is printed")
+        running.advance()
+        check_equal(running.out().count(b"\n"), job.count, "printed rows")
         return json.loads(running.out().splitlines()[-1])["name"]
 
     check_equal(look(), "old", "at the start")
     target.sql("ALTER TABLE t RENAME TO away")
-    running.wait_for_text("the rows stay as they were")
     check_equal(look(), "old", "after a failure")
+    running.wait_for_text("the rows stay as they were")
     target.sql("CREATE TABLE t AS SELECT 1 AS id, 'new' AS name")
+    check_equal(look(), "new", "after a refresh")
     running.wait_for_text("the query works again")
-    wait_until(lambda: look() == "new", "the new row is found")
     job.script(looking_up(target, "SELECT * FROM away"))
     place.run("reload", "--data", "data").exits(0)
     check_equal(look(), "old", "after a reload")

@@ -110,7 +110,8 @@ def test_bad_rows_wait_until_a_later_row_is_taken(place, guard):
     check_equal(guarded.kept(), [], "the refused rows")
     guarded.add(True, False, True)
     running.try_advance()
-    wait_until(lambda: len(guarded.kept()) == len(guarded.bad), "the rows are sorted out")
+    running.advance(ms=5000)
+    check_equal(len(guarded.kept()), len(guarded.bad), "rows that are sorted out")
     running.signal(signal.SIGTERM).wait().exits(0)
     guarded.check()
 

@@ -12,6 +12,7 @@ import pytest
 import control
 import jobs
 import oracle
+import stepping
 from harness import DEBUG, WAIT_S, check, check_equal, wait_until
 from web_server import serve
 
@@ -43,6 +44,11 @@ return job
 
     def start(self, *arguments, **options):
         self.running = self.place.start("run", "job.lua", *arguments, **options)
+        return self.running
+
+    def start_stepped(self):
+        """A batch interval is longer than any back-off."""
+        self.running = stepping.start(self.place, "job.lua", "--option", "batch=1m")
         return self.running
 
     def files(self):
@@ -150,16 +156,17 @@ def test_once_keeps_pace_with_an_output_that_is_only_slow(place):
 def test_a_full_backlog_pauses_the_job_until_a_reload_raises_it(place):
     with hook("down") as server:
         job = Job(place, server.to("backlog = '2KiB'")).add(40)
-        job.start().wait_for_text("job.lua:5: its backlog is full.*raise the option backlog")
-        control.wait_for_job(jobs.data_of(place))
+        job.start_stepped().try_advance(40)
+        job.running.wait_for_text("job.lua:5: its backlog is full.*raise the option backlog")
         check(b"backlog is full" in place.run("why", "job").exits(0).out, "why does not say it")
         check(len(job.files()) < 20, "the job went on: {} rows", len(job.files()))
         job.script(server.to("backlog = '1MiB'"))
         job.reload()
-        job.wait_for_files()
+        job.running.try_advance(40)
+        check_equal(len(job.files()), 40, "rows in the files")
         server.how = "up"
-        job.wait_for(lambda: len(server.rows) >= 40, "the server has all rows")
-        job.wait_for(lambda: job.outputs_that_wait() == 0, "the job has its answer")
+        job.running.advance()
+        check_equal(job.outputs_that_wait(), 0, "outputs that wait")
         job.running.signal(signal.SIGTERM).wait().exits(0)
     check_equal(server.rows, list(range(40)), "the server's rows")
 
@@ -257,11 +264,13 @@ def given_to(place, name):
 def test_a_function_with_a_backlog_is_waited_for_while_another_goes_on(place):
     place.write("b.ready", "")
     job = Job(place, function("a", "{backlog = '1GiB'}") + function("b")).add(30)
-    job.start().wait_for_text("its rows wait in the data directory")
-    job.wait_for_files()
-    job.wait_for(lambda: given_to(place, "b") == list(range(30)), "the other has all rows")
+    job.start_stepped().try_advance(30)
+    job.running.wait_for_text("its rows wait in the data directory")
+    check_equal(len(job.files()), 30, "rows in the files")
+    check_equal(given_to(place, "b"), list(range(30)), "the rows of the other")
     place.write("a.ready", "")
-    job.wait_for(lambda: given_to(place, "a") == list(range(30)), "the first has all rows")
+    job.running.advance()
+    check_equal(given_to(place, "a"), list(range(30)), "the rows of the first")
     job.running.kill()
 
 

@@ -4,8 +4,9 @@ import signal
 
 import pytest
 
+import stepping
 from e2e_to_http_refusals import ONCE, Hook, kept, write_job, write_lines
-from harness import Place, check_equal, wait_until
+from harness import Place, check, check_equal, wait_until
 from web_server import serve
 
 SKIPS = "skip_refused = true, skip_after = '100ms'"
@@ -58,12 +59,26 @@ def test_to_http_repeats_a_request_with_500_until_its_time(place: Place, options
     lines, hook = write_lines(place, range(3)), Hook(lambda row: row == "1", refusal=500)
     with serve(hook) as server:
         write_job(place, server, options)
-        running = place.start("run", "job.lua")
-        wait_until(lambda: len(hook.statuses) > 4, "five tries")
+        running = stepping.start(place, "job.lua", "--option", "batch=10m")
+        running.try_advance(5)
+        check(len(hook.statuses) > 4, "fewer than five tries: {}", hook.statuses)
         running.signal(signal.SIGKILL).wait(may_die=True)
         hook.is_bad = lambda row: False
         place.run(*ONCE).exits(0)
     check_equal((hook.rows, len(hook.bodies), kept(place)), (lines, 1, []), "rows and keys")
+
+
+@pytest.mark.gate
+def test_an_advance_uses_up_skip_after(place: Place) -> None:
+    hook = Hook(lambda row: row == "1", refusal=500)
+    write_lines(place, range(3))
+    with serve(hook) as server:
+        write_job(place, server, "skip_refused = true, skip_after = '1h'", job="batch = '10m'")
+        running = stepping.start(place, "job.lua")
+        running.try_advance(6)
+        check_equal((hook.rows, kept(place)), ([], []), "rows after 50 minutes")
+        running.advance(6)
+    check_equal((sorted(hook.rows), kept_rows(place)), (["0", "2"], ["1"]), "rows")
 
 
 @pytest.mark.parametrize("how", ["a run that has sent nothing", "a job that goes on"])
