@@ -160,3 +160,9 @@ void log_warn_once(const char *topic, const char *format, ...)
         log_warn("%s", line);
     }
 }
+
+void log_forget_topics(void)
+{
+    LOCKED(&log_state.lock);
+    log_state.topics.count = 0;
+}

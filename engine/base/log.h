@@ -55,6 +55,8 @@ void log_with(enum log_level level, const char *fields, const char *format, ...)
 /** Log a warning once in the life of the program. @param topic tells this warning from others */
 void log_warn_once(const char *topic, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/** Let log_warn_once warn again about all topics. */
+void log_forget_topics(void);
 
 #define log_error(...) log_with(LOG_ERROR, NULL, __VA_ARGS__)
 #define log_warn(...)  log_with(LOG_WARN, NULL, __VA_ARGS__)

@@ -10,8 +10,10 @@
 #include "command/cluster_instance.h"
 #include "command/health.h"
 #include "command/job_service.h"
+#include "command/kept_log.h"
 #include "command/profiling.h"
 #include "command/prompt.h"
+#include "command/stepped_reload.h"
 #include "command/tools.h"
 #include "job/start/lock_file.h"
 #include "observe/inspect/advance.h"
@@ -43,6 +45,7 @@ struct command_run {
     struct whole_job whole;
     struct advance advance;
     struct review review;
+    struct stepped_reload stepped;
     struct auto_reload *reload; /* NULL: the script is not watched */
     struct web *web;            /* NULL: without --http */
     bool is_tested;             /* the script's own tests run before a reload */
@@ -166,6 +169,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
                 .manual_clock = values_flag(L, 2, "manual_clock"),
                 .jit_off = values_flag(L, 2, "jit_off"),
                 .capture = values_flag(L, 2, "capture"),
+                .is_rehearsal = values_flag(L, 2, "is_rehearsal"),
                 .asks_all = values_flag(L, 2, "asks_all"),
                 .queues_only = values_flag(L, 2, "queues_only"),
                 .trace = values_flag(L, 2, "trace"),
@@ -423,6 +427,18 @@ static void on_step_tick(void *context)
     }
 }
 
+/* A case may expect the exit code that the command would have had. */
+static void push_failure(lua_State *L, const struct command_run *run, const struct error *e)
+{
+    if (e->code == 0) {
+        lua_pushnil(L);
+    } else if (run->runner.options.job.is_rehearsal) {
+        lua_pushfstring(L, "%s\n(exit code %d)", e->message, error_exit_code(e->code));
+    } else {
+        lua_pushstring(L, e->message);
+    }
+}
+
 static int launch_open(lua_State *L)
 {
     struct launch *l = launch_check(L, 1);
@@ -432,13 +448,15 @@ static int launch_open(lua_State *L)
     read_options(L, l, &options);
     struct command_run *run = begin(l, &options);
     options.on_rows = take_rows;
+    options.withdraw = NULL; /* it would run epochs by itself */
     options.on_epoch = NULL;
     status_open(&run->status, values_flag(L, 2, "show_status"));
     run->is_typed = typed_call_notes_interrupts();
     options.on_tick = run->status.is_live || run->is_typed ? on_step_tick : NULL;
     if (runner_open(&run->runner, &options, &e) != 0) {
+        push_failure(L, run, &e);
         end(l);
-        return luaL_error(L, "%s", e.message);
+        return luaL_error(L, "%s", lua_tostring(L, -1));
     }
     lua_getfield(L, 2, "rows_max");
     run->rows_max = (size_t)lua_tonumber(L, -1);
@@ -452,8 +470,8 @@ static int launch_open(lua_State *L)
 }
 
 /* -> rows by output (the last are the dead letters, and late records), batch time, how the job has
- * ended or nil; or nil and a message. An optional reader(output, text) gets the rows instead, in
- * pieces that may end inside a row. */
+ * ended or nil, why a reloaded script has not taken over or nil; or nil and a message. An optional
+ * reader(output, text) gets the rows instead, in pieces that may end inside a row. */
 static int launch_step(lua_State *L)
 {
     static const char *const ends[] = {NULL, "finished", "stopped", "failed"};
@@ -462,7 +480,7 @@ static int launch_step(lua_State *L)
     lua_settop(L, STEP_READER);
     lua_newtable(L);
     run->L = L;
-    int rc = runner_step(&run->runner, &e);
+    int rc = stepped_reload_step(&run->stepped, &run->runner, &e);
     status_close(&run->status);
     if (rc == 0 && typed_call_take_interrupt()) {
         rc = error_set(&e, MILL_ESTOPPED, "stopped");
@@ -471,12 +489,40 @@ static int launch_step(lua_State *L)
     }
     if (rc != 0) {
         lua_pushnil(L);
-        lua_pushstring(L, e.message);
+        push_failure(L, run, &e);
         return 2;
     }
     lua_pushnumber(L, (double)run->runner.now->driver.last.time_ms);
     lua_pushstring(L, ends[run->runner.ending.end]);
-    return 3;
+    push_failure(L, run, &run->stepped.refusal);
+    return 4;
+}
+
+/* (msgpack of a request of reload.h) -> nil: the script takes over in the next step; or why not */
+static int launch_reload(lua_State *L)
+{
+    struct command_run *run = check_run(launch_check(L, 1), L);
+    struct slice request = {0};
+    request.data = luaL_checklstring(L, 2, &request.size);
+    luaL_argcheck(L, request.size <= LIMIT_CONTROL_REQUEST_BYTES, 2, "the script is too large");
+    (void)stepped_reload_begin(&run->stepped, &run->runner, request);
+    push_failure(L, run, &run->stepped.refusal);
+    return 1;
+}
+
+/* End the job after its last step, as a run ends. -> nil, or why it has failed */
+static int launch_finish(lua_State *L)
+{
+    struct command_run *run = check_run(launch_check(L, 1), L);
+    struct error e = {0};
+    if (runner_conclude(&run->runner, &e) == 0) {
+        error_clear(&e);
+    }
+    if (e.code == 0 && run->runner.ending.end == RUNNER_FINISHED) {
+        status_describe_end(&run->runner, &e);
+    }
+    push_failure(L, run, &e);
+    return 1;
 }
 
 /* Stop the job between two steps, and start it on its store. */
@@ -551,6 +597,8 @@ static void add_methods(lua_State *L)
         {"open", launch_open},
         {"step", launch_step},
         {"restart", launch_restart},
+        {"reload", launch_reload},
+        {"finish", launch_finish},
         {"state", launch_state},
         {"profile", launch_profile},
         {"close", launch_close},
@@ -568,6 +616,7 @@ static void add_functions(lua_State *L)
     profiling_register(L);
     job_service_register(L);
     health_register(L);
+    kept_log_register(L);
 }
 
 void command_preload(lua_State *L, const struct embedded_module *modules)

@@ -5,6 +5,7 @@
  *     launch:run(options)                         -> exit code, message, whether it was stopped
  *     launch:open(options), launch:step(), launch:close()
  *                                                 a job epoch by epoch, for tests
+ *     launch:reload(request), launch:finish()     between its steps, and after the last one
  *
  * @thread the main thread
  */

@@ -46,6 +46,8 @@ function Launch:step(reader)
    return answer, 1000 * self.step_count, answer.ended or is_over and "finished" or nil
 end
 
+function Launch.finish() end
+
 function Launch:restart() self.restarts = (self.restarts or 0) + 1 end
 
 --- answers.state = function(request), which gives a list of {key = JSON text, value =}, or nil and
@@ -110,6 +112,8 @@ function M.log_as(level, format, script)
 end
 
 function M.dismiss_doubts() end
+function M.keep_log() end
+function M.take_log() return {} end
 
 function M.log(level, text)
    if RANK[level] > RANK[M.level or "info"] then return end

@@ -204,9 +204,16 @@ static void on_handed_over(void *context, const struct error *e)
 
 static int load(struct reload *x)
 {
+    const struct job_options running = x->options;
     int rc = candidate_load(&x->candidate, &x->options, &x->error); /* -> launch, table */
     if (rc != 0) {
         return rc;
+    }
+    if (running.queues_only) { /* a case has given all its batches to the first script */
+        if (running.graph->source_count != x->options.graph->source_count) {
+            return error_set(&x->error, MILL_EINVAL, "a case's reload must keep the sources");
+        }
+        x->options.queues = running.queues;
     }
     x->options.overrides = x->given.overrides != NULL ? x->given.overrides : x->options.overrides;
     x->run = memory_zero(1, sizeof *x->run);
@@ -255,7 +262,7 @@ static int prepare(struct reload *x)
         rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, &judge,
                        &x->error);
         x->failed = judge.failed;
-        rc = rc == 0 ? probe_sources(x) : rc;
+        rc = rc == 0 && !x->options.queues_only ? probe_sources(x) : rc;
     }
     bool takes_over = rc == 0 && x->review.plan.size == 0;
     return takes_over ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;

@@ -32,6 +32,7 @@
  *                 saved    true: --watch asks, not a user, so a withdrawn text is refused
  *                 rebuild  true: as with on_change = "rebuild", and for mixed states too
  *                 test     true: run the script's own tests first
+ *                 offline  true: tables and lookups ask no server, as in a test
  */
 void reload_begin(struct runner *r, struct slice request, const struct reload_watcher *watcher);
 

@@ -110,7 +110,7 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     options.share = NULL;
     options.committer = NULL;
     options.exchange_ops = NULL;
-    options.manual_clock = false;
+    options.manual_clock = options.is_rehearsal = false;
     options.is_quiet = true;
     options.keep_open = !t->closes_windows;
     options.once = options.capture = options.queues_only = true;

@@ -145,7 +145,7 @@ static bool has_old_states(struct stages *s, const struct stage_task *t)
         migration_read_shards(t->store, t->operator_number, version, s->job->script_hash,
                               SHARDS_ALL & ~t->ignored_shards);
     /* A cluster reports its success when all shards have voted. */
-    bool is_quiet = s->job->options.capture || (s->exchange != NULL && p.failed == 0);
+    bool is_quiet = !job_reports(&s->job->options) || (s->exchange != NULL && p.failed == 0);
     if (p.is_over && *migration == MIGRATION_ON && !is_quiet) {
         report_end(&g->operators[g->stages[t->stage].operator_id], version, p.failed);
     }

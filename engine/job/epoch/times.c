@@ -291,7 +291,7 @@ static void report(const struct times *t)
 
 void times_committed(struct times *t, bool is_stored)
 {
-    if (!t->job->options.capture) {
+    if (job_reports(&t->job->options)) {
         report(t);
     }
     t->is_reset = false;

@@ -290,7 +290,7 @@ void changes_warn(const struct job *job)
     meanings_describe(job, "", &lines);
     describe_targets(job, "", &lines);
     log_lines(LOG_WARN, &lines);
-    if (!job->options.capture && job->options.recorded == NULL) {
+    if (job_reports(&job->options) && job->options.recorded == NULL) {
         changes_log_states(job);
     }
 }

@@ -500,7 +500,7 @@ int compare_again(struct job *job, struct error *e)
     struct identity_set before = job->changes.before;
     bool is_first = job->identities.count == 0;
     bool was_compared = !is_first && job->options.basis.catalog == NULL;
-    job->changes = (struct job_changes){.is_start = is_first && !job->options.capture};
+    job->changes = (struct job_changes){.is_start = is_first && job_reports(&job->options)};
     int rc = compare(job, e);
     bool has_other_stages = rc == 0 && meanings_apply(job) && !is_first;
     if (has_other_stages ||

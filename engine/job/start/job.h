@@ -96,6 +96,8 @@ struct job_options {
     bool has_start;    /**< with manual_clock: time does not begin before... */
     int64_t start_ms;  /**< ...this time (--clock-start) */
     bool jit_off;
+    /** With capture: the job reviews a new script, and warns, as in a run (golden cases). */
+    bool is_rehearsal;
     bool capture;     /**< the caller takes the rows of each epoch; no output gets them */
     bool asks_all;    /**< with capture: lookups ask and wait as in a run, not as in a trial */
     bool is_quiet;    /**< with capture: host_options.is_quiet */
@@ -113,6 +115,12 @@ struct job_options {
 static inline bool job_has_own_time(const struct job_options *o)
 {
     return o->virtual_clock || o->manual_clock;
+}
+
+/** Whether the job reviews a new script, and reports what happens to records and states. */
+static inline bool job_reports(const struct job_options *o)
+{
+    return !o->capture || o->is_rehearsal;
 }
 
 /** What a start brings into the store with the first epoch that is committed. */

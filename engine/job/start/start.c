@@ -53,7 +53,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .batch_ms = job->graph->options.batch_ms,
         .idle_ms = least_idle_ms(job->graph, index),
         .recorded = job->options.recorded,
-        .rejects = job->options.capture ? NULL : &job->unread, /* a capture prints no rejects */
+        .rejects = job_reports(&job->options) ? &job->unread : NULL,
         .batches = queue == NULL ? NULL : queue->batches,
         .batch_count = queue == NULL ? 0 : queue->count,
         .once = job->options.once,
@@ -61,6 +61,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .virtual_clock = job->options.virtual_clock,
         .capture = job->options.capture,
         .queues_only = job->options.queues_only,
+        .is_tried = job->options.tries_held,
     };
 }
 
@@ -161,7 +162,7 @@ int job_resume(struct job *job, struct job *other, struct error *e)
         totals[i] = counts != NULL ? row_counts_read(counts) : totals[i];
     }
     outputs_close(job);
-    int rc = outputs_find_env(job, e);
+    int rc = has_outputs(job) ? outputs_find_env(job, e) : 0;
     rc = rc == 0 ? open_outputs(job, e) : rc;
     for (uint32_t i = 0; i < job->output_count; i++) { /* no thread publishes yet */
         struct row_counts *counts = counts_of(job->outputs[i]);

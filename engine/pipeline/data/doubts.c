@@ -111,6 +111,18 @@ void doubts_dismiss_all(void)
     suspicions.are_dismissed = true;
 }
 
+void doubts_forget_suspected(void)
+{
+    LOCKED(&suspicions.lock);
+    for (uint32_t i = 0; i < SUSPICIONS_MAX; i++) {
+        memory_free(suspicions.items[i].topic);
+        memory_free(suspicions.items[i].text);
+        suspicions.items[i] = (struct suspicion){.topic = NULL};
+    }
+    suspicions.next = 0;
+    suspicions.are_dismissed = false;
+}
+
 void doubts_note_suspected(void)
 {
     LOCKED(&suspicions.lock);

@@ -25,6 +25,8 @@ void mill_doubt(const char *topic, const char *text);
 void doubts_dismiss(const char *topic);
 /** Like doubts_dismiss, for all topics: the few records of a test prove nothing. */
 void doubts_dismiss_all(void);
+/** Forgets all pending and cancelled warnings, and undoes doubts_dismiss_all. */
+void doubts_forget_suspected(void);
 /** Logs all pending warnings. Call it when no more values will come. */
 void doubts_note_suspected(void);
 /** Adds a copy of each logged warning to a list, oldest first. */

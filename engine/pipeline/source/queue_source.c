@@ -287,7 +287,7 @@ static int open_source(const struct source_options *o, struct source **result, s
             .is_stream = is_text && !o->graph->is_received && graph_is_stream(o->graph, bytes),
         };
     }
-    int rc = position_load(o->store, 'q', o->store_id, &q->position, 1, e);
+    int rc = o->is_tried ? 0 : position_load(o->store, 'q', o->store_id, &q->position, 1, e);
     if (rc < 0) {
         close_source(&q->base);
         return rc;

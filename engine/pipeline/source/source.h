@@ -105,6 +105,7 @@ struct source_options {
     bool virtual_clock; /**< time begins at 0 */
     bool capture;       /**< epochs are run one by one, and no input is received */
     bool queues_only;   /**< a test: `batches` are the input of every source */
+    bool is_tried;      /**< the trial of a reload: a stored position is not one of `batches` */
 };
 
 /** How a source's own thread tells the coordinator that next_block has more input. */

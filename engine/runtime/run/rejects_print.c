@@ -91,7 +91,7 @@ static bool is_due(const struct rejects *l, const struct reason *whole, int64_t 
                    int64_t now_us)
 {
     int64_t last_us = whole->printed_us;
-    if (is_known(l, whole)) {
+    if (is_known(l, whole) || l->job->options.is_rehearsal) { /* a case must not depend on time */
         return false;
     }
     if (l->job->options.capture) { /* the prompt shows what failed, but cannot see this */
@@ -144,7 +144,7 @@ static bool is_said(const struct reason *whole, int64_t now_us)
 void rejects_print_rest(struct rejects *l)
 {
     rejects_take_unread(l);
-    if (l->job->options.capture || l->run.count == 0) {
+    if (!job_reports(&l->job->options) || l->run.count == 0) {
         return;
     }
     const struct reason **list = memory_alloc(l->run.count * sizeof(const struct reason *));

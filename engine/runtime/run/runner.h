@@ -151,4 +151,6 @@ void runner_go_on(struct runner *r);
 void runner_update_hold(struct runner *r);
 /** Run exactly one epoch (with job.capture). */
 int runner_step(struct runner *r, struct error *e);
+/** After the last step: report what the end of a run reports. @return as runner_run */
+int runner_conclude(struct runner *r, struct error *e);
 void runner_close(struct runner *r);

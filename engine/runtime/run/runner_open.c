@@ -66,9 +66,9 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     }
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;
-    job.recent = job.capture ? NULL : &r->recent;
+    job.recent = job_reports(&job) ? &r->recent : NULL;
     job.virtual_clock |= options->retry != NULL && retry_run_is_virtual(&r->data);
-    if (rc == 0 && options->review != NULL && !r->data.in_memory && !job.capture) {
+    if (rc == 0 && options->review != NULL && !r->data.in_memory && job_reports(&job)) {
         rc = repaired_finish(&r->data, NULL, e);
         rc = rc == 0 ? options->review(r, &job, e) : rc;
     }
@@ -138,6 +138,15 @@ int runner_run(struct runner *r, struct error *e)
     runner_begin_next_epoch(r);
     if (r->ending.end == RUNNER_RUNS) {
         uv_run(&r->loop.uv, UV_RUN_DEFAULT);
+    }
+    return runner_conclude(r, e);
+}
+
+int runner_conclude(struct runner *r, struct error *e)
+{
+    if (r->ending.end == RUNNER_RUNS) { /* between two steps */
+        r->ending.end = RUNNER_STOPPED;
+        publishing_end(&r->publishing);
     }
     end_background_work(r);
     if (r->now->driver.total_records > 0 && !handover_is_on_probation(&r->handover)) {

@@ -26,16 +26,42 @@
 ---     -- dead records     all dead letters: "operator: record", or key and values, as JSON
 ---     -- error            the script or the job fails, and the message contains these lines
 ---
+--- A case with one of these sections is a rehearsal, with a temporary folder:
+---
+---     -- restart          the job stops and starts again; with the script in this section, if any
+---     -- reload           the script in this section takes over with the next batch
+---     -- file NAME        the lines of a file; or `-- file NAME = "a Lua string"`
+---     -- append NAME      more lines of it
+---     -- run              in place of batches: like `tidemill run --once`, with real sources of
+---                         files; with the script in this section, if any
+---     -- warns            a part of each warning since the last `-- warns`; no lines: no warning
+---     -- says             parts of messages since the last restart, reload or run
+---
+--- `restart`, `reload` and `run` take options such as --drop-state NAME, and `-- options` may
+--- follow them. In a case that has one of them, `-- error` is about the section before it, and the
+--- case goes on. `-- no restarts: REASON` exempts a case from the restarts of --restarts.
+--- docs/reference/testing.md has the exact rules.
+---
 --- For many records or rows, write expressions. Each line after `-- batch for i = 1, 9000` gives
 --- one record for each i. Each line after `-- expect for i = 1, 9000` gives a row, as a string of
 --- JSON.
 ---
 --- Lines that begin with # are comments.
+local engine = require "tidemill.engine"
+local folder = require "tidemill.tools.cases.folder"
 local launch_module = require "tidemill.tools.launch"
 local plans = require "tidemill.compile.plan"
+local rehearsal = require "tidemill.tools.cases.rehearsal"
 local values = require "tidemill.values.values"
 
 local M = {}
+
+local STARTS = { run = true, restart = true, reload = true } -- sections that may have a script
+local MESSAGES = { error = true, warns = true, says = true }
+local CHOICES = { ["--drop-state"] = true, ["--reset-state"] = true, ["--keep-state"] = true,
+   ["--reset-time"] = true, ["--was"] = true, ["--reread"] = true, ["--skip-file"] = true }
+
+local function has_starts(has) return has.run or has.restart or has.reload end
 
 local function fail(case, format, ...)
    error(("%s:%d: " .. format):format(case.path, case.line, ...), 0)
@@ -76,17 +102,8 @@ function M.parse(path, text)
    return list
 end
 
-local function split_options(case)
-   local options, rest = "", {}
-   for _, section in ipairs(case.sections) do
-      local given = section.head:match("^options%s+(.+)$")
-      if given then options = given else rest[#rest + 1] = section end
-   end
-   return options, rest
-end
-
-local function make_script(case, options)
-   local body = table.concat(case.script, "\n")
+local function make_script(script)
+   local body, options = script.script, script.options
    local statements = body:match("return%s+job%s*$") and body or body .. "\nreturn job"
    return table.concat({
       'local mill = require "tidemill"',
@@ -174,19 +191,73 @@ local function read_expect(head)
    return kind, tonumber(output) or 1
 end
 
-local function steps_of(case, plan, sections)
+--- "file NAME" or "append NAME", perhaps with "= EXPRESSION".
+local function file_step(case, section)
+   local kind, name, rest = section.head:match("^(%l+) (%S+)%s*(.*)$")
+   local lines, expression = section.values or section, rest and rest:match("^= (.+)$")
+   local bytes = rest == "" and table.concat(lines, "\n") .. (lines[1] and "\n" or "")
+      or expression and not lines[1] and read_value(case, section, expression)
+   if type(bytes) ~= "string" then
+      fail(case, "line %d: a file needs a name, and then either lines or = and a Lua string",
+         section.line)
+   end
+   return { kind = kind, name = name, bytes = bytes }
+end
+
+--- "run", "restart" or "reload", with options of that command.
+local function start_step(case, section)
+   local next_word = section.head:gmatch("%S+")
+   local step = { kind = next_word(), options = section.options,
+      script = section[1] and table.concat(section, "\n") }
+   for word in next_word do
+      local name = CHOICES[word] and next_word()
+      if name then
+         step.choices = step.choices or {}
+         table.insert(step.choices, { word, name })
+      elseif word == "--keep-open" and step.kind == "run" then
+         step.keep_open = true
+      else
+         fail(case, "line %d: %s %s", section.line, word,
+            CHOICES[word] and "needs a name" or "is not an option of -- " .. step.kind)
+      end
+   end
+   return step
+end
+
+--- The step of a section that only a rehearsal has; or nil.
+local function rehearsed_step(case, section)
+   local word = section.head:match("^%S*")
+   local step = STARTS[word] and not section.values and start_step(case, section)
+      or (word == "file" or word == "append") and file_step(case, section)
+      or MESSAGES[section.head] and { kind = word, lines = section.values or section }
+   if step then step.line = ("%s:%d"):format(case.path, section.line) end
+   return step
+end
+
+--- If the script may change, the rehearsal checks this later.
+local function check_output(case, plan, outline, output)
+   if not (has_starts(outline.has) or plan.outputs[output]) then
+      fail(case, "there is no output %d", output)
+   end
+end
+
+---@param plan table? of the first script; nil in a case with `-- run`
+local function steps_of(case, plan, outline)
    local steps = {}
-   for _, written in ipairs(sections) do
+   for _, written in ipairs(outline.steps) do
       local section = expand(case, written)
+      local rehearsed = rehearsed_step(case, section)
       local source = section.head:match("^source (%d+)$")
       local expect, output = read_expect(section.head)
-      if section.head == "batch" then
+      if rehearsed then
+         table.insert(steps, rehearsed)
+      elseif section.head == "batch" then
          table.insert(steps, { batch = new_batch(plan) })
          read_records(case, plan, section, steps[#steps].batch, 1)
       elseif source and steps[#steps] and steps[#steps].batch then
          read_records(case, plan, section, steps[#steps].batch, tonumber(source))
       elseif expect then
-         if not plan.outputs[output] then fail(case, "there is no output %d", output) end
+         check_output(case, plan, outline, output)
          table.insert(steps, {
             expect = expect, output = output, rows = section.values or section,
             is_json = true, line = ("%s:%d"):format(case.path, section.line),
@@ -196,12 +267,6 @@ local function steps_of(case, plan, sections)
       end
    end
    return steps
-end
-
-local function wanted_error(sections)
-   for _, section in ipairs(sections) do
-      if section.head == "error" then return section end
-   end
 end
 
 local function check_error(wanted, err)
@@ -215,7 +280,7 @@ end
 
 local DESCRIBES = { ["dead"] = describe_letter, ["dead records"] = describe_record }
 
-local function check_letters(case, sections, plan, came, tester)
+local function check_letters(case, sections, came, tester)
    local wanted = {}
    for _, section in ipairs(sections) do
       local lines = expand(case, section)
@@ -228,68 +293,134 @@ local function check_letters(case, sections, plan, came, tester)
    end
    if next(wanted) == nil then wanted[describe_letter] = {} end
    for describe, lines in pairs(wanted) do
-      local letters = letters_of(came[#plan.outputs + 1], describe)
+      local letters = letters_of(came, describe)
       local diff = tester.difference(lines, letters, false)
       if diff then return "dead letters differ (- expected, + actual):\n" .. diff end
    end
 end
 
-local function check_late(case, sections, plan, came, tester)
+local function check_late(case, sections, came, tester)
    local wanted = {}
    for _, section in ipairs(sections) do
       local lines = expand(case, section)
       if lines.head == "late" then wanted = lines.values or lines end
    end
-   local diff = tester.difference(wanted, letters_of(came[#plan.outputs + 2], describe_record),
-      false)
+   local diff = tester.difference(wanted, letters_of(came, describe_record), false)
    return diff and "late records differ (- expected, + actual):\n" .. diff
 end
 
---- Give the job the states of the `state` sections. Returns the other sections.
-local function take_states(case, launch, plan, sections, tester)
-   local rest = {}
-   for _, section in ipairs(sections) do
+--- Give the job the states of the `state` sections.
+local function give_states(case, launch, plan, tester)
+   for _, section in ipairs(case.sections) do
       local version = section.head:match("^state (%d+)$")
       if version then
          local states = {}
          for i, line in ipairs(section) do states[i] = read_value(case, section, line) end
          launch_module.add_initial(launch, tester.find_state(plan),
             { initial = states, version = tonumber(version), line = "case:" .. section.line })
-      else
-         rest[#rest + 1] = section
       end
    end
-   return rest
+end
+
+---@return userdata launch, table plan, table spec
+local function prepare(script, workers)
+   local spec = { path = "case", text = make_script(script), is_offline = true,
+      overrides = { workers = tostring(workers) } }
+   local launch, plan = launch_module.prepare(spec)
+   return launch, plan, spec
+end
+
+local function first_words(case)
+   local has = {}
+   for _, section in ipairs(case.sections) do has[section.head:match("^%S*")] = true end
+   if has.run and (has.batch or has.restart or has.reload or has.state) then
+      fail(case, "a case with -- run reads files; it has no batch, restart, reload or state")
+   end
+   return has
+end
+
+--- Take out the sections that apply to the whole case.
+---@return table {has = set of the sections' first words, first = its script, steps = the other
+--- sections, error =, keep_open =, is_exempt =}
+local function outline_of(case)
+   local has = first_words(case)
+   local first = { script = table.concat(case.script, "\n"), options = "" }
+   local outline = { has = has, first = first, steps = {} }
+   local latest = first
+   for _, section in ipairs(case.sections) do
+      local head = section.head
+      if STARTS[head:match("^%S*")] then latest = section end
+      if head:find("^options%s+.") then
+         latest.options = head:match("^options%s+(.+)$")
+      elseif head == "keep open" then
+         outline.keep_open = true
+      elseif head:find("^no restarts: %S") then
+         outline.is_exempt = true
+      elseif head == "error" and not has_starts(has) then
+         outline.error = outline.error or section
+      elseif not head:find("^state %d+$") then
+         table.insert(outline.steps, section)
+      end
+   end
+   return outline
+end
+
+--- Write the files that come before all other steps, since the script may need them to load.
+local function write_first_files(case, sections, root)
+   while sections[1] and sections[1].head:find("^file ") do
+      local step = file_step(case, expand(case, table.remove(sections, 1)))
+      local err = folder.write(root, step.name, step.bytes)
+      if err then fail(case, "%s", err) end
+   end
+end
+
+---@param root string? the case's folder; without one, the case is no rehearsal
+---@return string? what went wrong
+local function run_in(root, case, outline, settings, tester)
+   write_first_files(case, outline.steps, root)
+   local ok, launch, plan, spec
+   if not outline.has.run then
+      ok, launch, plan, spec = pcall(prepare, outline.first, settings.workers)
+      if not ok and outline.error then return check_error(outline.error, tostring(launch)) end
+      if not ok then return tostring(launch) end
+      give_states(case, launch, plan, tester)
+   end
+   local steps = steps_of(case, plan, outline)
+   local run_options = setmetatable({ keep_open = outline.keep_open }, { __index = settings.run })
+   local err, came, letters
+   if root then
+      err, letters = rehearsal.run({
+         root = root, current = outline.first, prepare = prepare, text_of = make_script,
+         loaded = launch and { launch, plan, spec }, run_options = run_options, has = outline.has,
+         workers = settings.workers, restarts = settings.restarts and not outline.is_exempt,
+         tester = tester,
+      }, steps)
+   else
+      err, came = tester.run_steps(launch, plan, steps, run_options)
+      letters = came and { came[#plan.outputs + 1], came[#plan.outputs + 2] }
+   end
+   if outline.error then return check_error(outline.error, err) end
+   return err or check_letters(case, outline.steps, letters[1], tester)
+      or check_late(case, outline.steps, letters[2], tester)
 end
 
 --- Run a case. @return string? what went wrong
 function M.run(case, settings, tester)
-   local options, sections = split_options(case)
-   local spec = {
-      path = "case", text = make_script(case, options), is_offline = true,
-      overrides = { workers = tostring(settings.workers) },
-   }
-   local wanted = wanted_error(sections)
-   local ok, launch, plan = pcall(launch_module.prepare, spec)
-   if not ok then
-      if wanted then return check_error(wanted, tostring(launch)) end
-      return tostring(launch)
+   local outline = outline_of(case)
+   local has = outline.has
+   local has_files = has.file or has.append or has.run or false
+   if not (settings.restarts or has_files or has_starts(has) or has.warns or has.says) then
+      return run_in(nil, case, outline, settings, tester)
    end
-   local without_error, run_options = {}, settings.run
-   for _, section in ipairs(sections) do
-      if section.head == "keep open" then
-         run_options = setmetatable({ keep_open = true }, { __index = settings.run })
-      elseif section.head ~= "error" then
-         without_error[#without_error + 1] = section
-      end
+   if outline.error and (has.warns or has.says) then
+      fail(case, "-- error ends this case before its messages are compared; use -- run")
    end
-   without_error = take_states(case, launch, plan, without_error, tester)
-   local steps = steps_of(case, plan, without_error)
-   local err, came = tester.run_steps(launch, plan, steps, run_options)
-   if wanted then return check_error(wanted, err) end
-   if err then return err end
-   return check_letters(case, without_error, plan, came, tester)
-      or check_late(case, without_error, plan, came, tester)
+   engine.keep_log()
+   local err = folder.with(has_files, function(root)
+      return run_in(root, case, outline, settings, tester)
+   end)
+   engine.release_log()
+   return err
 end
 
 return M

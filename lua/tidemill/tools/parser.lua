@@ -469,6 +469,8 @@ function M.make(has_failpoints)
       :choices { "io", "os", "require", "ffi", "net" }
    test:option("--filter", "Run only tests whose name contains this text, or matches it as a Lua "
       .. "pattern."):count("*"):argname("PATTERN")
+   test:flag("--restarts", "Keep the state of cases on disk, and restart them between their "
+      .. "batches, with another number of workers.")
    test:flag("--tap", "Report each test in the Test Anything Protocol.")
    test:option("--junit", "Also write the report to this file, as JUnit XML."):argname("FILE")
    test:flag("-v --verbose", "Print the name of every test.")

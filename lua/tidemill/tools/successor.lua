@@ -54,6 +54,7 @@ function M.prepare(request, known)
       overrides = request.option or known.overrides,
       allow = request.allow and set_of(request.allow) or known.allow,
       time_ms = os.time() * 1000, modules = {}, is_foreign = request.foreign,
+      is_offline = request.offline,
    }
    find_text(request, known)
    if request.fork then forked.adapt(spec, request.fork, known) end

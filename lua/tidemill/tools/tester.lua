@@ -118,7 +118,7 @@ local function run_steps(launch, plan, steps, run_options, skips_errors)
    launch:close()
    return err, came
 end
-M.run_steps = run_steps
+M.run_steps, M.add_batches, M.check_rows = run_steps, add_batches, checks.rows
 
 --- Prepare the job of a test, and let the test note its steps.
 ---@param test integer|table its number in the script, or a test of another file
@@ -299,7 +299,7 @@ local function read_settings(given)
    return {
       args = command.args, allow = command.allow, junit = junit,
       workers = given.workers, if_any = given.if_any, filters = given.filter or {}, found = 0,
-      reports = reports_module.new(given), run = run,
+      reports = reports_module.new(given), run = run, restarts = given.restarts,
    }
 end
 

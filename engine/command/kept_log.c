@@ -1,0 +1,81 @@
+#include "command/kept_log.h"
+
+#include <lauxlib.h>
+
+#include "base/lock.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "pipeline/data/doubts.h"
+#include "runtime/run/log_writer.h"
+
+#define LINES_MAX 10000 /* further lines are printed */
+
+static struct {
+    pthread_mutex_t lock;
+    struct texts lines; /* each begins with 'w' for a warning, or else 'i' */
+} kept_log = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* Errors are printed, since the program may exit at once. */
+static void keep_line(void *context, enum log_level level, const char *line)
+{
+    LOCKED(&kept_log.lock);
+    if (level == LOG_ERROR || kept_log.lines.count == LINES_MAX) {
+        log_write_text(context, level, line);
+    } else {
+        texts_add(&kept_log.lines, text_format("%c%s", level == LOG_WARN ? 'w' : 'i', line));
+    }
+}
+
+static struct texts take_lines(void)
+{
+    LOCKED(&kept_log.lock);
+    struct texts lines = kept_log.lines;
+    kept_log.lines = (struct texts){NULL, 0};
+    return lines;
+}
+
+static int keep_log(lua_State *L)
+{
+    (void)L;
+    log_to(keep_line, NULL, LOG_INFO);
+    log_forget_topics();
+    doubts_forget_suspected();
+    return 0;
+}
+
+static int take_log(lua_State *L)
+{
+    struct texts lines = take_lines();
+    lua_newtable(L);
+    for (size_t i = 0; i < lines.count; i++) {
+        lua_newtable(L);
+        lua_pushboolean(L, lines.items[i][0] == 'w');
+        lua_setfield(L, -2, "is_warning");
+        lua_pushstring(L, lines.items[i] + 1);
+        lua_setfield(L, -2, "text");
+        lua_rawseti(L, -2, (int)i + 1);
+    }
+    texts_clear(&lines);
+    return 1;
+}
+
+static int release_log(lua_State *L)
+{
+    (void)L;
+    log_to(log_write_text, NULL, LOG_INFO);
+    doubts_dismiss_all();
+    struct texts lines = take_lines();
+    texts_clear(&lines);
+    return 0;
+}
+
+void kept_log_register(lua_State *L)
+{
+    static const luaL_Reg functions[] = {
+        {"keep_log", keep_log},
+        {"take_log", take_log},
+        {"release_log", release_log},
+        {NULL, NULL},
+    };
+    luaL_register(L, NULL, functions);
+}
