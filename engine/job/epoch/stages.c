@@ -156,7 +156,7 @@ static bool has_old_states(struct stages *s, const struct stage_task *t)
 /* With `once`, all states migrate in this epoch: nobody waits for it, and it may be the last. */
 static struct stage_migration migration_of(struct stages *s, const struct stage_task *t)
 {
-    if (!has_old_states(s, t) || t->initial_count > 0) { /* initial states are not stored yet */
+    if (!has_old_states(s, t)) {
         return (struct stage_migration){0};
     }
     uint64_t per_epoch = (uint64_t)s->job->graph->options.batch_ms * t->worker_count *
@@ -195,6 +195,9 @@ static void add_initial(const struct stages *s, struct stage_task *t)
         t->initial = job->options.initials[t->stage].items;
         t->initial_count = job->options.initials[t->stage].count;
         t->initial_version = t->version_before;
+    }
+    if (t->initial_count > 0) { /* they are not stored yet, so a scan would miss them */
+        t->migration = (struct stage_migration){0};
     }
 }
 
