@@ -2,6 +2,7 @@
 
 Each file gives one test for each way in which it runs, such as `count.case::interpreted`.
 """
+import os
 import re
 
 import pytest
@@ -17,7 +18,14 @@ CASE_WAYS = {
     "workers": ("release", "--workers 4", "gate", "full"),
     "interpreted": ("release", "--jit off", "gate", None),
     "asan": ("asan", "", "gate", "full"),
+    "restarts": ("debug", "--restarts", "gate", "full"),
 }
+# With these, a few records take each way to the disk; tests/cases/test_rehearsals.py checks that.
+TINY_THRESHOLDS = {f"TIDEMILL_TEST_{name}": str(limit) for name, limit in {
+    "SLICE_RECORDS": 0, "PACKED_BYTES": 40, "CHANGES_FILE_BYTES": 80, "CHANGES_BYTES": 120,
+    "BULK_BYTES": 160, "DELTA_BYTES": 300, "BUNDLE_BYTES": 200}.items()}
+# These fill heaps or wait for deadlines, so only the full tier runs them with restarts.
+DEAR_CASES = re.compile(r"/(errors/deadline|script/memory_lists|windows/memory)\.case$")
 
 QUICK_UNITS = re.compile("(base|flow|stage|operators)/")
 # ASan limits the tries of these, so they run without it too.
@@ -68,12 +76,15 @@ class ProgramFile(pytest.File):
 
 class Cases(ProgramFile):
     part = "cases"
+    env = {"TMPDIR": "/dev/shm"} if os.access("/dev/shm", os.W_OK) else {}  # no waits for syncs
 
     def ways(self):
         for name, (preset, options, *tiers) in CASE_WAYS.items():
             program = RELEASE if preset == "release" else str(REPOSITORY / folder_of(preset) / "tidemill")
             if tier := tiers[self.path.stem.endswith("_big")]:
-                yield name, tier, preset, "tidemill", [program, "test", *options.split(), self.nodeid]
+                tiny = ["env", *map("=".join, TINY_THRESHOLDS.items())] if name == "restarts" else []
+                tier = "full" if tiny and DEAR_CASES.search(self.nodeid) else tier
+                yield name, tier, preset, "tidemill", [*tiny, program, "test", *options.split(), self.nodeid]
 
 
 class Units(ProgramFile):
