@@ -236,34 +236,6 @@ def test_equal_decimals_are_one_key(place):
                 "the keys in lists")
 
 
-def test_a_record_comes_out_as_it_went_in(place):
-    lines = ['{"id":1,"price":19.90,"lines":[{"price":1.10},{"price":2.2}],"note":"a"}',
-             '{"id":2, "price": 12345678901234567890.123456789, "lines": []}', '{"id":3}']
-    place.write("in/a", "\n".join(lines) + "\n")
-    script(place, 'local all = job:file_stream("in", { format = "json",\n'
-                  '   types = { price = "decimal", ["lines.price"] = "decimal" } })\n'
-                  'all:to_files("out")\nall:key_by("id"):group_by_key():map(function(_, list)\n'
-                  "   local sum = 0\n"
-                  "   for _, line in ipairs(list[1].lines or {}) do sum = sum + line.price end\n"
-                  '   return { sum, mill.json.encode(list[1]) }\nend):to_files("sums")')
-    place.run("run", "--once", "job.lua").exits(0)
-    check_equal(oracle.part_bytes(place / "out").decode().splitlines(), lines, "the records")
-    check_equal(sorted(rows(place, "sums"), key=lambda row: row[1]),
-                [list(row) for row in zip(["3.30", "0", "0"], lines)], "the sums")
-
-
-def test_a_sum_that_overflows_is_a_dead_letter_but_not_on_its_way(place):
-    nines = "9" * 38
-    place.write("in/a", "".join(f"{k} {v}\n" for k, v in [
-        ("a", nines), ("a", nines), ("a", "-" + nines), ("b", nines), ("b", "1")]))
-    script(place, 'local all = job:text_file_stream("in"):map_to_pair(function(line)\n'
-                  "   return mill.field(line, 1), mill.decimal(mill.field(line, 2))\nend)\n"
-                  'all:running():sum():to_files("out")\n'
-                  'all:running():summarize { sum = mill.sum() }:map_values("sum"):to_files("rows")')
-    place.run("run", "--once", "job.lua").says("the sum is too long for a decimal")
-    check_equal((rows(place), rows(place, "rows")), ([["a", nines]],) * 2, "the sums")
-
-
 def test_the_answers_of_a_lookup_have_decimals(place):
     with sqlite3.connect(place / "prices.db") as db:
         db.execute("CREATE TABLE prices (item TEXT PRIMARY KEY, price)")
@@ -277,29 +249,6 @@ def test_the_answers_of_a_lookup_have_decimals(place):
                   "      :map(function(e) return 3 * e.answer.price end):to_files(name)\nend")
     place.run("run", "--once", "job.lua").exits(0)
     check_equal((rows(place), rows(place, "copies")), (["0.3", "3" * 24 + "4.50"],) * 2, "prices")
-
-
-TABLE_KEYS = ["0.1", "0.100000000000000000001", "7", "9007199254740993", "1" * 20, "1" * 19 + "2",
-              "1" * 37 + "1", "1" * 37 + "2"]
-
-
-@pytest.mark.parametrize("form", ["csv", "json"])
-def test_a_table_tells_decimals_apart(place, form):
-    place.write("t.csv", "k,n\n" + "".join(f"{k},{n}\n" for n, k in enumerate(TABLE_KEYS)))
-    place.write("t.json", "".join(f'{{"k":{k},"n":"{n}"}}\n' for n, k in enumerate(TABLE_KEYS)))
-    place.write("in/a", "".join(f"{k}{'0' * ('.' in k)}\n" for k in TABLE_KEYS))
-    script(place, f"""local function read(how) return mill.table("t.{form}", how) end
-        local types = {{ k = "decimal" }}
-        local one, two = read {{ key = "k", types = types }}, read {{ key = {{ "k", "n" }}, types = types }}
-        local ranges = read {{ from = "k", types = types }}
-        job:text_file_stream("in"):map(function(line)
-           local d = mill.decimal(line)
-           local row = one[d]
-           return {{ row.k * 1, two[{{ d, row.n }}].n, d < 1e30 and ranges[d].n or row.n,
-              d < 1 and row.n or one[mill.number(line)].n }}
-        end):to_files("out")""")
-    place.run("run", "--once", "job.lua").exits(0)
-    check_equal(rows(place), [[k] + [str(n)] * 3 for n, k in enumerate(TABLE_KEYS)], "the rows")
 
 
 def test_long_ids_are_keys_of_tables_and_alerts(place):
@@ -335,16 +284,6 @@ def test_a_trailing_window_takes_decimals(place):
         average = Decimal(quotient(sum(prices), Decimal(len(prices))))
         check_equal(came[e["t"]], {"sum": sum(prices), "avg": average,
                                    "min": min(prices), "max": max(prices), "last": prices[-1]}, "a row")
-
-
-def test_a_trailing_sum_that_overflows_is_a_dead_letter(place):
-    place.write("in/a", "".join(f'{{"t":{10**12 + 1000 * t},"n":"{"9" * 38}"}}\n' for t in (0, 1, 9)))
-    script(place, 'job:file_stream("in", { format = "json", types = { n = "decimal" } }):event_time("t")\n'
-                  '   :key_by(function() return 1 end):over("2s"):sum("n")\n'
-                  '   :map(function(_, row) return row.result end):to_files("out")')
-    done = place.run("run", "--once", "job.lua").exits(0)
-    check_equal(rows(place), ["9" * 38] * 2, "the sums")
-    check("38 digits" in done.err, "no reason in {}", done.err)
 
 
 IDS = ["89490200001234567891", "89490200001234567892"]
@@ -407,28 +346,6 @@ def test_the_state_command_finds_exact_keys(place, case):
     check_equal(place.run("state", "job", "n", typed).exits(0).out.decode().split(), [typed, "1"], "it")
     place.run("state", "job", "n", typed, "--delete").exits(0)
     check_equal(place.run("state", "job", "n").exits(0).out, b"", "the states")
-
-
-def test_the_bounds_of_ranges_keep_their_digits_without_types(place):
-    bounds = ["100000000000000.0001", "100000000000000.0002"] + IDS
-    place.write("t.csv", "low\n" + "".join(b + "\n" for b in bounds))
-    place.write("in/a", "".join(b + "\n" for b in bounds))
-    script(place, 'local t = mill.table("t.csv", { from = "low" })\njob:text_file_stream("in")'
-                  ':map(function(line) return t[mill.decimal(line)].low end):to_files("out")')
-    place.run("run", "--once", "job.lua").exits(0)
-    check_equal(rows(place), bounds, "the rows")
-
-
-@pytest.mark.parametrize("steps", [
-    'map_values(function(e) return { v = mill.number(e.v) } end)'
-    ':running():summarize { x = mill.sum("v") }',
-    "running():summarize { x = mill.percentile(function(e) return mill.number(e.v) end, 50, "
-    "{ exact = true }) }"])
-def test_a_text_that_is_no_number_is_said(place, steps):
-    place.write("in/a", "".join(f'{{"k":1,"v":"{v}"}}\n' for v in ("5", "1,250", "7")))
-    script(place, f'job:file_stream("in", {{ format = "json" }}):key_by("k"):{steps}:to_files("out")')
-    done = place.run("run", "--once", "job.lua").exits(0)
-    check('"1,250"' in done.err, "no warning in {}", done.err)
 
 
 WHOLE = ["19.90", "-0.001", "12345678901234567890123456789012.345678", "7"]

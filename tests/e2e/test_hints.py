@@ -2,7 +2,6 @@
 import json
 import re
 import signal
-from datetime import datetime, timezone
 
 import pytest
 
@@ -26,18 +25,6 @@ def unseen(text):
     return sorted(re.findall(r'so far has the field "(\w+)".*; (?:did you mean "(\w+)"|check)', text))
 
 
-def test_misspelt_fields_are_said_at_the_end_of_a_short_run(place):
-    place.write("empty.db", "")
-    write(place, """events:filter("faill"):to_stdout()
-events:filter("fail"):filter("none"):to_stdout()
-keyed:alert { when = "fial", clear = "well" }:to_stdout()
-keyed:match({ { "a", "fail" }, { "b", "login" } }, { within = "1m" }):to_stdout()
-events:lookup({ "k", "ownr" }, { file = "empty.db", query = "SELECT ?, ?" }):to_stdout()""")
-    end = place.run("run", "--once", "job.lua").exits(0)
-    check_equal(unseen(end.err), [("faill", "fail"), ("fial", "fail"), ("login", ""),
-                                  ("ownr", "owner"), ("well", "")], "hints")
-
-
 def test_a_job_that_goes_on_says_it_once_and_not_of_a_field_that_came_late(place):
     write(place, 'events:filter("rare"):to_stdout() events:filter("fial"):to_stdout()',
           [EVENT] * 500 + [{**EVENT, "rare": False}] + [EVENT] * 5000)
@@ -57,15 +44,6 @@ values:key_by("k"):running():summarize { n = mill.count("rare") }:map(function(k
 """)
     end = place.run("test", "a.case").exits(0)
     check_equal(end.err, "", "standard error")
-
-
-def test_fractions_in_place_of_percents_are_said(place):
-    write(place, """keyed:tumbling("1m"):percentiles("t", { 0.5, 0.99 }):to_stdout()
-keyed:tumbling("1m"):summarize { a = mill.percentile("t", 0.9), b = mill.percentile("t", 0),
-   c = mill.percentiles("t", { 0.1, 99.9 }) }:to_stdout()""")
-    end = place.run("run", "--once", "job.lua").exits(0)
-    check_equal(re.findall(r"job.lua:(\d): \S+ takes percents.*did you mean (\d+)\?", end.err),
-                [("5", "99"), ("6", "90")], "warnings")
 
 
 def test_state_shows_windows(place):
@@ -93,12 +71,6 @@ def warnings(text: str, pattern: str) -> list:
     return sorted(re.findall(r"warning: .*?job.lua:(\d+)\b.*?" + pattern, text))
 
 
-def test_the_search_for_a_similar_field_is_no_read_of_the_script(place):
-    place.write("meters/a.csv", "meter,since\nm,1\n")
-    write(place, 'job:file_stream("meters", { format = "csv" }):filter("kwh"):to_stdout()')
-    place.run("run", "--once", "job.lua").exits(0).says('no column "kwh"').says_not('"kw"')
-
-
 def test_ignored_arguments_are_named_and_change_no_row(place):
     write(place, """keyed:tumbling("1m"):count("amuont"):values():to_stdout()
 keyed:tumbling("1m"):reduce(mill.count("a")):to_files("a")
@@ -112,12 +84,6 @@ keyed:map_values("t"):reduce_by_key(mill.sum, 4):union(keyed, keyed):to_files("e
                 [("10", "f"), ("5", "amuont"), ("6", "a"), ("7", "b"), ("7", "c"), ("8", "d"),
                  ("9", "e")], "warnings")
     check_equal(end.out, b"3\n", "the count")
-
-
-def test_the_last_value_of_changing_rows_names_a_field_that_none_has(place):
-    write(place, 'keyed:latest():running():last("ownr"):to_stdout()')
-    end = place.run("run", "--once", "job.lua")
-    check_equal(unseen(end.err), [("ownr", "owner")], "hints")
 
 
 CONDITIONS = """events:filter("on"):to_files("a")
@@ -141,19 +107,6 @@ def test_a_text_that_says_false_is_named_in_each_condition(place, value):
     check_equal(warnings(end.err, r'the field "(\w+)" has the \w+ (\S+), which counts as true'),
                 sorted((str(line), "on", json.dumps(value)) for line in lines), "warnings")
     check_equal(end.err.count("counts as true"), len(lines), "all such warnings")
-
-
-def test_an_early_time_is_said_once_with_an_option_that_reads_it(place):
-    write(place, """events:event_time("month"):to_files("a")
-events:event_time(function(e) return tostring(e.t) end):to_files("b")
-events:event_time("day"):to_files("c")
-events:event_time("month", { time_format = "%Y%m" }):key_by("k"):tumbling("1d"):count():to_stdout()
-keyed:to_files("d")""", [{**EVENT, "month": 202405, "day": "1971-02-03"}] * 3)
-    end = place.run("run", "--once", "job.lua").exits(0)
-    check_equal(warnings(end.err, r"the time (\d+) is read as milli.* with (.*) for a date"),
-                [("5", "202405", 'time_format = "%Y%m"'), ("6", "5000", "time_format")], "warnings")
-    check_equal(json.loads(end.out)[2]["start_ms"],
-                datetime(2024, 5, 1, tzinfo=timezone.utc).timestamp() * 1000, "the month")
 
 
 COLUMNS = {

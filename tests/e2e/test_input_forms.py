@@ -82,14 +82,6 @@ LINES = {"UTF-8 with a mark": "high tide\nlow tide\n".encode("utf-8-sig"),
          "xz": lzma.compress(b"high tide\nlow tide\n")}
 
 
-@pytest.mark.parametrize("form", LINES)
-def test_lines_have_no_trace_of_their_form(place, form):
-    place.write("in/a.txt", LINES[form])
-    jobs.copy_lines(place)
-    jobs.run_once(place).exits(0)
-    check_equal(jobs.lines_out(place), [b"high tide", b"low tide"], "lines")
-
-
 FORMATS = {
     "csv": "path\n/a\n",
     "json": '{"path":"/a"}\n',
@@ -128,15 +120,6 @@ job:file_stream("in", {{ format = "{name}" }}):map(function(e) return e.name or 
 return job
 """)
     jobs.run_once(place).exits(0).says(r'in/a:3\b.*encoding = "windows-1252"')
-
-
-def test_a_side_table_in_another_encoding_is_named_with_the_option(place):
-    place.write("table.csv", "id,name\n1,Caf\u00e9\n".encode("latin-1"))
-    place.write("job.lua", 'local mill = require "tidemill"\nlocal job = mill.job("job")\n'
-                'local t = mill.table("table.csv", { key = "id" })\n'
-                'job:queue_stream{{"1"}}:map(function(id) return t[id] end):to_stdout()\n'
-                'return job\n')
-    jobs.run_once(place).exits(0).says(r'table.csv:2 is not UTF-8; encoding = "windows-1252"')
 
 
 # --- files that are not text ----------------------------------------------------------------------

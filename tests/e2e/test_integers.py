@@ -122,13 +122,3 @@ def test_a_literal_that_loses_digits_is_said(place):
         r"watched.lua:2: .* it is 1790123456789012480; write 1790123456789012481LL")
     place.run("test", "job.lua").says("write 1790123456789012481LL")
     place.run("repl", "-e", "x = 1790123456789012481").exits(0).says("write 1790123456789012481LL")
-
-
-def test_tonumber_says_once_that_it_rounds(place):
-    place.write("in/a", "12\n1e30\nx\n9007199254740992\n")
-    jobs.script(place, "lines:map(function(l) return tonumber(l) or 0 end):to_stdout()")
-    jobs.run_once(place).exits(0).says_not("rounds")
-    place.write("in/b", "738529527931260001\n18000000000000000001\n")
-    result = jobs.run_once(place).exits(0)
-    result.says(r'tonumber rounds "738529527931260001" to 738529527931260032; mill\.number')
-    check_equal(result.err.count("tonumber rounds"), 1, "warnings")

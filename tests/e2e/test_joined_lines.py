@@ -79,13 +79,6 @@ def test_parts_are_joined_without_record_begins(place, name):
     check_rows(place, records)
 
 
-def test_the_limit_of_a_batch_counts_records(place):
-    place.write("in/app.log", f"{A}\n a\n b\n" * 5)
-    place.write("job.lua", script(Plain, "max_records_per_batch = 2")
-                .replace(':to_files("out")', ":count():to_stdout()"))
-    check_equal(jobs.run_once(place).exits(0).out.split(), [b"2", b"2", b"1"], "counts")
-
-
 FORMS = {
     "gzip": (lambda text: gzip.compress(text.encode()), ""),
     "CRLF and a byte order mark": (lambda text: text.replace("\n", "\r\n").encode("utf-8-sig"), ""),

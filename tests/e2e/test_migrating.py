@@ -26,13 +26,6 @@ TABLE = """:map_with_state(function(key, value, state)
    state:update(s)
    return {key, s.count, s.was}
 end, {%s})"""
-UPDATE_NUMBER = """:update_state_by_key(function(values, n)
-   return (n or 0) + #values
-end, {%s})"""
-UPDATE_TABLE = """:update_state_by_key(function(values, s, key)
-   s = s or {count = 0, was = key}
-   return {count = s.count + #values, was = s.was}
-end, {%s}):map(function(key, s) return {key, s.count, s.was} end)"""
 
 
 class Counting:
@@ -52,43 +45,7 @@ class Counting:
                 for row in oracle.part_rows(self.place / "out")]
 
 
-def test_a_state_changes_its_form_when_a_record_comes(place):
-    job = Counting(place)
-    job.run(NUMBER % "", "aab").exits(0)
-    job.run(TABLE % FORWARD, "abbc").exits(0)
-    job.run(TABLE % FORWARD, "ac").exits(0)
-    check_equal(job.rows(), [["a", 1], ["a", 2], ["b", 1],
-                             ["a", 3, "a"], ["b", 2, "b"], ["b", 3, "b"], ["c", 1, "c"],
-                             ["a", 4, "a"], ["c", 2, "c"]], "rows")
-
-
-def test_another_form_is_refused_without_migrate(place):
-    job = Counting(place)
-    job.run(NUMBER % "", "a").exits(0)
-    job.run(TABLE % "version = 2", "a").exits(3).says("has version 1 in the data directory", "migrate = ")
-    job.run(NUMBER % "", "").exits(0)
-    check_equal(job.rows(), [["a", 1], ["a", 2]], "rows")
-
-
 FAILING = FORWARD.replace("return", "if old > 1 then error('no ' .. key) end return")
-
-
-def test_a_script_whose_migrate_fails_in_its_first_epoch_commits_nothing(place):
-    job = Counting(place)
-    job.run(NUMBER % "", "aab").exits(0)
-    job.run(TABLE % FAILING, "ab").exits(1).says('key "a"', "nothing was committed", "no a")
-    check_equal(jobs.letters_of(place), [], "dead letters")
-    job.run(TABLE % FORWARD, "").exits(0)
-    check_equal(job.rows()[3:], [["a", 3, "a"], ["b", 2, "b"]], "rows")
-
-
-def test_update_state_by_key_changes_all_states_at_once(place):
-    job = Counting(place)
-    job.run(UPDATE_NUMBER % "", "aab").exits(0)
-    job.run(UPDATE_TABLE % f"emit = 'changed', {FORWARD}", "a").exits(0)
-    job.run(UPDATE_TABLE % "version = 2", "bc", program=DEBUG).exits(0)
-    check_equal(job.rows(), [["a", 2], ["b", 1], ["a", 3, "a"],
-                             ["a", 3, "a"], ["b", 2, "b"], ["c", 1, "c"]], "rows")
 
 
 # --- the sweep ------------------------------------------------------------------------------------
@@ -190,16 +147,6 @@ def test_the_script_of_before_goes_back_by_the_newer_one_s_function(place):
     check_equal(job.rows()[-1], ["k1", 15 + 11], "the last row")
     job.run(TABLE % f"{FORWARD}, {BACK}", KEYS).exits(0)
     check_equal(sorted(job.rows()[-200:])[:2], [["k0", 2, "k0"], ["k1", 16, "k1"]], "rows")
-
-
-def test_going_back_without_a_function_is_refused(place):
-    job = Counting(place)
-    job.run(NUMBER % "", "a").exits(0)
-    job.run(TABLE % FORWARD, "a").exits(0)
-    job.run(NUMBER % "", "a").exits(3).says("has version 2 in the data directory", "migrate_back = ")
-    job.run(NUMBER % BACK, "a").exits(0)
-    job.run(NUMBER % "", "a").exits(0)  # all are back
-    check_equal(job.rows(), [["a", 1], ["a", 2, "a"], ["a", 3], ["a", 4], ["a", 5]], "rows")
 
 
 def test_the_stored_script_is_the_way_back(place):

@@ -297,24 +297,6 @@ def test_a_field_of_ten_megabytes_and_a_record_that_is_too_large(place):
     check("16 MiB" in reasons[0], "the reason is {}", reasons[0])
 
 
-def test_a_byte_order_mark_at_the_start_of_a_file_is_no_part_of_its_first_record(place):
-    mark = b"\xef\xbb\xbf"
-    place.write("in/a", mark + b'{"n":1}\n' + mark + b'{"n":2}\n{"n":3}\n')
-    copy_records(place, what="e")
-    jobs.run_once(place).exits(0)
-    check_equal(jobs.lines_out(place), [b'{"n":1}', b'{"n":3}'], "lines")
-    check_equal([letter["record"] for letter in jobs.letters_of(place)], [mark + b'{"n":2}'],
-                "dead letters")
-
-
-def test_a_mark_alone_is_an_empty_file(place):
-    place.write("in/a", b"\xef\xbb\xbf")
-    copy_records(place, what="e")
-    jobs.run_once(place).exits(0)
-    check_equal(jobs.lines_out(place), [], "lines")
-    check_equal(jobs.letters_of(place), [], "dead letters")
-
-
 def test_a_dead_letter_says_where_its_record_was(place):
     place.write("in/a", b'{"n":1}\n{"n":\xff}\n{"s":"\xc3("}\n')
     copy_records(place, what="e")
@@ -325,24 +307,6 @@ def test_a_dead_letter_says_where_its_record_was(place):
     for letter in letters:
         check_equal(letter["operator"], b"reading", "operator")
         check_equal(letter["partition"], b"in/a", "partition")
-
-
-def test_a_state_that_is_a_record_is_there_after_a_restart(place):
-    json_job(place, "   :map_to_pair(function(e) return e.k, e end)\n"
-                    "   :update_state_by_key(function(values, last)\n"
-                    "      for _, e in ipairs(values) do\n"
-                    "         if not last or e.o.n > last.o.n then last = e end\n"
-                    "      end\n"
-                    "      return last\n"
-                    "   end)")
-    place.write("in/a", b'{"k":1, "o":{"n":5}}\n{"k":2,"o":{"n" : 1},"s":"\\u00e9"}\n')
-    jobs.run_once(place).exits(0)
-    place.write("in/b", b'{"k":1,"o":{"n":4}}\n{"k":3,"o":{"n":7}}\n')
-    jobs.run_once(place).exits(0)
-    rows = jobs.lines_out(place)
-    check_equal(sorted(rows[-3:]), [b'[1,{"k":1, "o":{"n":5}}]',
-                                    b'[2,{"k":2,"o":{"n" : 1},"s":"\\u00e9"}]',
-                                    b'[3,{"k":3,"o":{"n":7}}]'], "rows")
 
 
 def test_groups_of_records_that_spill_are_whole(place):

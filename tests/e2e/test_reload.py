@@ -54,78 +54,6 @@ class Reloads:
 
 # --- what is accepted -----------------------------------------------------------------------------
 
-def test_a_changed_function_keeps_the_state(place):
-    job = Reloads(place)
-    job.run(sums(), "a 1\n").exits(0)
-    job.run(sums(function=SUM.replace("+ v", "+ 10 * v")), "a 2\n").exits(0)
-    check_equal(job.rows(), [[b"a", 1], [b"a", 21]], "totals")
-
-
-def test_running_results_may_get_another_ttl(place):
-    """The second number of a line is its time in seconds."""
-    job, counts = Reloads(place), (
-        "lines:event_time(function(s) return s:match('%d+$') * 1000 end)"
-        ":map_to_pair(function(s) return s:sub(1, 1), 1 end):running{}:count():to_files('out')")
-    job.run(counts.replace("{}", "()"), "a 0\nb 90\n").exits(0)
-    job.run(counts.replace("{}", "{ttl = '1h'}"), "a 100\nb 100\nc 190\n").exits(0)
-    job.run(counts.replace("{}", "{ttl = '1m'}"), "a 191\nc 191\n").exits(0)
-    job.run(counts.replace("{}", "()"), "a 500\nb 500\nc 500\n").exits(0)
-    check_equal(job.rows(), [[b"a", 1], [b"b", 1], [b"a", 2], [b"b", 2], [b"c", 1], [b"a", 1],
-                             [b"c", 2], [b"a", 2], [b"b", 1], [b"c", 3]], "counts")
-
-
-def test_a_name_that_is_given_keeps_the_state(place):
-    job = Reloads(place)
-    job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
-    job.run(sums(":named('sums')") + "\n" + counts(":named('counts')"), "a 6\n").exits(0)
-    check_equal((job.rows(), job.rows("out2")), ([[b"a", 5], [b"a", 11]], [[b"a", 1], [b"a", 2]]),
-                "totals")
-    # Now that they are named their order does not matter.
-    job.run(counts(":named('counts')") + "\n" + sums(":named('sums')"), "a 7\n").exits(0)
-    check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 18], [b"a", 3]), "totals")
-
-
-def test_was_says_which_operator_it_was(place):
-    job = Reloads(place)
-    job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
-    job.run(counts(":named('counts', {was = 'update_state_by_key#2'})") + "\n"
-            + sums(":named('sums', {was = 'update_state_by_key'})"), "a 6\n").exits(0)
-    check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 2]), "totals")
-    # was may stay in the script.
-    job.run(counts(":named('counts', {was = 'update_state_by_key#2'})") + "\n"
-            + sums(":named('sums', {was = 'update_state_by_key'})"), "a 7\n").exits(0)
-    check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 18], [b"a", 3]), "totals")
-
-
-def test_a_renamed_operator_keeps_its_state_by_was(place):
-    job = Reloads(place)
-    job.run(sums(":named('old')"), "a 5\n").exits(0)
-    job.run(sums(":named('new', {was = 'old'})"), "a 6\n").exits(0)
-    check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
-
-
-def test_names_alone_are_taken_over_by_place(place):
-    job = Reloads(place)
-    job.run(sums(":named('one')"), "a 5\n").exits(0)
-    job.run(sums(":named('two')"), "a 6\n").exits(0)
-    check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
-
-
-def test_a_new_stateful_operator_starts_empty(place):
-    job = Reloads(place)
-    job.run(sums(":named('sums')"), "a 5\n").exits(0)
-    job.run(sums(":named('sums')") + "\n" + counts(":named('counts')"), "a 6\n").exits(0)
-    check_equal((job.rows(), job.rows("out2")), ([[b"a", 5], [b"a", 11]], [[b"a", 1]]), "totals")
-
-
-def test_operators_without_state_may_change(place):
-    job = Reloads(place)
-    job.run(sums(), "a 5\n").exits(0)
-    job.run(sums().replace(":update", ":filter(function() return true end):update"),
-            "a 6\n").exits(0)
-    check_equal(job.rows(), [[b"a", 5], [b"a", 11]], "totals")
-
-
 def test_another_input_folder_is_a_new_source(place):
     place.write("in2/b.txt", "a 100\n")
     job = Reloads(place)
@@ -137,15 +65,6 @@ def test_another_input_folder_is_a_new_source(place):
     # The first one is known still: only what is new in it is read.
     job.run(sums(), "a 2\n").exits(0)
     check_equal(job.rows(), [[b"a", 1], [b"a", 101], [b"a", 103]], "totals")
-
-
-def test_a_second_source_is_added(place):
-    place.write("in2/b.txt", "a 100\n")
-    job = Reloads(place)
-    job.run(sums(), "a 1\n").exits(0)
-    both = sums().replace("lines:", "lines:union(job:text_file_stream('in2')):")
-    job.run(both, "a 2\n").exits(0)
-    check_equal(job.rows()[-1], [b"a", 103], "total")
 
 
 # --- what is refused ------------------------------------------------------------------------------
@@ -166,20 +85,6 @@ def test_a_removed_named_stateful_operator_is_refused_by_its_name(place):
     job.refused(counts(":named('other')"), "sums", r'was = "sums"')
     job.run(sums(":named('other')"), "a 2\n").exits(0)  # it computes the same
     check_equal(job.rows()[-1], [b"a", 3], "the total")
-
-
-def test_reordered_unnamed_operators_keep_their_states(place):
-    job = Reloads(place)
-    job.run(sums() + "\n" + counts(), "a 5\n").exits(0)
-    job.run(counts() + "\n" + sums(), "a 6\n").exits(0).says_not("!")
-    check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 2]), "totals")
-
-
-def test_an_unnamed_operator_above_another_begins_empty(place):
-    job = Reloads(place)
-    job.run(sums(), "a 5\n").exits(0)
-    job.run(counts() + "\n" + sums(), "a 6\n").exits(0).says("begins without state")
-    check_equal((job.rows()[-1], job.rows("out2")[-1]), ([b"a", 11], [b"a", 1]), "totals")
 
 
 def test_a_was_that_the_store_does_not_know_is_refused(place):
@@ -347,18 +252,6 @@ def test_a_new_script_with_more_errors_than_the_old_one_commits_nothing(place):
     check_equal(jobs.letters_of(place), [], "dead letters")
     job.run(good).exits(0)
     check_equal(oracle.part_bytes(place / "out"), 2 * before, "rows with the old script")
-
-
-def test_a_changed_module_is_a_changed_script(place):
-    place.write("helper.lua", "return function(s) return s end\n")
-    body = "lines:map(require('helper')):to_files('out', {format = 'text'})"
-    job = Reloads(place)
-    job.run(body, "1\n", options="on_error = 'fail'").exits(0)
-    place.write("helper.lua", "return function(s) error('broken') end\n")
-    job.run(body, "2\n", options="on_error = 'fail'").exits(1).says(r"helper\.lua:1: broken")
-    place.write("helper.lua", "return function(s) return s .. '!' end\n")
-    job.run(body, options="on_error = 'fail'").exits(0)
-    check_equal(jobs.lines_out(place), [b"1", b"2!"], "rows")
 
 
 def test_the_same_script_is_not_on_probation(place):

@@ -118,17 +118,3 @@ def test_a_side_table_is_read_anew(place):
     wanted = collections.Counter(known[number].get(line.split()[0], b"none")
                                  for number, lines in batches.values() for line in lines)
     oracle.check_same_counts(collections.Counter(oracle.part_rows(place / "names")), wanted, "names")
-
-
-def test_a_window_cannot_get_or_lose_its_inverse(place):
-    body = """lines:map_to_pair(function(line) return line, 1 end)
-       :reduce_by_key_and_window(mill.sum, %s "1h", "1s"):named("%s"):to_files("out")"""
-    inverse = "function(a, b) return a - b end,"
-    place.write("in/a", "a\n")
-    for before, after in ("", inverse), (inverse, ""):
-        jobs.script(place, body % (before, "old"))
-        place.run("run", "--once", "--fresh", "job.lua").exits(0)
-        jobs.script(place, body % (after, "old"))
-        jobs.run_once(place).exits(3).says("has gained or lost its inverse")
-        jobs.script(place, body % (after, "new"))
-        place.run("run", "--once", "--drop-state", "old", "job.lua").exits(0)

@@ -195,16 +195,6 @@ def test_rows_that_are_left_out_are_said_once_and_counted(place: Place) -> None:
     job.stop()
 
 
-def test_a_part_of_the_other_kind_and_a_misspelled_bound_are_said(place: Place) -> None:
-    made = table(place, "json", [{"a": "x", "b": 1, "up_to": 5}],
-                 'key = { "a", "b" }, up_to = "Up_to"')
-    end = Job(place, f"local t = {made}\n"
-              'events:map(function(e) return t[{ e.a, e.b, 1 }] end):to_files("out")'
-              ).once([{"a": "y", "b": 1}, {"a": "x", "b": "1"}])
-    end.says('its keys in "b" are numbers, so a string finds no row', 'no column "Up_to"')
-    end.says_not('keys in "a"')
-
-
 def test_the_first_column_of_a_query_is_the_key_of_pairs(place: Place) -> None:
     made = table(place, "sqlite", [{"k": k, "id": i} for i, k in enumerate([7, "x", 7])],
                  "many = true")

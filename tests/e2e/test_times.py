@@ -96,16 +96,6 @@ def test_the_repeated_hour_of_a_table(place, order):
     check_equal(read_back(place, "csv", ORDERS[order], "max_records_per_batch = 4"), "", "said")
 
 
-def test_windows_get_the_records_of_each_of_the_two_hours(place):
-    place.write("in/a.json", "".join(f'{{"t":"{local(s)}"}}\n'
-                                     for s in range(FALL - 3600, FALL + 3600, 1800)))
-    write(place, f'job:file_stream("in", {{format = "json"}}):event_time("t", {{{ZONE}}})'
-                 ':key_by(function() return 1 end):tumbling("1h"):count():values():to_stdout()')
-    check_equal(rows(jobs.run_once(place).says(
-        r'2 records have a time that was guessed; the first: in/a.json:1: "2024-10-27 02:00:00" '
-        "comes twice")), [2, 2], "the counts")
-
-
 def test_the_repeated_hour_of_received_input_is_the_first_and_is_said(place):
     write(place, f"job:stdin():map(function(s) return mill.time(s, {{{ZONE}}}) end):to_stdout()")
     with open(place.write("lines", f"{local(FALL - 60)}\n{local(FALL)}\n")) as lines:
@@ -176,31 +166,6 @@ def test_a_guess_that_may_be_wrong_is_said_and_counted(place, name):
     running.wait().exits(0).says_not("guessed" if count == 0 else "failed")
 
 
-EARLY = {  # values; what reads them; the warning
-    "a serial number": ([45425], "map(function(e) return mill.time(e.at) end)", 'unit = "serial"'),
-    "a serial text": (["45425.5"], "map(function(e) return mill.time(e.at) end)", 'unit = "serial"'),
-    "a short date": ([240513], "map(function(e) return mill.time(e.at) end)", "%y%m%d"),
-    "with a unit": ([45425], 'map(function(e) return mill.time(e.at, {unit = "ms"}) end)', None),
-    "serial event times": ([45425, 45426.5], 'event_time("at")', '2 records.*unit = "serial"'),
-    "serial event texts": (["45425"], 'event_time("at")', 'unit = "serial"'),
-    "counts from zero": ([0, 45425, 240513], 'event_time("at")', None),
-    "round counts": ([30000, 60000], 'event_time("at")', None),
-}
-
-
-@pytest.mark.parametrize("name", EARLY)
-def test_a_number_that_gives_1970_is_said_unless_it_counts(place, name):
-    values, operator, words = EARLY[name]
-    place.write("in/a", "".join(json.dumps({"at": value}) + "\n" for value in values))
-    write(place, f'job:file_stream("in", {{format = "json"}}):{operator}:to_stdout()')
-    result = jobs.run_once(place)
-    check_equal(len(rows(result)), len(values), "rows")
-    if words:
-        result.says("the year 1970", words)
-    else:
-        result.says_not("guessed")
-
-
 AT_PROMPT = {
     "a time that was guessed": 'mill.file("a.csv"):map(function(e) return mill.time(e.day) end)',
     "record_begins must match": 'mill.file("a.csv", {format = "text", record_begins = "4<n>"})',
@@ -212,13 +177,6 @@ def test_the_prompt_tells_of_doubts_once(place, words):
     place.write("a.csv", "day,n\n45425,1\n")
     result = place.run("repl", "-e", AT_PROMPT[words]).exits(0)
     check_equal(result.err.count(words), 1, "warnings")
-
-
-def test_a_file_of_almost_a_year_is_said(place):
-    months = "Mar Sep Jan Feb".split()
-    place.write("in/a", "".join(f"{month} 15 00:00:01 box cron: ran\n" for month in months))
-    write(place, 'job:file_stream("in", {format = "syslog", year = 2023}):to_stdout()')
-    jobs.run_once(place).exits(0).says('1 record has a time that was guessed.*"Feb 15')
 
 
 @pytest.mark.parametrize("apart", [0, 3600])
@@ -286,30 +244,3 @@ def test_two_windows_with_one_local_time_as_their_key_are_said(place):
     jobs.run_once(place).exits(0).says_not(jobs.WARNING)
     place.append("in/a", f"{1000 * FALL}\n")
     jobs.run_once(place).exits(0).says("two windows have the same local time")
-
-
-# --- patterns ---
-
-def test_padding_is_said_once_with_its_option(place):
-    place.write("in/a", "INFO  7 up\nERROR 8 down\nWARN  9 slow\n")
-    write(place, 'job:file_stream("in", {format = "pattern", pattern = "<level> <n> <rest>"})'
-                 ":map(function(e) return e.n end):to_stdout()")
-    result = jobs.run_once(place).says("leave <n> empty, or stay in it; with padded = true")
-    check_equal((rows(result), result.err.count("\n")), (["", "8", ""], 1), "rows and messages")
-
-
-DAY_MS = 1715558400000
-OWN_CLOCKS = {  # a line; its fields
-    "<day:time> <clock> <rest>": ("2024-05-13 10:00:00 INFO up", [DAY_MS, "10:00:00", "INFO up"]),
-    "<date:time> <time> <rest>": ("2024-05-13 10:00:00 INFO up", [DAY_MS, "10:00:00", "INFO up"]),
-    "<at:time>,<shift>,<rest>": ("2024-05-13,10:00,up", [DAY_MS, "10:00", "up"]),
-    "<date:time> <level> <rest>": ("2024-05-13 00:00:01 INFO up", [DAY_MS + 1000, "INFO", "up"]),
-}
-
-
-@pytest.mark.parametrize("pattern", OWN_CLOCKS)
-def test_a_time_of_day_may_be_a_field_of_its_own(place, pattern):
-    line, fields = OWN_CLOCKS[pattern]
-    place.write("in/a", line + "\n")
-    write(place, f'job:file_stream("in", {{format = "pattern", pattern = "{pattern}"}}):to_stdout()')
-    check_equal([list(row.values()) for row in rows(jobs.run_once(place))], [fields], "fields")

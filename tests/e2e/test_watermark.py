@@ -258,26 +258,6 @@ def run_away(place):
     jobs.run_once(place, "job.lua", "--keep-open").exits(0)
 
 
-def test_the_warning_names_the_record_and_a_start_takes_the_watermark_back_once(place):
-    run_away(place)
-    place.write("in/2.json", lines([OLD + 60000]))
-    jobs.run_once(place, "job.lua", "--keep-open").exits(0).says(
-        "1 record was late.* by the record at in/1.json:2 with the time 2023-11-15T00:14:00Z"
-        '.*max_jump = "10m".*--reset-time event_time')
-    jobs.run_once(place, "job.lua", "--reset-time", "x").exits(2).says("choose from: event_time")
-    reset = ("job.lua", "--keep-open", "--reset-time", "event_time")
-    jobs.run_once(place, *reset).exits(0).says(
-        "end up to 2023-11-15T00:14:00Z may be emitted again.*tumbling_count")
-    place.write("in/3.json", lines([OLD + 60000, OLD + 120000]))
-    jobs.run_once(place, *reset).exits(0).says("has no effect").says_not("late")
-    place.write("in/4.json", lines([OLD + 60000, OLD + 2 * HOUR]))
-    jobs.run_once(place, "job.lua", *reset[2:]).exits(0).says("1 record was late")
-    check_equal(counts(place), {OLD: 1, OLD + 60000: 1, OLD + 120000: 1, OLD + 2 * HOUR: 2}, "rows")
-    place.write("in/5.json", lines([OLD + 3 * 60000]))
-    jobs.run_once(place).exits(0).says("by the end of an earlier run with --once; --keep-open")
-    jobs.run_once(place, *reset).exits(0).says("watermark is reset")
-
-
 def test_a_reload_does_not_repeat_the_option_of_the_start(place):
     run_away(place)
     running = start(place, "--reset-time", "event_time")

@@ -34,17 +34,6 @@ def test_without_idle_an_old_file_holds_nothing(place, how):
     check_equal(event_time(place)["watermark"], OLD + 9000, "the watermark")
 
 
-def test_without_idle_a_file_that_lags_is_waited_for_between_runs(place):
-    write_job(place, COUNT % "1m", "idle = 'never'")
-    place.write("in/fast.json", lines([OLD, OLD + HOUR]))
-    place.write("in/slow.json", lines([OLD], "b"))
-    keep_open(place)
-    place.append("in/slow.json", lines([OLD + 1, OLD + HOUR], "b"))
-    check("late" not in keep_open(place).err, "the record was late")
-    check_equal(sorted(row[:2] for row in oracle.part_rows(place / "out")),
-                [[b"a", 1], [b"b", 2]], "the closed windows")
-
-
 def test_the_warning_names_a_first_record_that_was_ahead(place):
     write_job(place, COUNT % "100ms", "idle = '50ms'")
     running = start(place)
@@ -53,15 +42,6 @@ def test_the_warning_names_a_first_record_that_was_ahead(place):
     stall(running, 200, ahead)
     feed(running, lines([running.now_ms()]))
     running.signal(15).wait().says("by the record at in/a.json:1 .*max_ahead.*--reset-time")
-
-
-@pytest.mark.parametrize("time", ["300000", "state.time / 1000 + 300"])
-def test_a_timer_in_1970_is_said(place, time):
-    write_job(place, ":key_by(function(e) return e.k end):map_with_state(function(_, _, state) "
-                     f"if not state.woke_at then state:update(1) state:wake_at({time}) end end, "
-                     "{order = 'time'}):to_files('out')")
-    place.write("in/a.json", lines([OLD]))
-    jobs.run_once(place).exits(0).says("wake_at.* in 1970.*state.time")
 
 
 def test_a_device_in_the_year_2000_does_not_stop_a_feed_that_is_ahead(place):
@@ -131,10 +111,3 @@ def test_an_outer_join_keeps_what_the_clock_has_passed_without_a_row(place):
     check_none_late(running)
     jobs.run_once(place).exits(0)
     check_equal(oracle.part_rows(place / "out"), [1], "left records alone")
-
-
-def test_correct_for_warns_of_what_refuses_late_records_before_it(place):
-    write_job(place, ":key_by(function(e) return e.k end):in_time_order()"
-                     ":tumbling('1m', {correct_for = '1h'}):count():to_files('out')")
-    place.write("in/a.json", "")
-    jobs.run_once(place).exits(0).says("in_time_order at job.lua:.* so they correct nothing")

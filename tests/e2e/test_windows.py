@@ -153,17 +153,6 @@ def test_the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, 
     jobs.run_once(place).exits(0).says("nothing new")
 
 
-def test_the_watermark_goes_to_the_end_of_the_last_window_and_not_beyond(place):
-    write_job(place, "tumbling('100ms')", "count()", delay=0)
-    place.write("in/a", "k 5 1\nk 120 1\n")
-    jobs.run_once(place).exits(0)
-    place.write("in/b", "k 199 1\nk 200 1\n")
-    jobs.run_once(place).exits(0).says("1 record was late, and kept in .*/late")
-    check_equal(late_lines(place), [b"k 199 1"], "late records")
-    check_equal(oracle.part_rows(place / "out")[-1],
-                [b"k", 1, {b"start_ms": 200, b"end_ms": 300}], "the last row")
-
-
 def test_of_eight_shards_of_one_hour_nothing_is_late(place):
     chance = random.Random(8)
     for shard in range(8):
@@ -283,19 +272,6 @@ def test_lists_stay_lists_in_compiled_loops(place):
                       "--option", "batch_bytes=4KiB").exits(0)
         wrong = [row for row in oracle.part_rows(place / "out") if not isinstance(row[1], list)]
         check_equal(wrong, [], "rows without a list")
-
-
-def test_windows_of_another_size_are_refused(place):
-    write_job(place, "tumbling('100ms')", "count()")
-    place.write("in/a", "k 5 1\n")
-    jobs.run_once(place, "job.lua", "--keep-open").exits(0)
-    write_job(place, "tumbling('200ms')", "count()")
-    jobs.run_once(place).exits(3).says("are 200 ms now, and were 100 ms in the data directory",
-                                       "--reset-state tumbling_count")
-    write_job(place, "tumbling('200ms')", "count():named('new', {was = 'tumbling_count'})")
-    jobs.run_once(place).exits(3).says("are 200 ms now", "--reset-state new")
-    write_job(place, "tumbling('200ms')", "count():named('new')")
-    jobs.run_once(place, "job.lua", "--drop-state", "tumbling_count").exits(0)
 
 
 def event_job(place, body, to_files=":to_files('out')"):

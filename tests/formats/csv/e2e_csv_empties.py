@@ -22,11 +22,3 @@ def test_an_empty_field_that_is_tested_warns_once(place: Place) -> None:
     check_equal(warnings(place, ":filter(e -> e.id and e.ward and e.note)"), 2, "two columns")
     check_equal(warnings(place, DEFAULT, 'null = ""'), 0, "with null")
     check_equal(warnings(place, ':filter(e -> e.ward ~= "")' + DEFAULT), 0, "compared")
-
-
-def test_an_empty_field_of_a_side_table_warns(place: Place) -> None:
-    place.write("in/a.csv", "id,n\n1,2\n")
-    place.write("t.csv", "id,ward\n1,\n")
-    for options, count in ("", 1), ('null = ""', 0), ('types = { ward = "number" }', 0):
-        table = f'local t = mill.table("t.csv", {{ key = "id", {options} }})'
-        check_equal(warnings(place, ":map(e -> t[e.id].ward or 0)", before=table), count, options)

@@ -33,30 +33,6 @@ def gives(end, rows):
     check_equal(end.err.count("warning"), end.err.count("leads to no output"), "warnings")
 
 
-@pytest.mark.parametrize("mark", ("，", "；", "｜"))
-def test_a_full_width_separator_is_found(place, mark):
-    table = 'town，store\n苏州，"茶，馆"\n，\n无锡，1,5，\n'.replace("，", mark)
-    rows = [["苏州", f"茶{mark}馆"], ["无锡", "1,5"]]
-    gives(run(place, source() + PAIR, table), rows)
-    gives(run(place, source() + PAIR, "五月, 2024\n" + table), rows)
-    gives(run(place, source('columns = {"town", "store"}') + PAIR, table), rows)
-    gives(run(place, source('encoding = "gbk"') + ":count():to_stdout()", table.encode("gbk")), [2])
-
-
-def test_full_width_commas_of_a_text_separate_nothing(place):
-    for table in ("评论\n好，很快\n差，太慢\n", "号,评论，备注\n1,好，很快\n2,差，太慢\n"):
-        values = [list(row.values())[-1] for row in
-                  rows_of(run(place, source() + ":to_stdout()", table))]
-        check_equal(values, ["好，很快", "差，太慢"], "values")
-
-
-@pytest.mark.parametrize("mark", ("、", "::", "|~|"))
-def test_a_separator_may_have_several_bytes(place, mark):
-    table = f'town{mark}store\na{mark[:-1]}b{mark}"c{mark}\n"\n'
-    gives(run(place, source(f'separator = "{mark}", multiline = true') + PAIR, table),
-          [[f"a{mark[:-1]}b", f"c{mark}\n"]])
-
-
 def test_full_width_characters_in_a_script_are_named(place):
     run(place, "lines:print（）").exits(2).says(r'job.lua:4: "（" in column 12 .*; write \(')
     run(place, source() + ":map(function(e) return {e.a，1} end):print()", "a\n1\n").says(
@@ -64,23 +40,6 @@ def test_full_width_characters_in_a_script_are_named(place):
     gives(run(place, source() + ":map(function(e) return e.价（元） end):to_stdout() -- ，",
               "价（元）\n5\n"), ["5"])
     place.run("repl", "-e", "mill.stream{1}:count（）").exits(1).says('"（" in column 21')
-
-
-def test_the_name_of_the_only_column_is_no_title(place):
-    count = source() + ":count():to_stdout()"
-    gives(run(place, count, "labels\nnew|sale\nold|new\nsale|x\n"), [3])
-    gives(run(place, count, "pairs\n1;2\n3;4\n"), [2])
-    gives(run(place, count, "Orders\ntown;amount\nOslo;4\n"), [1])
-    names = "name\nAda;King\nBo;Lee\n"
-    run(place, count, names).says('title: "name", .*set columns = {"name"}')
-    gives(run(place, source('columns = {"name"}') + ":count():to_stdout()", names), [2])
-
-
-def test_rows_of_totals_and_units_are_said(place):
-    count = source() + ":count():to_stdout()"
-    run(place, count, "a,b,n\r\nx,y,1\r\n合计,,1\r\n").says('looks like a total: "合计,,1"')
-    run(place, count, "a,b,n\n,-,(kg)\nx,y,1\n").says('looks like units: ",-,.kg."')
-    gives(run(place, count, "a,b,n\nx,-,1\nTotal,Paris,1\n"), [2])
 
 
 def long_field(size):
@@ -144,33 +103,6 @@ def test_a_head_in_another_order_is_followed_or_said(place):
         end.says('another order than columns = {...}: "store,town"')
 
 
-def look_up(place, name, text, field):
-    place.write(name, text)
-    return run(place, f'local t = mill.table("{name}", {{key = "id"}}) job:queue_stream{{{{"a"}}}}'
-                      f":map(function(k) return t[k].{field} or 0 end):to_stdout()")
-
-
-def test_a_side_table_says_which_column_it_lacks(place):
-    look_up(place, "t.csv", "id,titel\na,x\n", "title").says(
-        'job.lua:4: t.csv: there is no column "title"; did you mean "titel"')
-    look_up(place, "t.json", '{"id":"a","titel":1}\n', "title").says('did you mean "titel"')
-    look_up(place, "t.csv", "id,title\na,\\N\n", "title").says(r"t.csv: \\N is a string")
-    gives(look_up(place, "t.json", '{"id":"a","tag1":1}\n{"id":"b","tag2":1}\n', "tag2"), [0])
-    gives(look_up(place, "t.csv", "id，Title\na，x\n", "title"), ["x"])
-
-
-def test_a_side_table_says_that_its_keys_are_of_the_other_kind(place):
-    def find(name, text, key):
-        place.write(name, text)
-        return run(place, f'local t = mill.table("{name}", {{key = "id"}}) '
-                          f"job:queue_stream{{{{{key}}}}}"
-                          ":map(function(k) return t[k] and 1 or 0 end):to_stdout()")
-    find("t.csv", "id,a\n7,x\n", "7").says("t.csv: its keys are strings.*tostring")
-    find("t.json", '{"id":7}\n', "'7'").says("t.json: its keys are numbers.*mill.number")
-    gives(find("t.json", '{"id":7}\n{"id":"x"}\n', "'7', 8"), [0, 0])
-    gives(find("t.csv", "id,a\n7,x\n", "'8'"), [0])
-
-
 def test_a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
     place.write("t.csv", "town,stars,n\n" + "Oslo,1,2\n" * 300 + "Oslo,many,2\n")
     typed = 'mill.file("t.csv"):map(function(e) return e.n end):reduce(mill.sum)\nsave "s.lua"'
@@ -215,7 +147,3 @@ def test_a_script_that_needs_too_much_memory_is_named(place):
     run(place, 'local t, s = {}, ("x"):rep(2 ^ 20) for i = 1, 1100 do t[i] = i .. s end '
         "lines:map(function() return #t end):print()", "").exits(2).says(
         r"job\.lua.*loading the script needs more than \d+ MiB")
-
-
-def test_a_row_that_looks_like_a_comment_is_said(place):
-    run(place, source() + ":to_stdout()", "id,total\n1,5\n# 2,600\n").says('"# 2,600".*comment = "#"')

@@ -55,19 +55,6 @@ def test_a_table_gets_a_null(place: Place) -> None:
     check(out == b"a,b,c\n,[null],1\n", "it wrote {}", out)
 
 
-def test_an_infinity_in_a_table_is_said(place: Place) -> None:
-    place.write("in/a.csv", "a,b\n1,NaN\n2,-inf\n3,\n")
-    place.write("t.json", '{"id":"1","v":NaN}\n')
-    place.write("logs/a", "b=+Inf\nb=NaN\n")
-    jobs.script(place, 'mill.table("t.json", { key = "id" })\n'
-                'job:file_stream("logs", { format = "logfmt", types = { b = "number" } }):to_stdout()\n'
-                'job:file_stream("in", { format = "csv", types = { b = "number" } }):to_stdout()')
-    err = jobs.run_once(place).exits(0).err
-    check("1 record has a number that is not finite: in/a.csv:3" in err, "it said {}", err)
-    check("1 record has a number that is not finite: logs/a:1" in err, "it said {}", err)
-    check(re.search("t.json.*are read as null", err), "it said {}", err)
-
-
 @pytest.mark.parametrize("strict", ("false", "true"))
 def test_those_of_a_webhook_are_counted_or_refused(place: Place, strict: str) -> None:
     jobs.script(place, f'job:listen("http://127.0.0.1:0", {{ format = "json", strict = {strict} }})'

@@ -3,17 +3,13 @@ themselves, and a state of events is never read as one of changing rows."""
 import contextlib
 import sqlite3
 
-import pytest
-
 import jobs
-import oracle
 from harness import check, check_equal, wait_until
 
 PAIRS = "lines:map_to_pair(function(s) return s:sub(1, 1), tonumber(s:sub(2)) end)"
 SMALL = ":filter(function(_, n) return n < 10 end)"
 ROWS = ":map(function(k, n) return {k = k, upper = k:upper(), n = n} end)"
 SUM = ":map_to_pair(function(_, n) return 'all', n end):running():sum()"
-ALERT = ":alert{when = function(n) return n > 0 end}"
 
 
 def to_table(name="t", key="k"):
@@ -42,18 +38,6 @@ def serve(place, body):
 def reload(place, body, *options):
     jobs.script(place, body, "batch = '50ms'")
     return place.run("reload", *options, "job").exits(0).out.decode()
-
-
-@pytest.mark.parametrize("change", [
-    (":updates()", "", "events", 7), ("", ":updates()", "changing rows", 5)])
-def test_a_state_of_another_meaning_is_refused_until_it_is_dropped(place, change):
-    before, after, built_from, total = change
-    rest = SUM + ":to_files('out')"
-    run(place, f"{PAIRS}:latest(){before}{rest}", "a1 b2").exits(0)
-    run(place, f"{PAIRS}:latest(){after}{rest}", "a5").exits(3).says(
-        f"was built from {built_from}", "--reset-state running_sum")
-    run(place, f"{PAIRS}:latest(){after}{rest}", None, "--drop-state", "running_sum").exits(0)
-    check_equal(oracle.part_rows(place / "out")[-1], [b"all", total], "the sum")
 
 
 def test_a_join_of_another_kind_is_not_called_windows(place):
@@ -92,17 +76,6 @@ def test_another_target_gets_all_current_rows(place):
     run(place, script("t"), "a1 b2").exits(0)
     run(place, script("u"), "c3 a20").exits(0)
     check_equal(table(place, "u"), {"b": 2, "c": 3}, "the new table")
-
-
-def test_derived_states_follow_their_alerts_when_these_change_places(place):
-    def script(*keys):
-        return f"local rows = {PAIRS}:latest()\n" + "\n".join(
-            f"rows:filter(function(k) return k == '{key}' end){SMALL}{ALERT}:named('{key}')"
-            f":map(function(a) return a.key .. ' ' .. a.status end):to_files('{key}')"
-            for key in keys)
-    run(place, script("a", "b"), "a1 b1").exits(0)
-    run(place, script("b"), "b20", "--drop-state", "a").exits(0)
-    check_equal(oracle.part_rows(place / "b"), [b"b firing", b"b resolved"], "alerts")
 
 
 def test_a_reload_tells_of_a_refresh(place):

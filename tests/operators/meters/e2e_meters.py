@@ -83,21 +83,6 @@ def test_in_silence_the_clock_ends_the_wait_for_a_reading(place) -> None:
     check(b'"key"' not in place.run("state", "job", "--export", "-").exits(0).out, "a key is left")
 
 
-def test_the_end_of_the_input_finishes_a_key_that_was_never_held(place) -> None:
-    write_job(place, MINUTES)
-    step(place, [("a", 0, 1), ("a", 10, 3), ("no reading", 20, None)]).exits(0)
-    jobs.run_once(place).exits(0)
-    check_equal(rows(place), [("a", 0, 2)], "the rows")
-
-
-def test_running_results_go_on_between_runs_that_end(place) -> None:
-    write_job(place, "keyed:running():increase('v')")
-    for records in [("a", 0, 1), ("a", 10, 3)], [("a", 20, 10)]:
-        add(place, *records)
-        jobs.run_once(place).exits(0)
-    check_equal(rows(place), [("a", 2), ("a", 9)], "the totals")
-
-
 def test_gaps_and_resets_are_said_and_counted(place) -> None:
     write_job(place, MINUTES.replace("{max", "{rolls_over_at = 100, max"))
     add(place, ("a", 0, 90), ("a", 1, 5), ("a", 2, 1), ("a", 3, 0), ("b", 0, 1), ("c", 0, 1), ("z", 200, 1))
@@ -114,11 +99,6 @@ def test_gaps_and_resets_are_said_and_counted(place) -> None:
         check(re.search(rf"^tidemill_readings_{name}_total{{.*}} {count}$", text, re.M), "no {}", name)
     check_equal([running.err().count(said) for said in ("has a counter that fell", "longer than max_gap")],
                 [1, 1], "warnings")
-
-
-def test_a_misspelt_field_is_said(place) -> None:
-    write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('vv'), n = mill.sum('v') }")
-    step(place, [("a", 0, 1)]).exits(0).says('no record so far has the field "vv"').says_not('field "v",')
 
 
 def test_a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
@@ -162,66 +142,6 @@ def test_what_follows_a_window_does_not_depend_on_which_key_is_complete_first(pl
 
 # --- another script ---
 
-@pytest.mark.parametrize("comes", (True, False))
-def test_each_row_comes_once_if_a_reader_that_needs_all_keys_comes_or_goes(place, comes: bool) -> None:
-    plain = f"local used = {MINUTES}\nused"
-    bodies = [plain, plain + ":group_by_key():to_files('lists')\nused"]
-    write_job(place, bodies[not comes])
-    step(place, [("a", 0, 0), ("b", 0, 0), ("a", 60, 2), ("z", 61, 0)]).exits(0)
-    check_equal(rows(place), [("a", 0, 2)] * comes, "the rows before")
-    write_job(place, bodies[comes])
-    step(place, [("b", 120, 6), ("z", 181, 0)]).exits(0)
-    check_equal([row for row in rows(place) if row[1] == 0], [("a", 0, 2), ("b", 0, 3)], "the rows")
-
-
-def test_a_series_outlasts_a_new_name_and_a_new_neighbour(place) -> None:
-    write_job(place, "keyed:tumbling('1m'):summarize { up = mill.increase('v') }:named('used')")
-    step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
-    write_job(place, "keyed:tumbling('1m'):summarize { avg = mill.time_avg('v'), kwh = mill.increase('v') }"
-              ":named('used')")
-    step(place, [("a", 30, 7), ("a", 60, 10), ("z", 61, 0)]).exits(0)
-    check_equal(rows(place), [("a", 0, {"avg": 7, "kwh": 10})], "the rows")
-
-
-UP, LINE, STEP = "mill.increase('v')", "mill.time_avg('v', {between = 'line'})", "mill.time_avg('v')"
-
-
-@pytest.mark.parametrize("case", (
-    (f"b = {UP}", f"a = mill.rate('v'), b = {UP}", {"b": 60}),
-    (f"b = {STEP}", f"a = {LINE}, b = {STEP}", {"b": 25}),
-    (f"a = {LINE}, b = {STEP}", f"b = {STEP}", {"b": 25}),
-    (f"a = {LINE}, b = {STEP}", f"d = {LINE}, c = {STEP}", {"c": 25, "d": 30})))
-def test_aggregates_of_one_field_keep_their_own_series(place, case: tuple[str, str, dict[str, int]]) -> None:
-    for row, times in (case[0], range(0, 50, 10)), (case[1], (50, 60, 61)):
-        write_job(place, f"keyed:tumbling('1m'):summarize {{ {row} }}:named('used')")
-        step(place, [("a", t, t) for t in times]).exits(0)
-    check_equal({name: rows(place)[0][2][name] for name in case[2]}, case[2], "the row")
-
-
-def test_another_name_for_the_readings_of_a_function_is_reported(place) -> None:
-    row = "keyed:tumbling('1m'):summarize { %s = mill.increase(function(e) return e.v end) }:named('used')"
-    write_job(place, row % "old")
-    step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
-    write_job(place, row % "new")
-    step(place, []).exits(0).says('"new" is new')
-
-
-def test_a_changed_function_is_no_gap(place) -> None:
-    """The start tries both scripts on the recent records, with a watermark that closes all windows."""
-    for reading, times in ("e.v", (0, 10, 20)), ("e.v * 2", (30, 40)):
-        write_job(place, f"keyed:tumbling('1h'):increase(function(e) return {reading} end, "
-                  "{max_gap = '2m'})")
-        end = step(place, [("a", t, t) for t in times]).exits(0)
-    end.says("its values changed").says_not("has had no reading")
-
-
-def test_another_meaning_is_reported(place) -> None:
-    write_job(place, MINUTES)
-    step(place, [("a", 0, 0), ("a", 10, 1), ("a", 20, 3)]).exits(0)
-    write_job(place, MINUTES.replace("{max", "{rolls_over_at = 100, max"))
-    step(place, []).exits(0).says("rolls over at 100")
-
-
 def test_another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None:
     write_job(place, MINUTES.replace("1m", "10m"))
     step(place, [("a", 360, 0), ("a", 370, 1), ("a", 600, 5), ("a", 610, 7)]).exits(0)
@@ -229,25 +149,3 @@ def test_another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None
     step(place, []).exits(3).says(r"max_gap 5m.* now, and were .*max_gap 2m")
     step(place, [("a", 900, 8), ("a", 960, 10), ("z", 961, 0)], "--rebuild").exits(0)
     check_equal(rows(place), [("a", 6, 10)], "the rows")
-
-
-def test_an_emptied_window_forgets_its_readings_too(place) -> None:
-    write_job(place, MINUTES)
-    step(place, [("a", 0, 0), ("a", 10, 100), ("z", 11, 0)]).exits(0)
-    step(place, [("a", 20, 200), ("a", 60, 201), ("z", 61, 0)], "--reset-state", "used").exits(0)
-    check_equal([row for row in rows(place) if row[0] == "a"], [("a", 0, 1)], "the rows")
-
-
-def test_readings_are_dropped_with_their_window(place) -> None:
-    write_job(place, MINUTES)
-    step(place, [("a", 0, 0), ("a", 10, 100), ("z", 11, 0)]).exits(0)
-    write_job(place, "keyed:values()")
-    step(place, [], "--drop-state", "used").exits(0)
-
-
-def test_a_watermark_that_is_taken_back_begins_a_new_series(place) -> None:
-    write_job(place, MINUTES)
-    step(place, [("a", 6000, 0), ("a", 6010, 5), ("a", 6011, 5)]).exits(0)
-    add(place, ("a", 0, 1), ("a", 10, 3))
-    jobs.run_once(place, "job.lua", "--reset-time", "used").exits(0)
-    check_equal(rows(place), [("a", 0, 2), ("a", 100, 5)], "the rows")

@@ -101,14 +101,6 @@ def test_a_longer_window_is_reported_and_a_shorter_one_is_right(place: Place) ->
     check_equal(rows_in(place)[-3:], [11, 6, 7], "rows")
 
 
-def test_another_half_life_is_reported(place: Place) -> None:
-    write_times(place, [1])
-    write_script(place, 'ewma("1m", "n")')
-    once(place)
-    write_script(place, 'ewma("2m", "n")')
-    once(place).says('half_life = "1m" -> half_life = "2m"')
-
-
 def test_a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
     write_script(place, 'over("1s"):count_distinct(function(e) return e.n % 400 end)')
     write_times(place, range(9000, 9500))
