@@ -38,13 +38,13 @@ class Received(Scenario):
     def records(self):
         return oracle.lines_of(self.input)
 
-    def start(self, *more, failpoint=None, log=True):
+    def start(self, *more, failpoint=None):
         reader, writer = os.pipe()
         fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)  # many small records, however fast it is
         real_start = self.place.start
         self.place.start = lambda *a, **k: real_start(*a, stdin=reader, **k)
         try:
-            running = super().start(*more, failpoint=failpoint, log=log)
+            running = super().start(*more, failpoint=failpoint)
         finally:
             del self.place.start
             os.close(reader)
@@ -110,9 +110,9 @@ class Printed(Received):
     """The same, from a program that the job starts."""
     script, name = JOBS / "program.lua", "program"
 
-    def start(self, *more, failpoint=None, log=True):
+    def start(self, *more, failpoint=None):
         self.place.write("given", self.given)
-        return Scenario.start(self, *more, failpoint=failpoint, log=log)
+        return Scenario.start(self, *more, failpoint=failpoint)
 
 
 class TornReceived(Received):
