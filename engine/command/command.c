@@ -492,8 +492,11 @@ static int launch_step(lua_State *L)
         push_failure(L, run, &e);
         return 2;
     }
-    lua_pushnumber(L, (double)run->runner.now->driver.last.time_ms);
-    lua_pushstring(L, ends[run->runner.ending.end]);
+    /* After a signal during the commit, the epoch ends as usual, and the job has not ended. */
+    const struct runner *r = &run->runner;
+    bool was_signalled = r->loop.was_signalled || (run->is_typed && r->ending.stop_wanted);
+    lua_pushnumber(L, (double)r->now->driver.last.time_ms);
+    lua_pushstring(L, ends[was_signalled ? RUNNER_STOPPED : r->ending.end]);
     push_failure(L, run, &run->stepped.refusal);
     return 4;
 }

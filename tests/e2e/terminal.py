@@ -15,13 +15,13 @@ ESCAPES = re.compile(r"\x1b\[[0-9;?]*[a-zA-Z@]")
 
 
 class Terminal:
-    def __init__(self, place, *arguments, columns=80, env=None):
+    def __init__(self, place, *arguments, columns=80, env=None, program=RELEASE):
         """Start tidemill in a terminal of its own."""
         self.keyboard, screen = pty.openpty()
         fcntl.ioctl(screen, termios.TIOCSWINSZ, struct.pack("HHHH", 24, columns, 0, 0))
         env = {"TERM": "xterm", "LANG": "C.UTF-8", "XDG_STATE_HOME": str(place / "state"),
                "HOME": str(place.folder), **(env or {})}
-        self.running = place.start("--ctty", RELEASE, *arguments, program="/usr/bin/setsid",
+        self.running = place.start("--ctty", program, *arguments, program="/usr/bin/setsid",
                                    env=env, stdin=screen, stdout=screen, stderr=screen)
         os.close(screen)
         self.raw = b""

@@ -3,10 +3,11 @@ import json
 import random
 import re
 import signal
+import time
 
 import pytest
 
-from harness import check, check_equal, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 from terminal import Terminal
 from test_space import small_disk
 
@@ -190,6 +191,18 @@ def test_ctrl_c_between_two_questions_stops_the_entry(place):
         t.type("for i = 1, 1e9 do print(-mill.stream { i }:first()) end\r").shows("\n-2\n")
         t.type("\x03").shows("error: stopped", "mill> ")
     check_equal(t.type("\x04").ends(), 0, "exit code")
+
+
+@pytest.mark.gate
+def test_ctrl_c_during_a_commit_stops_the_entry(place):
+    points = "commit_before_write:stop@1,commit_after_write:delay@1"
+    t = Terminal(place, "repl", program=DEBUG, env={"TIDEMILL_FAILPOINT": points}).shows("mill> ")
+    t.type("for i = 1, 1e9 do mill.stream { i }:first() end\r")
+    t.running.wait_until_frozen()
+    t.running.signal(signal.SIGINT)
+    time.sleep(0.3)  # until the job's next tick is due
+    t.running.signal(signal.SIGCONT)
+    check_equal(t.shows("error: stopped", "mill> ").type("\x04").ends(), 0, "exit code")
 
 
 SESSIONS = {
