@@ -59,6 +59,7 @@ static void end(struct launch *l)
     if (l->run != NULL) {
         if (l->run->runner.now != NULL) { /* it was opened */
             runner_close(&l->run->runner);
+            status_close(&l->run->status); /* ticks go on until the workers have stopped */
         }
         if (l->run->is_typed && !typed_call_notes_interrupts()) { /* libuv has reset the signal */
             typed_call_note_interrupts();
