@@ -111,25 +111,44 @@ static bool has_own_partitions(const struct watermark *w)
     return false;
 }
 
+/* Whether a stage has a result in a window that ends after from_ms, and not after to_ms. */
+static bool closes_between(const struct job *job, uint32_t stage, int64_t from_ms, int64_t to_ms)
+{
+    const struct graph_stage *s = &job->graph->stages[stage];
+    const struct window_shape *w = &s->window;
+    int64_t end_ms = window_open_from(w, window_scaled(w, to_ms));
+    if (end_ms <= window_open_from(w, window_scaled(w, from_ms))) {
+        return false;
+    }
+    /* Groups of changing rows are stored by their ends, and panes by their scaled starts. */
+    return s->reads_changes
+               ? silence_finds_entries(job, stage, from_ms + 1, window_time(w, end_ms) + 1)
+               : silence_finds_entries(job, stage, window_needed_from(w, window_scaled(w, from_ms)),
+                                       end_ms);
+}
+
 /* Return the time between from_ms and to_ms to which a stage needs the watermark to step.
  * @return WATERMARK_NONE: the stage needs no step */
 static int64_t find_end(const struct job *job, uint32_t stage, int64_t from_ms, int64_t to_ms)
 {
     const struct graph_stage *s = &job->graph->stages[stage];
-    const struct window_shape *w = &s->window;
-    if (!s->has_windows || w->kind == WINDOW_SESSION) {
+    if (!s->has_windows || s->window.kind == WINDOW_SESSION) {
         return silence_finds_entries(job, stage, from_ms, to_ms + 1) ? to_ms : WATERMARK_NONE;
     }
-    int64_t end_ms = window_open_from(w, window_scaled(w, to_ms));
-    if (end_ms <= window_open_from(w, window_scaled(w, from_ms))) {
+    if (!closes_between(job, stage, from_ms, to_ms)) {
         return WATERMARK_NONE;
     }
-    /* Groups of changing rows are stored by their ends, and panes by their scaled starts. */
-    bool closes = s->reads_changes
-                      ? silence_finds_entries(job, stage, from_ms + 1, window_time(w, end_ms) + 1)
-                      : silence_finds_entries(
-                            job, stage, window_needed_from(w, window_scaled(w, from_ms)), end_ms);
-    return closes ? window_time(w, end_ms) : WATERMARK_NONE;
+    /* The clock may have passed empty windows after the last result. They must stay open. */
+    int64_t end_ms = to_ms;
+    while (end_ms - from_ms > 1) {
+        int64_t middle_ms = from_ms + (end_ms - from_ms) / 2;
+        if (closes_between(job, stage, middle_ms, to_ms)) {
+            from_ms = middle_ms;
+        } else {
+            end_ms = middle_ms;
+        }
+    }
+    return end_ms;
 }
 
 /* Watermarks are sent before stages close by them. So the store tells whether the clock has reached

@@ -63,6 +63,41 @@ static void in_silence_a_window_of_changing_rows_closes_at_its_own_end(void **st
     assert_int_equal(times_in_force(&w->epochs->driver.commit.times, 0), 5000);
 }
 
+/* In one batch the clock passes many ends, as it does when an instance stalls.
+ * @return the watermark after the rows have come */
+static int64_t close_by_leap(struct exchange_world *w, const char *windows, const char *rows)
+{
+    OWNED char *steps = text_format("messages:event_time(function(v) return tonumber(v) end,"
+                                    " {unit = 'ms', idle = '1ms', max_delay = '1s'})"
+                                    ":key_by(function() return 'k' end)%s:values():to_stdout()",
+                                    windows);
+    w->options = "batch = '1m'";
+    kafka_world_send(w->kafka, "in", 0, "5001 5002 5035");
+    exchange_world_open(w, steps);
+    exchange_world_expect(w, rows);
+    return times_in_force(&w->epochs->driver.commit.times, 0);
+}
+
+static void a_leap_of_the_clock_moves_the_watermark_only_to_the_last_result(void **state)
+{
+    struct exchange_world *w = *state;
+    assert_int_equal(close_by_leap(w, ":tumbling('10ms'):count()", "2\n1\n"), 5040);
+    kafka_world_send(w->kafka, "in", 0, "5040");
+    exchange_world_expect(w, "1\n");
+}
+
+static void a_leap_of_the_clock_ends_at_the_last_sliding_window(void **state)
+{
+    const char *windows = ":sliding('20ms', '10ms'):count()";
+    assert_int_equal(close_by_leap(*state, windows, "2\n2\n1\n1\n"), 5050);
+}
+
+static void a_leap_of_the_clock_ends_at_the_last_window_of_changing_rows(void **state)
+{
+    const char *windows = ":latest():tumbling('10ms'):count():updates()";
+    assert_int_equal(close_by_leap(*state, windows, "1\n"), 5040);
+}
+
 /* Each shard of another instance reports a partition that has come to this time. */
 static void hear_report(struct exchange *x, int64_t time_ms)
 {
@@ -131,6 +166,9 @@ TEST_SUITE()
         TEST(a_quiet_partition_still_holds_the_watermark_after_it_has_moved),
         TEST(in_silence_the_watermark_steps_to_the_end_of_a_window),
         TEST(in_silence_a_window_of_changing_rows_closes_at_its_own_end),
+        TEST(a_leap_of_the_clock_moves_the_watermark_only_to_the_last_result),
+        TEST(a_leap_of_the_clock_ends_at_the_last_sliding_window),
+        TEST(a_leap_of_the_clock_ends_at_the_last_window_of_changing_rows),
         TEST(the_watermark_waits_while_a_backlog_holds_the_sources),
         TEST(a_backlog_holds_no_watermark_without_source_partitions),
     };
