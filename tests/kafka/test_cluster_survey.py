@@ -4,6 +4,7 @@ import json
 import re
 import signal
 import socket
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -11,10 +12,12 @@ import urllib.request
 import pytest
 
 import broker
+from client import Client
 from confluent_kafka import TopicPartition
 from fleet import Fleet
 from harness import WAIT_S, check, check_equal
 from instances import WORDS, Counting
+from proxy import METADATA, Proxy
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -134,20 +137,52 @@ def test_any_instance_answers_for_the_whole_cluster_or_names_a_silent_one(place)
     job.stop("a")
 
 
-def test_why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
+def start_two(fleet):
+    """Until a window has closed: before that, b may not know its partitions."""
+    for name in "ab":
+        fleet.start(name)
+    fleet.wait_for_shares("ab")
+    fleet.wait_until(lambda: any(row[0] == "counts" for row in fleet.results.rows),
+                     "a window closes")
+
+
+def wait_until_why_names_b(fleet):
     def why():
-        fleet.diary[1:] = [place.run("why", "--data", "a/data").out.decode()]
+        fleet.diary[1:] = [fleet.place.run("why", "--data", "a/data").out.decode()]
         return fleet.diary[1]
 
+    b = re.search(r"(\S+) has \d+ of 16", fleet.running["b"].err())[1]
+    wanted = (rf"{b} has 8 shards\nit takes no input: it is paused.*no window closes.*"
+              rf"-in-\d, on {b}, holds it back")
+    fleet.wait_until(lambda: re.search(wanted, why(), re.S), "why names b and its partition")
+
+
+def test_why_names_the_instance_of_a_cluster_that_holds_the_windows(place):
     with Fleet(place, broker.shared()) as fleet:
-        for name in "ab":
-            fleet.start(name)
-        fleet.wait_for_shares("ab")
-        b = re.search(r"(\S+) has \d+ of 16", fleet.running["b"].err())[1]
+        start_two(fleet)
         place.run("pause", "--data", "b/data").exits(0)
-        wanted = (rf"{b} has 8 shards\nit takes no input: it is paused.*no window closes.*"
-                  rf"-in-\d, on {b}, holds it back")
-        fleet.wait_until(lambda: re.search(wanted, why(), re.S), "why names b and its partition")
+        wait_until_why_names_b(fleet)
+
+
+def test_why_names_the_partition_of_an_instance_that_was_paused_while_brokers_were_slow(place):
+    def hold_metadata(link, kind, frame):
+        if kind == METADATA:
+            answers.wait(WAIT_S)
+        return frame
+
+    def is_unsure():
+        why = json.loads(place.run("why", "--json", "--data", "b/data").exits(0).out)
+        return why["event_times"][0]["holder"]["place"] == "waits"
+
+    answers = threading.Event()
+    with Proxy(broker.shared()) as proxy, Fleet(place, Client(proxy.address)) as fleet:
+        start_two(fleet)
+        proxy.on_request = hold_metadata
+        fleet.wait_until(is_unsure, "b cannot tell whether the topic has new partitions")
+        place.run("pause", "--data", "b/data").exits(0)
+        check(is_unsure(), "b has had an answer")
+        answers.set()
+        wait_until_why_names_b(fleet)
 
 
 @pytest.mark.slow

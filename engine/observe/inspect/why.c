@@ -18,25 +18,33 @@ static void pack_holder(const struct job *job, const struct watermark_partition 
     pack_number(into, "idle_ms", (double)p->now.idle_ms);
 }
 
-/* Return the slowest of the partitions that this instance reads itself; or NULL. */
-static const struct watermark_partition *find_own_holder(const struct watermark *w)
+/* Return the slowest of the partitions that this instance reads itself; or NULL.
+ *
+ * If brokers were slow in the last epoch, an entry of all shards stands for the partitions that a
+ * source may not know. A paused instance does not ask again, so it prefers a known partition. */
+static const struct watermark_partition *find_own_holder(const struct watermark *w, bool is_paused)
 {
-    const struct watermark_partition *slowest[SHARD_COUNT + 1];
-    uint32_t count = watermark_slowest(w, SHARD_COUNT + 1, slowest);
+    const struct watermark_partition *slowest[SHARD_COUNT + LIMIT_SOURCES_MAX + 1];
+    const struct watermark_partition *unknown = NULL;
+    uint32_t count = watermark_slowest(w, SHARD_COUNT + LIMIT_SOURCES_MAX + 1, slowest);
     for (uint32_t i = 0; i < count; i++) {
-        if (slowest[i]->source != WATERMARK_OTHER_SHARD) {
+        if (is_paused && slowest[i]->shards == SHARDS_ALL) {
+            unknown = slowest[i];
+        } else if (slowest[i]->source != WATERMARK_OTHER_SHARD) {
             return slowest[i];
         }
     }
-    return NULL;
+    return unknown;
 }
 
-static void pack_event(const struct job *job, uint32_t index, const struct watermark *w,
+static void pack_event(const struct runner *r, uint32_t index, const struct watermark *w,
                        struct buffer *into)
 {
+    const struct job *job = &r->now->job;
     const struct graph_event *g = &job->graph->events[index];
     const struct watermark_partition *holder = watermark_holder(w);
-    const struct watermark_partition *own = job->options.share != NULL ? find_own_holder(w) : NULL;
+    const struct watermark_partition *own =
+        job->options.share != NULL ? find_own_holder(w, r->is_paused) : NULL;
     pack_map(into, 4u + (holder != NULL) + (own != NULL) + STATS_BASIS_FIELDS);
     stats_pack_basis(job, w, into);
     pack_text(into, "event_time", job->graph->operators[g->operator_id].label);
@@ -76,6 +84,6 @@ void inspect_why(struct runner *r, struct buffer *into)
     pack_name(into, "event_times");
     pack_array(into, times->count);
     for (uint32_t i = 0; i < times->count; i++) {
-        pack_event(job, i, &times->marks[i], into);
+        pack_event(r, i, &times->marks[i], into);
     }
 }
