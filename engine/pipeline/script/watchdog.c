@@ -1,5 +1,6 @@
 #include "pipeline/script/watchdog.h"
 
+#include <lj_obj.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -22,6 +23,10 @@
 #define PAUSE_US ((int64_t)5 * POLL_MS * 1000)
 /* A C function that has not returned this long after its deadline is taken to be stuck. */
 #define STUCK_US ((int64_t)10 * 1000 * 1000)
+/* LuaJIT rewrites only those parts of its dispatch table whose bit in `dispatchmode` changes. From
+ * these values, setting and removing the hook rewrite all parts. */
+#define DISPATCH_NO_HOOKS  0x00
+#define DISPATCH_ALL_HOOKS 0xff
 
 static struct {
     pthread_mutex_t lock;
@@ -32,6 +37,7 @@ static struct {
     atomic_bool sleeps;                   /* the next call must wake the thread */
     lua_State *owner;                     /* has the profiler while no state is being stopped */
     _Atomic(struct watch *) stopping_one; /* the watch whose call is being stopped */
+    struct sigaction profiler;            /* LuaJIT's handler of SIGPROF */
     struct watch *watches;
     int64_t checked_us; /* time of the last check */
     watchdog_stuck_fn on_stuck;
@@ -124,6 +130,7 @@ static void disarm(struct watch *w)
         take_profiler_from(w->L);
         give_profiler_to(dog.owner);
         dog.stopping_one = NULL;
+        G(w->L)->dispatchmode = DISPATCH_ALL_HOOKS;
     }
     lua_sethook(w->L, NULL, 0, 0);
 }
@@ -196,9 +203,7 @@ static void note_place(lua_State *L, struct watch *w)
 static void stop(lua_State *L, lua_Debug *frame)
 {
     (void)frame;
-    /* Another thread has set the hook. Without the lock, arm64 may show the hook before its other
-     * writes. */
-    pthread_mutex_lock(&dog.lock);
+    pthread_mutex_lock(&dog.lock); /* to see all that the watchdog has written to the watch */
     struct watch *w = dog.stopping_one;
     pthread_mutex_unlock(&dog.lock);
     if (!watchdog_is_due(w)) {
@@ -217,6 +222,24 @@ static void stop(lua_State *L, lua_Debug *frame)
     luaL_error(L, "stopped");
 }
 
+static void set_hook(lua_State *L)
+{
+    lua_sethook(L, stop, LUA_MASKCALL | LUA_MASKRET | LUA_MASKCOUNT, 1);
+}
+
+/* While it compiles, LuaJIT changes its mask of hooks and its dispatch table without a lock. So
+ * only the thread of the call may set the hook. The code that this handler interrupts may still
+ * overwrite both, so each tick sets them again. */
+static void on_tick(int number)
+{
+    const struct watch *w = dog.stopping_one;
+    if (w != NULL && w->thread == thread_id()) {
+        G(w->L)->dispatchmode = DISPATCH_NO_HOOKS;
+        set_hook(w->L);
+        dog.profiler.sa_handler(number);
+    }
+}
+
 static void expire(struct watch *w, bool for_memory)
 {
     if (dog.stopping_one != NULL) {
@@ -231,9 +254,12 @@ static void expire(struct watch *w, bool for_memory)
     w->has_stopped = false;
     w->grace = (struct watch_grace){0};
     dog.stopping_one = w;
-    lua_sethook(w->L, stop, LUA_MASKCALL | LUA_MASKRET | LUA_MASKCOUNT, 1);
+#ifdef __SANITIZE_THREAD__
+    set_hook(w->L); /* ThreadSanitizer delays a signal until its thread calls the C library */
+#endif
     take_profiler_from(dog.owner);
     give_profiler_to(w->L);
+    sigaction(SIGPROF, &(struct sigaction){.sa_handler = on_tick, .sa_flags = SA_RESTART}, NULL);
 }
 
 /* Processor time of the thread that is inside the call. */
@@ -391,6 +417,7 @@ void watchdog_start(watchdog_stuck_fn on_stuck, void *context)
     dog.owner = luaL_newstate();
     check(dog.owner != NULL);
     give_profiler_to(dog.owner);
+    sigaction(SIGPROF, NULL, &dog.profiler);
     thread_start(&dog.thread, run, NULL);
     dog.running = true;
     pthread_mutex_unlock(&dog.lock);

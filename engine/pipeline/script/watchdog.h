@@ -8,10 +8,10 @@
  * WATCH_WAIT_FACTOR times the deadline by the monotonic clock, and at least WATCH_WAIT_MS.
  *
  * Stop: compiled loops do not check hooks, unless line profiling was on when they were compiled. So
- * line profiling is on in each watched state. The watchdog sets a hook and sends the profiler's
- * signal to the thread, and the loop ends. The hook stays, so a pcall in the script cannot catch
- * the error for good. The price is a check wherever the line changes in a trace, so generated code
- * is one line (docs/internals/compiler.md).
+ * line profiling is on in each watched state. The watchdog sends the profiler's signal to the
+ * thread, whose handler sets a hook, and the loop ends. The hook stays, so a pcall in the script
+ * cannot catch the error for good. The price is a check wherever the line changes in a trace, so
+ * generated code is one line (docs/internals/compiler.md).
  *
  * Memory: a call whose heap is over the limit is stopped in the same way (watchdog_hurry). But then
  * the epoch does not run again: the loop continues with the same record. So the call is stopped

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <lauxlib.h>
 
@@ -290,8 +291,7 @@ static void refuse_at(struct host *h, size_t bytes)
 
 static struct host *stopped_one; /* the host whose hook stop_now is; NULL: it has run */
 
-/* The watchdog writes the hook's function first, and its mask by reading and writing: a hook that
- * ends in between is marked as active for ever, and no other runs. */
+/* Waits until the watchdog's hook has replaced this one. Its signal ends the sleep. */
 static void stop_now(lua_State *L, lua_Debug *frame)
 {
     (void)frame;
@@ -301,6 +301,7 @@ static void stop_now(lua_State *L, lua_Debug *frame)
         h->lua.heap.over = true;
         watchdog_hurry(&h->watch);
         while (lua_gethookmask(L) == LUA_MASKCOUNT) {
+            usleep(1000);
         }
     }
 }

@@ -1,6 +1,7 @@
 /* Goal: a function that does not return is stopped within its deadline and 200 ms, compiled or not,
  * whatever it catches; several at once; and what moves, or gets no processor, is left alone.
  * Method: loops in states of their own, on threads of their own, with the time taken. */
+#include <lj_dispatch.h>
 #include <pthread.h>
 #include <signal.h>
 #include <string.h>
@@ -279,11 +280,6 @@ static int wait_for_expiry(lua_State *L)
     while (lua_gethookmask(L) == 0 && clock_elapsed_us() < until) {
     }
     assert_true(watch_expired(w));
-    /* LuaJIT shows the mask before the hook works. The watchdog holds its lock until then. */
-    struct watch other;
-    watchdog_add(&other, luaL_newstate(), w->control, 1);
-    watchdog_remove(&other);
-    lua_close(other.L);
     return 0;
 }
 
@@ -454,6 +450,53 @@ static void a_tick_may_come_while_a_state_is_forgiven(void **state)
     assert_false(watch_expired(&w->watch));
 }
 
+static void await_tick(lua_State *L)
+{
+    watchdog_hurry(lua_touserdata(L, lua_upvalueindex(1)));
+    while ((__atomic_load_n(&G(L)->hookmask, __ATOMIC_ACQUIRE) & HOOK_PROFILE) == 0) {
+        usleep(1000);
+    }
+}
+
+/* The next two do what LuaJIT does if the stop comes between its reading and its writing. */
+static int overwrite_mask(lua_State *L)
+{
+    uint8_t mask = G(L)->hookmask;
+    await_tick(L);
+    G(L)->hookmask = mask;
+    return 0;
+}
+
+static int overwrite_dispatch(lua_State *L)
+{
+    ASMFunction table[GG_LEN_DISP];
+    memcpy(table, L2GG(L)->dispatch, sizeof table);
+    await_tick(L);
+    memcpy(L2GG(L)->dispatch, table, sizeof table);
+    return 0;
+}
+
+static void is_stopped_after(struct watched *w, lua_CFunction overwrite)
+{
+    int64_t took = 0;
+    open_state(w, 60000);
+    lua_pushlightuserdata(w->L, &w->watch);
+    lua_pushcclosure(w->L, overwrite, 1);
+    lua_setglobal(w->L, "overwrite");
+    assert_int_equal(call(w, "jit.off() overwrite() for i = 1, 3e9 do end", &took), LUA_ERRRUN);
+    assert_true(w->watch.has_stopped);
+}
+
+static void a_call_is_stopped_although_luajit_overwrites_the_mask_of_hooks(void **state)
+{
+    is_stopped_after(*state, overwrite_mask);
+}
+
+static void a_call_is_stopped_although_luajit_overwrites_its_dispatch_table(void **state)
+{
+    is_stopped_after(*state, overwrite_dispatch);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 TEST_SUITE()
@@ -475,6 +518,8 @@ TEST_SUITE()
         CASE(a_call_behind_one_in_a_hurry_is_not_stopped),
         CASE(time_when_the_process_is_stopped_counts_for_no_call),
         CASE(a_tick_may_come_while_a_state_is_forgiven),
+        CASE(a_call_is_stopped_although_luajit_overwrites_the_mask_of_hooks),
+        CASE(a_call_is_stopped_although_luajit_overwrites_its_dispatch_table),
     };
     /* Its states compile, and what it measures is when the signal comes. */
     return UNDER_TSAN ? 0 : cmocka_run_group_tests(tests, job_group_begin, job_group_end);
