@@ -36,7 +36,9 @@ def pause_first(request, seconds=300):
 
 def fail_to_publish(place, job, text="a\n"):
     place.write("in/a", text)
-    check("unpublished" in job.try_advance(), "the output has not failed")
+    label, _, reason = job.try_advance().get("unpublished", "").partition(": ")
+    check(reason, "the output has not failed")
+    check(not reason.startswith(label), "the output is named twice: {}", reason)
 
 
 # --- outputs --------------------------------------------------------------------------------------
@@ -133,6 +135,21 @@ def test_an_advance_ends_the_pause_of_a_source(place, source):
         job.wait_for_text("again in 900")
         job.advance(ms=15 * MINUTE)
         check(job.advance(lines=1)["records"] > 0, "no record came")
+
+
+@pytest.mark.parametrize("source", ["http_stream", "poll_http"])
+def test_an_advance_does_not_shorten_a_pause_that_begins_after_it(place, source):
+    advanced = threading.Event()
+    with serve(lambda request: advanced.wait(WAIT_S) and pause_first(request, 900)) as server:
+        job = start(place, 'lines:to_files("out")', source=f'{source}{{url = "{server.url}"}}', batch="1d")
+        wait_until(lambda: server.requests, "the request comes")
+        job.advance(ms=HOUR)
+        advanced.set()
+        job.wait_for_text("again in 900")
+        for _ in range(14):
+            job.advance(ms=MINUTE)
+        job.stop()
+        check_equal(len(server.requests), 1, "requests")
 
 
 def test_advances_connect_a_socket_again(place):

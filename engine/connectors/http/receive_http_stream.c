@@ -238,6 +238,7 @@ static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const str
 {
     int status = s->response.status;
     s->has_had_events = s->has_had_events || (status / 100 == 2 && s->response.is_event_stream);
+    receive_thread_end_attempt(&s->thread);
     note_outage(s, e);
     if (is_over(s)) {
         log_warn("%s: the server has ended the stream with status 204; the job asks again only "

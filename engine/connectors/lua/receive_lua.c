@@ -167,6 +167,7 @@ static int answer_source(void *context, const char *name, struct slice given, st
 static bool bear_failure(struct receive_lua *s, struct error *e)
 {
     struct receiver *x = &s->thread.base;
+    receive_thread_end_attempt(&s->thread);
     outage_note(&x->source->outage, "%s", e->message);
     if (s->is_once && s->connector.is_hopeless) {
         error_prefix(e, "%s: ", x->name);

@@ -387,6 +387,7 @@ static int run_connections(struct receive_mqtt *m, struct error *e)
 static bool back_off(struct receive_mqtt *m, const struct error *e)
 {
     struct receiver *x = &m->thread.base;
+    receive_thread_end_attempt(&m->thread);
     outage_note(&x->source->outage, "%s", e->message);
     if (m->reported.code == 0 || strcmp(m->reported.message, e->message) != 0) {
         log_warn("%s: %s; the job keeps trying", x->name, e->message);

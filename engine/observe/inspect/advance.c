@@ -138,7 +138,8 @@ static void succeed(struct advance *a, const struct output_backlog *down)
     pack_boolean(&answer, a->runner->ending.end == RUNNER_FINISHED);
     if (down->label != NULL) {
         OWNED char *text = text_format("%.1000s: %s", down->label, down->reason);
-        pack_text(&answer, "unpublished", text);
+        pack_text(&answer, "unpublished",
+                  text_starts_with(down->reason, down->label) ? down->reason : text);
     }
     end(a, &answer, NULL);
 }

@@ -59,8 +59,14 @@ bool receive_thread_sleep(struct receive_thread *t, int64_t ms)
     return wait_ms(t, ms, false);
 }
 
-/* Skips during the attempt count too. A test may see the attempt, and advance before the thread is
- * here. */
+void receive_thread_end_attempt(struct receive_thread *t)
+{
+    LOCKED(&t->lock);
+    t->skipped_us = wait_clock_skipped_us();
+}
+
+/* Skips since skipped_us count too: a test may see a poll or a failure, and advance before the
+ * thread is here. */
 bool receive_thread_rest(struct receive_thread *t, int64_t ms)
 {
     LOCKED(&t->lock);

@@ -22,7 +22,7 @@ struct receive_thread {
     uint64_t commits;      /**< changes when there may be room in the log */
     int64_t rest_until_us; /**< by wait_clock_us; 0: the thread does not rest */
     int64_t woken_us;      /**< when its last rest ended, by clock_elapsed_us; 0: never */
-    int64_t skipped_us;    /**< wait_clock_skipped_us at that time */
+    int64_t skipped_us;    /**< wait_clock_skipped_us then, or when an attempt last failed */
     bool is_held;
     bool has_ended;
     struct error fault;   /**< with which the input has ended; code 0: no fault */
@@ -49,6 +49,8 @@ void receive_thread_deinit(struct receiver *x);
 bool receive_thread_wait_for_room(struct receive_thread *t);
 /** Wait in real time, within an attempt. */
 bool receive_thread_sleep(struct receive_thread *t, int64_t ms);
+/** Call this before a failure is reported: only later advances shorten the rest that follows. */
+void receive_thread_end_attempt(struct receive_thread *t);
 /** Wait for the next attempt or poll, by base/wait_clock.h. */
 bool receive_thread_rest(struct receive_thread *t, int64_t ms);
 /** Write bytes of the current connection to the log. */

@@ -135,6 +135,7 @@ static void *follow(void *context)
         if (rc == MILL_ESTOPPED || f->has_ended) {
             break;
         }
+        receive_thread_end_attempt(&f->thread);
         outage_note(&pg_source(f)->outage, "%s", e.message);
         error_prefix(&e, "%s: ", f->thread.base.name);
         if (ends_job(f, rc)) {
