@@ -30,6 +30,10 @@ WRONG = {
     f"{COPY}{BATCH}-- restart\n-- expect\n": "rows differ",
     f"{COPY}{BATCH}-- restart\n-- expect 2\n": "there is no output 2",
     f"lines:map(s -> s + 1):to_stdout()\n{BATCH}-- restart\n": "dead letters differ",
+    f"{COPY}{BATCH}-- says\n": "-- says needs the text",
+    f"{COPY}-- file lines/a\na\n-- expect\n": "nothing reads this file",
+    f"{COPY}-- file lines/a\n-- run\n-- append lines/a\nb\n-- expect\n": "nothing reads this file",
+    f"{COPY}-- state 1\n-- restart\n{BATCH}": "the states are stored by the first -- batch",
     REFUSED: "--drop-state",
     f"{REFUSED}-- error\nexit code 1\n": "no message contains",
     f"{REFUSED}-- error\n{BATCH}": "the job does not run",
@@ -48,6 +52,11 @@ def test_wrong_cases_fail_and_leave_nothing_behind(place):
     for (text, wanted), said in zip(WRONG.items(), out.split("not ok: ")[1:]):
         check(wanted in said, "{}gives {}", text, said)
     check_equal(sorted(path.name for path in place.folder.iterdir()), [".run", "a.case", "b.case"], "files")
+
+
+def test_rows_that_are_never_compared_get_a_warning(place):
+    place.write("a.case", f'== a\n{COPY}{BATCH}--expect\n"b"\n== b\nerror("x")\n-- expect\n1\n-- error\nx\n')
+    place.run("test", "a.case").exits(0).says("a.case:5: .* write -- expect", "a.case:9: .* not compared")
 
 
 def test_restarts_lose_variables_unless_the_case_is_exempt(place):

@@ -67,6 +67,8 @@ local function fail(case, format, ...)
    error(("%s:%d: " .. format):format(case.path, case.line, ...), 0)
 end
 
+local function warn(path, line, text) engine.log("warn", ("%s:%d: %s"):format(path, line, text)) end
+
 --- Cut a file into cases.
 ---@return table? list of {path=, line=, name=, script=, sections=}
 ---@return string? err
@@ -75,6 +77,8 @@ function M.parse(path, text)
    for line in (text .. "\n"):gmatch("([^\n]*)\n") do
       number = number + 1
       local name, head = line:match("^==%s*(.+)$"), line:match("^%-%- (.+)$")
+      local tight = line:match("^%-%-(expect)%f[%s%z]") or line:match("^%-%-(batch)%s*$")
+      if tight then warn(path, number, "this line begins no section; write -- " .. tight) end
       if name then
          case = { path = path, line = number, name = name, script = {}, sections = {} }
          list[#list + 1] = case
@@ -339,11 +343,43 @@ local function first_words(case)
    return has
 end
 
+--- Refuse sections that would have no effect where they stand.
+local function check_order(case, has)
+   local has_batch, unread = false, nil
+   for _, section in ipairs(case.sections) do
+      local word = section.head:match("^%S*")
+      if section.head == "says" and #section == 0 then
+         fail(case, "line %d: -- says needs the text of a message", section.line)
+      elseif STARTS[word] and has.state and not has_batch then
+         fail(case, "line %d: the states are stored by the first -- batch, so put one before this",
+            section.line)
+      elseif word == "expect" and unread then
+         fail(case, "line %d: nothing reads this file before -- expect; add -- run or -- batch",
+            unread.line)
+      end
+      has_batch = has_batch or word == "batch"
+      if word == "file" or word == "append" then unread = section end
+      if word == "batch" or STARTS[word] then unread = nil end
+   end
+end
+
+--- Check the error of a script that does not load.
+local function check_load_error(case, outline, err)
+   if not outline.error then return err end
+   for _, section in ipairs(outline.steps) do
+      if read_expect(section.head) and #section > 0 then
+         warn(case.path, section.line, "these rows are not compared: the script fails as it loads")
+      end
+   end
+   return check_error(outline.error, err)
+end
+
 --- Take out the sections that apply to the whole case.
 ---@return table {has = set of the sections' first words, first = its script, steps = the other
 --- sections, error =, keep_open =, is_exempt =}
 local function outline_of(case)
    local has = first_words(case)
+   check_order(case, has)
    local first = { script = table.concat(case.script, "\n"), options = "" }
    local outline = { has = has, first = first, steps = {} }
    local latest = first
@@ -381,8 +417,7 @@ local function run_in(root, case, outline, settings, tester)
    local ok, launch, plan, spec
    if not outline.has.run then
       ok, launch, plan, spec = pcall(prepare, outline.first, settings.workers)
-      if not ok and outline.error then return check_error(outline.error, tostring(launch)) end
-      if not ok then return tostring(launch) end
+      if not ok then return check_load_error(case, outline, tostring(launch)) end
       give_states(case, launch, plan, tester)
    end
    local steps = steps_of(case, plan, outline)
