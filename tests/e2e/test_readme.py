@@ -31,7 +31,8 @@ def paste(place, text, seconds):
 
 def check_the_sums_were_kept(place):
     """200 before the reload and 150 after it are above the new limit, and below the old one."""
-    folder = place / "clone/build/cards"
+    folder, = place.folder.glob("tmp.*")
+    assert "warning" not in (folder / "cards.log").read_text()
     place.append(folder / "payments/1.json", '{"time":"2026-03-01T11:30:00Z","card":"cho","amount":150}\n')
     place.run("run", "--once", "cards.lua", cwd=folder).exits(0)
     rows = "".join(part.read_text() for part in sorted(folder.glob("suspects/part-*")))
