@@ -34,5 +34,6 @@ def pytest_configure(config):
         signal.signal(number, signal.default_int_handler)
     for name in "MAKEFLAGS", "MAKELEVEL":  # a test's own call of make stands alone
         os.environ.pop(name, None)
+    config.option.maxworkerrestart = "0"  # with groups, xdist would wait for ever after a restart
     if config.option.dist == "load":
         config.option.dist = "loadgroup"

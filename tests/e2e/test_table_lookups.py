@@ -203,6 +203,7 @@ def test_the_first_column_of_a_query_is_the_key_of_pairs(place: Place) -> None:
     end.says("7\t0\t2\n(.*)x\t1\n")
 
 
+@pytest.mark.uncounted
 def test_lookups_are_compiled(place: Place) -> None:
     rows = [{"a": "x", "b": "y", "n": 5, "net": "10.0.0.0/8"}]
     made = ", ".join(table(place, "csv", rows, options) for options in

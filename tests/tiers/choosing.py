@@ -114,3 +114,10 @@ def pytest_collection_modifyitems(config, items):
             item.add_marker(pytest.mark.timeout(DEADLINE_SLOW_S if is_long else DEADLINE_S, "signal"))
     items.sort(key=lambda item: not (item.get_closest_marker("long")
                                      or item.get_closest_marker("xdist_group")))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_logreport(report):
+    """xdist appends a test's group to its id, which neither --last-failed nor a user could find."""
+    if hasattr(report, "node"):  # in the main process
+        report.nodeid = re.sub(r"@\w+$", "", report.nodeid)

@@ -64,6 +64,7 @@ def test_a_pool_builds_once_adds_up_counts_and_names_skips(place):
 @pytest.mark.needs("asan", "units_x")
 def test_program(run_tests): run_tests("printf", "skip no root\\\\n# 7 passed, 0 failed\\\\n")
 def test_skipped(): raise harness.Skip("no Java")
+@pytest.mark.xdist_group("one")
 def test_wrong(): harness.check(False, "other rows")
 @pytest.mark.xdist_group("one")
 @pytest.mark.parametrize("n", range(6))
@@ -73,6 +74,12 @@ def test_together(n, worker_id): open(worker_id, "w")
     assert all(text in said for text in ("no root", "no Java", "other rows", "  build asan\n", "  some\n"))
     assert (place / "built").read_text().count("--preset asan -DTIDEMILL_WANTED=units_x") == 1
     assert len(list(place.folder.glob("gw*"))) == 1
+    assert '::test_wrong"' in (place / "build/pytest/cache/v/cache/lastfailed").read_text()
+
+
+def test_a_worker_that_dies_ends_the_run(place):
+    tests = 'import os\n@pytest.mark.parametrize("n", range(40))\ndef test_it(n): n != 5 or os._exit(1)'
+    assert run(place, tests, "-n1", code=1).endswith("\n5 passed, 1 failed\n")
 
 
 @pytest.mark.parametrize("pool, cmake", [

@@ -166,6 +166,7 @@ def test_a_table_that_is_twice_in_a_state_for_two_calls_becomes_two(place):
     check_equal(rows_of(place)[2][1:3], [{"n": 0}, {"n": 2}], "the two members")
 
 
+@pytest.mark.uncounted
 def test_a_long_list_of_picked_fields_is_not_read_again_for_each_record(place):
     """Reading it for each record would take many minutes."""
     place.write("in/a.json", "".join(f'{{"id":{i},"t":{i},"k":1,"x":1.0}}\n' for i in range(60000)))
