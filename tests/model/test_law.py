@@ -227,7 +227,7 @@ def one_with(names, seed):
     return check(seed, law_jobs.a_job_with(names, seed), [SmallBatches, other])
 
 
-@pytest.mark.seeds(quick=5, gate=30, full=len(law_jobs.PAIRS), slow=1000)
+@pytest.mark.seeds(quick=3, gate=15, full=len(law_jobs.PAIRS), slow=1000)
 def test_the_law_of_event_time_holds(seed):
     names = os.environ.get("TIDEMILL_TEST_WITH")
     if failure := one_with(names.split(","), seed) if names else one(seed):

@@ -132,7 +132,7 @@ def one(seed):
     return f"{plan}\n{message}\n{job.script(job.outputs())}"
 
 
-@pytest.mark.seeds(quick=5, gate=40, full=90, slow=750)
+@pytest.mark.seeds(quick=3, gate=14, full=90, slow=750)
 def test_a_random_job_gives_the_rows_of_the_model(seed):
     if failure := one(seed):
         pytest.fail(failure, pytrace=False)

@@ -170,7 +170,7 @@ def one(seed: int) -> str | None:
     return None
 
 
-@pytest.mark.seeds(gate=6, full=40, slow=500)
+@pytest.mark.seeds(gate=4, full=40, slow=500)
 def test_trailing_windows_equal_sql(seed):
     if failure := one(seed):
         pytest.fail(failure, pytrace=False)

@@ -13,6 +13,7 @@ local declared = require "tidemill.tools.declared"
 local half = require "half"
 
 local folder, only = arg[1], arg[2]
+local share, shares = only:match("^(%d+)/(%d+)$")
 local PROGRAM = os.getenv("TIDEMILL") or "build/tidemill"
 
 local TIME = ":event_time(function() return 1000 end)"
@@ -248,10 +249,10 @@ local function run_all()
 end
 
 local function try_all(steps)
-   for _, first in ipairs(steps) do
-      for _, second in ipairs(first.is == "output" and {} or steps) do
+   for i, first in ipairs(steps) do
+      for j, second in ipairs(first.is == "output" and {} or steps) do
          local is_chosen = only == "" or first.method == only or second.method == only
-            or first.name == only
+            or first.name == only or share and (i + j - share) % shares == 0
          if is_chosen and second.is ~= "source" and second.is ~= "first" then try(first, second) end
       end
    end

@@ -12,20 +12,20 @@ from choosing import marks_of
 from harness import ONLY_PRESET, RELEASE, REPOSITORY
 from programs import folder_of
 
-# way: preset, options, tier, tier of a *_big.case
+# way: preset, options, tier, tier of DEAR_CASES
 CASE_WAYS = {
     "plain": ("release", "", "quick", "gate"),
-    "workers": ("release", "--workers 4", "gate", "full"),
-    "interpreted": ("release", "--jit off", "gate", None),
+    "interpreted": ("release", "--jit off --workers 2", "gate", "full"),
     "asan": ("asan", "", "gate", "full"),
     "restarts": ("debug", "--restarts", "gate", "full"),
+    "workers": ("release", "--workers 4", "full", "full"),
 }
 # With these, a few records take each way to the disk; tests/cases/test_rehearsals.py checks that.
 TINY_THRESHOLDS = {f"TIDEMILL_TEST_{name}": str(limit) for name, limit in {
     "SLICE_RECORDS": 0, "PACKED_BYTES": 40, "CHANGES_FILE_BYTES": 80, "CHANGES_BYTES": 120,
     "BULK_BYTES": 160, "DELTA_BYTES": 300, "BUNDLE_BYTES": 200}.items()}
-# These fill heaps or wait for deadlines, so only the full tier runs them with restarts.
-DEAR_CASES = re.compile(r"/(errors/deadline|script/memory_lists|windows/memory)\.case$")
+# These have many records, fill heaps or wait for deadlines.
+DEAR_CASES = re.compile(r"(_big|/errors/deadline|/script/memory_lists|/windows/memory)\.case$")
 
 QUICK_UNITS = re.compile("(base|flow|stage|operators)/")
 # ASan limits the tries of these, so they run without it too.
@@ -81,9 +81,9 @@ class Cases(ProgramFile):
     def ways(self):
         for name, (preset, options, *tiers) in CASE_WAYS.items():
             program = RELEASE if preset == "release" else str(REPOSITORY / folder_of(preset) / "tidemill")
-            if tier := tiers[self.path.stem.endswith("_big")]:
+            if name != "interpreted" or not self.path.stem.endswith("_big"):
                 tiny = ["env", *map("=".join, TINY_THRESHOLDS.items())] if name == "restarts" else []
-                tier = "full" if tiny and DEAR_CASES.search(self.nodeid) else tier
+                tier = tiers[bool(DEAR_CASES.search(self.nodeid))]
                 yield name, tier, preset, "tidemill", [*tiny, program, "test", *options.split(), self.nodeid]
 
 

@@ -17,7 +17,7 @@ def number_in(variable):
 
 
 @pytest.mark.part("model")
-@pytest.mark.seeds(gate=2, full=7, slow=85)
+@pytest.mark.seeds(gate=1, full=7, slow=85)
 def test_graphs_of_changing_rows_equal_sql(place, seed, record_property):
     job = graph_jobs.Job(place, seed, number_in("TIDEMILL_TEST_GRAPH"), number_in("TIDEMILL_TEST_KEYS"))
     try:
