@@ -27,6 +27,18 @@ class Printing(Job):
 
 class FormerMeanings(Printing):
     name = "former_meanings"
+    counts_again = False
+
+    def resume(self, archive):
+        super().resume(archive)
+        self.counts_again = archive.parent.name.startswith("0.3.0")
+
+    def check(self):
+        """A job that a later release began has the true sums."""
+        if self.counts_again:
+            return super().check()
+        check_equal([self.newest("total"), self.newest("day")], [sum_of(range(events.PORTIONS))] * 2, "sums")
+        return self.check_no_dead_letters()
 
     def newest(self, name):
         rows = map(json.loads, (self.place / "stdout").read_text().splitlines())
