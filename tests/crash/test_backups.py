@@ -33,6 +33,8 @@ def backed_up(place):
     return scenario
 
 
+@pytest.mark.gate("backup_after_rename_kill_1", "backup_before_rename_kill_1",
+                  "backup_while_removing_kill_1", "backup_write_kill_1")
 @pytest.mark.parametrize("failpoint", [f"{name}:{how}@1" for name in MAKING for how in ("kill", "enospc")
                                        if SLOW or how == "kill"])
 def test_a_backup_that_fails_leaves_a_whole_one(place, failpoint):
@@ -45,6 +47,7 @@ def test_a_backup_that_fails_leaves_a_whole_one(place, failpoint):
     scenario.check()
 
 
+@pytest.mark.gate("restore_after_move_kill_9", "restore_before_decision_kill_1")
 @pytest.mark.parametrize("failpoint", [
     *(f"restore_after_move:kill@{hit}" for hit in (range(1, 12) if SLOW else (2, 9))),
     "backup_write:enospc@3", "restore_before_decision:kill@1",
@@ -132,6 +135,7 @@ def damage_and_judge(place, make, count=None):
 SMALL = [WithChanges, Unpublished, UnpublishedRows, Unread, UnpublishedParts]
 
 
+@pytest.mark.gate("Unpublished", "UnpublishedParts", "UnpublishedRows")
 @pytest.mark.parametrize("make", SMALL)
 def test_a_job_that_is_called_sound_goes_on_rightly(place, make):
     damage_and_judge(place, make, 3)

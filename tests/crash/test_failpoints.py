@@ -97,6 +97,12 @@ def kill_and_check(case, place, hit, **options):
     scenario.check()
 
 
+# The gate has each failpoint once, and each job once.
+IN_GATE = [*FIRST_CASES, *(Case(scenario, names[0]) for scenario, names in TABLE.items())]
+
+
+@pytest.mark.quick("commit_after_write_of_Totals", "commit_before_write_of_Totals")
+@pytest.mark.gate(*(str(case).replace(" ", "_") for case in IN_GATE))
 @pytest.mark.parametrize("case", CASES)
 def test_a_kill_at_the_first_hit_loses_and_doubles_nothing(place, case):
     kill_and_check(case, place, 1)

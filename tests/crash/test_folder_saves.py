@@ -12,6 +12,8 @@ return job
 """
 
 
+@pytest.mark.gate("folder_after_end")
+@pytest.mark.real_time
 @pytest.mark.parametrize("failpoint", ["folder_after_end"])
 def test_a_save_just_after_the_end_of_a_job_starts_it_again(place, failpoint):
     place.write("jobs/a.lua", SCRIPT.format("first"))

@@ -68,6 +68,7 @@ def release(place, version):
     os.replace(place / "link", place / "current")
 
 
+@pytest.mark.gate("commit_after_write")
 @pytest.mark.parametrize("failpoint", AROUND_THE_COMMIT)
 def test_a_first_batch_and_the_link_to_its_script_are_one_commit(place, failpoint):
     release(place, "one")

@@ -52,6 +52,7 @@ class LongSteps(Patterns):
         return b"k %s %s %d" % (time, number, value)
 
 
+@pytest.mark.gate("redo_after_part")
 @pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
 def test_a_kill_loses_and_doubles_no_record_of_a_long_step(place, failpoint):
     scenario = LongSteps(place, workers=2)

@@ -28,6 +28,7 @@ class Lookups(Scenario):
                     [f"{line} {NAMES.get(line.split()[0], '-')}" for line in lines], "the rows")
 
 
+@pytest.mark.gate("redo_before_apply")
 @pytest.mark.parametrize("failpoint", (
     "commit_before_write", "commit_after_write", "redo_after_part", "redo_before_apply"))
 def test_a_kill_loses_no_record_of_a_lookup(place, failpoint):

@@ -15,6 +15,7 @@ class Forgetting(Totals):
             self.add_file()
 
 
+@pytest.mark.gate("past_after_copy_kill_1", "past_after_drop_kill_1", "past_write_kill_6")
 @pytest.mark.parametrize("failpoint", [
     "past_write:kill@6", "past_after_copy:kill@1", "past_after_copy:kill@3",
     "past_after_drop:kill@1", "commit_before_write:kill@5", "commit_after_write:kill@4",

@@ -52,6 +52,8 @@ def finish(job, mistake):
     check_equal((job.data / "swap").exists(), False, "whether the takeover has left its folder")
 
 
+@pytest.mark.gate("rebuild_after_graft", "rebuild_after_note", "rebuild_between_letters",
+                  "swap_before_decision")
 @pytest.mark.parametrize("failpoint", [*DECIDED, *UNDECIDED])
 def test_a_killed_rebuild_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
     """The edit repairs some letters, and causes others."""

@@ -37,6 +37,9 @@ def finish(job, since, is_repaired):
     job.check_past()
 
 
+@pytest.mark.gate("file_output_after_sync", "repair_after_merge", "repair_after_removal",
+                  "repair_while_held", "swap_after_decision", "swap_after_take", "swap_before_end",
+                  "swap_between_stores")
 @pytest.mark.parametrize("failpoint", [*DECIDED, *UNDECIDED])
 def test_a_killed_repair_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
     job, since = spoil(place)
@@ -46,6 +49,8 @@ def test_a_killed_repair_of_a_stopped_job_is_whole_or_nothing(place, failpoint):
     finish(job, since, failpoint in DECIDED)
 
 
+@pytest.mark.gate("repair_after_hold")
+@pytest.mark.real_time
 @pytest.mark.parametrize("failpoint", [
     "repair_after_hold", "swap_between_stores", "swap_before_decision", *DECIDED])
 def test_a_job_that_is_killed_in_a_takeover_is_repaired_whole_or_not(place, failpoint):
@@ -66,6 +71,7 @@ def test_a_stored_script_is_found_after_a_kill_between_the_stores(place):
     finish(job, since, False)
 
 
+@pytest.mark.gate("swap_going_back")
 @pytest.mark.parametrize("failpoint", ["swap_going_back"])
 def test_a_kill_while_a_takeover_is_taken_back_does_no_harm(place, failpoint):
     job, since = spoil(place)

@@ -10,6 +10,7 @@ FAILPOINTS = ("commit_before_write", "commit_after_write", "file_output_before_r
               "file_output_after_rename", "retry_before_removal", "retry_after_removal")
 
 
+@pytest.mark.gate("file_output_before_rename", "retry_after_removal", "retry_before_removal")
 @pytest.mark.parametrize("failpoint", FAILPOINTS)
 def test_a_killed_retry_feeds_each_letter_once(place, failpoint):
     retrying.save(place, retrying.PLACES)

@@ -167,6 +167,8 @@ def test_a_script_waits_until_the_store_is_open_again(place):
 
 # --- what peers send ------------------------------------------------------------------------------
 
+@pytest.mark.gate("handover_after_marks", "handover_after_open", "handover_before_close")
+@pytest.mark.real_time
 @pytest.mark.parametrize("name", HANDOVER)
 def test_what_a_client_sent_counts_once_when_the_next_script_is_killed(place, name):
     environment = {"TIDEMILL_FAILPOINT": f"{name}:kill@1"}

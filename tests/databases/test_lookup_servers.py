@@ -76,6 +76,7 @@ def test_lookup_takes_keys_of_the_usual_types_of_postgres(place):
         asker.gives(asking(target, f"SELECT n FROM t WHERE {column} = $1"), *cases)
 
 
+@pytest.mark.gate
 def test_lookup_asks_postgres_in_one_statement_that_uses_the_index(place):
     target = Postgres(place)
     target.sql("CREATE TABLE t AS SELECT 'k' || n AS k, n FROM generate_series(1, 50000) n;"
@@ -169,6 +170,7 @@ def test_lookup_reads_what_to_redis_has_written(place):
                     *pairs[:3 if name == "zset" else None], ("d", None))
 
 
+@pytest.mark.gate
 def test_lookup_reads_the_hashes_of_redis_and_names_a_wrong_type(place):
     target, asker = Redis(place), Asker(place)
     target.client.hset("u:a", mapping={"age": "7", "zip": "01234", "tags": '["x"]'})

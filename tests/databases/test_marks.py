@@ -52,6 +52,7 @@ def test_a_restore_lets_the_next_start_send_rows_again(place, kind):
     job.once().exits(3).says("it has lost data")  # it counted once
 
 
+@pytest.mark.gate("Postgres")
 @pytest.mark.parametrize("kind", SERVERS)
 def test_a_password_is_checked_at_the_start_and_kept_nowhere(place, kind):
     target, word = kind(place), "s3s@me/%41:x"

@@ -111,6 +111,7 @@ def run_connector(place, target, code):
     return Job(place, QUERYING % (address, code, target.place())).once("--allow", "net")
 
 
+@pytest.mark.gate("Postgres")
 @pytest.mark.parametrize("kind", SQL)
 def test_a_connector_in_lua_binds_values_and_reads_them_back(place, kind):
     target = kind(place)

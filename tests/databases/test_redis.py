@@ -46,6 +46,7 @@ def test_a_full_redis_is_waited_for_and_one_without_appendonly_gets_a_warning(pl
         job.check_log(target)
 
 
+@pytest.mark.gate
 def test_a_score_may_have_more_than_53_bits(place):
     target = Redis(place)
     Job(place, "keyed():" + target.to('type = "zset"')).pairs(("a", 2**60)).once().exits(0)

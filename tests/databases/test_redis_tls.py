@@ -2,6 +2,8 @@
 import json
 import shutil
 
+import pytest
+
 import servers
 from certificates import DATE, Authority, Certificate, x509
 from harness import check_equal
@@ -61,6 +63,7 @@ def test_tls_carries_rows_to_redis_through_kills_and_a_renewal(place):
         job.check_log(target)
 
 
+@pytest.mark.gate
 def test_tls_carries_a_lookup_with_a_large_answer_from_redis(place):
     Authority(place)
     with Server(place) as server:

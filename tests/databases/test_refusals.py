@@ -99,6 +99,7 @@ def test_bad_rows_cost_only_themselves(place, guard):
     guarded.check()
 
 
+@pytest.mark.gate("trigger")
 @pytest.mark.parametrize("guard", UNKNOWN)
 def test_bad_rows_wait_until_a_later_row_is_taken(place, guard):
     guarded = Guarded(place, guard).add(True)
@@ -260,6 +261,7 @@ def test_statements_shrink_until_they_fit_the_statement_timeout(place):
     check_equal(target.refused(), [], "the refused rows")
 
 
+@pytest.mark.gate
 def test_other_triggers_of_sqlite_keep_their_order_beside_one_that_rolls_back(place):
     guarded = Guarded(place, "SQLite rollback")
     guarded.target.sql("CREATE TABLE seen (name)")

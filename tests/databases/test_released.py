@@ -73,7 +73,7 @@ class Redis(Database):
         return [json.loads(row)["id"] for row in self.target.client.lrange("log", 0, -1)]
 
 
-test_a_released_data_directory_goes_on = tests_of(Postgres, Redis)
+test_a_released_data_directory_goes_on = tests_of(Postgres, Redis, needs_server=True)
 
 
 class Guest(Postgres):

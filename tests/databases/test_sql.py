@@ -74,6 +74,7 @@ def test_a_missing_field_clears_only_a_column_that_the_output_writes(place, kind
     target.holds((1, None, 7, "by hand", "m"))
 
 
+@pytest.mark.gate("Postgres")
 @pytest.mark.parametrize("kind", SQL)
 def test_a_table_that_does_not_fit_is_noticed_at_the_start(place, kind):
     target, job = writing(place, kind, "id int, n int")

@@ -24,6 +24,7 @@ def as_text(*columns):
 
 # --- times ---
 
+@pytest.mark.gate
 def test_times_keep_their_microseconds_in_each_unit(place):
     target, job = writing(place, Postgres, "at timestamptz PRIMARY KEY, us bigint", 'key = "at"')
     times = random.Random(5).sample(range(10**15, 2 * 10**15), 400)
@@ -34,6 +35,7 @@ def test_times_keep_their_microseconds_in_each_unit(place):
     target.holds(*((us, us) for us in sorted(times)), columns="extract(epoch FROM at) * 1e6, us")
 
 
+@pytest.mark.gate("Postgres")
 @pytest.mark.parametrize("kind", SQL)
 def test_a_column_has_the_unit_that_the_script_gives_it(place, kind):
     units = 'units = {d = "days", early = "ms", at = "us", wakes = "us"}'
@@ -54,6 +56,7 @@ def test_a_column_has_the_unit_that_the_script_gives_it(place, kind):
     check_equal(target.refused(), wrong, "the refused rows")
 
 
+@pytest.mark.gate
 def test_units_reach_intervals_lists_and_domains_of_domains(place):
     target, job = writing(place, Postgres, "", 'units = {i = "ms", days = "days", l = "days", '
                           'd = "days"}')
@@ -66,6 +69,7 @@ def test_units_reach_intervals_lists_and_domains_of_domains(place):
                  columns=as_text("i", "days", "l", "d", "plain", "ats[1]", "to_jsonb(j)", "r[1]"))
 
 
+@pytest.mark.gate
 def test_a_number_that_is_no_date_or_time_of_day_asks_for_its_unit(place):
     target, job = writing(place, Postgres, "d date, c time")
     wrong = [{"d": 19000}, {"c": 7200000000}]
@@ -224,6 +228,7 @@ def test_random_partial_rows_match_a_model(place, kind):
     check_equal(target.refused(), refused, "the refused rows")
 
 
+@pytest.mark.gate("Postgres")
 @pytest.mark.parametrize("kind", SQL)
 def test_a_wrong_partial_row_costs_only_itself(place, kind):
     target, job = writing(place, kind, "k int PRIMARY KEY, a int, b int CHECK (b > 0), c int",

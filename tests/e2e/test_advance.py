@@ -119,6 +119,7 @@ def test_an_advance_waits_for_lines_of_a_socket(place):
     check_equal(batches(place), [["a", "b"], ["half"], ["c", "d"]], "the batches")
 
 
+@pytest.mark.gate
 def test_an_advance_does_not_count_lines_that_a_batch_has_seen(place):
     script(place, COPY, source="stdin{max_records_per_batch = 1}")
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
@@ -132,6 +133,7 @@ def test_an_advance_does_not_count_lines_that_a_batch_has_seen(place):
         check_equal(client.receive()["answer"]["unread"], 8, "the bytes that are unread")
 
 
+@pytest.mark.gate
 def test_an_advance_does_not_wait_for_lines_that_have_no_room(place):
     script(place, COPY, source="stdin()")
     lines = b"".join(b"%09d\n" % n for n in range(100_000))
@@ -155,6 +157,7 @@ def test_an_advance_takes_what_a_webhook_has_accepted(place):
     check_equal(batches(place), [["a", "b"], ["c"]], "the batches")
 
 
+@pytest.mark.gate
 def test_an_advance_past_the_end_of_standard_input_ends_the_job(place):
     script(place, COPY, source="stdin()")
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)
@@ -186,6 +189,7 @@ def test_a_manual_clock_starts_where_it_is_told(place, at):
     check_equal(rows(place), [[ms_of(at) // 1000, ms_of(at) + 150_000, 2]], "the rows")
 
 
+@pytest.mark.gate
 def test_a_manual_clock_can_start_at_zero(place):
     script(place, 'lines:map(function(l) return {mill.now(), l} end):to_files("out")')
     job = stepping.start(place, "job.lua", at="1970-01-01", env={"TZ": "Asia/Tokyo"})
@@ -215,6 +219,7 @@ def test_the_start_of_a_manual_clock_takes_a_job_ahead_but_not_back(place):
     check_equal(job.now_ms(), ms_of(first), "the clock after --fresh")
 
 
+@pytest.mark.gate
 def test_a_wrong_start_of_the_clock_is_refused(place):
     script(place, COPY)
     for words in ([], ["--clock", "virtual"]):
@@ -275,6 +280,7 @@ def test_a_manual_clock_times_the_wait_for_a_last_line(place):
     check_equal(batches(place)[2:], [["last"]], "the batch after it has stood still")
 
 
+@pytest.mark.quick
 def test_a_manual_clock_times_the_wait_for_a_received_record_of_several_lines(place):
     script(place, 'lines:to_files("out")', batch="1m",
            source="stdin{record_begins = '^[a-z]', record_wait = '2m'}")
@@ -341,6 +347,7 @@ def test_an_advance_ends_at_a_full_backlog(place):
         place.run("advance", "job", "3s").exits(3).says("after batch 1: an output fails")
 
 
+@pytest.mark.gate
 def test_an_advance_does_not_wait_for_a_failing_output_at_the_end_of_the_input(place):
     with serve(lambda request: request.answer(503)) as server:
         script(place, f'lines:to_http{{url = "{server.url}"}}', source="stdin()")
@@ -381,6 +388,7 @@ def test_an_advance_tells_that_the_job_has_failed(place):
     job.wait().exits(1)
 
 
+@pytest.mark.gate("a_pause")
 @pytest.mark.parametrize("how", ["a stop", "a signal to the command", "a pause"])
 def test_a_long_advance_keeps_its_time_when_it_is_ended_by(place, how):
     """Its batches are empty, so they are not stored."""
@@ -407,6 +415,7 @@ def test_a_long_advance_keeps_its_time_when_it_is_ended_by(place, how):
     check_equal(job.feed("in/a", "a\n")["time"], stands + 1, "the clock after one more batch")
 
 
+@pytest.mark.gate
 def test_an_advance_says_that_it_waits_for_a_lookup(place):
     status = [503]
     with serve(lambda request: request.answer(status[0], "{}")) as server:
@@ -419,6 +428,7 @@ def test_an_advance_says_that_it_waits_for_a_lookup(place):
         command.wait().exits(0).says("1 batch ran, with 1 record")
 
 
+@pytest.mark.gate
 def test_an_advance_does_not_wait_for_the_retry_of_a_paused_job(place):
     job = start(place, """lines:map(function(l)
            assert(io.open("retries", "r"))
@@ -439,6 +449,7 @@ def test_an_advance_does_not_wait_for_the_retry_of_a_paused_job(place):
 
 # --- other commands -------------------------------------------------------------------------------
 
+@pytest.mark.gate
 def test_commands_work_while_a_manual_clock_stands(place):
     job = start(place, TOTALS)
     place.run("state", "job", "total", "a", "--set", "5").exits(3).says("`tidemill advance` first")
@@ -470,6 +481,7 @@ def test_the_watchdog_takes_a_manual_clock_for_no_hang(place):
     job.stop()
 
 
+@pytest.mark.gate
 def test_a_reload_and_a_retry_run_one_batch_of_a_manual_clock(place):
     job = start(place, 'lines:map(function(l) return l + 0 end):named("n"):to_files("out")',
                 "max_error_ratio = 1")
@@ -511,6 +523,7 @@ def test_the_past_of_a_manual_clock_runs_again(place):
     check_equal(rows(place)[-1], ["a", 40], "the row after a repair")
 
 
+@pytest.mark.gate
 def test_the_command_advance_says_what_it_did(place):
     job = start(place, COPY)
     job.wait_for_text("the clock is manual")
@@ -541,6 +554,7 @@ def test_the_command_advance_tells_of_records_that_were_left_out(place):
     check_equal((answer["records"], answer["failed"], answer["late"]), (3, 1, 2), "the answer")
 
 
+@pytest.mark.gate
 def test_the_command_advance_names_the_input_that_is_not_read(place):
     script(place, f'{COPY}\njob:stdin{{max_records_per_batch = 1}}:to_files("other")')
     job = stepping.start(place, "job.lua", stdin=subprocess.PIPE)

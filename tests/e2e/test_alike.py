@@ -2,6 +2,8 @@
 same job, and functions must give the same rows."""
 import json
 
+import pytest
+
 from harness import SLOW, check, check_equal
 
 RUNS = 200 if SLOW else 12
@@ -72,6 +74,7 @@ return job
         check_equal([json.loads(line) for line in result.out.splitlines()], wanted, "rows")
 
 
+@pytest.mark.gate
 def test_a_script_that_builds_another_job_each_time_is_refused(place):
     place.write("job.lua", """
 local mill = require "tidemill"
@@ -85,6 +88,7 @@ return job
     check(result.out == b"", "rows came: {}", result.out)
 
 
+@pytest.mark.gate
 def test_a_script_may_note_when_it_started(place):
     place.write("job.lua", """
 local mill = require "tidemill"

@@ -4,6 +4,8 @@ import collections
 import json
 import signal
 
+import pytest
+
 from harness import RELEASE, check, check_equal, wait_until
 from past_jobs import Job, lines_of
 from terminal import Terminal
@@ -143,6 +145,7 @@ def test_a_person_goes_on_from_the_past(place):
     check_equal(t.type(CTRL_D).ends(), 0, "exit code")
 
 
+@pytest.mark.gate
 def test_describe_lists_the_fields(place):
     place.write("a.jsonl", lines_of([
         {"id": 1, "user": {"name": "ann", "home town": "Bern"}, "tags": ["a", "b"], "x": None},
@@ -164,6 +167,7 @@ def test_describe_lists_the_fields(place):
     place.run("repl", "-e", "describe(5)").exits(1).says("it takes a stream")
 
 
+@pytest.mark.gate
 def test_aggregates_are_of_the_whole_file(place):
     rows = [{"k": f"k{i % 3}", "t": i * 1000, "pad": "x" * 200} for i in range(15000)]
     place.write("a.jsonl", "\n".join(map(json.dumps, rows)))  # 3 MiB, without a last line end

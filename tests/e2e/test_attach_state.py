@@ -68,6 +68,7 @@ def current(lines):
     return sorted(counts.elements())
 
 
+@pytest.mark.gate("meters", "trailing")
 @pytest.mark.parametrize("group", tuple(state_kinds.GROUPS))
 def test_each_kind_of_state_is_a_stream(place, group):
     """Windows are compared with what the job writes when its input ends, current rows with what
@@ -152,6 +153,7 @@ def test_reading_current_rows_does_not_move_time(place):
     check(not wrong, "rows that the job has not emitted: {}", wrong)
 
 
+@pytest.mark.gate
 def test_open_windows_have_their_results_so_far(place):
     job = SteppedJob(place, 'local timed = events:event_time("t", { unit = "ms", max_delay = "1s" })'
                      ':key_by("user")\n'
@@ -195,6 +197,7 @@ def test_decimals_stay_exact(place):
                     ["12345678901234568.30"], name)
 
 
+@pytest.mark.gate
 def test_shown_alone_state_and_stats_print_as_the_commands(place):
     job = SteppedJob(place, TOTAL).start()
     job.feed(sales(0, 6))
@@ -221,6 +224,7 @@ def test_the_states_of_an_entry_are_of_one_batch(place):
     check_equal(list(collections.Counter(in_order(rows)).values()), [2, 2], f"pairs of {rows}")
 
 
+@pytest.mark.gate
 def test_states_can_be_edited(place):
     job = SteppedJob(place, TOTAL + ROWS).start()
     job.feed(sales(0, 6))
@@ -279,6 +283,7 @@ def test_dead_letters_include_those_that_wait_for_their_name(place):
     check_equal(list(job.data.glob("dead_letters/part-*")), [], "published files")
 
 
+@pytest.mark.quick
 def test_the_stored_form_leads_to_the_rows(place):
     job = SteppedJob(place, TOTAL + 'events:key_by("user"):running():distinct("price"):named("d")'
                      ':map_values(n -> n):named("v"):to_files("v")').start()
@@ -298,6 +303,7 @@ def test_a_join_shows_all_rows_that_it_keeps(place):
     check_equal(sorted(row["price"] for row in kept), list(range(450)), "the kept rows")
 
 
+@pytest.mark.gate
 def test_a_question_asks_no_server_and_the_script_prints_nothing(place):
     with serve(lambda request: request.answer(200, "1")) as server:
         job = SteppedJob(place, f"""print("loading")
@@ -350,6 +356,7 @@ def test_a_long_question_gives_way_to_the_job(place):
     check_equal(len(os.sched_getaffinity(pid)), (len(os.sched_getaffinity(0)) + 1) // 2, "its cores")
 
 
+@pytest.mark.gate
 def test_a_question_does_not_fill_the_disk(place):
     with small_disk(place / ".tidemill", 256) as disk:
         job = SteppedJob(place, 'events:key_by("price"):running():aggregate { init = function() '
@@ -393,6 +400,7 @@ def follow(job, code):
     return running
 
 
+@pytest.mark.gate
 def test_tail_follows_through_reloads_and_edits_to_the_end(place):
     job = SteppedJob(place, TOTAL).start()
     job.feed(sales(0, 3))
@@ -436,6 +444,7 @@ def test_tail_shows_changes_and_goes_on_after_a_repair(place):
     terminal.type('state("total"):count()\r').shows("3 rows after batch")
 
 
+@pytest.mark.quick
 def test_tail_shows_emitted_rows_one_by_one(place):
     job = SteppedJob(place, 'events:key_by("user"):map_with_state(function(k, e, _, emit) '
                      'emit(k) emit(e.price) end):named("two"):to_files("out")').start()
@@ -445,6 +454,7 @@ def test_tail_shows_emitted_rows_one_by_one(place):
     check_equal(parsed(running.wait().exits(0).out), ["u1", 4], "rows")
 
 
+@pytest.mark.gate
 def test_a_quiet_prompt_warns_of_doubtful_answers(place):
     job = SteppedJob(place, ROWS).start()
     job.feed(sales(8, 3))
@@ -464,6 +474,7 @@ def test_a_quiet_tail_says_what_it_leaves_out(place):
     running.wait().exits(0).says("are not shown").says_not("waiting")
 
 
+@pytest.mark.gate
 def test_tail_says_what_it_needs(place):
     job = SteppedJob(place, TOTAL, "keep = false").start()
     job.feed(sales(0, 3))

@@ -96,6 +96,7 @@ def hook(how="up"):
             ended.set()
 
 
+@pytest.mark.gate
 def test_once_does_all_its_input_and_then_waits_for_an_output_that_is_down(place):
     with hook("down") as server:
         job = Job(place, server.to()).add(30)
@@ -106,6 +107,7 @@ def test_once_does_all_its_input_and_then_waits_for_an_output_that_is_down(place
     check_equal(server.rows, list(range(30)), "the server's rows")
 
 
+@pytest.mark.quick
 def test_one_waiting_row_is_named_in_the_singular(place):
     with hook("down") as server:
         job = Job(place, server.to()).add(1)
@@ -329,6 +331,7 @@ def test_a_data_directory_that_is_deleted_is_named_as_the_cause(place):
     job.add(1).running.wait().exits(1).says("data directory .* was removed").says_not("skip-epoch")
 
 
+@pytest.mark.quick
 def test_a_backlog_that_each_batch_fills_is_not_warned_of_each_time(place):
     with hook() as server:
         job = Job(place, "numbers:map(function(n) return ('x'):rep(2000) end)"

@@ -70,6 +70,7 @@ def test_keep_removes_only_old_backups_of_the_same_job(place):
     check(not (jobs.data_of(place) / "backup").exists(), "links are left")
 
 
+@pytest.mark.gate
 def test_wrong_words_are_refused(place):
     work(place, 0).exits(0)
     for words, text in ((("backup", "job", "x", "--keep", 1), "needs --into"),
@@ -94,6 +95,7 @@ def test_a_clock_that_was_set_back_does_not_remove_the_newest(place):
     place.run("backup", "--verify", "bk").exits(0).says("up to batch 2")
 
 
+@pytest.mark.gate
 def test_backups_share_files_with_each_other_but_not_with_the_job_nor_damaged_ones(place):
     work(place, 0, program=DEBUG, env=IN_FILES).exits(0)
     first, second = back_up(place), back_up(place)
@@ -127,6 +129,7 @@ def test_verify_names_each_file_that_is_missing_cut_or_changed(place):
     check(tree(backup) == before and tree(jobs.data_of(place)) == data, "something has changed")
 
 
+@pytest.mark.quick
 def test_a_damaged_job_does_not_push_out_its_good_backups(place):
     work(place, 0, program=DEBUG, env=IN_FILES).exits(0)
     good = back_up(place)
@@ -253,6 +256,7 @@ def test_a_backup_from_another_folder_has_the_rows_that_wait(place):
     check_equal(len(jobs.lines_out(place, "work/out")), 100, "lines")
 
 
+@pytest.mark.gate
 def test_looking_at_a_backup_does_not_change_it(place):
     work(place, 0).exits(0)
     backup = back_up(place)
@@ -267,6 +271,7 @@ def test_looking_at_a_backup_does_not_change_it(place):
 
 # --- root -----------------------------------------------------------------------------------------
 
+@pytest.mark.gate
 def test_root_backs_up_and_restores_without_taking_files_from_the_job(place):
     if os.geteuid() != 0:
         raise Skip("it needs root")

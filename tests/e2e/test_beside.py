@@ -102,6 +102,7 @@ def test_an_input_is_read_once_however_the_script_is_named(place):
     check_equal(once(place, "moved/job.lua"), ["eve"], "rows after a move")
 
 
+@pytest.mark.gate("scripts_job.lua0")
 @pytest.mark.parametrize("path", ["scripts/job.lua", "{}/scripts/job.lua"])
 def test_a_job_goes_on_whose_script_had_the_path_written_out(place, path):
     """As the examples of 0.2.0 had. And back."""

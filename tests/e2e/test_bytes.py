@@ -118,6 +118,7 @@ def test_bytes_give_what_lua_values_give(place, argument):
     compare(place, argument, 600, [every[:14], every[14:28], every[28:]])
 
 
+@pytest.mark.gate("3_on_keep")
 @pytest.mark.parametrize("argument", [(3, "on", "keep"), (4, "off", "drop")])
 def test_changed_and_matched_bytes_give_what_tables_give(place, argument):
     every = make_changed_streams()

@@ -23,6 +23,7 @@ def test_help_goes_to_standard_output_and_exits_0(place, words):
             check(option in text, "{} is not explained", option)
 
 
+@pytest.mark.gate
 def test_version_is_printed(place):
     end = place.run("--version").exits(0)
     check(re.fullmatch(rb"tidemill \d+\.\d+\.\d+\S*\n", end.out), "it prints {}", end.out)
@@ -44,6 +45,7 @@ def test_a_new_job_runs_at_once(place, example):
     check_equal(inside.out.count(b"\n"), end.out.count(b"\n"), "lines, from its own folder")
 
 
+@pytest.mark.gate
 def test_a_new_job_does_not_touch_what_is_there(place):
     place.write("words/notes", "mine")
     place.run("new", "words").exits(2).says("words: File exists")
@@ -60,6 +62,7 @@ COMPLETE = {
 }
 
 
+@pytest.mark.gate("bash")
 @pytest.mark.parametrize("shell", COMPLETE)
 def test_shells_complete_commands_options_and_jobs(place, shell):
     place.write(".tidemill/words/store/x", "")
@@ -72,6 +75,7 @@ def test_shells_complete_commands_options_and_jobs(place, shell):
         check_equal(end.exits(0).out.decode().split(), wanted, words)
 
 
+@pytest.mark.gate
 def test_zsh_reads_its_completion(place):
     place.write("script", place.run("completion", "zsh").exits(0).out)
     check_equal(place.run("-n", "script", program="/usr/bin/zsh").exits(0).err, "", "zsh says")
@@ -95,6 +99,7 @@ WRONG_USAGE = {
 }
 
 
+@pytest.mark.gate("_", "explain_missing.lua")
 @pytest.mark.parametrize("words", WRONG_USAGE)
 def test_wrong_usage_exits_2_and_names_what_is_wrong(place, words):
     jobs.script(place, "lines:print()")
@@ -124,6 +129,7 @@ WRONG_OPTIONS = {
 }
 
 
+@pytest.mark.gate("allow_everything")
 @pytest.mark.parametrize("option", WRONG_OPTIONS)
 def test_a_wrong_option_says_what_is_allowed(place, option):
     jobs.script(place, "lines:print()")

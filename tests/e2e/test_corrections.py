@@ -254,6 +254,7 @@ def test_kept_windows_get_a_new_format(place, kind):
                 "the table")
 
 
+@pytest.mark.gate("sliding")
 @pytest.mark.parametrize("kind", ["tumbling", "update", "sliding", "session"])
 def test_the_window_of_a_record_that_is_ahead_comes_once(place, kind):
     """The end of the input closes it, but the watermark stays."""

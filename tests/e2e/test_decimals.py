@@ -110,6 +110,7 @@ end):to_files("out")
 """
 
 
+@pytest.mark.quick("on")
 @pytest.mark.parametrize("jit", ["on", "off"])
 def test_random_operations_equal_pythons(place, jit):
     r = random.Random(jit)
@@ -185,6 +186,7 @@ def by_minute(events):
     return groups
 
 
+@pytest.mark.gate("json_as_a_new_table")
 @pytest.mark.parametrize("how", [f"{source} {way}" for source in SOURCES for way in WAYS])
 def test_a_field_stays_a_decimal(place, how):
     source, way = how.split(" ", 1)
@@ -200,6 +202,7 @@ def test_a_field_stays_a_decimal(place, how):
     check_equal(came, {}, "the other rows")
 
 
+@pytest.mark.gate("session_1h")
 @pytest.mark.parametrize("window", [
     "tumbling('1m')", "sliding('1m', '20s')", "session('1h')", "running()"])
 def test_each_window_takes_decimals(place, window):
@@ -236,6 +239,7 @@ def test_equal_decimals_are_one_key(place):
                 "the keys in lists")
 
 
+@pytest.mark.quick
 def test_the_answers_of_a_lookup_have_decimals(place):
     with sqlite3.connect(place / "prices.db") as db:
         db.execute("CREATE TABLE prices (item TEXT PRIMARY KEY, price)")
@@ -251,6 +255,7 @@ def test_the_answers_of_a_lookup_have_decimals(place):
     check_equal((rows(place), rows(place, "copies")), (["0.3", "3" * 24 + "4.50"],) * 2, "prices")
 
 
+@pytest.mark.quick
 def test_long_ids_are_keys_of_tables_and_alerts(place):
     ids = ["8949020000123456789" + last for last in "12"] + ["9" * 50 + last for last in "12"]
     place.write("sims.csv", "id,net\n" + "".join(f"{i},a\n{i},b\n" for i in ids))
@@ -326,6 +331,7 @@ def test_a_test_compares_all_digits_of_a_decimal(place):
             place.run("test", "job.lua").exits(code)
 
 
+@pytest.mark.gate
 def test_the_prompt_shows_all_digits(place):
     place.write("a.json", f'{{"id":{IDS[0]},"p":"12345678901234567.80"}}\n')
     rows_of = 'mill.file("a.json"):map(function(e) return { id = e.id, p = mill.decimal(e.p) } end)'
@@ -335,6 +341,7 @@ def test_the_prompt_shows_all_digits(place):
         check(IDS[0] in out and "12345678901234567.80" in out, "{} shows {}", line, out)
 
 
+@pytest.mark.quick("a_mill.decimal_line_a_1.5")
 @pytest.mark.parametrize("case", [("mill.number(line)", IDS[0]), ("mill.decimal(line)", "1.5"),
                                   ('{ "a", mill.decimal(line) }', '["a",1.5]')])
 def test_the_state_command_finds_exact_keys(place, case):
@@ -365,6 +372,7 @@ def test_decimals_arrive_whole_in_csv(place):
     check_equal([row["price"] for row in csv.DictReader(lines)], WHOLE, "the prices")
 
 
+@pytest.mark.quick("value")
 @pytest.mark.parametrize("where", ["field", "value", "key"])
 def test_decimals_arrive_whole_in_sqlite(place, where):
     pairs = {"field": "e.id, e", "value": "e.id, e.price", "key": "e.price, e.id"}[where]
@@ -392,6 +400,7 @@ def test_a_state_with_decimals_is_exported_and_imported(place):
     check_equal(rows(place), [["1.5", "0.30"], ["1.5", "0.301"]], "the totals")
 
 
+@pytest.mark.gate
 def test_decimals_are_plain_digits_in_texts_and_folders(place):
     place.write("in/1", '{"k":"\\r\\t\\r","p":1.50}\n')
     script(place, """local all = job:file_stream("in", { format = "json", types = { p = "decimal" } })

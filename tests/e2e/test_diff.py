@@ -202,6 +202,7 @@ def test_rows_that_come_in_other_batches_are_the_same(place):
     check_equal([output[name] for name in COUNTS], [count, 0, 0, 0], "counts")
 
 
+@pytest.mark.gate
 def test_outputs_and_states_that_come_and_go_are_named(place):
     large = above(700, ran(place))
     save(place, ALERTS.replace('"alerts"', '"other"') + "\n"
@@ -284,6 +285,7 @@ def test_failed_records_are_compared_but_not_their_line_numbers(place, on_error)
     check(re.search(rf"failed records +{count} before, 0 now{why}\n", came), "it says {}", came)
 
 
+@pytest.mark.gate
 def test_what_goes_wrong_has_the_exit_code_2(place):
     ran(place)
     place.write("broken.lua", "local = 1")
@@ -366,6 +368,7 @@ def test_text_from_outside_stays_text_and_in_its_line(place):
         check(not re.search(rb"\x1b\]|\x07|\xc2\x9b|\x1b\[2J", came), "controls in {}", came)
 
 
+@pytest.mark.gate
 def test_a_reader_that_goes_away_leaves_no_files(place):
     ran(place)
     read, write = os.pipe()

@@ -3,6 +3,8 @@ import csv
 import io
 import json
 
+import pytest
+
 from harness import check, check_equal
 from screen import Screen
 
@@ -10,6 +12,7 @@ ODD = [{"id": 2**60 + 1, "text": 'a "b", c;\nd', "more": {"tags": [1, "x"]}},
        {"id": -5, "text": "\u200b=1+1"}, {"id": 0.1, "text": " " + "é" * 5000}]
 
 
+@pytest.mark.gate
 def test_a_long_result_is_paged(place):
     place.write("a.txt", "".join(f"line {i}\n" for i in range(1, 101)))
     with Screen(place, "repl") as s:
@@ -36,12 +39,14 @@ def test_mode_json_keeps_each_value(place):
     check_equal([json.loads(line) for line in shown_as(place, "json").splitlines()], ODD, "rows")
 
 
+@pytest.mark.quick
 def test_mode_csv_keeps_each_value_and_guards_formulas(place):
     check_equal(list(csv.reader(io.StringIO(shown_as(place, "csv")))), [
         ["id", "text", "more"], [str(2**60 + 1), ODD[0]["text"], '{"tags":[1,"x"]}'],
         ["-5", "'" + ODD[1]["text"], ""], ["0.1", ODD[2]["text"], ""]], "rows")
 
 
+@pytest.mark.gate
 def test_the_saved_test_keeps_an_empty_object(place):
     place.write("a.json", '{"a":{},"b":[]}\n')
     end = place.run("repl", "a.json", "-e", 'rows\nsave "a.lua"').exits(0)

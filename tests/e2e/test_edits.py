@@ -204,6 +204,7 @@ def tidy(value: Any, keeps_nulls: bool) -> Any:
     return [tidy(v, keeps_nulls) for v in value] if isinstance(value, list) else value
 
 
+@pytest.mark.gate("1_on_nil")
 @pytest.mark.parametrize("case", [(1, "on", "nil"), (2, "off", '"keep"')])
 def test_edited_copies_are_those_of_python(place: Place, case: tuple[int, str, str]) -> None:
     seed, jit, nulls = case

@@ -44,6 +44,7 @@ def advice_of(result):
     return found[0]
 
 
+@pytest.mark.gate("big5", "cp1250")
 @pytest.mark.parametrize("encoding", NAMES)
 def test_text_that_is_only_compared_gets_advice_that_works(place, encoding):
     names = NAMES[encoding]
@@ -62,6 +63,7 @@ MISFITS = {
 }
 
 
+@pytest.mark.gate("GBK_as_Western")
 @pytest.mark.parametrize("name", MISFITS)
 def test_text_that_does_not_fit_its_encoding_is_said(place, name):
     data, given, advice = MISFITS[name]
@@ -73,6 +75,7 @@ REPEATED = {"cp1251": ["Иван", "Москва", "Пётр", "Сочи"], "euc
             "cp1255": ["שלום", "חיפה"], "gbk": ["一", "小", "女", "元"]}
 
 
+@pytest.mark.gate("gbk")
 @pytest.mark.parametrize("encoding", REPEATED)
 def test_few_names_in_many_rows_fit_their_encoding(place, encoding):
     place.write("in/a.csv", table(REPEATED[encoding] * 100).encode(encoding))
@@ -96,6 +99,7 @@ def test_a_refusal_begins_with_the_encoding(place):
     result.says_not(r"\\x")
 
 
+@pytest.mark.gate("windows-1252")
 @pytest.mark.parametrize("given", ["", "windows-1252"])
 def test_a_side_table_gets_advice_that_works(place, given):
     def run(encoding):
@@ -137,6 +141,7 @@ def test_a_json_dead_letter_has_the_advice(place):
     check_equal(advice_of(jobs.run_once(place).exits(0).says("invalid UTF-8")), "gb18030", "advice")
 
 
+@pytest.mark.gate
 def test_msgpack_counts_only_records_with_such_text(place):
     place.write("in/a", b"\x81\xa1n\xcc\xc8" * 3 + b"\x81\xa1n\xa1\xe9")
     inlet.write(place, 'file_stream("in", {format = "msgpack"})')
@@ -168,6 +173,7 @@ def test_a_running_job_says_it_once_and_counts_all(place, scheme):
     check_equal((advice_of(result), result.err.count("not UTF-8")), ("gb18030", 1), "warnings")
 
 
+@pytest.mark.quick("gbk")
 @pytest.mark.parametrize("encoding", ["gbk", "cp1252"])
 def test_the_prompt_gives_one_advice(place, encoding):
     place.write("a.txt", "\n".join(NAMES[encoding]).encode(encoding))

@@ -64,6 +64,7 @@ def test_a_sum_is_the_exact_sum_rounded_once(place, window):
             check_equal(value, wanted.get(name, wanted), f"{name} of {key} in {at}")
 
 
+@pytest.mark.gate
 def test_the_sums_of_a_batch_are_exact(place):
     r = random.Random(1)
     values = [SHAPES["prices"](r) for _ in range(5000)]
@@ -104,6 +105,7 @@ def test_whole_numbers_beyond_64_bits_are_different_keys(place, how):
                 sorted(json.dumps([v, n]) for n in (1, 2) for v in LONG), "the counts")
 
 
+@pytest.mark.gate
 def test_they_are_different_keys_of_a_table_in_a_state(place):
     script(place, 'job:file_stream("in", { format = "json" }):key_by(function() return 1 end)\n'
                   "   :map_with_state(function(_, e, state)\n"
@@ -120,6 +122,7 @@ def test_they_are_different_keys_of_a_table_in_a_state(place):
                     [(str(v), n) for v, n in sorted(counts.items())], "the table")
 
 
+@pytest.mark.gate
 def test_a_division_that_drops_a_fraction_is_said_once(place):
     place.write("in/a", "".join(f'{{"ns":{2 ** 60 + n}}}\n' for n in range(2000)))
     body = 'job:file_stream("in", { format = "json" }):map(function(e)\nreturn %s\nend):to_files("o")'
@@ -132,6 +135,7 @@ def test_a_division_that_drops_a_fraction_is_said_once(place):
         check("fraction" not in end.err, "{}", end.describe())
 
 
+@pytest.mark.gate("all")
 @pytest.mark.parametrize("stream", ["all", "all:latest()"])
 def test_a_text_that_a_sum_cannot_read_is_counted_and_said(place, stream):
     place.write("in/a", "".join(json.dumps({"id": i, "amount": amount}) + "\n"

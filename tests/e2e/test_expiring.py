@@ -123,6 +123,7 @@ def test_until_time_takes_over_what_within_has_kept(place):
     check_equal(rows(place), pairs(lefts + rights, "join", 3000), "the rows")
 
 
+@pytest.mark.gate("left_outer_join")
 @pytest.mark.parametrize("kind", ["duplicates", "join", "left_outer_join"])
 def test_an_export_moves_the_state(place, kind):
     body = DUPLICATES.format("arrival") if kind == "duplicates" else JOIN.format(kind, 3000)

@@ -4,6 +4,8 @@ import os
 import stat
 import uuid
 
+import pytest
+
 import control
 import jobs
 from harness import check, check_equal
@@ -109,6 +111,7 @@ def test_commands_have_the_credentials_of_a_service_while_it_runs(place):
     s.command("diff", "shop", "--since", "all", env={**s.env, "K": "key"}).exits(0)
 
 
+@pytest.mark.gate
 def test_the_log_of_a_service_says_what_fresh_has_deleted(place):
     s, env = Service(place), {"TIDEMILL_SERVICE": "1"}
     s.put("a")
@@ -136,6 +139,7 @@ def test_a_new_data_directory_is_private_and_results_follow_the_umask(place):
     check_equal([mode_of(place / p) for p in ("a/b", "a/b/c")], [0o755, 0o700], "modes")
 
 
+@pytest.mark.gate
 def test_a_script_in_place_of_a_job_leads_to_the_name(place):
     place.write("job.lua", text(name="sums"))
     (place / "in").mkdir()

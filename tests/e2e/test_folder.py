@@ -286,6 +286,7 @@ return job
     check(all(run[0].count("\n") % 500 == 0 for run in runs), "batches mix")
 
 
+@pytest.mark.gate
 def test_options_of_one_job_are_refused_for_a_folder(place):
     (place / "jobs").mkdir()
     place.run("run", "--once", "jobs").exits(2).says("--once is for one job, and jobs is a folder")

@@ -270,6 +270,7 @@ def test_a_script_that_reaches_outside_needs_consent_and_is_named_as_the_cause(p
         "job.lua allows io, and what it gets from there is not recorded")
 
 
+@pytest.mark.gate
 def test_a_variable_that_a_function_changes_is_named_as_the_cause(place):
     """The fork begins at a later checkpoint, so it has not counted the first records."""
     body = 'local n = 0 events:map(function() n = n + 1 return n end):to_files("out")'

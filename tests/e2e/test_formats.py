@@ -325,6 +325,7 @@ def test_msgpack_that_grows_is_read_on(place):
     check_records(place, records)
 
 
+@pytest.mark.gate
 def test_msgpack_is_read_on_after_a_long_pause_within_a_record(place):
     records = make_records(3, 100)
     data = b"".join(map(pack, records))

@@ -71,6 +71,7 @@ def warnings(text: str, pattern: str) -> list:
     return sorted(re.findall(r"warning: .*?job.lua:(\d+)\b.*?" + pattern, text))
 
 
+@pytest.mark.gate
 def test_ignored_arguments_are_named_and_change_no_row(place):
     write(place, """keyed:tumbling("1m"):count("amuont"):values():to_stdout()
 keyed:tumbling("1m"):reduce(mill.count("a")):to_files("a")
@@ -98,6 +99,7 @@ events:for_each_batch(function(rows) rows:filter("on"):count() end)
 events:filter(function(e) return tostring(e.on):match(".+") end):to_files("i")"""
 
 
+@pytest.mark.gate("No")
 @pytest.mark.parametrize("value", ("false", "OFF", "0", "No", 0, "offline", False))
 def test_a_text_that_says_false_is_named_in_each_condition(place, value):
     write(place, CONDITIONS, [{**EVENT, "on": "ON"}] * 300 + [{**EVENT, "on": value}] * 2)
@@ -123,6 +125,7 @@ def unfilled(text: str) -> list:
     return re.findall(r"no row so far has a field for the columns? (.*);", text)
 
 
+@pytest.mark.gate("types")
 @pytest.mark.parametrize("output", tuple(COLUMNS))
 def test_a_column_that_no_row_fills_is_named_at_the_end(place, output):
     write(place, "events:" + COLUMNS[output] % "ownr", [EVENT, {**EVENT, "rare": 1}])

@@ -1,6 +1,8 @@
 """`tidemill history`: the versions of a job's script, while the job runs and when it does not."""
 import json
 
+import pytest
+
 import control
 import jobs
 import test_rotation
@@ -62,6 +64,7 @@ def test_a_running_job_goes_back_to_a_stored_version(place):
     running.wait().exits(0)
 
 
+@pytest.mark.gate
 def test_the_difference_has_the_script_and_its_modules(place):
     run_version(place, 1)
     run_version(place, 2)

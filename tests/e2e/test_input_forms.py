@@ -151,6 +151,7 @@ OTHERS = {
 }
 
 
+@pytest.mark.gate("is_compressed_twice._unpack_it_once")
 @pytest.mark.parametrize("message", OTHERS)
 def test_what_is_not_text_is_named_and_the_others_are_read(place, message):
     place.write("in/a.bin", OTHERS[message])
@@ -214,12 +215,14 @@ SCRIPTS = {"UTF-16": SCRIPT.encode("utf-16"), "without a mark": SCRIPT.encode("u
            "an old Mac": SCRIPT.replace("\n", "\r").encode()}
 
 
+@pytest.mark.gate("UTF-8_with_a_mark", "without_a_mark")
 @pytest.mark.parametrize("form", SCRIPTS)
 def test_a_script_is_read_in_each_form(place, form):
     place.write("job.lua", SCRIPTS[form])
     check_equal(jobs.run_once(place).exits(0).out, b"1\n", "the row")
 
 
+@pytest.mark.gate("lint", "test")
 @pytest.mark.parametrize("command", ["run", "explain", "test", "lint"])
 def test_typographic_quotes_in_a_script_are_named(place, command):
     place.write("job.lua", SCRIPT.replace('"job"', "\u201cjob\u201d"))

@@ -39,6 +39,7 @@ def by_key(events):
     return groups
 
 
+@pytest.mark.gate("on")
 @pytest.mark.parametrize("jit", ("on", "off"))
 def test_ids_are_exact_in_texts_and_keys(place, jit):
     events = write_events(place, 3000, 10)
@@ -111,6 +112,7 @@ def test_the_largest_and_smallest_ids_are_exact(place, how):
     check_equal(rows(place, "rows"), ids[-1:], "rows:reduce")
 
 
+@pytest.mark.gate
 def test_a_literal_that_loses_digits_is_said(place):
     place.write("in/a", "a\n")
     place.write("watched.lua", "return {\n1790123456789012481 }")

@@ -1,6 +1,8 @@
 """`tidemill test` as other programs read it, and what a test shows of a job that starts again."""
 import xml.etree.ElementTree
 
+import pytest
+
 from harness import check_equal
 
 JOB = """
@@ -18,6 +20,7 @@ return job
 """
 
 
+@pytest.mark.quick
 def test_a_junit_file_is_xml_whatever_the_names_hold(place):
     place.write("job.lua", JOB)
     end = place.run("test", "--junit", "report.xml", "job.lua").exits(1)
@@ -33,6 +36,7 @@ def test_a_junit_file_is_xml_whatever_the_names_hold(place):
     check_equal(failure.text.splitlines()[1:], ['  - "]]>"', '  + "bad # SKIP"'], "the text")
 
 
+@pytest.mark.gate
 def test_tap_numbers_the_tests(place):
     place.write("job.lua", JOB)
     lines = place.run("test", "--tap", "job.lua").exits(1).out.split(b"\n")
@@ -42,6 +46,7 @@ def test_tap_numbers_the_tests(place):
     check_equal(lines[-3:], [b"1..3", b"# 2 passed, 1 failed", b""], "the end")
 
 
+@pytest.mark.gate
 def test_a_filter_that_fits_nothing_is_told(place):
     place.write("job.lua", JOB)
     place.run("test", "--filter", "goo", "job.lua").exits(0)

@@ -97,6 +97,7 @@ def test_records_are_joined_in_each_form_of_file(place, name):
     check_rows(place, records)
 
 
+@pytest.mark.gate("utf-16le")
 @pytest.mark.parametrize("encoding", ("utf-8", "gbk", "utf-16le"))
 def test_keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
     place.write("job.lua", script(Plain, f'record_wait = "1h", encoding = "{encoding}"'))
@@ -111,6 +112,7 @@ def test_keep_open_leaves_the_last_record_to_the_next_run(place, encoding):
     check_equal(rows(place), wanted, "records")
 
 
+@pytest.mark.gate("file")
 @pytest.mark.parametrize("source", ("file", "stdin"))
 def test_the_last_record_waits_and_later_lines_are_said(place, source):
     place.write("in/app.log", "")
@@ -248,6 +250,7 @@ def test_a_record_over_the_limit_is_one_dead_letter(place):
                 [(len(A) + 1, B.encode())], "dead letters")
 
 
+@pytest.mark.gate("cri")
 @pytest.mark.parametrize("name", ("plain", "cri"))
 def test_a_record_has_the_place_of_its_first_line(place, name):
     texts = [A, " one", " two", B, " three", C]

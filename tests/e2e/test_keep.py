@@ -68,6 +68,7 @@ def test_a_reload_takes_a_checkpoint_and_can_end_the_past(place):
     check(kept_past.check_whole(data)[0].number > 3, "it does not begin with the last reload")
 
 
+@pytest.mark.gate
 def test_a_checkpoint_knows_how_long_the_input_has_been_silent(place):
     """The store does not. A fork must close the window in the same batch."""
     body = ('events:event_time("t", {unit = "ms", max_delay = "0s", idle = "1500ms"}):key_by("k")'
@@ -150,6 +151,7 @@ def test_over_a_day_the_past_stays_within_keep_max(place):
     check("has reached keep_max" in said and DROPPED not in said, "it said: {}", said)
 
 
+@pytest.mark.gate
 def test_a_state_too_large_for_keep_max_is_said_once(place):
     jobs.script(place, TOTALS, "batch = '1m', batch_bytes = '64KiB', keep_max = '1MiB'")
     add_lines(place, "a", 40_000)
@@ -194,6 +196,7 @@ def test_a_write_that_finds_the_disk_full_drops_the_past_and_it_is_counted(place
     check_all_came(place)
 
 
+@pytest.mark.gate
 def test_the_past_leaves_the_last_room_to_the_job(place):
     jobs.script(place, TOTALS)
     add_lines(place, "a", 10)

@@ -71,6 +71,7 @@ def test_lines_that_the_log_loses_are_counted(place, form):
         job.signal(15).wait().exits(0)
 
 
+@pytest.mark.quick
 def test_a_late_reader_of_the_log_gets_every_line_at_the_end(place):
     job, log = start(place, 2000, pipe, "--once")
     with log:

@@ -26,6 +26,7 @@ def write_job(place, body):
                            f'local lines = job:text_file_stream("in")\n{body}\nreturn job\n')
 
 
+@pytest.mark.gate("tumbling")
 @pytest.mark.parametrize("kind", list(ZONED))
 def test_a_zone_that_is_not_in_tzdir_names_the_folder_and_the_variable(place, kind):
     def run(zone, folder):
@@ -39,6 +40,7 @@ def test_a_zone_that_is_not_in_tzdir_names_the_folder_and_the_variable(place, ki
     run("Europe/Olso", "").says("Europe/Copenhagen").says_not("TZDIR")
 
 
+@pytest.mark.gate("lookup")
 @pytest.mark.parametrize("kind", list(ASKING))
 def test_an_unknown_authority_of_a_web_server_names_ca_file(place, kind):
     def run(options):

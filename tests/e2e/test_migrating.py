@@ -235,6 +235,7 @@ def run_windows(place, name, bodies, env):
             for row in oracle.part_rows(place / name)]
 
 
+@pytest.mark.gate("tumbling_list_1")
 @pytest.mark.parametrize("how", [(w, f, sweep) for w in WINDOWS for f in FOLDS for sweep in ("0", "1")])
 def test_a_window_changes_the_form_of_its_parts(place, how):
     """Records come before and after the change, and it is taken back before the last ones. The rows

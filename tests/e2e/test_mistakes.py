@@ -1,4 +1,6 @@
 """What a new user writes in the wrong place gives right rows, or a message with the way on."""
+import pytest
+
 from harness import check_equal
 
 
@@ -9,6 +11,7 @@ def test_the_prompt_keeps_long_order_numbers(place):
     check_equal([text in out for text in orders + ["0150"]], [True] * 3, out)
 
 
+@pytest.mark.gate
 def test_the_prompt_says_mistakes_once(place):
     place.write("a.csv", "at,n\n2024-05-13 10:00,x\n2024-05-13 11:00,y\n")
     place.run("repl", "-e", 'mill.file("a.csv", {zone = "+02:00"}):event_time("at")').says(

@@ -100,6 +100,7 @@ def parse(line):
     return {"as it came": untouched.read(line), **{name: e.get(name) for name in "abc"}}
 
 
+@pytest.mark.gate("off")
 @pytest.mark.parametrize("jit", ["on", "off"])
 def test_objects_of_a_map_are_those_of_python_with_the_jit(place, jit):
     lines = make_lines(1, SCALARS)

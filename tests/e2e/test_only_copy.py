@@ -26,6 +26,7 @@ OUTPUTS = {"parts": (':to_files("out", {format = "text"})', "part-*"),
            "folders": (':save_as_text_files("out/b")', "b-*/part-*")}
 
 
+@pytest.mark.gate("folders")
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_newer_results_are_set_aside(place, kind):
     output, pattern = OUTPUTS[kind]

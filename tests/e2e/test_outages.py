@@ -39,6 +39,7 @@ def test_a_source_that_is_down_stops_the_clock(place, option):
     check_equal(job.check()["rows"], 1, "rows of the past")
 
 
+@pytest.mark.gate
 def test_after_max_outage_time_goes_on_and_says_so(place):
     job = cut_off(place, WINDOW.format('max_outage = "10s"'))
     job.wait_for_batches(6)
@@ -79,6 +80,7 @@ AFTER_QUIET = {
 }
 
 
+@pytest.mark.gate("left_join_None")
 @pytest.mark.parametrize("case", [(kind, age) for kind in AFTER_QUIET for age in (DAY, None)])
 def test_a_quiet_stream_holds_another_back_for_idle(place, case):
     """Its last record is a day old, or it never had one."""

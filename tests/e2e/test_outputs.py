@@ -185,6 +185,7 @@ def test_a_wiped_output_folder_is_refused(place, how):
     refused(place, r"\bout\b", "not mounted", "--assume-published", "--publish-again")
 
 
+@pytest.mark.gate("a_job_that_keeps_running")
 @pytest.mark.parametrize("how", ["--once", "a job that keeps running"])
 def test_an_output_folder_that_goes_away_under_a_run_is_refused(place, how):
     """What stands in its place can be written to, but is not what was written to before."""
@@ -361,6 +362,7 @@ def test_fresh_starts_over_and_removes_only_what_is_its_own(place):
     oracle.check_nothing_temporary(jobs.data_of(place, "wordcount"), place / "out")
 
 
+@pytest.mark.gate
 def test_fresh_starts_over_where_the_store_was_removed_by_hand(place):
     """It was refused once, though --fresh was given: EPOCHS belongs to another data directory."""
     place.write("in/a", "1\n")

@@ -355,6 +355,7 @@ def rolling_job(place):
     return next(place.folder.glob("out/.tidemill-*/open-*"))
 
 
+@pytest.mark.gate("with_its_folder")
 @pytest.mark.parametrize("how", ["gone", "shorter", "damaged", "with its folder"])
 def test_an_open_file_that_is_missing_counts_as_published_if_told(place, how):
     file = rolling_job(place)

@@ -18,6 +18,7 @@ end):to_stdout()
 return job"""
 
 
+@pytest.mark.gate("off")
 @pytest.mark.parametrize("jit", ["on", "off"])
 def test_packing_agrees_with_struct_with_the_jit(place, jit):
     chance, cases, wanted = random.Random(1), [], []

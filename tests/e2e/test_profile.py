@@ -78,6 +78,7 @@ def test_an_idle_job_is_called_so(place):
     check(profile["cpu_seconds"] >= 0.2 or "nearly idle" in profile["notes"][0], "no note")
 
 
+@pytest.mark.quick
 def test_a_call_is_stopped_at_its_deadline_while_it_is_sampled(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {deadline = "300ms"})
 job:text_file_stream("in"):map(function(line)
@@ -91,12 +92,14 @@ return job
     check_equal(profile["lines"][0]["line"], 3, "the line")
 
 
+@pytest.mark.quick
 def test_a_source_that_gives_nothing_in_a_trial_is_named(place):
     place.write("job.lua", SCRIPT % "stdin()")
     out = place.run("profile", "--once", "job.lua").exits(0).out
     check(b"stdin at job.lua:6 gives no records here" in out, "it printed {}", out)
 
 
+@pytest.mark.gate
 def test_a_rate_stream_ends_as_in_a_run_with_once(place):
     place.write("job.lua", SCRIPT % "rate_stream({rows = 5})")
     profile = json.loads(place.run("profile", "--once", "--json", "job.lua").exits(0).out)
@@ -148,6 +151,7 @@ def test_seconds_may_be_a_duration(place):
     place.run("profile", "job", "--seconds", "soon").exits(2).says("--seconds takes")
 
 
+@pytest.mark.gate
 def test_what_is_emitted_counts_for_its_operator(place):
     jobs.script(place, """lines:key_by(function(line) return line end)
    :map_with_state(function(_, _, _, emit) for i = 1, 1000 do emit(i) end end)

@@ -66,6 +66,7 @@ FOLDERS = {
 }
 
 
+@pytest.mark.gate("capitals")
 @pytest.mark.parametrize("kind", list(FOLDERS))
 def test_a_folder_gives_all_files_of_its_format(place, kind):
     for name in FOLDERS[kind]:
@@ -107,6 +108,7 @@ def test_a_huge_file_answers_from_its_beginning(place):
     check(b"(the first 10 rows)" in end.out, "it shows {}", end.out)
 
 
+@pytest.mark.quick("x.y.z_1", "x_1")
 @pytest.mark.parametrize("code", {"x = = 1": "unexpected symbol", "x.y.z = 1": "global 'x'",
                                   "mill.stream{1}:map(function() while true do end end)": "deadline"})
 def test_what_fails_says_why_and_exits_1(place, code):

@@ -46,6 +46,7 @@ def test_a_fork_reads_a_log_that_was_rotated_and_packed(place):
     job.repeats(numbered(0, 2000))
 
 
+@pytest.mark.gate
 def test_a_fork_does_not_take_other_bytes_for_those_of_a_file(place):
     job, log = read_log(place), place / "in/app.log"
     log.write_text(log.read_text().replace("line 700\n", "LINE 700\n"))
@@ -54,6 +55,7 @@ def test_a_fork_does_not_take_other_bytes_for_those_of_a_file(place):
     job.diff().exits(2).says(r"in/app.log is gone")
 
 
+@pytest.mark.gate
 def test_a_command_says_from_when_the_files_are_there(place):
     job = Job(place, 'text_file_stream("in")')
     for name in "ab":
@@ -89,6 +91,7 @@ def test_a_fork_reads_each_form_of_a_file_also_when_it_is_packed_anew(place, nam
     job.repeats(values)
 
 
+@pytest.mark.gate
 def test_a_fork_joins_lines_that_the_job_has_not_joined(place):
     job = Job(place, 'file_stream("in", {max_records_per_batch = 30})')
     os.utime(place.write("in/log", lines(TRACES)), (1e9, 1e9))
@@ -172,6 +175,7 @@ def test_a_fork_starts_no_program(place):
     check_equal((place / "starts").read_text(), "started\n", "starts")
 
 
+@pytest.mark.quick
 def test_a_fork_reads_a_source_that_the_job_has_no_more(place):
     job = Job(place, "queue_stream{{'c'}}:union(job:stdin())")
     with open(place.write("input", "a\nb\n"), "rb") as given:

@@ -146,6 +146,7 @@ def test_a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
     check_equal(shop.table(), wanted[option], "the totals")
 
 
+@pytest.mark.gate
 def test_mixed_windows_are_a_trouble_until_they_have_closed(place):
     shop = Shop(place, WINDOWS)
     shop.start()
@@ -170,6 +171,7 @@ def test_an_empty_state_is_mixed_if_old_values_wait_before_it(place):
     shop.check_table(2)
 
 
+@pytest.mark.gate
 def test_a_later_rebuild_knows_that_the_times_had_changed(place):
     body = "local timed = " + WINDOWS.replace(":map_to_pair", "\ntimed:map_to_pair") + (
         '\ntimed:key_by("user"):tumbling("1m"):count():named("visits"):to_files("visits")')
@@ -292,6 +294,7 @@ def test_a_rebuild_gives_the_totals_of_a_fresh_run(place, how):
     place.run("history", "job", "--check").exits(0)
 
 
+@pytest.mark.gate
 def test_an_output_behind_a_kept_state_is_corrected(place):
     body = TOTAL.replace(TABLE, ':updates():map_with_state(function(k, v, state)\n'
                          'state:update(true) return k, v end, { gives = "pairs" }):named("seen")'
@@ -397,6 +400,7 @@ def test_files_before_the_past_are_read_again(place):
         shop.check_table(factor)
 
 
+@pytest.mark.quick("the_oldest_is_gone")
 @pytest.mark.parametrize("files", ["all are there", "the oldest is gone"])
 def test_a_window_that_began_before_the_past_is_whole(place, files):
     body = WINDOWS.replace('"1m"', '"100s"')
@@ -408,6 +412,7 @@ def test_a_window_that_began_before_the_past_is_whole(place, files):
     shop.check_windows(2, 100000, from_ms=100000)
 
 
+@pytest.mark.gate("received_input")
 @pytest.mark.parametrize("what", ["files", "a window", "received input"])
 def test_a_rebuild_without_its_input_says_what_is_missing(place, what):
     body = WINDOWS.replace('"1m"', '"10m"') if what == "a window" else TOTAL
@@ -479,6 +484,7 @@ def test_the_advice_of_a_refusal_works(place, case):
     check_equal(shop.table(), wanted.get(option, {"early": 1, **shop.totals(2, 4)}), "the totals")
 
 
+@pytest.mark.quick
 def test_a_job_without_a_past_is_not_advised_to_rebuild(place):
     shop = Shop(place, TOTAL, "keep = false")
     shop.start()
@@ -488,6 +494,7 @@ def test_a_job_without_a_past_is_not_advised_to_rebuild(place):
     shop.reload("--rebuild", *advice_of(end, "--reset-state")).exits(0)
 
 
+@pytest.mark.gate
 def test_a_new_state_that_could_not_be_filled_is_filled_later(place):
     shop = Shop(place, VISITS)
     shop.step("--allow", "io")

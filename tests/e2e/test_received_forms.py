@@ -104,6 +104,7 @@ def test_a_webhook_names_the_encoding_of_a_body_that_it_refuses(place):
     inlet.finish(place, running, 0).says('encoding = "gb18030"')
 
 
+@pytest.mark.gate
 def test_an_http_stream_takes_an_encoding(place):
     with serve(lambda r: r.answer(200, BODY)) as server:
         inlet.write(place, f"http_stream{{url = '{server.url}', encoding = 'cp932'}}")
@@ -120,6 +121,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.gate
 def test_an_encoding_that_cannot_apply_is_refused(place):
     for source, why in REFUSED.items():
         inlet.write(place, source)

@@ -231,6 +231,7 @@ def test_strict_refuses_what_python_refuses(place, seed):
     check_records(place, lines)
 
 
+@pytest.mark.gate("1")
 @pytest.mark.parametrize("seed", range(2))
 def test_a_copy_refuses_what_python_refuses(place, seed):
     lines = list(some_lines(200 + seed, 4000, 0.6))

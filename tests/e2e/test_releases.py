@@ -136,6 +136,7 @@ def test_a_job_does_not_follow_to_a_release_with_other_folders(place):
     s.feed("a", 2)
 
 
+@pytest.mark.gate("lib")
 @pytest.mark.parametrize("closed", ["lib/weight.lua", "lib"])
 def test_a_module_that_cannot_be_read_is_not_called_absent(place, closed):
     s = linked_service(place)

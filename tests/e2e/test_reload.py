@@ -54,6 +54,7 @@ class Reloads:
 
 # --- what is accepted -----------------------------------------------------------------------------
 
+@pytest.mark.gate
 def test_another_input_folder_is_a_new_source(place):
     place.write("in2/b.txt", "a 100\n")
     job = Reloads(place)

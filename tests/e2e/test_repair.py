@@ -245,6 +245,8 @@ def test_a_wrong_repair_is_repaired(place, how):
 
 # --- backlogs -------------------------------------------------------------------------------------
 
+@pytest.mark.gate("stopped")
+@pytest.mark.real_time
 @pytest.mark.parametrize("how", BOTH)
 def test_wrong_rows_that_wait_are_never_sent(place, how):
     """Right rows that waited were due, so they come without --resend."""
@@ -345,6 +347,7 @@ def test_a_past_that_is_not_repeatable_is_not_repaired(place):
     check(job.table() != dict(job.rows()), "the job was repaired")
 
 
+@pytest.mark.gate
 def test_a_repair_refuses_what_it_cannot_do(place):
     job = Ledger(place)
     since = job.spoil()

@@ -53,6 +53,7 @@ def test_a_key_whose_past_is_not_kept_is_listed_and_stays(place):
                 table_of(job.right + [pair for pair in job.made if pair[0] in strange]), "the table")
 
 
+@pytest.mark.quick
 def test_an_old_job_loses_the_windows_of_another_size_that_are_provably_new(place):
     def windows(ms):
         return f"""input:event_time("t", {{max_delay = "1ms"}}):key_by(function() return "k" end)
@@ -66,6 +67,7 @@ def test_an_old_job_loses_the_windows_of_another_size_that_are_provably_new(plac
     check_equal([line["key"]["window_start"] for line in job.listed("stale")], [20], "the list")
 
 
+@pytest.mark.gate
 def test_nothing_is_deleted_from_a_table_that_another_output_writes_too(place):
     other = TABLE.replace("pairs", 'input:map_to_pair(function(r) return "x" .. r.k, 7 end)')
     job = Mistaken(place, f'{TABLE}\n{other[:-1]}, id = "other"}}').go_wrong()
@@ -85,6 +87,7 @@ def test_a_new_output_gets_all_rows_and_a_removed_one_none(place):
     check_equal(count(line["row"] for line in job.listed("extra")), log_of(job.made), "the list")
 
 
+@pytest.mark.gate
 def test_a_repair_replaces_and_deletes_documents_of_elasticsearch(place):
     documents = {}
 
@@ -109,6 +112,7 @@ def posted(requests):
     return [row for request in requests for row in json.loads(request.body)]
 
 
+@pytest.mark.gate("False")
 @pytest.mark.parametrize("resends", [False, True])
 def test_a_webhook_gets_missing_rows_only_with_resend(place, resends):
     with serve() as server:

@@ -129,6 +129,7 @@ def test_a_repair_is_refused_if_a_new_target_is(place, what):
         job.check()
 
 
+@pytest.mark.gate
 def test_undo_repair_processes_what_a_withdrawn_script_has_rejected(place):
     job = SteppedLedger(place).start()
     job.step()

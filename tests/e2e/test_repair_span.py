@@ -85,6 +85,7 @@ def save_strict(job, mistake):
     job.place.write("job.lua", text.replace("max_error_ratio = 1", "max_error_ratio = 0.05"))
 
 
+@pytest.mark.gate
 def test_a_script_that_would_have_stopped_the_job_does_not_repair_it(place):
     job = Ledger(place)
     job.step(1000)

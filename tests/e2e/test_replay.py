@@ -5,6 +5,8 @@ import re
 import signal
 import subprocess
 
+import pytest
+
 import oracle
 import state_kinds
 from harness import RELEASE, check, check_equal
@@ -145,22 +147,27 @@ def canonical(row):
     return json.dumps(row, sort_keys=True)
 
 
+@pytest.mark.gate
 def test_windows_tell_their_records_states_and_rows(place):
     check_kinds(place, "windows")
 
 
+@pytest.mark.gate
 def test_sessions_tell_the_same(place):
     check_kinds(place, "sessions")
 
 
+@pytest.mark.gate
 def test_running_results_tell_the_same(place):
     check_kinds(place, "running")
 
 
+@pytest.mark.quick
 def test_windows_over_batches_tell_the_same(place):
     check_kinds(place, "batches")
 
 
+@pytest.mark.quick
 def test_joins_tell_their_sides(place):
     for e in only(check_kinds(place, "joins"), "record"):
         check_equal(e["side"], "left" if e["value"]["left"] else "right", "the side")
@@ -247,6 +254,7 @@ def check_test(place, job, body, changed, *words):
     return (place / "tests" / "a.lua").read_text(errors="replace")
 
 
+@pytest.mark.gate
 def test_a_saved_test_begins_with_the_state_before_since(place):
     body = TOTALS.replace("FACTOR", 'mill.arg("factor", 1)')
     job = Job(place, body, LENIENT)
@@ -260,6 +268,7 @@ def test_a_saved_test_begins_with_the_state_before_since(place):
     check_equal((place / "tests" / "a.lua").read_text(), text, "the test")
 
 
+@pytest.mark.gate
 def test_a_saved_test_has_states_that_json_lacks(place):
     body = r"""events:key_by("k"):map_with_state(function(_, e, state)
    local sum = (state:get() or { sum = 0 }).sum + mill.decimal(e.price)
@@ -272,6 +281,7 @@ end):to_files("out")"""
     check_test(place, job, body, body.replace("+", "-"), "--since", "batch:2")
 
 
+@pytest.mark.quick
 def test_a_saved_test_of_windows_needs_their_beginning(place):
     body = """events:event_time("t", {unit = "ms"}):key_by("k"):tumbling("10s"):sum("n")
    :to_files("out")"""
@@ -294,6 +304,7 @@ def test_no_test_is_saved_of_a_story_that_needs_other_keys(place):
     check(not (place / "a.lua").exists(), "a test was saved")
 
 
+@pytest.mark.gate
 def test_a_saved_test_has_timeouts_and_reads_csv(place):
     body = """job:file_stream("csv", {format = "csv"}):key_by("k")
    :map_with_state(function(k, e, state)
@@ -320,6 +331,7 @@ def test_a_saved_test_has_records_that_are_not_text(place):
     check('{ "a", 400 }' in check_test(place, job, body, body.replace("sum", "max")), "no row")
 
 
+@pytest.mark.gate
 def test_a_story_that_cannot_be_written_says_so(place):
     job = Job(place, ONCE)
     job.once([{"card": "a", "n": 1}])
@@ -343,6 +355,7 @@ def test_a_retried_record_is_told_where_it_came_again(place):
                 "the story")
 
 
+@pytest.mark.gate
 def test_a_retry_after_the_operator_gives_a_row_of_the_story(place):
     body = ONCE.replace(':to_files', ':map(function(r) assert(%s) return r end):to_files')
     job = Job(place, body % "r.sum > 1", LENIENT)

@@ -87,6 +87,7 @@ SHAPES = {
 }
 
 
+@pytest.mark.gate
 def test_pairs_windows_and_changing_rows_can_be_asked(place):
     for line, wanted in SHAPES.items():
         check_equal(rows_of(ask(place, line)), wanted, line)
@@ -99,6 +100,7 @@ def test_a_function_keeps_the_result_that_it_was_typed_with(place):
     check_equal(rows_of(end), [6.5 / 3, 1.5, 2, 2, 2, 4, 2], "the results")
 
 
+@pytest.mark.quick
 def test_collected_rows_come_out_as_they_went_in(place):
     row = '{"z":12345678901234567890123,"n":null,"o":{"y":1.10,"b":[{"q":1,"c":9007199254740993}]}}'
     end = ask(place, "all = rows:collect()", "mill.stream(all)", "all[1].n == mill.null",
@@ -121,6 +123,7 @@ def test_empty_input_has_answers(place):
     check_equal((place / "a.csv").read_text(), "", "the file")
 
 
+@pytest.mark.gate
 def test_no_answer_is_partial_in_silence(place):
     many = '{"n":1}\n' * 150000 + '{"n":2}\n'
     check_equal(rows_of(ask(place, "rows:filter(e -> e.n > 1):first().n", text=many)), [2], "last")
@@ -134,6 +137,7 @@ def test_no_answer_is_partial_in_silence(place):
     ask(place, 'rows:sort_by("q")').exits(1).says('no row has a value for "q"')
 
 
+@pytest.mark.gate
 def test_outputs_write_nothing_and_export_replaces_nothing(place):
     ask(place, 'rows:to_files("out")').exits(0).says("to_files writes nothing", ":export")
     check(not (place / "out").exists(), "it wrote")
@@ -165,6 +169,7 @@ def test_a_killed_export_leaves_the_old_file(place):
     check_equal((place / "out.csv").read_text(), "p\n1.50\n3\n2\n", "the next export")
 
 
+@pytest.mark.gate("100000", "30000")
 @pytest.mark.parametrize("count", [
     100000, 30000])  # the draft does not fit; the file does not fit beside it
 def test_an_export_to_a_full_disk_leaves_nothing(place, count):
@@ -174,6 +179,7 @@ def test_an_export_to_a_full_disk_leaves_nothing(place, count):
         check_equal(list(disk.iterdir()), [], "files")
 
 
+@pytest.mark.quick
 def test_a_folder_opens_as_rows(place):
     place.write("in/a.json", SMALL)
     check_equal(rows_of(place.run("repl", "in", "-e", "rows:count():first()")), [3], "the count")
@@ -214,6 +220,7 @@ SESSIONS = {
 }
 
 
+@pytest.mark.gate("placeholder")
 @pytest.mark.parametrize("name", list(SESSIONS))
 def test_variables_keep_their_values(place, name):
     check_equal(rows_of(ask(place, *SESSIONS[name][0])), SESSIONS[name][1], "the results")
@@ -229,12 +236,14 @@ def test_a_script_keeps_its_names_and_lines(place, what):
                   ).says('"b" is missing').says_not("m.lua")
 
 
+@pytest.mark.gate
 def test_a_misspelt_column_is_reported(place):
     for ending in ["", ':sort_by("u"):take(2)', ":collect()", ':export("a.csv")']:
         ask(place, 'rows:select("u", "q")' + ending).exits(0).says('"q" is null').says_not('"u" is')
     ask(place, 'rows:summarize { n = mill.count(), by = "q" }').says('"q" is null')
 
 
+@pytest.mark.quick
 def test_csv_mode_has_no_blank_row_and_no_header_twice(place):
     end = ask(place, 'mode "csv"', 'rows:key_by("u")', 'rows:select("key")',
               text='{"u":1,"key":null}\n')
@@ -258,6 +267,7 @@ def test_local_windows_say_that_they_are_shown_in_utc(place):
     ask(place, HOURS.replace("1h", "month")).exits(0).says_not("UTC")
 
 
+@pytest.mark.quick
 def test_results_are_grouped_by_their_window(place):
     text = "".join(f'{{"t":{1700002800000 + hour * 3600000},"u":"{u}","p":1}}\n'
                    for hour, u in [(0, "a"), (0, "b"), (1, "a")])

@@ -90,6 +90,7 @@ def test_a_repair_does_not_process_a_retried_record_twice(place, since):
     is_repeatable(place)
 
 
+@pytest.mark.quick
 def test_a_fork_retries_what_it_has_rejected_itself(place):
     job = Job(place, 'local names = mill.table("names.csv", {format = "csv", key = "id"})\n'
                      'events:map(function(e) return names[e.id].name end):to_files("out")', LAX)
@@ -140,6 +141,7 @@ SHAPES = {
 }
 
 
+@pytest.mark.gate("words")
 @pytest.mark.parametrize("shape", tuple(SHAPES))
 def test_a_letter_has_all_that_its_operator_got(place, shape):
     chain, field, data = SHAPES[shape]
@@ -161,6 +163,7 @@ def test_a_letter_has_all_that_its_operator_got(place, shape):
     check_equal(sorted(rows(place, "out")), ["a", "b", "bb"], "the rows")
 
 
+@pytest.mark.gate
 def test_a_record_that_could_not_be_read_reaches_all_branches(place):
     body = ('local s = job:file_stream("in", {format = "csv", types = {v = "%s"}})\n'
             's:map(function(r) return r.v end):to_files("out")\n'
@@ -173,6 +176,7 @@ def test_a_record_that_could_not_be_read_reaches_all_branches(place):
     check_equal((rows(place, "out"), rows(place, "keys")), ([1, "many"], ["a", "b"]), "the rows")
 
 
+@pytest.mark.gate
 def test_an_operator_is_found_when_others_are_put_before_it(place):
     job = Job(place, 'events:map(function(e) return e.n + 1 end):to_files("out")', LAX)
     job.once([{"n": 1}, {"m": 5}])
@@ -183,6 +187,7 @@ def test_an_operator_is_found_when_others_are_put_before_it(place):
     check_equal((rows(place, "out"), rows(place, "new")), ([2, 6], []), "the rows")
 
 
+@pytest.mark.quick
 def test_a_failure_on_the_way_keeps_the_letter_at_its_operator(place):
     body = ('local s = events:map(function(e) %s return e.n end)\ns:to_files("copy")\n'
             's:filter(function(n) %s return true end):to_files("out")')
@@ -197,6 +202,7 @@ def test_a_failure_on_the_way_keeps_the_letter_at_its_operator(place):
     check_equal((rows(place, "copy"), rows(place, "out")), ([1], [1]), "the rows")
 
 
+@pytest.mark.gate
 def test_what_cannot_be_fed_is_left_with_the_reason(place):
     job = Job(place, 'events:filter(function(e) return e.n > 0 end):to_files("gone")\n'
                      'events:map(function(e) return e.n + 1 end):to_files("out")', LAX)
@@ -212,6 +218,7 @@ def test_what_cannot_be_fed_is_left_with_the_reason(place):
     check_equal(outcome(retry(place), "fed", "gone", "cut"), (0, 1, 1), "another retry")
 
 
+@pytest.mark.gate
 def test_a_result_that_a_function_may_have_changed_is_left(place):
     body = ('events:key_by("k"):map_with_state(function(_, e) return {n = e.n} end)\n'
             '   :map(function(r) r.n = r.n * 100 %s return r end):to_files("out")')
@@ -221,6 +228,7 @@ def test_a_result_that_a_function_may_have_changed_is_left(place):
     check_equal(outcome(retry(place), "fed", "incomplete"), (0, 1), "the retry")
 
 
+@pytest.mark.gate
 def test_a_letter_whose_window_has_closed_is_late(place):
     body = ('events:map(function(e) %s return e end):event_time("t", {unit = "s"}):key_by("k")\n'
             '   :tumbling("1m"):count():values():to_files("out")')
@@ -236,6 +244,7 @@ def test_a_letter_whose_window_has_closed_is_late(place):
     check_equal(rows(place, "out"), [1, 2, 1], "the windows")
 
 
+@pytest.mark.quick
 def test_letters_of_an_earlier_release_are_found_by_their_labels(place):
     body = ('job:file_stream("in", {format = "csv"}):map_to_pair(function(r)\n'
             '   assert(%s or r.v ~= "b") return r.k, {v = r.v} end)\n'
@@ -281,6 +290,8 @@ OTHERS = {  # the script that rejects a record, the next one, why its letter is 
 }
 
 
+@pytest.mark.quick("its_branch_has_gone")
+@pytest.mark.gate("two_may_be_its_own")
 @pytest.mark.parametrize("change", tuple(OTHERS))
 def test_a_letter_does_not_go_to_another_operator_in_its_place(place, change):
     before, after, why, outputs = OTHERS[change]
@@ -292,6 +303,7 @@ def test_a_letter_does_not_go_to_another_operator_in_its_place(place, change):
     check_equal(answer[why or "fed"], 1, f"letters that are {why or 'fed'}")
 
 
+@pytest.mark.gate
 def test_a_stopped_job_is_retried_in_its_own_folder(place):
     job = Job(place, f'{FAILS}:to_files("out")', LAX)
     job.once([{"n": 1}, {"m": 5}])
@@ -302,6 +314,7 @@ def test_a_stopped_job_is_retried_in_its_own_folder(place):
     check_equal((rows(place, "out"), list((place / "elsewhere").iterdir())), ([2, 5], []), "rows")
 
 
+@pytest.mark.gate
 def test_a_letter_does_not_repeat_a_very_long_header(place):
     place.write("in/1.csv", "a" * 100000 + ",b\n" + "1,2\n" * 20)
     jobs.script(place, 'job:file_stream("in", {format = "csv"}):map(function() error("no") end)'

@@ -42,6 +42,7 @@ def test_a_letter_of_a_webhook_keeps_its_request(place):
     place.run("history", "job", "--check").exits(0)
 
 
+@pytest.mark.gate("key")
 @pytest.mark.parametrize("fault", ("key", "server", "after"))
 def test_a_letter_of_a_lookup_gets_its_answer(place, fault):
     is_mended = False
@@ -135,6 +136,7 @@ def test_diff_counts_a_record_once_however_often_it_fails(place):
     check_equal(failed(3, "batch:2"), [3, 1, 0, 2], "only the retry")
 
 
+@pytest.mark.gate
 def test_late_letters_come_with_the_repair_that_helps(place):
     body = (TIMED + ':map(function(e) assert(%s or not e.bad) return e end):key_by("k")\n'
             ':tumbling("1m"):count():values():to_files("out")')

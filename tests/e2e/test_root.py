@@ -2,6 +2,8 @@
 These tests need root."""
 import os
 
+import pytest
+
 import jobs
 from harness import check, check_equal
 from services import AS_NOBODY, NOBODY, Service, text
@@ -15,6 +17,7 @@ def heavier(place):
     place.write("home/new.lua", text("w", before='local w = require "weight"'))
 
 
+@pytest.mark.gate
 def test_root_leaves_no_files_in_a_job_that_runs(place):
     s = Service(place, is_strangers=True)
     job = s.start()
@@ -71,6 +74,7 @@ def test_files_that_root_names_may_be_in_its_own_folder(place):
                 dict.fromkeys(["a.case", "new.lua", "states", "weight.lua"], 0), "root's files")
 
 
+@pytest.mark.quick
 def test_scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place):
     note = place / "home/note"
     s = Service(place, is_strangers=True, script=text(before=f'io.open("{note}", "w")'))
@@ -91,6 +95,7 @@ def test_scripts_and_links_of_the_jobs_user_do_not_get_the_rights_of_root(place)
     check_equal(note.read_text(), "root's", "root's file")
 
 
+@pytest.mark.quick
 def test_root_does_not_load_a_script_to_learn_its_job(place):
     note = place / "home/note"
     s = Service(place, is_strangers=True)
@@ -106,6 +111,7 @@ def test_root_does_not_load_a_script_to_learn_its_job(place):
         result.exits(code).says(message)
 
 
+@pytest.mark.gate
 def test_root_does_not_take_a_job_into_a_folder_that_is_closed_to_it(place):
     s = Service(place, is_strangers=True)
     s.put("a")
@@ -130,6 +136,7 @@ def test_root_starts_a_new_job_as_root_on_a_volume_of_another_user(place):
     s.check_owners()
 
 
+@pytest.mark.gate
 def test_a_start_names_the_files_of_root_and_the_way_on(place):
     s = Service(place, is_strangers=True)
     s.put("a")
@@ -144,6 +151,7 @@ def test_a_start_names_the_files_of_root_and_the_way_on(place):
     s.begin("--once").wait().exits(3).says("belongs to root", f"chown -R nobody {s.data}")
 
 
+@pytest.mark.gate
 def test_another_user_is_told_whose_job_it_is(place):
     s = Service(place, is_strangers=True)
     s.start()

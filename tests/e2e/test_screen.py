@@ -1,12 +1,15 @@
 """What a person sees who types at `tidemill repl`."""
 import re
 
+import pytest
+
 from harness import REPOSITORY, check, check_equal
 from screen import Screen, plain
 
 ORDERS = "id,user,price\n1,ann,3.5\n2,bob,12\n3,ann,20\n"
 
 
+@pytest.mark.gate
 def test_the_screen_is_as_the_page_shows_it(place):
     page = (REPOSITORY / "docs/reference/prompt.md").read_text("utf-8")
     shown = re.search(r"^```text\n(.*?)^```$", page, re.M | re.S)[1]
@@ -31,6 +34,7 @@ mill>""")
         s.type("?keys", "Enter").shows("mill> ?keys\nstream:keys()\n   ")
 
 
+@pytest.mark.gate
 def test_several_lines_come_back_and_tabs_are_kept(place):
     with Screen(place, "repl") as s:
         s.ends_with("mill>").type("function f(x)", "Enter").ends_with("mill> function f(x)\n   ..")
@@ -56,6 +60,7 @@ end""")
         s.type("", "C-c").ends_with("on\n^Cerror: stopped\nN ms\nmill>")
 
 
+@pytest.mark.gate
 def test_a_narrow_terminal_shows_all(place):
     place.write("orders.csv", ORDERS)
     with Screen(place, "repl", columns=20) as s:
@@ -91,6 +96,7 @@ mill> x:map(function(e) return
         s.type("id", "Enter").shows(" e.id, string.rep")
 
 
+@pytest.mark.gate
 def test_a_running_job_leaves_a_narrow_terminal_clean(place):
     with Screen(place, "repl", columns=40) as s:
         s.ends_with("mill>").type("mill.stream{7}", "Enter").shows("(1 row)\nN ms\nmill>")

@@ -138,6 +138,7 @@ def test_programs_of_a_service_cannot_speak_for_it(place):
     check_equal(re.findall("NOTIFY_SOCKET|WATCHDOG|TIDEMILL_SERVICE=", out), [], "variables")
 
 
+@pytest.mark.quick
 def test_a_service_runs_if_nobody_hears_it(place):
     jobs.script(place, COPY)
     place.write("in/a", "tide\n")
@@ -182,6 +183,7 @@ def test_the_log_of_a_job_that_is_no_service_has_no_first_and_last_line(place):
     check("starts job.lua" in lines[0] and "input has ended" in lines[-1], "the log: {}", lines)
 
 
+@pytest.mark.gate
 def test_lines_of_a_service_have_their_priority_in_the_journal(place):
     jobs.script(place, "print('<0>data')\nerror('one\\ntwo')")
     with open(place / "journal", "wb") as journal:

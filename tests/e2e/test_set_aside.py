@@ -99,6 +99,7 @@ def test_fresh_sets_aside_the_open_file_of_a_killed_job_that_listens(place):
     check_equal(jobs.lines_out(place), [b"a"], "results")
 
 
+@pytest.mark.gate
 def test_only_the_last_copy_stays_and_discard_deletes(place):
     counting(place)
     feed(place, "", "--fresh").exits(0).says(SAID)
@@ -129,6 +130,7 @@ def test_fresh_sets_aside_the_results_of_a_source_that_is_gone(place):
     check_equal(kept(place), ["a", "b"], "what is set aside")
 
 
+@pytest.mark.gate("is_gone")
 @pytest.mark.parametrize("how", ("is gone", "cannot be opened"))
 def test_fresh_sets_aside_what_is_left_of_a_store_that(place, how):
     counting(place)
@@ -152,6 +154,7 @@ def test_folders_of_one_name_are_set_aside_apart(place):
     check_equal((kept(place), kept(place, "out-2")), (["x"], ["X"]), "what is set aside")
 
 
+@pytest.mark.gate
 def test_results_on_another_file_system_are_copied_if_they_fit(place):
     here = place.folder.stat().st_dev
     if not os.access("/dev/shm", os.W_OK) or os.stat("/dev/shm").st_dev == here:

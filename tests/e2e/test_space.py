@@ -156,6 +156,7 @@ def test_too_few_threads_are_said_and_lose_nothing(place):
     s.feed("a", 2)
 
 
+@pytest.mark.gate("-n_24")
 @pytest.mark.parametrize("limit", ["-n 16", "-n 24", "-n 40"])
 def test_too_few_open_files_are_said_and_lose_nothing(place, limit):
     make_input(place, 1000)

@@ -33,6 +33,7 @@ def give(job, records):
     (job.feed if job.running else job.once)(records)
 
 
+@pytest.mark.gate("stopped")
 @pytest.mark.parametrize("how", ["stopped", "running"])
 def test_the_job_goes_on_from_an_edit_and_a_fork_repeats_it(place, how):
     job = Job(place, SUMS)
@@ -93,6 +94,7 @@ TIMERS = """events:event_time("t", { unit = "ms", idle = "never" }):key_by("k")
    end):named("bells"):to_files("out")"""
 
 
+@pytest.mark.gate
 def test_timers_are_shown_and_stay_when_a_value_is_changed(place):
     job = Job(place, TIMERS)
     job.once([{"k": k, "t": 1000, "id": 2**63 + 1} for k in "abc"], "--keep-open")
@@ -161,6 +163,7 @@ def test_a_window_is_set_and_then_counts_on(place):
     check_equal(rows(place), [["a", 0, 1], ["a", 120000, 11], ["a", 6000000, 21]], "the rows")
 
 
+@pytest.mark.gate
 def test_an_old_export_does_not_take_the_watermark_back(place):
     job = Job(place, 'events:event_time("t", { unit = "ms" }):key_by("k")'
                      ':tumbling("1m", { fill = 0, fill_for = "2m" }):count()'
@@ -175,6 +178,7 @@ def test_an_old_export_does_not_take_the_watermark_back(place):
     check_equal([line["key"] for line in exported(job) if "value" in line], [], "keys with panes")
 
 
+@pytest.mark.gate
 def test_a_file_with_wrong_lines_changes_nothing(place):
     job = Job(place, SUMS)
     job.once([{"k": "a", "n": 1}])
@@ -207,6 +211,7 @@ def test_an_import_that_is_killed_is_there_whole_or_not_at_all(place, failpoint)
     kept_past.check_whole(job.data)
 
 
+@pytest.mark.quick
 def test_top_keys_shows_the_keys_that_wait_for_their_window(place):
     """Filled gaps come late, so top_keys holds the results that it has."""
     job = Job(place, """events:event_time("t", { unit = "ms", max_delay = "0ms" }):key_by("k")

@@ -42,6 +42,7 @@ def check_later_rows(group, first, second, rest):
         check_equal(second.rows(name), first.rows(name)[before[name]:], f"later rows of {name}")
 
 
+@pytest.mark.gate("keys")
 @pytest.mark.parametrize("group", list(GROUPS))
 def test_a_new_data_directory_goes_on_from_an_export(place, group):
     first, rest = begin(place, group)

@@ -239,6 +239,7 @@ def test_stop_signals_nobody_but_the_holder_of_the_lock(place):
         other.wait()
 
 
+@pytest.mark.gate("stop")
 @pytest.mark.parametrize("words", ["stop", "stop nope", "stop --data nope"])
 def test_stop_of_what_is_not_there_is_said(place, words):
     place.run(*words.split()).exits(2 if words == "stop" else 1).says("name the job|no job runs in")
@@ -269,6 +270,7 @@ def test_a_reader_that_goes_away_loses_what_was_in_the_pipe_only(place):
     check(lost <= PIPE_BYTES // len("000000\n") + 1, "{} lines were lost", lost)
 
 
+@pytest.mark.gate("--once")
 @pytest.mark.parametrize("how", ["--once", "--option=batch=500ms"])
 def test_head_takes_its_lines_and_the_job_ends(place, how):
     """As with any program of a pipe; the rows of a print, too."""

@@ -170,6 +170,7 @@ def test_lookups_follow_the_file_and_the_past_keeps_its_rows(place: Place) -> No
     job.stop()
 
 
+@pytest.mark.gate
 def test_rows_that_are_left_out_are_said_once_and_counted(place: Place) -> None:
     def store(keys: str, options: str = "") -> str:
         return table(place, "csv", [{"k": k} for k in keys], 'key = "k", ' + options)

@@ -99,6 +99,7 @@ def test_a_reader_never_sees_half_a_change(place):
         check_equal(len(epochs), 1, f"versions seen in {part.name}")
 
 
+@pytest.mark.gate
 def test_rows_are_found_in_for_each_batch(place):
     place.write("ads.csv", "ad,campaign\na,c1\n")
     place.write("in/1", "a\nb\n")

@@ -58,6 +58,7 @@ def mixtures(seed, pieces, count=400, most=12):
 PATTERNS = [r"(\w+)=(.*?)(;|$)", r"a*", r"\b", r"(a)|(b)|é.", r"(?i)(A+)\s*", r"[^=;]+", r"|a"]
 
 
+@pytest.mark.quick("+")
 @pytest.mark.parametrize("pattern", PATTERNS)
 def test_a_regex_finds_replaces_and_splits_as_pythons(place, pattern):
     """The last texts are long enough for the form that counts its steps."""
@@ -97,6 +98,7 @@ def test_too_much_backtracking_costs_only_its_record(place):
 
 # --- the others -----------------------------------------------------------------------------------
 
+@pytest.mark.gate
 def test_codings_and_digests_are_pythons(place):
     chance = random.Random(3)
     texts = [chance.randbytes(size) for size in range(300)]
@@ -114,6 +116,7 @@ returns(mill.base64, s) and returns(mill.base64url, s) and returns(mill.url, s),
 mill.sha256(s), sign(s), mill.hmac(s)("text")""", texts, expected, env={"KEY": KEY})
 
 
+@pytest.mark.gate
 def test_queries_are_read_as_urllib_reads_them(place):
     pieces = [b"a", b"%61", b"b", b"=", b"=", b"&", b"&", b"+", b"%", b"%2", b"%26", b"%C3%A9 ",
               b"?", b"#", b"/", b";"]
@@ -151,6 +154,7 @@ def test_addresses_are_in_networks_as_for_ipaddress(place):
             expected)
 
 
+@pytest.mark.quick
 def test_utf8_counts_and_cuts_as_python(place):
     texts = mixtures(6, [c.encode() for c in "a\0\x7f\x80é\u07ff\u0800潮\uffff🌊\U0010ffff"])
 

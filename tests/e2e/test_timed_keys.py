@@ -93,6 +93,7 @@ def test_a_key_ends_in_the_batch_that_passes_its_time(place, kind):
     job.stop()
 
 
+@pytest.mark.gate("timers")
 @pytest.mark.parametrize("kind", list(BODIES))
 def test_keys_that_have_left_their_slice_count_once(place, kind):
     job, (first,) = job_of(place, kind), batches(1, size=SIZE)
@@ -121,6 +122,7 @@ def test_an_export_moves_the_state(place, kind):
     check_equal(came, wanted(kind, sum(pieces, [])), "the rows of both jobs")
 
 
+@pytest.mark.gate("sessions")
 @pytest.mark.parametrize("kind", ["timers", "sessions"])
 def test_a_deleted_key_gives_no_row(place, kind):
     job, pieces = job_of(place, kind), batches(3, size=SIZE)

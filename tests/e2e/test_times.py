@@ -70,6 +70,7 @@ def read_back(place, form, seconds, limit="", name="a.log", runs=1):
     return said
 
 
+@pytest.mark.gate("several_lines")
 @pytest.mark.parametrize("form", FORMS)
 def test_the_repeated_hour_follows_the_order_whatever_the_batches_and_restarts(place, form):
     chance = random.Random(1)
@@ -91,6 +92,7 @@ ORDERS = {
 }
 
 
+@pytest.mark.gate("three_an_hour")
 @pytest.mark.parametrize("order", ORDERS)
 def test_the_repeated_hour_of_a_table(place, order):
     check_equal(read_back(place, "csv", ORDERS[order], "max_records_per_batch = 4"), "", "said")
@@ -131,6 +133,7 @@ def test_the_option_year_is_that_in_which_a_file_begins(place, days):
     check_equal((rows(result), result.err), (seconds, ""), "times")
 
 
+@pytest.mark.quick
 def test_a_year_that_is_far_from_the_first_of_the_file_is_said(place):
     seconds = [NEW_YEAR + day * 86400 for day in (100, 101, 130)]
     read_without_year(place, seconds, NEW_YEAR + 110 * 86400).says(
@@ -149,6 +152,7 @@ GUESSES = {
 }
 
 
+@pytest.mark.gate("a_date_among_counts")
 @pytest.mark.parametrize("name", GUESSES)
 def test_a_guess_that_may_be_wrong_is_said_and_counted(place, name):
     values, count, words = GUESSES[name]
@@ -172,6 +176,7 @@ AT_PROMPT = {
 }
 
 
+@pytest.mark.gate("record_begins_must_match")
 @pytest.mark.parametrize("words", AT_PROMPT)
 def test_the_prompt_tells_of_doubts_once(place, words):
     place.write("a.csv", "day,n\n45425,1\n")
@@ -179,6 +184,7 @@ def test_the_prompt_tells_of_doubts_once(place, words):
     check_equal(result.err.count(words), 1, "warnings")
 
 
+@pytest.mark.quick("3600")
 @pytest.mark.parametrize("apart", [0, 3600])
 def test_one_text_in_two_fields_is_said_if_their_hours_differ(place, apart):
     seconds = range(FALL - 10800, FALL + 10800, 900)
@@ -233,6 +239,7 @@ def test_windows_in_a_zone_have_any_size_that_divides_a_day(place, where):
     check_equal(sorted(rows(jobs.run_once(place))), wanted, "the windows")
 
 
+@pytest.mark.gate
 def test_two_windows_with_one_local_time_as_their_key_are_said(place):
     database = sqlite3.connect(place / "t.db")
     database.execute("CREATE TABLE t (k, window_start timestamp, value, "

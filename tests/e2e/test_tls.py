@@ -158,6 +158,8 @@ def test_tls_takes_curl_for_a_webhook_and_the_dashboard(place):
     check_equal(inlet.rows(place), records, "rows")
 
 
+@pytest.mark.gate
+@pytest.mark.real_time
 def test_tls_tells_a_webhook_whose_certificate_has_brought_a_record(place):
     authority = Authority(place)
     authority.issue("gate, 7").write(place, "gate")
@@ -181,6 +183,8 @@ action(type="omfwd" target="127.0.0.1" port="{1}" protocol="tcp" tcp_framing="oc
 """
 
 
+@pytest.mark.gate
+@pytest.mark.real_time
 def test_tls_takes_rsyslog_and_refuses_udp(place):
     unpacked = REPOSITORY / "tools/unpacked"
     place.run("rsyslogd", "-v", program=unpacked).exits(0)
@@ -225,6 +229,8 @@ def break_own_files(place, authority, fault):
 FAULTS = ("expired", "another key", "encrypted", "no key", "empty", "cut", "no authority", "missing")
 
 
+@pytest.mark.quick("no_key")
+@pytest.mark.gate("cut", "missing")
 @pytest.mark.parametrize("fault", FAULTS)
 def test_tls_names_our_wrong_file_at_the_start(place, fault):
     message = break_own_files(place, Authority(place), fault)
@@ -523,6 +529,8 @@ def test_tls_takes_renewed_files_and_keeps_the_old_while_they_are_broken(place, 
     check_equal(result.err.count('does not match the certificate "CN=third"'), 1, "warnings")
 
 
+@pytest.mark.gate
+@pytest.mark.real_time
 def test_tls_keys_may_be_credentials_and_reach_no_file(place):
     authority = Authority(place)
     key = authority.server.key_pem()

@@ -15,6 +15,7 @@ def script(delay, field):
     return ORDERED.replace("DELAY", delay).replace("FIELD", field)
 
 
+@pytest.mark.gate("1s")
 @pytest.mark.parametrize("delay", ["1s", "1h"])
 def test_a_mistake_in_the_order_of_time_is_refused(place, delay):
     """Of 3,000 records, ten are held, or all."""

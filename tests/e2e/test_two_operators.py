@@ -2,6 +2,8 @@
 import json
 import re
 
+import pytest
+
 from harness import check, check_equal
 from past_jobs import Job
 
@@ -30,6 +32,7 @@ def test_state_names_the_operator_that_it_shows(place):
     check("another" not in job.ask("state", "total").exits(0).err, "an operator that is named")
 
 
+@pytest.mark.gate
 def test_replay_tells_a_batch_operator_by_operator(place):
     job = Job(place, BODY)
     job.once(records(1, 2, 100), "--keep-open")

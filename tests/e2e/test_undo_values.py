@@ -18,6 +18,7 @@ def save(job, mistake=SCALES):
         "local lines", 'local factor = tonumber(mill.arg("factor", "1"))\nlocal lines'))
 
 
+@pytest.mark.gate("a_start")
 @pytest.mark.parametrize("what", ["a reload", "a start", "a repair"])
 def test_undo_repair_takes_back_values_and_not_the_text(place, what):
     job = Ledger(place)

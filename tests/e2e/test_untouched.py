@@ -127,6 +127,7 @@ def select(place, query):
         return connection.execute(query).fetchall()
 
 
+@pytest.mark.quick
 def test_untouched_fields_reach_SQLite(place):
     wanted = untouched.write_job(
         place, ":to_sqlite { file = 'out.db', table = 't', create = true, value = 'v' }")
@@ -142,6 +143,8 @@ def write_job(place, body, text, options="", source='format = "json"'):
         {body} return job""")
 
 
+@pytest.mark.quick("map_function_e_return_mill.with_e_set_1.5_new_true_end")
+@pytest.mark.gate("map_function_e_return_mill.pick_e_n_s_j_z_end")
 @pytest.mark.parametrize("step", [
     "", f":map({WITH})", ":map(function(e) return mill.pick(e, 'n', 's', 'j', 'z') end)"])
 def test_untouched_digits_go_into_columns_of_text_and_SQLite_says_what_it_rounds(place, step):
@@ -191,6 +194,7 @@ def test_untouched_sides_of_a_join_do_not_depend_on_which_came_first(place):
                     b'{"left":{"price":1.50,"t":1000},"right":{"r":1.0,"t":2000}}\n', "the row")
 
 
+@pytest.mark.gate("map_function_e_return_mill.pick_e_a_b_c_end")
 @pytest.mark.parametrize("step", [
     "", ":map(mill.copy)", ":map(function(e) return mill.pick(e, 'a', 'b', 'c') end)"])
 def test_untouched_numbers_of_CSV_keep_their_digits(place, step):
@@ -201,6 +205,7 @@ def test_untouched_numbers_of_CSV_keep_their_digits(place, step):
                 ['{"a":12345678901234567.89,"b":1.50,"c":7}', '{"a":1000,"b":2.0,"c":1e3}'], "rows")
 
 
+@pytest.mark.quick
 def test_untouched_fields_of_a_side_table_keep_their_text(place):
     place.write("prices.json", '{"k":"a","p":1.50,"q":2,"z":null}\n{"k":"b","p":2.5,"q":3}\n')
     write_job(place, """local prices = mill.table("prices.json", { key = "k" })
@@ -210,6 +215,7 @@ def test_untouched_fields_of_a_side_table_keep_their_text(place):
                 ['{"p":1.50,"q":2,"z":null}', '{"p":2.5,"q":3}', '{"p":1.50,"q":2,"z":null}'], "rows")
 
 
+@pytest.mark.gate("off")
 @pytest.mark.parametrize("jit", ("on", "off"))
 def test_untouched_numbers_of_a_list_keep_their_text_when_they_move(place, jit):
     a, b = "89860012345678901231", "89860012345678901232"  # one Lua number

@@ -196,6 +196,7 @@ def test_one_fast_device_makes_no_record_late(place, batch):
     jobs.run_once(place).exits(0).says_not("late")
 
 
+@pytest.mark.gate
 def test_the_clock_does_not_start_from_a_fast_device(place):
     write_job(place, COUNT % "1h", "idle = '50ms'")
     running = start(place, "--http", "0")
@@ -238,6 +239,7 @@ def test_the_end_of_once_covers_the_punctual_windows_after_an_outer_join(place):
 
 # --- max_jump ---
 
+@pytest.mark.gate("100000_2")
 @pytest.mark.parametrize("batch_and_workers", ((500, 3), (7, 1), (100000, 2)))
 def test_max_jump_follows_a_gap_but_no_fast_device(place, batch_and_workers):
     batch, workers = batch_and_workers

@@ -18,6 +18,7 @@ def check_none_late(running):
     check("late" not in running.signal(15).wait().err, "records were late: {}", running.err())
 
 
+@pytest.mark.gate("sorted_by_name")
 @pytest.mark.parametrize("how", ["rotated", "sorted by name"])
 def test_without_idle_an_old_file_holds_nothing(place, how):
     write_job(place, COUNT % "1s", "idle = 'never'", "" if how == "rotated" else "order = 'name'",
@@ -34,6 +35,7 @@ def test_without_idle_an_old_file_holds_nothing(place, how):
     check_equal(event_time(place)["watermark"], OLD + 9000, "the watermark")
 
 
+@pytest.mark.gate
 def test_the_warning_names_a_first_record_that_was_ahead(place):
     write_job(place, COUNT % "100ms", "idle = '50ms'")
     running = start(place)
@@ -44,6 +46,7 @@ def test_the_warning_names_a_first_record_that_was_ahead(place):
     running.signal(15).wait().says("by the record at in/a.json:1 .*max_ahead.*--reset-time")
 
 
+@pytest.mark.gate
 def test_a_device_in_the_year_2000_does_not_stop_a_feed_that_is_ahead(place):
     write_job(place, COUNT % "1s", "idle = '1ms'")
     place.write("in/a.json", "")
@@ -63,6 +66,7 @@ def test_the_backlog_of_a_fast_device_makes_no_record_late(place):
     check("late" not in keep_open(place).err, "the record was late")
 
 
+@pytest.mark.gate
 def test_the_warning_tells_how_far_a_device_is_ahead(place):
     write_job(place, COUNT % "1s")
     place.write("in/a.json", lines([now_ms() + 45000]))
@@ -71,6 +75,7 @@ def test_the_warning_tells_how_far_a_device_is_ahead(place):
     keep_open(place).says(r"is \d\d s ahead of the machine's clock")
 
 
+@pytest.mark.gate
 def test_max_jump_believes_a_partition_that_comes_back_to_the_others(place):
     write_job(place, COUNT % "1m", "max_jump = '10m', idle = '1h'")
     running = start(place)

@@ -72,6 +72,7 @@ def find_failure(name):
     return "" if all(trap.sprung.is_set() for trap in traps) else f"{name} missed its fault\n"
 
 
+@pytest.mark.gate
 def test_a_real_broker_keeps_the_contract_of_the_fake(place):
     names = subprocess.check_output([PROGRAM, "--list"], text=True).split()
     with concurrent.futures.ThreadPoolExecutor(6) as pool:  # they mostly wait

@@ -13,6 +13,7 @@ def parts(messages):
     return [(one.key(), one.value(), one.headers()) for one in messages]
 
 
+@pytest.mark.gate
 def test_to_kafka_writes_keys_values_tombstones_and_headers(place):
     job = Copy(place).write(b"a", b"gone", b"\xff").script(
         "headers = function(k, v) return v and {size = #k, from = 'test'} end",

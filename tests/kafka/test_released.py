@@ -105,4 +105,4 @@ class ToKafkaTimes(ToKafka):
                 for message in read_settled(self.kafka, self.topic)]
 
 
-test_a_released_data_directory_goes_on = tests_of(FromKafka, ToKafka, ToKafkaTimes)
+test_a_released_data_directory_goes_on = tests_of(FromKafka, ToKafka, ToKafkaTimes, needs_server=True)

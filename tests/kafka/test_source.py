@@ -74,6 +74,7 @@ def test_a_message_without_a_key_can_be_printed(place):
     check(b"(k,a)\n(null,b)\n" in out, "it printed {}", out)
 
 
+@pytest.mark.gate
 def test_the_origin_has_all_of_a_message(place):
     kafka, topic = filled([{"partition": 1, "key": "k", "value": "v", "timestamp": TIME_MS,
                             "headers": [("a", "1"), ("b", None), ("a", "2")]}], 2)

@@ -180,9 +180,13 @@ def cases_of(*jobs):
             for archive in sorted(ARCHIVES.glob(f"*/{job.name}.tar.gz")) or [None]]
 
 
-def tests_of(*jobs):
-    """@return a test with a parameter for each archive of these jobs"""
-    @pytest.mark.parametrize("case", cases_of(*jobs))
+def tests_of(*jobs, needs_server=False):
+    """@return a test with a parameter for each archive of these jobs. The gate has those that one
+    release wrote alone."""
+    @pytest.mark.real_time  # the first releases had no manual clock
+    @pytest.mark.parametrize("case", [
+        pytest.param(case, marks=() if needs_server or case.steps_done > 1 else pytest.mark.gate)
+        for case in cases_of(*jobs)])
     def test(place, case):
         case.run(place)
     test.jobs = jobs

@@ -12,6 +12,7 @@ def files_of(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
+@pytest.mark.gate("0.1.0+0.2.0_forms", "0.1.0+0.2.0_lists")
 @pytest.mark.parametrize("archive", sorted(f"{path.parent.name}/{path.name.removesuffix('.tar.gz')}"
                                            for path in ARCHIVES.glob("*/*.tar.gz")))
 def test_a_released_data_directory_is_sound(place, archive):
@@ -27,6 +28,7 @@ def test_a_released_data_directory_is_sound(place, archive):
     check(files_of(place / "folder") == before, "it changed something")
 
 
+@pytest.mark.gate("0.1.0+0.2.0", "0.2.0")
 @pytest.mark.parametrize("origin", sorted(path.parent.name for path in ARCHIVES.glob("*/windows.tar.gz")))
 def test_a_released_data_directory_is_restored(place, origin):
     archives.unpack(ARCHIVES / origin / "windows.tar.gz", place / "folder")
@@ -34,6 +36,7 @@ def test_a_released_data_directory_is_restored(place, origin):
         "no such list of files")
 
 
+@pytest.mark.gate
 def test_a_cut_in_an_older_log_of_a_release_is_found(place):
     """Its writes have no numbers, so only the records of batches tell."""
     archives.unpack(ARCHIVES / "0.2.0/outputs.tar.gz", place.folder)

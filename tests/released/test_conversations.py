@@ -36,6 +36,8 @@ def kind_of(request):
     return names["verb"], names.get("step"), *sorted(names)
 
 
+@pytest.mark.gate("0.4.0")
+@pytest.mark.real_time
 @pytest.mark.parametrize("release", RELEASES)
 def test_commands_and_jobs_understand_those_of(place, release):
     recorded = load(FOLDER / f"{release}.txt")

@@ -5,6 +5,8 @@ import contextlib
 import json
 import sqlite3
 
+import pytest
+
 import events
 import jobs
 from harness import check, check_equal, wait_until
@@ -87,6 +89,7 @@ def test_each_start_warns_of_a_former_meaning(place):
         job.once("--keep-open").says(*(COUNTS_AGAIN.format(x, x) for x in (TOTAL, DAY)))
 
 
+@pytest.mark.gate
 def test_the_repair_that_the_warning_names_gives_the_right_total(place):
     job = open_job(place, FormerMeanings)
     job.once("--keep-open", "--drop-state", TOTAL).says_not(COUNTS_AGAIN.format(TOTAL, TOTAL))
@@ -113,6 +116,7 @@ def test_a_reload_keeps_a_former_meaning_until_it_drops_the_state(place):
     wait_until(lambda: wanted in running.out(), "the total is right")
 
 
+@pytest.mark.gate
 def test_a_repair_keeps_a_former_meaning_unless_it_drops_the_state(place):
     job = open_job(place, FormerMeanings)
     job.once("--keep-open")
@@ -136,6 +140,7 @@ def test_a_former_meaning_gets_no_row_of_a_refresh(place):
     check_equal(job.rows("rows"), [["rows", 3]], "the new count")
 
 
+@pytest.mark.gate
 def test_updates_keeps_a_former_meaning_without_the_warning(place):
     job = open_job(place, FormerMeanings)
     job.edit(':map_to_pair(as "', ':updates():map_to_pair(as "')

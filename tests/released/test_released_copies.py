@@ -32,6 +32,7 @@ class BatchIds(Waiting):
 test_a_released_data_directory_goes_on = tests_of(BatchIds)
 
 
+@pytest.mark.gate("0.2.0_sqlite")
 @pytest.mark.parametrize("archive", ["0.2.0/sqlite", "0.1.0/rolling", "0.2.0/rolling"])
 def test_copies_of_a_released_data_directory_are_told_apart(place, archive):
     """The copy has a batch with the number of the newest that was published."""

@@ -49,6 +49,7 @@ def test_a_file_has_1024_columns(place):
                           for i in range(1024)})
 
 
+@pytest.mark.gate
 def test_values_of_15_mib_leave_the_footer_small(place):
     metadata = write_columns(place, {"text": [letter * (15 << 20) for letter in "abc"]})
     check_equal(metadata.num_row_groups, 2, "row groups")
@@ -69,6 +70,7 @@ def test_names_that_differ_in_case_keep_their_values(place):
     check_both(place, [["trade"], [17], [True]])
 
 
+@pytest.mark.gate
 def test_declared_columns_tell_once_what_they_lose(place):
     result = convert(place, ['{"n":9007199254740993,"t":1715594400123456789}'] * 2,
                      parquet={"columns": {"n": "number", "t": "time"}})
@@ -90,6 +92,7 @@ def test_a_window_fills_two_columns_of_times(place):
                 "a,2024-05-13T10:00:00.500Z,2024-05-13T10:00:01Z,1\n", "CSV")
 
 
+@pytest.mark.gate
 def test_a_local_day_is_that_day_for_readers_in_any_zone(place):
     convert(place, ['{"k":"a","t":1715594400700}'],
             ':event_time("t"):key_by("k"):tumbling("1d", {zone = "Asia/Shanghai"}):count()',
@@ -132,6 +135,7 @@ def price_types(place):
             for path in files(place, "parquet")]
 
 
+@pytest.mark.gate("38_18_19.90", "38_30_0.333333333333333333333333333333")
 @pytest.mark.parametrize("case", [
     ("38, 18", "19.90"), ("38, 3", "1" * 35 + ".125"), ("38, 30", "0." + "3" * 30)])
 def test_decimals_choose_their_places(place, case):
@@ -154,6 +158,7 @@ def test_a_declared_decimal_rounds_nothing(place):
     check("has more places than the column" in done.err, "no reason in {}", done.err)
 
 
+@pytest.mark.gate
 def test_a_decimal_widens_a_column_of_integers(place):
     for prices in [0], ["0.10"], ["2", "0." + "1" * 19]:
         write_prices(place, prices)

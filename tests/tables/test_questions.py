@@ -20,6 +20,7 @@ def test_ten_questions_about_an_unknown_file(place, kind):
     check_equal(terminal.type("\x04").ends(), 0, "exit code")
 
 
+@pytest.mark.gate("parquet")
 @pytest.mark.parametrize("ending", ["jsonl", "csv", "tsv", "parquet"])
 def test_an_export_is_one_file_although_its_last_row_differs(place, ending):
     place.write("in.json", "".join(f'{{"n":{i},"id":{2**60 + i}}}\n' for i in range(3000))
@@ -29,6 +30,7 @@ def test_an_export_is_one_file_although_its_last_row_differs(place, ending):
                 [(i, 2**60 + i, None) for i in range(3000)] + [(0.5, 1, 'a,"b')], "the rows")
 
 
+@pytest.mark.gate
 def test_an_export_has_the_times_of_windows_and_decimals(place):
     place.run("repl", "-e", 'mill.stream{{t = 1700000000000, p = mill.decimal("19.90")}}'
               ':event_time("t"):key_by(e -> "a"):tumbling("1s"):sum("p"):export("w.parquet")'

@@ -36,6 +36,7 @@ def refused(place):
             for line in path.read_text().splitlines()]
 
 
+@pytest.mark.gate
 def test_an_alert_is_readable(place):
     with serve() as box:
         write(place, box, 'zone = "Europe/Oslo"', """:event_time("t")
@@ -60,6 +61,7 @@ def test_a_window_is_readable(place):
         "a: 1\n  from 2024-05-01 12:00:00 +00:00 to 2024-05-01 13:00:00 +00:00\n"], "the mails")
 
 
+@pytest.mark.gate
 def test_functions_get_a_pair_as_map_does(place):
     with serve() as box:
         write(place, box, 'subject = function(k, e) return k .. " has " .. e.n end', ':key_by("k")')
@@ -119,6 +121,7 @@ def tls_of(place):
     return certificates.Authority(place).context("server", ssl.PROTOCOL_TLS_SERVER)
 
 
+@pytest.mark.gate("smtp")
 @pytest.mark.parametrize("scheme", ["smtp", "smtps"])
 def test_a_login_is_encrypted_and_stays_secret(place, scheme):
     how = ({"tls_context": tls_of(place)} if scheme == "smtp" else

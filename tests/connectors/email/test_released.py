@@ -19,4 +19,4 @@ class Email(Waiting):
         check_equal(sorted(came), sorted(events.ids()), "the rows")
 
 
-test_a_released_data_directory_goes_on = tests_of(Email)
+test_a_released_data_directory_goes_on = tests_of(Email, needs_server=True)

@@ -67,6 +67,7 @@ def test_large_batches_that_roll_keep_their_bytes(place):
                 (place / "in/0000.json").read_text(), "rows")
 
 
+@pytest.mark.quick("function_e_return_p_e.p_end")
 @pytest.mark.parametrize("by", (
     '"p"', "{ p = function(e) return e.p end }", "function(e) return { p = e.p } end"))
 def test_no_value_leaves_its_partition(place, by):
@@ -82,6 +83,7 @@ def test_no_value_leaves_its_partition(place, by):
     check_equal(len(oracle.dead_letters(place / DATA)), 3, "dead letters")
 
 
+@pytest.mark.gate
 def test_a_partition_that_a_script_spells_out_stays_inside(place):
     write_job(place, 'partition_by = function(e) return "a=1/b=" .. e.p end')
     feed(place, {"p": "x:y"}, {"p": "x/../../.."}, {"p": "x/..=.."})
@@ -90,6 +92,7 @@ def test_a_partition_that_a_script_spells_out_stays_inside(place):
                 ["a=1/b=x/%2E.=..", "a=1/b=x%3Ay"], "folders")
 
 
+@pytest.mark.gate
 def test_partitions_take_keys_windows_and_texts_of_several_lines(place):
     write_job(place, 'format = "text", partition_by = { "key", "window_start" }',
               ':event_time("t"):key_by("k"):tumbling("1h"):count()')
@@ -170,6 +173,7 @@ def test_fresh_removes_partitions_but_no_other_files(place):
     check_equal(sorted((place / "out").glob("p=*/*")), [place / "out/p=0/n=9", notes], "left")
 
 
+@pytest.mark.gate("publish_after_kill_3")
 @pytest.mark.parametrize("failpoint", (
     "commit_after_write:kill@2", "file_output_after_rename:kill@2", "publish_after:kill@3"))
 def test_a_restored_backup_writes_each_partition_once(place, failpoint):
@@ -182,6 +186,7 @@ def test_a_restored_backup_writes_each_partition_once(place, failpoint):
     check_equal(numbers(place), list(range(2000)), "rows")
 
 
+@pytest.mark.gate
 def test_a_backup_keeps_its_own_copy_of_rows_that_roll_remotely(place):
     write_job(place, 'roll = "1h", remote = true')
     feed(place, *numbered(0, 1000))
@@ -194,6 +199,7 @@ def test_a_backup_keeps_its_own_copy_of_rows_that_roll_remotely(place):
     check_equal(numbers(place), list(range(1000)), "rows")
 
 
+@pytest.mark.quick
 def test_damage_in_rows_that_roll_remotely_is_named(place):
     write_job(place, 'roll = "1h", remote = true')
     feed(place, *numbered(0, 1000))
@@ -213,6 +219,7 @@ def test_rows_that_roll_remotely_go_out_while_the_job_is_idle(place):
     check_equal(numbers(place), [0, 1, 2], "rows")
 
 
+@pytest.mark.gate
 def test_standard_output_has_a_head_for_each_set_of_columns(place):
     write_job(place, 'format = "csv"', output="to_stdout {%s}")
     feed(place, *({"a": n} for n in range(2000)), {"b": "=1"})
@@ -257,6 +264,7 @@ def test_a_row_that_does_not_fit_is_a_dead_letter_that_can_be_retried(place):
                 ['{"n": "twenty", "p": 2}\n'], "the row")
 
 
+@pytest.mark.gate
 def test_the_letter_of_a_row_outlasts_repairs(place):
     make_misfits(place).exits(0)
     kept = misfits(place)
@@ -266,6 +274,8 @@ def test_the_letter_of_a_row_outlasts_repairs(place):
         check_equal(misfits(place), kept, "letters")
 
 
+@pytest.mark.quick("on_error_skip_0_skipped")
+@pytest.mark.gate("dead_letters_max_1MiB_1_dead_letters_max")
 @pytest.mark.parametrize("case", (('on_error = "fail"', 1, '"n"'), ('on_error = "skip"', 0, "skipped"),
                                   ('dead_letters_max = "1MiB"', 1, "dead_letters_max")))
 def test_a_row_that_does_not_fit_follows_the_options_of_the_job(place, case):
@@ -291,6 +301,7 @@ def test_a_repair_keeps_a_row_that_does_not_fit_and_sends_the_others(place):
 
 # --- repairs and overrides
 
+@pytest.mark.gate("columns_n_t_partition_by_p_0")
 @pytest.mark.parametrize("case", (("", "r.x"), ('columns = { "n", "t" }, partition_by = "p"', "0")))
 def test_a_repair_compares_what_the_files_hold(place, case):
     write_job(place, f'format = "csv", {case[0]}')

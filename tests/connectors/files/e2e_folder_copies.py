@@ -101,6 +101,7 @@ def test_a_copy_leaves_the_waiting_rows_of_the_other_alone(place, kind):
     job.holds(1, 2)
 
 
+@pytest.mark.gate("folders")
 @pytest.mark.parametrize("kind", ["files", "folders"])
 def test_rows_that_a_copy_has_removed_do_not_count_as_published(place, kind):
     """The kill comes before the folder's mark is written, so the copy starts."""

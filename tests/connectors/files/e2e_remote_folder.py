@@ -91,6 +91,7 @@ def test_a_folder_becomes_remote_and_local_again(place):
     check_equal(jobs.lines_out(place, "far"), lines(0, 4), "lines")
 
 
+@pytest.mark.gate
 def test_two_outputs_do_not_share_a_remote_folder(place):
     """They have the same marks, so each would take the batch of the other for its own."""
     (place / "far").mkdir()

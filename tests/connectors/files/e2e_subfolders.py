@@ -61,6 +61,7 @@ CHOICES = {
 }
 
 
+@pytest.mark.gate("file_stream_in_2024_a.log", "file_stream_in_files_dt_x")
 @pytest.mark.parametrize("source", CHOICES)
 def test_subfolders_are_chosen(place: Place, source: str) -> None:
     write_names(place, TREE + HIDDEN)
@@ -93,6 +94,7 @@ def test_a_subfolder_that_appears_is_named_once(place: Place) -> None:
     check_equal(err.count("subfolders"), 1, "warnings")
 
 
+@pytest.mark.gate("recursive_true")
 @pytest.mark.parametrize("options", ["{}", RECURSIVE])
 def test_unread_subfolders_are_counted(place: Place, options: str) -> None:
     def count() -> int:
@@ -125,6 +127,7 @@ def test_by_name_the_whole_path_counts(place: Place) -> None:
     check_equal(lines(place), ["13/b/c", "13/z", "14/a", "2"], "lines")
 
 
+@pytest.mark.gate
 def test_links_to_folders_and_long_paths_are_named(place: Place) -> None:
     write_names(place, ["a/x", "/".join(["d" * 250] * 5) + "/x"])
     (place / "in/a/loop").symlink_to("..")
@@ -209,6 +212,7 @@ class Shuffler:
             self.write(f"{folder}/a")
 
 
+@pytest.mark.gate("2_0")
 @pytest.mark.parametrize("case", [(1, None), (2, 0), (3, 5)])
 def test_each_line_counts_once_whatever_happens_to_folders(place: Place,
                                                            case: tuple[int, int | None]) -> None:
@@ -276,6 +280,8 @@ def test_a_folder_that_comes_back_as_a_copy_is_not_read_again(place: Place) -> N
     check_lines(place, ["a/x", "b/x", "more"])
 
 
+@pytest.mark.quick("app.log_old")
+@pytest.mark.gate("old")
 @pytest.mark.parametrize("case", [(pattern, old) for pattern in ("*", "app.log") for old in ("", "old/")])
 def test_logs_rotate_in_subfolders(place: Place, case: tuple[str, str]) -> None:
     pattern, old = case
@@ -370,6 +376,7 @@ def test_a_folder_that_cannot_be_listed_is_an_outage(place: Place, case: tuple[s
     check_lines(place, ["a", "more"])
 
 
+@pytest.mark.gate
 def test_a_closed_subfolder_stops_no_other_and_loses_no_file(place: Place) -> None:
     write_names(place, ["a/deep/x", "b/x"])
     jobs.copy_lines(place, RECURSIVE)
@@ -410,6 +417,7 @@ def test_once_fails_if_all_input_is_refused(place: Place, how: str) -> None:
     check_lines(place, ["good"])
 
 
+@pytest.mark.gate
 def test_once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
     os.chmod(place.write("far/x", "x\n").parent, 0)
     (place / "in").mkdir()
@@ -418,6 +426,7 @@ def test_once_fails_if_its_only_link_cannot_be_followed(place: Place) -> None:
     run_as_nobody(place, "run", "--once", "job.lua").exits(1).says("cannot follow the link in/x")
 
 
+@pytest.mark.gate
 def test_the_prompt_and_lint_look_into_subfolders(place: Place) -> None:
     place.write("in/2024/05/a.csv", "name,n\ntide,1\n")
     end = place.run("repl", "-e", 'mill.file("in", {recursive = true})')
@@ -438,6 +447,7 @@ return job
 HOUR = 1_715_594_400
 
 
+@pytest.mark.gate
 def test_a_quiet_file_holds_the_watermark_for_idle_also_over_a_restart(place: Place) -> None:
     def counts() -> list[int]:
         return [row[1] for row in oracle.part_rows(place / "out")]
@@ -464,6 +474,7 @@ def test_a_quiet_file_holds_the_watermark_for_idle_also_over_a_restart(place: Pl
     check_equal(counts(), [2], "rows while the slow file counts again")
 
 
+@pytest.mark.gate
 def test_the_past_is_found_in_a_folder_that_was_renamed(place: Place) -> None:
     write_names(place, ["new/a", "other/a"])
     jobs.copy_lines(place, RECURSIVE)

@@ -10,6 +10,8 @@ import threading
 
 HERE = pathlib.Path(__file__).resolve().parent
 
+import pytest
+
 import inlet
 from certificates import Authority
 from harness import REPOSITORY, SLOW, Skip, Wrong, check, check_equal
@@ -48,6 +50,8 @@ class Sender:
         return int(line)
 
 
+@pytest.mark.gate
+@pytest.mark.real_time
 def test_flume_sends_events_with_their_headers_if_it_has_the_token(place):
     sender = Sender(place)
     inlet.write(place, "flume{port = 0, token = mill.secret('T')}")

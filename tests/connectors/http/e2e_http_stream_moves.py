@@ -42,6 +42,7 @@ def test_a_restart_goes_on_after_the_last_id_unless_the_url_has_changed(place):
     check_equal(inlet.rows(place), [1, 2, 3, 1, 2, 1, 2], "rows")
 
 
+@pytest.mark.gate
 def test_an_id_is_kept_without_a_record_and_can_be_taken_back(place):
     bodies = ["id: 7\n\n", None, 'id: 8\ndata: "%s"\n\n' % ("x" * (16 << 20)), "id\n\n", ":\n"]
 
@@ -56,6 +57,7 @@ def test_an_id_is_kept_without_a_record_and_can_be_taken_back(place):
     check_equal(len(jobs.letters_of(place)), 1, "dead letters")
 
 
+@pytest.mark.gate
 def test_credentials_follow_a_redirect_only_within_their_origin(place):
     def at_home(request):
         if request.path == "/back":
@@ -106,6 +108,7 @@ def test_status_204_does_not_end_a_stream_of_lines(place):
         wait_until(lambda: inlet.rows(place) == [1], "the row after 204")
 
 
+@pytest.mark.gate("http")
 @pytest.mark.parametrize("start", ["http://", "//"])
 def test_the_login_in_a_url_follows_a_redirect_only_within_its_origin(place, start):
     def at_home(request):

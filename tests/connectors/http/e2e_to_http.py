@@ -4,6 +4,8 @@ import random
 import signal
 import time
 
+import pytest
+
 from harness import SLOW, check, check_equal, wait_until
 from web_server import serve
 
@@ -62,6 +64,7 @@ def test_to_http_stops_on_a_signal_while_the_server_is_silent(place):
     check_equal(keys(server), keys(server)[:1] * 2, "keys")
 
 
+@pytest.mark.gate
 def test_to_http_gives_loki_streams_in_which_equal_lines_differ(place):
     with serve() as server:
         write_job(place, server, "format = 'loki', labels = function(e) return {app = e.app} end,"
@@ -107,6 +110,7 @@ def test_to_http_gives_each_row_one_key_despite_kills(place):
     check_equal(sum(dict(zip(keys(server), bodies(server))).values(), []), lines, "rows")
 
 
+@pytest.mark.quick
 def test_to_http_hides_the_path_of_a_secret_url_that_the_server_quotes(place):
     def answer(request):
         request.answer(404, f"Cannot POST {request.path.partition('?')[0]} ({request.path})")

@@ -22,6 +22,7 @@ def kept_rows(place: Place) -> list[str]:
     return [json.loads(row["data"])[0] for row in kept(place)]
 
 
+@pytest.mark.quick("in_their_own_batches")
 @pytest.mark.parametrize("name", CASES)
 def test_to_http_keeps_the_rows_that_always_get_500(place: Place, name: str) -> None:
     count, bad, per_batch, per_request = CASES[name]

@@ -108,6 +108,7 @@ def test_to_http_keeps_no_row_when_its_rights_end_before_the_last(place, status)
     check_equal((hook.rows, kept(place)), (lines, []), "rows")
 
 
+@pytest.mark.quick
 def test_to_http_keeps_a_row_that_is_too_large_alone(place):
     lines, hook = write_lines(place, [1, 2, "x" * 5000, 4, 5]), Hook(bytes_max=1000)
     with serve(hook) as server:
@@ -155,6 +156,7 @@ def test_to_http_passes_batches_of_bad_rows_when_a_later_row_is_taken(place):
     check_equal(len(kept(place)), 6, "kept")
 
 
+@pytest.mark.gate
 def test_to_http_does_not_wait_for_good_with_a_lone_bad_row(place):
     write_lines(place, ["bad"])
     with serve(Hook(lambda row: True)) as server:
@@ -163,6 +165,7 @@ def test_to_http_does_not_wait_for_good_with_a_lone_bad_row(place):
     check_equal([row["data"] for row in kept(place)], ['["bad"]'], "kept")
 
 
+@pytest.mark.gate("Retry-After", "conflict")
 @pytest.mark.parametrize("cause", ["lost answer", "Retry-After", "crash", "conflict"])
 def test_to_http_waits_after_409_unless_it_is_a_conflict(place, cause):
     def answer(request):
@@ -230,6 +233,7 @@ def test_to_http_sends_elasticsearch_only_the_failed_items_again(place):
                 [(3, "document_parsing_exception"), (4, "illegal_argument_exception")], "kept")
 
 
+@pytest.mark.gate
 def test_to_http_keeps_a_document_that_a_pipeline_fails(place):
     write_lines(place, ["a", "b", "c"])
     index = Index(lambda _, value: (500, "fail_processor_exception") if value == "b" else None)
@@ -240,6 +244,7 @@ def test_to_http_keeps_a_document_that_a_pipeline_fails(place):
     check_equal([row["row"] for row in kept(place)], [2], "kept")
 
 
+@pytest.mark.quick
 def test_to_http_does_not_overwrite_a_document_with_an_older_one(place):
     write_lines(place, ["a1", "b1", "a2", "b2"])
     index = Index(lambda number, value: (429, "busy") if number == 1 and value != "a2" else None)

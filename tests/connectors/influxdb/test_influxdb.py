@@ -67,6 +67,7 @@ def test_texts_stay_texts(place, kind):
         job.once("--fresh").exits(1).says("use to_victoriametrics")
 
 
+@pytest.mark.gate("_")
 @pytest.mark.parametrize("step", ("", ':map(function(e) return mill.with(e, { more = 1 }) end)'))
 def test_lines_pass_through_to_the_api_of_version_2(place, step):
     lines = (b'c\\ p\\,u,a\\==b\\ c,d=e\\f a=1.0,b=-9223372036854775808i,c=true,d="\\"\\\\ ,",e=1e+30,'
@@ -81,6 +82,7 @@ def test_lines_pass_through_to_the_api_of_version_2(place, step):
                 ("/x/api/v2/write?bucket=a%26b&org=o&precision=ns", "Token s3cret", lines), "request")
 
 
+@pytest.mark.gate
 def test_refused_points_are_found_among_the_others(place):
     server = InfluxDB(place, "max-body-size = 500", password="pass-word")
     job = Connected(place, "events" + output(
@@ -95,6 +97,7 @@ def test_refused_points_are_found_among_the_others(place):
     check_points(server, [("m", {}, {"v": n / 2}, (T0 + n) * MS) for n in range(50) if n not in wrong])
 
 
+@pytest.mark.gate
 @pytest.mark.parametrize("kind", SERVERS)
 def test_a_withdrawal_deletes_only_its_point(place, kind):
     server, odd = kind(place), "a' OR \"b\" = '%20\\x,"

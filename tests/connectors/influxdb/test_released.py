@@ -20,4 +20,4 @@ class Points(Waiting):
                     "lines")
 
 
-test_a_released_data_directory_goes_on = tests_of(Points)
+test_a_released_data_directory_goes_on = tests_of(Points, needs_server=True)

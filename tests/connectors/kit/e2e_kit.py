@@ -28,6 +28,7 @@ def check_verdict(place, name, *more):
     return end.exits(0 if ZOO[name] == "exactly once" else 1).out.decode()
 
 
+@pytest.mark.gate("off_by_one")
 @pytest.mark.parametrize("name", ZOO)
 def test_the_kit_gives_its_verdict(place, name):
     check_verdict(place, name)
@@ -129,6 +130,7 @@ SERVERS = {
 }
 
 
+@pytest.mark.gate
 def test_the_kit_names_the_mistakes_of_a_test(place):
     for server, wanted in SERVERS.items():
         told = run_test(place, READ, f"reads = {{ 1 }}, server = function() return {{{server}}} end")
@@ -148,6 +150,7 @@ def test_the_kit_adds_records_while_the_job_is_down(place):
         check(wanted in told, told)
 
 
+@pytest.mark.quick
 def test_the_kit_follows_keys_and_refusals(place):
     connector = """key = function(_, _, key) return key end, send = function(o, rows, batch, net)
         for i, key in ipairs(batch.keys) do
@@ -166,6 +169,7 @@ def test_the_kit_follows_keys_and_refusals(place):
         check(wanted in told, told)
 
 
+@pytest.mark.quick
 def test_the_kit_checks_a_format(place):
     place.write("t.lua", """
         local mill = require "tidemill"
@@ -189,6 +193,7 @@ def test_the_kit_stops_an_endless_loop(place):
     check("t.lua:4: a trial does not end" in told, told)
 
 
+@pytest.mark.quick
 def test_the_kit_shows_no_secret(place):
     with web_server.serve(lambda request: request.answer(500)) as web:
         told = run_test(place, READ, 'reads = { 1 }, patience = "0s", server = function() end',
@@ -197,6 +202,7 @@ def test_the_kit_shows_no_secret(place):
     check(web.requests and "gets stuck" in told and "sesame" not in told, told)
 
 
+@pytest.mark.quick("SELECT_1")
 @pytest.mark.parametrize("begin", ["BEGIN", "SELECT 1"])
 def test_the_kit_checks_the_transactions_of_a_real_database(place, begin):
     told = run_test(place, """

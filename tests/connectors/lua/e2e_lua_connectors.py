@@ -228,6 +228,7 @@ def test_a_lua_connector_shows_and_stores_no_secret(place):
         check(not path.is_file() or b"sesame" not in path.read_bytes(), "{} has the secret", path)
 
 
+@pytest.mark.gate
 def test_a_lua_connector_repeats_only_the_failed_call_and_keeps_refused_rows(place):
     def answer(request):
         request.at = time.monotonic()
@@ -263,6 +264,7 @@ local all = job:file_stream("in", {{ format = "json" }}) all:to_stdout() all{INT
     check_equal(stored(place), [2, 3], "the table")
 
 
+@pytest.mark.gate
 def test_a_lua_connector_cannot_be_removed_while_rows_wait(place):
     write_job(place, """job:queue_stream({ { 1 } }):to(mill.connector { name = "out",
        send = function(_, _, _, net) net.fail("wrong password") end })""")
@@ -272,6 +274,7 @@ def test_a_lua_connector_cannot_be_removed_while_rows_wait(place):
     place.run(*ONCE, "--drop-output", said.split("--drop-output ")[1].strip("'\n")).exits(0)
 
 
+@pytest.mark.gate
 def test_a_lua_connector_gets_changing_rows_as_upserts_and_deletions(place):
     chance, current, target = random.Random(1), {}, {}
     with serve() as server:
@@ -316,6 +319,7 @@ job:test("it works", function(t)
     check_equal(sorted(key for key, gone in changes.items() if not gone), ["2", "4", "6"], "keys")
 
 
+@pytest.mark.gate
 def test_a_lua_connector_that_is_installed_needs_only_net(place):
     folder = "home/.luarocks/share/lua/5.1/"
     place.write(folder + "meter/frames.lua", 'return string.pack(">I2I2", 10, 266)')
@@ -335,6 +339,7 @@ return mill.connector { name = "meter",
     place.run(*ONCE, env=env).exits(2).says("not beside the script")
 
 
+@pytest.mark.quick("later")
 @pytest.mark.parametrize("when", ("at once", "later"))
 def test_a_lua_connector_speaks_tls(place, when):
     context = Authority(place).context("server", ssl.PROTOCOL_TLS_SERVER)

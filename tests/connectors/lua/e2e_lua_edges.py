@@ -12,6 +12,7 @@ from watched import Watched
 from web_server import serve
 
 
+@pytest.mark.gate
 def test_a_lua_connector_opens_only_the_database_that_the_job_names(place):
     def run(file, sql):
         write_job(place, f"""job:from(mill.connector {{ name = "c",
@@ -29,6 +30,7 @@ def test_a_lua_connector_opens_only_the_database_that_the_job_names(place):
     check(not (place / "b.db").exists(), "it has made another file")
 
 
+@pytest.mark.quick
 def test_a_lua_connector_follows_redirects_without_its_token_and_unpacks(place):
     with serve(lambda r: r.answer(200, gzip.compress(b"a"), Content_Encoding="gzip")) as other, \
             serve(lambda r: r.answer(302, Location="/y" if r.path == "/x" else other.url)) as server:
@@ -41,6 +43,7 @@ def test_a_lua_connector_follows_redirects_without_its_token_and_unpacks(place):
                 ["Bearer t", "Bearer t", None], "logins")
 
 
+@pytest.mark.gate
 def test_a_lua_connector_with_marks_posts_once_if_a_kept_connection_ends(place):
     marks, rows = [""], []
 
@@ -90,6 +93,7 @@ FULL = {"disk": ({"TIDEMILL_FAILPOINT": "received_write:enospc@3"}, "No space le
                 "is full")}
 
 
+@pytest.mark.gate("disk")
 @pytest.mark.parametrize("what", FULL)
 def test_a_lua_connector_waits_for_a_full(place, what):
     env, message = FULL[what]

@@ -137,6 +137,8 @@ def test_without_room_pings_go_on_and_nothing_is_acknowledged(place, why):
     running.signal(2).wait().exits(0, 130).says_not("keeps trying")
 
 
+@pytest.mark.gate
+@pytest.mark.real_time
 def test_each_fault_of_a_broker_is_named_and_the_job_connects_again(place):
     broker = Played()
     write(place, broker, topics="{'t', 'u'}")

@@ -225,6 +225,7 @@ def test_a_backlog_passes_a_small_log(place, broker, limit):
     check_equal(inlet.rows(place), rows, "rows")
 
 
+@pytest.mark.gate
 def test_messages_that_wait_outlive_a_change_of_the_kind_of_source(place):
     broker = Broker(place, "log_type all")
     write(place, broker, then=":named('in')")

@@ -206,6 +206,7 @@ def test_many_rows_of_a_forbidden_topic_cost_few_connections(place: Place, answe
     check(broker.logins < 200, "{} logins", broker.logins)
 
 
+@pytest.mark.gate
 def test_a_row_that_is_too_large_does_not_bar_its_topic(place: Place) -> None:
     rows = ["t " + "x" * 2000] * 12 + numbered(5)
     broker = Scripted(lambda row: HANG_UP if len(row) > 1000 else TAKE)

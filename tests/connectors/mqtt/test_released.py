@@ -33,4 +33,4 @@ class Mqtt(Waiting):
                     "rows")
 
 
-test_a_released_data_directory_goes_on = tests_of(Mqtt)
+test_a_released_data_directory_goes_on = tests_of(Mqtt, needs_server=True)

@@ -34,6 +34,7 @@ def test_rows_become_messages_in_order(place, broker, case):
     check_equal(heard.so_far(), [(f"北/{n % 7}", b'{"n":%d}' % n) for n in range(1100)], "messages")
 
 
+@pytest.mark.gate("RabbitMQ")
 def test_a_fixed_topic_gets_whole_pairs(place, broker):
     heard = Subscriber(broker)
     write(place, broker, "topic = 't'", PAIRS, [["k", 1], ["l", None]])
@@ -50,6 +51,7 @@ def test_retain_keeps_the_last_null_deletes_and_wrong_topics_are_dead_letters(pl
     check_equal(len(oracle.dead_letters(place / ".tidemill/job")), len(wrong), "dead letters")
 
 
+@pytest.mark.gate("1_0")
 @pytest.mark.parametrize("case", [(qos, queued) for qos in (1, 2) for queued in (0, 1000)])
 def test_refused_messages_are_kept_and_stop_no_others(place, case):
     """With max_queued_messages 0, Debian's mosquitto also hangs up after each refusal."""

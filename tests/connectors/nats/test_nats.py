@@ -144,6 +144,7 @@ def test_a_new_stream_is_noticed_before_the_first_message(place):
     check_equal(job.rows(), numbered(2, 5), "rows")
 
 
+@pytest.mark.gate
 def test_a_repeated_header_keeps_its_values(place):
     nats = Nats(place).create("IN")
     nats.ask([("in.a", b"1")], b"NATS/1.0\r\nA: b\r\nA: c\r\n\r\n")
@@ -202,6 +203,7 @@ def test_a_work_queue_is_left_alone(place):
     reader(place, nats).once().exits(1).says('the retention "limits"')
 
 
+@pytest.mark.gate
 def test_rows_that_cannot_be_published_stop_no_others(place):
     nats = Nats(place, """max_payload: 4096
         authorization { timeout: 120, users = [{ user: mill, password: "pass-word",

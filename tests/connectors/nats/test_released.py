@@ -24,4 +24,4 @@ class JetStream(Waiting):
         check_equal(self.stored, sorted(events.ids()), "rows")
 
 
-test_a_released_data_directory_goes_on = tests_of(JetStream)
+test_a_released_data_directory_goes_on = tests_of(JetStream, needs_server=True)

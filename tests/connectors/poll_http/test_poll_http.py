@@ -103,6 +103,7 @@ MISTAKES = {
 }
 
 
+@pytest.mark.gate("newest_records_come_first")
 @pytest.mark.parametrize("words", MISTAKES)
 def test_an_api_that_does_not_fit_is_named(place, words):
     options, body, code = MISTAKES[words]
@@ -133,6 +134,7 @@ def test_empty_pages_are_passed_but_not_for_ever(place):
         reader(place, api.url + "?state=open").once().exits(1).says("belongs to another url")
 
 
+@pytest.mark.gate("newest_first")
 @pytest.mark.parametrize("cause", ("newest first", "deleted"))
 def test_numbered_pages_that_shift_are_named(place, cause):
     with paged_api("link", 6) as api:
@@ -142,6 +144,7 @@ def test_numbered_pages_that_shift_are_named(place, cause):
         job.once().exits(0).says("records have moved")
 
 
+@pytest.mark.gate
 def test_pages_in_a_circle_are_named(place):
     with serve(lambda r: r.answer(200, "[{}]", X_Next=r.number % 3 if r.number < 50 else "")) as api:
         job = reader(place, api.url, 'next_header = "X-Next", parameter = "page"')

@@ -16,4 +16,4 @@ class PollHttp(Job):
         check_equal([row["id"] - 2**63 for row in self.rows()], list(range(5 * (LAST + 1))), "ids")
 
 
-test_a_released_data_directory_goes_on = tests_of(PollHttp)
+test_a_released_data_directory_goes_on = tests_of(PollHttp, needs_server=True)

@@ -217,6 +217,7 @@ CURSORS = {
 }
 
 
+@pytest.mark.gate("timestamptz")
 @pytest.mark.parametrize("kind", CURSORS)
 def test_ties_cross_the_borders_of_pages(place, kind):
     database, value = CURSORS[kind][0](place), CURSORS[kind][1].format

@@ -21,4 +21,4 @@ class PollSql(Job):
             check_equal([row["up"] for row in self.rows(folder)], list(range(LAST + 1)), folder)
 
 
-test_a_released_data_directory_goes_on = tests_of(PollSql)
+test_a_released_data_directory_goes_on = tests_of(PollSql, needs_server=True)

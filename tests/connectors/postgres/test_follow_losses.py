@@ -44,6 +44,7 @@ def test_a_dropped_publication(place):
     check_loss(job, "the publication was dropped")
 
 
+@pytest.mark.gate
 def test_a_data_directory_from_a_backup(place):
     db, job = begin(place)
     shutil.copytree(place.folder, place / "old", ignore=shutil.ignore_patterns("old"))

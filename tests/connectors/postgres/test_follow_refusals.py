@@ -52,6 +52,7 @@ def test_missing_rights_are_named_one_by_one(place):
     job.agrees("t", """TABLE "My shop"."it's" """)
 
 
+@pytest.mark.gate
 def test_what_no_sql_mends_is_explained(place):
     db = Database(f"""{KEYED} PARTITION BY LIST (id); CREATE TABLE p PARTITION OF t DEFAULT;
         CREATE VIEW v AS TABLE t; CREATE TABLE loose (id int) PARTITION BY LIST (id);

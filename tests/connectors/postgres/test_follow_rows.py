@@ -26,6 +26,7 @@ VALUES = {
 }
 
 
+@pytest.mark.gate
 def test_values_are_those_of_to_json_in_the_snapshot_and_in_changes(place):
     columns = ", ".join(f'"{t}" {t}, "list ""{t}" {t}[]' for t in VALUES)
     db = Database("CREATE DOMAIN price AS numeric(9, 2); CREATE TYPE mood AS ENUM ('so so');"
@@ -139,6 +140,7 @@ ALTERATIONS = {  # each with whether it needs a snapshot
 }
 
 
+@pytest.mark.gate("columns")
 @pytest.mark.parametrize("name", ALTERATIONS)
 def test_a_table_is_read_again_only_when_it_must_be_after_changes_of(place, name):
     table, steps = ALTERATIONS[name]
@@ -221,6 +223,7 @@ def years_by(expression):
         end):to_files("years")"""
 
 
+@pytest.mark.gate
 def test_a_row_has_the_time_of_its_version_and_of_the_present_script(place):
     db = Database(f"""CREATE TABLE t (id int PRIMARY KEY, a date, doc jsonb, n numeric);
         INSERT INTO t

@@ -24,4 +24,4 @@ class PostgresTables(Job):
         return [*range(1, 6 + LAST), *range(-LAST, 0)]
 
 
-test_a_released_data_directory_goes_on = tests_of(PostgresTables)
+test_a_released_data_directory_goes_on = tests_of(PostgresTables, needs_server=True)

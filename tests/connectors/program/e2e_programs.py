@@ -3,6 +3,8 @@ import os
 import re
 import signal
 
+import pytest
+
 import jobs
 import oracle
 from harness import DEBUG, check, check_equal, wait_until
@@ -130,6 +132,7 @@ def test_once_fails_with_the_program_after_its_lines(place):
     check_equal([x["record"] for x in jobs.letters_of(place)], [b"half"], "dead letters")
 
 
+@pytest.mark.gate
 def test_what_it_left_behind_ends_too(place):
     """It has ended, but a program that it started has its pipe."""
     job_of(place, "'sh', '-c', 'sleep 1000 & echo begin $!'")
@@ -201,6 +204,7 @@ def test_looking_at_a_script_starts_nothing(place):
     check(not os.path.exists(place / "began"), "the program began")
 
 
+@pytest.mark.quick
 def test_the_prompt_says_that_only_a_job_has_its_lines(place):
     entry = "job:program{'./receiver'}"
     place.run("repl", "-e", entry).exits(1).says("--allow os")

@@ -82,6 +82,7 @@ def test_client_reads_ranges_of_one_version(place):
     s3("head", "none").says("^MILL_ENOENT s3://bucket-.*/none: there is no such object")
 
 
+@pytest.mark.gate
 def test_client_writes_on_conditions(place):
     bucket = Bucket()
     s3 = Client(place, bucket.url, bucket.env)
@@ -96,6 +97,7 @@ def test_client_writes_on_conditions(place):
         Client(place, bucket.url, proxy.env)("put", "gone", body="x", if_match=etag).says(UNMET)
 
 
+@pytest.mark.gate("0")
 @pytest.mark.parametrize("size", (0, 8 * 2**20, 8 * 2**20 + 1))
 def test_client_uploads_a_file(place, size):
     bucket = Bucket()
@@ -133,6 +135,7 @@ def test_client_does_not_blame_the_wrong_right(place, case):
         Client(place, bucket.url, proxy.env)("put", "k", body="x").says(FAILED, cause)
 
 
+@pytest.mark.gate
 def test_client_leaves_no_upload_open(place):
     bucket = Bucket()
     place.write("f", LARGE)
@@ -183,6 +186,7 @@ def test_client_names_what_a_person_must_mend(place):
     Client(place, bucket.url, {})("get", "k").says("^MILL_EINVAL.*no credentials")
 
 
+@pytest.mark.gate
 def test_client_names_the_faults_of_a_server(place):
     bucket = Bucket()
     bucket.put("k", "abcdefgh")
@@ -275,6 +279,7 @@ class Metadata(http.server.BaseHTTPRequestHandler):
     do_PUT = do_GET
 
 
+@pytest.mark.gate
 def test_client_asks_only_the_metadata_service_that_is_named(place):
     bucket = Bucket()
     keys = session_of(bucket)

@@ -131,6 +131,7 @@ def test_output_leaves_one_version_of_its_mark(place: Place) -> None:
     check_equal((count_versions(MARK), count_versions(MARK + "2")), (1, 2), "versions")
 
 
+@pytest.mark.gate
 def test_output_asks_once_for_versions_that_the_server_does_not_list(place: Place) -> None:
     """R2 gives each write the id of a version, but keeps none."""
     job = Job(place)
@@ -177,6 +178,7 @@ def test_a_source_reads_objects_that_the_server_unpacks(place: Place, how: str) 
     check_equal(sorted(job.rows()), list(range(count)), "rows")
 
 
+@pytest.mark.gate("stays")
 @pytest.mark.parametrize("how", ["stays", "is replaced"])
 def test_a_source_reads_an_object_that_is_listed_with_another_etag(place: Place, how: str) -> None:
     def as_gateway(request: Handler, ask: Ask) -> Answer:

@@ -21,4 +21,4 @@ class FromS3(Job):
             self.once("--set", f"endpoint={server.endpoint}", env=Bucket(server).env)
 
 
-test_a_released_data_directory_goes_on = tests_of(FromS3)
+test_a_released_data_directory_goes_on = tests_of(FromS3, needs_server=True)

@@ -304,6 +304,7 @@ def test_backup_waits_for_another_of(place, data):
         check_equal(v.verify().exits(0).err.count("is sound"), 2, "backups")
 
 
+@pytest.mark.gate
 def test_backup_that_lost_its_lease_lists_nothing(place):
     with Vault(place) as v:
         shutil.copytree(place / ".tidemill", place / "copy")
@@ -315,6 +316,7 @@ def test_backup_that_lost_its_lease_lists_nothing(place):
         v.verify().exits(0)
 
 
+@pytest.mark.gate
 def test_backup_takes_another_name_and_restore_notices_a_removal(place):
     with Vault(place) as v:
         with v.held_at("PUT " + LIST, "backup", "job", v.url) as running:
@@ -329,6 +331,7 @@ def test_backup_takes_another_name_and_restore_notices_a_removal(place):
         running.wait().exits(1).says("removed while it was read").says_not("missing")
 
 
+@pytest.mark.gate
 def test_backup_names_what_is_wrong(place):
     with Vault(place) as v:
         one = v.url + "job-20200101T000000Z"

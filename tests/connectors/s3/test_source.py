@@ -52,6 +52,7 @@ def reader(place, objects, *how, **named):
     return bucket, Reader(place, bucket.url, bucket.env, *how, **named)
 
 
+@pytest.mark.gate("csv")
 @pytest.mark.parametrize("name", FOLDERS)
 def test_a_source_gives_the_batches_of_a_folder(place, name):
     options, files = FOLDERS[name]
@@ -129,6 +130,7 @@ def test_a_source_can_leave_out_what_was_there(place, clock):
     check_equal(job.rows(), ["new"], "rows")
 
 
+@pytest.mark.gate
 def test_a_source_takes_as_new_what_came_before_its_first_listing(place):
     bucket = Bucket()
     bucket.put("in/old", b"old\n")
@@ -199,6 +201,7 @@ def test_a_source_reads_on_only_if_an_object_has_grown(place, kind):
     check_equal(job.rows(), old + ["more"] + other, "rows")
 
 
+@pytest.mark.gate
 def test_a_source_names_the_object_of_a_dead_letter(place):
     bucket, job = reader(place, {"a b": b'{"a":1}\n{oops\n{"a":2}\n'}, 'format = "json"')
     job.once().says(re.escape(f"{bucket.url}/in/a b") + "(:|, line )2")
@@ -206,6 +209,7 @@ def test_a_source_names_the_object_of_a_dead_letter(place):
     check_equal((letter["partition"], letter["offset"]), (f"{bucket.url}/in/a b".encode(), 8), "at")
 
 
+@pytest.mark.gate
 def test_a_source_skips_an_object_that_it_refuses(place):
     bucket, job = reader(place, {"a": b"x,z\n1,2\n", "b": b"id,y\n1,2\n"}, 'format = "csv"',
                          ":map(function(e) return { e.id, e.y } end)")

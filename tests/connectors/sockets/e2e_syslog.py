@@ -74,6 +74,7 @@ def test_syslog_takes_no_header_from_the_text_of_a_program(place):
     check_equal([top.get("host"), top.get("app")], [None, "top"], "before a percent sign")
 
 
+@pytest.mark.gate
 def test_syslog_refuses_a_token_that_looks_like_a_size(place):
     inlet.write(place, f"listen({URL}, {{token = mill.secret('T')}})")
     place.run("run", "--once", "job.lua", env={"T": "1234"}).exits(2).says("add a letter")

@@ -7,6 +7,8 @@ import json
 import socket
 import urllib.parse
 
+import pytest
+
 import inlet
 import jobs
 from harness import check, check_equal, wait_until
@@ -37,6 +39,7 @@ def stored(place):
     return b"".join(path.read_bytes() for path in jobs.data_of(place).rglob("*") if path.is_file())
 
 
+@pytest.mark.quick
 def test_headers_and_query_survive_a_kill_without_the_credentials(place):
     token = "open/sesame+1"
     inlet.write(place, f"listen({URL}, {{token = mill.secret('T')}}){ORIGIN}")

@@ -31,6 +31,7 @@ def test_a_new_database_follows_the_umask(place, umask):
     check_equal(oct((place / "shop.db").stat().st_mode & 0o777), oct(0o604), "the mode, later")
 
 
+@pytest.mark.quick
 def test_files_that_a_reader_has_left_are_named_with_their_chown(place):
     s = Service(place, script=SCRIPT, is_strangers=True)
     s.put("a")

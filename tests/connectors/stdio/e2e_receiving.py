@@ -203,6 +203,7 @@ def test_a_log_that_is_gone_is_refused_and_fresh_starts_over(place):
     check_equal(came(place), b"b\n", "lines")
 
 
+@pytest.mark.gate
 def test_fresh_says_what_it_drops(place):
     copy_stdin(place)
     running = place.start("run", "--once", "job.lua", stdin=subprocess.PIPE)

@@ -7,6 +7,8 @@ import json
 import sys
 import unicodedata
 
+import pytest
+
 import jobs
 from harness import Place, check, check_equal
 
@@ -29,6 +31,7 @@ def cells(data: bytes) -> list[list[str]]:
     return list(csv.reader(io.StringIO(data.decode("utf-16"), newline=""), delimiter="\t"))
 
 
+@pytest.mark.quick
 def test_no_value_depends_on_the_locale(place: Place) -> None:
     found = cells(write(place, [f'{{"v":{n}}}' for n in NUMBERS], "excel = true"))
     check_equal([fractions.Fraction(v.lstrip("=")) for [v] in found[1:]],
@@ -54,6 +57,7 @@ def test_a_file_for_excel_reads_back(place: Place) -> None:
     check("excel = true" in jobs.run_once(place, "job.lua", "--fresh").err, "no warning")
 
 
+@pytest.mark.gate
 def test_the_script_may_choose_the_decimal_mark(place: Place) -> None:
     row = ['{"n":-12.50,"s":"a.b"}']
     check_equal(write(place, row, 'decimal = ","'), b'n,s\n"-12,50",a.b\n', "with commas")

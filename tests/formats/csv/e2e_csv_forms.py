@@ -33,6 +33,7 @@ def gives(end, rows):
     check_equal(end.err.count("warning"), end.err.count("leads to no output"), "warnings")
 
 
+@pytest.mark.gate
 def test_full_width_characters_in_a_script_are_named(place):
     run(place, "lines:print（）").exits(2).says(r'job.lua:4: "（" in column 12 .*; write \(')
     run(place, source() + ":map(function(e) return {e.a，1} end):print()", "a\n1\n").says(
@@ -49,6 +50,7 @@ def long_field(size):
 KEYS = source("multiline = true") + ":map(function(e) return e.k end):to_stdout()"
 
 
+@pytest.mark.gate("False")
 @pytest.mark.parametrize("is_packed", (False, True))
 def test_a_quoted_field_over_the_limit_is_one_dead_letter(place, is_packed):
     rest = "".join(f"{n},v\n" for n in range(9))
@@ -59,6 +61,7 @@ def test_a_quoted_field_over_the_limit_is_one_dead_letter(place, is_packed):
     check_equal(len(jobs.letters_of(place)), 1, "dead letters")
 
 
+@pytest.mark.gate("packed")
 @pytest.mark.parametrize("kind", ("open", "packed", "after a long one"))
 def test_rows_after_a_long_or_open_quote_stay_whole(place, kind):
     # The second of them makes the reader's window as large as it may be.
@@ -90,6 +93,7 @@ def test_records_of_msgpack_after_a_long_one_stay_whole(place):
     gives(run(place, 'job:file_stream("in", {format = "msgpack"}):count():to_stdout()'), [9002])
 
 
+@pytest.mark.gate
 def test_a_head_in_another_order_is_followed_or_said(place):
     columns = 'columns = {"town", "store"}'
     place.write("in/a.csv", "Store,Town\nInn,Oslo\n")
@@ -103,6 +107,7 @@ def test_a_head_in_another_order_is_followed_or_said(place):
         end.says('another order than columns = {...}: "store,town"')
 
 
+@pytest.mark.gate
 def test_a_saved_job_loses_no_row_to_a_column_that_it_does_not_read(place):
     place.write("t.csv", "town,stars,n\n" + "Oslo,1,2\n" * 300 + "Oslo,many,2\n")
     typed = 'mill.file("t.csv"):map(function(e) return e.n end):reduce(mill.sum)\nsave "s.lua"'
@@ -124,6 +129,7 @@ FORMS = {
 }
 
 
+@pytest.mark.gate("columns", "encoding_gbk", "types_ZIP_string")
 @pytest.mark.parametrize("options", tuple(FORMS))
 def test_the_prompt_guesses_types_as_the_options_read_the_file(place, options):
     place.write("in/a.csv", "other\n1\n")

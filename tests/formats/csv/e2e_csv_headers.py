@@ -5,6 +5,8 @@ import io
 import json
 from typing import Any
 
+import pytest
+
 import jobs
 from harness import Place, check, check_equal
 
@@ -52,6 +54,7 @@ def test_comments_are_above_the_header(place: Place) -> None:
     gives(place, "//from,till\n" + table(ROWS) + "//the,end\n", ROWS, 'comment = "//"')
 
 
+@pytest.mark.gate
 def test_files_may_be_joined(place: Place) -> None:
     plain = table(ROWS)
     joined = "as a repeated header"
@@ -73,6 +76,7 @@ def test_files_may_be_joined(place: Place) -> None:
           'columns = { "a", "b" }')
 
 
+@pytest.mark.quick
 def test_standard_input_and_side_tables_have_the_same_forms(place: Place) -> None:
     place.write("shops.csv", "#exported,2024\n" + "shop,city,city\nnorth,Oslo,NO\n"
                 + MARK + "shop,city,city\nsouth,Rome,IT\n")

@@ -20,6 +20,7 @@ WRONG = ["m", "m,t f=1", "m,t= f=1", "m,t=a=b f=1", ",t=a f=1", "m f=", "m =1", 
          "m f=1 9223372036854775808", "m\udcff f=1", 'm f="a']
 
 
+@pytest.mark.quick("map_function_e_return_measurement_e.measurement_tags_e.tags_")
 @pytest.mark.parametrize("steps", ["", BY_FIELDS])
 def test_influx_lines_give_their_points_and_wrong_ones_are_kept(place, steps):
     chance = random.Random(1)
@@ -34,6 +35,8 @@ def test_influx_lines_give_their_points_and_wrong_ones_are_kept(place, steps):
     check_equal([letter["record"] for letter in jobs.letters_of(place)], wrong, "dead letters")
 
 
+@pytest.mark.gate
+@pytest.mark.real_time
 def test_influx_writes_of_telegraf_survive_a_kill(place):
     inlet.write(place, "listen('http://127.0.0.1:0', { format = 'influx', token = 'sesame' })")
     running, chance = inlet.start(place), random.Random(2)

@@ -48,6 +48,7 @@ def test_they_cost_one_field(place: Place, name: str) -> None:
         check(f" {count} records have a number that is not finite" in end.err, "it said {}", end.err)
 
 
+@pytest.mark.gate
 def test_a_table_gets_a_null(place: Place) -> None:
     place.write("in/a.json", '{"a":-nan,"b":[inf],"c":1}\n')
     jobs.script(place, 'job:file_stream("in", { format = "json" }):to_stdout { format = "csv" }')

@@ -6,6 +6,8 @@ import json
 import os
 import random
 
+import pytest
+
 import jobs
 import oracle
 import syslog_headers
@@ -42,6 +44,7 @@ def test_logfmt_has_its_keys_in_any_order(place):
         check_equal(rows, records, "rows")
 
 
+@pytest.mark.gate
 def test_what_is_not_logfmt_costs_its_line(place):
     _, rows = read(place, 'format = "logfmt", types = { t = "time" }, zone = "Asia/Tokyo"',
                    'panic: boom\na="open\n{"a":1}\nt=soon\n\nt="2024-05-13 09:00" a=1 a=2\n',
@@ -53,6 +56,7 @@ def test_what_is_not_logfmt_costs_its_line(place):
                 "reasons")
 
 
+@pytest.mark.gate
 def test_files_of_syslog_have_the_headers_of_devices(place):
     messages = list(syslog_headers.messages())
     for body in ("", by_fields("host", "app", "time", "message")):
@@ -63,6 +67,7 @@ def test_files_of_syslog_have_the_headers_of_devices(place):
             check_equal(syslog_headers.meaning(row), wanted, message)
 
 
+@pytest.mark.gate
 def test_a_file_of_syslog_goes_over_new_year(place):
     def ms(*parts):
         return calendar.timegm(parts) * 1000
@@ -103,6 +108,7 @@ def test_an_access_log_keeps_what_the_server_adds(place):
                  [2.5, "a b", None, None], [7, None, None, None], [None] * 4], "by name")
 
 
+@pytest.mark.gate
 def test_a_named_field_of_an_access_log_overwrites_no_unnamed_one(place):
     wanted = {
         "7 rt=1": ["1", "7", None, None],

@@ -46,6 +46,7 @@ def check_reasons(place, *wanted):
           "dead letters: {}", reasons)
 
 
+@pytest.mark.gate("size_5")
 @pytest.mark.parametrize("frame", HEADS)
 def test_frames_of_files_survive_a_kill_and_are_written_back(place, frame):
     data, rows = sample(frame, 60000)
@@ -84,6 +85,7 @@ def test_frames_wait_for_their_rest_between_two_runs(place):
     first.says("ends within a record")
 
 
+@pytest.mark.gate("cut_off")
 @pytest.mark.parametrize("way_on", ["another frame", "cut off"])
 def test_frames_of_a_file_with_a_wrong_length_are_not_lost(place, way_on):
     inlet.write(place, f"file_stream('in', {{ {form(FOUR)} }})")
@@ -102,6 +104,8 @@ PIPES = {"stdin": "stdin {", "program": "program { 'cat', 'data',",
          "endless": "program { 'sh', '-c', 'while cat data; do sleep 0.1; done',"}
 
 
+@pytest.mark.quick("program")
+@pytest.mark.gate("stdin")
 @pytest.mark.parametrize("source", PIPES)
 def test_frames_of_a_pipe_end_with_an_error_at_a_wrong_length(place, source):
     data, rows = sample(FOUR, 3000)
@@ -171,6 +175,7 @@ def test_frames_that_decode_fails_on_are_retried_after_a_reload(place, source):
     check_equal(oracle.dead_letters(place / ".tidemill/job"), [], "dead letters")
 
 
+@pytest.mark.quick
 def test_frames_are_cut_from_the_messages_of_a_test(place):
     place.write("job.lua", r"""local mill = require "tidemill"
         local job = mill.job("job", { max_error_ratio = 1 })

@@ -77,6 +77,7 @@ def as_json(record):
     return re.sub(r'"#(.*?)"', r"\1", json.dumps(record, default=lambda exact: f"#{exact:f}"))
 
 
+@pytest.mark.gate("proto2_2")
 @pytest.mark.parametrize("case", ROUNDS)
 def test_protoc_reads_what_an_output_writes(place, case):
     chance, kind = random.Random(case[1]), prepare(place, *case)
@@ -98,6 +99,7 @@ def test_protoc_reads_what_an_output_writes(place, case):
                     "the bytes, but for the order of maps")
 
 
+@pytest.mark.gate("proto2", "proto3")
 @pytest.mark.parametrize("syntax", ("proto2", "proto3"))
 def test_both_refuse_the_same_cut_messages(place, syntax):
     kind = prepare(place, syntax, 0)

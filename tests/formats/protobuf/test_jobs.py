@@ -33,6 +33,7 @@ def test_the_first_example_runs_from_any_folder(place):
                 sales(item="tea", total=sum(range(60)), minute={"seconds": 1714550400}), "the first minute")
 
 
+@pytest.mark.gate
 def test_a_job_test_finds_a_row_that_does_not_fit(place):
     protoc.shop(place)
     place.write("sales.lua", (place / "sales.lua").read_text().replace("total =", "sum ="))
@@ -49,6 +50,7 @@ def test_the_prompt_reads_a_file(place):
     check(re.search(rb"%d +\| tea" % (2**60 + 1), end.out), "{}", end.describe())
 
 
+@pytest.mark.gate
 def test_a_pipe_carries_messages_and_a_misspelt_field_is_said(place):
     order, _ = protoc.shop(place)
     data = protoc.join([order(), *(order(id=n, item="\n" * n) for n in range(300)), order()])

@@ -150,6 +150,7 @@ def test_a_window_without_records_counts_as_zero(place: Place, case: tuple[int, 
                wanted_rows(results, max(r[1] for r in records), rules, {}, slide))
 
 
+@pytest.mark.gate("tumbling_1m_fill_0_count_filter_tostring_map_values_tonumber")
 @pytest.mark.parametrize("case", (
     (":tumbling('1m'):avg('v')", "", "give the window fill, or the alert forget_after"),
     (":session('1m'):count()", "", "give the alert forget_after"),
@@ -247,6 +248,7 @@ def test_the_option_is_added_to_an_alert_and_removed_again(place: Place) -> None
     check_equal(rows.after_run(), ["new resolved unlisted"], "without it")
 
 
+@pytest.mark.gate("idle_50ms")
 @pytest.mark.parametrize("timed", ("idle = '50ms'", BY_CLOCK))
 def test_a_running_job_follows_its_table_while_all_input_is_silent(place: Place, timed: str) -> None:
     write_job(place, "silent_after = '200ms', keys = keys, when = function(v, k) return #keys[k].k > v end",
@@ -263,6 +265,7 @@ def test_a_running_job_follows_its_table_while_all_input_is_silent(place: Place,
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
+@pytest.mark.gate
 def test_what_is_wrong_with_the_table_is_said(place: Place) -> None:
     write_job(place, LISTED + ", keys_since = 'since'", before=TABLE)
     write_keys(place, "1,soon", "2,")
@@ -274,6 +277,8 @@ def test_what_is_wrong_with_the_table_is_said(place: Place) -> None:
     jobs.run_once(place).exits(0).says('no column "from"')
 
 
+@pytest.mark.gate("k_mill.number_123456789012345678901234_strings_but_the_strea",
+                  "k_types_k_number_mill.decimal_1.5_numbers_but_the_stream_has")
 @pytest.mark.parametrize("case", (
     ("'k'", "mill.decimal('1.5')", "strings, but the stream has decimals"),
     ("'k', types = {k = 'number'}", "mill.decimal('1.5')", "numbers, but the stream has decimals"),
@@ -295,6 +300,7 @@ def test_keys_of_another_sort_are_said(place: Place, case: tuple[str, str, str |
         result.says_not("count as different keys")
 
 
+@pytest.mark.gate("+_9_clear_hold_1h_a_resolved_changed", "clear_hold_5s_a_resolved_cleared")
 @pytest.mark.parametrize("case", (
     ("", "clear_hold = '1h'", []), ("", "clear_hold = '5s'", ["a resolved cleared"]),
     ("", "", ["a resolved changed"]),

@@ -145,6 +145,7 @@ def test_a_start_without_new_input_reports_silence(place):
     check_equal(rows.after_batches(stepping.start(place, "job.lua"), 20), ["a silent"], "rows")
 
 
+@pytest.mark.gate
 def test_only_a_live_test_has_silence_and_another_one_says_so(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {batch = "10s"})
         local pairs = job:file_stream("in", {format = "json"}):event_time("t"):key_by("k")
@@ -176,6 +177,7 @@ def test_a_job_says_when_silence_is_reported_late(place, case):
 
 # --- changes ---
 
+@pytest.mark.gate("idle_1h")
 @pytest.mark.parametrize("timed", ("idle = '1h'", BY_CLOCK))
 def test_a_reload_resolves_what_does_not_fire_any_more(place, timed):
     write_job(place, ABOVE_90, timed)

@@ -90,6 +90,7 @@ class Alertmanager:
                 if (seconds(alert["endsAt"]) if "endsAt" in alert else now + 300) > now + after_s]
 
 
+@pytest.mark.gate("future")
 @pytest.mark.parametrize("era", ("past", "future"))
 def test_alerts_fire_in_alertmanager_until_they_are_resolved(place, era):
     start = 0 if era == "past" else int(time.time()) - NOON_MS // 1000 + 1800
@@ -113,6 +114,7 @@ def test_alerts_fire_in_alertmanager_until_they_are_resolved(place, era):
         check_equal(manager.firing(after_s=-20), [], "by a clock that is behind")
 
 
+@pytest.mark.quick
 def test_alertmanager_gets_the_script_s_labels_and_only_alerts(place):
     manager = Alertmanager()
     with serve(manager.answer) as server:
@@ -132,6 +134,7 @@ def test_alertmanager_gets_the_script_s_labels_and_only_alerts(place):
     check_equal(manager.firing(after_s=3601), [], "after resolve_after")
 
 
+@pytest.mark.gate
 def test_alerts_that_wait_in_another_format_reach_alertmanager(place):
     manager = Alertmanager()
     with serve(manager.answer) as server:

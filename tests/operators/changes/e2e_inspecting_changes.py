@@ -79,6 +79,7 @@ def test_state_shows_rows_sides_and_results(place):
     job.ask("state").exits(2).says("key: orders, customers, pairs, totals\n")
 
 
+@pytest.mark.gate
 def test_state_shows_windows_and_each_aggregate(place):
     job = Job(place, """local rows = events:event_time("t", { unit = "ms" }):key_by("id"):latest()
    :values():key_by("k")
@@ -146,6 +147,7 @@ def test_an_edit_of_running_events_reaches_what_follows(place):
     check_equal(table(place), {"all": 104}, "the total")
 
 
+@pytest.mark.gate
 def test_a_row_that_was_set_follows_the_ttl(place):
     job = SteppedJob(place, 'events:key_by("k"):latest { ttl = "1s" }:updates():to_files("out")')
     job.start().feed([{"k": k} for k in range(100)])
@@ -165,6 +167,7 @@ def move(place, lines):
     return job, place.run("state", "--data", job.data, "--import", "state.jsonl")
 
 
+@pytest.mark.quick
 def test_an_import_goes_on_and_takes_back_what_the_export_had(place):
     job, imported = move(place, lines_of_export(shop(place)))
     imported.exits(0).says('"totals": 2 keys set').says_not("not imported")
@@ -203,6 +206,7 @@ def test_readers_follow_the_rows_that_an_import_changes_or_leaves_out(place):
                 "the results")
 
 
+@pytest.mark.gate
 def test_a_job_with_rows_takes_only_the_producers_of_an_import(place):
     job = shop(place)
     place.write("state.jsonl", "".join(lines_of_export(job)))
@@ -213,6 +217,7 @@ def test_a_job_with_rows_takes_only_the_producers_of_an_import(place):
     job.ask("state", "totals", "--import", "state.jsonl").exits(2).says("follows the changing")
 
 
+@pytest.mark.gate
 def test_an_import_that_lacks_a_part_or_changes_a_result_is_refused(place):
     job = shop(place)
     job.once([event("orders", {"id": 10 + i, "customer": 3, "text": "x" * 3000})
@@ -233,6 +238,7 @@ def operators(job):
     return {o["name"]: o for o in job.running.ask("stats")["operators"]}
 
 
+@pytest.mark.gate
 def test_stats_and_metrics_tell_what_is_kept(place):
     job = SteppedJob(place, PLAIN).start("--http", "127.0.0.1:0")
     job.feed(FIRST + [order(100 + i, 2, i) for i in range(50)])
@@ -253,6 +259,7 @@ def test_stats_and_metrics_tell_what_is_kept(place):
     job.ask("why").exits(0)
 
 
+@pytest.mark.gate
 def test_a_large_state_of_rows_with_deadlines_is_estimated(place):
     job = SteppedJob(place, """events:event_time("t", { unit = "ms" }):key_by("t")
    :latest { ttl = "1h" }:named("rows"):updates():filter(function() end):to_files("out")""").start()
@@ -261,6 +268,7 @@ def test_a_large_state_of_rows_with_deadlines_is_estimated(place):
     check(size["is"] == "estimated" and 16000 < size["keys"] < 24000, "{}", size)
 
 
+@pytest.mark.gate
 def test_stats_count_corrections_late_changes_disorder_and_lacking_fields(place):
     job = SteppedJob(place, """events:event_time("t", { unit = "ms" }):key_by("id"):latest()
    :named("rows"):values():key_by("k"):tumbling("1s", { correct_for = "5s" })
@@ -361,6 +369,7 @@ def test_retry_gives_the_current_row_once(place, name):
     check_equal(table(place), {"a": 1, "b": 3}, "after the row has moved")
 
 
+@pytest.mark.gate
 def test_retry_ends_a_letter_whose_row_has_changed_since(place):
     rates(place, eur=1)
     job = SteppedJob(place, CONVERTED).start()
@@ -371,6 +380,7 @@ def test_retry_ends_a_letter_whose_row_has_changed_since(place):
     check_equal(rows(place), [["a", 3]], "rows")
 
 
+@pytest.mark.gate
 def test_retry_leaves_the_letter_of_a_window_that_has_expired(place):
     rates(place, eur=1)
     job = Job(place, RATED.splitlines()[0] + """
@@ -396,6 +406,7 @@ sums:updates():to_files("versions")""")
     check_equal([rows(place), rows(place, "versions")], [[["a", 2]]] * 2, "rows")
 
 
+@pytest.mark.gate
 def test_retry_does_not_raise_an_alert_for_a_row_that_has_gone(place):
     rates(place, eur=1)
     job = Job(place, RATED + """rows:alert { when = function(e) return rates[e.c].rate > 1 end }

@@ -3,6 +3,8 @@ themselves, and a state of events is never read as one of changing rows."""
 import contextlib
 import sqlite3
 
+import pytest
+
 import jobs
 from harness import check, check_equal, wait_until
 
@@ -40,6 +42,7 @@ def reload(place, body, *options):
     return place.run("reload", *options, "job").exits(0).out.decode()
 
 
+@pytest.mark.gate
 def test_a_join_of_another_kind_is_not_called_windows(place):
     def join(left, right):
         return (f"lines = lines:event_time(function() return 1000 end)\nlocal p = {PAIRS}\n"

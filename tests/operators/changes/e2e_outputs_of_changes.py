@@ -10,6 +10,8 @@ import sqlite3
 import time
 import urllib.request
 
+import pytest
+
 import stepping
 from harness import WAIT_S, Wrong, check, check_equal, wait_until
 from moving_rows import ROWS, by_city, lines, steps
@@ -53,6 +55,7 @@ def check_no_failure(job):
     job.stop().says_not("dead letter|refused")
 
 
+@pytest.mark.gate
 def test_a_table_has_the_current_rows_whatever_fills_its_key(place):
     job = start(place, """
         to(rows:filter(function(_, r) return r.n < 100 end), "own", { key = "id" })
@@ -77,6 +80,7 @@ def test_a_table_has_the_current_rows_whatever_fills_its_key(place):
     check_no_failure(job)
 
 
+@pytest.mark.quick
 def test_a_key_in_a_field_moves_straight_after_running(place):
     job = start(place, 'to(records:key_by("id"):running():last(), "t", { key = { "id", "city" } })')
     job.feed("in/a", lines([{"id": 1, "city": "Rome"}]))
@@ -106,6 +110,7 @@ def test_a_script_that_makes_other_keys_deletes_the_old_ones(place):
         check_equal(select(place, "t", "k, n"), list(zip(wanted, (1, 2, 3))), "rows")
 
 
+@pytest.mark.quick
 def test_a_session_that_shrinks_keeps_the_row_of_its_start(place):
     job = start(place, """
         local visits = records:event_time("t", { max_delay = "1ms" })
@@ -124,6 +129,7 @@ def test_a_session_that_shrinks_keeps_the_row_of_its_start(place):
     wait_until(lambda: read_series(url, "visits") == {"Rome": 2}, "the series has 2 visits")
 
 
+@pytest.mark.gate
 def test_elasticsearch_has_the_current_rows_also_after_its_ids_change(place):
     documents = {}
 
@@ -167,6 +173,7 @@ def read_series(url, name):
     return {city: int(n) for city, n in found}
 
 
+@pytest.mark.gate
 def test_charts_and_metrics_show_the_current_rows(place):
     job = start(place, """
         local numbers = rows:map_to_pair(function(_, r) return r.city, r.n end)
@@ -188,6 +195,7 @@ def test_charts_and_metrics_show_the_current_rows(place):
     check_no_failure(job)
 
 
+@pytest.mark.gate
 def test_outputs_that_append_get_a_null(place):
     with serve() as server:
         job = start(place, f"""

@@ -1,6 +1,8 @@
 """Changes of a script that the random graphs of graphs.py do not make."""
 import json
 
+import pytest
+
 import oracle
 from harness import check_equal, wait_until
 
@@ -32,6 +34,7 @@ def test_a_changed_function_of_a_module_takes_back_old_rows(place):
         check_equal(total_after(place, body, records), total, "the total")
 
 
+@pytest.mark.gate
 def test_the_rows_of_removed_producers_are_withdrawn(place):
     union = 'rows("a"):union(rows("b")):union(rows("c"))'
     check_equal(total_after(place, union, [("a", 1, 1), ("c", 1, 20)]), 21, "the total")
@@ -68,6 +71,7 @@ def test_rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
     check_equal(total_after(place, body(2), [("a", -1, 1)]), 19602, "the total")
 
 
+@pytest.mark.gate
 def test_many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
     def body(factor):
         return f'rows("a"):map_values(function(x) return assert(x > 0) and x * {factor} end)'

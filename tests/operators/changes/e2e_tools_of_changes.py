@@ -39,6 +39,7 @@ end)"""
 KAFKA = 'kafka { brokers = "127.0.0.1:1", topics = "t", format = "json"%s }'
 
 
+@pytest.mark.gate("kafka_brokers_127.0.0.1_1_topics_t_format_json_key_json")
 @pytest.mark.parametrize("source", [KAFKA % "", KAFKA % ', key = "json"',
                                     'mqtt { url = "mqtt://127.0.0.1:1", topics = "t", format = "json" }'])
 def test_tombstones_of_brokers_are_skipped(place, source):
@@ -97,12 +98,14 @@ job:test("tables", function(t)
 end)"""
 
 
+@pytest.mark.gate
 def test_expect_table_folds_the_rows_of_each_output(place):
     run_tests(place, TABLES % '{ { "a", 1 } }', "--workers", "3").exits(0)
     out = run_tests(place, TABLES % "{}").exits(1).out.decode()
     check('extra     ["a",1]\n  this output is not told when a row is withdrawn' in out, "{}", out)
 
 
+@pytest.mark.quick
 def test_tests_refuse_what_changing_rows_cannot_do(place):
     out = run_tests(place, """
 job:queue_stream {}:key_by("id"):latest():values():key_by("c"):running():count():values():print()
@@ -113,6 +116,7 @@ job:test("state of a reader", function(t) t:state(nil, { a = 1 }) end)""").exits
     check_equal(out.count("t:state: the state of changing rows cannot be given"), 2, out)
 
 
+@pytest.mark.quick("aggregate_init_function_return_0_end_add_function_a_v_return")
 @pytest.mark.parametrize("fold", ["reduce(function(a, b) return a - b end)", """aggregate {
     init = function() return 0 end, add = function(a, v) return a + v end,
     merge = function(a, b) return a - b end }"""])

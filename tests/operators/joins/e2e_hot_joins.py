@@ -37,6 +37,7 @@ JOINS = {
 }
 
 
+@pytest.mark.quick("latest")
 @pytest.mark.parametrize("name", list(JOINS))
 def test_a_hot_key_loses_no_record(place, name):
     join, pairs_of = JOINS[name]

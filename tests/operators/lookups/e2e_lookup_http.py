@@ -76,6 +76,7 @@ def test_lookup_gives_another_origin_no_credentials(place):
                 ["Bearer sesame", None], "the tokens")
 
 
+@pytest.mark.gate
 def test_lookup_shows_no_secret_of_a_url(place):
     with serve(lambda request: request.answer(401, f"no {request.path}")) as server:
         write_job(place, range(100), "url = mill.secret('U'), concurrency = 1")
@@ -86,6 +87,7 @@ def test_lookup_shows_no_secret_of_a_url(place):
     check(len(server.requests) < 10, "{} keys were asked after a 401", len(server.requests))
 
 
+@pytest.mark.quick
 def test_lookup_does_not_wait_for_each_key_of_a_silent_server(place):
     end = threading.Event()
     with serve(lambda request: end.wait(WAIT_S)) as server:
@@ -106,6 +108,7 @@ def test_lookup_stops_while_a_request_hangs(place):
         end.set()
 
 
+@pytest.mark.gate
 def test_lookup_unpacks_answers_up_to_its_limit(place: Place) -> None:
     text = b"Berlin " * 5000
     packed = gzip.compress(text)
@@ -127,6 +130,7 @@ def test_lookup_unpacks_answers_up_to_its_limit(place: Place) -> None:
                     "the answers")
 
 
+@pytest.mark.gate("auto")
 @pytest.mark.parametrize("form", ["auto", "text"])
 def test_lookup_takes_a_page_only_as_text(place: Place, form: str) -> None:
     pages = [("text/html", "<h1>Sign in</h1>"), ("text/html", "Please <a>sign in</a>"),

@@ -140,6 +140,7 @@ def test_concurrency_holds_for_the_whole_lookup(place):
         check_equal(most[0], 5, "requests at a time")
 
 
+@pytest.mark.quick("keys")
 @pytest.mark.parametrize("what", ("keys", "answers"))
 def test_a_lookup_has_more_than_fits_in_memory(place, what):
     def function(request):
@@ -159,6 +160,7 @@ def test_a_lookup_has_more_than_fits_in_memory(place, what):
         check_equal(set(asked(server).values()), {1}, "requests for each key")
 
 
+@pytest.mark.gate
 def test_a_batch_that_runs_again_does_not_ask_again(place):
     with squares() as server:
         after = ":map(function(e) while e.k == 5 do end return e end)"
@@ -191,6 +193,7 @@ def test_workers_share_the_records_after_a_lookup(place):
     check(seen[0] == seen[1] == seen[2], "math.random depends on the workers")
 
 
+@pytest.mark.gate("1MiB_30")
 @pytest.mark.parametrize("case", [("64MiB", "100"), ("64MiB", "30"), ("1MiB", "100"), ("1MiB", "30")])
 def test_workers_share_batches_of_known_and_new_keys(place, case):
     """Records are in memory or on disk, and from the third batch on the keys may be too many."""
@@ -204,6 +207,7 @@ def test_workers_share_batches_of_known_and_new_keys(place, case):
         check_equal(set(asked(server).values()), {1}, "requests for each key")
 
 
+@pytest.mark.gate("1")
 @pytest.mark.parametrize("workers", (1, 2))
 def test_repartition_deals_evenly_after_a_lookup(place, workers):
     with squares() as server:
@@ -236,6 +240,7 @@ end)""")
     check_equal((result.code, result.out), (0, b"# 1 passed, 0 failed\n"), result.err)
 
 
+@pytest.mark.gate
 def test_answers_that_stay_in_memory_expire(place):
     write_job(place, """job:queue_stream({})
    :lookup(function(k) return k end, { url = "http://127.0.0.1:1/{key}", ttl = "4s" })
@@ -289,6 +294,7 @@ def test_a_trial_asks_for_few_keys(place):
         check("a trial asks for at most 100 keys" in job.running.err(), "it is not said")
 
 
+@pytest.mark.quick
 def test_the_loops_of_a_lookup_are_compiled(place):
     with squares() as server:
         after = ":filter(function(e) return e.answer.square > 4 end)"
@@ -389,6 +395,7 @@ def test_a_key_that_keeps_failing_does_not_stop_the_others(place):
         check_equal([letter["values"][0][b"n"] for letter in letters], [1, 2, 4], "dead letters")
 
 
+@pytest.mark.quick("1_503")
 @pytest.mark.parametrize("case", ((1, 503), (40, 500), (40, 403)))
 def test_keys_whose_failures_look_like_an_outage_do_not_stop_the_others(place, case):
     bad = range(100, 100 + case[0])
@@ -430,6 +437,7 @@ def test_a_lookup_goes_on_without_its_server_and_caches_no_error(place, mode):
         check_equal(given.rows()[-1], given.wanted()[-1], "the last row")
 
 
+@pytest.mark.quick("403")
 @pytest.mark.parametrize("status", (401, 403))
 def test_once_ends_if_waiting_cannot_help_a_lookup(place, status):
     with squares(lambda request: request.answer(status)) as server:
@@ -462,6 +470,7 @@ def test_a_batch_that_gives_way_to_a_reload_keeps_received_input_and_windows(pla
         check_equal(given.rows(), [[0, 2, 9], [1000, 2, 9]], "the rows")
 
 
+@pytest.mark.gate
 def test_a_lone_key_that_fails_is_given_up_but_once_waits_for_a_server(place):
     failing = Failing(k3=500)
     with squares(failing) as server:

@@ -83,6 +83,7 @@ def test_a_long_step_is_one_open_match(place, option):
     check_equal(rows(place), [[20000, 20000]], "rows")
 
 
+@pytest.mark.quick
 def test_long_steps_go_through_runs_and_an_export(place):
     """Their records are in parts of the store meanwhile."""
     write_job(place, f"{A}}}, {B}, times = {{1, math.huge}}}}, {C}}}", "within = '1h', partial = true",
@@ -122,6 +123,7 @@ def test_a_key_with_too_many_open_matches_is_named_and_counted(place):
     check(re.search(r"tidemill_operator_dropped_matches_total{.*} 3\n", metrics), "{}", metrics)
 
 
+@pytest.mark.gate
 def test_a_key_whose_records_do_not_fit_loses_its_oldest_matches(place):
     write_job(place, A_THEN_B, "within = '1h', overlap = true")
     add(place, ("ann", "a", 0))
@@ -160,6 +162,7 @@ def test_another_within_holds_for_open_matches(place, case):
     check_equal(rows(place), case[1], "rows")
 
 
+@pytest.mark.gate("a_function_e_return_e.kind_a_end_b_function_e_return_e.kind_0")
 @pytest.mark.parametrize("case", [
     (f"{A}}}, {B}, next = true}}", "within = '1h'"), (A_THEN_B, "within = 'forever'"),
     (A_THEN_B, "within = '1h', overlap = true")])

@@ -101,6 +101,7 @@ def test_gaps_and_resets_are_said_and_counted(place) -> None:
                 [1, 1], "warnings")
 
 
+@pytest.mark.gate
 def test_a_dead_letter_that_is_retried_gives_no_window_twice(place) -> None:
     row = "keyed:tumbling('1m'):summarize { up = mill.increase('v'), n = mill.count(function(e) %s end) }"
     write_job(place, row % "return assert(e.v > 0)")
@@ -142,6 +143,7 @@ def test_what_follows_a_window_does_not_depend_on_which_key_is_complete_first(pl
 
 # --- another script ---
 
+@pytest.mark.quick
 def test_another_max_gap_is_refused_and_a_rebuild_closes_the_gaps(place) -> None:
     write_job(place, MINUTES.replace("1m", "10m"))
     step(place, [("a", 360, 0), ("a", 370, 1), ("a", 600, 5), ("a", 610, 7)]).exits(0)

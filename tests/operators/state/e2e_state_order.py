@@ -176,6 +176,7 @@ return job
 """
 
 
+@pytest.mark.gate
 def test_a_timeout_by_the_clock_does_not_become_a_timer(place):
     place.write("job.lua", SWITCHED % ("", "arrival", '"1h"'))
     write_events(place, 1, [{"k": 1, "t": 1000}])
@@ -187,6 +188,7 @@ def test_a_timeout_by_the_clock_does_not_become_a_timer(place):
     check_equal(rows_in(place), ["timeout"] * 3, "rows")
 
 
+@pytest.mark.gate
 def test_a_timer_does_not_become_a_timeout_that_is_over(place):
     place.write("job.lua", SWITCHED % ("state:wake_at(5000)", "time", "nil"))
     write_events(place, 1, [{"k": 1, "t": 1000}, {"k": 2, "t": 2000}])
@@ -231,6 +233,7 @@ def test_records_out_of_order_are_said_once(place, how):
     check_equal(rows_in(place), [1000, 900, 950], "rows")
 
 
+@pytest.mark.quick
 def test_stats_count_held_records_and_those_out_of_order(place):
     place.write("job.lua", HEAD + """events:in_time_order():named("sorted"):to_files("out")
 events:map_with_state(function() end):named("unsorted"):to_files("none")
@@ -268,6 +271,7 @@ return job""")
     check_equal(rows_in(place), ["a"], "rows")
 
 
+@pytest.mark.gate
 def test_a_call_that_runs_past_its_deadline_costs_only_itself(place):
     place.write("job.lua", HEAD + """events:map_with_state(function(_, e, state)
    state:update(true)

@@ -213,6 +213,7 @@ def test_each_left_record_meets_the_newest_right_one(place, argument):
     check_equal(sorted(rows_of(place)), sorted(pairs_of(records)), "pairs")
 
 
+@pytest.mark.gate
 def test_left_records_that_need_not_wait_take_no_room_in_the_state(place):
     records = [{"id": i, "t": 10 * i, "k": 1, "side": "left" if i % 100 else "right", "pad": 10000}
                for i in range(2500)]

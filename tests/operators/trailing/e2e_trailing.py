@@ -5,6 +5,8 @@ import pathlib
 import re
 from typing import Any
 
+import pytest
+
 import oracle
 import stepping
 from harness import Place, Result, check, check_equal
@@ -80,6 +82,7 @@ def test_a_state_is_shown_until_its_window_is_empty(place: Place) -> None:
     check_equal([line["key"] for line in exported(place)], ["b"], "keys")
 
 
+@pytest.mark.gate
 def test_aggregates_may_be_added_renamed_and_removed(place: Place) -> None:
     write_script(place, 'over("1h"):summarize { n = mill.count(), us = mill.distinct("n") }', delay="2ms")
     write_times(place, range(1, 501))
@@ -101,6 +104,7 @@ def test_a_longer_window_is_reported_and_a_shorter_one_is_right(place: Place) ->
     check_equal(rows_in(place)[-3:], [11, 6, 7], "rows")
 
 
+@pytest.mark.gate
 def test_a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
     write_script(place, 'over("1s"):count_distinct(function(e) return e.n % 400 end)')
     write_times(place, range(9000, 9500))

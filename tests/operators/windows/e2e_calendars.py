@@ -199,6 +199,7 @@ def test_a_key_that_gets_another_zone_keeps_its_open_window(place: Place) -> Non
                  [b"b", b"2024-05-01 00:00", 2]], "the rows")
 
 
+@pytest.mark.quick
 def test_updates_warn_of_another_zone_while_the_job_runs(place: Place) -> None:
     """The window of the earlier zone gives no further row."""
     write_job(place, "keyed:tumbling('month', {zone = zone_of, emit = 'update'}):sum():to_files('out')",
@@ -228,6 +229,7 @@ def test_another_start_is_refused_and_another_function_reported(place: Place) ->
     jobs.run_once(place, "job.lua", "--keep-open").says(r"zone")
 
 
+@pytest.mark.quick
 def test_the_state_of_a_key_has_the_bounds_of_its_zone(place: Place) -> None:
     write_job(place, "keyed:tumbling('1d', {zone = zone_of}):sum():named('days'):to_files('out')",
               {"a": "Asia/Tokyo"})
@@ -272,6 +274,7 @@ days:to_files('ms', {format = 'csv', columns = {{'window_start', 'integer'}, 'va
                  "window_start=2024-05-13T16:00:00.000+00:00", "window_start=2024-05-15"], "folders")
 
 
+@pytest.mark.quick
 def test_files_get_the_local_times_of_each_key(place: Place) -> None:
     """The days of the two keys have the same bounds. The hours are those that clocks show twice."""
     write_job(place, """local days = keyed:tumbling('1d', {zone = zone_of}):sum():named('days')
@@ -302,6 +305,7 @@ def test_a_start_that_moves_no_bound_gives_local_times_too(place: Place, case: t
     check_equal(csv_rows(place / "out"), [[case[2]]], "the rows")
 
 
+@pytest.mark.quick
 def test_a_dead_letter_without_local_times_gets_no_empty_bounds(place: Place) -> None:
     body = "keyed:tumbling('1d', {zone = 'Asia/Tokyo'}):sum():to_files('out', {format = 'csv', %s})"
     write_job(place, body % "types = {value = 'boolean'}", {})
@@ -317,6 +321,7 @@ def test_a_dead_letter_without_local_times_gets_no_empty_bounds(place: Place) ->
                 "the rows at last")
 
 
+@pytest.mark.quick("_")
 @pytest.mark.parametrize("option", ["", "units = {sold_at = 'ms'}"])
 def test_a_column_of_times_is_written_as_times_or_named(place: Place, option: str) -> None:
     place.write("sales/a.csv", "sold_at,item\n2024-05-13T10:00:00Z,hat\n")

@@ -7,6 +7,8 @@ import math
 import random
 import statistics
 
+import pytest
+
 import jobs
 from harness import Place, check, check_equal
 
@@ -41,6 +43,7 @@ def events() -> list[dict[str, float]]:
             for n in range(3000)]
 
 
+@pytest.mark.gate
 def test_windows_have_the_same_exact_results_for_any_workers_and_batches(place: Place) -> None:
     stream = ":event_time('t', {max_delay = '500ms', unit = 'ms'}):key_by('k'):sliding('2s', '1s')"
     one, many = (sorted(run_in_parts(place, stream, *how), key=str)

@@ -100,6 +100,7 @@ def test_a_later_run_goes_on_from_the_last_window_with_a_record(place):
     check_equal(seconds(place)[3:], [(3, 0, True), (4, 0, True)], "after the last")
 
 
+@pytest.mark.gate
 def test_a_record_that_is_ahead_fills_nothing_for_others(place):
     now = int(time.time()) - 30
     write_sums(place, "fill = 0")
@@ -112,6 +113,7 @@ def test_a_record_that_is_ahead_fills_nothing_for_others(place):
     check_equal(seconds(place, b"fast")[1:], [(now + 2, 2, False), (now + 3, 0, True)], "its own")
 
 
+@pytest.mark.quick
 def test_keys_begin_anew_when_the_watermark_is_taken_back(place):
     write_sums(place, "fill = 0, fill_for = '2s'")
     run_with(place, [(b"a", 0, 5), (b"a", 900000, 6), (b"b", 901000, 1)])
@@ -143,6 +145,7 @@ def test_a_script_adds_changes_and_removes_fill(place):
         check_equal(seconds(place), wanted, f"with {{{given}}}")
 
 
+@pytest.mark.gate
 def test_the_clock_fills_while_all_input_is_silent(place):
     def write(given):
         write_job(place, f"keyed:tumbling('50ms', {{{given}}}):sum():to_files('out')",

@@ -82,6 +82,7 @@ def test_a_changed_function_is_applied_to_the_windows_that_are_kept(place, case)
     check_equal(jobs.letters_of(place), [], "dead letters")
 
 
+@pytest.mark.gate("previous_False_0")
 @pytest.mark.parametrize("case", [(fill, gaps_only, seed) for seed in range(10 if SLOW else 1)
                                   for fill, gaps_only in (("previous", False), (0, True))])
 def test_a_changed_function_is_applied_to_filled_rows(place, case):
@@ -105,6 +106,7 @@ def test_a_changed_function_is_applied_to_filled_rows(place, case):
     check(len(set(map(repr, rows))) == len(rows), "a row came twice")
 
 
+@pytest.mark.gate
 def test_windows_that_closed_before_the_script_had_fill_keep_their_rows(place):
     for version, (fill, batch) in enumerate([("", [(b"a", 1000, 1), (b"a", 3000, 2)]),
                                              ("fill = 0, ", [(b"a", 4000, 3), (b"a", 6000, 4)])]):
@@ -150,6 +152,8 @@ EXPIRING = {
 }
 
 
+@pytest.mark.quick("filled_days")
+@pytest.mark.gate("sessions")
 @pytest.mark.parametrize("case", list(EXPIRING))
 def test_the_ledger_forgets_the_windows_that_have_expired_and_the_reader_keeps_them(place, case):
     """A refresh comes with the fourth day, and reaches the one window that is still stored."""
@@ -223,6 +227,7 @@ def test_a_reload_adds_readers_to_running_without_new_input(place):
     check_equal(len(oracle.part_rows(place / "plain")), 10, "rows straight from running")
 
 
+@pytest.mark.gate
 def test_keys_that_were_stored_without_a_time_get_that_of_the_watermark(place):
     sums = "local sums = keyed:running():sum():named('sums') sums:to_files('plain')\n"
     timed = "sums:tumbling('1ms', {emit = 'update'}):sum():changes():to_files('changes/at')"
@@ -247,6 +252,7 @@ def test_a_key_that_the_clock_forgets_between_two_runs_is_withdrawn_without_inpu
                 [1, None], "the versions of the row")
 
 
+@pytest.mark.gate
 def test_a_refresh_does_not_bring_back_a_key_that_its_batch_forgets(place):
     def write(version):
         jobs.script(place, "local all = lines:map_to_pair(function(k) return k, 1 end)"
