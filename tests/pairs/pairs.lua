@@ -248,11 +248,13 @@ local function run_all()
    for _, i in ipairs(run_jobs(count + 1)) do report(jobs[i][1].name, "it fails alone") end
 end
 
+local function is_in_share(number) return share and (number - share) % shares == 0 end
+
 local function try_all(steps)
    for i, first in ipairs(steps) do
       for j, second in ipairs(first.is == "output" and {} or steps) do
          local is_chosen = only == "" or first.method == only or second.method == only
-            or first.name == only or share and (i + j - share) % shares == 0
+            or first.name == only or is_in_share(i + j)
          if is_chosen and second.is ~= "source" and second.is ~= "first" then try(first, second) end
       end
    end

@@ -86,7 +86,8 @@ def test_a_worker_that_dies_ends_the_run(place):
     ("-n2", "echo broken; exit 1"),
     ("-n0", "mkdir -p build/asan/tests; echo broken > build/asan/tests/a.o.warnings")])
 def test_nothing_runs_on_a_build_that_failed_or_warned(place, pool, cmake):
-    said = run(place, '@pytest.mark.needs("asan")\ndef test_it(): open("ran", "w")', pool, code=1, cmake=cmake)
+    said = run(place, '@pytest.mark.needs("asan")\ndef test_it(): open("ran", "w")', pool,
+               code=1, cmake=cmake)
     assert "broken" in said and said.endswith("\n0 passed, 1 failed\n")
     assert not (place / "ran").exists()
 

@@ -69,6 +69,11 @@ end
 
 local function warn(path, line, text) engine.log("warn", ("%s:%d: %s"):format(path, line, text)) end
 
+local function check_blank(path, number, line)
+   local word = line:match("^%-%-(expect)%f[%s%z]") or line:match("^%-%-(batch)%s*$")
+   if word then warn(path, number, "this line begins no section; write -- " .. word) end
+end
+
 --- Cut a file into cases.
 ---@return table? list of {path=, line=, name=, script=, sections=}
 ---@return string? err
@@ -77,8 +82,7 @@ function M.parse(path, text)
    for line in (text .. "\n"):gmatch("([^\n]*)\n") do
       number = number + 1
       local name, head = line:match("^==%s*(.+)$"), line:match("^%-%- (.+)$")
-      local tight = line:match("^%-%-(expect)%f[%s%z]") or line:match("^%-%-(batch)%s*$")
-      if tight then warn(path, number, "this line begins no section; write -- " .. tight) end
+      check_blank(path, number, line)
       if name then
          case = { path = path, line = number, name = name, script = {}, sections = {} }
          list[#list + 1] = case
@@ -345,21 +349,21 @@ end
 
 --- Refuse sections that would have no effect where they stand.
 local function check_order(case, has)
-   local has_batch, unread = false, nil
+   local has_unstored_states, unread = has.state, nil
    for _, section in ipairs(case.sections) do
       local word = section.head:match("^%S*")
       if section.head == "says" and #section == 0 then
          fail(case, "line %d: -- says needs the text of a message", section.line)
-      elseif STARTS[word] and has.state and not has_batch then
+      elseif STARTS[word] and has_unstored_states then
          fail(case, "line %d: the states are stored by the first -- batch, so put one before this",
             section.line)
       elseif word == "expect" and unread then
          fail(case, "line %d: nothing reads this file before -- expect; add -- run or -- batch",
             unread.line)
       end
-      has_batch = has_batch or word == "batch"
+      if word == "batch" then has_unstored_states, unread = false, nil end
       if word == "file" or word == "append" then unread = section end
-      if word == "batch" or STARTS[word] then unread = nil end
+      if STARTS[word] then unread = nil end
    end
 end
 
