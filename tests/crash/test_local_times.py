@@ -23,6 +23,7 @@ class LocalTimes(Scenario):
         os.utime(self.place.write("in/log", text), (FALL + 100 * 86400,) * 2)
 
 
+@pytest.mark.gate("3")
 @pytest.mark.parametrize("batch", (3, 5, 7))
 def test_a_crash_within_the_repeated_hour_changes_no_time(place, batch):
     scenario = LocalTimes(place, workers=2)

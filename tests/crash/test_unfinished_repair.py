@@ -8,6 +8,7 @@ from harness import DEBUG, check_equal
 from repairing import REJECTS, Ledger
 
 
+@pytest.mark.gate("an_edit")
 @pytest.mark.parametrize("what", ["an edit", "a backup"])
 def test_a_decided_repair_is_finished_before(place, what):
     job = Ledger(place, program=DEBUG)

@@ -63,6 +63,7 @@ def test_the_prompt_has_mill_and_the_scripts_variables(place):
     check(b"which a stream's function cannot" in end.out, "it shows {}", end.out)
 
 
+@pytest.mark.gate
 def test_a_script_need_not_have_a_variable_mill(place):
     place.write("j.lua", 'local j = require("tidemill").job("j")\nj:stdin():print()\nreturn j')
     check_equal(cells(place.run("repl", "j.lua", "-e", "mill.stream{1, 2}:count()").exits(0)),

@@ -249,6 +249,7 @@ HIDDEN_USES = (
 )
 
 
+@pytest.mark.gate
 def test_functions_that_appear_while_the_job_runs_see_whole_tables(place: Place) -> None:
     place.write("in/a.json", '{"b":7,"l":[1]}\n' * 2)
     place.write("job.lua", """local mill = require "tidemill"

@@ -409,6 +409,7 @@ def test_a_script_that_loads_can_be_interrupted(place):
 
 # --- functions that get a whole batch --------------------------------------------------------------
 
+@pytest.mark.gate
 def test_a_batch_whose_function_failed_is_read_again(place):
     numbers(place, 5000)
     jobs.script(place, """lines:transform(function(rows)

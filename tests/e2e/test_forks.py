@@ -137,6 +137,7 @@ def test_a_fork_can_begin_at_any_checkpoint(place):
         check_equal(job.check("--since", f"batch:{number}")["batch"], number, "the first batch")
 
 
+@pytest.mark.gate
 def test_a_record_that_ran_past_its_deadline_is_left_out_again(place):
     job = Job(place, 'events:map(function(e) while e.n == 3 do end return e.n end):to_files("out")',
               'deadline = "200ms"')
@@ -172,6 +173,7 @@ def test_a_migration_of_state_repeats(place):
     job.ask("diff").exits(0)
 
 
+@pytest.mark.gate
 def test_operators_that_were_renamed_dropped_or_reset_repeat(place):
     count = 'events:event_time("t"):named("time"):key_by("k"):tumbling("{}"):count():named("{}")' \
             ':to_files("out")'
@@ -187,6 +189,7 @@ def test_operators_that_were_renamed_dropped_or_reset_repeat(place):
                 ["--was b=a", "--drop-state b", "--reset-time time"], "what the job was told")
 
 
+@pytest.mark.gate
 def test_a_fork_finds_the_job_from_another_folder_without_its_script(place):
     job = Job(place, 'events:map(function(e) print("seen") return select(2, pcall(error, e.n, 2))'
                      ' end):to_stdout()')
@@ -205,6 +208,7 @@ def difference(job, *words):
     return json.loads(job.ask("diff", "--json", *words).exits(1).out)
 
 
+@pytest.mark.gate
 def test_a_window_of_another_size_starts_empty_and_the_other_one_keeps_its_state(place):
     body = ('local keyed = events:event_time("t"):key_by("k")\n'
             'keyed:tumbling("{}"):count():to_files("a") keyed:tumbling("1h"):count():to_files("b")')
@@ -219,6 +223,7 @@ def test_a_window_of_another_size_starts_empty_and_the_other_one_keeps_its_state
                 "what starts empty")
 
 
+@pytest.mark.gate
 def test_a_new_script_has_timeouts_in_batches_that_the_job_did_not_store(place):
     job = SteppedJob(place, COPY).start()
     for first in (0, 10):
@@ -231,6 +236,7 @@ def test_a_new_script_has_timeouts_in_batches_that_the_job_did_not_store(place):
     check_equal([o["new"] for o in difference(job)["outputs"]], [0, 6], "new rows")
 
 
+@pytest.mark.gate
 def test_a_source_that_came_within_the_span_has_its_input_and_a_new_one_is_refused(place):
     more = COPY + ' job:text_file_stream("{}"):to_files("more")'
     job = Job(place, COPY)
@@ -243,6 +249,7 @@ def test_a_source_that_came_within_the_span_has_its_input_and_a_new_one_is_refus
     job.ask("diff", "--since", "all").exits(2).says("job.lua:4: this source is new", "others")
 
 
+@pytest.mark.gate
 def test_a_new_script_goes_on_where_it_would_have_stopped_the_job(place):
     job = Job(place, COPY)
     for _ in range(2):
@@ -257,6 +264,7 @@ def test_a_new_script_goes_on_where_it_would_have_stopped_the_job(place):
 
 # --- a past that does not repeat ---
 
+@pytest.mark.gate
 def test_a_script_that_reaches_outside_needs_consent_and_is_named_as_the_cause(place):
     job = Job(place, 'events:map(function() return io.open("word"):read("*a") end):to_files("out")',
               'allow = {"io"}')
@@ -283,6 +291,7 @@ def test_a_variable_that_a_function_changes_is_named_as_the_cause(place):
     job.ask("history", "--check").exits(3).says("not repeatable", 'captured variable "n"')
 
 
+@pytest.mark.gate
 def test_another_value_of_a_secret_is_named_as_the_cause(place):
     job = Job(place, 'local sign = mill.hmac(mill.secret("SALT")) '
                      'events:map(function(e) return sign("" .. e.n) end):to_files("out")')
@@ -335,6 +344,7 @@ def test_since_takes_durations_times_and_batches(place):
     job.ask("history", "--check", "--since", "soon").exits(2).says("--since soon: give a duration")
 
 
+@pytest.mark.gate
 def test_on_a_virtual_clock_since_counts_back_from_the_last_batch(place):
     job = Job(place, COPY, 'batch = "1m"')
     for _ in range(3):
@@ -342,6 +352,7 @@ def test_on_a_virtual_clock_since_counts_back_from_the_last_batch(place):
     check_equal(job.check("--since", "2m")["batch"], 2, "the first batch")
 
 
+@pytest.mark.gate
 def test_a_past_that_is_no_longer_kept_is_refused(place):
     job = Job(place, COPY)
     job.once(numbered(1), "--option", "keep=false")
@@ -356,6 +367,7 @@ def test_a_past_that_is_no_longer_kept_is_refused(place):
     place.run("history", "nobody", "--check").exits(2).says("there is no job data")
 
 
+@pytest.mark.gate
 def test_if_input_is_gone_the_command_says_from_when_it_can_go(place):
     job = Job(place, COPY)
     job.once(numbered(1))
@@ -368,6 +380,7 @@ def test_if_input_is_gone_the_command_says_from_when_it_can_go(place):
     job.ask("history", "--check").exits(3).says("No batch can be run again")
 
 
+@pytest.mark.gate
 def test_history_shows_which_script_ran_which_batches(place):
     job = Job(place, COPY)
     for text, words in (("", []), ("", []), (" -- two", []), ("", []), ("", ["--set", "a=1"])):
@@ -396,6 +409,7 @@ def has_ended(pid):
         return True
 
 
+@pytest.mark.gate("parent")
 @pytest.mark.parametrize("victim", ("parent", "fork"))
 def test_a_fork_and_its_parent_notice_each_others_end(place, victim):
     job = Job(place, 'events:map(function(e) if io.open("wait") then io.open("waits", "w")\n'

@@ -144,6 +144,7 @@ def test_a_column_may_be_empty_in_the_first_batch_and_in_most_rows(place, output
     check_equal(unfilled(running.signal(signal.SIGTERM).wait().exits(0).err), ['"ownr"'], "columns")
 
 
+@pytest.mark.gate
 def test_a_column_that_has_learned_its_type_in_an_earlier_run_is_not_named(place):
     write(place, 'events:to_files("out", { format = "parquet", columns = { "k", "rare" } })',
           [{**EVENT, "rare": 1}])

@@ -148,6 +148,7 @@ def test_a_record_that_waits_is_rotated_with_its_log(place, name):
     check_rows(place, records)
 
 
+@pytest.mark.gate
 def test_a_record_that_waits_in_a_converted_log_is_packed_with_it(place):
     first, text = f"{A} 订单", f"{A} 订单\n{B}\n one\n".encode("gbk")
     place.write("in/app.log", text)

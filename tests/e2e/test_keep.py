@@ -106,6 +106,7 @@ def test_a_past_that_others_have_outdated_begins_anew(place):
     check_equal([b.records for b in kept_past.check_whole(data)], [40], "after --fresh")
 
 
+@pytest.mark.gate
 def test_the_copy_of_a_table_is_only_for_the_jobs_user(place):
     """Its file may be that, too."""
     place.write("tokens.csv", "name,token\nann,abracadabra\n").chmod(0o600)
@@ -118,6 +119,7 @@ def test_the_copy_of_a_table_is_only_for_the_jobs_user(place):
                 ["0o100600"], "modes")
 
 
+@pytest.mark.gate
 def test_no_folder_of_a_command_stays(place):
     """One that root has made would keep the job's user from making his own in it."""
     forks = jobs.data_of(place) / "past/forks"

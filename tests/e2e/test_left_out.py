@@ -7,6 +7,8 @@ import re
 import select
 import signal
 
+import pytest
+
 import jobs
 import stepping
 from harness import DEBUG, WAIT_S, check, check_equal
@@ -133,6 +135,7 @@ def test_what_fails_after_a_shuffle_says_its_key(place):
     jobs.run_once(place).exits(1).says(r'tidemill: key "(tide|mill)": update_state_by_key at ')
 
 
+@pytest.mark.gate
 def test_the_key_of_an_earlier_operator_is_named_as_such(place):
     place.write("in/a.txt", "tide\n")
     pairs = "lines:map_to_pair(function(s) return s, 1 end)"
@@ -142,6 +145,7 @@ def test_the_key_of_an_earlier_operator_is_named_as_such(place):
     jobs.run_once(place, "job.lua", "--fresh").says('key "tide"').says_not("the key shown")
 
 
+@pytest.mark.gate
 def test_what_fails_behind_a_count_says_its_batch(place):
     """It has neither a place in the input nor a key."""
     place.write("in/a.txt", "tide\nmill\n")

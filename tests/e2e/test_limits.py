@@ -35,6 +35,7 @@ def check_parts(place, at_most):
     return len(sizes)
 
 
+@pytest.mark.gate("1")
 @pytest.mark.parametrize("workers", (1, 4))
 def test_once_takes_so_many_bytes_of_files_in_each_epoch(place, workers):
     place.write("in/1.txt", TEXT[:LINE * 1234])
@@ -44,6 +45,7 @@ def test_once_takes_so_many_bytes_of_files_in_each_epoch(place, workers):
     check_equal(check_parts(place, 1000), LINES * LINE // 1000, "epochs")
 
 
+@pytest.mark.gate
 def test_a_limit_ends_with_its_last_line(place):
     place.write("in/1.txt", TEXT)
     job_of(place, "text_file_stream('in', {max_bytes_per_batch = '1001B'})")
@@ -51,6 +53,7 @@ def test_a_limit_ends_with_its_last_line(place):
     check_parts(place, 1010)
 
 
+@pytest.mark.gate
 def test_once_takes_so_many_bytes_of_standard_input_in_each_epoch(place):
     place.write("text", TEXT)
     job_of(place, "stdin{max_bytes_per_batch = '1000B'}")
@@ -223,6 +226,7 @@ def test_a_limited_rate_gives_all_its_values(place):
     check_equal(sizes_of(place), batches_of(95, 20), "lines of the epochs")
 
 
+@pytest.mark.gate
 def test_a_key_with_too_many_values_in_a_batch_goes_on_as_the_message_says(place):
     place.write("in/1.txt", b"k" + b"x" * 99998 + b"\n" + (b"y" * 99999 + b"\n") * 699)
     jobs.script(place, "lines:map_to_pair(function(l) return 'hot', l end)"

@@ -183,6 +183,7 @@ def test_open_windows_go_on_while_lines_flow(place, name):
 QUIET = reloading.WINDOW.replace("(%d+)')) end)", "(%d+)')) end, {idle = '1s'})")
 
 
+@pytest.mark.gate
 def test_a_file_gets_idle_while_scripts_take_over(place):
     """It holds no window up, although no script runs for as long as that takes."""
     (place / "in").mkdir()

@@ -1,11 +1,14 @@
 """Scheduled backups go on after a data directory was lost."""
 import shutil
 
+import pytest
+
 import jobs
 from harness import check, check_equal
 from test_backup_series import INTO, back_up, check_lines, names, work
 
 
+@pytest.mark.gate
 def test_what_a_refused_start_leaves_is_not_added_to_the_backups(place):
     work(place, 0).exits(0)
     real = back_up(place)
@@ -20,6 +23,7 @@ def test_what_a_refused_start_leaves_is_not_added_to_the_backups(place):
     check_lines(place, 2)
 
 
+@pytest.mark.gate
 def test_restore_does_not_choose_between_data_directories(place):
     work(place, 0).exits(0)
     older, real = back_up(place), back_up(place)

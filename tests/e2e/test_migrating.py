@@ -110,6 +110,7 @@ BROKEN = {
 }
 
 
+@pytest.mark.gate("an_endless_loop")
 @pytest.mark.parametrize("how", BROKEN)
 def test_a_migrate_that_goes_wrong_costs_only_its_key(place, how):
     """First in the middle of a change: the key's records are dead letters. Then the sweep meets it,
@@ -179,6 +180,7 @@ def test_a_running_job_changes_its_states_and_goes_back(place):
     check_equal(totals, sorted(list(range(1, 6)) * 200), "counts of all keys")
 
 
+@pytest.mark.gate
 def test_a_running_job_keeps_its_script_if_migrate_fails(place):
     job = Counting(place)
     options = "batch = '20ms'"

@@ -46,6 +46,7 @@ def test_newer_results_are_set_aside(place, kind):
         check_equal(lines_in(place / f"out/.newer-{n}", pattern), [f"new{n}"], "what is set aside")
 
 
+@pytest.mark.gate("old")
 @pytest.mark.parametrize("first", ["old", ""])
 def test_a_restore_says_that_newer_input_is_not_in_the_backup(place, first):
     write(place, OUTPUTS["parts"][0])
@@ -63,6 +64,7 @@ def test_a_restore_says_that_newer_input_is_not_in_the_backup(place, first):
     place.run("restore", "saved", "job").exits(0).says("is not in the backup").says_not("; keep")
 
 
+@pytest.mark.gate
 def test_a_restore_does_not_warn_of_input_that_can_be_read_again(place):
     place.write("in/a", "a\n")
     jobs.copy_lines(place)

@@ -118,6 +118,7 @@ return job
     check(notes[0].startswith("2 of the records failed") and "job.lua:2" in notes[0], "{}", notes)
 
 
+@pytest.mark.gate
 def test_all_records_pass_a_lookup(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {max_error_ratio = 1})
 job:text_file_stream("in")
@@ -177,6 +178,7 @@ def test_stats_knows_what_is_compiled_when_the_job_is_idle_again(place):
                            for o in stats()["operators"]), "the code of the operator")
 
 
+@pytest.mark.gate
 def test_a_trial_has_small_batches_unless_it_is_told_otherwise(place):
     place.write("job.lua", """local job = require("tidemill").job("job", {max_error_ratio = 1})
 job:text_file_stream("in"):count():filter(function(n) return n > 0 end)

@@ -128,6 +128,7 @@ def test_a_fork_reads_standard_input_from_segments_that_were_moved(place):
     job.repeats(numbered(0, 9000))
 
 
+@pytest.mark.gate
 def test_a_fork_reads_all_blocks_of_a_batch_that_was_received(place):
     """A script that reads them in another format gets them as one."""
     job = Job(place, "stdin()", "#r")

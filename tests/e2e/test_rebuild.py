@@ -159,6 +159,7 @@ def test_mixed_windows_are_a_trouble_until_they_have_closed(place):
     check_equal(shop.troubles(), [], "the troubles")
 
 
+@pytest.mark.gate
 def test_an_empty_state_is_mixed_if_old_values_wait_before_it(place):
     body = TOTAL.replace("src", 'src:event_time("t", { max_delay = "1m", idle = "never" })')
     body = body.replace(":running()", ":in_time_order():running()")
@@ -255,6 +256,7 @@ def test_a_change_is_found_that_is_easy_to_miss(place, where):
     shop.step().says("warning: ! running_sum")
 
 
+@pytest.mark.gate
 def test_drop_state_holds_for_an_operator_that_only_has_another_name(place):
     shop = Shop(place, TOTAL)
     shop.step()

@@ -212,6 +212,7 @@ def check_records(place, lines):
 
 # --- tests ----------------------------------------------------------------------------------------
 
+@pytest.mark.gate("1_on")
 @pytest.mark.parametrize("setting", [(1, "on"), (4, "on"), (1, "off")])
 def test_records_are_those_that_python_reads(place, setting):
     workers, jit = setting
@@ -222,6 +223,7 @@ def test_records_are_those_that_python_reads(place, setting):
     check_records(place, lines)
 
 
+@pytest.mark.gate("0")
 @pytest.mark.parametrize("seed", range(4))
 def test_strict_refuses_what_python_refuses(place, seed):
     lines = list(some_lines(100 + seed, 4000, 0.6))
@@ -241,6 +243,7 @@ def test_a_copy_refuses_what_python_refuses(place, seed):
     check_records(place, lines)
 
 
+@pytest.mark.gate
 def test_what_is_written_unchanged_is_the_same_bytes(place):
     lines = list(some_lines(7, 3000, 0))
     place.write("in/a", b"\r\n".join(lines) + b"\r\n")
@@ -249,6 +252,7 @@ def test_what_is_written_unchanged_is_the_same_bytes(place):
     check_equal(jobs.lines_out(place), lines, "lines")
 
 
+@pytest.mark.gate
 def test_records_over_borders_of_blocks_and_chunks(place):
     chance = random.Random(5)
     lines = [b'{"n":%d,"pad":"%s","nested":{"n":%d}}'
@@ -286,6 +290,7 @@ def test_records_of_standard_input_in_pieces_of_any_size(place):
     check_records(place, lines)
 
 
+@pytest.mark.gate
 def test_a_field_of_ten_megabytes_and_a_record_that_is_too_large(place):
     lines = [b'{"n":1}', b'{"n":2,"s":"%s"}' % (b"y" * 10 * MIB),
              b'{"n":3,"s":"%s"}' % (b"y" * 17 * MIB), b'{"n":4,"s":"']
@@ -298,6 +303,7 @@ def test_a_field_of_ten_megabytes_and_a_record_that_is_too_large(place):
     check("16 MiB" in reasons[0], "the reason is {}", reasons[0])
 
 
+@pytest.mark.gate
 def test_a_dead_letter_says_where_its_record_was(place):
     place.write("in/a", b'{"n":1}\n{"n":\xff}\n{"s":"\xc3("}\n')
     copy_records(place, what="e")
@@ -354,6 +360,7 @@ return job
         r"at job.lua:5: false\tjob.lua:\d+: view used after its call; keep mill.copy\(e\)\n")
 
 
+@pytest.mark.gate
 def test_a_running_value_may_not_be_kept_beyond_its_batch(place):
     json_job(place, "   :reduce((function()\n"
                     "      local kept\n"
@@ -385,6 +392,7 @@ def write_events(place, count):
             for a in [n % 100]]
 
 
+@pytest.mark.gate
 def test_a_loop_over_views_is_compiled(place):
     write_events(place, 60_000)
     json_job(place, YSB)
@@ -398,6 +406,7 @@ def test_a_loop_over_views_is_compiled(place):
     check("file_stream at job.lua:3 reads the fields ad_id, event_type\n" in report, "{}", report)
 
 
+@pytest.mark.gate
 def test_a_loop_over_views_counts_what_is_there(place):
     wanted = write_events(place, 60_000)
     json_job(place, YSB)

@@ -94,6 +94,7 @@ def test_a_repair_fills_a_new_aggregate(place, how):
     check_windows(job, 2)
 
 
+@pytest.mark.gate("stopped")
 @pytest.mark.parametrize("how", BOTH)
 def test_a_repair_fills_a_new_table(place, how):
     """It has no mark of the job yet, and its first rows are corrections."""

@@ -250,6 +250,7 @@ def test_csv_mode_has_no_blank_row_and_no_header_twice(place):
     check_equal(end.out.decode(), 'key,u,value.key\n1,1,\nkey\n""\n', "the tables")
 
 
+@pytest.mark.gate
 def test_a_question_does_not_repeat_what_the_script_printed(place):
     place.write("m.lua", '#!/bin/x\nlocal print = print\nprint("TOP")\n'
                 'return require("tidemill").job("m")')
@@ -257,11 +258,13 @@ def test_a_question_does_not_repeat_what_the_script_printed(place):
         .exits(0).says("ROW").says_not("TOP")
 
 
+@pytest.mark.gate
 def test_a_stream_may_be_the_second_value(place):
     end = ask(place, "pcall(mill.stream, { rows:first().p })")
     check_equal(rows_of(end), [True, 1.5], "the values")
 
 
+@pytest.mark.gate
 def test_local_windows_say_that_they_are_shown_in_utc(place):
     ask(place, HOURS.replace('"1h"', '"1d", { zone = "Asia/Tokyo" }')).says("Asia/Tokyo.*UTC")
     ask(place, HOURS.replace("1h", "month")).exits(0).says_not("UTC")
@@ -280,6 +283,7 @@ def test_results_are_grouped_by_their_window(place):
                                {"key": "a", "w": second, "n": 1}], "the groups")
 
 
+@pytest.mark.gate
 def test_the_advice_for_numbers_in_strings_works(place):
     place.write("in.csv", "u,p\na,01\nb,2.5\n")
     total = ':summarize { n = mill.sum("p") }'

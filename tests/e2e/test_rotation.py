@@ -185,6 +185,7 @@ def test_a_copy_with_the_name_of_a_rotated_log_is_not_read_again(place):
     check_equal(sorted(jobs.lines_out(place)), sorted(log.written + log.written[:10]), "lines")
 
 
+@pytest.mark.gate("1")
 @pytest.mark.parametrize("later", [1, 200])
 def test_a_copy_that_lacks_most_of_what_was_read_is_not_read_again(place, later):
     """The program wrote on between the copy and the cut, and the job was quick."""

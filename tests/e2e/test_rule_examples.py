@@ -11,6 +11,8 @@ import re
 import sqlite3
 import zoneinfo
 
+import pytest
+
 import oracle
 from harness import REPOSITORY, check, check_equal
 
@@ -64,6 +66,7 @@ def km(a, b):
     return 2 * 6371 * math.asin(math.dist(point(a), point(b)) / 2)
 
 
+@pytest.mark.gate
 def test_the_example_fraud_reports_each_rule_once_in_ten_minutes(place):
     run(place, "fraud")
     with open(SCRIPTS / "data/fraud/rules.csv", encoding="utf-8") as file:
@@ -94,6 +97,7 @@ def request(line):
                    float(words[-1]))
 
 
+@pytest.mark.gate
 def test_the_example_slo_gives_percentiles_users_urls_and_the_burn(place):
     run(place, "slo")
     requests = list(map(request, (SCRIPTS / "data/slo/access.log").read_text().splitlines()))
@@ -116,6 +120,7 @@ def test_the_example_slo_gives_percentiles_users_urls_and_the_burn(place):
     check_equal({row["page"] for row in burns}, {False, True}, "pages")
 
 
+@pytest.mark.gate
 def test_the_example_devices_finds_silence_and_fills_gaps(place):
     run(place, "devices")
     readings = records("devices/readings.json", "rx")
@@ -150,6 +155,7 @@ def outcomes(clicks):
             yield view, last, {"view": "viewed", "cart": "abandoned"}.get(last["kind"], "bought")
 
 
+@pytest.mark.gate
 def test_the_example_funnel_tells_what_became_of_each_view(place):
     run(place, "funnel")
     clicks, prices = records("funnel/clicks/clicks.json"), records("funnel/products/prices.json")
@@ -179,6 +185,7 @@ def ssh_attempts() -> list[tuple[int, bool, str, str]]:
     return sorted(found)
 
 
+@pytest.mark.gate
 def test_the_example_ssh_logins_finds_guesses_sprays_and_new_networks(place):
     run(place, "ssh_logins")
     attempts, guessed, sprayed, new = ssh_attempts(), [], [], {}
@@ -203,6 +210,7 @@ def read_csv(path):
         return list(csv.DictReader(file))
 
 
+@pytest.mark.gate
 def test_the_example_billing_is_exact_to_the_cent(place):
     run(place, "billing")
     zones = {c["customer"]: zoneinfo.ZoneInfo(c["zone"]) for c in read_csv("billing/customers.csv")}

@@ -116,6 +116,7 @@ def test_timers_are_shown_and_stay_when_a_value_is_changed(place):
                 "the timers' rows")
 
 
+@pytest.mark.gate("left_first")
 @pytest.mark.parametrize("order", ["left first", "right first"])
 def test_a_join_shows_the_same_whichever_side_came_first(place, order):
     """Only a side that is given without a partner needs to know that it has one."""

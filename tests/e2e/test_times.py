@@ -78,6 +78,7 @@ def test_the_repeated_hour_follows_the_order_whatever_the_batches_and_restarts(p
     check_equal(read_back(place, form, seconds, "max_records_per_batch = 700", runs=5), "", "said")
 
 
+@pytest.mark.gate("a.log")
 @pytest.mark.parametrize("name", ("a.log", "a.log.gz"))
 def test_the_repeated_hour_is_known_in_blocks_far_from_its_beginning(place, name):
     seconds = [FALL - 3700 + n // 20 for n in range(148000)]  # three blocks
@@ -98,6 +99,7 @@ def test_the_repeated_hour_of_a_table(place, order):
     check_equal(read_back(place, "csv", ORDERS[order], "max_records_per_batch = 4"), "", "said")
 
 
+@pytest.mark.gate
 def test_the_repeated_hour_of_received_input_is_the_first_and_is_said(place):
     write(place, f"job:stdin():map(function(s) return mill.time(s, {{{ZONE}}}) end):to_stdout()")
     with open(place.write("lines", f"{local(FALL - 60)}\n{local(FALL)}\n")) as lines:
@@ -119,6 +121,7 @@ def read_without_year(place, seconds, written, options=""):
     return jobs.run_once(place)
 
 
+@pytest.mark.gate("_")
 @pytest.mark.parametrize("options", ("", 'time_format = "%b %d %H:%M:%S"'))
 def test_a_missing_year_is_that_before_the_file_was_written(place, options):
     seconds = [NEW_YEAR + day * 86400 for day in (-307, -40, -1, 0, 3)]  # from 29 February on
@@ -126,6 +129,7 @@ def test_a_missing_year_is_that_before_the_file_was_written(place, options):
     check_equal(rows(result.says("choose with year = 2020").says_not("guessed")), seconds, "times")
 
 
+@pytest.mark.gate("-20_-1_0_70")
 @pytest.mark.parametrize("days", ((-20, -1, 0, 70), (300, 299, 100, 1)))
 def test_the_option_year_is_that_in_which_a_file_begins(place, days):
     seconds = [NEW_YEAR + day * 86400 for day in days]
@@ -219,6 +223,7 @@ DAYS = (("Europe/Berlin", FALL), ("Europe/Berlin", 1711846800), ("Asia/Kathmandu
         ("Australia/Lord_Howe", 1712415600), ("America/Sao_Paulo", 1541300400), ("-03:30", FALL))
 
 
+@pytest.mark.gate("Europe_Berlin_1729990800")
 @pytest.mark.parametrize("where", DAYS)
 def test_windows_in_a_zone_have_any_size_that_divides_a_day(place, where):
     name, day = where

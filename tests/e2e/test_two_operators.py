@@ -21,6 +21,7 @@ def records(*times):
     return [{"k": "c", "t": T + t, "n": t} for t in times]
 
 
+@pytest.mark.gate
 def test_state_names_the_operator_that_it_shows(place):
     job = Job(place, BODY)
     job.once(records(1), "--keep-open")

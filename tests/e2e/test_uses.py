@@ -7,6 +7,8 @@ import itertools
 import json
 import math
 
+import pytest
+
 import oracle
 from harness import REPOSITORY, check, check_equal
 from web_server import serve
@@ -34,6 +36,7 @@ def test_no_example_has_more_than_80_lines():
                 [], "longer scripts")
 
 
+@pytest.mark.gate
 def test_the_example_posts_both_outages_to_a_webhook(place):
     with serve() as server:
         run(place, "webhook_alerts", "--set", "webhook=HOOK", env={"HOOK": server.url})
@@ -41,6 +44,7 @@ def test_the_example_posts_both_outages_to_a_webhook(place):
                 ["payment is failing", "payment has recovered"] * 2, "alerts")
 
 
+@pytest.mark.gate
 def test_the_example_recommends_what_was_seen_together(place):
     run(place, "recommend")
     seen, together = collections.defaultdict(set), collections.defaultdict(collections.Counter)
@@ -55,6 +59,7 @@ def test_the_example_recommends_what_was_seen_together(place):
                     [(n, n) for _, n in counts.most_common(3)], item)
 
 
+@pytest.mark.gate
 def test_the_example_learns_the_weights_that_made_the_labels(place):
     run(place, "logistic_regression")
     first, *_, last = rows(place)
@@ -64,6 +69,7 @@ def test_the_example_learns_the_weights_that_made_the_labels(place):
     check(cosine > 0.98, "it learned {}", learned)
 
 
+@pytest.mark.gate
 def test_the_example_finds_the_centers_that_made_the_points(place):
     run(place, "kmeans")
     _, jump, *_, last = rows(place)
@@ -72,6 +78,7 @@ def test_the_example_finds_the_centers_that_made_the_points(place):
         check(any(math.dist(made, (c["x"], c["y"])) < 0.6 for c in last["centers"]), "{}", last)
 
 
+@pytest.mark.gate
 def test_the_example_averages_trades_and_finds_the_two_wild_ones(place):
     run(place, "trades")
     windows = collections.defaultdict(list)
@@ -85,6 +92,7 @@ def test_the_example_averages_trades_and_finds_the_two_wild_ones(place):
     check_equal(sorted(row["price"] for row in rows(place, "out/outliers")), [4.2, 109], "outliers")
 
 
+@pytest.mark.gate
 def test_the_example_reports_the_sick_patient_but_not_the_slipped_sensor(place):
     run(place, "patients")
     check_equal(sorted((row["patient"], row["sign"], row["status"]) for row in rows(place)),
@@ -92,6 +100,7 @@ def test_the_example_reports_the_sick_patient_but_not_the_slipped_sensor(place):
                  ("bed-2", "pulse", "high"), ("bed-2", "pulse", "normal")], "changes")
 
 
+@pytest.mark.gate
 def test_the_example_predicts_when_the_worn_pump_must_stop(place):
     run(place, "machines")
     check_equal({row[0] for row in rows(place)}, {"pump"}, "machines")

@@ -84,6 +84,7 @@ def late_lines(place, name="job"):
 COMBINATIONS = [f"{w} {a}" for w in WINDOWS for a in AGGREGATES]
 
 
+@pytest.mark.gate("tumbling_count")
 @pytest.mark.parametrize("combination", COMBINATIONS)
 def test_windows_are_what_the_oracle_says(place, combination):
     window, aggregate = combination.rsplit(" ", 1)
@@ -103,6 +104,7 @@ def test_windows_are_what_the_oracle_says(place, combination):
         check_equal(jobs.letters_of(place), [], "dead letters")
 
 
+@pytest.mark.gate("tumbling")
 @pytest.mark.parametrize("name", ["tumbling", "sliding", "session"])
 def test_the_order_of_rows_does_not_depend_on_the_workers(place, name):
     text, _ = WINDOWS[name]
@@ -116,6 +118,7 @@ def test_the_order_of_rows_does_not_depend_on_the_workers(place, name):
     check(came[0] == came[1] == came[2], "the rows differ")
 
 
+@pytest.mark.gate("tumbling")
 @pytest.mark.parametrize("name", ["tumbling", "sliding", "session"])
 def test_two_runs_that_keep_windows_open_are_as_one(place, name):
     text, make = WINDOWS[name]
@@ -131,6 +134,7 @@ def test_two_runs_that_keep_windows_open_are_as_one(place, name):
     check_rows(place, rows)
 
 
+@pytest.mark.gate
 def test_the_end_of_the_input_closes_what_an_earlier_run_left_open(place):
     write_job(place, "tumbling('100ms')", "count()")
     make_files(place, seed=1, files=1, lines=30)
@@ -141,6 +145,7 @@ def test_the_end_of_the_input_closes_what_an_earlier_run_left_open(place):
     jobs.run_once(place).exits(0).says("nothing new")
 
 
+@pytest.mark.gate("left_outer_join_none_within_1s")
 @pytest.mark.parametrize("join", ["left_outer_join(none, {within = '1s'})", "join_latest(none)"])
 def test_the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, join):
     jobs.script(place, PARSE.replace("@DELAY@", "20") + "local none = keyed:filter(function() end)\n"
@@ -153,6 +158,7 @@ def test_the_end_of_the_input_closes_joins_that_an_earlier_run_left_open(place, 
     jobs.run_once(place).exits(0).says("nothing new")
 
 
+@pytest.mark.gate
 def test_of_eight_shards_of_one_hour_nothing_is_late(place):
     chance = random.Random(8)
     for shard in range(8):
@@ -167,6 +173,7 @@ def test_of_eight_shards_of_one_hour_nothing_is_late(place):
     check_rows(place, rows)
 
 
+@pytest.mark.gate
 def test_files_in_order_of_their_names_do_not_hold_the_watermark(place):
     """The first window closes before the last file is read: its row is in an early part."""
     for n in range(6):
@@ -182,6 +189,7 @@ def test_files_in_order_of_their_names_do_not_hold_the_watermark(place):
     check(len(oracle.parts_of(place / "out")) > 1, "all windows closed in one epoch")
 
 
+@pytest.mark.gate
 def test_a_window_whose_input_went_quiet_closes_by_the_idle_rule(place):
     body = ("lines:event_time(function(l) return l:match('%d+') end,"
             " {max_delay = '50ms', idle = '300ms'})"
@@ -199,6 +207,7 @@ def test_a_window_whose_input_went_quiet_closes_by_the_idle_rule(place):
     check_equal(late_lines(place), [], "late records")
 
 
+@pytest.mark.gate
 def test_an_open_window_outlives_a_stop_without_once(place):
     jobs.script(place, PARSE.replace("@DELAY@", "20") + "lines:to_files('seen')\n"
                 "keyed:tumbling('3600000ms'):count():to_files('out')", 'batch = "50ms"')
@@ -213,6 +222,7 @@ def test_an_open_window_outlives_a_stop_without_once(place):
                 [[b"k", 2, {b"start_ms": 0, b"end_ms": 3600000}]], "rows")
 
 
+@pytest.mark.gate
 def test_a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
     write_job(place, "tumbling('1000ms')", "count()", delay=0)
     now = int(time.time() * 1000)
@@ -229,6 +239,7 @@ def test_a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
                 "records counted on the virtual clock")
 
 
+@pytest.mark.gate
 def test_the_oldest_late_records_go_when_there_are_too_many(place):
     write_job(place, "tumbling('10ms')", "count()", delay=0)
     place.write("in/00", "k 1000000 1\n")
@@ -251,6 +262,7 @@ def test_the_oldest_late_records_go_when_there_are_too_many(place):
     result.says("late records have more than")
 
 
+@pytest.mark.gate
 def test_late_records_that_are_dropped_leave_no_file(place):
     write_job(place, "tumbling('10ms')", "count()", delay=0, options='late = "drop"')
     place.write("in/a", "k 1000 1\n")
@@ -330,6 +342,7 @@ def test_windows_go_to_disk_when_they_are_many(place):
                                  collections.Counter(wanted), name)
 
 
+@pytest.mark.gate
 def test_functions_of_batches_and_print_show_the_window(place):
     body = (PARSE.replace("@DELAY@", "0") + "local w = keyed:tumbling('10ms'):count()\n"
             "w:print()\n"

@@ -28,6 +28,8 @@ TINY_THRESHOLDS = {f"TIDEMILL_TEST_{name}": str(limit) for name, limit in {
 DEAR_CASES = re.compile(r"(_big|/errors/deadline|/script/memory_lists|/windows/memory)\.case$")
 
 QUICK_UNITS = re.compile("(base|flow|stage|operators)/")
+# Each takes a minute under ASan.
+DEAR_UNITS = ("connectors/files/source/again/file_earlier", "formats/json/json_walk")
 # ASan limits the tries of these, so they run without it too.
 PLAIN_UNITS = re.compile("script/")
 # Of flow/ only what one worker writes and another reads; the rest of it is one thread's.
@@ -96,7 +98,7 @@ class Units(ProgramFile):
                        "", self.nodeid)
         target = "units_" + suite.partition("/")[0]
         tiers = {"debug": "quick"} if QUICK_UNITS.match(suite) else {}
-        tiers["asan"] = "gate"
+        tiers["asan"] = "full" if suite in DEAR_UNITS else "gate"
         tiers.setdefault("debug", "full" if PLAIN_UNITS.match(suite) else "slow")
         if not KAFKA_UNITS.search(self.nodeid):
             tiers["tsan"] = "full" if THREADED_UNITS.match(suite) else "slow"

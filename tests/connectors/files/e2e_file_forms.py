@@ -228,6 +228,7 @@ def test_standard_output_has_a_head_for_each_set_of_columns(place):
     check_equal(len(lines), 2003, "lines")
 
 
+@pytest.mark.gate
 def test_a_warning_about_a_column_comes_once(place):
     write_job(place, 'format = "csv", key = "n"', ':key_by("p")')
     feed(place, *numbered(0, 1000))

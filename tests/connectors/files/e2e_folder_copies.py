@@ -54,6 +54,7 @@ return job
         check_equal(sorted(found), list(rows), "the rows")
 
 
+@pytest.mark.gate("files")
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_a_copy_with_higher_numbers_is_refused_after_the_other_has_written(place, kind):
     job = Copies(place, kind).copy()
@@ -69,6 +70,7 @@ def test_a_copy_with_higher_numbers_is_refused_after_the_other_has_written(place
     job.holds(1, 2, 4, 6)
 
 
+@pytest.mark.gate("files")
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_an_old_copy_is_refused_although_a_reader_took_the_files(place, kind):
     job = Copies(place, kind).copy()
@@ -92,6 +94,7 @@ def test_a_copy_does_not_start_while_the_other_runs(place, kind):
     job.holds(1, 2)
 
 
+@pytest.mark.gate("files")
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_a_copy_leaves_the_waiting_rows_of_the_other_alone(place, kind):
     job = Copies(place, kind).copy()
@@ -115,6 +118,7 @@ def test_rows_that_a_copy_has_removed_do_not_count_as_published(place, kind):
     job.holds(1, 5)
 
 
+@pytest.mark.gate("files")
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_of_copies_with_the_same_waiting_rows_either_goes_on(place, kind):
     job = Copies(place, kind)

@@ -173,6 +173,7 @@ def test_the_start_says_if_a_key_would_stay_firing(place: Place, case: tuple[str
         result.says_not("stays firing")
 
 
+@pytest.mark.gate
 def test_the_warnings_about_joined_windows_name_the_join(place: Place) -> None:
     jobs.script(place, f"""local input = job:file_stream('in', {{format = 'json'}})
         local function counts() return input:event_time('t'):key_by('k'):tumbling('1m'):count() end

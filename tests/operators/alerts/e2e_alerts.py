@@ -61,6 +61,7 @@ class Rows:
         return self.take()
 
 
+@pytest.mark.gate("1")
 @pytest.mark.parametrize("seed", (1, 2, 3, 4))
 def test_the_rows_are_those_of_a_plain_loop(place, seed):
     chance = random.Random(seed)
@@ -86,6 +87,7 @@ def test_the_rows_are_those_of_a_plain_loop(place, seed):
 
 # --- the end of the input ---
 
+@pytest.mark.gate
 def test_a_later_run_goes_on_from_the_latest_record(place):
     write_job(place, "silent_after = '1m'")
     rows = Rows(place)
@@ -96,6 +98,7 @@ def test_a_later_run_goes_on_from_the_latest_record(place):
     check_equal(rows.after_run(), ["a resolved back"], "the next run")
 
 
+@pytest.mark.gate
 def test_a_watermark_at_the_end_of_a_window_makes_no_key_silent(place):
     def write(comment):
         jobs.script(place, f"""-- {comment}
@@ -108,12 +111,14 @@ def test_a_watermark_at_the_end_of_a_window_makes_no_key_silent(place):
         check_equal(Rows(place).after_run(), [], comment)
 
 
+@pytest.mark.gate
 def test_a_record_that_is_ahead_makes_no_other_key_silent(place):
     write_job(place, "silent_after = '1m'", "max_jump = '10m'")
     add(place, *[("a", n, 1) for n in range(500)], ("wrong", 86400000, 1))
     check_equal(Rows(place).after_run(), [], "rows")
 
 
+@pytest.mark.gate
 def test_a_leap_in_time_gives_a_limited_number_of_repeats(place):
     write_job(place, ABOVE_90 + ", repeat_every = '1ms'", row="a.status")
     add(place, ("a", 0, 99), ("a", 10 ** 10, 0))
@@ -124,6 +129,7 @@ def test_a_leap_in_time_gives_a_limited_number_of_repeats(place):
 
 # --- silence ---
 
+@pytest.mark.gate("idle_50ms_max_delay_30ms")
 @pytest.mark.parametrize("timed", ("idle = '50ms', max_delay = '30ms'", BY_CLOCK))
 def test_keys_are_reported_when_all_input_is_silent(place, timed):
     write_job(place, "silent_after = '200ms'", timed)
@@ -137,6 +143,7 @@ def test_keys_are_reported_when_all_input_is_silent(place, timed):
     check_equal(rows.after_batches(job, 8)[0], "a resolved back", "the next row")
 
 
+@pytest.mark.gate
 def test_a_start_without_new_input_reports_silence(place):
     write_job(place, "silent_after = '200ms'", "idle = '50ms'")
     rows = Rows(place)
@@ -167,6 +174,7 @@ def test_only_a_live_test_has_silence_and_another_one_says_so(place):
         check(text in shown, "{} is not in {}", text, shown)
 
 
+@pytest.mark.gate("idle_never_idle_never_so_no_key_is_reported")
 @pytest.mark.parametrize("case", (("idle = 'never'", 'idle = "never", so no key is reported'),
                                   ("max_delay = '5s'", "reported only after 45s")))
 def test_a_job_says_when_silence_is_reported_late(place, case):
@@ -204,6 +212,7 @@ def test_a_reload_is_refused_only_if_its_function_fails_for_most_kept_values(pla
     check_equal(rows.wait_for(98), [f"k{n:03} resolved changed" for n in range(98)], "rows")
 
 
+@pytest.mark.gate("tonumber_mill.arg_limit")
 @pytest.mark.parametrize("limit", (
     "tonumber(mill.arg('limit'))", "tonumber(os.getenv('LIMIT'))", "require 'limit'"))
 def test_a_start_with_another_threshold_judges_all_keys(place, limit):
@@ -217,6 +226,7 @@ def test_a_start_with_another_threshold_judges_all_keys(place, limit):
         check_equal(rows.take(), [f"k{n + 1:04} {what}" for n in range(count)], f"limit {value}")
 
 
+@pytest.mark.gate
 def test_new_rows_of_a_side_table_judge_all_keys(place):
     def write_limits(limit):
         place.write("new.json", f'{{"k":"a","limit":{limit}}}\n{{"k":"b","limit":1}}\n')
@@ -265,6 +275,7 @@ CHANGES = {
 }
 
 
+@pytest.mark.gate("the_same_functions_keep_a_key_between_them")
 @pytest.mark.parametrize("name", tuple(CHANGES))
 def test_a_change_is_right_for_keys_with_a_state(place, name):
     before, after, values, wanted = CHANGES[name]
@@ -278,6 +289,7 @@ def test_a_change_is_right_for_keys_with_a_state(place, name):
     check_equal(len(jobs.letters_of(place)), "fails" in name, "dead letters")
 
 
+@pytest.mark.gate
 def test_what_is_due_later_follows_the_new_durations(place):
     rows = Rows(place)
     add(place, ("a", 0, 92), ("z", 1000, 0))
@@ -290,6 +302,7 @@ def test_what_is_due_later_follows_the_new_durations(place):
     check_equal(rows.new[0]["time"], T0 + 5000, "its time")
 
 
+@pytest.mark.gate("without_event_time0")
 @pytest.mark.parametrize("timed", (("", BY_CLOCK), (BY_CLOCK, "")))
 def test_keys_are_forgotten_when_the_kind_of_time_changes(place, timed):
     rows = Rows(place)

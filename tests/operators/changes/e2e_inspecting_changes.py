@@ -109,6 +109,7 @@ def test_the_default_operator_is_never_one_that_the_planner_added(place):
     check_equal(json.loads(shown), {"key": "a", "value": {"k": "a", "ok": True}}, "the state")
 
 
+@pytest.mark.gate
 def test_an_alert_shows_the_withdrawal_that_it_holds(place):
     job = Job(place, """events:event_time("t", { unit = "ms", max_delay = "5s" }):key_by("k")
    :latest():filter("on"):alert { when = "on" }:to_files("out")""")

@@ -61,6 +61,7 @@ def test_a_reload_is_not_refused_for_rows_of_the_old_script(place):
     wait_for(44)
 
 
+@pytest.mark.gate
 def test_rows_that_fail_again_in_a_refresh_are_a_share_of_all_rows(place):
     """They are far more than the one record of that batch."""
     def body(factor):
@@ -82,6 +83,7 @@ def test_many_rows_of_a_refresh_do_not_hide_records_that_fail(place):
     place.run("run", "--once", "job.lua").exits(1).says("200 of 400 records")
 
 
+@pytest.mark.gate
 def test_a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
     """The join still has the window's first result, which nothing takes back."""
     body = ('records:filter(function(r) return r.s == "a" end)'
@@ -96,6 +98,7 @@ def test_a_window_that_comes_again_replaces_its_pairs_in_a_join(place):
                 "the total")
 
 
+@pytest.mark.gate
 def test_a_row_that_an_edit_deleted_comes_back_in_the_refresh(place):
     """It is new to its producer, but not to the ledger."""
     check_equal(total_after(place, 'rows("a")', [("a", "x", 1), ("a", "y", 20)]), 21, "the total")

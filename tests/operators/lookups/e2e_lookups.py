@@ -121,6 +121,7 @@ def test_a_lookup_asks_once_for_a_key_and_after_a_kill_only_for_the_last_batch(p
         check_equal((times["77"], max(times.values())), (2, 2), "requests for the others")
 
 
+@pytest.mark.gate
 def test_concurrency_holds_for_the_whole_lookup(place):
     lock, running, most, together = threading.Lock(), [0], [0], threading.Barrier(5)
 
@@ -220,6 +221,7 @@ def test_repartition_deals_evenly_after_a_lookup(place, workers):
 
 # --- the cache
 
+@pytest.mark.gate
 def test_a_test_sees_answers_expire(place):
     write_job(place, """job:queue_stream({})
    :lookup(function(k) return k end, { url = "http://127.0.0.1:1/{key}", ttl = "3s" })
@@ -420,6 +422,7 @@ def test_a_server_that_is_down_for_many_keys_is_reported_and_a_reload_helps(plac
         given.check(unanswered=bad)
 
 
+@pytest.mark.gate("nil")
 @pytest.mark.parametrize("mode", ("nil", "dead_letter"))
 def test_a_lookup_goes_on_without_its_server_and_caches_no_error(place, mode):
     failing = Failing()

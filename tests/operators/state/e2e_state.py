@@ -121,6 +121,7 @@ SECOND = """, {
 })"""
 
 
+@pytest.mark.gate("0_1000000")
 @pytest.mark.parametrize("settings", [(pad, batch) for pad in (0, 3000) for batch in (10**6, 300)])
 def test_a_state_of_another_form_is_what_its_records_made_of_it(place, settings):
     """The same, and each batch of the second half also changes some states without a record."""

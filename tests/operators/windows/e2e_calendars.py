@@ -295,6 +295,7 @@ keyed:tumbling('1h', {zone = 'Europe/Berlin', starts_at = '00:30'}):sum():named(
                                             ["2024-10-27T02:30:00+02:00", "1"]], "the hours")
 
 
+@pytest.mark.gate("1h_06_00_2024-05-13T08_00_00+08_00")
 @pytest.mark.parametrize("case", (
     ("1h", "06:00", "2024-05-13T08:00:00+08:00"), ("1d", "00:00", "2024-05-13")))
 def test_a_start_that_moves_no_bound_gives_local_times_too(place: Place, case: tuple[str, str, str]) -> None:

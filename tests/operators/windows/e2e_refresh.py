@@ -118,6 +118,7 @@ def test_windows_that_closed_before_the_script_had_fill_keep_their_rows(place):
                 {1000: 1, 3000: 2, 4000: 3, 5000: 0, 6000: 4}, "rows")
 
 
+@pytest.mark.gate
 def test_windows_that_closed_before_the_watermark_was_taken_back_keep_their_rows(place):
     for version, (batch, options) in enumerate([([(b"a", 1000, 1), (b"a", 3000, 2)], ()),
                                                 ([(b"a", 500, 3)], ("--reset-time", "sum"))]):
