@@ -7,7 +7,7 @@
  *     status 420 or 429                           1 minute, doubled each time, up to 16
  *     another status                              5 s, doubled each time, up to 320 s
  *
- * Each wait has the jitter of base/backoff.h, and the limit of base/wait_clock.h.
+ * Each wait has the jitter of base/backoff.h. Pure.
  */
 #pragma once
 
@@ -23,3 +23,5 @@ struct http_stream_waits {
 /** A request has ended. @param status  0: there was no response. @return the wait in ms */
 int64_t http_stream_wait_next(struct http_stream_waits *w, int status, int64_t lasted_ms,
                               uint32_t random);
+/** The first wait of the kind that follows this status. */
+uint32_t http_stream_wait_min_ms(int status);

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/wait_clock.h"
 #include "connectors/http/http_stream_wait.h"
 #include "connectors/http/sse.h"
 #include "pipeline/client/http_redirect.h"
@@ -247,6 +248,7 @@ static bool back_off(struct receive_http_stream *s, int64_t lasted_ms, const str
         return false;
     }
     int64_t ms = http_stream_wait_next(&s->waits, status, lasted_ms, backoff_random());
+    ms = wait_clock_limit_ms(http_stream_wait_min_ms(status), (uint32_t)ms);
     bool is_news = status != s->trouble || ms == 0;
     ms = status / 100 == 2 && s->events.retry_ms > 0 ? s->events.retry_ms : ms;
     ms = ms > s->response.retry_after_ms ? ms : s->response.retry_after_ms;

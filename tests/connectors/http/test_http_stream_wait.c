@@ -17,6 +17,7 @@ static void expect(int status, int64_t first, int64_t third, int64_t last)
     assert_int_equal(waits[99], last);
     assert_int_equal(http_stream_wait_next(&b, 200, 90000, 0), 0);
     assert_int_equal(http_stream_wait_next(&b, status, 50, 0), first);
+    assert_int_equal(http_stream_wait_min_ms(status), first);
 }
 
 static void waits_grow_until_a_stream_has_lasted(void **state)

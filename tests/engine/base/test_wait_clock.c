@@ -1,4 +1,4 @@
-/* Goal: a wait ends by real time or by skips, and a skip leaves no long back-off behind.
+/* Goal: a wait ends by real time or by skips, and the back-off after a skip is short.
  * Method: waits of an hour, which only a skip can end. */
 #include "base/clock.h"
 #include "base/lock.h"
