@@ -1,4 +1,6 @@
 --- Compares a job's messages with the lines of a case. In a line, " ... " stands for any text.
+local rows = require "tidemill.tools.tester.rows"
+
 local M = {}
 
 ---@param text string
@@ -34,22 +36,12 @@ end
 ---@param warnings string[]
 ---@return string? err
 function M.check_all(lines, warnings)
-   local line_of, out = {}, {}
-   -- A line may fit several warnings, so it gives way to a line that fits only its warning.
-   local function assign(line, tried)
-      for i, warning in ipairs(warnings) do
-         if not tried[i] and contains(warning, line) then
-            tried[i] = true
-            if not line_of[i] or assign(line_of[i], tried) then
-               line_of[i] = line
-               return true
-            end
-         end
-      end
-      return false
-   end
-   for _, line in ipairs(lines) do
-      if line ~= "" and not assign(line, {}) then out[#out + 1] = "  - " .. line end
+   local warning_of, line_of = rows.match(#lines, #warnings, function(i, j)
+      return lines[i] ~= "" and contains(warnings[j], lines[i])
+   end)
+   local out = {}
+   for i, line in ipairs(lines) do
+      if line ~= "" and not warning_of[i] then out[#out + 1] = "  - " .. line end
    end
    for i, warning in ipairs(warnings) do
       if not line_of[i] then out[#out + 1] = "  + " .. warning end
