@@ -90,16 +90,15 @@ class Broker(Client):
     @param listeners: further ones, as {name: security protocol}; each listens on `ports[name]`
     @param advertised: {name of a listener: the port that its clients are sent to}, for a proxy
     @param format_options: for Kafka's storage tool, such as --add-scram
-    @param java_options: further options of the JVM
     @param pom: names the version of Kafka"""
 
     def __init__(self, properties=None, listeners=None, advertised=None, format_options=(),
-                 java_options=(), pom="pom.xml"):
+                 pom="pom.xml"):
         self.protocols = {"PLAINTEXT": "PLAINTEXT", "CONTROLLER": "PLAINTEXT", **(listeners or {})}
         self.ports = {name: free_port() for name in self.protocols}
         self.advertised = {**self.ports, **(advertised or {})}
         self.properties = {**PROPERTIES, **(properties or {})}
-        self.format_options, self.java_options, self.pom = format_options, java_options, pom
+        self.format_options, self.pom = format_options, pom
         self.folder = self.process = None
         self.cluster_id = uuid.uuid4().hex[:21] + "A"
         super().__init__(f"127.0.0.1:{self.ports['PLAINTEXT']}")
@@ -135,7 +134,7 @@ class Broker(Client):
     def start(self):
         """Also after kill(), with the data that it had. Returns when it answers."""
         command = ["setpriv", "--pdeathsig", "KILL",
-                   *java(*self.java_options, "-Dlog4j2.level=WARN", "kafka.Kafka",
+                   *java("-Dlog4j2.level=WARN", "kafka.Kafka",
                          self.folder / "server.properties", pom=self.pom)]
         with open(self.folder / "log", "ab") as log:
             self.process = PARENT.submit(subprocess.Popen, command, stdin=subprocess.DEVNULL,
