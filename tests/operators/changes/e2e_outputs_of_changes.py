@@ -40,7 +40,7 @@ def start(place, body, *arguments):
 
 
 def select(place, name, columns, table="t"):
-    with contextlib.closing(sqlite3.connect(place / f"{name}.db", 30)) as connection:
+    with contextlib.closing(sqlite3.connect(place / f"{name}.db", timeout=30)) as connection:
         return sorted(connection.execute(f"SELECT {columns} FROM {table}"))
 
 
