@@ -12,7 +12,8 @@ import time
 
 import pytest
 
-from harness import WAIT_S, check, check_equal, wait_until
+import stepping
+from harness import DEBUG, WAIT_S, check, check_equal, wait_until
 from test_advance import COPY, batches, in_background, script, start
 from web_server import serve
 
@@ -24,6 +25,13 @@ OUTPUTS = {
     "to_http": 'lines:to_http{url = "URL", backlog = "1KiB"}',
     "a connector": """lines:to(mill.connector{name = "posts", effect = "acts",
        send = function(_, _, _, net) net.http{url = "URL", body = "x"} end}, {backlog = "1KiB"})""",
+}
+BUCKET = 'text_file_stream("s3://shop/in", {endpoint = "URL", anonymous = true, poll = "1h"})'
+CLIENTS = {
+    "socket": 'socket_text_stream("127.0.0.1", PORT)',
+    "mqtt": 'mqtt{url = "mqtt://127.0.0.1:PORT", topics = "a"}',
+    "postgres": 'postgres{url = "postgres://ann@127.0.0.1:PORT/shop"}:table("t")',
+    "s3": BUCKET.replace("URL", "http://127.0.0.1:PORT"),
 }
 
 
@@ -67,6 +75,15 @@ def test_an_output_is_tried_again_before_each_batch(place):
     with serve(lambda request: request.answer(503 if request.number <= 20 else 204)) as server:
         job = start(place, f'lines:to_http{{url = "{server.url}"}}', batch="1m")
         job.feed("in/a", "a\n", 21)
+
+
+def test_an_output_on_a_full_disk_is_tried_again_before_each_batch(place):
+    script(place, COPY, batch="1m")
+    job = stepping.start(place, "job.lua", program=DEBUG,
+                         env={"TIDEMILL_FAILPOINT": "publish_before:enospc@1+"})
+    fail_to_publish(place, job)
+    job.try_advance(10)
+    check(job.err().count("waiting for space") > 10, "too few attempts:\n{}", job.err())
 
 
 def test_a_retry_that_hangs_is_not_timed_out_and_holds_up_no_advance(place):
@@ -152,20 +169,29 @@ def test_an_advance_does_not_shorten_a_pause_that_begins_after_it(place, source)
         check_equal(len(server.requests), 1, "requests")
 
 
-def test_advances_connect_a_socket_again(place):
-    """In real time, these back-offs take four minutes."""
+def test_an_advance_lists_a_bucket_again(place):
+    empty = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>"
+    with serve(lambda request: request.answer(200, empty)) as server:
+        job = start(place, COPY, source=BUCKET.replace("URL", server.url), batch="1h")
+        wait_until(lambda: job.advance() and len(server.requests) >= 5, "five listings")
+
+
+@pytest.mark.parametrize("source", CLIENTS)
+def test_advances_connect_a_source_again(place, source):
+    """In real time, these back-offs take at least four minutes."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        job = start(place, COPY, source=f'socket_text_stream("127.0.0.1", {port})', batch="1d")
+        job = start(place, 'lines:to_files("out")', source=CLIENTS[source].replace("PORT", str(port)),
+                    batch="1m")
         server.setblocking(False)
         peers = []
 
         def hang_up():
-            job.advance(ms=10000)
+            job.advance()
             with contextlib.suppress(BlockingIOError):
                 peers.append(server.accept()[0].close())
-            return len(peers) == 30
-        wait_until(hang_up, "30 connections")
+            return len(peers) == 60
+        wait_until(hang_up, "60 connections")
 
 
 def test_advances_start_a_program_again(place):
