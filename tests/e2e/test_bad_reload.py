@@ -15,8 +15,11 @@ from harness import check, check_equal, wait_until
 from reloading import STATES, Live, check_totals, check_windows
 
 
-@pytest.mark.parametrize("what", BAD)
+@pytest.mark.parametrize("what", [
+    "an endless loop at top level", "an option that is not there", "an endless loop for each record",
+    "an error for the thousandth record", "a stateful operator is gone"])
 def test_a_script_that_cannot_take_over_leaves_the_job_alone(place, what):
+    """While lines flow. cases/script/bad_reloads.case has the other faults."""
     body, code, patterns, *options = BAD[what]
     bad_scripts.prepare(place)
     with Live(place, STATES, feed=reloading.File) as job:
