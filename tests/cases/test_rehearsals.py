@@ -59,6 +59,15 @@ def test_rows_that_are_never_compared_get_a_warning(place):
     place.run("test", "a.case").exits(0).says("a.case:5: .* write -- expect", "a.case:9: .* not compared")
 
 
+@pytest.mark.parametrize("between", ["", "-- restart\n"], ids=["plain", "restart"])
+def test_rows_after_the_last_expect_get_a_warning(place, between):
+    checked = '-- batch\na\n-- expect\n"a"\n'
+    place.write("a.case", f"== a\n{COPY}{checked}{between}{checked}")
+    place.run("test", "a.case").exits(0).says_not("not compared")
+    place.write("a.case", f"== a\n{COPY}{checked}{between}-- batch\nb\n")
+    place.run("test", "a.case").exits(0).says("a.case:5: .*later rows .* not compared")
+
+
 def test_restarts_lose_variables_unless_the_case_is_exempt(place):
     case = f"local n = 0\nlines:map(function() n = n + 1 return n end):to_stdout()\n{BATCH * 2}-- expect\n"
     place.write("a.case", f"== restarted\n{case}1\n1\n== exempt\n{case}1\n2\n-- no restarts: it counts\n")

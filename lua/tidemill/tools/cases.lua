@@ -414,6 +414,20 @@ local function write_first_files(case, sections, root)
    end
 end
 
+--- Warn of the rows that an output has emitted after its last `-- expect`.
+---@param came table<integer, string[]> by output, the rows that no step has compared
+local function warn_of_unchecked_rows(case, sections, came)
+   local is_seen = {}
+   for i = #sections, 1, -1 do
+      local expect, output = read_expect(sections[i].head:gsub(" for .*", ""))
+      if expect and not is_seen[output] and came[output] and came[output][1] then
+         is_seen[output] = true
+         warn(case.path, sections[i].line, "later rows of this output are not compared; end the "
+            .. "case with -- expect" .. (output > 1 and " " .. output or ""))
+      end
+   end
+end
+
 ---@param root string? the case's folder; without one, the case is no rehearsal
 ---@return string? what went wrong
 local function run_in(root, case, outline, settings, tester)
@@ -428,7 +442,7 @@ local function run_in(root, case, outline, settings, tester)
    local run_options = setmetatable({ keep_open = outline.keep_open }, { __index = settings.run })
    local err, came, letters
    if root then
-      err, letters = rehearsal.run({
+      err, letters, came = rehearsal.run({
          root = root, current = outline.first, prepare = prepare, text_of = make_script,
          loaded = launch and { launch, plan, spec }, run_options = run_options, has = outline.has,
          workers = settings.workers, restarts = settings.restarts and not outline.is_exempt,
@@ -439,7 +453,9 @@ local function run_in(root, case, outline, settings, tester)
       letters = came and { came[#plan.outputs + 1], came[#plan.outputs + 2] }
    end
    if outline.error then return check_error(outline.error, err) end
-   return err or check_letters(case, outline.steps, letters[1], tester)
+   if err then return err end
+   warn_of_unchecked_rows(case, outline.steps, came)
+   return check_letters(case, outline.steps, letters[1], tester)
       or check_late(case, outline.steps, letters[2], tester)
 end
 
