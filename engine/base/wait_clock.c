@@ -5,6 +5,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/failpoint.h"
 
 /* Waiting threads look for skips this often. To wake them, a skip would need all their locks. */
 #define SKIP_LOOK_US 20000
@@ -36,7 +37,8 @@ uint32_t wait_clock_limit_ms(uint32_t min_ms, uint32_t ms)
 
 uint32_t wait_clock_backoff_ms(uint32_t min_ms, uint32_t max_ms, uint32_t attempt)
 {
-    return wait_clock_limit_ms(min_ms, backoff_ms(min_ms, max_ms, attempt, backoff_random()));
+    uint32_t ms = backoff_ms(min_ms, max_ms, attempt, backoff_random());
+    return (uint32_t)failpoint_limit("TIDEMILL_TEST_BACKOFF_MS", wait_clock_limit_ms(min_ms, ms));
 }
 
 bool wait_clock_wait(pthread_cond_t *condition, pthread_mutex_t *lock, int64_t until_us)

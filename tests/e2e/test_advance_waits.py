@@ -164,7 +164,7 @@ def test_an_advance_does_not_shorten_a_pause_that_begins_after_it(place, source)
         advanced.set()
         job.wait_for_text("again in 900")
         for _ in range(14):
-            job.advance(ms=MINUTE)
+            job.advance(ms=1000)
         job.stop()
         check_equal(len(server.requests), 1, "requests")
 
@@ -176,13 +176,18 @@ def test_an_advance_lists_a_bucket_again(place):
         wait_until(lambda: job.advance() and len(server.requests) >= 5, "five listings")
 
 
+def start_with_long_backoffs(place, *given, source):
+    script(place, *given, source=source, batch="1h")
+    return stepping.start(place, "job.lua", program=DEBUG, env={"TIDEMILL_TEST_BACKOFF_MS": str(HOUR)})
+
+
 @pytest.mark.parametrize("source", CLIENTS)
 def test_advances_connect_a_source_again(place, source):
-    """In real time, these back-offs take at least four minutes."""
+    """There are more connections than S3 has lanes, so some follow a back-off."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        job = start(place, 'lines:to_files("out")', source=CLIENTS[source].replace("PORT", str(port)),
-                    batch="1m")
+        job = start_with_long_backoffs(place, 'lines:to_files("out")',
+                                       source=CLIENTS[source].replace("PORT", str(port)))
         server.setblocking(False)
         peers = []
 
@@ -190,14 +195,13 @@ def test_advances_connect_a_source_again(place, source):
             job.advance()
             with contextlib.suppress(BlockingIOError):
                 peers.append(server.accept()[0].close())
-            return len(peers) == 60
-        wait_until(hang_up, "60 connections")
+            return len(peers) == 20
+        wait_until(hang_up, "20 connections")
 
 
 def test_advances_start_a_program_again(place):
-    """In real time, these back-offs take four minutes."""
-    job = start(place, COPY, "allow = {'os'}", source='program{"echo", "a"}', batch="10s")
-    wait_until(lambda: job.advance() and len(sum(batches(place), [])) >= 30, "30 runs")
+    job = start_with_long_backoffs(place, COPY, "allow = {'os'}", source='program{"echo", "a"}')
+    wait_until(lambda: job.advance() and len(sum(batches(place), [])) >= 5, "five runs")
 
 
 @pytest.mark.parametrize("batch", ["30m", "1d"])

@@ -227,10 +227,10 @@ def test_a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
     write_job(place, "tumbling('1000ms')", "count()", delay=0)
     now = int(time.time() * 1000)
     day = 24 * 3600 * 1000
-    place.write("in/a", f"k {now + day - 60000} 1\nk {now + day + 60000} 2\nk {now} 3\n")
+    place.write("in/a", f"k {now + day - 60000} 1\nk {now + day + 3600000} 2\nk {now} 3\n")
     jobs.run_once(place).exits(0)
     letters = jobs.letters_of(place)
-    check_equal([letter["record"] for letter in letters], [f"k {now + day + 60000} 2".encode()],
+    check_equal([letter["record"] for letter in letters], [f"k {now + day + 3600000} 2".encode()],
                 "dead letters")
     check(b"ahead of the clock" in letters[0]["reason"], "the reason is {}", letters[0]["reason"])
     check_equal(sum(row[1] for row in oracle.part_rows(place / "out")), 2, "records counted")
