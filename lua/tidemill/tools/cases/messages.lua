@@ -1,5 +1,5 @@
 --- Compares a job's messages with the lines of a case. In a line, " ... " stands for any text.
-local rows = require "tidemill.tools.tester.rows"
+local matching = require "tidemill.tools.matching"
 
 local M = {}
 
@@ -36,7 +36,7 @@ end
 ---@param warnings string[]
 ---@return string? err
 function M.check_all(lines, warnings)
-   local warning_of, line_of = rows.match(#lines, #warnings, function(i, j)
+   local warning_of, line_of = matching.match(#lines, #warnings, function(i, j)
       return lines[i] ~= "" and contains(warnings[j], lines[i])
    end)
    local out = {}

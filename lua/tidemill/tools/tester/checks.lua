@@ -9,6 +9,7 @@ local exact_rows = require "tidemill.tools.exact_rows"
 local literal = require "tidemill.tools.literal"
 local marks = require "tidemill.values.marks"
 local output_table = require "tidemill.tools.tester.output_table"
+local matching = require "tidemill.tools.matching"
 local records = require "tidemill.values.records"
 local rows_module = require "tidemill.tools.tester.rows"
 local spelling = require "tidemill.values.spelling"
@@ -236,7 +237,7 @@ function M.letters(launch, step, came, output_count)
    for i, given in ipairs(step.list) do wanted[i] = read_wanted(given) end
    for i, text in ipairs(came[output] or {}) do letters[i] = json.decode(text) end
    came[output] = {}
-   local partner_of, taken_by = rows_module.match(#wanted, #letters, function(i, j)
+   local partner_of, taken_by = matching.match(#wanted, #letters, function(i, j)
       return fits(launch, wanted[i], letters[j])
    end)
    for i = 1, #wanted do

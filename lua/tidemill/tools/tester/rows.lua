@@ -1,29 +1,9 @@
 --- Compares the rows that a test expects with those that came. Rows are texts of JSON.
 local marks = require "tidemill.values.marks"
+local matching = require "tidemill.tools.matching"
 local records = require "tidemill.values.records"
 
 local M = {}
-
---- Find a partner for each of n things among m others, as many as there can be.
----@param fits function(i, j)
----@return table {[i] = j}, table {[j] = i}
-function M.match(n, m, fits)
-   local partner_of, taken_by = {}, {}
-   local function find(i, tried)
-      for j = 1, m do
-         if not tried[j] and fits(i, j) then
-            tried[j] = true
-            if not taken_by[j] or find(taken_by[j], tried) then
-               partner_of[i], taken_by[j] = j, i
-               return true
-            end
-         end
-      end
-      return false
-   end
-   for i = 1, n do find(i, {}) end
-   return partner_of, taken_by
-end
 
 --- Return a value as text without its numbers, and append the numbers to a list.
 local function shape_of(value, numbers)
@@ -84,7 +64,7 @@ local function find_missing_near(wanted, came, tolerance)
    local groups, is_found, has_come = group(b), {}, {}
    for shape, list in pairs(group(a)) do
       local others = groups[shape] or {}
-      local partner_of, taken_by = M.match(#list, #others, function(i, j)
+      local partner_of, taken_by = matching.match(#list, #others, function(i, j)
          return is_near(a[list[i]], b[others[j]], tolerance)
       end)
       for i in pairs(partner_of) do is_found[list[i]] = true end
