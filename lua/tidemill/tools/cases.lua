@@ -415,11 +415,10 @@ local function write_first_files(case, sections, root)
 end
 
 --- Warn of the rows that an output has emitted after its last `-- expect`.
----@param came table<integer, string[]> by output, the rows that no step has compared
-local function warn_of_unchecked_rows(case, sections, came)
-   local is_seen = {}
+local function warn_of_unchecked_rows(case, outline)
+   local sections, came, is_seen = outline.steps, outline.unchecked or {}, {}
    for i = #sections, 1, -1 do
-      local expect, output = read_expect(sections[i].head:gsub(" for .*", ""))
+      local expect, output = read_expect((sections[i].head:gsub(" for .*", "")))
       if expect and not is_seen[output] and came[output] and came[output][1] then
          is_seen[output] = true
          warn(case.path, sections[i].line, "later rows of this output are not compared; end the "
@@ -453,15 +452,14 @@ local function run_in(root, case, outline, settings, tester)
       letters = came and { came[#plan.outputs + 1], came[#plan.outputs + 2] }
    end
    if outline.error then return check_error(outline.error, err) end
-   if err then return err end
-   warn_of_unchecked_rows(case, outline.steps, came)
-   return check_letters(case, outline.steps, letters[1], tester)
+   outline.unchecked = not err and came
+   return err or check_letters(case, outline.steps, letters[1], tester)
       or check_late(case, outline.steps, letters[2], tester)
 end
 
---- Run a case. @return string? what went wrong
-function M.run(case, settings, tester)
-   local outline = outline_of(case)
+--- Sets outline.unchecked: by output, the rows that no step has compared.
+---@return string? what went wrong
+local function run_outline(case, outline, settings, tester)
    local has = outline.has
    local has_files = has.file or has.append or has.run or false
    if not (settings.restarts or has_files or has_starts(has) or has.warns or has.says) then
@@ -475,6 +473,14 @@ function M.run(case, settings, tester)
       return run_in(root, case, outline, settings, tester)
    end)
    engine.release_log()
+   return err
+end
+
+--- Run a case. @return string? what went wrong
+function M.run(case, settings, tester)
+   local outline = outline_of(case)
+   local err = run_outline(case, outline, settings, tester)
+   warn_of_unchecked_rows(case, outline)
    return err
 end
 

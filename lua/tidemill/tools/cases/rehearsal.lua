@@ -289,7 +289,7 @@ end
 ---@param setup tidemill.RehearsalSetup
 ---@param steps tidemill.CaseStep[]
 ---@return string? err, string[][] letters the dead letters, and the late records
----@return table<integer, string[]> came by output, the rows that no step has compared
+---@return table came by output, the rows that no step has compared
 function M.run(setup, steps)
    local r = setup --[[@as tidemill.Rehearsal]]
    r.steps, r.came, r.letters, r.warnings, r.said = steps, {}, { {}, {} }, {}, {}
