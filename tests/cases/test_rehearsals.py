@@ -54,9 +54,11 @@ def test_wrong_cases_fail_and_leave_nothing_behind(place):
     check_equal(sorted(path.name for path in place.folder.iterdir()), [".run", "a.case", "b.case"], "files")
 
 
-def test_rows_that_are_never_compared_get_a_warning(place):
+@pytest.mark.parametrize("options", [[], ["--restarts"]], ids=["plain", "restarts"])
+def test_rows_that_are_never_compared_get_a_warning(place, options):
     place.write("a.case", f'== a\n{COPY}{BATCH}--expect\n"b"\n== b\nerror("x")\n-- expect\n1\n-- error\nx\n')
-    place.run("test", "a.case").exits(0).says("a.case:5: .* write -- expect", "a.case:9: .* not compared")
+    result = place.run("test", *options, "a.case").exits(0)
+    result.says("a.case:5: .* write -- expect", "a.case:9: .* not compared")
 
 
 @pytest.mark.parametrize("between", ["", "-- restart\n"], ids=["plain", "restart"])

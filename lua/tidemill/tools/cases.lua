@@ -67,11 +67,13 @@ local function fail(case, format, ...)
    error(("%s:%d: " .. format):format(case.path, case.line, ...), 0)
 end
 
-local function warn(path, line, text) engine.log("warn", ("%s:%d: %s"):format(path, line, text)) end
+local function line_of(case, section) return ("%s:%d"):format(case.path, section.line) end
 
 local function check_blank(path, number, line)
    local word = line:match("^%-%-(expect)%f[%s%z]") or line:match("^%-%-(batch)%s*$")
-   if word then warn(path, number, "this line begins no section; write -- " .. word) end
+   if not word then return end
+   engine.log("warn", ("%s:%d: this line begins no section; write -- %s")
+      :format(path, number, word))
 end
 
 --- Cut a file into cases.
@@ -238,7 +240,7 @@ local function rehearsed_step(case, section)
    local step = STARTS[word] and not section.values and start_step(case, section)
       or (word == "file" or word == "append") and file_step(case, section)
       or MESSAGES[section.head] and { kind = word, lines = section.values or section }
-   if step then step.line = ("%s:%d"):format(case.path, section.line) end
+   if step then step.line = line_of(case, section) end
    return step
 end
 
@@ -268,7 +270,7 @@ local function steps_of(case, plan, outline)
          check_output(case, plan, outline, output)
          table.insert(steps, {
             expect = expect, output = output, rows = section.values or section,
-            is_json = true, line = ("%s:%d"):format(case.path, section.line),
+            is_json = true, line = line_of(case, section),
          })
       elseif not section.head:match("^dead") and section.head ~= "late" then
          fail(case, "unknown section %q", section.head)
@@ -367,12 +369,16 @@ local function check_order(case, has)
    end
 end
 
+--- Warnings about a case wait for its end, since a rehearsal takes the log as the job's messages.
+local function warn(outline, line, text) table.insert(outline.warnings, line .. ": " .. text) end
+
 --- Check the error of a script that does not load.
 local function check_load_error(case, outline, err)
    if not outline.error then return err end
    for _, section in ipairs(outline.steps) do
       if read_expect(section.head) and #section > 0 then
-         warn(case.path, section.line, "these rows are not compared: the script fails as it loads")
+         warn(outline, line_of(case, section),
+            "these rows are not compared: the script fails as it loads")
       end
    end
    return check_error(outline.error, err)
@@ -380,12 +386,12 @@ end
 
 --- Take out the sections that apply to the whole case.
 ---@return table {has = set of the sections' first words, first = its script, steps = the other
---- sections, error =, keep_open =, is_exempt =}
+--- sections, error =, keep_open =, is_exempt =, warnings =}
 local function outline_of(case)
    local has = first_words(case)
    check_order(case, has)
    local first = { script = table.concat(case.script, "\n"), options = "" }
-   local outline = { has = has, first = first, steps = {} }
+   local outline = { has = has, first = first, steps = {}, warnings = {} }
    local latest = first
    for _, section in ipairs(case.sections) do
       local head = section.head
@@ -415,13 +421,13 @@ local function write_first_files(case, sections, root)
 end
 
 --- Warn of the rows that an output has emitted after its last `-- expect`.
-local function warn_of_unchecked_rows(case, outline)
-   local sections, came, is_seen = outline.steps, outline.unchecked or {}, {}
-   for i = #sections, 1, -1 do
-      local expect, output = read_expect((sections[i].head:gsub(" for .*", "")))
-      if expect and not is_seen[output] and came[output] and came[output][1] then
+local function warn_of_unchecked_rows(outline, steps, came)
+   local is_seen = {}
+   for i = #steps, 1, -1 do
+      local output = steps[i].expect and steps[i].output
+      if output and not is_seen[output] and came[output] and came[output][1] then
          is_seen[output] = true
-         warn(case.path, sections[i].line, "later rows of this output are not compared; end the "
+         warn(outline, steps[i].line, "later rows of this output are not compared; end the "
             .. "case with -- expect" .. (output > 1 and " " .. output or ""))
       end
    end
@@ -452,12 +458,12 @@ local function run_in(root, case, outline, settings, tester)
       letters = came and { came[#plan.outputs + 1], came[#plan.outputs + 2] }
    end
    if outline.error then return check_error(outline.error, err) end
-   outline.unchecked = not err and came
-   return err or check_letters(case, outline.steps, letters[1], tester)
+   if err then return err end
+   warn_of_unchecked_rows(outline, steps, came)
+   return check_letters(case, outline.steps, letters[1], tester)
       or check_late(case, outline.steps, letters[2], tester)
 end
 
---- Sets outline.unchecked: by output, the rows that no step has compared.
 ---@return string? what went wrong
 local function run_outline(case, outline, settings, tester)
    local has = outline.has
@@ -480,7 +486,7 @@ end
 function M.run(case, settings, tester)
    local outline = outline_of(case)
    local err = run_outline(case, outline, settings, tester)
-   warn_of_unchecked_rows(case, outline)
+   for _, warning in ipairs(outline.warnings) do engine.log("warn", warning) end
    return err
 end
 
