@@ -32,9 +32,11 @@ def script(place, body, options="", source='text_file_stream("in")', batch="1s")
                            f'local lines = job:{source}\n{body}\nreturn job\n')
 
 
-def start(place, *given, **more):
+def start(place, *given, test_env=None, **more):
+    """@param test_env: variables that only the debug build reads"""
     script(place, *given, **more)
-    return stepping.start(place, "job.lua")
+    options = {"program": DEBUG, "env": test_env} if test_env else {}
+    return stepping.start(place, "job.lua", **options)
 
 
 def batches(place):

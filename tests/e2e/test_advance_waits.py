@@ -12,14 +12,14 @@ import time
 
 import pytest
 
-import stepping
-from harness import DEBUG, WAIT_S, check, check_equal, wait_until
+from harness import WAIT_S, check, check_equal, wait_until
 from test_advance import COPY, batches, in_background, script, start
 from web_server import serve
 
 pytestmark = pytest.mark.gate
 
 MINUTE, HOUR = 60000, 3600000
+LONG_BACKOFFS = {"TIDEMILL_TEST_BACKOFF_MS": str(HOUR)}
 NET = "allow = {'net'}"
 OUTPUTS = {
     "to_http": 'lines:to_http{url = "URL", backlog = "1KiB"}',
@@ -78,9 +78,7 @@ def test_an_output_is_tried_again_before_each_batch(place):
 
 
 def test_an_output_on_a_full_disk_is_tried_again_before_each_batch(place):
-    script(place, COPY, batch="1m")
-    job = stepping.start(place, "job.lua", program=DEBUG,
-                         env={"TIDEMILL_FAILPOINT": "publish_before:enospc@1+"})
+    job = start(place, COPY, batch="1m", test_env={"TIDEMILL_FAILPOINT": "publish_before:enospc@1+"})
     fail_to_publish(place, job)
     job.try_advance(10)
     check(job.err().count("waiting for space") > 10, "too few attempts:\n{}", job.err())
@@ -163,8 +161,8 @@ def test_an_advance_does_not_shorten_a_pause_that_begins_after_it(place, source)
         job.advance(ms=HOUR)
         advanced.set()
         job.wait_for_text("again in 900")
-        for _ in range(14):
-            job.advance(ms=1000)
+        for _ in range(12):  # real time counts too, and gets more than the test's time limit
+            job.advance(ms=MINUTE)
         job.stop()
         check_equal(len(server.requests), 1, "requests")
 
@@ -176,18 +174,13 @@ def test_an_advance_lists_a_bucket_again(place):
         wait_until(lambda: job.advance() and len(server.requests) >= 5, "five listings")
 
 
-def start_with_long_backoffs(place, *given, source):
-    script(place, *given, source=source, batch="1h")
-    return stepping.start(place, "job.lua", program=DEBUG, env={"TIDEMILL_TEST_BACKOFF_MS": str(HOUR)})
-
-
 @pytest.mark.parametrize("source", CLIENTS)
 def test_advances_connect_a_source_again(place, source):
     """There are more connections than S3 has lanes, so some follow a back-off."""
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = server.getsockname()[1]
-        job = start_with_long_backoffs(place, 'lines:to_files("out")',
-                                       source=CLIENTS[source].replace("PORT", str(port)))
+        job = start(place, 'lines:to_files("out")', batch="1h", test_env=LONG_BACKOFFS,
+                    source=CLIENTS[source].replace("PORT", str(port)))
         server.setblocking(False)
         peers = []
 
@@ -200,7 +193,8 @@ def test_advances_connect_a_source_again(place, source):
 
 
 def test_advances_start_a_program_again(place):
-    job = start_with_long_backoffs(place, COPY, "allow = {'os'}", source='program{"echo", "a"}')
+    job = start(place, COPY, "allow = {'os'}", batch="1h", test_env=LONG_BACKOFFS,
+                source='program{"echo", "a"}')
     wait_until(lambda: job.advance() and len(sum(batches(place), [])) >= 5, "five runs")
 
 

@@ -240,6 +240,18 @@ def test_a_time_too_far_ahead_of_the_clock_is_a_dead_letter(place):
 
 
 @pytest.mark.gate
+def test_a_time_may_be_exactly_one_day_ahead_of_the_clock(place):
+    write_job(place, "tumbling('1000ms')", "count()", delay=0)
+    (place / "in").mkdir(exist_ok=True)
+    job = stepping.start(place, "job.lua", "--option", "batch=1s")
+    limit = job.now_ms() + 1000 + 24 * 3600 * 1000
+    job.feed("in/a", f"k {limit} 1\nk {limit + 1} 2\n")
+    job.stop()
+    check_equal([letter["record"] for letter in jobs.letters_of(place)], [f"k {limit + 1} 2".encode()],
+                "dead letters")
+
+
+@pytest.mark.gate
 def test_the_oldest_late_records_go_when_there_are_too_many(place):
     write_job(place, "tumbling('10ms')", "count()", delay=0)
     place.write("in/00", "k 1000000 1\n")
