@@ -13,7 +13,8 @@
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/published_epoch.h"
 
-#define RECEIVED "received"
+#define RECEIVED   "received"
+#define LOCK_TRIES 100
 
 static int remove_in(const char *folder, const char *name, struct error *e)
 {
@@ -93,12 +94,46 @@ static void unlock(struct backup *b)
     b->lock = -1;
 }
 
+static bool is_lock_in_place(const struct backup *b)
+{
+    struct stat held;
+    struct stat named;
+    OWNED char *path = text_path(b->folder, "LOCK");
+    return fstat(b->lock, &held) == 0 && stat(path, &named) == 0 && held.st_dev == named.st_dev &&
+           held.st_ino == named.st_ino;
+}
+
+/* The folder will be emptied, so a symbolic link is replaced, not followed. */
+static int try_lock(struct backup *b, struct error *e)
+{
+    struct stat s;
+    bool is_link = lstat(b->folder, &s) == 0 && S_ISLNK(s.st_mode);
+    int rc = is_link ? disk_remove(&disk_real, b->folder, e) : 0;
+    rc = rc == 0 ? disk_make_folder(&disk_real, b->folder, e) : rc;
+    rc = rc == 0 ? lock_file_take(b->folder, NULL, &b->lock, e) : rc;
+    if (rc == 0 && !is_lock_in_place(b)) {
+        unlock(b);
+        return error_set(e, MILL_EIO, "cannot lock %s: its lock is replaced each time", b->folder);
+    }
+    return rc;
+}
+
+/* Make the folder for the links, and lock it. The previous holder removes or moves that folder with
+ * its LOCK, which can fail any step of a try. */
+static int lock(struct backup *b, struct error *e)
+{
+    int rc = try_lock(b, e);
+    for (int tries = 1; rc != 0 && rc != MILL_EREFUSED && tries < LOCK_TRIES; tries++) {
+        rc = try_lock(b, e);
+    }
+    return rc;
+}
+
 int backup_begin(struct backup *b, const char *data_folder, struct error *e)
 {
     *b = (struct backup){.folder = text_path(data_folder, BACKUP_FOLDER), .lock = -1};
     int rc = data_folder_check(data_folder, e);
-    rc = rc == 0 ? disk_make_folder(&disk_real, b->folder, e) : rc;
-    rc = rc == 0 ? lock_file_take(b->folder, NULL, &b->lock, e) : rc;
+    rc = rc == 0 ? lock(b, e) : rc;
     if (rc == MILL_EREFUSED) {
         return error_set(e, rc, "another backup of this job is being made, or a check");
     }
@@ -113,12 +148,12 @@ int backup_clear(struct backup *b, struct error *e)
     return disk_list(&disk_real, b->folder, remove_rest, b, e);
 }
 
-/* Remove a folder that the job has filled, and the links that the job made for it elsewhere. */
-static void remove_links(const char *folder)
+/* LOCK is the last file to go: from then on, the folder may be the next holder's. */
+static void remove_links(struct backup *b)
 {
-    OWNED char *waiting = text_path(folder, WAITING_FOLDER);
-    waiting_unlink(waiting);
-    (void)tree_remove(folder, NULL);
+    if (backup_clear(b, NULL) == 0 && remove_in(b->folder, "LOCK", NULL) == 0) {
+        (void)disk_remove_folder(&disk_real, b->folder, NULL);
+    }
 }
 
 /* Replace the links to the job's files under `name` by copies. */
@@ -198,7 +233,7 @@ int backup_move(struct backup *b, const char *to, struct error *e)
 void backup_end(struct backup *b)
 {
     if (b->lock >= 0 && !b->is_moved) {
-        remove_links(b->folder);
+        remove_links(b);
     }
     unlock(b);
     memory_free(b->folder);
@@ -209,16 +244,11 @@ void backup_end(struct backup *b)
 static void remove_left(const struct data_folder *d)
 {
     struct disk_entry entry;
-    OWNED char *folder = text_path(d->path, BACKUP_FOLDER);
-    int fd = -1;
-    if (disk_stat(&d->disk, folder, &entry, NULL) == 0 && entry.exists) {
-        if (lock_file_take(folder, NULL, &fd, NULL) == 0) {
-            remove_links(folder);
-        }
-        if (fd >= 0) {
-            close(fd);
-        }
+    struct backup left = {.folder = text_path(d->path, BACKUP_FOLDER), .lock = -1};
+    if (disk_stat(&d->disk, left.folder, &entry, NULL) == 0 && entry.exists) {
+        (void)try_lock(&left, NULL);
     }
+    backup_end(&left);
 }
 
 /* Remove CONTENTS: opening a store changes its files, and --keep must not remove a directory that a

@@ -1,10 +1,12 @@
 /* Goal: a copy of a data directory is whole or recognisable as unfinished, and shares no file that
  * either side writes to. Method: directories of jobs that have ended, copied step by step. */
+#include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/disk.h"
 #include "base/text.h"
+#include "base/thread.h"
 #include "job/start/backups/backup_copy.h"
 #include "job/start/data_open.h"
 #include "run_world.h"
@@ -91,6 +93,73 @@ static void one_backup_is_made_at_a_time(void **state)
     data_folder_close(&d);
 }
 
+#define CLIENTS 4
+#define TURNS   200
+
+struct contest {
+    const char *data;
+    atomic_int turns;
+    atomic_int holders;
+    atomic_int faults;
+};
+
+static void *take_turns(void *context)
+{
+    struct contest *c = context;
+    while (c->turns < TURNS && c->faults == 0) {
+        struct backup b;
+        int rc = backup_begin(&b, c->data, NULL);
+        if (rc == 0) {
+            OWNED char *mark = text_path(b.folder, BACKUP_UNFINISHED);
+            c->faults += ++c->holders != 1 || access(mark, F_OK) != 0;
+            c->holders--;
+            c->turns++;
+        }
+        c->faults += rc != 0 && rc != MILL_EREFUSED;
+        backup_end(&b);
+    }
+    return NULL;
+}
+
+static void a_backup_may_begin_while_another_ends(void **state)
+{
+    struct run *x = *state;
+    struct backup b;
+    struct data_folder d;
+    pthread_t clients[CLIENTS];
+    begin(x, &b, &d);
+    backup_end(&b);
+    struct contest c = {.data = d.path};
+    for (int i = 0; i < CLIENTS; i++) {
+        thread_start(&clients[i], take_turns, &c);
+    }
+    for (int i = 0; i < CLIENTS; i++) {
+        pthread_join(clients[i], NULL);
+    }
+    data_folder_close(&d);
+    assert_int_equal(c.faults, 0);
+    assert_null(strstr(run_list(x, "data"), "backup"));
+}
+
+static void a_link_named_backup_is_not_followed(void **state)
+{
+    struct run *x = *state;
+    struct backup b;
+    struct data_folder d;
+    begin(x, &b, &d);
+    backup_end(&b);
+    data_folder_close(&d);
+    put(x, "mine", "a", "text");
+    assert_int_equal(symlink("../mine", run_path(x, "data/backup")), 0);
+    assert_int_equal(backup_begin(&b, run_path(x, "data"), &x->error), 0);
+    backup_end(&b);
+    assert_string_equal(run_list(x, "mine"), "a");
+    assert_int_equal(symlink("../mine", run_path(x, "data/backup")), 0);
+    assert_int_equal(data_folder_open_existing(&d, run_path(x, "data"), &x->error), 0);
+    data_folder_close(&d);
+    assert_string_equal(run_list(x, "mine"), "a");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
 
 TEST_SUITE()
@@ -99,6 +168,8 @@ TEST_SUITE()
         TEST(a_copy_has_all_but_what_belongs_to_a_run),
         TEST(a_copy_that_was_broken_off_is_refused),
         TEST(one_backup_is_made_at_a_time),
+        TEST(a_backup_may_begin_while_another_ends),
+        TEST(a_link_named_backup_is_not_followed),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
