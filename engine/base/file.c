@@ -21,6 +21,12 @@ int file_open(const char *path)
     return fd;
 }
 
+bool file_is_symlink(const char *path)
+{
+    struct stat s;
+    return lstat(path, &s) == 0 && S_ISLNK(s.st_mode);
+}
+
 int file_read(int fd, void *into, size_t size, uint64_t offset, size_t *got)
 {
     char *at = into;

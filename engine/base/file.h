@@ -11,6 +11,8 @@
 /** Open for reading; never waits. @return its descriptor, or -1 and errno */
 int file_open(const char *path);
 
+bool file_is_symlink(const char *path);
+
 /** Read at an offset.
  * @param got  out: bytes read; fewer than size only at the end of the file
  * @return 0, or MILL_EIO and errno */

@@ -14,6 +14,7 @@
 #include "job/past/past.h"
 #include "job/past/repaired.h"
 #include "job/start/data_open.h"
+#include "job/start/lock_file.h"
 #include "job/start/owner.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/values.h"
@@ -143,8 +144,10 @@ static int edit_job(const char *data, const struct state_edit *edit, bool may_ma
     if (rc == MILL_EINVAL && may_make) {
         bool is_missing = access(data, F_OK) != 0;
         rc = edit_stopped(data, edit, answer, e);
-        if (is_missing && rc == MILL_EINVAL) {
+        int lock = -1; /* a job may have started there meanwhile */
+        if (is_missing && rc == MILL_EINVAL && lock_file_take(data, NULL, &lock, NULL) == 0) {
             (void)tree_remove(data, NULL);
+            close(lock);
         }
         return rc;
     }

@@ -161,7 +161,7 @@ def test_an_advance_does_not_shorten_a_pause_that_begins_after_it(place, source)
         job.advance(ms=HOUR)
         advanced.set()
         job.wait_for_text("again in 900")
-        for _ in range(12):  # real time counts too, and gets more than the test's time limit
+        for _ in range(12):  # real time counts too, so the rest of the pause is longer than WAIT_S
             job.advance(ms=MINUTE)
         job.stop()
         check_equal(len(server.requests), 1, "requests")

@@ -155,7 +155,7 @@ int past_fork_folder_open(struct past_fork_folder *f, const char *data_path, str
     OWNED char *forks = text_path(data_path, "past/forks");
     int rc = 0;
     int why = 0;
-    for (int i = 0; i < FORK_TRIES && f->lock < 0 && rc == 0; i++) {
+    for (int i = 0; i < FORK_TRIES && f->lock < 0; i++) {
         memory_free(f->path);
         f->path = text_format("%s/%d-XXXXXX", forks, (int)getpid());
         rc = disk_make_folder(&disk_real, forks, e);
@@ -183,8 +183,17 @@ void past_fork_folder_close(struct past_fork_folder *f)
     *f = (struct past_fork_folder){.lock = -1};
 }
 
+static bool is_fork_name(const char *name)
+{
+    const char *rest = name + strspn(name, "0123456789");
+    return rest != name && *rest == '-' && strlen(rest) == strlen("-XXXXXX");
+}
+
 static int sweep_one(void *context, const char *name)
 {
+    if (!is_fork_name(name)) {
+        return 0;
+    }
     struct past_fork_folder f = {.path = text_path(context, name)};
     f.lock = lock_folder(f.path);
     past_fork_folder_close(&f);

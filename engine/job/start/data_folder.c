@@ -7,6 +7,7 @@
 #include <sys/random.h>
 
 #include "base/failpoint.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/machine/environment.h"
 #include "base/memory.h"
@@ -14,6 +15,8 @@
 #include "job/start/lock_file.h"
 #include "pipeline/state/delta.h"
 #include "pipeline/state/keys.h"
+
+#define SPILL_ID_DIGITS 16
 
 static int make_folders(struct data_folder *d, struct error *e)
 {
@@ -191,10 +194,26 @@ int data_folder_empty(struct data_folder *d, const char *folder, struct error *e
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
+static int remove_if_spilled(void *context, const char *name)
+{
+    const char *dash = strchr(name, '-');
+    bool is_ours = dash != NULL && strlen(dash + 1) == SPILL_ID_DIGITS &&
+                   strspn(dash + 1, "0123456789abcdef") == SPILL_ID_DIGITS;
+    return is_ours ? remove_file(context, name) : 0;
+}
+
+/* A symbolic link may lead to a folder that others use too. */
+static int empty_spill(struct data_folder *d, struct error *e)
+{
+    struct emptying em = {&d->disk, d->spill, e};
+    return file_is_symlink(d->spill) ? disk_list(&d->disk, d->spill, remove_if_spilled, &em, e)
+                                     : data_folder_empty(d, d->spill, e);
+}
+
 int data_folder_open_store(struct data_folder *d, struct error *e)
 {
     int rc = make_folders(d, e);
-    rc = rc == 0 ? data_folder_empty(d, d->spill, e) : rc;
+    rc = rc == 0 ? empty_spill(d, e) : rc;
     return rc == 0 ? open_store(d, e) : rc;
 }
 

@@ -12,7 +12,8 @@
  *     refused/        rows that a server refused, if it has no place for them
  *                     (pipeline/output/kept_rows.h)
  *     past/           what forks need to run batches again (job/past/folder.h)
- *     spill/          what does not fit into memory; emptied at every start
+ *     spill/          what does not fit into memory; emptied at every start. A file there has
+ *                     no name, or is named KIND-ID, with an id of 16 hexadecimal digits
  *     repairs/        rows that repairs could not correct (job/past/repaired.h)
  *     swap/           only while a repair takes over (store_swap.h)
  *     repair.lock     held by the command that repairs the job (change/reload/repair/lock.h)

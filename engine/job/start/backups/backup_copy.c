@@ -2,13 +2,16 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "job/start/backups/restore_swap.h"
 #include "job/start/lock_file.h"
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/published_epoch.h"
@@ -80,10 +83,15 @@ static int mark_unfinished(const char *folder, struct error *e)
     return rc == 0 ? disk_replace(&disk_real, path, "", 0, e) : rc;
 }
 
+struct clearing {
+    const char *folder;
+    struct error *e;
+};
+
 static int remove_rest(void *context, const char *name)
 {
-    const struct backup *b = context;
-    return slice_is((struct slice){"LOCK", 4}, name) ? 0 : remove_in(b->folder, name, NULL);
+    const struct clearing *c = context;
+    return strcmp(name, "LOCK") == 0 ? 0 : remove_in(c->folder, name, c->e);
 }
 
 static void unlock(struct backup *b)
@@ -103,13 +111,29 @@ static bool is_lock_in_place(const struct backup *b)
            held.st_ino == named.st_ino;
 }
 
-/* The folder will be emptied, so a symbolic link is replaced, not followed. */
+static int stop_at_foreign(void *context, const char *name)
+{
+    (void)context;
+    OWNED char *stem = memory_copy(name, strcspn(name, ".")); /* as of store.tmp */
+    return !restore_swap_is_data(stem) && strcmp(name, "LOCK") != 0;
+}
+
+/* Whether a person has made the folder, so that it must not be emptied. */
+static bool is_foreign(const char *folder)
+{
+    OWNED char *path = text_path(folder, "LOCK");
+    return file_is_symlink(folder) ||
+           (access(path, F_OK) != 0 &&
+            disk_list(&disk_real, folder, stop_at_foreign, NULL, NULL) == 1);
+}
+
 static int try_lock(struct backup *b, struct error *e)
 {
-    struct stat s;
-    bool is_link = lstat(b->folder, &s) == 0 && S_ISLNK(s.st_mode);
-    int rc = is_link ? disk_remove(&disk_real, b->folder, e) : 0;
-    rc = rc == 0 ? disk_make_folder(&disk_real, b->folder, e) : rc;
+    if (is_foreign(b->folder)) {
+        return error_set(e, MILL_EINVAL, "tidemill did not make %s, but needs that name: rename it",
+                         b->folder);
+    }
+    int rc = disk_make_folder(&disk_real, b->folder, e);
     rc = rc == 0 ? lock_file_take(b->folder, NULL, &b->lock, e) : rc;
     if (rc == 0 && !is_lock_in_place(b)) {
         unlock(b);
@@ -145,7 +169,7 @@ int backup_clear(struct backup *b, struct error *e)
 {
     OWNED char *waiting = text_path(b->folder, WAITING_FOLDER);
     waiting_unlink(waiting);
-    return disk_list(&disk_real, b->folder, remove_rest, b, e);
+    return disk_list(&disk_real, b->folder, remove_rest, &(struct clearing){b->folder, e}, e);
 }
 
 /* LOCK is the last file to go: from then on, the folder may be the next holder's. */

@@ -26,8 +26,8 @@ struct backup {
     int lock;      /**< of `folder`; -1: not locked */
 };
 
-/** @return 0; MILL_EINVAL: there is no store; MILL_EREFUSED: another backup is being made; what the
- *  disk says. backup_end is needed in any case */
+/** @return 0; MILL_EINVAL: there is no store, or the folder is a person's; MILL_EREFUSED: another
+ *  backup is being made; what the disk says. backup_end is needed in any case */
 int backup_begin(struct backup *b, const char *data_folder, struct error *e);
 /**
  * Move the folder with the job's links to `to`, as the backup.

@@ -358,10 +358,13 @@ static void what_a_killed_command_has_left_goes_with_the_next_checkpoint(void **
     open_world(&w, folder_create(), 0);
     run(&w, 1);
     OWNED char *left = text_path(w.folder, "past/forks/1-abcdef/store/1.sst");
+    OWNED char *foreign = text_path(w.folder, "past/forks/2026-notes/a");
+    assert_int_equal(past_write_file(foreign, "x", 1, NULL), 0);
     assert_int_equal(past_write_file(left, "x", 1, NULL), 0);
     w.now.is_new_script = true;
     run(&w, 1);
     assert_int_equal(access(left, F_OK), -1);
+    assert_int_equal(access(foreign, F_OK), 0);
     close_world(&w);
 }
 

@@ -96,6 +96,19 @@ static void what_a_crash_left_is_cleared_up(void **state)
     memory_free(hidden);
 }
 
+static void a_linked_spill_folder_keeps_the_files_of_others(void **state)
+{
+    struct run *x = *state;
+    assert_int_equal(mkdir(run_path(x, "data"), S_IRWXU), 0);
+    assert_int_equal(mkdir(run_path(x, "scratch"), S_IRWXU), 0);
+    assert_int_equal(symlink("../scratch", run_path(x, "data/spill")), 0);
+    run(x, counting);
+    run_write(x, "scratch/notes-2026", "text");
+    run_write(x, "scratch/upload-0123456789abcdef", "rows");
+    run(x, counting);
+    assert_string_equal(run_list(x, "data/spill"), "notes-2026");
+}
+
 static void rows_for_a_function_that_is_gone_are_refused(void **state)
 {
     struct run *x = *state;
@@ -230,6 +243,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(a_store_that_was_rewound_is_refused_and_cuts_nothing),
         TEST(what_a_crash_left_is_cleared_up),
+        TEST(a_linked_spill_folder_keeps_the_files_of_others),
         TEST(rows_for_a_function_that_is_gone_are_refused),
         TEST(rows_of_outputs_that_are_gone_still_go_out),
         TEST(an_open_file_of_an_output_that_moved_is_closed),

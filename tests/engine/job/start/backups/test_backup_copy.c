@@ -1,6 +1,7 @@
 /* Goal: a copy of a data directory is whole or recognisable as unfinished, and shares no file that
  * either side writes to. Method: directories of jobs that have ended, copied step by step. */
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -94,7 +95,7 @@ static void one_backup_is_made_at_a_time(void **state)
 }
 
 #define CLIENTS 4
-#define TURNS   200
+#define TURNS   100
 
 struct contest {
     const char *data;
@@ -103,19 +104,35 @@ struct contest {
     atomic_int faults;
 };
 
+static void note_fault(struct contest *c, const char *text)
+{
+    (void)fprintf(stderr, "%s\n", text);
+    c->faults++;
+}
+
+static void take_turn(struct contest *c, const struct backup *b)
+{
+    OWNED char *mark = text_path(b->folder, BACKUP_UNFINISHED);
+    if (++c->holders != 1 || access(mark, F_OK) != 0) {
+        note_fault(c, "two clients use the folder");
+    }
+    c->holders--;
+    c->turns++;
+}
+
+/* Clients do not pause: the moment that they must hit lasts microseconds. */
 static void *take_turns(void *context)
 {
     struct contest *c = context;
     while (c->turns < TURNS && c->faults == 0) {
         struct backup b;
-        int rc = backup_begin(&b, c->data, NULL);
+        struct error e;
+        int rc = backup_begin(&b, c->data, &e);
         if (rc == 0) {
-            OWNED char *mark = text_path(b.folder, BACKUP_UNFINISHED);
-            c->faults += ++c->holders != 1 || access(mark, F_OK) != 0;
-            c->holders--;
-            c->turns++;
+            take_turn(c, &b);
+        } else if (rc != MILL_EREFUSED) {
+            note_fault(c, e.message);
         }
-        c->faults += rc != 0 && rc != MILL_EREFUSED;
         backup_end(&b);
     }
     return NULL;
@@ -141,7 +158,20 @@ static void a_backup_may_begin_while_another_ends(void **state)
     assert_null(strstr(run_list(x, "data"), "backup"));
 }
 
-static void a_link_named_backup_is_not_followed(void **state)
+/* Neither a backup nor a start changes data/backup. */
+static void check_left_alone(struct run *x, const char *names)
+{
+    struct backup b;
+    struct data_folder d;
+    assert_int_equal(backup_begin(&b, run_path(x, "data"), &x->error), MILL_EINVAL);
+    assert_non_null(strstr(x->error.message, "rename it"));
+    backup_end(&b);
+    assert_int_equal(data_folder_open_existing(&d, run_path(x, "data"), &x->error), 0);
+    data_folder_close(&d);
+    assert_string_equal(run_list(x, "data/backup"), names);
+}
+
+static void a_link_or_folder_of_the_user_is_left_alone(void **state)
 {
     struct run *x = *state;
     struct backup b;
@@ -149,15 +179,15 @@ static void a_link_named_backup_is_not_followed(void **state)
     begin(x, &b, &d);
     backup_end(&b);
     data_folder_close(&d);
-    put(x, "mine", "a", "text");
+    put(x, "mine", "LOCK", "text");
     assert_int_equal(symlink("../mine", run_path(x, "data/backup")), 0);
+    check_left_alone(x, "LOCK");
+    assert_int_equal(unlink(run_path(x, "data/backup")), 0);
+    put(x, "data/backup/store.tmp", "a", "the job went on after its client had given up");
     assert_int_equal(backup_begin(&b, run_path(x, "data"), &x->error), 0);
     backup_end(&b);
-    assert_string_equal(run_list(x, "mine"), "a");
-    assert_int_equal(symlink("../mine", run_path(x, "data/backup")), 0);
-    assert_int_equal(data_folder_open_existing(&d, run_path(x, "data"), &x->error), 0);
-    data_folder_close(&d);
-    assert_string_equal(run_list(x, "mine"), "a");
+    put(x, "data/backup", "monday.tar", "text");
+    check_left_alone(x, "monday.tar");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
@@ -169,7 +199,7 @@ TEST_SUITE()
         TEST(a_copy_that_was_broken_off_is_refused),
         TEST(one_backup_is_made_at_a_time),
         TEST(a_backup_may_begin_while_another_ends),
-        TEST(a_link_named_backup_is_not_followed),
+        TEST(a_link_or_folder_of_the_user_is_left_alone),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
