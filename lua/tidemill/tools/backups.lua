@@ -141,10 +141,23 @@ local function backups_at(options, given, job)
    return list
 end
 
---- @return integer exit code
-local function verify_one(path, options)
+--- Whether a backup has left its folder, as by the --keep of another command.
+local function is_deleted(path, folder, options)
+   local list = backups_at(options, folder)
+   for _, listed in ipairs(list or {}) do
+      if listed == path then return false end
+   end
+   return list ~= nil
+end
+
+--- @return integer? exit code; nil if the backup was deleted meanwhile
+local function verify_one(path, folder, options)
    local result = engine.check { path = path, is_backup = true, bucket = options.bucket,
       progress = shows_progress(options) }
+   if (result.error or result.damaged > 0) and is_deleted(path, folder, options) then
+      engine.log("info", path .. " was deleted meanwhile")
+      return nil
+   end
    log_findings(path, result)
    if result.error or result.damaged > 0 then
       engine.log("error", result.error or path .. " is damaged, and cannot be restored")
@@ -157,11 +170,12 @@ end
 function M.verify(path, options)
    local list, err, code = backups_at(options, path)
    if not list then return code, err end
-   local worst, failed = 0, 0
+   local worst, failed = nil, 0
    for _, backup in ipairs(list) do
-      code = verify_one(backup, options)
-      worst, failed = math.max(worst, code), failed + math.min(code, 1)
+      code = verify_one(backup, path, options)
+      if code then worst, failed = math.max(worst or 0, code), failed + math.min(code, 1) end
    end
+   if not worst then return M.verify(path, options) end
    return worst, failed > 0 and #list > 1 and ("%d of %d backups failed"):format(failed, #list)
       or nil
 end

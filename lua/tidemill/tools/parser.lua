@@ -226,7 +226,7 @@ local function add_backups(parser)
    local check = add_job_command(parser, "check",
       "Check a job's whole data directory for damage. Nothing is changed.")
    check:flag("--json", "Print the answer as JSON.")
-   add_log_options(check)
+   add_log_options(check, "Print only the answer and errors.")
 end
 
 local function add_advance(parser)

@@ -24,6 +24,41 @@ describe("the words of backup", function()
    end)
 end)
 
+describe("backup --verify", function()
+   local function verify_while_keep_leaves(left)
+      local names, is_folder = { "a", "b" }, engine.is_folder
+      finally(function()
+         engine.is_folder = is_folder
+         engine.backup_origin, engine.list_backups, engine.check = nil, nil, nil
+      end)
+      engine.is_folder = function() return true end
+      engine.backup_origin = function() return {} end
+      engine.list_backups = function() return { unpack(names) } end
+      engine.check = function(given)
+         names = left
+         local is_sound = given.path == "bk/" .. left[#left]
+         return { damaged = is_sound and 0 or 1, batch = 1, findings = {} }
+      end
+      return (backups.verify("bk", {}))
+   end
+
+   it("skips a backup that is deleted meanwhile", function()
+      assert.equal(0, verify_while_keep_leaves { "b" })
+   end)
+
+   it("fails for one that is still there", function()
+      assert.equal(3, verify_while_keep_leaves { "a", "b" })
+   end)
+
+   it("looks at the new ones if all are deleted meanwhile", function()
+      assert.equal(0, verify_while_keep_leaves { "c" })
+   end)
+
+   it("fails if one of those is damaged", function()
+      assert.equal(3, verify_while_keep_leaves { "c", "d" })
+   end)
+end)
+
 describe("check", function()
    it("says once what damage of one kind costs, and how much it leaves out", function()
       local lines, line = {}, printing.line
