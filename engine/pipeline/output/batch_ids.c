@@ -37,7 +37,7 @@ int batch_ids_open(struct batch_ids *ids, struct store *store, uint64_t epoch, u
 
 void batch_ids_commit_into(const struct batch_ids *ids, uint64_t last, struct store_batch *batch)
 {
-    if (ids == NULL || ids->runs[ids->count - 1].first_epoch <= last) {
+    if (ids == NULL || batch_ids_current(ids).first_epoch <= last) {
         return;
     }
     OWNED_BUFFER value = {.max = BATCH_IDS_RUNS_MAX * RUN_BYTES};
@@ -67,4 +67,14 @@ uint64_t batch_ids_of(const struct batch_ids *ids, uint64_t epoch)
 bool batch_ids_have(const struct batch_ids *ids, uint64_t epoch, uint64_t id)
 {
     return (ids != NULL && epoch < ids->runs[0].first_epoch) || id == batch_ids_of(ids, epoch);
+}
+
+bool batch_ids_have_run(const struct batch_ids *ids, struct batch_ids_run run)
+{
+    for (uint32_t i = 0; i < ids->count; i++) {
+        if (ids->runs[i].key == run.key) {
+            return true;
+        }
+    }
+    return run.first_epoch < ids->runs[0].first_epoch;
 }

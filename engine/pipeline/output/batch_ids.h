@@ -42,8 +42,15 @@ int batch_ids_open(struct batch_ids *ids, struct store *store, uint64_t epoch, u
  *  @param last  the previous stored epoch */
 void batch_ids_commit_into(const struct batch_ids *ids, uint64_t last, struct store_batch *batch);
 
+static inline struct batch_ids_run batch_ids_current(const struct batch_ids *ids)
+{
+    return ids->runs[ids->count - 1];
+}
+
 /** @param ids NULL: no epoch has an id. @return the epoch's id, or 0 if it has no id */
 uint64_t batch_ids_of(const struct batch_ids *ids, uint64_t epoch);
 /** Whether this store committed the epoch with this id. Also true if the epoch is too old to
  *  tell. */
 bool batch_ids_have(const struct batch_ids *ids, uint64_t epoch, uint64_t id);
+/** Whether this store has a run with that key. Also true if the run is too old to tell. */
+bool batch_ids_have_run(const struct batch_ids *ids, struct batch_ids_run run);

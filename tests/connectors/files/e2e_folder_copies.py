@@ -13,6 +13,7 @@ OUTPUTS = {
     "folders": 'save_as_text_files("out/saved")',
 }
 COPY = "from a copy of this data directory"
+REWOUND = "may be missing there, or be there twice"
 
 
 class Copies:
@@ -80,6 +81,32 @@ def test_an_old_copy_is_refused_although_a_reader_took_the_files(place, kind):
     job.once("b", 3).exits(3).says(COPY, "as a backup is")
     job.once("b", 4, "--publish-again", "out").exits(0)
     job.holds(4)
+
+
+@pytest.mark.gate("files-0", "files-3")
+@pytest.mark.parametrize("batches", [0, 1, 3])
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_a_copy_is_told_that_an_older_one_has_removed_its_results(place, kind, batches):
+    job = Copies(place, kind).copy()
+    job.once("a", 2).exits(0)
+    job.once("a", 3).exits(0)
+    job.once("b", None, "--publish-again", "out").exits(0).says_not(REWOUND)
+    for row in range(10, 10 + batches):
+        job.once("b", row).exits(0).says_not(REWOUND)
+    job.once("a", 4, *["--publish-again", "out"] * bool(batches)).exits(0).says(REWOUND)
+    job.once("a", 5).exits(0).says_not(REWOUND)
+
+
+@pytest.mark.gate
+def test_a_folder_remembers_each_time_that_it_was_taken_back(place):
+    job = Copies(place, "files").copy()
+    job.once("a", 2).exits(0)
+    job.once("b", 3, "--publish-again", "out").exits(0)
+    job.once("b", 4).exits(0)
+    shutil.copytree(place / "b", place / "c")
+    job.once("b", 5).exits(0)
+    job.once("c", 6, "--publish-again", "out").exits(0).says_not(REWOUND)
+    job.once("a", 7, "--publish-again", "out").exits(0).says("batches 2 to 2 " + REWOUND)
 
 
 @pytest.mark.parametrize("kind", OUTPUTS)

@@ -6,12 +6,16 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/output/files/folder_lock.h"
 
 /* The offsets of the line in STORE, and of the fields in the line. */
 enum { LINE_AT = STORE_ID_BYTES + 1, ID_AT = 21, FLAG_AT = 38, SUM_AT = 40, LINE_BYTES = 57 };
+/* The lines after the store's id. */
+enum { MARK_LINE, FIRST_REWIND_LINE, LAST_REWIND_LINE = 64 };
+_Static_assert(LINE_AT + (LAST_REWIND_LINE + 1) * LINE_BYTES < STORE_BYTES_MAX, "STORE has room");
 
 /* --- the line --- */
 
@@ -22,16 +26,18 @@ static void format_line(const struct folder_mark *mark, char line[LINE_BYTES + 1
     snprintf(line + SUM_AT, LINE_BYTES + 1 - SUM_AT, "%016" PRIx64 "\n", hash_bytes(line, SUM_AT));
 }
 
-int folder_mark_read(const struct target *t, struct folder_mark *mark, struct error *e)
+static int read_line(const struct target *t, size_t number, struct folder_mark *mark,
+                     struct error *e)
 {
+    size_t at = LINE_AT + number * LINE_BYTES;
     OWNED char *path = target_hidden_path(t, STORE_FILE);
     OWNED_BUFFER text = {.max = STORE_BYTES_MAX};
     *mark = (struct folder_mark){0};
     int rc = disk_read(t->disk, path, &text, e);
-    if (rc != 0 || text.size < LINE_AT + LINE_BYTES) {
+    if (rc != 0 || text.size < at + LINE_BYTES) {
         return rc == MILL_ENOENT ? 0 : rc; /* target_check reports a missing STORE */
     }
-    OWNED char *line = memory_copy(text.data + LINE_AT, LINE_BYTES);
+    OWNED char *line = memory_copy(text.data + at, LINE_BYTES);
     struct folder_mark found = {strtoull(line, NULL, 10), strtoull(line + ID_AT, NULL, 16),
                                 line[FLAG_AT] == 's'};
     char expected[LINE_BYTES + 1];
@@ -40,21 +46,27 @@ int folder_mark_read(const struct target *t, struct folder_mark *mark, struct er
     return 0;
 }
 
+int folder_mark_read(const struct target *t, struct folder_mark *mark, struct error *e)
+{
+    return read_line(t, MARK_LINE, mark, e);
+}
+
 static struct folder_mark mark_of(const struct target *t, uint64_t epoch, bool is_swept)
 {
     return (struct folder_mark){epoch, batch_ids_of(t->ids, epoch), is_swept};
 }
 
 /* A full disk must not keep files from being published or removed. */
-static int write_mark(const struct target *t, struct folder_mark mark, bool must_sync,
-                      struct error *e)
+static int write_line(const struct target *t, size_t number, struct folder_mark mark,
+                      bool must_sync, struct error *e)
 {
     char line[LINE_BYTES + 1];
     format_line(&mark, line);
     OWNED char *path = target_hidden_path(t, STORE_FILE);
     struct disk_file file = {.fd = -1};
     int rc = disk_open(t->disk, path, DISK_UPDATE, &file, e);
-    rc = rc == 0 ? disk_write(t->disk, &file, line, LINE_BYTES, LINE_AT, e) : rc;
+    rc = rc == 0 ? disk_write(t->disk, &file, line, LINE_BYTES, LINE_AT + number * LINE_BYTES, e)
+                 : rc;
     rc = rc == 0 && must_sync ? disk_sync(t->disk, &file, e) : rc;
     disk_close(t->disk, &file);
     return rc == MILL_ENOSPC ? 0 : rc;
@@ -65,7 +77,7 @@ static int write_mark(const struct target *t, struct folder_mark mark, bool must
 /* The store's newest epoch when the outputs were opened. */
 static uint64_t epoch_at_start(const struct target *t)
 {
-    return t->ids->runs[t->ids->count - 1].first_epoch - 1;
+    return batch_ids_current(t->ids).first_epoch - 1;
 }
 
 static int take_lock(struct target *t, struct error *e)
@@ -126,13 +138,61 @@ void folder_mark_committed(const struct target *t, uint64_t epoch)
     struct folder_mark mark;
     struct error unused;
     if (t->ids != NULL && read_own(t, &mark, &unused) == 0 && mark.epoch < epoch) {
-        (void)write_mark(t, mark_of(t, epoch, mark.is_swept), false, &unused);
+        (void)write_line(t, MARK_LINE, mark_of(t, epoch, mark.is_swept), false, &unused);
     }
 }
 
 int folder_mark_take_over(const struct target *t, struct error *e)
 {
-    return t->ids == NULL ? 0 : write_mark(t, mark_of(t, epoch_at_start(t), true), true, e);
+    return t->ids == NULL ? 0
+                          : write_line(t, MARK_LINE, mark_of(t, epoch_at_start(t), true), true, e);
+}
+
+/* --- rewinds --- */
+
+/* A rewind replaces one to a later epoch: every store that the old line concerns sees the new. */
+int folder_mark_rewind(const struct target *t, struct batch_ids_run run, struct error *e)
+{
+    for (size_t n = FIRST_REWIND_LINE;; n++) {
+        struct folder_mark line;
+        int rc = read_line(t, n, &line, e);
+        if (rc != 0) {
+            return rc;
+        }
+        if (line.epoch == 0 || line.epoch >= run.first_epoch || n == LAST_REWIND_LINE) {
+            return write_line(t, n, (struct folder_mark){run.first_epoch, run.key, false}, true, e);
+        }
+    }
+}
+
+static void warn_of_rewind(const struct target *t, uint64_t first_epoch)
+{
+    log_warn(
+        "%s: the rows of batches %" PRIu64 " to %" PRIu64
+        " may be missing there, or be there twice: an older backup or copy has removed them "
+        "with --publish-again. To compute them again, restore a backup from before batch %" PRIu64,
+        t->folder, first_epoch, epoch_at_start(t), first_epoch);
+}
+
+int folder_mark_follow_rewinds(const struct target *t, struct error *e)
+{
+    int rc = 0;
+    for (size_t n = FIRST_REWIND_LINE; t->ids != NULL && n <= LAST_REWIND_LINE && rc == 0; n++) {
+        struct folder_mark line;
+        rc = read_line(t, n, &line, e);
+        if (rc != 0 || line.epoch == 0) {
+            return rc;
+        }
+        if (batch_ids_have_run(t->ids, (struct batch_ids_run){line.epoch, line.id})) {
+            continue;
+        }
+        if (line.epoch <= epoch_at_start(t)) {
+            warn_of_rewind(t, line.epoch);
+        }
+        line.id = batch_ids_current(t->ids).key;
+        rc = write_line(t, n, line, true, e);
+    }
+    return rc;
 }
 
 /* --- publishing --- */
@@ -148,7 +208,7 @@ int folder_mark_publish(const struct target *t, const struct manifest *m, struct
     }
     uint64_t epoch = mark.epoch > m->epoch ? mark.epoch : m->epoch;
     bool stays_swept = mark.is_swept && m->epoch <= epoch_at_start(t);
-    return write_mark(t, mark_of(t, epoch, stays_swept), mark.is_swept, e);
+    return write_line(t, MARK_LINE, mark_of(t, epoch, stays_swept), mark.is_swept, e);
 }
 
 int folder_mark_missing(const struct target *t, const struct manifest *m, const char *to,
@@ -184,7 +244,8 @@ int folder_mark_sweep(const struct target *t, struct error *e)
         return rc;
     }
     bool stays = mark.is_swept || mark.epoch > epoch_at_start(t);
-    return write_mark(t, mark_of(t, stays ? mark.epoch : epoch_at_start(t), true), true, e);
+    return write_line(t, MARK_LINE, mark_of(t, stays ? mark.epoch : epoch_at_start(t), true), true,
+                      e);
 }
 
 struct sweep {

@@ -12,6 +12,10 @@
  * take a missing file for published. So the start first sets the flag "swept", with a sync. While
  * the flag is set, a missing file of an epoch after the mark is refused.
  *
+ * A rewind is a --publish-again that removes later results. Each has one more line of the same
+ * form: the first epoch that was removed, and the key of the run that went on. A store that has
+ * that epoch but not that key has lost results, and cannot compute them again.
+ *
  * Unless they say otherwise, the functions do nothing for a target without `ids`.
  */
 #pragma once
@@ -63,3 +67,9 @@ int folder_mark_clean_up(struct target *t, target_keep_fn keep, void *context, s
 int folder_mark_read(const struct target *t, struct folder_mark *mark, struct error *e);
 /** Replaces the mark, whatever it is, because the user has decided that this store goes on. */
 int folder_mark_take_over(const struct target *t, struct error *e);
+
+/** Call this before removing the results from the run's first epoch on. It needs no `ids`. */
+int folder_mark_rewind(const struct target *t, struct batch_ids_run run, struct error *e);
+/** Warns of rewinds that have removed results of this store, and gives the current run's key to all
+ *  that the store does not know. So each start warns until a run has committed. */
+int folder_mark_follow_rewinds(const struct target *t, struct error *e);

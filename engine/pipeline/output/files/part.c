@@ -155,6 +155,7 @@ int part_join_target(struct target *t, const struct output_env *env, struct erro
     struct folder_mark mark = {0};
     int rc = folder_mark_lock(t, env, e);
     rc = rc == 0 ? folder_mark_check(t, e) : rc;
+    rc = rc == 0 ? folder_mark_follow_rewinds(t, e) : rc;
     rc = rc == 0 && t->ids != NULL ? folder_mark_read(t, &mark, e) : rc;
     if (rc != 0 || !mark.is_swept) {
         return rc;

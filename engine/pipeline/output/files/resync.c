@@ -196,8 +196,14 @@ static int remove_newer(struct missing *m, uint64_t *count)
  * waited. @param count  out: files of later epochs, which are removed */
 static int go_back(struct missing *m, bool keeps_newer, uint64_t *count)
 {
-    int rc = keeps_newer ? set_newer_aside(m, count) : remove_newer(m, count);
-    return rc == 0 ? waiting_bring_back(m->give_up.env, &m->target, m->e) : rc;
+    const struct output_env *env = m->give_up.env;
+    bool has_later = env->ids != NULL && m->mark.epoch > env->epoch;
+    int rc = has_later ? folder_mark_rewind(&m->target, batch_ids_current(env->ids), m->e) : 0;
+    if (rc != 0) {
+        return rc;
+    }
+    rc = keeps_newer ? set_newer_aside(m, count) : remove_newer(m, count);
+    return rc == 0 ? waiting_bring_back(env, &m->target, m->e) : rc;
 }
 
 /* The target keeps no `ids`: open files are checked without the mark, which may be a copy's. */
