@@ -111,20 +111,20 @@ static bool is_lock_in_place(const struct backup *b)
            held.st_ino == named.st_ino;
 }
 
+/* The links have no past/, but a copy of the data directory has. */
 static int stop_at_foreign(void *context, const char *name)
 {
     (void)context;
-    OWNED char *stem = memory_copy(name, strcspn(name, ".")); /* as of store.tmp */
-    return !restore_swap_is_data(stem) && strcmp(name, "LOCK") != 0;
+    bool is_temporary = text_ends_with(name, ".tmp") || text_ends_with(name, ".new");
+    OWNED char *stem = memory_copy(name, strlen(name) - (is_temporary ? strlen(".tmp") : 0));
+    return strcmp(name, "past") == 0 || (!restore_swap_is_data(stem) && strcmp(name, "LOCK") != 0);
 }
 
 /* Whether a person has made the folder, so that it must not be emptied. */
 static bool is_foreign(const char *folder)
 {
-    OWNED char *path = text_path(folder, "LOCK");
     return file_is_symlink(folder) ||
-           (access(path, F_OK) != 0 &&
-            disk_list(&disk_real, folder, stop_at_foreign, NULL, NULL) == 1);
+           disk_list(&disk_real, folder, stop_at_foreign, NULL, NULL) == 1;
 }
 
 static int try_lock(struct backup *b, struct error *e)

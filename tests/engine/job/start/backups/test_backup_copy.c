@@ -186,8 +186,12 @@ static void a_link_or_folder_of_the_user_is_left_alone(void **state)
     put(x, "data/backup/store.tmp", "a", "the job went on after its client had given up");
     assert_int_equal(backup_begin(&b, run_path(x, "data"), &x->error), 0);
     backup_end(&b);
-    put(x, "data/backup", "monday.tar", "text");
-    check_left_alone(x, "monday.tar");
+    put(x, "data/backup", "store.tar", "text");
+    check_left_alone(x, "store.tar");
+    assert_int_equal(unlink(run_path(x, "data/backup/store.tar")), 0);
+    put(x, "data/backup", "LOCK", "of a copy made by hand");
+    put(x, "data/backup/past", "a", "text");
+    check_left_alone(x, "LOCK past");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, run_begin_test, run_end_test)
