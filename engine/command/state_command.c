@@ -13,6 +13,7 @@
 #include "job/past/folder.h"
 #include "job/past/past.h"
 #include "job/past/repaired.h"
+#include "job/start/backups/restored.h"
 #include "job/start/data_open.h"
 #include "job/start/lock_file.h"
 #include "job/start/owner.h"
@@ -122,12 +123,16 @@ static int edit_stopped(const char *path, const struct state_edit *edit, struct 
         return rc;
     }
     state_edit_result_init(&result);
+    uint64_t before = data.last.number;
     rc = edit_batch_check_alone(data.store, e);
     rc = rc == 0 ? repaired_finish(&data, NULL, e) : rc;
     if (rc == 0) {
         (void)past_open(&data, 0);
         rc = edit_batch_commit(&data, NULL, edit, &result, e);
         past_close(data.past);
+    }
+    if (data.last.number > before) {
+        restored_warn_of_edit(&data);
     }
     state_call_pack(&result, data.last.number, answer);
     state_edit_result_deinit(&result);

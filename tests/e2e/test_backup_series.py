@@ -183,6 +183,16 @@ def test_several_at_once_all_succeed(place):
 
 # --- restore --------------------------------------------------------------------------------------
 
+@pytest.mark.gate
+def test_an_edit_before_the_first_start_gets_a_warning(place):
+    work(place, 0).exits(0)
+    place.run("state", "job", "--export", "states").exits(0)
+    place.run("restore", back_up(place), "job").exits(0)
+    place.run("state", "job", "--import", "states").exits(0).says("start the job before you edit")
+    work(place, 1).exits(0)
+    place.run("state", "job", "--import", "states").exits(0).says_not("backup")
+
+
 def test_a_restore_takes_back_newer_results_and_keeps_what_it_replaces(place):
     work(place, 0).exits(0)
     backup = back_up(place)

@@ -107,6 +107,16 @@ def test_a_folder_remembers_each_time_that_it_was_taken_back(place):
     job.once("b", 5).exits(0)
     job.once("c", 6, "--publish-again", "out").exits(0).says_not(REWOUND)
     job.once("a", 7, "--publish-again", "out").exits(0).says("batches 2 to 2 " + REWOUND)
+    job.once("b", 8, "--publish-again", "out").exits(0).says("before batch 2").says_not("before batch 3")
+
+
+@pytest.mark.gate
+def test_a_folder_without_a_mark_remembers_it_too(place):
+    job = Copies(place, "files").copy()
+    job.once("a", 2).exits(0)
+    next(place.folder.glob("out/.tidemill-*/STORE")).unlink()
+    job.once("b", 3, "--publish-again", "out").exits(0).says_not(REWOUND)
+    job.once("a", 4, "--publish-again", "out").exits(0).says(REWOUND)
 
 
 @pytest.mark.parametrize("kind", OUTPUTS)

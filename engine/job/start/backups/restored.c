@@ -1,5 +1,9 @@
 #include "job/start/backups/restored.h"
 
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/flow/received_input.h"
@@ -78,5 +82,18 @@ void restored_release_targets(struct job *job)
             r->overrides[OVERRIDE_PUBLISH_AGAIN] = true;
             r->was_known = false;
         }
+    }
+}
+
+/* Only a start takes the outputs back to a backup's epoch, and it then removes waiting/. */
+void restored_warn_of_edit(const struct data_folder *d)
+{
+    OWNED char *waiting = text_path(d->path, WAITING_FOLDER);
+    if (access(waiting, F_OK) == 0) {
+        log_warn("%s comes from a backup, and this edit is its batch %" PRIu64
+                 ". If the outputs have "
+                 "that batch already, its rows will be written twice. To avoid that, restore "
+                 "again, and start the job before you edit",
+                 d->path, d->last.number);
     }
 }

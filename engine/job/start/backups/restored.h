@@ -28,3 +28,6 @@ int restored_resync_folders(struct job *job, struct error *e);
  * store.
  */
 void restored_release_targets(struct job *job);
+
+/** After an edit of a stopped job: warn if no job has started since the restore. */
+void restored_warn_of_edit(const struct data_folder *d);

@@ -177,6 +177,7 @@ static void warn_of_rewind(const struct target *t, uint64_t first_epoch)
 int folder_mark_follow_rewinds(const struct target *t, struct error *e)
 {
     int rc = 0;
+    uint64_t warned_from = UINT64_MAX;
     for (size_t n = FIRST_REWIND_LINE; t->ids != NULL && n <= LAST_REWIND_LINE && rc == 0; n++) {
         struct folder_mark line;
         rc = read_line(t, n, &line, e);
@@ -186,8 +187,9 @@ int folder_mark_follow_rewinds(const struct target *t, struct error *e)
         if (batch_ids_have_run(t->ids, (struct batch_ids_run){line.epoch, line.id})) {
             continue;
         }
-        if (line.epoch <= epoch_at_start(t)) {
+        if (line.epoch <= epoch_at_start(t) && line.epoch < warned_from) {
             warn_of_rewind(t, line.epoch);
+            warned_from = line.epoch;
         }
         line.id = batch_ids_current(t->ids).key;
         rc = write_line(t, n, line, true, e);

@@ -241,6 +241,10 @@ int resync_folder(const struct output_env *env, const char *folder, bool again, 
         rc = folder_mark_take_over(&m.target, e);
         rc = rc == 0 ? 1 : rc;
     }
+    if (rc >= 0 && removed > 0 && env->ids != NULL && m.mark.epoch <= env->epoch) {
+        /* The mark was old or missing, so go_back has not known of later results. */
+        rc = folder_mark_rewind(&m.target, batch_ids_current(env->ids), e);
+    }
     give_up_end(&m.give_up);
     target_deinit(&m.target);
     return rc == 0 && removed > 0 ? 1 : rc;
