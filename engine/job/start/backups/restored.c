@@ -91,9 +91,8 @@ void restored_warn_of_edit(const struct data_folder *d)
     OWNED char *waiting = text_path(d->path, WAITING_FOLDER);
     if (access(waiting, F_OK) == 0) {
         log_warn("%s comes from a backup, and this edit is its batch %" PRIu64
-                 ". If the outputs have "
-                 "that batch already, its rows will be written twice. To avoid that, restore "
-                 "again, and start the job before you edit",
+                 ". If the outputs have that batch already, its rows will be written twice. To "
+                 "avoid that, restore again, and start the job before you edit",
                  d->path, d->last.number);
     }
 }
