@@ -5,6 +5,7 @@
 -- It fills what stands between a line such as these and the next <!-- end -->:
 --   <!-- options Stream.to_x -->   <!-- options group backlog -->   <!-- methods mill -->
 --   <!-- index -->   <!-- guarantees -->   <!-- commands -->   <!-- rooms connectors -->
+--   <!-- differences -->   <!-- defaults -->
 package.path = "lua/?.lua;lua/?/init.lua;build/made/?.lua;" .. package.path
 local declared = require "tidemill.tools.declared"
 local rooms = require "tidemill.api.rooms"
@@ -158,6 +159,33 @@ function make.rooms(kind)
          room.summary } or nil
    end
    return table_of({ "page", "what it covers" }, rows)
+end
+
+---@return string
+function make.differences()
+   local rows = {}
+   for _, room in ipairs(rooms.ALL) do
+      for _, one in sorted(room.differences) do
+         rows[#rows + 1] = { one.of, (one.v1:gsub("^%l", string.upper)),
+            (one.v2:gsub("^%l", string.upper)), one.write }
+      end
+   end
+   return table_of({ "the script has", "first edition", "v2", "what to write" }, rows)
+end
+
+---@return string
+function make.defaults()
+   local rows = {}
+   local function add(owner, title)
+      for name, spec in sorted(owner.options) do
+         rows[#rows + 1] = spec.v2 and { ("`%s`"):format(name),
+            ("[%s](%s)"):format(title, owner.page), declared.default_of { default = spec.v2.keep },
+            declared.default_of(spec) } or nil
+      end
+   end
+   for _, method in ipairs(declared.methods()) do add(method, declared.full_name(method)) end
+   for name, group in sorted(rooms.GROUPS) do add(group, (name:gsub("_", " "))) end
+   return table_of({ "option", "of", "first edition", "v2" }, rows)
 end
 
 ---@param rows string[][]

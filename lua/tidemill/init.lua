@@ -1,4 +1,4 @@
---- What a script gets from require "tidemill". Each run of a script has its own table.
+--- What a script gets from requiring an edition. Each run of a script has its own table.
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local beside = require "tidemill.api.beside"

@@ -8,6 +8,7 @@ local M = {}
 -- modules with metatypes are loaded only once: else their types would use the memory of an instance
 -- that was collected.
 local KEPT = {
+   ["tidemill.api.editions"] = true, -- api.tables holds it
    ["tidemill.api.tables"] = true, ["tidemill.values.marks"] = true,
    ["tidemill.values.spelling"] = true, ["tidemill.values.views"] = true,
    ["tidemill.values.decimals"] = true, ["tidemill.values.longs"] = true,

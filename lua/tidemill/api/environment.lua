@@ -5,6 +5,7 @@
 --- scripts deterministic and apart from the engine. It does not protect against hostile scripts.
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
+local editions = require "tidemill.api.editions"
 local lists = require "tidemill.values.lists"
 local packing = require "tidemill.values.packing"
 local script_text = require "tidemill.api.script_text"
@@ -173,12 +174,16 @@ local function require_outside(spec, name, why)
       .. 'mill.job, above this line, or --allow require'):format(name), 3)
 end
 
---- require. It finds "tidemill", modules beside the script, those of rocks.lua, and with
+--- require. It finds the editions, modules beside the script, those of rocks.lua, and with
 --- allow = {"require"} all others.
 local function make_require(spec, env, mill)
-   local loaded, is_in_rock = { tidemill = mill }, false
+   local loaded, is_in_rock, edition = {}, false, editions.current()
    return function(name)
       if type(name) ~= "string" then error("require: the name must be a string", 2) end
+      if editions.NUMBERS[name] then
+         editions.on_require(edition, name)
+         return mill
+      end
       if loaded[name] ~= nil then return loaded[name] end
       if name == "ffi" and spec.allowed.ffi then return ffi end
       local text, path = spec.find_module(name)

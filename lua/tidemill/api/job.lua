@@ -1,7 +1,9 @@
 --- A job: its options, its sources, and what the script adds to them. A script only makes a graph
 --- of nodes; plan.lua turns it into what the engine runs.
+local caller = require "tidemill.api.caller"
 local cluster = require "tidemill.api.cluster"
 local counterparts = require "tidemill.api.counterparts"
+local editions = require "tidemill.api.editions"
 local needless = require "tidemill.api.needless"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -37,6 +39,7 @@ function M.new(name, given, overrides)
    for key, value in pairs(overrides or {}) do merged[key] = value end
    local job = setmetatable({
       name = name, nodes = {}, tests = {}, handlers = {}, notes = {}, doubts = {}, ignored = {},
+      edition = editions.current(),
    }, Job)
    job.options = read_only(options.check("--option", JOB_OPTIONS, merged))
    job.cluster = job.options.cluster and cluster.settings(name, job.options.cluster)
@@ -54,7 +57,7 @@ function Job:add(node)
    end
    node.id = #self.nodes + 1
    node.job = self
-   node.line = options.where():gsub(": $", "")
+   node.line = caller.line()
    self.nodes[node.id] = node
    return node
 end
@@ -67,7 +70,7 @@ function Job:test(name, f)
    if type(name) ~= "string" or type(f) ~= "function" then
       options.fail('job:test: write job:test("what it shows", function(t) ... end)')
    end
-   self.tests[#self.tests + 1] = { name = name, run = f, line = options.where():gsub(": $", "") }
+   self.tests[#self.tests + 1] = { name = name, run = f, line = caller.line() }
 end
 
 local EVENTS = { batch_started = true, batch_completed = true, error = true, stopped = true }
@@ -83,7 +86,7 @@ function Job:on(event, f)
    elseif self.is_planned then
       options.fail("job:on: the job is running; add handlers before `return job`")
    end
-   local label = ("job:on(%q) at %s"):format(event, (options.where():gsub(": $", "")))
+   local label = ("job:on(%q) at %s"):format(event, caller.line())
    self.handlers[#self.handlers + 1] = { event = event, fn = f, label = label }
 end
 

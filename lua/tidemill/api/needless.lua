@@ -1,6 +1,6 @@
 --- Methods that Spark's scripts call to save work or to keep data. They do nothing here, and each
 --- call leaves a note that is printed when the job starts.
-local options = require "tidemill.api.options"
+local caller = require "tidemill.api.caller"
 
 local M = {}
 
@@ -20,7 +20,7 @@ function M.install(class, reasons, job_of)
       class[name] = function(self)
          local notes = job_of(self).notes
          notes[#notes + 1] = ("%s at %s does nothing: %s"):format(name,
-            options.where():gsub(": $", ""), reason)
+            caller.line(), reason)
          return self
       end
    end

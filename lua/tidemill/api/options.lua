@@ -1,22 +1,17 @@
 --- Checks tables of options: each name must be known, each value must have the right type and
 --- range. The error names the option, the value, what is allowed, and the script's line.
+local caller = require "tidemill.api.caller"
+local editions = require "tidemill.api.editions"
 local secrets = require "tidemill.api.secrets"
 local units = require "tidemill.api.units"
 local url = require "tidemill.api.url"
 
 local M = {}
 
---- The line of the script that called the API, for messages: "job.lua:7: ". It is that of the first
---- function whose chunk name begins with "@"; the library's own begin with "=tidemill.".
+--- The line of the script that called the API, for messages: "job.lua:7: ".
 function M.where()
-   for level = 2, 20 do
-      local info = debug.getinfo(level, "Sl")
-      if not info then return "" end
-      if info.what ~= "C" and info.source:sub(1, 1) == "@" and info.currentline > 0 then
-         return ("%s:%d: "):format(info.short_src, info.currentline)
-      end
-   end
-   return ""
+   local line = caller.line()
+   return line == "" and line or line .. ": "
 end
 
 --- Raise an error that is the script's fault. The message begins with the script's line.
@@ -228,8 +223,9 @@ function M.allow_object(object, choose) choosers[object] = choose end
 ---@param result table
 local function add_defaults(schema, result)
    for name, spec in pairs(schema) do
-      if result[name] == nil and spec.default ~= nil then
-         result[name] = M.check_value(spec, spec.default)
+      if result[name] == nil then
+         local default = editions.default_of(name, spec)
+         if default ~= nil then result[name] = M.check_value(spec, default) end
       end
    end
 end

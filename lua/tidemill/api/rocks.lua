@@ -1,7 +1,7 @@
 --- Finds modules that were written for tidemill and installed by LuaRocks, such as connectors. They
 --- run in the script's sandbox and are stored with it, so they need no `allow`.
 ---
---- Such a module is known by its `require "tidemill"`. What it requires is found in the same way.
+--- Such a module is known by its `require` of an edition. What it requires is found in the same way.
 local beside = require "tidemill.api.beside"
 
 local M = {}
@@ -37,6 +37,7 @@ function M.find(spec, name, is_for_rock)
       local text = spec.read_file(path)
       if text then
          local is_ours = text:find("require%s*%(?%s*[\"']tidemill[\"']")
+            or text:find("require%s*%(?%s*[\"']tidemill%.v2[\"']")
          -- Another library may need more than the sandbox has, if the job allows that.
          is_ours = is_ours and (not spec.allowed.require or text:find("%.connector%s*[({]")
             or text:find("%.format%s*%(?%s*{"))

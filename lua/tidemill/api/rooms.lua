@@ -15,6 +15,7 @@
 ---     formats   the formats that it reads, and in `table_formats` writes: api/format_kinds.lua
 ---     classes   objects that scripts get, by name: { summary =, page =, fields =, call = its
 ---               type as a function }. Several rooms may add fields to one class
+---     differences  what v2 does differently, by a name that is unique among all rooms: see below
 ---     methods   by the name of a class, and then by method name: { Stream = { to_x = {...} } }.
 ---               Functions are those of "mill", or of a table such as "mill.json" or "utf8"
 ---
@@ -48,6 +49,13 @@
 ---     fields      of a table of options: these, or the name of a group
 ---     objects     a choice also takes objects that serve this purpose: options.allow_object
 ---     fixed       a reload may not change it, or the change drops state or input: what happens
+---     v2          { default = its default in v2, keep = the value that means the old default }
+---
+--- Any other difference between the editions (api/editions.lua) has these texts, in Markdown:
+---
+---     of          what the script has: "`key_by` on pairs"
+---     v1, v2      what each edition does with it, as a sentence that begins in lower case
+---     write       what to write in v2, as a sentence
 local M = {}
 
 --- What a method may declare in `can`. engine/base/kinds.h has those that C asks for.
@@ -72,7 +80,7 @@ M.CAPABILITIES = {
 
 ---@type tidemill.Room[]
 M.ALL = {}
-local methods, groups, formats, stage_rooms = {}, {}, {}, {}
+local methods, groups, formats, stage_rooms, differences = {}, {}, {}, {}, {}
 
 ---@param room tidemill.Room
 local function add(room)
@@ -92,6 +100,10 @@ local function add(room)
       assert(not formats[name], "two rooms declare the format " .. name)
       formats[name] = can
    end
+   for name, difference in pairs(room.differences or {}) do
+      assert(not differences[name], "two rooms declare the difference " .. name)
+      differences[name] = difference
+   end
    for name in pairs(room.stages or {}) do stage_rooms[name] = room end
 end
 
@@ -102,8 +114,8 @@ for _, module in ipairs(require "tidemill.declarations") do
    add(room)
 end
 
---- Declarations by class and name, groups by name, and the formats of sources by name.
-M.METHODS, M.GROUPS, M.FORMATS = methods, groups, formats
+--- Methods by class and name; groups, the formats of sources and differences by name.
+M.METHODS, M.GROUPS, M.FORMATS, M.DIFFERENCES = methods, groups, formats, differences
 
 local choices = groups.format.options.format
 for i = #choices, 1, -1 do choices[i] = nil end -- specs load this module again

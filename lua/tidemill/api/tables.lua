@@ -2,6 +2,7 @@
 --- until the call ends. C has the rows, once for all workers (script/side_tables.h). The script's
 --- object is only the table's number.
 local abi = require "tidemill.abi"
+local caller = require "tidemill.api.caller"
 local encodings = require "tidemill.api.encodings"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
@@ -332,7 +333,7 @@ function M.make(tables, place, given, is_test)
       options.fail("mill.table: a job has at most %d tables", TABLES_MAX)
    end
    local t = (query.is_meant(place, given) and of_query or of_file)(place, given, is_test)
-   t.label = ("mill.table at %s"):format((options.where():gsub(": $", "")))
+   t.label = ("mill.table at %s"):format(caller.line())
    tables[#tables + 1] = t
    local made = handle_type(#tables - 1)
    planned[made] = t

@@ -4,6 +4,8 @@ local abi = require "tidemill.abi"
 local api = require "tidemill"
 local attachments = require "tidemill.api.attachments"
 local beside = require "tidemill.api.beside"
+local bytecode = require "tidemill.compile.bytecode"
+local editions = require "tidemill.api.editions"
 local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
@@ -94,6 +96,20 @@ local function check_bytecode(spec)
    end
 end
 
+--- The latest edition that a script requires. It is read from the code, because it also applies to
+--- the modules that are required before it.
+---@param chunk function
+---@return integer? number
+local function edition_of(chunk)
+   local number, before = nil, {}
+   for _, ins in ipairs(bytecode.instructions(chunk)) do
+      local own = before.op == "GGET" and before.constant == "require" and ins.op == "KSTR"
+         and editions.NUMBERS[ins.constant]
+      number, before = own and math.max(own, number or own) or number, ins
+   end
+   return number
+end
+
 --- Run the script with the same time, random numbers and order of pairs in every state.
 local function run_alike(spec, chunk)
    local control = spec.control
@@ -159,14 +175,15 @@ function M.load(spec)
          spec.allowed[name] = true
       end
    end
+   local chunk, err = load(spec.text, "@" .. spec.path, "t")
+   if not chunk then error(err, 0) end
+   editions.use(editions.new(edition_of(chunk)))
    local mill = api.make(spec)
    local env = environment.make(spec, mill)
    environment.set_string_methods(env)
    if steps.is_question(spec.steps) then env.print = function() end end
    spec.env = env
-   local chunk, err = load(spec.text, "@" .. spec.path, "t", env)
-   if not chunk then error(err, 0) end
-   local ok, job = run_alike(spec, chunk)
+   local ok, job = run_alike(spec, setfenv(chunk, env))
    if not ok then error(explain_failure(spec, job), 0) end
    literals.check(spec.text, spec.path)
    for _, module in pairs(attachments.lua_modules(spec)) do
@@ -255,7 +272,9 @@ end
 
 --- Load a script only for a function: migrate_back of the operator with a number.
 function M.migrate_back(spec, id)
+   local running = editions.current()
    local made = M.plan(spec)
+   editions.use(running)
    if #made.tables > 0 then
       error(("%s: the previous script cannot migrate the state back, because it has a mill.table. "
          .. "Copy its migrate_back into this script"):format(spec.path), 0)

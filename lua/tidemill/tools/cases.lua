@@ -13,6 +13,7 @@
 --- `return job`. Then sections:
 ---
 ---     -- options batch = "5s", on_error = "skip"   options of mill.job (one line)
+---     -- edition 2        the script requires "tidemill.v2"; above the first case: in all cases
 ---     -- state 1          what the first operator with states begins with, in that version of
 ---                         their form: {key, value} in each line
 ---     -- batch            lines of text; with `values`: one Lua value in each line
@@ -37,9 +38,10 @@
 ---     -- warns            a part of each warning since the last `-- warns`; no lines: no warning
 ---     -- says             parts of messages since the last restart, reload or run
 ---
---- `restart`, `reload` and `run` take options such as --drop-state NAME, and `-- options` may
---- follow them. In a case that has one of them, `-- error` is about the section before it, and the
---- case goes on. `-- no restarts: REASON` exempts a case from the restarts of --restarts.
+--- `restart`, `reload` and `run` take options such as --drop-state NAME, and `-- options` and
+--- `-- edition` may follow them. In a case that has one of them, `-- error` is about the section
+--- before it, and the case goes on.
+--- `-- no restarts: REASON` exempts a case from the restarts of --restarts.
 --- docs/reference/testing.md has the exact rules.
 ---
 --- For many records or rows, write expressions. Each line after `-- batch for i = 1, 9000` gives
@@ -47,6 +49,7 @@
 --- JSON.
 ---
 --- Lines that begin with # are comments.
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local folder = require "tidemill.tools.cases.folder"
 local launch_module = require "tidemill.tools.launch"
@@ -76,22 +79,28 @@ local function check_blank(path, number, line)
       :format(path, number, word))
 end
 
+---@param head string? of a section
+---@return integer? number
+local function edition_in(head) return tonumber((head or ""):match("^edition ([12])$")) end
+
 --- Cut a file into cases.
 ---@return table? list of {path=, line=, name=, script=, sections=}
 ---@return string? err
 function M.parse(path, text)
-   local list, case, section, number = {}, nil, nil, 0
+   local list, case, section, number, edition = {}, nil, nil, 0, nil
    for line in (text .. "\n"):gmatch("([^\n]*)\n") do
       number = number + 1
       local name, head = line:match("^==%s*(.+)$"), line:match("^%-%- (.+)$")
       check_blank(path, number, line)
       if name then
-         case = { path = path, line = number, name = name, script = {}, sections = {} }
+         case = { path = path, line = number, name = name, script = {}, sections = {},
+            edition = edition }
          list[#list + 1] = case
          section = nil
       elseif line:match("^#") then -- luacheck: ignore 542
       elseif not case then
-         if line ~= "" then
+         edition = edition_in(head) or edition
+         if line ~= "" and not edition_in(head) then
             return nil, ("%s:%d: a case begins with == NAME"):format(path, number)
          end
       elseif head then
@@ -116,7 +125,7 @@ local function make_script(script)
    local body, options = script.script, script.options
    local statements = body:match("return%s+job%s*$") and body or body .. "\nreturn job"
    return table.concat({
-      'local mill = require "tidemill"',
+      ("local mill = require %q"):format(editions.MODULES[script.edition or 1]),
       ('local job = mill.job("case", {%s})'):format(options),
       body:match("%f[%w_]lines%f[^%w_]") and 'local lines = job:text_file_stream("lines")' or "",
       body:match("%f[%w_]events%f[^%w_]")
@@ -217,7 +226,7 @@ end
 --- "run", "restart" or "reload", with options of that command.
 local function start_step(case, section)
    local next_word = section.head:gmatch("%S+")
-   local step = { kind = next_word(), options = section.options,
+   local step = { kind = next_word(), options = section.options, edition = section.edition,
       script = section[1] and table.concat(section, "\n") }
    for word in next_word do
       local name = CHOICES[word] and next_word()
@@ -390,7 +399,7 @@ end
 local function outline_of(case)
    local has = first_words(case)
    check_order(case, has)
-   local first = { script = table.concat(case.script, "\n"), options = "" }
+   local first = { script = table.concat(case.script, "\n"), options = "", edition = case.edition }
    local outline = { has = has, first = first, steps = {}, warnings = {} }
    local latest = first
    for _, section in ipairs(case.sections) do
@@ -398,6 +407,8 @@ local function outline_of(case)
       if STARTS[head:match("^%S*")] then latest = section end
       if head:find("^options%s+.") then
          latest.options = head:match("^options%s+(.+)$")
+      elseif edition_in(head) then
+         latest.edition = edition_in(head)
       elseif head == "keep open" then
          outline.keep_open = true
       elseif head:find("^no restarts: %S") then

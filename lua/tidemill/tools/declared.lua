@@ -191,11 +191,12 @@ local function literal(value)
    return (value % 1 == 0 and "%.16g" or "%.15g"):format(value)
 end
 
---- What applies without an option, in Markdown; "" if there is nothing to say.
+--- What applies in v2 without an option, in Markdown; "" if there is nothing to say.
 ---@param spec table
 ---@return string
 function M.default_of(spec)
    if spec.required then return "required" end
+   spec = spec.v2 or spec
    if spec.otherwise or spec.default == nil then return spec.otherwise or "" end
    local is_flag = type(spec.default) == "boolean"
    return ("`%s`"):format(is_flag and tostring(spec.default) or literal(spec.default))

@@ -4,6 +4,7 @@ local engine = require "tidemill.engine"
 local abi = require "tidemill.abi"
 local attachments = require "tidemill.api.attachments"
 local beside = require "tidemill.api.beside"
+local editions = require "tidemill.api.editions"
 local long_literals = require "tidemill.api.long_literals"
 local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
@@ -171,11 +172,21 @@ local function set_folders(spec, made)
    end
 end
 
+--- Plan a script, and refuse it if its edition does. The prompt's input has an end, and its user
+--- sees each result, so nothing is refused there.
+---@param spec table
+---@return table plan
+function M.plan(spec)
+   local made = script.plan(spec)
+   if not rawget(made.job, "prompt") then editions.check(made.job.edition) end
+   return made
+end
+
 local function prepare(spec)
    for _, field in ipairs { "modules", "args", "overrides" } do spec[field] = spec[field] or {} end
    spec.read_file = M.read_file
    spec.call = spec.own_call or engine.call_loader
-   local made = script.plan(spec)
+   local made = M.plan(spec)
    if made.cluster then spec.allow = spec.allowed end -- what scripts of other instances may use
    spec.canonical = spec.read_from and engine.real_path(spec.read_from)
       or engine.real_path(spec.path)

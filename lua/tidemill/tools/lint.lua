@@ -2,6 +2,7 @@
 --- loaded, but its job does not run. docs/reference/lint.md has a paragraph for each code.
 local attachments = require "tidemill.api.attachments"
 local changes = require "tidemill.tools.lint.changes"
+local edition = require "tidemill.tools.lint.edition"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
@@ -9,7 +10,6 @@ local literals = require "tidemill.tools.lint.literals"
 local luacheck = require "tidemill.tools.lint.luacheck"
 local launch = require "tidemill.tools.launch"
 local operators = require "tidemill.tools.lint.operators"
-local plans = require "tidemill.compile.script"
 local views = require "tidemill.tools.lint.views"
 
 local M = {}
@@ -48,7 +48,7 @@ local function describe(spec, job)
    end
    function script.place_of(node)
       local path, line = node.line:match("^(.*):(%d+)$")
-      return { path = paths[path] or path, line = tonumber(line) }
+      return { path = paths[path] or path or spec.path, line = tonumber(line) or 1 }
    end
    return script
 end
@@ -68,7 +68,7 @@ local function split_lines(text)
    return lines
 end
 
-local function find(script, left_out)
+local function find(script, rules, left_out)
    local found, seen, lines = {}, {}, {}
    for path, text in pairs(script.texts) do lines[path] = split_lines(text) end
    local function report(code, place, text)
@@ -78,7 +78,7 @@ local function find(script, left_out)
       seen[one.key] = true
       found[#found + 1] = one
    end
-   for _, rule in ipairs(RULES) do
+   for _, rule in ipairs(rules) do
       if not left_out[rule] then rule(script, report) end
    end
    table.sort(found, function(a, b) return a.key < b.key end)
@@ -90,18 +90,22 @@ local function line_of(one)
 end
 
 --- @param spec table see command_script.make_spec
+--- @param is_moving boolean? find what v2 would change, in place of mistakes
 --- @return table list of {path=, line=, code=, text=}, in this order
-function M.check(spec)
+function M.check(spec, is_moving)
    spec.modules, spec.read_file = spec.modules or {}, launch.read_file
    spec.call = engine.call_loader
-   return find(describe(spec, plans.plan(spec).job), {})
+   local script = describe(spec, launch.plan(spec).job)
+   return find(script, is_moving and { edition.differences } or RULES, {})
 end
 
 --- Return the findings for a script that launch.lua has prepared, except those that it warns of.
 --- @return table list of lines
 function M.lines(spec, plan)
    local lines = {}
-   for i, one in ipairs(find(describe(spec, plan.job), WARNED)) do lines[i] = line_of(one) end
+   for i, one in ipairs(find(describe(spec, plan.job), RULES, WARNED)) do
+      lines[i] = line_of(one)
+   end
    return lines
 end
 
@@ -115,7 +119,7 @@ end
 local function check_script(options)
    local spec, err = require("tidemill.tools.command_script").make_spec(options)
    local ok, found = false, err
-   if spec then ok, found = pcall(M.check, spec) end
+   if spec then ok, found = pcall(M.check, spec, options.edition ~= nil) end
    if not ok then
       engine.log("error", tostring(found))
       return 2

@@ -311,8 +311,9 @@ function M.make(has_failpoints)
       "Show a job's graph, its generated code, and what LuaJIT compiled.")
    add_script_options(explain)
 
-   add_script_options(parser:command("lint",
-      "Find likely mistakes in scripts, without running them."), "+")
+   local lint = parser:command("lint", "Find likely mistakes in scripts, without running them.")
+   add_script_options(lint, "+")
+   lint:option("--edition", "List the lines that would differ in this edition."):choices { "2" }
 
    local repl = parser:command("repl", "Query data and try out streams at an interactive prompt.")
    add_script_options(repl, "?")

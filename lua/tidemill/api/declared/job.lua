@@ -16,6 +16,7 @@ local JOB_OPTIONS = {
       help = 'What to do with [late records](late-records.md): `"dead_letter"` keeps them in '
          .. '`late/`, and `"drop"` only counts them.' },
    nulls = { type = "choice", "drop", "keep", otherwise = "copies drop them, and warn once",
+      v2 = { default = "keep", keep = "drop" },
       help = "Whether copies of records keep or drop [fields that are null]"
          .. "(records.md#what-a-copy-keeps)." },
    max_error_ratio = { type = "number", default = 0.05, min = 0, max = 1,

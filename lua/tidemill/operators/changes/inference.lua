@@ -13,6 +13,7 @@
 ---
 ---     reads_changes  of a stage: it takes rows back
 ---     nulls_from     the session or filter before it whose nulls withdraw corrected results
+local caller = require "tidemill.api.caller"
 local inputs = require "tidemill.api.inputs"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
@@ -165,7 +166,7 @@ end
 function M.inherit(node)
    if node.changes then
       node.changes.from = ("%s at %s"):format(node.part_of or node.kind,
-         (options.where():gsub(": $", "")))
+         caller.line())
       return
    end
    local operator, changes = operators.of(node), M.unite(inputs_of(node))

@@ -23,6 +23,7 @@ local WORKERS_MAX = 3 -- with --restarts; each worker loads the script
 ---@field lines string[]? of error, warns and says
 ---@field script string? of run, restart and reload: another script
 ---@field options string? of these: other options of mill.job
+---@field edition integer? of these
 ---@field choices string[][]? of these: a list of {option, name}
 ---@field keep_open boolean? of run
 ---@field name string? of file and append
@@ -31,6 +32,7 @@ local WORKERS_MAX = 3 -- with --restarts; each worker loads the script
 ---@class tidemill.CaseScript
 ---@field script string
 ---@field options string
+---@field edition integer?
 
 ---@class tidemill.RehearsalSetup
 ---@field root string see cases/folder.lua
@@ -120,7 +122,8 @@ end
 ---@param step tidemill.CaseStep
 ---@return tidemill.CaseScript
 local function script_of(r, step)
-   return { script = step.script or r.current.script, options = step.options or r.current.options }
+   return { script = step.script or r.current.script, options = step.options or r.current.options,
+      edition = step.edition or r.current.edition }
 end
 
 --- Opening RocksDB costs more than the rest of a case, so a job that starts only once does without

@@ -9,6 +9,7 @@
 ---     {letters = "dead" or "late", list, ...}      records that were left out
 ---
 --- The last three have the `line` of the script, and may have a `tolerance`.
+local caller = require "tidemill.api.caller"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local migration = require "tidemill.api.migration"
@@ -24,7 +25,7 @@ local M = {}
 
 local Test = {}
 
-local function here() return (options.where():gsub(": $", "")) end
+local here = caller.line
 
 local function new_batch(plan)
    local batch = {}

@@ -1,0 +1,29 @@
+-- Goal: `lint --edition 2` lists the lines that would differ, and no others. Method: small scripts.
+local half = require "half"
+require "fake_engine"
+local lint = require "tidemill.tools.lint"
+
+local function found_in(module, options, body)
+   local text = ("local job = require(%q).job('j', { %s })\n"):format(module, options)
+      .. "local pairs = job:queue_stream({}):key_by('k')\n" .. body .. "\nreturn job"
+   local spec, list = { path = "job.lua", text = text, args = {}, overrides = {} }, {}
+   for i, one in ipairs(half.with_own_strings(lint.check, spec, true)) do
+      list[i] = ("%d %s %s"):format(one.line, one.code, one.text)
+   end
+   return table.concat(list, "\n")
+end
+
+local SETTLED = 'nulls = "drop", on_change = "keep"'
+
+it("a default that differs is listed with the value that keeps it", function()
+   assert.matches('^1 V201 [^\n]* write nulls = "drop"$',
+      found_in("tidemill", 'on_change = "keep"', "pairs:print()"))
+end)
+
+it("a script that means the same in both editions has no finding", function()
+   assert.equal("", found_in("tidemill", SETTLED, "pairs:running():count():print()"))
+end)
+
+it("a script of v2 has nothing to move", function()
+   assert.equal("", found_in("tidemill.v2", "", "pairs:key_by('a'):print()"))
+end)
