@@ -22,7 +22,8 @@ local function unit_of(path) return (path:gsub("^lua/tidemill/", ""):gsub("%.lua
 local function each_require(tree, fn)
    for path, text in tree:each(is_module) do
       for module in text:gmatch('require%s*%(?%s*"(tidemill[%w_.]*)"') do
-         local required = module == "tidemill" and "init" or module:gsub("^tidemill%.", "")
+         local is_edition = module == "tidemill" or module == "tidemill.v2"
+         local required = is_edition and "init" or module:gsub("^tidemill%.", "")
          fn(path, unit_of(path), (required:gsub("%.", "/")), module)
       end
    end

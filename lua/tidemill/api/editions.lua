@@ -57,7 +57,7 @@ function M.on_require(edition, module)
    edition.number = edition.number or M.NUMBERS[module]
    if edition.number == M.NUMBERS[module] then return end
    error(('%s: both "tidemill" and "tidemill.v2" are required; choose one in the first line of '
-      .. 'the script: local mill = require "tidemill.v2"'):format(caller.line()), 0)
+      .. 'the script: local mill = require %q'):format(caller.line(), M.MODULES[2]), 0)
 end
 
 ---@param name string

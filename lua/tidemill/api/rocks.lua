@@ -1,8 +1,9 @@
 --- Finds modules that were written for tidemill and installed by LuaRocks, such as connectors. They
 --- run in the script's sandbox and are stored with it, so they need no `allow`.
 ---
---- Such a module is known by its `require` of an edition. What it requires is found in the same way.
+--- Such a module is known by requiring an edition. What it requires is found in the same way.
 local beside = require "tidemill.api.beside"
+local editions = require "tidemill.api.editions"
 
 local M = {}
 
@@ -25,6 +26,15 @@ local function templates(script)
    return list
 end
 
+---@param text string
+---@return boolean
+local function requires_edition(text)
+   for name in text:gmatch("require%s*%(?%s*[\"']([%w.]+)[\"']") do
+      if editions.NUMBERS[name] then return true end
+   end
+   return false
+end
+
 --- Find a module, and add it to those of the script.
 ---@param spec table see compile/script.lua
 ---@param name string
@@ -36,8 +46,7 @@ function M.find(spec, name, is_for_rock)
       local path = template:gsub("%?", (name:gsub("%.", "/")))
       local text = spec.read_file(path)
       if text then
-         local is_ours = text:find("require%s*%(?%s*[\"']tidemill[\"']")
-            or text:find("require%s*%(?%s*[\"']tidemill%.v2[\"']")
+         local is_ours = requires_edition(text)
          -- Another library may need more than the sandbox has, if the job allows that.
          is_ours = is_ours and (not spec.allowed.require or text:find("%.connector%s*[({]")
             or text:find("%.format%s*%(?%s*{"))

@@ -82,6 +82,16 @@ M.CAPABILITIES = {
 M.ALL = {}
 local methods, groups, formats, stage_rooms, differences = {}, {}, {}, {}, {}
 
+---@param all table<string, table>
+---@param own table<string, table>?
+---@param what string
+local function add_unique(all, own, what)
+   for name, declared in pairs(own or {}) do
+      assert(not all[name], ("two rooms declare the %s %s"):format(what, name))
+      all[name] = declared
+   end
+end
+
 ---@param room tidemill.Room
 local function add(room)
    M.ALL[#M.ALL + 1] = room
@@ -96,14 +106,8 @@ local function add(room)
       assert(not groups[name], "two rooms declare the group " .. name)
       groups[name], group.room = group, room
    end
-   for name, can in pairs(room.formats or {}) do
-      assert(not formats[name], "two rooms declare the format " .. name)
-      formats[name] = can
-   end
-   for name, difference in pairs(room.differences or {}) do
-      assert(not differences[name], "two rooms declare the difference " .. name)
-      differences[name] = difference
-   end
+   add_unique(formats, room.formats, "format")
+   add_unique(differences, room.differences, "difference")
    for name in pairs(room.stages or {}) do stage_rooms[name] = room end
 end
 

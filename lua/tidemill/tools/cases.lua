@@ -99,8 +99,9 @@ function M.parse(path, text)
          section = nil
       elseif line:match("^#") then -- luacheck: ignore 542
       elseif not case then
-         edition = edition_in(head) or edition
-         if line ~= "" and not edition_in(head) then
+         if edition_in(head) then
+            edition = edition_in(head)
+         elseif line ~= "" then
             return nil, ("%s:%d: a case begins with == NAME"):format(path, number)
          end
       elseif head then

@@ -3,7 +3,6 @@
 local abi = require "tidemill.abi"
 local backlog = require "tidemill.api.outputs.backlog"
 local caller = require "tidemill.api.row_function"
-local caller = require "tidemill.api.caller"
 local encoders = require "tidemill.api.outputs.encoders"
 local feedback = require "tidemill.connectors.mqtt.feedback"
 local mqtt = require "tidemill.connectors.mqtt.connection"
@@ -135,7 +134,7 @@ return function(given)
          mqtt.check_unique("to_mqtt", checked.client_id, nodes)
          for _, source in ipairs(nodes) do
             if source.kind == "mqtt" then
-               feedback.check(source.settings, output, node.job, caller.line())
+               feedback.check(source.settings, output, node.job, (options.where():gsub(": $", "")))
             end
          end
          if node.keyed and not settings.is_json and type(checked.topic) == "string" then
