@@ -225,9 +225,9 @@ struct graph_ledger {
     bool has_windows;   /**< the producer's rows have windows, which are a part of their ids */
     bool wants_repeats; /**< the reader gets CHANGE_REPEATED */
     bool wants_settled; /**< ...CHANGE_SETTLED */
-    /** The row of a key that running() forgets is settled, not withdrawn. And a row stands if a
-     * function fails for its next version. */
+    /** The row of a key that running() forgets is settled, not withdrawn. */
     bool keeps_forgotten;
+    bool keeps_failed; /**< a row stands if a function fails for its next version */
 };
 
 #define GRAPH_NO_LEDGER UINT32_MAX

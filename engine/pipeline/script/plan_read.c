@@ -464,6 +464,7 @@ static void read_ledger(lua_State *L, struct arena *arena, void *element)
     l->wants_repeats = values_flag(L, -1, "wants_repeats");
     l->wants_settled = values_flag(L, -1, "wants_settled");
     l->keeps_forgotten = values_flag(L, -1, "keeps_forgotten");
+    l->keeps_failed = values_flag(L, -1, "keeps_failed");
 }
 
 static void read_segment(lua_State *L, struct arena *arena, void *element)

@@ -13,6 +13,8 @@
 ---                 return. Without it the method takes one function, which becomes the field fn
 ---     write       function(w, node, operator): writes the operator's code into the loop of its
 ---                 segment (compile/writer.lua), and leaves the new record in w
+---     lineage     function(t, node, row): the parts of a row that it changes, unless
+---                 compile/lineage.lua knows the operator
 ---
 --- Operators that need a whole batch are stages.
 local inputs = require "tidemill.api.inputs"

@@ -93,6 +93,26 @@ function M.add(stream, kind, name, method, ...)
    })
 end
 
+--- Build one step of the script from several operators. Messages call them all by its name, and
+--- `named` applies to its last stage.
+---@param name string of the method
+---@param job table
+---@param build fun(): table returns the stream of the last operator
+---@return table stream
+function M.compose(name, job, build)
+   local is_old, last_stage = {}, nil
+   for _, node in ipairs(job.nodes) do is_old[node] = true end -- a stage may be put among them
+   local stream = build()
+   for _, node in ipairs(job.nodes) do
+      if not is_old[node] and not node.derived_name then
+         node.title, node.is_optional = name, node ~= stream.node
+         last_stage = node.stage and node or last_stage
+      end
+   end
+   stream.node.gives_for = last_stage
+   return stream
+end
+
 --- Give streams the methods of a room's stages.
 ---@param methods table gets them by name
 ---@param room tidemill.Room

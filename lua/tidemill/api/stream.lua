@@ -17,8 +17,8 @@ local M = {}
 local Stream = {}
 Stream.__index = Stream
 
---- Rooms that see each new node. Each has install(Stream, add), and inherit(node), which passes on
---- to a new node what the room must know of the streams before it.
+--- Rooms that see each new node. Each has install(Stream, add), and inherit(node, stream), which
+--- passes on to a new node what the room must know of the streams before it.
 local EXTENSIONS = rooms.code "streams"
 
 --- The stream of a node that was just added.
@@ -34,7 +34,7 @@ local function add(self, node)
       node.input = (prompt and prompt.input_for(node, self) or self).node
    end
    timing.inherit(node, operators.of(node))
-   for _, room in ipairs(EXTENSIONS) do room.inherit(node) end
+   for _, room in ipairs(EXTENSIONS) do room.inherit(node, self) end
    return M.new(self.job:add(node))
 end
 
@@ -75,7 +75,7 @@ function Stream:named(name, given)
       options.fail("named: %s is not allowed; a name must be %s", options.show(name),
          options.NAME_RULE)
    end
-   local own = self.node.stands_for or self.node.decodes or self.node
+   local own = self.node.gives_for or self.node.stands_for or self.node.decodes or self.node
    for _, node in ipairs(self.job.nodes) do
       if node.name == name and node ~= own then
          options.fail("named: %q is already the name of the %s at %s", name, node.kind, node.line)

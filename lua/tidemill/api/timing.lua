@@ -62,4 +62,28 @@ function M.window_of(node)
    return found
 end
 
+--- How far a node's watermark is behind that of its event_time. Outer joins delay it for what
+--- follows them. Sessions wait 1 ms: a record at the watermark is on time, and touches a session
+--- that ends there.
+---@param node table
+---@return number ms
+function M.behind_of(node)
+   local most, before = 0, node.inputs or { node.input }
+   for _, input in ipairs((node.event or node.carries_time) and before or {}) do
+      most = math.max(most, (input.holds or 0) + M.behind_of(input))
+   end
+   return most + (node.merges_windows and 1 or 0)
+end
+
+--- Whether the same window closes in the same batch for two nodes.
+---@param a table
+---@param b table
+---@return boolean
+function M.close_together(a, b)
+   local events = inputs.unite_events { a, b }
+   return events ~= nil and #events == #a.event and #events == #b.event
+      and M.behind_of(a) + (a.holds or 0) == M.behind_of(b) + (b.holds or 0)
+      and not rawget(a.job, "cluster")
+end
+
 return M

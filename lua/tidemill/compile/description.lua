@@ -12,6 +12,7 @@ local operators = require "tidemill.api.operators"
 local presence = require "tidemill.compile.presence"
 local stages = require "tidemill.api.stages"
 local tables = require "tidemill.api.tables"
+local timing = require "tidemill.api.timing"
 local tombstones = require "tidemill.compile.tombstones"
 
 local M = {}
@@ -64,17 +65,6 @@ local function events_of(plan, node)
    return list
 end
 
---- How far a node's watermark is behind that of its event_time. Outer joins delay it for what
---- follows them. Sessions wait 1 ms: a record at the watermark is on time, and touches a session
---- that ends there.
-local function behind_of(node)
-   local most = 0
-   for _, input in ipairs((node.event or node.carries_time) and graph.inputs_of(node) or {}) do
-      most = math.max(most, (input.holds or 0) + behind_of(input))
-   end
-   return most + (node.merges_windows and 1 or 0)
-end
-
 --- Whether time only frees a stage's state. Then the clock has no reason to move it.
 local function only_frees(node)
    local updates = node.window and node.window.emit == "update"
@@ -114,7 +104,7 @@ end
 local function describe_times(described, plan, node)
    described.every, described.input_every = every_of(node), every_of(graph.inputs_of(node)[1])
    described.correct_for = (node.window or node).correct_for or 0
-   described.events, described.behind = events_of(plan, node), behind_of(node)
+   described.events, described.behind = events_of(plan, node), timing.behind_of(node)
    described.behind = described.behind + (not node.is_by_time and node.takes_late or 0)
    described.ends_with_input = node.ends_with_input or false
    described.ignores_clock = only_frees(node)

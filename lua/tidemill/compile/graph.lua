@@ -84,7 +84,7 @@ function M.place_of(node)
       inputs[i] = M.place_of(input) .. (input.place_after or "")
    end
    local before = #inputs > 1 and "(" .. table.concat(inputs, "+") .. ")" or inputs[1] or ""
-   node.place = (before .. ">" .. node.kind):sub(-PLACE_MAX)
+   node.place = (before .. ">" .. (node.replaces or node.kind)):sub(-PLACE_MAX)
    return node.place
 end
 

@@ -205,7 +205,7 @@ function M.describe(plan)
          is_last = ledger.is_last, hash = hash_of(ledger),
          has_windows = plan.stages[ledger.producer].node.windowed,
          wants_repeats = reader.wants_repeats, wants_settled = reader.wants_settled,
-         keeps_forgotten = reader.keeps_forgotten,
+         keeps_forgotten = reader.keeps_forgotten, keeps_failed = reader.keeps_failed,
       }
    end
    return list

@@ -284,10 +284,11 @@ local function trace_node(t, node, inputs)
    if node.source then return { row_of_source(node) } end
    if node.stage then return trace_stage(t, node, inputs) end
    local rows, operator = {}, operators.of(node)
+   local trace = operator.lineage or single[node.kind]
    local changes_value = operator.role == "flat" and not node.stands_for
    for _, input in ipairs(inputs) do
       for _, row in ipairs(input) do
-         rows[#rows + 1] = with(row, single[node.kind] and single[node.kind](t, node, row)
+         rows[#rows + 1] = with(row, trace and trace(t, node, row)
             or changes_value and { value = t.result(node.kind, row.value),
                origin = t.result(node.kind, row.origin) } or {})
       end

@@ -53,7 +53,7 @@ end
 function M.last_node(job, step)
    local last = step
    for _, node in ipairs(job.nodes) do
-      if node.stands_for == step then last = node end
+      if (node.gives_for or node.stands_for) == step then last = node end
    end
    return last
 end

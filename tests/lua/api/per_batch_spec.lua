@@ -25,33 +25,25 @@ local function is_per_batch(chain)
    return #stages > 0
 end
 
---- "always", "by default" (without the options of its example), or nil.
-local function when_per_batch(method)
-   if is_per_batch(method.example) then return "always" end
-   local is_valid, result = pcall(is_per_batch, (method.example:gsub(", %b{}%)$", ")")))
-   return is_valid and result and "by default" or nil
-end
-
 local operators, per_batch = {}, {}
 for _, method in ipairs(declared.methods()) do
    if method.result == "tidemill.Stream" and method.is ~= "source" and method.is ~= "output"
       and not (method.can or {}).needs_server then
-      operators[#operators + 1], per_batch[method] = method, when_per_batch(method)
+      operators[#operators + 1], per_batch[method] = method, is_per_batch(method.example) or nil
    end
 end
 
 local function one_line(text) return (text:gsub("%s+", " ")) end
 
 it("the plan tells the count of a batch from the count of a window", function()
-   assert.equal("always", per_batch[rooms.METHODS.Stream.count])
+   assert.is_true(per_batch[rooms.METHODS.Stream.count])
    assert.is_nil(per_batch[rooms.METHODS.Windows.count])
    assert.is_nil(per_batch[rooms.METHODS.Stream.map])
 end)
 
 it("exactly the per-batch operators begin their summary with 'Per batch'", function()
    for _, method in ipairs(operators) do
-      local said = method.summary:find("^Per batch: ") and "always"
-         or method.summary:find("^Per batch, unless ") and "by default"
+      local said = method.summary:find("^Per batch: ") and true
       assert.equal(per_batch[method], said, declared.full_name(method))
    end
 end)

@@ -284,7 +284,7 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     struct stage_chunk *c = all->c;
     buffer_clear(&all->bytes);
     /* What a replaced version gave must go, even if a function fails for the new one. */
-    bool may_stand = (id->flags & MILL_ROW_AGAIN) != 0 || l->plan->keeps_forgotten;
+    bool may_stand = (id->flags & MILL_ROW_AGAIN) != 0 || l->plan->keeps_failed;
     if ((id->flags & MILL_ROW_GONE) == 0 &&
         (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) ||
          (!collect(all, l, id->group) && may_stand))) {

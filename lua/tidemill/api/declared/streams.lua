@@ -14,6 +14,14 @@ return {
       source = { "queue", "received" }, output = { "for_each_batch" }, receiver = {}, asker = {},
       question = {},
    },
+   differences = {
+      key_by_on_pairs = {
+         of = "`key_by` on pairs",
+         v1 = "the value becomes the list `{key, value}`, and the window is dropped.",
+         v2 = "the pair keeps its value and its window, as with `map_keys`.",
+         write = "Read `v` in place of `v[2]`, or make the list with `map_to_pair`.",
+      },
+   },
    classes = {
       Stream = {
          summary = "Records, pairs of a key and a value, or results of windows. An operator "
@@ -159,8 +167,7 @@ end)]],
          },
          key_by = {
             summary = "Turns each record into the pair (key, record), with the key that `f` "
-               .. "returns. If the input is already a pair, the new value is the list `{key, "
-               .. "value}`.",
+               .. "returns. A pair gets that key, and keeps its value and its window.",
             parameters = {
                { "f", "string|string[]|" .. OF_ELEMENT,
                   "returns the key" .. OR_FIELD .. ", or a list of names" },

@@ -1,4 +1,5 @@
 --- map, map_to_pair, key_by, map_keys and map_values: a function turns each record into one other.
+local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
 local results = require "tidemill.api.results"
 
@@ -78,12 +79,17 @@ M.map_to_pair = {
    end,
 }
 
---- The record becomes the value of the key that the function returns.
+--- The record becomes the value of the key that the function returns. On pairs, v2 has map_keys
+--- under this name.
 M.key_by = {
    gives = "pairs",
    method = function(stream, f)
       local how = { of_pairs = stream.node.keyed, is_key = true }
-      return { fn = field_names.check("key_by", f, how) }
+      local fn = field_names.check("key_by", f, how)
+      if not (how.of_pairs and editions.follows("key_by_on_pairs")) then return { fn = fn } end
+      local moved = stream:map_keys(fn)
+      moved.node.title = "key_by"
+      return nil, moved
    end,
    write = function(w, node)
       local value = w.value

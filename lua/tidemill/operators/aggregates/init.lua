@@ -5,10 +5,16 @@ local FOLD = { "f", "tidemill.Native|" .. TWO_VALUES,
    "An associative and commutative function, or a built-in one such as `mill.sum`." }
 
 local stream = {
+   per_batch = {
+      summary = "Says that the next steps are meant to see one batch at a time. `count`, `reduce`, "
+         .. "`top`, `cogroup` and plain joins need it, unless they follow a per-batch aggregate or "
+         .. "a window over batches. Of changing rows, it keeps each new version.",
+      parameters = {}, result = STREAM, example = "lines:per_batch()", page = PAGE,
+   },
    count = {
       summary = "Per batch: emits the number of elements, or 0 for an empty batch. Across batches, "
          .. "use `running():count()` or `tumbling(size):count()` after `key_by`.",
-      parameters = {}, result = STREAM, example = "lines:count()", page = PAGE,
+      parameters = {}, result = STREAM, example = "lines:per_batch():count()", page = PAGE,
       can = { in_cluster_instead = 'ALL:tumbling("10s"):count()' },
    },
    reduce = {
@@ -16,7 +22,7 @@ local stream = {
          .. "`running():reduce(f)` or `tumbling(size):reduce(f)` after `key_by`. An empty batch "
          .. "emits nothing.",
       parameters = { FOLD }, result = STREAM,
-      example = "amounts:values():reduce(mill.max)", page = PAGE,
+      example = "amounts:values():per_batch():reduce(mill.max)", page = PAGE,
       can = { in_cluster_instead = 'ALL:tumbling("10s"):reduce(f)' },
    },
    count_by_value = {
@@ -78,7 +84,7 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
       summary = "Per batch: emits each key with its values from two streams, as `{left = {...}, "
          .. "right = {...}}`. Across batches, use `union(other):tumbling(size):list()`.",
       parameters = { { "other", STREAM, "The right stream of pairs." } }, result = STREAM,
-      example = "amounts:cogroup(others)", page = PAGE,
+      example = "amounts:per_batch():cogroup(others)", page = PAGE,
       can = { in_cluster_instead = ':tumbling("10s"):list()' },
    },
    top = {
@@ -91,7 +97,7 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
             .. "tidemill.Window): tidemill.Value",
             "The name of a field, or a function that returns the number to rank by." },
       },
-      result = STREAM, example = 'events:top(3, "amount")', page = PAGE,
+      result = STREAM, example = 'events:per_batch():top(3, "amount")', page = PAGE,
       can = { in_cluster_instead = 'ALL:tumbling("10s"):top(n, f)' },
    },
 }
@@ -100,5 +106,26 @@ return {
    summary = "Per batch: counts, reduces, groups and ranks records. Across batches, use "
       .. "`running()` or a window.",
    stages = { lists = "lists", tables = "tables", top = "top" },
+   code = { streams = "per_batch", stream_methods = "lists" },
+   differences = {
+      per_batch = {
+         of = "`count`, `reduce`, `top`, `cogroup`, or a join of events without options",
+         v1 = "it sees one batch at a time.",
+         v2 = "it is refused, except after `per_batch()`, a per-batch aggregate or a window over "
+            .. "batches.",
+         write = "Use `running()`, a window, `latest()` or `within`; or put `per_batch()` first.",
+      },
+      different_windows = {
+         of = "a join or `cogroup` of different windows",
+         v1 = "their rows do not match.", v2 = "it is refused.",
+         write = "Give both streams the same windows.",
+      },
+      windows_wait = {
+         of = "a join or `cogroup` of windows that may close in different batches",
+         v1 = "those results do not match.",
+         v2 = "each window waits until it has closed on both sides.",
+         write = "No change is needed.",
+      },
+   },
    methods = { Stream = stream },
 }

@@ -1,8 +1,13 @@
 --- group_by_key and cogroup: all values of each key in a batch, as lists. The joins of a batch are
 --- made of cogroup (operators/joins/batch_joins.lua).
+local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
+local per_batch = require "tidemill.operators.aggregates.per_batch"
+local stages = require "tidemill.api.stages"
+local timing = require "tidemill.api.timing"
+local window_sides = require "tidemill.operators.aggregates.window_sides"
 
 local methods = {}
 
@@ -19,7 +24,7 @@ function methods.group_by_key(stream)
 end
 
 --- @param part_of string? the operator that needs the lists, for messages
-local function cogroup(stream, other, part_of)
+local function cogroup_node(stream, other, part_of)
    local name = part_of or "cogroup"
    local left, right = stream.node, inputs.node_of(name, stream, other)
    inputs.check_pairs(name, left)
@@ -37,11 +42,53 @@ local function cogroup(stream, other, part_of)
    }
 end
 
-function methods.cogroup(stream, other, given)
-   if given ~= nil then
-      options.fail("cogroup: has no options; join(stream, {within = ...}) joins in time")
+--- Whether the windows of two nodes are to wait for each other. Refuse those that cannot match.
+---@param name string
+---@param left table
+---@param right table
+---@param spans_batches boolean?
+---@return boolean
+local function must_wait(name, left, right, spans_batches)
+   if left.changes or right.changes then return false end
+   local are_known = timing.window_of(left) and timing.window_of(right)
+   local may_match = not are_known or timing.window_of { inputs = { left, right } }
+   if may_match and timing.close_together(left, right) then return false end
+   local obstacle = window_sides.find_obstacle(left, right)
+   if not obstacle then return spans_batches or editions.follows("windows_wait") end
+   if spans_batches then options.fail("%s: %s", name, obstacle) end
+   editions.refuse("different_windows", ("%s: %s"):format(name, obstacle))
+   return false
+end
+
+local COGROUP_WAY = 'For a period, write :union(other):tumbling("1m"):list()'
+local JOIN_WAY = "To join the last values of each key, put :latest() after both streams; to join "
+   .. 'by event time, add { within = "10m" }'
+
+--- The lists of two streams, for each key in a window or a batch.
+---@param stream table
+---@param other table
+---@param join tidemill.Join? that needs them
+---@return table stream
+local function cogroup(stream, other, join)
+   local name, spans_batches = join and join.name or "cogroup", join and join.spans_batches
+   local node = cogroup_node(stream, other, join and name)
+   if not spans_batches then node.batch_scope = per_batch.of_both(stream, other) end
+   if not node.windowed then
+      per_batch.check(name, stream, join and JOIN_WAY or COGROUP_WAY, other)
+   elseif not node.batch_scope and must_wait(name, stream.node, other.node, spans_batches) then
+      return window_sides.cogroup(name, stream, other)
    end
-   return cogroup(stream, other)
+   return stages.add(stream, "lists", "cogroup", function() return node end)
+end
+
+---@param own table<string, function> the room's methods
+local function install(own)
+   function own.cogroup(stream, other, given)
+      if given ~= nil then
+         options.fail("cogroup: has no options; join(stream, {within = ...}) joins in time")
+      end
+      return cogroup(stream, other)
+   end
 end
 
 local LIST = {
@@ -60,6 +107,7 @@ local TWO_LISTS = {
 
 return {
    methods = methods,
+   install = install,
    cogroup = cogroup,
 
    describe = function() return {} end,

@@ -8,11 +8,24 @@ local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
+local per_batch = require "tidemill.operators.aggregates.per_batch"
 local summary = require "tidemill.api.stages.summary"
 
 local methods = {}
 
-function methods.count()
+---@param stream table
+---@param call string
+---@return string
+local function total_way(stream, call)
+   if stream.node.windowed then
+      return ('For each window, write :key_by(|| -> "all"):by_window():%s'):format(call)
+   end
+   return ('For all input, write :key_by(|| -> "all"):running():%s'):format(call)
+      .. (stream.node.keyed and ", or :running():" .. call .. " for each key" or "")
+end
+
+function methods.count(stream)
+   per_batch.check("count", stream, total_way(stream, "count()"))
    return { combine = "count", global = true, emits_if_empty = true, combines_batch = true }
 end
 
@@ -21,6 +34,7 @@ function methods.reduce(stream, f)
       options.fail("reduce: works on records; take values() first, or use reduce_by_key")
    end
    local node = aggregates.node_of("reduce", f)
+   per_batch.check("reduce", stream, total_way(stream, "reduce(f)"))
    node.global, node.combines_batch = true, true
    return node
 end

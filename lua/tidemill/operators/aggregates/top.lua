@@ -3,6 +3,7 @@ local abi = require "tidemill.abi"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local options = require "tidemill.api.options"
+local per_batch = require "tidemill.operators.aggregates.per_batch"
 local results = require "tidemill.api.results"
 local values = require "tidemill.values.values"
 
@@ -24,6 +25,9 @@ local function make_list(linker, node)
    return { pointer = t, put = put }
 end
 
+local WINDOW_WAY = 'For the largest of each window, write :top_keys(%d), with a field if needed'
+local ALL_WAY = 'For all input, write :key_by(|| -> "all"):running():top(%d, "field")'
+
 local HEAD = { write = groups.read_value }
 
 return {
@@ -34,6 +38,7 @@ return {
             options.fail("top: needs a function or a field's name to rank by, as in "
                .. 'top(%d, "price"); only the top of windows takes options', n)
          end
+         per_batch.check("top", stream, (stream.node.windowed and WINDOW_WAY or ALL_WAY):format(n))
          return {
             n = n,
             fn = field_names.check("top", f, { of_pairs = stream.node.keyed }),

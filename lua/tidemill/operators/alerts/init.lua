@@ -4,6 +4,13 @@ local CONDITION = "string|fun(value: tidemill.Value, key: tidemill.Value, window
 return {
    summary = "Reports keys whose values stay bad, or that stop sending.",
    needs = { "operators/changes", "operators/state" },
+   differences = {
+      running_alerts = {
+         of = "`alert` after `running()` of records with event time",
+         v1 = "it goes by the clock.", v2 = "it goes by event time.",
+         write = "To go by the clock, leave `event_time` out.",
+      },
+   },
    stages = { alerts = "stage" },
    kinds = { question = { "alerts" }, metrics = { "alerts" } },
    code = { inspecting = "firing" },

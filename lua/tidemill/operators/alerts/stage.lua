@@ -3,6 +3,7 @@
 --- to C; the other loop begins with the rows that C makes.
 local abi = require "tidemill.abi"
 local conditions = require "tidemill.api.conditions"
+local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
@@ -173,8 +174,7 @@ end
 
 --- Changing rows come with the time of their change, and tell when a key has none left. That is
 --- not needed straight after running(), whose rows never go.
-local function follow_changes(stream)
-   local before = stream.node
+local function follow_changes(stream, before)
    if before.versions_from then
       inference.note(before.job, "alert: %s gives a window again after each batch, and each "
          .. 'version is judged when the window has closed. Leave emit = "update" out, or '
@@ -183,13 +183,21 @@ local function follow_changes(stream)
    if not before.changes or before.changes.is_plain and not before.event then return stream end
    local window = timing.window_of(before)
    return shown_rows.add(stream, "alert", "rows of alert", {
-      tells_time = true, wants_repeats = true,
+      tells_time = true, wants_repeats = true, event = before.event,
       has_open_windows = window and window.emit == "update" and not window.is_endless,
    })
 end
 
+--- A node as an alert sees it. In the first edition, the rows of running() have no time for it.
+---@param node table
+---@return table
+local function with_time(node)
+   if node.event or not node.row_time or not editions.follows("running_alerts") then return node end
+   return setmetatable({ event = node.row_time }, { __index = node })
+end
+
 local function alert(stream, given)
-   local before = stream.node
+   local before = with_time(stream.node)
    inputs.check_pairs("alert", before)
    local checked = check_options(given)
    checked.max_outage = check_outage(checked, before)
@@ -204,7 +212,7 @@ local function alert(stream, given)
    for _, event in ipairs(before.changes and not before.windowed and before.event or {}) do
       if event.time_warning then note(before.job, "%s", event.time_warning) end
    end
-   local rows = follow_changes(stream)
+   local rows = follow_changes(stream, before)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
 end
 

@@ -44,7 +44,7 @@ local function add_window(stream, name, node, size, slide)
    local interval = stream.node.every or stream.job.options.batch
    local ms = check_size(name, "the window", size, interval)
    local every = slide == nil and interval or check_size(name, "the slide", slide, interval)
-   node.kind, node.every = name, every
+   node.kind, node.every, node.batch_scope = name, every, "whole"
    if node.inverse then
       node.stage, node.covers = "inverse", ms
       return node

@@ -45,7 +45,7 @@ local function refuse_ttl(input, is_released)
    local text = "running: %s gives rows that change, and a key stays for as long as it has rows, "
       .. "so ttl has no effect. Remove it; to forget old rows, give latest() a ttl"
    if not is_released then options.fail(text, input.changes.from) end
-   inference.note(input.job, text, input.changes.from)
+   inference.refuse(input.job, "running_versions", text, input.changes.from)
 end
 
 --- Describe the results of a window, which corrects them for as long as its rows can change.

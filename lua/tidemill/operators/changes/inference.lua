@@ -2,10 +2,14 @@
 ---
 ---     from          the producer, for messages
 ---     for_ms        how long a row can change after the watermark has passed it, or math.huge
----     is_released   0.3.0 accepted the chain, and took each version of a row for a record
+---     is_released   0.3.0 accepted the chain, and took each version of a row for a record. Where
+---                   that shows, the reader asks for the edition
 ---     is_corrected  ...but no stage after it, because the producer has correct_for
 ---     dropped_by    the kind of an operator since the producer that may give nothing for a row
 ---     has_events    a union has added events to the rows
+---     shares_keys   several rows may have the same key and window
+---     never_go      the producer withdraws no row
+---     is_mapped     a function has made the values since the producer
 ---     is_plain      each row of such a producer comes here under its own key and window, or a
 ---                   null in its place. So a target needs no ledger to stay right
 ---
@@ -14,6 +18,7 @@
 ---     reads_changes  of a stage: it takes rows back
 ---     nulls_from     the session or filter before it whose nulls withdraw corrected results
 local caller = require "tidemill.api.caller"
+local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
@@ -46,6 +51,15 @@ function M.note(job, format, ...)
    table.insert(job.doubts, { line = where:sub(1, -3), text = text })
 end
 
+--- Add such a warning, which is a refusal in v2.
+---@param job table
+---@param difference string
+---@param format string
+function M.refuse(job, difference, format, ...)
+   M.note(job, format, ...)
+   editions.refuse(difference, format:format(...))
+end
+
 --- Before a stage reads the changes of a node, the stages before it must pass withdrawals on.
 ---@param node table
 function M.need_withdrawals(node)
@@ -54,6 +68,9 @@ function M.need_withdrawals(node)
    if node.stage then return end
    for _, input in ipairs(inputs_of(node)) do M.need_withdrawals(input) end
 end
+
+local OF_ALL = { "is_released", "is_plain", "never_go" }
+local OF_ANY = { "is_corrected", "dropped_by", "shares_keys", "is_mapped" }
 
 --- What the changing rows of several streams have in common.
 ---@param nodes table[]
@@ -64,12 +81,12 @@ function M.unite(nodes)
       local own = node.changes
       has_events = has_events or not own or own.has_events
       if own then
-         all = all or { from = own.from, for_ms = 0, is_released = true, is_plain = true }
+         all = all or {
+            from = own.from, for_ms = 0, is_released = true, is_plain = true, never_go = true,
+         }
          all.for_ms = math.max(all.for_ms, own.for_ms)
-         all.is_released = all.is_released and own.is_released
-         all.is_plain = all.is_plain and own.is_plain
-         all.is_corrected = all.is_corrected or own.is_corrected
-         all.dropped_by = all.dropped_by or own.dropped_by
+         for _, name in ipairs(OF_ALL) do all[name] = all[name] and own[name] end
+         for _, name in ipairs(OF_ANY) do all[name] = all[name] or own[name] end
       end
    end
    if all then all.has_events = has_events end
@@ -104,6 +121,16 @@ local function is_one_to_one(operator)
 end
 
 ---@param node table
+---@param operator table
+---@param changes table
+local function note_reshaping(node, operator, changes)
+   local moves_rows = node.inputs or not is_one_to_one(operator) and not node.stands_for
+   if moves_rows then changes.shares_keys = true end
+   if node.fn then changes.is_mapped = true end
+   if operator.role == "flat" then changes.dropped_by = node.kind end
+end
+
+---@param node table
 ---@param operator table of api/operators.lua
 ---@param changes table of the streams that it reads; becomes its own
 local function follow_operator(node, operator, changes)
@@ -113,16 +140,19 @@ local function follow_operator(node, operator, changes)
    local is_refused_before = changes.is_corrected and operator.role == "flat"
       or nulls and not (keeps_rows and node.windowed)
    node.nulls_from = keeps_rows and nulls or nil
-   if operator.role == "flat" then changes.dropped_by = node.kind end
+   note_reshaping(node, operator, changes)
    changes.is_released = changes.is_released and not is_refused_before
    changes.is_plain = changes.is_plain and keeps_rows and changes.is_released
 end
 
----@param node table
+---@param node table a stage that cannot take a row back
 ---@return string
-local function other_way(node)
-   if node.ranks_batch then return ". The largest of all current rows are :top_keys(n)" end
-   return node.combines_batch and ". For all current rows, write :running() and an aggregate" or ""
+local function way_on(node)
+   local way = "Put %s before it for each new version, or changes() for the old and the new"
+   if not (node.ranks_batch or node.combines_batch) then return way:format("updates()") end
+   return way:format("updates():per_batch()")
+      .. (node.ranks_batch and ". The largest of all current rows are :top_keys(n)"
+      or ". For all current rows, write :running() and an aggregate")
 end
 
 --- A stage that cannot take back what it has made of a row.
@@ -130,11 +160,12 @@ end
 ---@param changes table
 local function follow_other_stage(node, changes)
    local name, before = node.part_of or node.kind, inputs_of(node)[1]
-   if not changes.is_released or changes.is_corrected then
-      options.fail("%s: %s gives rows that change, and %s cannot take an earlier version back. Put "
-         .. "updates() before it for each new version, or changes() for the old and the new%s",
-         name, changes.from, name, other_way(node))
-   elseif node.ranks_batch then
+   local text = ("%s: %s gives rows that change, and %s cannot take an earlier version back. %s")
+      :format(name, changes.from, name, way_on(node))
+   if not changes.is_released or changes.is_corrected then options.fail("%s", text) end
+   local is_join = node.combines_batch and node.part_of -- in v2, it would read the current rows
+   if not is_join then editions.refuse("running_versions", text) end
+   if node.ranks_batch then
       M.note(before.job, "%s: %s gives only the rows that have changed in a batch, so only these "
          .. "are ranked; for all current rows write :top_keys(%d), or put updates() before %s",
          name, changes.from, node.n, name)
@@ -165,8 +196,7 @@ end
 ---@param node table
 function M.inherit(node)
    if node.changes then
-      node.changes.from = ("%s at %s"):format(node.part_of or node.kind,
-         caller.line())
+      node.changes.from = ("%s at %s"):format(node.part_of or node.kind, caller.line())
       return
    end
    local operator, changes = operators.of(node), M.unite(inputs_of(node))

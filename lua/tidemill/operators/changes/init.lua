@@ -53,5 +53,40 @@ return {
    },
    derived = { "current_rows" },
    code = { streams = "streams" },
+   differences = {
+      running_versions = {
+         of = 'a step that cannot undo a row, after `running()` or `emit = "update"`',
+         v1 = "it takes each new version for one more event.", v2 = "it is refused.",
+         write = "Use `running()` or `top_keys`, or put `updates()` before the step.",
+      },
+      running_withdraws = {
+         of = 'an output that appends, after `running()` or `emit = "update"` and further steps',
+         v1 = "it gets each new version, and no withdrawal.",
+         v2 = "it gets a null for a row that is withdrawn, and one row for each key.",
+         write = "For each new version, put `updates()` before the output.",
+      },
+      running_refreshes = {
+         of = 'a keyed output, after `running()` or `emit = "update"` and a function',
+         v1 = "a row may stay as it was when the function is edited, or fails.",
+         v2 = "an edit of the function corrects all rows, and a row for which it fails is deleted.",
+         write = "No change is needed.",
+      },
+      withdrawn_records = {
+         of = "an output without a key, of records that can be withdrawn",
+         v1 = "it never shows that a record is withdrawn.", v2 = "it is refused.",
+         write = "Give it pairs or a key, or put `updates()` or `changes()` before it.",
+      },
+      latest_of_rows = {
+         of = "`latest()` of changing rows that may share a key",
+         v1 = "it drops all but one row of each key.", v2 = "it is refused.",
+         write = "Remove it, or write `running():last()`.",
+      },
+      windows_with_rows = {
+         of = "a join of final windows with windows that may change later",
+         v1 = "a final result meets the rows of that moment.",
+         v2 = "the results are changing rows, which follow both sides.",
+         write = "Give the output a key.",
+      },
+   },
    methods = { Stream = stream },
 }

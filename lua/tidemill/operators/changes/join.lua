@@ -1,6 +1,7 @@
 --- Joins of the current rows of two streams, and of events with current rows
 --- (engine/operators/changes/join.c). The room operators/joins has the methods.
 local changes = require "tidemill.operators.changes.changes"
+local editions = require "tidemill.api.editions"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
@@ -16,11 +17,12 @@ local RIGHT, LEFT, EVENTS = "\1", "\2", "\3"
 ---@param left table
 ---@param right table
 ---@param keeps boolean[] whether the left and the right rows come without a partner
-local function check_sides(name, left, right, keeps)
+---@param events integer? the side whose events are not kept
+local function check_sides(name, left, right, keeps, events)
    local sides = { left, right }
    for i, side in ipairs(sides) do
       local other = sides[3 - i]
-      if keeps[i] and not other.changes then
+      if keeps[i] and events == 3 - i then
          options.fail("%s: %s at %s gives events, and a matching event may always arrive later, so "
             .. "no row is known to be unmatched. Turn the events into rows with latest(), or "
             .. "use join", name, other.kind, other.line)
@@ -46,26 +48,48 @@ local function times_of(sides)
    return timed[1] and inputs.unite_events(timed)
 end
 
+--- Whether the results of windows are to be kept, because the other side's rows for the same window
+--- may still change.
+---@param left table
+---@param right table
+---@param spans_batches boolean?
+---@return boolean
+local function keeps_results(left, right, spans_batches)
+   if not (left.windowed and right.windowed) then return false end
+   local is_final = timing.close_together(left, right)
+      and (left.changes or right.changes).for_ms == 0
+   return not is_final and (spans_batches or editions.follows("windows_with_rows"))
+end
+
+--- The side whose events meet the rows of their batch, and are not kept.
+---@param left table
+---@param right table
+---@param spans_batches boolean?
+---@return integer? side
+local function find_events(left, right, spans_batches)
+   if left.changes and right.changes or keeps_results(left, right, spans_batches) then return end
+   return left.changes and 2 or 1
+end
+
 --- The fields of the node of such a join.
 ---@param name string
 ---@param left table
 ---@param right table
 ---@param keeps boolean[]
+---@param spans_batches boolean? whether it has the rules of v2 in any edition
 ---@return table node
-function M.node(name, left, right, keeps)
-   inputs.check_pairs(name, left)
-   inputs.check_pairs(name, right)
-   check_sides(name, left, right, keeps)
-   local sides = { left, right }
-   local events = not left.changes and 1 or not right.changes and 2 or nil
+function M.node(name, left, right, keeps, spans_batches)
+   local sides, events = { left, right }, find_events(left, right, spans_batches)
+   check_sides(name, left, right, keeps, events)
    local node = {
       stage = "changing_join", reads_changes = true, inputs = sides, keyed = true, keeps = keeps,
       events_side = events, by_window = left.windowed and right.windowed, only_frees = true,
       event = times_of(sides), windowed = left.windowed or right.windowed,
    }
-   local for_ms = node.by_window and inference.unite(sides).for_ms or math.huge
+   local both = inference.unite(sides)
+   local for_ms = node.by_window and both.for_ms or math.huge
    if not events then
-      node.changes = { for_ms = for_ms }
+      node.changes = { for_ms = for_ms, shares_keys = both.shares_keys or both.has_events }
    elseif not node.by_window then
       node.event, node.windowed = sides[events].event, sides[events].windowed
    end

@@ -1,4 +1,5 @@
 --- latest: the last value of each key, as a changing row (engine/operators/changes/latest.c).
+local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
@@ -43,7 +44,14 @@ local function latest(stream, given)
       options.fail("latest: a union has both events and the changing rows of %s. Before the union, "
          .. "put latest() after the events too, or updates() after the rows", input.changes.from)
    end
-   return input.changes and shown.latest_of(input) or M.node(input, ttl)
+   if not input.changes then return M.node(input, ttl) end
+   if input.changes.shares_keys then
+      editions.refuse("latest_of_rows", ("latest: %s gives changing rows already, and latest() "
+         .. "would drop all but one of those that share a key. Remove it; or for one row of each "
+         .. "key, write :%s():last()"):format(input.changes.from,
+         input.windowed and "by_window" or "running"))
+   end
+   return shown.latest_of(input)
 end
 
 M.methods = { latest = latest }

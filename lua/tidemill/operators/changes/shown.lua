@@ -20,6 +20,7 @@
 --- [the target's key, null], with the window if `by_window`. Any other row is as the script made
 --- it, and its target's key is key_of of it. The output's node has this table as `target_rows`.
 local claims = require "tidemill.operators.changes.claims"
+local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local rows = require "tidemill.operators.changes.rows"
@@ -78,8 +79,10 @@ function M.add(stream, reader, base, target)
    node.kind, node.part_of, node.keeps_place, node.derived_from = "current_rows", reader, true, base
    node.derived_name = M.derived_name(stream.job, base)
    node.wants_settled, node.tells_time = true, target.tells_time
-   node.wants_repeats = target.wants_repeats or stream.node.changes.is_released
    node.keeps_forgotten = stream.node.changes.is_released and not target.tells_time
+   node.keeps_failed = node.keeps_forgotten and not editions.follows("running_refreshes")
+   node.wants_repeats = target.wants_repeats or node.keeps_failed
+   node.event = target.event or node.event
    return stages.add_node(stream, node)
 end
 

@@ -1,4 +1,5 @@
 --- Decides how an output gets changing rows. shown.lua says what an output tells of its target.
+local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
 local inference = require "tidemill.operators.changes.inference"
 local jutil = require "jit.util"
@@ -90,8 +91,26 @@ end
 ---@param changes table
 ---@return boolean?
 local function takes_versions(target, changes)
-   return changes.is_plain and not target.reads_value
-      or target.appends_versions and changes.is_released
+   if changes.is_plain and not target.reads_value then
+      local may_go_stale = changes.is_mapped and not changes.is_corrected
+         and (not target.appends_versions or target.keeps_last)
+      return not (may_go_stale and editions.follows("running_refreshes"))
+   end
+   if not (target.appends_versions and changes.is_released) then return false end
+   if target.key_of then return not editions.follows("running_withdraws") end
+   return changes.never_go and not changes.dropped_by
+end
+
+--- A record without a key cannot be withdrawn from its target.
+---@param node table an output
+---@param changes table
+---@param is_quiet boolean? in the first edition
+local function refuse_records(node, changes, is_quiet)
+   local text = ("%s: %s gives rows that change, and a record without a key cannot show that it is "
+      .. "withdrawn, so each new version is one more row; %s, or write updates() or changes() "
+      .. "before it"):format(node.kind, changes.from, node.way_to_key or "keep the pairs")
+   editions.refuse("withdrawn_records", text)
+   if not is_quiet then inference.note(node.input.job, "%s", text) end
 end
 
 ---@param node table an output that gets no withdrawals, though its target keeps rows
@@ -116,11 +135,7 @@ function M.inherit(node)
       return
    end
    if not input.keyed and not target.key_of then
-      inference.note(input.job, "%s: %s gives rows that change, and a record without a key cannot "
-         .. "show that it is withdrawn, so each new version is one more row; %s, or write "
-         .. "updates() or changes() before it", node.kind, changes.from,
-         node.way_to_key or "keep the pairs")
-      return
+      return refuse_records(node, changes, target.appends_versions and changes.is_released)
    end
    local base = "rows of " .. node.kind
    node.input = shown.add({ node = input, job = input.job }, node.kind, base, target).node

@@ -1,10 +1,8 @@
---- Joins of a batch: each pair of a left and a right value of a key. cogroup has collected the
---- values; the loop goes through their pairs, without a list of them.
-local changing_join = require "tidemill.operators.changes.join"
+--- Joins of a batch or a window: each pair of a left and a right value of a key. cogroup has
+--- collected the values; the loop goes through their pairs, without a list of them.
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local lists = require "tidemill.operators.aggregates.lists"
-local stage = require "tidemill.operators.joins.stage"
 local stages = require "tidemill.api.stages"
 local timing = require "tidemill.api.timing"
 
@@ -23,7 +21,7 @@ local function make_count(_, node)
    }
 end
 
-local function write(w, node)
+function M.write(w, node)
    w:enter(node)
    w:upvalue("saved", { kind = "saved" })
    w:add("saved[%d] = %s m%d = %s(%s)", w.depth + 1, w.value, w.depth,
@@ -75,31 +73,19 @@ local function note_batches(name, left, right)
    end
 end
 
---- @param keeps_left boolean  whether a left value without a right one is given
-local function join(name, keeps_left, keeps_right)
-   return {
-      takes = "pairs", gives = "same", role = "flat", write = write,
-      method = function(stream, other, given)
-         if given ~= nil then
-            return nil, stages.add(stream, "joins", name, stage.join_in_time,
-               other, given, name, keeps_left, keeps_right)
-         end
-         local left, right = stream.node, inputs.node_of(name, stream, other)
-         if not (inference.passes_for_events(left) and inference.passes_for_events(right)) then
-            return nil, stages.add(stream, "changing_join", name, function()
-               return changing_join.node(name, left, right, { keeps_left, keeps_right })
-            end)
-         end
-         local sides = stages.add(stream, "lists", "cogroup", lists.cogroup, other, name)
-         note_batches(name, left, right)
-         return { keeps_left = keeps_left, keeps_right = keeps_right }, sides
-      end,
-   }
+---@param join tidemill.Join
+---@param stream table
+---@param other table
+---@return table stream
+function M.add(join, stream, other)
+   local sides = lists.cogroup(stream, other, join)
+   if sides.node.combines_batch and sides.node.batch_scope ~= "asked" then
+      note_batches(join.name, stream.node, other.node)
+   end
+   return stages.add_node(sides, {
+      kind = join.kind, keyed = true, keeps_left = join.keeps[1], keeps_right = join.keeps[2],
+      gives_for = sides.node.gives_for,
+   })
 end
-
-M.join = join("join", false, false)
-M.left_outer_join = join("left_outer_join", true, false)
-M.right_outer_join = join("right_outer_join", false, true)
-M.full_outer_join = join("full_outer_join", true, true)
 
 return M

@@ -8,7 +8,6 @@ local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local reading = require "tidemill.operators.state.reading"
 local records = require "tidemill.values.records"
-local rooms = require "tidemill.api.rooms"
 local sides = require "tidemill.operators.joins.sides"
 local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
@@ -19,11 +18,8 @@ local C = abi.C
 local type, error = type, error
 local NUMBER, RECORD = abi.NUMBER, abi.RECORD
 
-local OPTIONS = rooms.group "join_in_time"
-
 --- A join with {within =}. The operators join, left_outer_join and so on call this.
-local function join_in_time(stream, other, given, name, keeps_left, keeps_right)
-   local checked = options.check(name, OPTIONS, given)
+local function join_in_time(stream, other, checked, name, keeps_left, keeps_right)
    local within = timed_joins.check_within(name, checked.within)
    if within and checked.until_time then
       options.fail('%s: until_time needs within = "forever"', name)

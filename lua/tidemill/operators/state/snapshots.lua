@@ -23,7 +23,7 @@ function methods.state_snapshots(stream)
          .. "variable",
          of.shown_by.line)
    end
-   of.shown_by = { keyed = true, shows = of, version = of.version }
+   of.shown_by = { keyed = true, shows = of, version = of.version, batch_scope = "whole" }
    -- What the function emits is not read, so the stage reads the calls themselves.
    return of.shown_by, setmetatable({ node = of, job = stream.job }, getmetatable(stream))
 end

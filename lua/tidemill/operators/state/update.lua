@@ -32,8 +32,10 @@ return {
          inputs.check_pairs("update_state_by_key", stream.node)
          options.check_function("update_state_by_key", f)
          local checked = options.check("update_state_by_key", OPTIONS, given)
-         return migration.add("update_state_by_key",
-            { fn = f, keyed = true, emit = checked.emit, initial = checked.initial }, checked)
+         return migration.add("update_state_by_key", {
+            fn = f, keyed = true, emit = checked.emit, initial = checked.initial,
+            batch_scope = checked.emit == "all" and "whole" or nil,
+         }, checked)
       end,
    },
    describe = function() return { has_state = true, settings = { takes_values = true } } end,

@@ -138,7 +138,7 @@ function M.by_window(self)
    if not of or of.kind == "session" then
       fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
          .. "one size, and %s at %s gives other rows; use a window in its place. To change the "
-         .. "key of results, use map_keys: key_by and map_to_pair drop the window", self.node.kind,
+         .. "key of results, use map_keys: map_to_pair drops the window", self.node.kind,
          self.node.line)
    end
    return windows_of(self, {

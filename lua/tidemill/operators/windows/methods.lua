@@ -98,6 +98,7 @@ local function describe_changes(node, input)
    node.changes = {
       for_ms = window.is_endless and math.huge or rows.changes_for(window, window.correct_for),
       is_released = true, is_plain = true, is_corrected = window.correct_for ~= nil,
+      never_go = not node.merges_windows,
    }
    node.nulls_from = node.merges_windows and node or nil
    if window.is_endless then node.row_time = input.event end
@@ -113,9 +114,9 @@ local function input_of(self)
       and rawget(self, "fill") and self.window.correct_for) then
       return self.stream
    end
-   inference.note(input.job, "%s: with fill and correct_for, each version of a row of %s counts as "
-      .. "one more record. Leave one of the two out, or write updates() before the window",
-      self.window.kind, input.changes.from)
+   inference.refuse(input.job, "running_versions", "%s: with fill and correct_for, each version of "
+      .. "a row of %s counts as one more record. Leave one of the two out, or write updates() "
+      .. "before the window", self.window.kind, input.changes.from)
    return self.stream:updates()
 end
 

@@ -24,6 +24,11 @@ it("a script that means the same in both editions has no finding", function()
    assert.equal("", found_in("tidemill", SETTLED, "pairs:running():count():print()"))
 end)
 
+it("another meaning and a refusal have their own codes and lines", function()
+   assert.matches("^3 V201 key_by on pairs[^\n]*\n4 V202 [^\n]*per_batch[^\n]*$",
+      found_in("tidemill", SETTLED, "pairs:key_by('a')\n:count():print()"))
+end)
+
 it("a script of v2 has nothing to move", function()
    assert.equal("", found_in("tidemill.v2", "", "pairs:key_by('a'):print()"))
 end)

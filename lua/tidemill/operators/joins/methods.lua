@@ -1,0 +1,144 @@
+--- The methods of all joins. They choose how two streams are matched: by event time (stage.lua), by
+--- their current rows (operators/changes/join.lua), or within a window or a batch
+--- (batch_joins.lua). Each way gives {left =, right =}, which rows.lua turns into the left row.
+local batch_joins = require "tidemill.operators.joins.batch_joins"
+local changing_join = require "tidemill.operators.changes.join"
+local editions = require "tidemill.api.editions"
+local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
+local options = require "tidemill.api.options"
+local rooms = require "tidemill.api.rooms"
+local rows = require "tidemill.operators.joins.rows"
+local stage = require "tidemill.operators.joins.stage"
+local stages = require "tidemill.api.stages"
+
+local M = {}
+
+local OPTIONS = rooms.options("Stream", "join")
+
+---@class tidemill.Join
+---@field name string of the method that the script has called
+---@field kind string "join", or one of the outer joins
+---@field keeps boolean[] whether the left and the right rows come without a partner
+---@field in_time table? the checked options of a join by event time
+---@field spans_batches boolean? it is never per batch, in any edition
+
+---@param join tidemill.Join
+---@param left table
+---@param right table
+---@return boolean
+local function reads_rows(join, left, right)
+   if not (left.changes or right.changes) then return false end
+   return join.spans_batches
+      or not (inference.passes_for_events(left) and inference.passes_for_events(right))
+      or editions.follows("running_joins")
+end
+
+---@param join tidemill.Join
+---@param stream table
+---@param other table
+---@return table stream of {left =, right =}
+local function match(join, stream, other)
+   local left, right = stream.node, other.node
+   if join.in_time then
+      return stages.add(stream, "joins", join.kind, stage.join_in_time, other, join.in_time,
+         join.name, unpack(join.keeps))
+   end
+   if not reads_rows(join, left, right) then return batch_joins.add(join, stream, other) end
+   return stages.add(stream, "changing_join", join.kind, function()
+      return changing_join.node(join.name, left, right, join.keeps, join.spans_batches)
+   end)
+end
+
+--- Each left row keeps its key, and gets its match as a field.
+---@param join tidemill.Join
+---@param stream table
+---@param other table
+---@param checked table the options
+---@return table stream
+local function join_rows(join, stream, other, checked)
+   local left, right = stream.node, other.node
+   if not checked.as or checked.as == "" then
+      options.fail('%s: name the field that gets the match: { on = "customer_id", as = '
+         .. '"customer" }', join.name)
+   elseif not (join.in_time or right.changes or left.windowed and right.windowed) then
+      options.fail("%s: the other stream has events, so a match may arrive at any time. To join "
+         .. "with the last event of each key, put :latest() after that stream; to join events that "
+         .. 'are close in event time, add within = "10m"', join.name)
+   end
+   join.spans_batches = true
+   return stages.compose(join.name, stream.job, function()
+      local matches = match(join, rows.regroup(join, stream, checked.on), other)
+      return rows.restore(matches, left, right, checked)
+   end)
+end
+
+for name, keeps in pairs {
+   join = { false, false }, left_outer_join = { true, false },
+   right_outer_join = { false, true }, full_outer_join = { true, true },
+} do
+   local function method(stream, other, given)
+      local join = { name = name, kind = name, keeps = keeps }
+      local checked = options.check(name, OPTIONS, given)
+      local gives_rows = checked.on ~= nil or checked.as ~= nil
+      if checked.on == nil then inputs.check_pairs(name, stream.node) end
+      inputs.check_pairs(name, inputs.node_of(name, stream, other))
+      join.in_time = (checked.within or checked.until_time or given and not gives_rows) and checked
+      if gives_rows and checked.until_time and checked.on then
+         options.fail("%s: until_time does not go with on; put key_by before the join", name)
+      end
+      if gives_rows then return nil, join_rows(join, stream, other, checked) end
+      return nil, match(join, rows.keep_nulls(join, stream, 1), rows.keep_nulls(join, other, 2))
+   end
+   M[name] = { gives = "same", role = "flat", write = batch_joins.write, method = method }
+end
+
+---@return true
+local function is_there() return true end
+
+---@param sides table
+---@return boolean
+local function has_no_match(_, sides) return sides.right == nil end
+
+--- One row for each key of a stream, or for each key and window.
+---@param name string
+---@param left table the node whose rows are chosen
+---@param other table
+---@return table stream
+local function keys_of(name, left, other)
+   local right = other.node
+   local by_window = left.windowed and right.windowed
+   if not (left.changes or right.changes or by_window) then
+      options.fail("%s: both streams have events, so the result would depend on which arrives "
+         .. "first. To look at the keys that have arrived so far, put :latest() after the other "
+         .. 'stream; to wait for a match, use a join with { within = "10m" }', name)
+   end
+   local is_unique = right.changes and not right.changes.shares_keys
+      and (by_window or not right.windowed)
+   local keys = is_unique and other or (by_window and other:by_window() or other:running()):count()
+   return keys:map_values(is_there)
+end
+
+--- Give streams where_in and where_not_in.
+---@param methods table<string, function>
+function M.install(methods)
+   for name, is_negated in pairs { where_in = false, where_not_in = true } do
+      local join = { name = name, kind = is_negated and "left_outer_join" or "join",
+         keeps = { is_negated, false }, spans_batches = true }
+      methods[name] = function(stream, other, on)
+         if type(on) == "table" and on[1] == nil then
+            on = options.check(name, { on = OPTIONS.on }, on).on
+         end
+         if on == nil then inputs.check_pairs(name, stream.node) end
+         inputs.check_pairs(name, inputs.node_of(name, stream, other))
+         return stages.compose(name, stream.job, function()
+            local keys = keys_of(name, stream.node, other)
+            local matches = match(join, rows.regroup(join, stream, on), keys)
+            if is_negated then matches = matches:filter(has_no_match) end
+            return rows.restore(matches, stream.node, keys.node, { on = on })
+         end)
+      end
+   end
+end
+
+return M

@@ -1,0 +1,17 @@
+-- Goal: a move to v2 keeps the state of an outer join, though it now takes nulls. Method: what the
+-- store knows the state by, in both editions. rows.case has the results.
+local half = require "half"
+local description = require "tidemill.compile.description"
+
+it("the join has the same place and lineage in both editions", function()
+   local function identity(head)
+      local described = description.of(half.plan(head .. [[ local all = values:event_time("t")
+         all:key_by("a"):full_outer_join(all:key_by(e -> e.b), { within = "1m" }):print()]]))
+      local stage = described.stages[1]
+      return { described.operators[stage.operator].place, stage.lineage }, #described.operators
+   end
+   local old, old_count = identity ""
+   local new, new_count = identity 'require "tidemill.v2"'
+   assert.same(old, new)
+   assert.equal(old_count + 2, new_count)
+end)
