@@ -117,8 +117,8 @@ function M.default_of(name, spec)
    local function shown(value)
       return type(value) == "string" and ("%q"):format(value) or tostring(value)
    end
-   local text = ("in v2, the default is %s = %s. To keep the old one, write %s = %s"):format(name,
-      shown(v2.default), name, shown(v2.keep))
+   local text = ("in v2, the default of %s is %s. To keep the old one, write %s = %s"):format(name,
+      v2.otherwise or shown(v2.default), name, shown(v2.keep))
    if find(name, text) then return v2.default end
    return spec.default
 end

@@ -41,7 +41,11 @@ function M.new(name, given, overrides)
       name = name, nodes = {}, tests = {}, handlers = {}, notes = {}, doubts = {}, ignored = {},
       edition = editions.current(),
    }, Job)
-   job.options = read_only(options.check("--option", JOB_OPTIONS, merged))
+   local checked = options.check("--option", JOB_OPTIONS, merged)
+   if checked.cluster and checked.on_change == "rebuild" and not merged.on_change then
+      checked.on_change = "refuse" -- a cluster has no past to rebuild from
+   end
+   job.options = read_only(checked)
    job.cluster = job.options.cluster and cluster.settings(name, job.options.cluster)
    return job
 end

@@ -33,6 +33,18 @@ it("a script that names no edition has that of its modules, which must agree", f
       half.refusal('require "old" return require "new"', { modules = MODULES }))
 end)
 
+it("v2 rebuilds a state whose meaning has changed; a cluster cannot, and refuses", function()
+   local function on_change(module, given)
+      return half.load(("return require(%q).job('j', { %s })"):format(module, given))
+         .options.on_change
+   end
+   local cluster = "cluster = { brokers = 'localhost:9092' }"
+   assert.equal("rebuild", on_change("tidemill.v2", ""))
+   assert.equal("refuse", on_change("tidemill.v2", cluster))
+   assert.equal("keep", on_change("tidemill.v2", cluster .. ", on_change = 'keep'"))
+   assert.equal("keep", on_change("tidemill", cluster))
+end)
+
 it("each difference has its four texts, and the code asks for it", function()
    local pipe = assert(io.popen("find lua -name '*.lua' -exec cat {} +"))
    local code = pipe:read("*a")

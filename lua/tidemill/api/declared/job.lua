@@ -57,6 +57,8 @@ local JOB_OPTIONS = {
    keep_max = { type = "size", default = "2GiB", min = MIB,
       help = "The maximum disk space for past batches. The oldest are deleted first." },
    on_change = { type = "choice", default = "keep", "keep", "rebuild", "refuse",
+      v2 = { default = "rebuild", keep = "keep", otherwise = '`"rebuild"`; in a cluster, '
+         .. '`"refuse"`' },
       help = "What a start or a reload does with [a state whose meaning has "
          .. 'changed](rebuilding.md): `"keep"` keeps using it and warns, `"rebuild"` rebuilds '
          .. 'it from the past, and `"refuse"` refuses the script.' },
