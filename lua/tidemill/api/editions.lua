@@ -18,6 +18,7 @@ M.MODULES = { "tidemill", "tidemill.v2" }
 ---@field line string such as "job.lua:7"
 ---@field text string
 ---@field is_refusal boolean?
+---@field lint_code string? the comment `-- lint: ignore CODE` lifts the refusal (tools/lint.lua)
 
 --- The edition of one run of a script.
 ---@class tidemill.Edition
@@ -25,14 +26,15 @@ M.MODULES = { "tidemill", "tidemill.v2" }
 ---@field is_fixed boolean whether the script itself has said it
 ---@field findings tidemill.Finding[]
 ---@field seen table<string, boolean>
+---@field hints table<string, boolean> see M.hint
 
 --- A node, or any table with a `line`. Without a `job`, it is of the script that is being loaded.
----@alias tidemill.Place { line: string?, job: table? }
+---@alias tidemill.Place { line: string?, job: table?, lint_code: string? }
 
 ---@param number integer? that the script's own text names
 ---@return tidemill.Edition
 function M.new(number)
-   return { number = number, is_fixed = number ~= nil, findings = {}, seen = {} }
+   return { number = number, is_fixed = number ~= nil, findings = {}, seen = {}, hints = {} }
 end
 
 local current = M.new()
@@ -71,8 +73,8 @@ local function find(name, text, place, is_refusal)
    local key = table.concat({ name, line, text }, "\n")
    if not edition.seen[key] then
       edition.seen[key] = true
-      table.insert(edition.findings,
-         { name = name, line = line, text = text, is_refusal = is_refusal })
+      table.insert(edition.findings, { name = name, line = line, text = text,
+         is_refusal = is_refusal, lint_code = place and place.lint_code })
    end
    return edition.number == 2
 end
@@ -97,13 +99,21 @@ function M.refuse(name, text, place)
    find(name, text, place, true)
 end
 
+--- Mark a warning that only the first edition prints.
+---@param text string
+---@return string text
+function M.hint(text)
+   current.hints[text] = true
+   return text
+end
+
 --- Like M.refuse, for what the first edition warns of at the start.
 ---@param job table
 ---@param name string
 ---@param text string the whole warning, with its line
 ---@param place tidemill.Place?
 function M.warn(job, name, text, place)
-   table.insert(job.notes, text)
+   table.insert(job.notes, M.hint(text))
    M.refuse(name, text, place)
 end
 
@@ -131,11 +141,16 @@ function M.text_of(finding)
    return text:sub(1, #prefix) == prefix and text:sub(#prefix + 1) or text
 end
 
+--- Whether an edition refuses mistakes. If not, it warns of them.
+---@param edition tidemill.Edition
+---@return boolean
+function M.is_strict(edition) return edition.number == 2 end
+
 --- Raise an error if the script has anything that its edition refuses.
 ---@param edition tidemill.Edition
 function M.check(edition)
    local lines = {}
-   for _, finding in ipairs(edition.number == 2 and edition.findings or {}) do
+   for _, finding in ipairs(M.is_strict(edition) and edition.findings or {}) do
       if finding.is_refusal then lines[#lines + 1] = finding.line .. ": " .. M.text_of(finding) end
    end
    if lines[1] then error(table.concat(lines, "\n"), 0) end

@@ -237,7 +237,7 @@ function M.methods.match(stream, given_steps, given)
    local others = {}
    for i = 2, #steps do others[i - 1] = steps[i].f end
    return time_order.add_order("match", {
-      steps = steps, step_names = names, pattern = checked, fn = steps[1].f,
+      steps = steps, step_names = names, pattern = checked, fn = steps[1].f, needs_output = true,
       other_fns = others, emits = true, has_timers = checked.within ~= nil,
       stage_steps = true,
    }, stream.node, "time")
