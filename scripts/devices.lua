@@ -19,7 +19,9 @@ readings:event_time("rx", { max_delay = "5s" }):named("received"):key_by("dev")
    :to_files(out .. "alerts")
 
 local minutes = readings:event_time(function(e) return e.ts + e.rx - e.sent end):named("measured")
-   :key_by("dev"):tumbling("1m", { fill = "previous", fill_gaps_only = true, correct_for = "2h" })
+   :key_by("dev")
+   :tumbling("1m", { fill = "previous", fill_gaps_only = true, fill_for = "100m",
+      correct_for = "2h" })
    :summarize { avg = mill.avg("v"), n = mill.count() }:named("minutes")
    :map(function(dev, r, w)
       return { dev = dev, minute = w.start_ms, avg = r.avg, n = w.filled and 0 or r.n }

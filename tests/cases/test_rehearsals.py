@@ -70,6 +70,15 @@ def test_rows_after_the_last_expect_get_a_warning(place, between):
     place.run("test", "a.case").exits(0).says("a.case:5: .*later rows .* not compared")
 
 
+@pytest.mark.parametrize("between", ["", "-- restart\n"], ids=["plain", "restart"])
+def test_rows_that_are_never_compared_fail_in_v2(place, between):
+    case = f'-- edition 2\n== a\n{COPY}{COPY}-- batch\na\n{between}-- expect\n"a"\n'
+    for rest, code in [("", 1), ('-- expect 2\n"a"\n', 0), ('-- expect 2\n"a"\n-- batch\nb\n', 1)]:
+        place.write("a.case", case + rest)
+        out = place.run("test", "a.case").exits(code).out
+        check_equal(b"not compared" in out, code == 1, "the message")
+
+
 def test_restarts_lose_variables_unless_the_case_is_exempt(place):
     case = f"local n = 0\nlines:map(function() n = n + 1 return n end):to_stdout()\n{BATCH * 2}-- expect\n"
     place.write("a.case", f"== restarted\n{case}1\n1\n== exempt\n{case}1\n2\n-- no restarts: it counts\n")

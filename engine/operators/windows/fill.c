@@ -19,17 +19,22 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/log.h"
+#include "base/text.h"
 #include "operators/windows/corrections.h"
 #include "operators/windows/fill_store.h"
 #include "operators/windows/unchanged.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/json.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 
 #define NONE        WATERMARK_NONE
 #define NEVER       WATERMARK_END
 #define VALUE_BYTES (LIMIT_RECORD_BYTES_MAX + KIB)
+#define KEY_SHOWN   100 /* bytes, in a warning */
 
 #define SORTED_BYTES_MAX ((size_t)(8 * MIB)) /* of a refresh, in memory; then runs on disk */
 
@@ -39,6 +44,8 @@ struct fill_rule {
     int64_t correct_ms;
     bool is_previous;
     bool gaps_only;
+    bool keeps_keys;      /* fill_ms is the hard limit, so a key that is not stored is new */
+    const char *cut_text; /* describes fill_ms, if the script has not chosen it; else NULL */
 };
 
 /* Two consecutive results that a key had before the epoch. */
@@ -86,6 +93,8 @@ static struct fill_rule rule_of(const struct graph_stage *stage)
         .correct_ms = (int64_t)settings_count(&stage->settings, "correct_ms"),
         .is_previous = settings_flag(&stage->settings, "is_previous"),
         .gaps_only = settings_flag(&stage->settings, "gaps_only"),
+        .keeps_keys = settings_flag(&stage->settings, "keeps_keys"),
+        .cut_text = settings_text(&stage->settings, "cut_text"),
     };
 }
 
@@ -186,6 +195,26 @@ static void count_correction(struct fill_run *f)
     f->c->h->counts.heads[f->c->task->stage].corrections++;
 }
 
+/* Count that the current key has reached a limit which the script has not chosen, and warn. */
+static void report_cut(const struct fill_run *f)
+{
+    const struct stage_chunk *c = f->c;
+    if (f->rule.cut_text == NULL) {
+        return;
+    }
+    /* This counter has what a stage drops at a limit. */
+    if (c->h->counts.heads[c->task->stage].dropped_matches++ > 0 || c->h->options.is_quiet) {
+        return;
+    }
+    const char *label = dead_letter_label(c->h, c->stage->operator_id);
+    OWNED char *topic = text_format("fill_for of %s", label);
+    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
+    (void)!json_add_key(&key, f->stored.key.data, f->stored.key.size);
+    log_warn_once(topic, "%s: the key %.*s is no longer filled, since it has had no result for %s",
+                  label, key.size < KEY_SHOWN ? (int)key.size : KEY_SHOWN, key.data,
+                  f->rule.cut_text);
+}
+
 /*
  * Fill the windows after a result, up to the key's next result.
  * @param is_fresh  the result is of this epoch, so rows that repeat an older result are given again
@@ -215,6 +244,10 @@ static int fill_after(struct fill_run *f, struct fill_result from, bool is_fresh
             f->next.filled_ms = later(f->next.filled_ms, earlier(row.end_ms, f->until_ms));
         }
         rc = give(f, row, is_again ? RESULT_AGAIN : RESULT_FIRST, GROUP_FILLED, e);
+    }
+    bool ends_gap = next_ms != NEVER && next_ms > f->c->task->before_ms;
+    if (ends_gap && !is_filled(r, from.end_ms, next_ms, next_ms - slide_ms)) {
+        report_cut(f);
     }
     return rc;
 }
@@ -249,6 +282,9 @@ static int search_neighbours(struct fill_run *f, int64_t end_ms, struct error *e
     struct neighbours *n = &f->around;
     int64_t slide_ms = r->shape->slide_ms;
     int64_t gone_ms = later(later(n->searched_ms, f->note.expired_ms), 0);
+    if (r->keeps_keys && f->stored.result.end_ms == NONE) {
+        gone_ms = later(gone_ms, end_ms - slide_ms);
+    }
     int rc = 0;
     for (int64_t at = end_ms; rc == 0 && at > gone_ms && gap_ms(r, at, end_ms) <= r->fill_ms;
          at -= slide_ms) {
@@ -358,6 +394,9 @@ static int end_key(struct fill_run *f, bool is_stored, struct error *e)
     if (rc == 0 && latest.result.end_ms != NONE) {
         rc = fill_after(f, latest.result, is_fresh, f->around.right_ms, e);
         due_ms = f->around.right_ms == NEVER ? due_after(f, latest.result.end_ms) : NEVER;
+        if (due_ms == NEVER && f->around.right_ms == NEVER) {
+            report_cut(f);
+        }
     }
     f->next.due_ms = earlier(f->next.due_ms, due_ms);
     if (rc == 0 && due_ms == NEVER) {

@@ -124,8 +124,9 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     bool has_order = holds || lost.out_of_order > 0;
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
+    bool has_cuts = fill != NULL && lost.dropped_matches > 0;
     pack_map(b, 11u + (state != NULL) + (fill != NULL) + corrects + (lost.lacking > 0) + holds +
-                    has_order + has_steps + has_figures);
+                    has_order + has_steps + has_figures + has_cuts);
     pack_text(b, "operator", o->label);
     pack_text(b, "id", stats_id(s, job, id));
     pack_text(b, "name", o->name == NULL ? "" : o->name);
@@ -140,6 +141,9 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     }
     if (fill != NULL) {
         pack_number(b, "filled", (double)count_filled(g, c, id));
+    }
+    if (has_cuts) {
+        pack_number(b, "cut_gaps", (double)lost.dropped_matches);
     }
     if (corrects) {
         pack_number(b, "corrections", (double)lost.corrections);

@@ -1,6 +1,7 @@
---- Methods that Spark's scripts call to save work or to keep data. They do nothing here, and each
---- call leaves a note that is printed when the job starts.
+--- Methods that Spark's scripts call to save work or to keep data. They do nothing here, and
+--- the first edition says so when the job starts.
 local caller = require "tidemill.api.caller"
+local editions = require "tidemill.api.editions"
 
 local M = {}
 
@@ -19,8 +20,8 @@ function M.install(class, reasons, job_of)
    for name, reason in pairs(reasons) do
       class[name] = function(self)
          local notes = job_of(self).notes
-         notes[#notes + 1] = ("%s at %s does nothing: %s"):format(name,
-            caller.line(), reason)
+         notes[#notes + 1] = editions.hint(("%s at %s does nothing: %s"):format(name,
+            caller.line(), reason))
          return self
       end
    end

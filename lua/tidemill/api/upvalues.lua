@@ -30,12 +30,16 @@ local CALL = opcode(function(f) f() end, 2)
 local VARG = opcode(function(f, ...) f(...) end, 2)
 local CALLM = opcode(function(f, ...) f(...) end, 3)
 local KNIL = opcode(function() local a, b = nil, nil return a, b end, 1)
+local LOOP = opcode(function(done) repeat until done end, 1)
+local FNEW = opcode(function() return function() end end, 1)
 
 local ASSIGNS = { [USETV] = true, [USETN] = true, [USETS] = true, [USETP] = true }
 local ASSIGNS_ALL = {
    [USETV] = true, [USETN] = true, [USETS] = true, [USETP] = true, [GSET] = true,
 }
 local GETS, GETS_ALL = { [UGET] = true }, { [UGET] = true, [GGET] = true }
+local IMPURE = { [GGET] = true, [FNEW] = true, [LOOP] = true } -- a loop may never end
+local SCALARS = { number = true, string = true, boolean = true }
 local WRITES = { [TSETS] = true, [TSETV] = true, [TSETB] = true }
 -- These write to their register and to all registers after it.
 local FILLS = { [CALL] = true, [CALLM] = true, [VARG] = true, [KNIL] = true }
@@ -126,6 +130,23 @@ function M.is_tame(f)
       if i > VALUES_MAX then return false end
    end
    return true, seen
+end
+
+--- Whether a function of one parameter uses nothing else but constants, and captured numbers,
+--- strings and booleans that it does not change.
+---@param f function
+---@return boolean
+function M.is_pure(f)
+   local info = jutil.funcinfo(f)
+   if not is_scripts(f) or info.params ~= 1 or info.isvararg then return false end
+   for i = 1, info.upvalues do
+      if not SCALARS[type(select(2, debug.getupvalue(f, i)))] then return false end
+   end
+   for pc = 1, info.bytecodes - 1 do
+      local op = opcode(f, pc)
+      if ASSIGNS_ALL[op] or IMPURE[op] then return false end
+   end
+   return true
 end
 
 --- An operator's functions, always in the same order.

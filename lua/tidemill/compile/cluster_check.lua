@@ -7,6 +7,7 @@
 ---                         returns why the cluster cannot have the node, or nil
 ---     in_cluster_instead  of a stage: replaces the text of its method
 ---     combines_batch      of a stage: it combines the records of a key in each batch
+local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
 local rooms = require "tidemill.api.rooms"
 
@@ -18,6 +19,17 @@ local ALL_PAIRS = ':map_to_pair(function(k, v) return "all", { k, v } end)'
 
 local function refuse(node, text, ...)
    error(("%s: in a cluster, " .. text):format(graph.label(node), ...), 0)
+end
+
+--- Like refuse, for what the first edition only warns of.
+---@param node table
+---@param text string
+---@param lint_code string?
+local function warn(node, text, lint_code)
+   text = ": in a cluster, " .. text
+   table.insert(node.job.notes, editions.hint(graph.label(node) .. text))
+   editions.refuse("cluster_mistakes", (node.title or node.kind) .. text,
+      { line = node.line, lint_code = lint_code })
 end
 
 --- A join of current rows. Events stay events, unless the other side's rows come without a partner.
@@ -62,14 +74,14 @@ local function other_way(node, input)
    return node.part_of and way .. "; to join current rows, put latest after both streams" or way
 end
 
-local function check_stage(node, notes)
+local function check_stage(node)
    local input = node.input or node.inputs[1]
    local way = other_way(node, input)
    if way then refuse(node, "no instance has the whole batch; write %s", way) end
    local before = input.stage and input or input.last_stage
-   if node.combines_batch and before and before.window then
-      notes[#notes + 1] = ("%s: in a cluster, the results of one window are emitted in several "
-         .. "batches; to combine them all, use tumbling()"):format(graph.label(node))
+   if node.combines_batch and before and before.window and node.batch_scope ~= "asked" then
+      warn(node, "the results of one window are emitted in several batches; to combine them all, "
+         .. "use tumbling()")
    end
 end
 
@@ -95,20 +107,18 @@ end
 local function is_forwarded(node) return rooms.can(node.kind).in_cluster == "forwarded" end
 
 ---@param node table
----@param notes string[]
-local function check_forwarded(node, notes)
+local function check_forwarded(node)
    if node.settings.drops_oldest then
       refuse(node, "rows wait in a topic, which drops none; remove when_full")
    elseif node.settings.backlog_bytes then
-      notes[#notes + 1] = ("%s: in a cluster, rows wait in a topic, and backlog does not limit "
-         .. "them"):format(graph.label(node))
+      warn(node, "rows wait in a topic, and backlog does not limit them; remove it")
    end
 end
 
-local function check_output(node, cluster, notes)
+local function check_output(node, cluster)
    if not rooms.can(node.kind).in_cluster then check_own_rules(node, cluster) end
    if is_forwarded(node) then
-      check_forwarded(node, notes)
+      check_forwarded(node)
    elseif node.settings and node.settings.backlog_bytes then
       refuse(node, "rows that wait would be lost with their instance; remove backlog and "
          .. "when_full, or write to a topic, and let a job without cluster read it")
@@ -128,9 +138,8 @@ local function check_same_keys(plan)
       if is_forwarded(node) and settings.key then
          local place = (settings.url or settings.file) .. " " .. (settings.table or settings.key)
          if writers[place] then
-            plan.notes[#plan.notes + 1] = ("%s: in a cluster, its rows are not ordered relative to "
-               .. "those of %s; if both write one key, use union() and one output")
-               :format(graph.label(node), graph.label(writers[place]))
+            warn(node, ("its rows are not ordered relative to those of %s; if both write one key, "
+               .. "use union() and one output"):format(graph.label(writers[place])), "T118")
          end
          writers[place] = node
       end
@@ -140,8 +149,8 @@ end
 --- Raise an error unless a plan can run in its cluster. Warnings go into the plan's notes.
 function M.check(plan)
    for _, source in ipairs(plan.sources) do check_source(source.node, plan.cluster) end
-   for _, stage in ipairs(plan.stages) do check_stage(stage.node, plan.notes) end
-   for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster, plan.notes) end
+   for _, stage in ipairs(plan.stages) do check_stage(stage.node) end
+   for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster) end
    check_same_keys(plan)
 end
 

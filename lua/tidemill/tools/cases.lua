@@ -432,6 +432,23 @@ local function write_first_files(case, sections, root)
    end
 end
 
+--- In v2, each row must be compared. The case's last script decides.
+---@param case table
+---@param came table by output, the rows that no step has compared
+---@return string? err
+local function check_all_compared(case, came)
+   local number = case.edition
+   for _, section in ipairs(case.sections) do number = edition_in(section.head) or number end
+   local place = { line = line_of(case, case), job = { edition = editions.new(number) } }
+   for output = 1, table.maxn(came) do
+      local row = (came[output] or {})[1]
+      if row and editions.follows("uncompared_rows", place) then
+         return ("output %d has rows that are not compared, such as %s; end the case with -- "
+            .. "expect%s"):format(output, row, output > 1 and " " .. output or "")
+      end
+   end
+end
+
 --- Warn of the rows that an output has emitted after its last `-- expect`.
 local function warn_of_unchecked_rows(outline, steps, came)
    local is_seen = {}
@@ -468,8 +485,10 @@ local function run_in(root, case, outline, settings, tester)
    else
       err, came = tester.run_steps(launch, plan, steps, run_options)
       letters = came and { came[#plan.outputs + 1], came[#plan.outputs + 2] }
+      came = came and { unpack(came, 1, #plan.outputs) }
    end
    if outline.error then return check_error(outline.error, err) end
+   err = err or check_all_compared(case, came)
    if err then return err end
    warn_of_unchecked_rows(outline, steps, came)
    return check_letters(case, outline.steps, letters[1], tester)

@@ -2,10 +2,8 @@
 --- and gives C what it needs to run the job.
 local engine = require "tidemill.engine"
 local abi = require "tidemill.abi"
-local attachments = require "tidemill.api.attachments"
 local beside = require "tidemill.api.beside"
 local editions = require "tidemill.api.editions"
-local long_literals = require "tidemill.api.long_literals"
 local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
 local script_text = require "tidemill.api.script_text"
@@ -113,18 +111,11 @@ local function describe(spec, made)
    return described
 end
 
-local function add_notes_of_aggregates(plan, list)
-   for _, node in ipairs(plan.job.nodes) do
-      for _, aggregate in ipairs(node.parts or {}) do
-         list[#list + 1] = aggregate.asked and aggregate.asked.note or nil
-      end
-   end
-end
-
 --- What may be a mistake in a script that can run. @return list of texts
 function M.warnings(plan, spec)
-   local list = {}
-   for i, label in ipairs(plan.unused) do
+   local list, edition = {}, plan.job.edition
+   local is_strict = editions.is_strict(edition) -- then M.plan has refused the mistakes
+   for i, label in ipairs(is_strict and {} or plan.unused) do
       list[i] = ("%s leads to no output and is not run"):format(label)
    end
    for name in pairs(spec.args) do
@@ -132,14 +123,11 @@ function M.warnings(plan, spec)
          list[#list + 1] = ("--set %s: the script does not use it"):format(name)
       end
    end
-   list[#list + 1] = script_text.full_width_message(spec.text, spec.path)
-   for _, module in pairs(attachments.lua_modules(spec)) do
-      list[#list + 1] = script_text.full_width_message(module.text, module.path)
+   for _, text in ipairs(plan.notes) do
+      if not (is_strict and edition.hints[text]) then list[#list + 1] = text end
    end
-   for _, text in ipairs(plan.notes) do list[#list + 1] = text end
-   add_notes_of_aggregates(plan, list)
-   for _, text in ipairs(long_literals.warnings(spec)) do list[#list + 1] = text end
-   for _, text in ipairs(mistakes.warnings(plan, spec)) do list[#list + 1] = text end
+   if is_strict then return list end
+   for _, mistake in ipairs(mistakes.find_all(plan, spec)) do list[#list + 1] = mistake.text end
    for _, text in ipairs(upvalues.check(plan)) do list[#list + 1] = text end
    return list
 end
@@ -175,10 +163,15 @@ end
 --- Plan a script, and refuse it if its edition does. The prompt's input has an end, and its user
 --- sees each result, so nothing is refused there.
 ---@param spec table
+---@param is_moving boolean? find what v2 would refuse, whatever the edition is
 ---@return table plan
-function M.plan(spec)
+function M.plan(spec, is_moving)
    local made = script.plan(spec)
-   if not rawget(made.job, "prompt") then editions.check(made.job.edition) end
+   if rawget(made.job, "prompt") then return made end
+   if is_moving or editions.is_strict(made.job.edition) then
+      require("tidemill.tools.lint").find_refusals(spec, made)
+   end
+   editions.check(made.job.edition)
    return made
 end
 

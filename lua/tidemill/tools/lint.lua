@@ -1,14 +1,17 @@
 --- `tidemill lint job.lua` tells what a script does that will surprise its author. The script is
 --- loaded, but its job does not run. docs/reference/lint.md has a paragraph for each code.
 local attachments = require "tidemill.api.attachments"
+local captured = require "tidemill.tools.lint.captured"
 local changes = require "tidemill.tools.lint.changes"
 local edition = require "tidemill.tools.lint.edition"
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
 local literals = require "tidemill.tools.lint.literals"
 local luacheck = require "tidemill.tools.lint.luacheck"
 local launch = require "tidemill.tools.launch"
+local mistakes = require "tidemill.tools.mistakes"
 local operators = require "tidemill.tools.lint.operators"
 local views = require "tidemill.tools.lint.views"
 
@@ -17,8 +20,14 @@ local M = {}
 local RULES = {
    functions.globals, functions.of_mill, functions.captured, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
-   operators.plain_tokens, changes.doubts,
+   operators.plain_tokens, operators.dead_ends, changes.doubts,
    views.kept, views.in_states, literals.long_numbers, luacheck.findings,
+}
+
+-- What these find gives wrong rows, so v2 refuses it, like the findings of tools/mistakes.lua.
+local REFUSED = {
+   functions.globals, captured.states, functions.orders, operators.reductions,
+   operators.plain_tokens, operators.dead_ends, views.kept, views.in_states,
 }
 
 -- Each start and reload warns of these rules' findings anyway.
@@ -33,11 +42,12 @@ local function shorten(path)
 end
 
 --- What the rules need of a script that was loaded.
----@return table {job=, env=, functions = those that run for records, texts = {[path] = text},
---- chunks = {[path] = function}, place_of = function(node) -> {path=, line=}}
-local function describe(spec, job)
+---@return table {plan=, job=, env=, functions = those that run for records,
+--- texts = {[path] = text}, chunks = {[path] = function}, place_of = function(node) -> {path=,
+--- line=}}. With `is_strict`, the findings will be refusals, so a rule reports only sure ones
+local function describe(spec, plan)
    local script, paths = { texts = { [spec.path] = spec.text }, chunks = {} }, {}
-   script.env, script.job = spec.env, job
+   script.env, script.plan, script.job = spec.env, plan, plan.job
    script.functions = fields.functions_of(script.job)
    for _, module in pairs(attachments.lua_modules(spec)) do
       script.texts[module.path] = module.text
@@ -89,13 +99,71 @@ local function line_of(one)
    return ("%s:%d: %s: %s"):format(one.path, one.line, one.code, one.text)
 end
 
+--- The functions that workers call for records.
+---@param plan table
+---@return function[]
+local function functions_that_run(plan)
+   local nodes = {}
+   for _, operator in ipairs(plan.operators) do
+      if operator.needed and not operator.node.output and not operator.node.source then
+         nodes[#nodes + 1] = operator.node
+      end
+   end
+   return fields.functions_of { nodes = nodes }
+end
+
+--- Whether a refusal with a code stands. A comment lifts it. A module that was not written for v2
+--- may be somebody else's, so there it becomes a warning.
+---@param script table
+---@param spec table
+---@param finding tidemill.Finding
+---@return boolean
+local function stands(script, spec, finding)
+   local place = script.place_of(finding)
+   local text = script.texts[place.path] or ""
+   if is_silenced(split_lines(text), finding.lint_code, place.line) then return false end
+   finding.text = ("%s (if it is meant, add -- lint: ignore %s)"):format(editions.text_of(finding),
+      finding.lint_code)
+   if place.path == spec.path or text:find(editions.MODULES[2], 1, true) then return true end
+   table.insert(script.plan.notes, finding.line .. ": " .. finding.text)
+   return false
+end
+
+--- A mistake's text, without its line in the label of the operator.
+---@param mistake tidemill.Mistake
+---@return string
+local function without_line(mistake)
+   return (mistake.text:gsub(" at " .. mistake.line:gsub("%p", "%%%0") .. "%f[%D]", "", 1))
+end
+
+--- Add to a script's edition the refusals that need a look at its code.
+---@param spec table
+---@param plan table
+function M.find_refusals(spec, plan)
+   local script, own = describe(spec, plan), plan.job.edition
+   script.is_strict, script.functions = true, functions_that_run(plan)
+   -- With `steps`, a tool looks into a job that has been accepted.
+   for _, one in ipairs(spec.steps and {} or mistakes.find_all(plan, spec)) do
+      if not own.hints[one.text] then editions.refuse("mistakes", without_line(one), one) end
+   end
+   for _, one in ipairs(spec.steps and {} or find(script, REFUSED, {})) do
+      editions.refuse("wrong_functions", one.text,
+         { line = ("%s:%d"):format(one.path, one.line), lint_code = one.code })
+   end
+   local kept = {}
+   for _, finding in ipairs(own.findings) do
+      if not finding.lint_code or stands(script, spec, finding) then kept[#kept + 1] = finding end
+   end
+   own.findings = kept
+end
+
 --- @param spec table see command_script.make_spec
 --- @param is_moving boolean? find what v2 would change, in place of mistakes
 --- @return table list of {path=, line=, code=, text=}, in this order
 function M.check(spec, is_moving)
    spec.modules, spec.read_file = spec.modules or {}, launch.read_file
    spec.call = engine.call_loader
-   local script = describe(spec, launch.plan(spec).job)
+   local script = describe(spec, launch.plan(spec, is_moving))
    return find(script, is_moving and { edition.differences } or RULES, {})
 end
 
@@ -103,7 +171,7 @@ end
 --- @return table list of lines
 function M.lines(spec, plan)
    local lines = {}
-   for i, one in ipairs(find(describe(spec, plan.job), RULES, WARNED)) do
+   for i, one in ipairs(find(describe(spec, plan), RULES, WARNED)) do
       lines[i] = line_of(one)
    end
    return lines

@@ -5,13 +5,37 @@ local bytecode = require "tidemill.compile.bytecode"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
+local long_literals = require "tidemill.api.long_literals"
+local parameters = require "tidemill.tools.mistakes.parameters"
 local read_columns = require "tidemill.tools.read_columns"
 local rooms = require "tidemill.api.rooms"
 local s3 = require "tidemill.api.s3"
+local script_text = require "tidemill.api.script_text"
 local similar = require "tidemill.api.similar"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
+
+---@class tidemill.Mistake
+---@field line string such as "job.lua:7"
+---@field text string the whole warning
+---@field lint_code string? if it may be meant
+
+---@param list tidemill.Mistake[]
+---@param place { line: string }
+---@param text string
+---@param lint_code string?
+local function add(list, place, text, lint_code)
+   list[#list + 1] = { line = place.line, text = text, lint_code = lint_code }
+end
+
+--- Like add, for a text that begins with its line.
+---@param list tidemill.Mistake[]
+---@param text string?
+---@param lint_code string?
+local function add_text(list, text, lint_code)
+   if text then add(list, { line = text:match("^(.-:%d+): ") or "" }, text, lint_code) end
+end
 
 -- --- options of times ---
 
@@ -59,13 +83,13 @@ end
 local function check_event(event, source, list)
    for _, name in ipairs(TIME_OPTIONS) do
       if is_too_late(event, source, name) then
-         list[#list + 1] = ("%s: %s has no effect, since %s has already read %q as a time; give "
+         add(list, event, ("%s: %s has no effect, since %s has already read %q as a time; give "
             .. "the option to the source"):format(graph.label(event),
-            written(name, event.options[name]), graph.label(source), event.field)
+            written(name, event.options[name]), graph.label(source), event.field))
       elseif is_too_early(event, source, name) then
-         list[#list + 1] = ("%s: %s is only for fields of the type time, so %s does not use it; "
+         add(list, source, ("%s: %s is only for fields of the type time, so %s does not use it; "
             .. "give the option to event_time, or the field that type"):format(graph.label(source),
-            written(name, source.options[name]), graph.label(event))
+            written(name, source.options[name]), graph.label(event)), "T118")
       end
    end
 end
@@ -75,9 +99,9 @@ local function check_source(source, list)
    local given = source.options
    for _, name in ipairs(has_times(types_of(given)) and {} or TIME_OPTIONS) do
       if given[name] ~= nil and (name ~= "time_format" or not given.record_begins) then
-         list[#list + 1] = ("%s: %s has no effect, since no field has the type time; write %s, or "
+         add(list, source, ("%s: %s has no effect, since no field has the type time; write %s, or "
             .. "give the option to mill.time"):format(graph.label(source),
-            written(name, given[name]), given.layout and "<at:time>" or 'types = {at = "time"}')
+            written(name, given[name]), given.layout and "<at:time>" or 'types = {at = "time"}'))
       end
    end
 end
@@ -99,11 +123,11 @@ end
 
 local function check_name_pattern(source, list)
    if not (source.name_pattern or ""):find("<[^<>]+>") then return end
-   list[#list + 1] = ("%s: pattern = %q has fields, but here it is for the names of files; %s")
+   add(list, source, ("%s: pattern = %q has fields, but here it is for the names of files; %s")
       :format(graph.label(source), source.name_pattern,
          format_kinds.can(source.options.format).joins_lines
          and "leave it out, and take `message` apart with mill.regex"
-         or 'to take lines apart, give file_stream format = "pattern"')
+         or 'to take lines apart, give file_stream format = "pattern"'), "T118")
 end
 
 local CLASSES = {
@@ -126,9 +150,9 @@ local function check_regexes(file, list)
       local class = (regex_at(all, i) or ""):gsub("\\.", " "):match("%%([adlpsSuwx])%f[^%w]")
       if class then
          local line = select(2, file.text:sub(1, token.from):gsub("\n", "")) + 1
-         list[#list + 1] = ("%s:%d: mill.regex takes no Lua pattern: %%%s matches these two "
+         add_text(list, ("%s:%d: mill.regex takes no Lua pattern: %%%s matches these two "
             .. "characters; write %s within [[...]], or \\%%%s if they are meant")
-            :format(file.path, line, class, CLASSES[class], class)
+            :format(file.path, line, class, CLASSES[class], class), "T118")
       end
    end
 end
@@ -138,16 +162,16 @@ end
 --- A source on S3 reads subfolders too, so it may find the job's own results.
 ---@param source table its node
 ---@param plan table
----@param list string[]
+---@param list tidemill.Mistake[]
 local function check_loop(source, plan, list)
    if not source.reads_bucket then return end
    local prefix = source.target .. "/"
    for _, output in ipairs(plan.outputs) do
       local folder = (output.node.target or "") .. "/"
       if folder:sub(1, #prefix) == prefix and not folder:find("/[._]", #prefix) then
-         list[#list + 1] = ("%s writes under %s, so %s may read the job's own results again and "
-            .. "again; give each its own prefix")
-            :format(graph.label(output.node), prefix, graph.label(source))
+         add(list, output.node, ("%s writes under %s, so %s may read the job's own results again "
+            .. "and again; give each its own prefix")
+            :format(graph.label(output.node), prefix, graph.label(source)), "T118")
       end
    end
 end
@@ -155,13 +179,13 @@ end
 -- --- folders ---
 
 ---@param output table its node
----@param list string[]
+---@param list tidemill.Mistake[]
 local function check_folder(output, list)
    local is_folder = rooms.can(output.kind).writes_folder
    local scheme = is_folder and s3.other_scheme(output.target)
    if scheme then
-      list[#list + 1] = ('%s: %s is a folder on this machine; for S3, write "s3://BUCKET/PREFIX"')
-         :format(graph.label(output), scheme)
+      add(list, output, ('%s: %s is a folder on this machine; for S3, write "s3://BUCKET/PREFIX"')
+         :format(graph.label(output), scheme), "T118")
    end
 end
 
@@ -169,51 +193,11 @@ end
 
 --- What api/ignored_arguments.lua has found.
 ---@param job table
----@param list string[]
+---@param list tidemill.Mistake[]
 local function add_ignored(job, list)
-   for _, text in ipairs(job.ignored) do list[#list + 1] = text end
+   for _, text in ipairs(job.ignored) do add_text(list, text) end
    for _, node in ipairs(job.nodes) do
-      for _, part in ipairs(node.parts or {}) do list[#list + 1] = part.ignored end
-   end
-end
-
--- --- keys ---
-
-local GETS_KEY_FIRST = { filter = true, map = true, flat_map = true, map_to_pair = true }
-
----@param f any
----@return table[] instructions; none unless the script has written the function
-local function instructions_of(f)
-   return bytecode.reach(f)[1] and bytecode.instructions(f) or {}
-end
-
---- Whether a function on the way to some pairs makes a table, which may be their key.
----@param node table
----@return boolean
-local function may_have_table_key(node)
-   for _, f in ipairs(node.kind ~= "map_values" and bytecode.reach(node.fn) or {}) do
-      for _, ins in ipairs(bytecode.instructions(f)) do
-         if ins.op == "TNEW" or ins.op == "TDUP" then return true end
-      end
-   end
-   local before = node.input or (node.inputs or {})[1]
-   return before and before.keyed and may_have_table_key(before) or false
-end
-
---- Any field of a string is nil, so `e -> e.ms == 5` would drop all pairs without an error.
----@param node table a step that gets pairs
----@param list string[]
-local function check_key_as_value(node, list)
-   for _, ins in ipairs(instructions_of(node.fn)) do
-      if ins.op == "TGETS" and ins.b == 0 and not string[ins.constant] then
-         local has_one = debug.getinfo(node.fn, "u").nparams == 1
-         if not has_one or may_have_table_key(node.input) then return end
-         local name = debug.getlocal(node.fn, 1)
-         list[#list + 1] = ("%s: its function gets a key and a value, so %s is the key, and %s.%s "
-            .. "is not a field of the value; write function(key, %s)")
-            :format(graph.label(node), name, name, ins.constant, name)
-         return
-      end
+      for _, part in ipairs(node.parts or {}) do add_text(list, part.ignored) end
    end
 end
 
@@ -239,17 +223,21 @@ function M.find_unknown_functions(job, report)
    end
 end
 
---- @return table list of texts
-function M.warnings(plan, spec)
+---@param plan table
+---@param spec table
+---@return tidemill.Mistake[]
+function M.find(plan, spec)
    local list, files = {}, {}
    add_ignored(plan.job, list)
    check_times(plan, list)
    M.find_unknown_functions(plan.job, function(place, text)
-      list[#list + 1] = ("%s:%d: records that reach this line will fail: %s"):format(place.path,
-         place.line, text)
+      add_text(list, ("%s:%d: records that reach this line will fail: %s"):format(place.path,
+         place.line, text), "T101")
    end)
    for _, node in ipairs(plan.job.nodes) do
-      if GETS_KEY_FIRST[node.kind] and node.input.keyed then check_key_as_value(node, list) end
+      parameters.check(node, types_of, function(lint_code, text)
+         add(list, node, ("%s: %s"):format(graph.label(node), text), lint_code)
+      end)
    end
    for _, source in ipairs(plan.sources) do
       check_name_pattern(source.node, list)
@@ -261,6 +249,32 @@ function M.warnings(plan, spec)
    check_regexes(spec, list)
    for _, file in ipairs(files) do check_regexes(file, list) end
    return list
+end
+
+--- Like M.find, with the mistakes that the prompt reports in its own ways.
+---@param plan table
+---@param spec table
+---@return tidemill.Mistake[]
+function M.find_all(plan, spec)
+   local list = M.find(plan, spec)
+   add_text(list, script_text.full_width_message(spec.text, spec.path), "T118")
+   for _, module in pairs(attachments.lua_modules(spec)) do
+      add_text(list, script_text.full_width_message(module.text, module.path), "T118")
+   end
+   for _, node in ipairs(plan.job.nodes) do
+      for _, part in ipairs(node.parts or {}) do
+         add_text(list, part.asked and part.asked.note, "T118")
+      end
+   end
+   for _, text in ipairs(long_literals.warnings(spec)) do add_text(list, text, "T112") end
+   return list
+end
+
+--- @return table list of the texts of M.find
+function M.warnings(plan, spec)
+   local texts = {}
+   for i, mistake in ipairs(M.find(plan, spec)) do texts[i] = mistake.text end
+   return texts
 end
 
 return M

@@ -89,6 +89,10 @@ local function print_corrections(operators)
          printing.line(("%s: %s filled"):format(o.operator,
             o.filled == 1 and "1 row" or count(o.filled) .. " rows"))
       end
+      if (o.cut_gaps or 0) > 0 then
+         printing.line(("%s: %s reached the limit of fill_for"):format(o.operator,
+            o.cut_gaps == 1 and "1 gap" or count(o.cut_gaps) .. " gaps"))
+      end
       if o.corrections then
          printing.line(("%s: %s corrected"):format(o.operator,
             o.corrections == 1 and "1 result" or count(o.corrections) .. " results"))

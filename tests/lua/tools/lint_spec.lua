@@ -74,3 +74,30 @@ it("a function that mill does not have is found before a record reaches it", fun
    assert.equal("T101:2", findings("lines\n:map(x -> mill.parse_time(x)):print()"))
    assert.equal("", findings("local t = {} lines:map(x -> t.a or mill.time(x)):print()"))
 end)
+
+describe("in v2", function()
+   local v2 = require "refusals"
+
+   it("a finding that means wrong rows is refused, and its comment lifts that", function()
+      for code, text in pairs {
+         T101 = "events:map(function(e) return tonunber(e.v) end)",
+         T107 = "keyed:reduce_by_key(function(a, b) return (a + b) / 2 end)",
+         T108 = "events:map(function(e) local s = '' for k in next, e do s = s .. k end end)",
+         T109 = "local all = {} events:map(function(e) all[#all + 1] = e end)",
+         T112 = "events:filter(function(e) return e.id == 1790123456789012481 end)",
+         T115 = "keyed:alert { silent_after = '1h' } events",
+         T118 = "keyed:running():percentile('v', 0.95)",
+      } do
+         v2.refuses(text, "add -- lint: ignore " .. code)
+         v2.passes(text .. " -- lint: ignore " .. code)
+      end
+      v2.refuses("events:key_by('a', 'b')", 'job.lua:1: key_by ignores "b"')
+   end)
+
+   it("a right job is quiet", function()
+      v2.passes("job:checkpoint() rows:filter('x') events:cache()")
+      v2.passes("events:map(function() return type(other) == 'function' and other() end)")
+      v2.passes("keyed:reduce_by_key(function(a, b) return math.sqrt(a * a + b * b) end)")
+      v2.passes("events:map(function(e) local n = 0 for k in next, e do n = n + #k end end)")
+   end)
+end)

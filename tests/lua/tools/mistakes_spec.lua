@@ -69,7 +69,7 @@ it("results for a URL of another kind do not stay on this disk unnoticed", funct
 end)
 
 it("a function that takes the key of a pair for its value", function()
-   local keyed = csv "" .. ':key_by("user")'
+   local keyed = csv 'types = {ms = "number"}' .. ':key_by("user")'
    says(warnings(keyed .. ":filter(e -> e.ms == 5)"), "so e is the key")
    says(warnings(keyed .. ":running():count():map(function(r) return r.value end)"), "(key, r)")
    for _, right in ipairs { ":filter(|_, e| -> e.ms == 5)", ":map_values(e -> e.ms)",
@@ -77,6 +77,10 @@ it("a function that takes the key of a pair for its value", function()
       ":map_keys(k -> { name = k }):filter(k -> k.name)" } do
       assert.equal("", warnings(keyed .. right))
    end
+end)
+
+it("a key of several parts that is compared as a whole", function()
+   says(warnings(csv "" .. ':key_by {"a", "b"}:filter(k -> k == {"x", "y"})'), "compare the parts")
 end)
 
 it("a function that mill does not have", function()

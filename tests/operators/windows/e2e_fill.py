@@ -178,3 +178,15 @@ def test_the_clock_fills_while_all_input_is_silent(place):
     running.advance(ms=300)
     check_equal(len(oracle.part_rows(place / "out")), 6, "rows after the next window has closed")
     running.signal(15).wait().exits(0).says_not("late")
+
+
+def test_stats_count_the_gaps_that_the_default_limit_cuts(place):
+    write_job(place, "keyed:tumbling('10ms', { fill = 0 }):count():to_files('out')",
+              options="batch = '200ms'")
+    (place / "in").mkdir()
+    running = stepping.start(place, "job.lua")
+    feed(place, [(b"a", 10, 1), (b"b", 10, 1), (b"a", 5000, 1), (b"a", 5020, 1)])
+    running.advance(ms=600)
+    stats = place.run("stats", "job").exits(0).out
+    check(b"2 gaps reached the limit of fill_for" in stats, "{}", stats)
+    running.signal(15).wait().exits(0).says("no longer filled")

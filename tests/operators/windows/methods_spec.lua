@@ -76,3 +76,16 @@ describe("what comes behind", function()
       assert.is_true(node_of(flat:format(", window, emit")).emits)
    end)
 end)
+
+it("v2 refuses options that would not do what they seem to", function()
+   local v2 = require "refusals"
+   local corrected = ":tumbling('1m', { correct_for = '1h' }):count()"
+   local state = "keyed:map_with_state(function(k, v) return k, v end, { gives = 'pairs', %s })"
+   v2.refuses(state:format("") .. corrected, 'order = "arrival"')
+   v2.passes(state:format("order = 'arrival'") .. corrected)
+   v2.passes("keyed:in_time_order():union(keyed)" .. corrected)
+   v2.refuses("keyed:tumbling('7d'):count()", 'write "1w"')
+   v2.passes("keyed:tumbling('7d'):count() -- lint: ignore T118")
+   v2.refuses("keyed:tumbling('1m', { fill = 0, fill_gaps_only = true }):count()", "fill_for =")
+   v2.passes("keyed:tumbling('1m', { fill = 0, fill_gaps_only = true, fill_for = '1h' }):count()")
+end)

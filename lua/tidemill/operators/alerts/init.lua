@@ -10,6 +10,18 @@ return {
          v1 = "it goes by the clock.", v2 = "it goes by event time.",
          write = "To go by the clock, leave `event_time` out.",
       },
+      alerts_resolve = {
+         of = "`alert` after `over`, or after windows of sums and counts",
+         v1 = "a key without records keeps firing, except directly after a window's count.",
+         v2 = "a key is resolved when its window is empty.",
+         write = 'To keep it firing, write `forget_after = "never"`.',
+      },
+      alert_mistakes = {
+         of = "an `alert` that may never resolve, or that misjudges empty windows, silence or "
+            .. "changing rows",
+         v1 = "the job runs, in some cases with a warning.", v2 = "it is refused.",
+         write = "Follow the message.",
+      },
    },
    stages = { alerts = "stage" },
    kinds = { question = { "alerts" }, metrics = { "alerts" } },
@@ -71,7 +83,9 @@ return {
                   help = "Repeats the row of a firing or silent key at this interval.",
                },
                forget_after = {
-                  type = "duration",
+                  type = "any", shape = 'string|"never"',
+                  otherwise = '`"never"`, except [after '
+                     .. "windows](operators/alerts.md#after-windows)",
                   help = "Deletes the state of a key that has no record for longer than this. Must "
                      .. "be longer than `silent_after`.",
                },

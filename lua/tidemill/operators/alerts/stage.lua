@@ -4,12 +4,12 @@
 local abi = require "tidemill.abi"
 local conditions = require "tidemill.api.conditions"
 local editions = require "tidemill.api.editions"
+local empty_windows = require "tidemill.operators.alerts.empty_windows"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local listed = require "tidemill.operators.alerts.listed"
-local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
@@ -31,6 +31,16 @@ local STATUSES = { "resolved", nil, "firing", "silent" }
 local REASONS = { "cleared", "back", "forgotten", "changed", nil, "withdrawn", "unlisted" }
 local REPEATED = 5
 
+---@param checked table the options
+local function check_forget_after(checked)
+   if checked.forget_after == nil then return end
+   checked.forget_after = options.check_wait("alert", "forget_after", checked.forget_after)
+   if checked.forget_after <= (checked.silent_after or 0) then
+      options.fail("alert: forget_after must be longer than silent_after, or a key is forgotten "
+         .. "before it is silent")
+   end
+end
+
 local function check_options(given)
    if type(given) == "function" then
       options.fail("alert: takes a table of options; write alert{when = f}")
@@ -51,10 +61,7 @@ local function check_options(given)
       options.fail('alert: needs when, silent_after or both, as in alert{when = function(value) '
          .. 'return value > 90 end, silent_after = "10m"}')
    end
-   if (checked.forget_after or math.huge) <= (checked.silent_after or 0) then
-      options.fail("alert: forget_after must be longer than silent_after, or a key is forgotten "
-         .. "before it is silent")
-   end
+   check_forget_after(checked)
    return checked
 end
 
@@ -71,8 +78,13 @@ local function check_outage(checked, before)
    return not before.event and (checked.silent_after or checked.forget_after) and ms or nil
 end
 
+--- A warning of the first edition about an alert that is right.
 local function note(job, format, ...)
-   table.insert(job.notes, options.where() .. "alert: " .. format:format(...))
+   table.insert(job.notes, editions.hint(options.where() .. "alert: " .. format:format(...)))
+end
+
+local function warn(job, format, ...)
+   editions.warn(job, "alert_mistakes", options.where() .. "alert: " .. format:format(...))
 end
 
 --- Warn if silence would be reported late, never, or between any two windows.
@@ -93,92 +105,18 @@ local function note_silence(before, silent_after)
    local window = #stages == 1 and before.event and stages[1].window
    local is_regular = window and window.kind ~= "session" and not window.is_endless
    if is_regular and window.slide > silent_after then
-      note(before.job, "%s at %s gives a result every %s, so each key is silent between two "
+      warn(before.job, "%s at %s gives a result every %s, so each key is silent between two "
          .. "results; raise silent_after", stages[1].kind, stages[1].line, shown(window.slide))
    end
-end
-
-local COUNTS = { count = true, distinct = true, approx_distinct = true }
-
---- The time between the windows of a node, if they are counts: then one without a result is 0.
----@param node table
----@return number?
-local function slide_of_counts(node)
-   local window = node.stage and node.window
-   if not window or node.changes or node.reads_changes or window.kind == "session" or window.unit
-      or window.shown_size then
-      return nil
-   end
-   return COUNTS[node.kind:match("^%a+_(.*)")] and window.slide or nil
-end
-
----@param node table
----@return boolean whether it is a step on single records that may give none for one
-local function may_drop(node)
-   local operator = operators.of(node)
-   return operator ~= nil and (operator.role == "flat" or node.kind == "filter")
-end
-
---- Whether event time may go on, and no record come out of a node, not even later.
----@param node table
----@param seen table<table, boolean>
----@return boolean
-local function may_give_nothing(node, seen)
-   if seen[node] or (operators.of(node) or {}).gives_time then return false end
-   seen[node] = true
-   if may_drop(node) or node.stage and not node.window then return true end
-   for _, input in ipairs(node.inputs or { node.input }) do
-      if may_give_nothing(input, seen) then return true end
-   end
-   return false
-end
-
---- The step because of which a key may get no filled results after its last one.
----@param node table whose results may be filled
----@return table? node
-local function find_end_of_fill(node)
-   if node.fill then return node.fill.gaps_only and node or nil end
-   if may_drop(node) then return node end
-   for _, input in ipairs(node.inputs or { node.input }) do
-      if not input.may_be_filled then return input end
-      local found = find_end_of_fill(input)
-      if found then return found end
-   end
-end
-
----@param before table gives results of windows
-local function note_unresolved(before)
-   local stage = before.may_be_filled and find_end_of_fill(before) or before.stage and before
-      or before.last_stage
-   local can_fill = stage == before and stage.window and stage.window.kind ~= "session"
-      and not stage.changes and not stage.fill
-   note(before.job, "if %s at %s stops emitting results for a firing key, the key stays firing, "
-      .. "and a later problem raises no new alert; give %sthe alert forget_after or silent_after, "
-      .. "with a duration longer than the usual time between results",
-      stage.part_of or stage.kind, stage.line, can_fill and "the window fill, or " or "")
-end
-
---- Decide what becomes of a key that fires and gets no more results of windows. Warn if nothing.
----@param before table
----@param checked table the options
----@return number? slide
-local function follow_windows(before, checked)
-   if not (before.event and before.windowed) or checked.silent_after or checked.forget_after
-      or before.may_be_filled and not find_end_of_fill(before) then
-      return nil
-   end
-   local slide = slide_of_counts(before)
-   if not slide then note_unresolved(before) end
-   return slide
 end
 
 --- Changing rows come with the time of their change, and tell when a key has none left. That is
 --- not needed straight after running(), whose rows never go.
 local function follow_changes(stream, before)
    if before.versions_from then
-      inference.note(before.job, "alert: %s gives a window again after each batch, and each "
-         .. 'version is judged when the window has closed. Leave emit = "update" out, or '
-         .. "in_time_order", before.versions_from)
+      inference.refuse(before.job, "alert_mistakes", "alert: %s gives a window again after each "
+         .. 'batch, and each version is judged when the window has closed. Leave emit = "update" '
+         .. "out, or in_time_order", before.versions_from)
    end
    if not before.changes or before.changes.is_plain and not before.event then return stream end
    local window = timing.window_of(before)
@@ -196,22 +134,32 @@ local function with_time(node)
    return setmetatable({ event = node.row_time }, { __index = node })
 end
 
-local function alert(stream, given)
-   local before = with_time(stream.node)
-   inputs.check_pairs("alert", before)
-   local checked = check_options(given)
-   checked.max_outage = check_outage(checked, before)
-   if checked.silent_after then note_silence(before, checked.silent_after) end
-   local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1 }
-   node.slide = follow_windows(before, checked)
-   local lacks_times = checked.keys and not checked.keys_since and before.event
-   if lacks_times and rawget(before.job, "cluster") then
+--- Check the times of the listed keys, and of changing rows.
+---@param before table has event time
+---@param checked table the options
+local function check_times(before, checked)
+   if checked.keys and not checked.keys_since and rawget(before.job, "cluster") then
       note(before.job, "in a new cluster, the silence of a key that has never sent counts from "
          .. "the first watermark, which depends on the batches; keys_since gives each key a time")
    end
    for _, event in ipairs(before.changes and not before.windowed and before.event or {}) do
-      if event.time_warning then note(before.job, "%s", event.time_warning) end
+      if event.time_warning then warn(before.job, "%s", event.time_warning) end
    end
+end
+
+local function alert(stream, given)
+   local before = with_time(stream.node)
+   inputs.check_pairs("alert", before)
+   local checked = check_options(given)
+   if checked.silent_after then note_silence(before, checked.silent_after) end
+   if before.event then
+      empty_windows.follow(before, checked)
+      check_times(before, checked)
+   end
+   if checked.forget_after == options.NEVER then checked.forget_after = nil end
+   checked.max_outage = check_outage(checked, before)
+   local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1,
+      slide = checked.slide, needs_output = true, gets_value_first = true }
    local rows = follow_changes(stream, before)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
 end
@@ -334,7 +282,8 @@ return {
             silent_ms = given.silent_after, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
             may_begin_late = true, max_outage_ms = given.max_outage,
-            may_get_nothing = given.keys and node.event and may_give_nothing(node.input, {}) or nil,
+            may_get_nothing = given.keys and node.event
+               and empty_windows.may_give_nothing(node.input, {}) or nil,
          }),
       }
    end,

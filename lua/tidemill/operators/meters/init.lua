@@ -51,6 +51,12 @@ end
 return {
    summary = "Aggregates the readings of counters and gauges over time.",
    needs = { "operators/changes", "operators/state", "operators/windows" },
+   differences = {
+      long_default_gap = {
+         of = "readings whose default `max_gap` delays rows by more than a window",
+         v1 = "it warns.", v2 = "it is refused.", write = "Set `max_gap`.",
+      },
+   },
    stages = { readings = "readings" },
    derived = { "readings" },
    kinds = { metrics = { "readings" } },

@@ -1,5 +1,6 @@
 --- Warns if the default of max_gap delays short windows, or what reads them, by more than a window.
 --- A node's `waits_for_gap` is the stage of readings before it that has not been warned of.
+local editions = require "tidemill.api.editions"
 local options = require "tidemill.api.options"
 local together = require "tidemill.operators.meters.together"
 local units = require "tidemill.api.units"
@@ -42,9 +43,10 @@ function M.inherit(node)
    local from = node.waits_for_gap
    if from and waits then
       node.waits_for_gap = nil
-      table.insert(from.job.notes, ("%s%s: its rows come %s after their time, since %s may wait "
-         .. "that long for a key's next reading; give it a max_gap that fits your readings"):format(
-         options.where(), node.kind, units.format_duration(from.holds), from.series[1].kind))
+      editions.warn(from.job, "long_default_gap", ("%s%s: its rows come %s after their time, since "
+         .. "%s may wait that long for a key's next reading; give it a max_gap that fits your "
+         .. "readings"):format(options.where(), node.kind, units.format_duration(from.holds),
+         from.series[1].kind))
    end
 end
 

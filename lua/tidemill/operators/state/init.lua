@@ -14,6 +14,14 @@ end)]]
 
 return {
    summary = "Keeps a state for each key.",
+   differences = {
+      state_in_time_order = {
+         of = "`map_with_state` after `event_time`, without `order`",
+         v1 = "records are processed as they arrive, and `timeout` goes by the clock.",
+         v2 = "records and `timeout` go by event time.",
+         write = 'For the order of arrival, write `order = "arrival"`.',
+      },
+   },
    stages = {
       snapshots = "snapshots", time_order = "time_order", update = "update",
       with_state = "with_state",
@@ -93,7 +101,8 @@ end)]],
                },
                initial = INITIAL,
                order = {
-                  type = "choice", "arrival", "time", otherwise = '`"arrival"`',
+                  type = "choice", "arrival", "time",
+                  otherwise = '`"time"` after `event_time`, else `"arrival"`',
                   help = 'With `"time"`, records, timers and timeouts are processed [in event-time '
                      .. "order](operators/state.md#the-order-of-time).",
                },

@@ -1,6 +1,7 @@
 --- map_with_state: f(key, value, state) for each record. It gives what f returns, or nothing.
 --- state.lua is the state that f gets.
 local abi = require "tidemill.abi"
+local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local latest = require "tidemill.operators.state.latest"
@@ -209,6 +210,9 @@ function methods.map_with_state(stream, f, given)
    inputs.check_pairs("map_with_state", stream.node)
    options.check_function("map_with_state", f)
    local checked = options.check("map_with_state", OPTIONS, given)
+   if not checked.order and stream.node.event and editions.follows("state_in_time_order") then
+      checked.order = "time"
+   end
    local emits = debug.getinfo(f, "u").nparams > 3
    local is_by_clock = checked.timeout and checked.order ~= "time"
    if is_by_clock and names_wake_at(f) then
@@ -219,7 +223,7 @@ function methods.map_with_state(stream, f, given)
       fn = f, initial = checked.initial, timeout = checked.timeout,
       keyed = not emits and checked.gives == "pairs", gives_pairs = checked.gives == "pairs",
       emits = emits, has_timers = not is_by_clock and sets_timers(f, {}),
-      ends_with_timers = checked.order == "time",
+      ends_with_timers = checked.order == "time", gets_key_first = true,
       checks_order = not checked.order and stream.node.event ~= nil,
    }, stream.node, checked.order)
    return migration.add("map_with_state", node, checked)

@@ -1,9 +1,11 @@
 --- Where windows begin and end: checks the arguments of tumbling(), sliding(), session(), running()
 --- and by_window(). Each returns {stream =, window =, fill =}, which methods.lua aggregates.
 local calendar = require "tidemill.operators.windows.calendar"
+local editions = require "tidemill.api.editions"
 local fill = require "tidemill.operators.windows.fill"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
+local nesting = require "tidemill.operators.windows.nesting"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local timing = require "tidemill.api.timing"
@@ -43,6 +45,7 @@ local function windows_of(self, window, checked)
    if (window.correct_for or 0) > SIZE_MAX then
       fail(name, "correct_for must be at most %s", units.format_duration(SIZE_MAX))
    end
+   nesting.check(self.node, window)
    inputs.keep_times(self.node)
    return { stream = self, window = window, fill = fill.check(window, checked) }
 end
@@ -83,6 +86,10 @@ function M.tumbling(self, size, given)
    local ms = not calendar.SIZES[size] and check_duration("tumbling", "the size", size) or nil
    if checked.zone ~= nil or checked.starts_at or not ms then
       return windows_of(self, calendar.window(size, ms, checked), checked)
+   end
+   if size == "7d" then
+      editions.refuse("window_mistakes", 'tumbling: windows of "7d" begin on Thursday, as 1970 '
+         .. 'did; write "1w" for weeks from Monday', { lint_code = "T118" })
    end
    return windows_of(self, { kind = "tumbling", size = ms, slide = ms, pane = ms,
       emit = checked.emit, correct_for = checked.correct_for }, checked)

@@ -1,6 +1,7 @@
 --- The option fill of tumbling and sliding windows. It adds a stage after the windows, which passes
 --- their results on and adds rows for windows without a result (engine/operators/windows/fill.c).
 local abi = require "tidemill.abi"
+local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
@@ -28,6 +29,43 @@ local function check_value(name, value, depth)
    end
 end
 
+--- The option fill_for, or its default.
+---@param name string of the window
+---@param checked table the options
+---@return number? ms nil for WINDOWS_DEFAULT
+local function check_fill_for(name, checked)
+   local ms = checked.fill_for ~= nil and options.check_wait(name, "fill_for", checked.fill_for)
+   if not checked.fill_gaps_only then
+      return ms or editions.follows("endless_fill") and options.NEVER or nil
+   end
+   local text = name .. ": fill_gaps_only needs the longest gap to fill, since later steps wait "
+      .. 'that long; write for example fill_for = "1h"'
+   if ms == options.NEVER then options.fail("%s", text) end
+   if not ms then editions.refuse("endless_fill", text) end
+   return ms or nil
+end
+
+--- How long a key is filled. If the script has not chosen that, `cut_text` is for the warning.
+---@param name string
+---@param slide number ms
+---@param ms number? of check_fill_for
+---@return { for_ms: number, cut_text: string?, is_endless: boolean? }
+local function limit_of(name, slide, ms)
+   local most = math.min(WINDOWS_MAX * slide, DURATION_MAX)
+   if not ms then
+      return { for_ms = math.min(WINDOWS_DEFAULT * slide, most), cut_text = ("%d windows, the "
+         .. "default of fill_for; set fill_for to choose another limit"):format(WINDOWS_DEFAULT) }
+   elseif ms == options.NEVER then
+      return { for_ms = most, is_endless = true, cut_text = ("%d windows, the most that fill_for "
+         .. "allows; check the records' times, or set fill_for to forget such keys without a "
+         .. "warning"):format(most / slide) }
+   elseif ms > most then
+      options.fail("%s: fill_for must be at most %s with these windows, not %s", name,
+         units.format_duration(most), units.format_duration(ms))
+   end
+   return { for_ms = ms }
+end
+
 --- Check the options of a window.
 ---@return table? {value=, for_ms=, gaps_only=}; nil if it is not filled
 function M.check(window, checked)
@@ -43,14 +81,10 @@ function M.check(window, checked)
          .. "then; remove one of them", name)
    end
    check_value(name, checked.fill, 1)
-   local most = math.min(WINDOWS_MAX * slide, DURATION_MAX)
-   local for_ms = checked.fill_for or math.min(WINDOWS_DEFAULT * slide, most)
-   if for_ms > most then
-      options.fail("%s: fill_for must be at most %s with these windows, not %s", name,
-         units.format_duration(most), units.format_duration(for_ms))
-   end
-   return { value = values.copy(checked.fill), for_ms = for_ms, longest_ms = slide,
-      gaps_only = checked.fill_gaps_only or false }
+   local fill = limit_of(name, slide, check_fill_for(name, checked))
+   fill.value, fill.longest_ms = values.copy(checked.fill), slide
+   fill.gaps_only = checked.fill_gaps_only or false
+   return fill
 end
 
 -- Other engines' names for ways to fill. As the constant of a numeric series, each is a mistake.
@@ -128,6 +162,7 @@ function M.describe(node, plan)
          window_stage = plan.stage_of[node.input], fill_ms = node.fill.for_ms,
          correct_ms = node.input.window.correct_for or 0, is_previous = node.is_previous,
          gaps_only = node.fill.gaps_only, memory_ms = node.fill.for_ms + node.fill.longest_ms,
+         cut_text = node.fill.cut_text, keeps_keys = node.fill.is_endless,
       },
    }
 end

@@ -122,7 +122,9 @@ local stream = {
 local windows = {
    count = {
       summary = "Counts the records of each key and window.",
-      parameters = {}, result = STREAM, example = "windows:count()", page = AGGREGATES,
+      parameters = { { "f?", READER, "The name of a field, or a function that says whether a "
+         .. "record counts. By default, all do." } },
+      result = STREAM, example = "windows:count()", page = AGGREGATES,
    },
    sum = {
       summary = "Adds up the numbers of each key and window.",
@@ -267,6 +269,24 @@ windows:aggregate {
 return {
    summary = "Groups records into windows of event time.",
    needs = { "operators/changes" },
+   differences = {
+      endless_fill = {
+         of = "`fill` without `fill_for`",
+         v1 = "a key is filled for 100 windows.",
+         v2 = 'the default is `fill_for = "never"`, and `fill_gaps_only` needs a duration.',
+         write = "To forget keys that have stopped, set `fill_for`.",
+      },
+      count_with_condition = {
+         of = "`count(f)` after a window or `running()`",
+         v1 = "it ignores `f`, and warns.", v2 = "it counts the records for which `f` is true.",
+         write = "To count all records, remove `f`.",
+      },
+      window_mistakes = {
+         of = 'windows of windows that do not nest, `tumbling("7d")`, or a `correct_for` that no '
+            .. "late record can reach",
+         v1 = "the job runs.", v2 = "it is refused.", write = "Follow the message.",
+      },
+   },
    stages = { elements = "elements", fill = "fill", sessions = "sessions", windows = "windows" },
    code = { stream_methods = "methods", window_kinds = "methods:KINDS" },
    groups = {
@@ -292,14 +312,14 @@ return {
                   .. "as the result: `0`, `mill.null`, `{ n = 0 }`.",
             },
             fill_for = {
-               type = "duration", otherwise = "100 windows",
-               help = "How long after a key's last result windows are filled; at most 100,000 "
-                  .. "windows.",
+               type = "any", shape = 'string|"never"', otherwise = '`"never"`',
+               help = "How long after a key's last result filling ends; at most 100,000 windows. "
+                  .. 'With `"never"`, the job warns if a key reaches that limit.',
             },
             fill_gaps_only = {
                type = "boolean", otherwise = "false",
                help = "Fills only between two results of a key, and only if the whole gap is at "
-                  .. "most `fill_for`.",
+                  .. "most `fill_for`, which must be a duration.",
             },
          },
       },

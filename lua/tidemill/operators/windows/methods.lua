@@ -4,6 +4,7 @@ local aggregates = require "tidemill.api.aggregates"
 local bounds = require "tidemill.operators.windows.bounds"
 local changing = require "tidemill.operators.changes.aggregates"
 local declared = require "tidemill.operators.windows"
+local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
 local fill = require "tidemill.operators.windows.fill"
 local ignored_arguments = require "tidemill.api.ignored_arguments"
@@ -73,22 +74,43 @@ local function delay_of(node)
 end
 
 --- Let the records that a window takes reach it. An operator before it that has `wait_for` takes
---- them, too. For the others, a window with correct_for warns.
-local function open_way(window, node, seen)
-   if seen[node] or not node.event or node.changes then return end
-   seen[node] = true
+--- them, too.
+---@param found { seen: table, blocks: table[], is_open: boolean? } gets the other operators, for
+--- which such records are late, and whether some way has none of them
+local function open_way(window, node, found)
+   if found.seen[node] then return end
+   if not node.event or node.changes then
+      found.is_open = true
+      return
+   end
+   found.seen[node] = true
    if node.wait_for then
       local slower = math.max(0, delay_of(window) - delay_of(node)) -- after a union
       node.wait_for(not window.window.is_endless and reach_of(window.window) + slower or nil)
    elseif node.refuses_late or node.window then
-      if window.window.correct_for then
-         table.insert(node.job.notes, ("%s at %s has correct_for, but records behind the watermark "
-            .. "are late for %s at %s before it, so they correct nothing; raise max_delay to wait "
-            .. "for them"):format(window.kind, window.line, node.kind, node.line))
-      end
+      table.insert(found.blocks, node)
       return
    end
-   for _, input in ipairs(node.inputs or { node.input }) do open_way(window, input, seen) end
+   for _, input in ipairs(node.inputs or { node.input }) do open_way(window, input, found) end
+end
+
+--- Open the ways to a window, and check that late records can reach its correct_for.
+---@param window table its node
+---@param input table
+local function open_ways(window, input)
+   local found = { seen = {}, blocks = {} }
+   open_way(window, input, found)
+   for _, node in ipairs(window.window.correct_for and found.blocks or {}) do
+      local why = ("records behind the watermark are late for %s at %s before it, so they correct "
+         .. "nothing; raise max_delay to wait for them"):format(node.title or node.kind, node.line)
+      table.insert(node.job.notes, editions.hint(("%s at %s has correct_for, but %s")
+         :format(window.title or window.kind, window.line, why)))
+      if not found.is_open then
+         editions.refuse("window_mistakes", ("correct_for: %s, and remove correct_for%s"):format(
+            why, node.window and "; or move correct_for to the first window"
+            or node.ends_with_timers and '; or give that step order = "arrival"' or ""))
+      end
+   end
 end
 
 --- Say how the results of events change (operators/changes/inference.lua).
@@ -136,7 +158,7 @@ local function aggregate(self, name, node)
    end
    local stream = M.add(before, node)
    if not self.window.is_endless then node.event, node.windowed = inference.time_of(input), true end
-   open_way(node, input, {})
+   open_ways(node, input)
    return add_fill(self, stream)
 end
 
@@ -149,10 +171,6 @@ end
 --- The function f(value, key) of an aggregate, or the name of a field; both may be missing.
 local function check_optional(name, f)
    return field_names.check_optional(name, f, { may_be_empty = true })
-end
-
-function Windows:count()
-   return aggregate(self, "count", { combine = "count" })
 end
 
 for _, name in ipairs { "sum", "min", "max", "avg" } do
@@ -217,6 +235,25 @@ local function single(self, given)
    local node = aggregates.check_row(given.name, { value = given })
    node.is_single = true
    return aggregate(self, given.name, node)
+end
+
+--- Its state is that of a summarize, so its kind must differ from that of a plain count.
+local function count_some(self, f)
+   field_names.check_condition("count", f)
+   local node = aggregates.check_row("count", { value = aggregates.make("count", f) })
+   node.is_single = true
+   node.title = (self.window.is_endless and "running" or self.window.kind) .. "_count"
+   return aggregate(self, "summarize", node)
+end
+
+--- The number of records, or of those for which f(value, key) is true.
+function Windows:count(f)
+   if ignored_arguments.first(f) then
+      if editions.follows("count_with_condition") then return count_some(self, f) end
+      ignored_arguments.note(self, editions.hint(ignored_arguments.text("count", f,
+         "it counts all records; to count some, put :filter(...) before it")))
+   end
+   return aggregate(self, "count", { combine = "count" })
 end
 
 --- The value of f(value, key) in the first or the last record, by time and position.

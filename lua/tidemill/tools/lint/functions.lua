@@ -1,5 +1,6 @@
 --- The lint rules for the functions of a script.
 local bytecode = require "tidemill.compile.bytecode"
+local captured = require "tidemill.tools.lint.captured"
 local mistakes = require "tidemill.tools.mistakes"
 local upvalues = require "tidemill.api.upvalues"
 
@@ -9,8 +10,9 @@ local TESTS = {
    IST = true, ISF = true, ISTC = true, ISFC = true, ISEQP = true, ISNEP = true, NOT = true,
 }
 
---- Whether the code asks if a global is there, as in `if jit then`.
-local function is_asked(global, after)
+--- Whether the code asks if a global is there, as in `if jit then` or `type(jit)`.
+local function is_asked(global, after, before)
+   if before and before.op == "GGET" and before.constant == "type" then return true end
    return TESTS[after.op] and (after.a == global.a or after.d == global.a)
 end
 
@@ -20,7 +22,7 @@ function M.globals(script, report)
    local function visit(list)
       for i, ins in ipairs(list) do
          local is_read = ins.op == "GGET"
-         if ins.op == "GSET" or is_read and is_asked(ins, list[i + 1]) then
+         if ins.op == "GSET" or is_read and is_asked(ins, list[i + 1], list[i - 1]) then
             known[ins.constant] = true
          elseif is_read then
             read[#read + 1] = ins
@@ -28,6 +30,10 @@ function M.globals(script, report)
       end
    end
    for _, chunk in pairs(script.chunks) do bytecode.each_function(chunk, visit) end
+   if script.is_strict then
+      read = {}
+      for _, f in ipairs(script.functions) do bytecode.each_function(f, visit) end
+   end
    for _, ins in ipairs(read) do
       if not known[ins.constant] and rawget(script.env, ins.constant) == nil then
          report("T101", ins, ("there is no %q; define it first, or fix the spelling")
@@ -46,8 +52,7 @@ function M.captured(script, report)
    for _, f in ipairs(script.functions) do
       for _, change in ipairs(upvalues.find(f)) do
          change.path = debug.getinfo(f, "S").source:sub(2)
-         report("T103", change, ("%s the captured variable %q: each worker has its own copy, and a "
-            .. "crash loses it; keep state with map_with_state"):format(change.how, change.name))
+         report("T103", change, captured.text_of(change.how, change.name))
       end
    end
 end
@@ -88,12 +93,22 @@ function M.patterns(script, report)
    end
 end
 
+--- Whether an instruction is `s = s .. x`, or `s = x .. s`.
+local function extends_text(list, i)
+   local ins = list[i]
+   for register = ins.b, ins.op == "CAT" and ins.c or -1 do
+      local part = bytecode.writer_of(list, i, register)
+      if part and part.op == "MOV" and part.d == ins.a then return true end
+   end
+   return false
+end
+
 --- Whether instructions append to a list or to a text.
 local function appends(list, from, to)
    for i = from, to do
-      if list[i].op == "CAT" or list[i].op == "LEN" or list[i].constant == "insert" then
-         return true
-      end
+      local ins, after = list[i], list[i + 1]
+      local is_next_index = ins.op == "LEN" and after.op == "ADDVN"
+      if is_next_index or ins.constant == "insert" or extends_text(list, i) then return true end
    end
    return false
 end

@@ -1,11 +1,14 @@
 --- The lint rules for the operators of a job.
 local bytecode = require "tidemill.compile.bytecode"
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local field_names = require "tidemill.api.field_names"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
+local graph = require "tidemill.compile.graph"
 local launch = require "tidemill.tools.launch"
+local lineage = require "tidemill.compile.lineage"
 local records = require "tidemill.values.records"
 local url = require "tidemill.api.url"
 
@@ -96,18 +99,54 @@ function M.fields(script, report)
    end
 end
 
---- T106: a job has several operators with state, and some have no name.
-function M.unnamed(script, report)
-   local count, unnamed = 0, {}
-   for _, node in ipairs(script.job.nodes) do
-      if node.stage and (node.version or node.window or node.pattern) and not node.stands_for then
-         count = count + 1
-         if not node.name then unnamed[#unnamed + 1] = node end
+--- The operators with state and without a name, grouped by what a reload sees of them.
+local function group_unnamed(plan)
+   local groups, traced = {}, lineage.new(plan)
+   for _, stage in ipairs(plan.stages) do
+      local node = stage.node
+      if (node.version or node.window or node.pattern)
+         and not (node.stands_for or node.name or node.derived_name) then
+         local without_lines = traced:of(node):gsub(":%d+", "")
+         local key = ("%s %s %s"):format(node.kind, (node.window or {}).size, without_lines)
+         groups[key] = groups[key] or {}
+         table.insert(groups[key], node)
       end
    end
-   for _, node in ipairs(count > 1 and unnamed or {}) do
-      report("T106", script.place_of(node), ("%s is one of %d operators with state, and has no "
-         .. 'name: a changed script may be refused; add :named("...")'):format(node.kind, count))
+   return groups
+end
+
+--- T106: operators with state that only their order tells apart.
+function M.unnamed(script, report)
+   for _, alike in pairs(group_unnamed(script.plan)) do
+      for _, node in ipairs(alike[2] and alike or {}) do
+         report("T106", script.place_of(node), ("%s is one of %d operators with the same state, "
+            .. 'and has no name: a changed script may be refused; add :named("...")')
+            :format(node.title or node.kind, #alike))
+      end
+   end
+end
+
+--- The nodes that never run, and that no other node reads.
+local function find_dead_ends(plan)
+   local ends = {}
+   for _, operator in ipairs(plan.operators) do
+      ends[operator.node] = not operator.needed and not operator.node.is_optional
+      for _, input in ipairs(graph.inputs_of(operator.node)) do ends[input] = nil end
+   end
+   return ends
+end
+
+--- T115: a stream without an output. Only a node that `needs_output` is surely a mistake. The first
+--- edition warns of all such streams at the start.
+function M.dead_ends(script, report)
+   if not (script.is_strict or editions.is_strict(script.job.edition)) then return end
+   local ends = script.is_strict and {} or find_dead_ends(script.plan)
+   for _, operator in ipairs(script.plan.operators) do
+      local node = operator.node
+      if ends[node] or node.needs_output and not operator.needed then
+         report("T115", script.place_of(node), ("%s leads to no output and is not run; add one, "
+            .. "such as :to_stdout(), or remove it"):format(node.title or node.kind))
+      end
    end
 end
 
@@ -135,13 +174,17 @@ function M.plain_tokens(script, report)
    end
 end
 
---- Whether f is associative for three numbers; true if f does not work on numbers.
+--- Whether f is associative for three numbers; true if f cannot be tried on them.
 local function is_associative(f)
+   for _, ins in ipairs(bytecode.reach(f)[1] and bytecode.instructions(f) or {}) do
+      if ins.constant == "random" or ins.constant == "print" then return true end
+   end
    local ok, results = engine.call_loader(function()
       return { f(f(2, 3), 7), f(2, f(3, 7)) }
    end, tostring)
    if not ok or type(results[1]) ~= "number" or type(results[2]) ~= "number" then return true end
-   return results[1] == results[2]
+   local differs = math.abs(results[1] - results[2]) > 1e-9 * math.abs(results[1]) -- not NaN
+   return not differs
 end
 
 --- T107: a function of reduce whose result depends on how the values are grouped.

@@ -1,12 +1,13 @@
 --- The lint rules for records that are kept after their call. Such a record is a view of bytes.
 local bytecode = require "tidemill.compile.bytecode"
+local captured = require "tidemill.tools.lint.captured"
 local fields = require "tidemill.compile.fields"
 
 local M = {}
 
 --- Whether the function of an operator gets views.
 local function gets_views(node)
-   local source = type(node.fn) == "function" and fields.source_of(node)
+   local source = type(node.fn) == "function" and not node.gets_batches and fields.source_of(node)
    local format = source and (source.options or {}).format
    return format and format ~= "text"
 end
@@ -17,6 +18,7 @@ local function is_store(ins) return ins.op:find("^TSET") ~= nil end
 local function find_kept(f)
    local list, found = bytecode.instructions(f), {}
    for i, ins in ipairs(list) do
+      if ins.a == 0 and bytecode.writes(ins) then break end -- it is no longer the record
       local into = is_store(ins) and ins.a == 0 and bytecode.writer_of(list, i, ins.b)
       if ins.op == "USETV" and ins.d == 0 or into and into.op == "UGET" then
          found[#found + 1] = ins
@@ -25,12 +27,27 @@ local function find_kept(f)
    return found
 end
 
+--- Whether a function may have made a copy of the record, or of what holds it.
+local function may_copy(f)
+   for _, ins in ipairs(bytecode.instructions(f)) do
+      if ins.constant == "copy" or ins.constant == "merge" then return true end
+   end
+   return false
+end
+
+--- Whether a later call will see a kept record. A variable may only pass it to another function.
+local function outlives_call(f, store)
+   return not may_copy(f) and (store.op == "TSETV" or captured.find(f)[1] ~= nil)
+end
+
 --- T109: a record that is kept after its call.
 function M.kept(script, report)
    for _, node in ipairs(script.job.nodes) do
       for _, place in ipairs(gets_views(node) and find_kept(node.fn) or {}) do
-         report("T109", place, "the record is kept, but it can be read only during this call; keep "
-            .. "mill.copy of it")
+         if not script.is_strict or outlives_call(node.fn, place) then
+            report("T109", place, "the record is kept, but it can be read only during this call; "
+               .. "keep mill.copy of it")
+         end
       end
    end
 end
@@ -96,6 +113,7 @@ local FINDERS = { update_state_by_key = find_in_update, map_with_state = find_in
 function M.in_states(script, report)
    for _, node in ipairs(script.job.nodes) do
       local find = type(node.fn) == "function" and FINDERS[node.kind]
+      if find and script.is_strict and may_copy(node.fn) then find = nil end
       for _, place in ipairs(find and has_view_values(node) and find(node.fn) or {}) do
          report("T110", place, "a record is put into the state, which fails the job when it is "
             .. "stored; put mill.copy of it there")

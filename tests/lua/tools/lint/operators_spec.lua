@@ -45,7 +45,9 @@ it("T106: operators with state that only their order tells apart", function()
    local state = "values:map_to_pair(print):update_state_by_key(print)"
    assert.equal("", findings(state .. ":print()"))
    assert.equal("T106:1 T106:2", findings(state .. ":print()\n" .. state .. ":print()"))
-   assert.equal("T106:2", findings(state .. ":named('a'):print()\n" .. state .. ":print()"))
+   assert.equal("", findings(state .. ":named('a'):print()\n" .. state .. ":print()"))
+   assert.equal("", findings("values:key_by('a'):running():count():print() "
+      .. "values:key_by('b'):running():count():print()"))
    assert.equal("", findings("lines:count():print() lines:count():print()"))
    local match = "values:event_time('t'):key_by('k'):match({ { 'a', 'a' }, { 'b', 'b' } }, "
       .. "{ within = '1m' }):print()\n"

@@ -1,0 +1,201 @@
+--- Finds functions that take a parameter for something else: the key for the value, a list or a
+--- text for what `==` could match. Lua then gives nil or false, and no error.
+local bytecode = require "tidemill.compile.bytecode"
+local field_names = require "tidemill.api.field_names"
+local format_kinds = require "tidemill.api.format_kinds"
+local read_columns = require "tidemill.tools.read_columns"
+
+local M = {}
+
+local KEY_FIRST = { filter = true, map = true, flat_map = true, map_to_pair = true, key_by = true,
+   map_keys = true }
+local FOLDS = { sum = true, min = true, max = true, avg = true, count = true }
+local KEEPS_VALUE = { filter = true, event_time = true, map_keys = true }
+local MAKES_KEY = { key_by = true, map_keys = true, map_to_pair = true }
+
+---@alias tidemill.ReportMistake fun(lint_code: string, text: string)
+
+---@param f any
+---@param register integer of a parameter
+---@return table[] instructions; none unless the script's function has it, and never assigns to it
+local function uses_of(f, register)
+   if not bytecode.reach(f)[1] or debug.getinfo(f, "u").nparams <= register then return {} end
+   local list = bytecode.instructions(f)
+   return bytecode.writer_of(list, #list + 1, register) and {} or list
+end
+
+---@param ins table?
+---@return boolean
+local function makes_table(ins) return ins ~= nil and (ins.op == "TNEW" or ins.op == "TDUP") end
+
+--- Whether a source, or a function on the way to some pairs, makes a table that may be their key.
+---@param node table
+---@return boolean
+local function may_have_table_key(node)
+   if node.source then return true end
+   for _, f in ipairs(node.kind ~= "map_values" and bytecode.reach(node.fn) or {}) do
+      for _, ins in ipairs(bytecode.instructions(f)) do
+         if makes_table(ins) then return true end
+      end
+   end
+   local before = node.input or node.inputs[1]
+   return before.keyed and may_have_table_key(before) or false
+end
+
+---@param f any
+---@param register integer of a parameter
+---@return string? name of a field that the function reads of it, and does not call
+local function field_read(f, register)
+   local list = uses_of(f, register)
+   for i, ins in ipairs(list) do
+      local before = list[i - 1] or {}
+      local is_method = before.op == "MOV" and before.d == register and before.a > ins.a
+      if ins.op == "TGETS" and ins.b == register and not is_method then return ins.constant end
+   end
+   return nil
+end
+
+--- Any field of a string is nil, so `e -> e.ms == 5` would drop all pairs without an error.
+---@param input table gives pairs
+---@param f function
+---@param key integer the register of the key
+---@param report tidemill.ReportMistake
+local function check_key_as_value(input, f, key, report)
+   local field = field_read(f, key)
+   if not field or may_have_table_key(input) then return end
+   local name = debug.getlocal(f, key + 1)
+   local text = "its function gets %s, so %s is the key, and %s.%s is not a field of the value; "
+      .. "write function(%s)"
+   if debug.getinfo(f, "u").nparams == 1 then
+      report("T116", text:format("a key and a value", name, name, field, "key, " .. name))
+   elseif key == 1 and not field_read(f, 0) and not name:find("^ke?y?$") then
+      report("T116", text:format("the value first", name, name, field, name .. ", key"))
+   end
+end
+
+---@param f any
+---@return boolean whether its first result is always a new table
+local function returns_table(f)
+   local list = bytecode.reach(f)[1] and bytecode.instructions(f) or {}
+   for i, ins in ipairs(list) do
+      if ins.op:find("^CALLM?T") then return false end
+      if ins.op:find("^RET") and not makes_table(bytecode.writer_of(list, i, ins.a)) then
+         return false
+      end
+   end
+   return list[1] ~= nil
+end
+
+---@param node table gives pairs
+---@return boolean
+local function has_list_key(node)
+   while node.input and (node.kind == "filter" or node.kind == "map_values" or node.combine
+      or node.window) do
+      node = node.input
+   end
+   if not MAKES_KEY[node.kind] then return false end
+   return field_names.of(node.fn)[1] and not field_names.only(node.fn) or returns_table(node.fn)
+end
+
+--- A table equals only itself.
+---@param input table gives pairs
+---@param f function
+---@param key integer the register of the key
+---@param report tidemill.ReportMistake
+local function check_list_key(input, f, key, report)
+   for _, ins in ipairs(has_list_key(input) and uses_of(f, key) or {}) do
+      local operand = ins.op:match("^ISEQ([VSN])$") or ins.op:match("^ISNE([VSN])$")
+      if operand and (ins.a == key or operand == "V" and ins.d == key) then
+         local name = debug.getlocal(f, key + 1)
+         return report("T117", ("the key %s has several parts, so == is never true for it; compare "
+            .. 'the parts, as in %s[1] == "a" and %s[2] == "b"'):format(name, name, name))
+      end
+   end
+end
+
+--- The source of a node's records or values, if its fields are texts unless they are given a type.
+---@param node table
+---@return table? source
+local function source_of_texts(node)
+   while KEEPS_VALUE[node.kind] or node.kind == "key_by" and not node.input.keyed do
+      node = node.input
+   end
+   local can = node.source and format_kinds.can(node.options.format) or {}
+   return (can.has_types or can.takes_pattern) and node or nil
+end
+
+---@param f function
+---@param ins table?
+---@return boolean whether the instruction loads a number
+local function is_number(f, ins)
+   if not ins then return false end
+   return ins.op == "KSHORT" or ins.op == "KNUM"
+      or ins.op == "UGET" and type(select(2, debug.getupvalue(f, ins.d + 1))) == "number"
+end
+
+---@param f function
+---@param list table[] its instructions
+---@param i integer
+---@return table? instruction whose result number i compares with a number
+local function compared_with_number(f, list, i)
+   local ins = list[i]
+   if ins.op == "ISEQN" or ins.op == "ISNEN" then return bytecode.writer_of(list, i, ins.a) end
+   if not (ins.op:find("^IS[LG]") or ins.op:find("^IS..V$")) then return nil end
+   local left, right = bytecode.writer_of(list, i, ins.a), bytecode.writer_of(list, i, ins.d)
+   return is_number(f, right) and left or is_number(f, left) and right or nil
+end
+
+---@param given table the options of the source
+---@param types table<string, string>
+---@param f function
+---@param value integer the register of the record
+---@param report tidemill.ReportMistake
+local function check_texts(given, types, f, value, report)
+   local list = uses_of(f, value)
+   for i in ipairs(list) do
+      local read = compared_with_number(f, list, i)
+      local name = read and read.op == "TGETS" and read.b == value and read.constant
+      if name and not types[read_columns.plain(name)] then
+         local form = given.layout and "<%s:number> in its pattern"
+            or name:find("^[%a_][%w_]*$") and 'types = { %s = "number" }'
+            or 'types = { [%q] = "number" }'
+         report("T117", ("the field %q is a text, and is compared with a number; give the source "
+            .. form):format(name, name))
+      end
+   end
+end
+
+--- The functions of a node that get its records or pairs.
+---@param node table
+---@return function[]
+---@return integer key the register of a pair's key; the value has the other one
+local function functions_of(node)
+   if KEY_FIRST[node.kind] or node.gets_key_first then return { node.fn }, 0 end
+   local list = {}
+   if node.kind == "map_values" or node.gets_value_first or node.window and FOLDS[node.combine] then
+      list = { node.fn, unpack(node.other_fns or {}) }
+   end
+   for _, part in ipairs(node.parts or {}) do list[#list + 1] = part.fn end
+   return list, 1
+end
+
+---@param node table
+---@param types_of fun(options: table): table<string, string> those that a source gives its fields
+---@param report tidemill.ReportMistake
+function M.check(node, types_of, report)
+   local input = node.input
+   if not input then return end
+   local source, functions, key = source_of_texts(input), functions_of(node)
+   for _, f in ipairs(functions) do
+      if input.keyed then
+         check_key_as_value(input, f, key, report)
+         check_list_key(input, f, key, report)
+      end
+      if source then
+         check_texts(source.options, types_of(source.options), f, input.keyed and 1 - key or 0,
+            report)
+      end
+   end
+end
+
+return M
