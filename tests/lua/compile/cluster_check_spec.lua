@@ -93,3 +93,13 @@ describe("a cluster", function()
       assert.matches("are emitted in several batches", made.notes[1])
    end)
 end)
+
+it("v2 refuses a per-batch step after windows, unless it is asked for", function()
+   local function check(text)
+      local job = half.load((FRAME:gsub('"tidemill"', '"tidemill.v2"')):format("nil", text))
+      plan.make(job)
+      require("tidemill.api.editions").check(job.edition)
+   end
+   assert.matches("several batches", half.failure(check, "results:reduce_by_key(f):to_stdout()"))
+   check("results:per_batch():reduce_by_key(f):to_stdout()")
+end)

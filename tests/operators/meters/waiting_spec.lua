@@ -19,3 +19,9 @@ it("nothing is said of a max_gap that was chosen, or that is short for its windo
    assert.equal("", notes("tumbling('1m'):rate { max_gap = '1h' }" .. ALERT))
    assert.equal("", notes("tumbling('1h'):rate()" .. ALERT))
 end)
+
+it("v2 asks for max_gap where its default would delay rows", function()
+   local v2 = require "refusals"
+   v2.refuses("keyed:sliding('2m', '1m'):increase('v')", "give it a max_gap")
+   v2.passes("keyed:sliding('2m', '1m'):increase('v', { max_gap = '1h' })")
+end)
