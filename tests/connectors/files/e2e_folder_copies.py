@@ -119,6 +119,29 @@ def test_a_folder_without_a_mark_remembers_it_too(place):
     job.once("a", 4, "--publish-again", "out").exits(0).says(REWOUND)
 
 
+def test_a_copy_is_told_of_a_rewind_that_an_earlier_release_has_not_noted(place):
+    job = Copies(place, "files").copy()
+    job.once("a", 2).exits(0)
+    job.once("a", 3).exits(0)
+    job.once("b", 4, "--publish-again", "out").exits(0).says_not(REWOUND)
+    store = next(place.folder.glob("out/.tidemill-*/STORE"))
+    store.write_text("".join(store.read_text().splitlines(True)[:2]))
+    job.once("a", 5, "--publish-again", "out").exits(0).says(REWOUND)
+    job.holds(1, 4, 5)
+    job.once("a", 6, "--publish-again", "out").exits(0).says_not(REWOUND)
+
+
+@pytest.mark.parametrize("kind", OUTPUTS)
+def test_a_kill_does_not_hide_a_rewind(place, kind):
+    job = Copies(place, kind).copy()
+    job.once("a", 2).exits(0)
+    next(place.folder.glob("out/.tidemill-*/STORE")).unlink()
+    job.once("b", None, "--publish-again", "out", failpoint="marker_after_sync:kill@1")
+    job.once("b", None, "--publish-again", "out").exits(0).says_not(REWOUND)
+    job.holds(1)
+    job.once("a", 3).exits(0).says(REWOUND)
+
+
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_a_copy_does_not_start_while_the_other_runs(place, kind):
     job = Copies(place, kind).copy()

@@ -174,6 +174,31 @@ static void warn_of_rewind(const struct target *t, uint64_t first_epoch)
         t->folder, first_epoch, epoch_at_start(t), first_epoch);
 }
 
+static bool has_unknown_rewind(const struct target *t)
+{
+    struct folder_mark line;
+    for (size_t n = FIRST_REWIND_LINE; read_line(t, n, &line, NULL) == 0 && line.epoch > 0; n++) {
+        if (line.epoch <= epoch_at_start(t) &&
+            !batch_ids_have_run(t->ids, (struct batch_ids_run){line.epoch, line.id})) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A release without ids leaves the mark of a later one as it is, so that mark proves nothing. */
+void folder_mark_warn_of_copy(const struct target *t, uint64_t epoch)
+{
+    if (batch_ids_of(t->ids, epoch) == 0 || epoch > epoch_at_start(t) || has_unknown_rewind(t)) {
+        return;
+    }
+    log_warn("%s: rows of batches up to %" PRIu64
+             " may be missing there, or be there twice: another backup or copy has written its own "
+             "batch %" PRIu64
+             ". To compute them again, restore a backup from before the two diverged",
+             t->folder, epoch_at_start(t), epoch);
+}
+
 int folder_mark_follow_rewinds(const struct target *t, struct error *e)
 {
     int rc = 0;

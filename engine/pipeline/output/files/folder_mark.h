@@ -70,6 +70,9 @@ int folder_mark_take_over(const struct target *t, struct error *e);
 
 /** Call this before removing the results from the run's first epoch on. It needs no `ids`. */
 int folder_mark_rewind(const struct target *t, struct batch_ids_run run, struct error *e);
+/** Warns if a copy has written an epoch that this store has too, and no rewind tells of it: 0.4.0
+ *  noted none. @param epoch  of the copy's mark */
+void folder_mark_warn_of_copy(const struct target *t, uint64_t epoch);
 /** Warns of rewinds that have removed results of this store, and gives the current run's key to all
  *  that the store does not know. So each start warns until a run has committed. */
 int folder_mark_follow_rewinds(const struct target *t, struct error *e);

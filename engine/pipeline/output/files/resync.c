@@ -192,18 +192,19 @@ static int remove_newer(struct missing *m, uint64_t *count)
     return rc;
 }
 
-/* Takes the folder back to the backup's epoch: removes newer results, and restores the files that
- * waited. @param count  out: files of later epochs, which are removed */
+/* Removes the results after the backup's epoch. The rewind is noted first, so that a kill cannot
+ * hide it. The mark may be old or missing, so the files count too. @param count  out: of files */
 static int go_back(struct missing *m, bool keeps_newer, uint64_t *count)
 {
     const struct output_env *env = m->give_up.env;
-    bool has_later = env->ids != NULL && m->mark.epoch > env->epoch;
-    int rc = has_later ? folder_mark_rewind(&m->target, batch_ids_current(env->ids), m->e) : 0;
-    if (rc != 0) {
+    int rc = m->mark.epoch > env->epoch ? 1 : target_has_later(&m->target, env->epoch, m->e);
+    if (rc == 1 && env->ids != NULL) {
+        rc = folder_mark_rewind(&m->target, batch_ids_current(env->ids), m->e);
+    }
+    if (rc < 0) {
         return rc;
     }
-    rc = keeps_newer ? set_newer_aside(m, count) : remove_newer(m, count);
-    return rc == 0 ? waiting_bring_back(env, &m->target, m->e) : rc;
+    return keeps_newer ? set_newer_aside(m, count) : remove_newer(m, count);
 }
 
 /* The target keeps no `ids`: open files are checked without the mark, which may be a copy's. */
@@ -230,7 +231,8 @@ int resync_folder(const struct output_env *env, const char *folder, bool again, 
     uint64_t removed = 0;
     give_up_begin(&m.give_up, env);
     int rc = look_at_folder(&m);
-    rc = rc == 0 && again ? go_back(&m, keeps_newer, &removed) : rc;
+    rc = rc == 0 && again && !m.is_lost ? go_back(&m, keeps_newer, &removed) : rc;
+    rc = rc == 0 && again ? waiting_bring_back(env, &m.target, e) : rc;
     rc = rc == 0 ? open_file_each(env->store, check_open_file, &m, e) : rc;
     rc = rc == 0 ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
     if (rc == 0 && (m.is_lost || m.files > 0)) {
@@ -238,12 +240,15 @@ int resync_folder(const struct output_env *env, const char *folder, bool again, 
     }
     if (rc >= 0 && (m.is_of_copy || (m.mark.is_swept && m.files > 0))) {
         m.target.ids = env->ids;
+        if (again && m.is_of_copy) {
+            folder_mark_warn_of_copy(&m.target, m.mark.epoch);
+        }
         rc = folder_mark_take_over(&m.target, e);
         rc = rc == 0 ? 1 : rc;
     }
-    if (rc >= 0 && removed > 0 && env->ids != NULL && m.mark.epoch <= env->epoch) {
-        /* The mark was old or missing, so go_back has not known of later results. */
-        rc = folder_mark_rewind(&m.target, batch_ids_current(env->ids), e);
+    if (rc >= 0 && again && m.is_lost) { /* only now is there a STORE to note the rewind in */
+        rc = go_back(&m, keeps_newer, &removed);
+        rc = rc == 0 ? 1 : rc;
     }
     give_up_end(&m.give_up);
     target_deinit(&m.target);

@@ -109,6 +109,9 @@ bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t
 int target_remove_later(const struct target *t, uint64_t epoch, const char *aside, uint64_t *count,
                         struct error *e);
 
+/** @return 1 if target_remove_later would remove a file; 0; or a disk error */
+int target_has_later(const struct target *t, uint64_t epoch, struct error *e);
+
 /** Remove what a store wrote to a folder (--fresh): its part files, the folders of
  *  save_as_text_files if nothing else is in them, and the hidden folder.
  *  @param aside  a folder that they are moved to, on any file system; NULL: they are deleted */

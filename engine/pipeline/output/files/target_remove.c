@@ -131,6 +131,30 @@ static int remove_all(const struct target *t, const char *aside, struct error *e
     return rc == 0 ? disk_sync_folder(disk, t->folder, e) : rc;
 }
 
+static int find_later(void *context, const char *name)
+{
+    struct removal inner = *(struct removal *)context;
+    char store8[STORE8_BYTES + 1];
+    uint64_t epoch = 0;
+    if (target_parse_part(name, store8, &epoch)) {
+        return strcmp(store8, inner.store8) == 0 && epoch > inner.epoch;
+    }
+    if (strchr(name, '=') == NULL && !is_folder_of_batch(name)) {
+        return 0;
+    }
+    OWNED char *path = text_path(inner.folder, name);
+    inner.folder = path;
+    bool is_own_folder = disk_list(inner.disk, path, target_is_hidden_name, NULL, NULL) == 0;
+    return is_own_folder ? disk_list(inner.disk, path, find_later, &inner, inner.e) : 0;
+}
+
+int target_has_later(const struct target *t, uint64_t epoch, struct error *e)
+{
+    struct removal parts = {t->disk, t->folder, t->store8, e, epoch, 0, NULL};
+    int rc = disk_list(t->disk, t->folder, find_later, &parts, e);
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
 int target_remove_later(const struct target *t, uint64_t epoch, const char *aside, uint64_t *count,
                         struct error *e)
 {
