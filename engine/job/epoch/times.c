@@ -133,11 +133,48 @@ static int64_t expired_until(const struct times *t, uint32_t stage, int64_t earn
     return until_ms;
 }
 
+/* Releases before 0.4.0 forgot a key as soon as the watermark had passed it. A stage that now takes
+ * records behind the watermark must not take those whose keys are gone. */
+static void find_forgotten(struct times *t, uint32_t stage)
+{
+    const struct job *job = t->job;
+    const struct graph_stage *s = &job->graph->stages[stage];
+    if (!settings_flag(&s->settings, "forgets_keys")) {
+        return;
+    }
+    uint16_t number = identity_find(&job->identities, IDENTITY_STATE, stage)->number;
+    const struct identity *old = identity_numbered(&job->changes.before, IDENTITY_STATE, number);
+    struct stage_task task = {.stage = stage};
+    int64_t least = WATERMARK_END;
+    for (uint32_t i = 0; i < s->event_count; i++) {
+        int64_t ms = times_watermark_of(t, &task, s->events[i], STAGE_WATERMARK_LATENESS);
+        least = ms < least ? ms : least;
+    }
+    if (least == WATERMARK_NONE) {
+        t->forgotten_ms[stage] = t->is_reset ? 0 : t->forgotten_ms[stage];
+    } else if (old != NULL && old->is_legacy && job->changes.has_graph && least != WATERMARK_END) {
+        t->forgotten_ms[stage] = lower(least, old->times.behind_ms);
+    }
+}
+
+static int64_t late_before(const struct times *t, uint32_t stage)
+{
+    int64_t ms = times_in_force(t, stage);
+    if (t->forgotten_ms[stage] == 0) {
+        return ms;
+    }
+    /* The stage's loop adds this much to a record's time before it compares. */
+    uint64_t added_ms =
+        settings_count_or_zero(&t->job->graph->stages[stage].settings, "takes_late_ms");
+    int64_t floor_ms = t->forgotten_ms[stage] + (int64_t)added_ms;
+    return floor_ms > ms ? floor_ms : ms;
+}
+
 static void find_lateness(const struct times *t, int64_t *before_ms, int64_t *earned_ms)
 {
     const struct graph *g = t->job->graph;
     for (uint32_t i = 0; i < g->stage_count; i++) {
-        before_ms[i] = times_in_force(t, i);
+        before_ms[i] = late_before(t, i);
         earned_ms[i] = least_earned(t, &(struct stage_task){.stage = i}, STAGE_WATERMARK_LATENESS);
         if (g->stages[i].correct_ms > 0) {
             before_ms[i] = expired_until(t, i, earned_ms[i]);
@@ -169,6 +206,9 @@ void times_begin(struct times *t, const struct epoch *epoch, struct host_epoch *
     const struct graph *g = t->job->graph;
     if (!t->has_begun) {
         reset_marks(t);
+        for (uint32_t i = 0; i < g->stage_count; i++) {
+            find_forgotten(t, i);
+        }
         t->has_begun = true;
     }
     for (uint32_t i = 0; i < t->count; i++) {

@@ -42,6 +42,8 @@ struct times {
     struct outages outages;
     int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: older records are late */
     int64_t earned_ms[LIMIT_STAGES_MAX]; /**< by stage: the watermark that records alone earned */
+    /** By stage: up to this watermark, an earlier release has forgotten its keys; or 0. */
+    int64_t forgotten_ms[LIMIT_STAGES_MAX];
     int64_t sizes_ms; /**< sum of all windows: how far a result's time can pass its records' */
     int64_t gone_ms;  /**< the largest time of event times that were removed from the script */
     bool is_advanced; /**< in this run of the epoch */

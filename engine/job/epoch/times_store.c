@@ -5,6 +5,46 @@
 #define RECORD_BYTES_MAX    256
 #define PARTITION_KEY_BYTES 13 /* store_key_watermark_partition; an event time's key is shorter */
 
+/* --- META "forgotten": for each state with times.forgotten_ms, its number u16 and that u64 --- */
+
+#define FORGOTTEN_KEY       "forgotten"
+#define FORGOTTEN_BYTES_MAX ((size_t)10 * LIMIT_STAGES_MAX)
+
+static int load_forgotten(struct times *t, struct error *e)
+{
+    OWNED_BUFFER value = {.max = FORGOTTEN_BYTES_MAX};
+    int rc = meta_find(t->job->data->store, store_key_text(FORGOTTEN_KEY), &value, e);
+    struct reader in;
+    reader_init(&in, rc == 1 ? value.data : "", value.size);
+    while (reader_left(&in) > 0 && !in.failed) {
+        const struct identity *state =
+            identity_numbered(&t->job->identities, IDENTITY_STATE, reader_u16(&in));
+        int64_t ms = (int64_t)reader_u64(&in);
+        if (!in.failed && state != NULL && state->is_present) {
+            t->forgotten_ms[state->index] = ms;
+        }
+    }
+    return rc < 0 ? rc : 0;
+}
+
+static void put_forgotten(const struct times *t, struct store_batch *batch)
+{
+    const struct job *job = t->job;
+    OWNED_BUFFER value = {.max = FORGOTTEN_BYTES_MAX};
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        if (t->forgotten_ms[i] > 0) {
+            (void)!bytes_add_u16(&value,
+                                 identity_find(&job->identities, IDENTITY_STATE, i)->number);
+            (void)!bytes_add_u64(&value, (uint64_t)t->forgotten_ms[i]);
+        }
+    }
+    if (value.size > 0) {
+        meta_put(batch, store_key_text(FORGOTTEN_KEY), buffer_slice(&value));
+    } else if (t->is_reset) {
+        meta_remove(batch, store_key_text(FORGOTTEN_KEY));
+    }
+}
+
 /* --- opening --- */
 
 /* Iterate over the stored entries of the event times from `first` up to, not including, `last`. */
@@ -78,6 +118,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
         rc = load_partitions(t, i, e);
     }
     rc = rc == 0 ? load_gone(t, e) : rc;
+    rc = rc == 0 ? load_forgotten(t, e) : rc;
     for (uint32_t i = 0; i < g->stage_count; i++) {
         const struct graph_stage *s = &g->stages[i];
         t->sizes_ms += graph_stage_has_ends(s) ? window_longest_ms(&s->window) : 0;
@@ -208,6 +249,9 @@ int times_commit_into(struct times *t, struct store_batch *batch)
     }
     if (t->exchange != NULL && t->count > 0) {
         put_clocks(t, batch);
+    }
+    if (t->job->changes.has_graph || t->is_reset) {
+        put_forgotten(t, batch);
     }
     outages_commit_into(&t->outages, batch);
     return rc;

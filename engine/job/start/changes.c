@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "job/start/meanings.h"
+#include "job/start/rounded_keys.h"
 #include "job/start/script_link.h"
 #include "job/start/state_report.h"
 #include "job/start/versions.h"
@@ -100,7 +101,7 @@ static void describe_target(const struct job *job, const struct identity *i, con
 {
     const struct identity_set *before = &job->changes.before;
     const struct identity *b = identity_numbered(before, IDENTITY_OUTPUT, i->number);
-    if (b == NULL || !i->is_present || strcmp(b->target, i->target) != 0) {
+    if (b == NULL || !i->is_present || i->is_legacy || strcmp(b->target, i->target) != 0) {
         return;
     }
     const struct identity *was = find_derived(before, b);
@@ -292,6 +293,7 @@ void changes_warn(const struct job *job)
     log_lines(LOG_WARN, &lines);
     if (job_reports(&job->options) && job->options.recorded == NULL) {
         changes_log_states(job);
+        rounded_keys_warn(job);
     }
 }
 

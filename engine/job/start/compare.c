@@ -252,6 +252,9 @@ static int match(struct job *job, struct error *e)
         rc = identity_match(before, &job->identities, e);
         rc = rc == 0 ? meanings_renew(job, e) : rc;
     }
+    if (rc == 0) {
+        meanings_keep_histories(job);
+    }
     bool is_decided = job->options.is_as_recorded || job->options.members != NULL;
     rc = rc == 0 && !is_decided ? state_changes_decide(job, e) : rc;
     rc = rc == 0 ? state_versions_match(before, &job->identities, e) : rc;

@@ -9,6 +9,11 @@
 #include "pipeline/flow/identity_match.h"
 #include "pipeline/state/keys.h"
 
+static bool may_mean_history(const struct job *job, const struct identity *state)
+{
+    return settings_flag(&job->options.graph->stages[state->index].settings, "may_mean_history");
+}
+
 /* --- beginning again --- */
 
 static int has_entries(struct store *store, enum store_family family, uint16_t number,
@@ -67,7 +72,9 @@ int meanings_renew(struct job *job, struct error *e)
         if (i->former != NULL && has_unknown_past(job)) {
             identity_take_former(i);
         } else if (stored != NULL && stored->reads_changes != i->reads_changes) {
-            rc = is_told_to_drop(job, stored) ? 0 : may_have_entries(job, stored->number, e);
+            rc = is_told_to_drop(job, stored) ? 0
+                 : may_mean_history(job, i)   ? 1
+                                              : may_have_entries(job, stored->number, e);
             rc = rc == 0 ? identity_renew(before, &job->identities, i, e) : rc;
         }
     }
@@ -80,6 +87,36 @@ static bool is_former(const struct job *job, uint32_t stage)
 {
     return job->options.graph->stages[stage].former != NULL &&
            !identity_find(&job->identities, IDENTITY_STATE, stage)->reads_changes;
+}
+
+void meanings_keep_histories(struct job *job)
+{
+    const struct job_options *o = &job->options;
+    const struct identity_set *stored = o->members != NULL ? o->members
+                                        : o->known != NULL ? o->known
+                                                           : &job->changes.before;
+    struct identity_set *set = &job->identities;
+    for (const struct identity *i = set->items; i < set->items + set->count; i++) {
+        bool is_in_doubt = i->is_present && identity_is_derived(i) && may_mean_history(job, i);
+        const struct identity *output = is_in_doubt ? identity_owner(set, i) : NULL;
+        if (output != NULL) {
+            const struct identity *old = identity_numbered(stored, IDENTITY_OUTPUT, output->number);
+            set->items[output - set->items].is_legacy =
+                old != NULL ? old->is_legacy : has_unknown_past(job);
+        }
+    }
+}
+
+/* @return the output for which a stage was derived, if that keeps a history; else NULL */
+static const struct identity *history_after(const struct job *job, uint32_t stage)
+{
+    if (!job->graph->stages[stage].has_state) {
+        return NULL;
+    }
+    const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, stage);
+    const struct identity *output =
+        identity_is_derived(state) ? identity_owner(&job->identities, state) : NULL;
+    return output != NULL && output->is_legacy ? output : NULL;
 }
 
 /* --- the graph --- */
@@ -142,6 +179,14 @@ static const struct summary_schema *fit_summary(struct job *job, uint32_t stage,
     return fitted;
 }
 
+static struct settings with_flag(struct arena *a, struct settings given, const char *name)
+{
+    struct setting *items = arena_alloc(a, (given.count + 1) * sizeof *items);
+    memcpy(items, given.items, given.count * sizeof *items);
+    items[given.count] = (struct setting){.name = name, .type = SETTING_FLAG, .number = 1};
+    return (struct settings){items, given.count + 1};
+}
+
 static bool fit_stage(struct job *job, uint32_t stage)
 {
     const struct graph *given = job->options.graph;
@@ -151,8 +196,13 @@ static bool fit_stage(struct job *job, uint32_t stage)
     s.window = given->stages[stage].window; /* with its calendar */
     s.summary = fit_summary(job, stage, s.summary);
     s.is_mirrored = identity_find(&job->identities, IDENTITY_STATE, stage)->history.is_mirrored;
+    if (history_after(job, stage) != NULL) {
+        s.settings = with_flag(&job->own_memory, s.settings, "keeps_history");
+    }
     if (s.reads_changes == now->reads_changes && s.summary == now->summary &&
-        s.is_mirrored == now->is_mirrored) {
+        s.is_mirrored == now->is_mirrored &&
+        settings_flag(&s.settings, "keeps_history") ==
+            settings_flag(&now->settings, "keeps_history")) {
         return false;
     }
     struct graph *own = meanings_own_graph(job);
@@ -178,6 +228,16 @@ bool meanings_apply(struct job *job)
 void meanings_describe(const struct job *job, const char *prefix, struct buffer *into)
 {
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        const struct identity *output = history_after(job, i);
+        if (output != NULL) {
+            (void)!buffer_printf(
+                into,
+                "%s%s: \"%s\" keeps its earlier rows, because a release before 0.4.0 began it; "
+                "with a new data directory they would be deleted. To always keep them, put "
+                "updates() before it. To have them deleted, put latest() straight after the "
+                "aggregate\n",
+                prefix, output->line, output->identity);
+        }
         if (!is_former(job, i)) {
             continue;
         }

@@ -14,6 +14,10 @@
  * In all three cases the operator begins again instead if --drop-state names it, or if a start
  * finds its state empty. It gets a new number then, so a number never changes its meaning.
  *
+ * A stage has the setting `may_mean_history` if a script may well want the former meaning. Its
+ * empty state then keeps that meaning too. If it was derived for an output that 0.3.0 has written,
+ * it gets the setting `keeps_history`, and deletes no row of that target.
+ *
  * @thread the coordinator
  */
 #pragma once
@@ -22,6 +26,9 @@
 
 /** Give new numbers to the matched states that begin again. @return 0, MILL_EREFUSED, MILL_EIO */
 int meanings_renew(struct job *job, struct error *e);
+
+/** After a match: set `is_legacy` of the outputs that go on keeping a history. */
+void meanings_keep_histories(struct job *job);
 
 /** Make job.graph a copy whose stages, segments and outputs may be changed, and return it. */
 struct graph *meanings_own_graph(struct job *job);

@@ -29,9 +29,10 @@ struct added {
 };
 
 struct shown {
-    bool is_producer; /* it gives one changing row for each key, and not each new row */
-    bool tells_time;  /* rows get the time of their change */
-    bool warns;       /* if a key has several rows */
+    bool is_producer;   /* it gives one changing row for each key, and not each new row */
+    bool tells_time;    /* rows get the time of their change */
+    bool warns;         /* if a key has several rows */
+    bool keeps_history; /* a withdrawal leaves the target as it is (job/start/meanings.h) */
     struct row_writer writer;
     struct buffer set;
     struct arena arena;
@@ -155,8 +156,12 @@ static int show_rows(struct shown *s, struct group *g, struct row_head head, str
     for (uint32_t i = s->is_producer && takes_first ? 0 : s->count; i > 0 && rc == 0; i--) {
         rc = is_earlier(s->added[i - 1].row.name, floor) ? 0 : show(s, g, s->added[i - 1], e);
     }
+    if (takes_first && s->keeps_history) {
+        s->name = first.name;
+        return rc;
+    }
     rc = rc == 0 && takes_first ? show(s, g, (struct added){first, false}, e) : rc;
-    return rc == 0 && s->lost.data != NULL ? delete_key(s, g, e) : rc;
+    return rc == 0 && s->lost.data != NULL && !s->keeps_history ? delete_key(s, g, e) : rc;
 }
 
 /* For a refresh. The row has not changed, so the store has it. */
@@ -241,6 +246,7 @@ static int run(struct stage_chunk *c, struct error *e)
         .is_producer = settings_flag(settings, "is_producer"),
         .tells_time = settings_flag(settings, "tells_time"),
         .warns = settings_flag(settings, "warns"),
+        .keeps_history = settings_flag(settings, "keeps_history"),
         .set.max = SIZE_MAX / 2,
     };
     int rc = groups_run(c, run_group, &s, e);

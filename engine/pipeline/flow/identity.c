@@ -18,7 +18,8 @@
  * 5   without origins; still written for members that have none
  * 6   without lineages; still written by identity_members_encode
  * 7   a set of version 5 or 6, and then its lineages */
-#define SET_VERSION 7
+#define SET_VERSION                 7
+#define FIRST_VERSION_WITH_LINEAGES 7
 
 struct identity *identity_set_add(struct identity_set *set)
 {
@@ -348,7 +349,7 @@ static int encode_member(const struct identity *i, bool has_origins, struct buff
     int rc = bytes_add_u8(into, (uint8_t)i->category);
     rc = rc == 0 ? bytes_add_u16(into, i->number) : rc;
     uint8_t flags = (uint8_t)(i->is_named | i->is_present << 1 | (int)i->migrates_back << 2 |
-                              i->reads_changes << 4);
+                              i->reads_changes << 4 | i->is_legacy << 5);
     rc = rc == 0 ? bytes_add_u8(into, flags) : rc;
     const char *const texts[] = {i->identity, i->kind, i->target, i->detail,
                                  i->place,    i->line, i->content};
@@ -467,6 +468,7 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
     i->is_present = (flags & 2) != 0;
     i->migrates_back = (enum graph_migrates)(flags >> 2 & 3);
     i->reads_changes = (flags & 16) != 0;
+    i->is_legacy = (flags & 32) != 0;
     i->identity = read_text(in);
     i->kind = read_text(in);
     i->target = version > 1 ? read_text(in) : NULL;
@@ -495,7 +497,7 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
     }
 }
 
-int identity_set_decode(struct slice bytes, struct identity_set *set, struct error *e)
+int identity_members_decode(struct slice bytes, struct identity_set *set, struct error *e)
 {
     *set = (struct identity_set){0};
     struct reader in;
@@ -521,4 +523,20 @@ int identity_set_decode(struct slice bytes, struct identity_set *set, struct err
     }
     identity_set_deinit(set);
     return error_set(e, MILL_ECORRUPT, "the job graph in the data directory is damaged");
+}
+
+void identity_set_mark_legacy(struct identity_set *set)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        set->items[k].is_legacy = true;
+    }
+}
+
+int identity_set_decode(struct slice bytes, struct identity_set *set, struct error *e)
+{
+    int rc = identity_members_decode(bytes, set, e);
+    if (rc == 0 && bytes.data[0] < FIRST_VERSION_WITH_LINEAGES) {
+        identity_set_mark_legacy(set);
+    }
+    return rc;
 }

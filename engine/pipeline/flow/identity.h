@@ -62,6 +62,8 @@ struct identity {
     bool has_failed;              /**< `migrate` failed for some values; not stored */
     enum graph_migrates migrates; /**< as in the graph; not stored */
     enum graph_migrates migrates_back;
+    /** As a release before 0.4.0 left it. An output stays so while it keeps a history. */
+    bool is_legacy;
     uint16_t operator_id;   /**< of a state, in the script */
     uint16_t back_operator; /**< operator of another script whose migrate_back is used; or 0 */
     struct identity_times times;
@@ -165,5 +167,9 @@ int identity_members_encode(const struct identity_set *set, struct buffer *into)
     __attribute__((warn_unused_result));
 int identity_lineages_encode(const struct identity_set *set, struct buffer *into)
     __attribute__((warn_unused_result));
+/** Decode the first half. If no second half follows, call identity_set_mark_legacy. */
+int identity_members_decode(struct slice bytes, struct identity_set *set, struct error *e)
+    __attribute__((warn_unused_result));
+void identity_set_mark_legacy(struct identity_set *set);
 /** Read the second half into a set that was decoded from the first. */
 void identity_lineages_read(struct reader *in, struct identity_set *set);

@@ -16,7 +16,7 @@
  *     "epoch"                       newest epoch record
  *     "clock"                       what the machine's clock has done (epoch/stored_clock.h)
  *     "outages"                     of the sources (epoch/outages.h)
- *     "clock_in_silence"            of a cluster's instance (epoch/times_store.c)
+ *     "clock_in_silence", "forgotten"  more of event times (epoch/times_store.c)
  *     "last_repair"                 the batches of the newest repair (past/repaired.h)
  *     "input_gone"                  empty: a receiver log was removed (start/removed.h)
  *     "ids"                         what the ids of epochs are made of (output/batch_ids.h)

@@ -140,6 +140,7 @@ local function describe_stage(plan, node)
    described.reads_changes = node.reads_changes
    describe_values(described, node.reads_changes and {} or node)
    describe_letters(described, node)
+   described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)
    describe_versions(described, node)
    if node.reads_changes and node.former_stage then

@@ -17,6 +17,7 @@ local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
 local joining = require "tidemill.api.joining"
 local ledgers = require "tidemill.compile.ledgers"
+local lineage = require "tidemill.compile.lineage"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local stages = require "tidemill.api.stages"
@@ -265,6 +266,19 @@ local function number_nodes(job, needed)
    return plan
 end
 
+--- Call the function `review` of each stage's node that has one, once, with the plan's lineage.
+local function review_stages(plan)
+   local traced
+   for _, stage in ipairs(plan.stages) do
+      local node = stage.node
+      if node.review then
+         traced = traced or lineage.new(plan)
+         node:review(traced)
+         node.review = nil
+      end
+   end
+end
+
 --- Make the plan of a job.
 ---@param job table made by job.lua
 ---@return table plan
@@ -283,6 +297,7 @@ function M.make(job)
    mark_native(plan)
    ledgers.plan(plan)
    check_targets(plan)
+   review_stages(plan)
    time_columns.check(plan)
    if plan.cluster then cluster_check.check(plan) end
    return plan

@@ -165,7 +165,7 @@ struct catalog *catalog_decode(struct slice bytes, const struct source_text *scr
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
     struct catalog *c = memory_zero(1, sizeof *c);
-    int rc = identity_set_decode(reader_string(&in), &c->members, NULL);
+    int rc = identity_members_decode(reader_string(&in), &c->members, NULL);
     c->script = *script;
     c->can_halt = reader_u8(&in) != 0;
     c->entries = memory_zero(c->members.count + 1, sizeof *c->entries);
@@ -180,6 +180,8 @@ struct catalog *catalog_decode(struct slice bytes, const struct source_text *scr
     }
     if (rc == 0 && reader_left(&in) > 0) { /* earlier versions write no lineages */
         identity_lineages_read(&in, &c->members);
+    } else {
+        identity_set_mark_legacy(&c->members);
     }
     if (rc != 0 || in.failed || state_count > LIMIT_STAGES_MAX) {
         catalog_destroy(c);

@@ -121,6 +121,10 @@ function M.target(names, whole, input, key_parts)
    if count < #columns or count ~= 1 and count ~= key_parts then
       target = target_keys.made_by(input, make_reader(columns, count, whole), { whole or false })
       target.reads_value = #columns > 0
+      target.key_reads, target.starts_with_key = {}, true
+      for i, column in ipairs(columns) do
+         target.key_reads[i] = column.name == (whole or "value") or column.name
+      end
    end
    target.by_window, target.name = by_window, table.concat(names, ",")
    return target

@@ -53,6 +53,9 @@ function M.reader(input, f)
 end
 
 --- A target whose key is made of the row. Its deletions need the last row.
+--- If it can hold a history, the output adds `key_reads`: for each part of the key a field's name,
+--- a function of the script, or true for the whole value. With `starts_with_key`, a pair's key
+--- takes the place of the first ones.
 ---@param input table
 ---@param read KeyReader
 ---@param computes table the options that `read` depends on

@@ -46,6 +46,9 @@ local function is_history(settings, input)
    return settings.kind == "line" and not (input.windowed or settings.time and is_of_windows(input))
 end
 
+--- The field with a point's time, if that tells the points of a series apart.
+local function time_key_of(settings) return not settings.by_arrival and settings.time or nil end
+
 --- A row of a chart is known by its key, and by its time if the chart has rows of several.
 ---@param settings table
 ---@param input table
@@ -60,6 +63,7 @@ local function target_of(settings, input)
       if time and not settings.by_arrival then parts[2] = target_keys.field(v, time) end
       return parts
    end, { settings.by_arrival or false })
+   target.key_reads = { time_key_of(settings) }
    target.by_window, target.reads_value = not time and "start_ms", (key or time) ~= nil
    target.compares_texts, target.name = nil, (key or "") .. "," .. (time or "")
    return target

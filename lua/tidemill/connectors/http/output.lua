@@ -74,7 +74,7 @@ local function target_of(checked, input)
    local target = target_keys.made_by(input, function(v, k, window)
       return rows.check_id(read(v, k, window))
    end, { checked.key })
-   target.name = "id"
+   target.name, target.key_reads = "id", { checked.key }
    return target
 end
 

@@ -5,6 +5,7 @@
 --- store's state was built by it, the node loses `reads_changes` when its loops are made.
 local accumulators = require "tidemill.api.stages.accumulators"
 local groups = require "tidemill.api.stages.groups"
+local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
@@ -73,7 +74,7 @@ function M.adapt(node, input, is_new)
    local is_released = not is_new and inference.passes_for_events(input)
       and (is_endless or input.event ~= nil)
    inference.need_withdrawals(input)
-   node.former_stage = is_released and node.stage or nil
+   if is_released then node.former_stage, node.review = node.stage, history.review_aggregate end
    node.stage = node.merges_windows and "changing_sessions" or "changing_aggregates"
    node.reads_changes, node.computes = true, computes_of(node)
    if not is_endless or parts.use_time(node) then inputs.keep_row_times(input) end

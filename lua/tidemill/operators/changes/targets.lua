@@ -1,6 +1,7 @@
 --- Decides how an output gets changing rows. shown.lua says what an output tells of its target.
 local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
+local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
 local jutil = require "jit.util"
 local operators = require "tidemill.api.operators"
@@ -121,6 +122,15 @@ local function warn_of_stale_rows(node, changes)
       .. "updates() to keep this", node.kind, changes.dropped_by, changes.from)
 end
 
+--- Whether 0.3.0 left rows in a target that are now deleted, and its key can be traced.
+---@param target table
+---@param changes table
+---@return boolean?
+local function could_keep_history(target, changes)
+   local is_traced = target.key_reads ~= nil or target.key_of == own_key
+   return changes.is_released and not target.appends_versions and is_traced
+end
+
 --- Let an output of changing rows read a stage that gives upserts and deletions, if it needs one.
 --- The output keeps its `target_rows`, by which a test can fold its rows into a table.
 ---@param node table a new output
@@ -139,6 +149,7 @@ function M.inherit(node)
    end
    local base = "rows of " .. node.kind
    node.input = shown.add({ node = input, job = input.job }, node.kind, base, target).node
+   if could_keep_history(target, changes) then node.input.review = history.review_target end
 end
 
 return M
