@@ -24,6 +24,18 @@ def as_text(*columns):
 
 # --- times ---
 
+@pytest.mark.parametrize("kind", SQL)
+def test_a_field_that_was_read_as_a_time_needs_no_unit_in_v2(place, kind):
+    target, job = writing(place, kind, "born date, ms bigint")
+    place.write("job.lua", f"""local mill = require "tidemill.v2"
+local job = mill.job("j")
+job:file_stream("in", {{format = "csv", types = {{born = "time", ms = "time"}}}}):{target.to("")}
+return job""")
+    place.write("in/1", "born,ms\n1970-01-03,1970-01-02\n")
+    job.once().exits(0).says_not("warning")
+    target.holds(("1970-01-03", 86400000), columns=as_text("born") + ", ms")
+
+
 @pytest.mark.gate
 def test_times_keep_their_microseconds_in_each_unit(place):
     target, job = writing(place, Postgres, "at timestamptz PRIMARY KEY, us bigint", 'key = "at"')

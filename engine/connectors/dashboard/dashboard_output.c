@@ -24,11 +24,16 @@ static const struct manifest_ops chart_ops = {
 static int open_chart(struct output *o, struct error *e)
 {
     (void)e;
-    if (o->env->sinks.show_rows == NULL) {
-        log_warn_once(
-            o->ops->name,
-            "%s: the dashboard is off; to see these rows, run the job with --http 127.0.0.1:8080",
-            o->graph->label);
+    static const char text[] =
+        "the dashboard is off; to see these rows, run the job with --http 127.0.0.1:8080";
+    const char *if_off = settings_text(&o->graph->settings, "if_off");
+    if (o->env->sinks.show_rows != NULL) {
+        return 0;
+    }
+    if (if_off == NULL) {
+        log_warn_once(o->ops->name, "%s: %s", o->graph->label, text);
+    } else if (strcmp(if_off, "say") == 0) {
+        log_info("%s: %s", o->graph->label, text);
     }
     return 0;
 }

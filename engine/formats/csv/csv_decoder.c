@@ -94,6 +94,8 @@ static const struct csv_dialect *dialect_of(struct csv_decoder *c, struct slice 
         if (c->given.null.data == NULL) {
             c->dialect.null = (struct slice){"-", 1};
         }
+    } else if (c->is_empty_null) {
+        c->dialect.null = (struct slice){"", 0};
     }
     return &c->dialect;
 }
@@ -232,6 +234,12 @@ void csv_decoder_watch(struct decoder *d, struct slice tested)
 {
     csv_empties_init(&of(d)->empties, &of(d)->columns, tested);
     of(d)->base.split = split_watched;
+}
+
+void csv_decoder_null_empties(struct decoder *d)
+{
+    of(d)->is_empty_null = true;
+    of(d)->base.shows_nulls = true; /* so that an output keeps the columns and their order */
 }
 
 static void to_json(struct decoder *d, struct slice row, struct buffer *into)

@@ -16,3 +16,6 @@
 struct decoder *csv_decoder_create(const struct csv_options *options);
 /** Makes a new decoder warn of empty fields. @param tested  as for csv_empties_init */
 void csv_decoder_watch(struct decoder *d, struct slice tested);
+/** Makes a new decoder read an unquoted empty field as null. Unlike the option `null`, this leaves
+ * words such as NA, and the "-" of a W3C log, their meaning. */
+void csv_decoder_null_empties(struct decoder *d);

@@ -24,6 +24,7 @@ struct csv_decoder {
     struct csv_empties empties;
     const char *comment; /* of the script, or NULL */
     bool is_excel;
+    bool is_empty_null;
     struct arena *arena; /* for the values of the row that is split */
     bool is_influx;      /* each table of the file has its own header */
     bool has_header;

@@ -7,7 +7,9 @@
 static struct decoder *create_decoder(const struct format_options *options)
 {
     struct decoder *d = csv_decoder_create(&options->csv);
-    if (options->prepared.size > 0) {
+    if (slice_is(options->prepared, "null")) {
+        csv_decoder_null_empties(d);
+    } else if (options->prepared.size > 0) {
         csv_decoder_watch(d, options->prepared);
     }
     return d;

@@ -33,11 +33,12 @@ void charts_deinit(struct charts *b)
 }
 
 /* @param room  has space for SETTINGS_MAX settings */
-static struct settings without_threshold(const struct settings *all, struct setting *room)
+static struct settings identity_of(const struct settings *all, struct setting *room)
 {
     struct settings rest = {.items = room};
     for (uint32_t i = 0; i < all->count && rest.count < SETTINGS_MAX; i++) {
-        if (strcmp(all->items[i].name, "threshold") != 0) {
+        const char *name = all->items[i].name;
+        if (strcmp(name, "threshold") != 0 && strcmp(name, "if_off") != 0) {
             room[rest.count++] = all->items[i];
         }
     }
@@ -47,7 +48,7 @@ static struct settings without_threshold(const struct settings *all, struct sett
 static struct charts_slot *find(struct charts *b, const struct settings *all)
 {
     struct setting room[SETTINGS_MAX];
-    struct settings settings = without_threshold(all, room);
+    struct settings settings = identity_of(all, room);
     for (size_t i = 0; i < LIMIT_OUTPUTS_MAX; i++) {
         if (b->places[i].version > 0 && settings_are_equal(&b->places[i].settings, &settings)) {
             return &b->places[i];
@@ -60,7 +61,7 @@ static struct charts_slot *find(struct charts *b, const struct settings *all)
 static struct charts_slot *make_slot(struct charts *b, const struct settings *all)
 {
     struct setting room[SETTINGS_MAX];
-    struct settings settings = without_threshold(all, room);
+    struct settings settings = identity_of(all, room);
     LOCKED(&b->lock);
     struct charts_slot *place = b->places;
     for (size_t i = 1; i < LIMIT_OUTPUTS_MAX; i++) {

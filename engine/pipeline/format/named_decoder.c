@@ -165,7 +165,7 @@ void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buf
         struct slice name = d->fields[i].name;
         struct mill_cell cell = read_value(d, i, &arena);
         bool is_unused = (name.size == 0 || d->fields[i].is_unnamed) && d->values[i].text.size == 0;
-        if (cell.kind == MILL_EMPTY || d->fields[i].is_hidden || is_unused) {
+        if ((cell.kind == MILL_EMPTY && !d->shows_nulls) || d->fields[i].is_hidden || is_unused) {
             continue;
         }
         if (!is_first) {
@@ -173,7 +173,11 @@ void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buf
         }
         mill_json_string(into, name.data, name.size);
         (void)!buffer_append_byte(into, ':');
-        field_add_json(&d->fields[i], d->values[i].text, &cell, into);
+        if (cell.kind == MILL_EMPTY) {
+            (void)!buffer_append_text(into, "null");
+        } else {
+            field_add_json(&d->fields[i], d->values[i].text, &cell, into);
+        }
         is_first = false;
     }
     (void)!buffer_append_byte(into, '}');

@@ -34,6 +34,7 @@ struct named_decoder {
     int32_t places[LIMIT_FIELDS_MAX]; /**< of the names among the fields; -1: nowhere */
     uint32_t wanted_count;
     bool has_comments; /**< lines like "#Fields:" go to split(); else they are skipped */
+    bool shows_nulls;  /**< a whole record has a null for a field without a value */
     char reason[NAMED_REASON_BYTES];
 };
 

@@ -90,6 +90,15 @@ function M.follows(name, place, text)
       difference.write), place)
 end
 
+--- Like M.follows, for a warning of the engine that v2 leaves out. No row differs, so it leaves no
+--- finding.
+---@param name string of a difference
+---@return boolean
+function M.silences(name)
+   assert(rooms.DIFFERENCES[name], name)
+   return M.is_strict(current)
+end
+
 --- Note what v2 refuses. M.check raises the error, so that the user sees all refusals at once.
 ---@param name string of a difference
 ---@param text string says what to write

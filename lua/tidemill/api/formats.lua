@@ -6,6 +6,7 @@
 ---     check(what, given, is_file)   refuses wrong options
 ---     describe(given, names)        returns the columns for C: typed_fields.describe
 ---     field_names(given)            returns the set of all fields, if the options decide them
+---     time_fields(given)            returns the names of its times, besides those of `types`
 ---     follow(stream, given)         returns the source's stream with the operators of its options
 ---     prepare(given, names)         returns any bytes for its decoder: format_options.prepared
 ---     encode_input(given, record)   returns the line or payload for a table that a test gives
@@ -14,6 +15,7 @@
 --- received source that can have binary frames sets `takes_frames`: to "stream", or to "messages"
 --- if its input comes in pieces that end with a frame.
 local abi = require "tidemill.abi"
+local editions = require "tidemill.api.editions"
 local format_kinds = require "tidemill.api.format_kinds"
 local frames = require "tidemill.api.frames"
 local joining = require "tidemill.api.joining"
@@ -37,6 +39,18 @@ local VALUE_OPTIONS = { "decimal", "currency", "unit", "time_format", "zone", "y
 function M.field_names(given)
    local field_names = CODE[given.format].field_names
    return field_names and field_names(given)
+end
+
+--- The fields that a source reads as times, and gives as milliseconds.
+---@param given table checked options
+---@return string[]
+function M.time_fields(given)
+   local own = CODE[given.sent_as or given.format or "text"].time_fields
+   local names = own and own(given) or {}
+   for name, kind in pairs(given.types or {}) do
+      if kind == "time" then names[#names + 1] = name end
+   end
+   return names
 end
 
 ---@param what string
@@ -195,6 +209,14 @@ function M.check_messages(what, given)
    return M.check(what, given, false)
 end
 
+--- Whether a source of messages cuts them into lines, although its option `lines` is not set.
+---@param given table
+---@return boolean
+function M.implies_lines(given)
+   return given.lines == nil and format_kinds.can(given.format).is_one_line == true
+      and editions.follows("message_lines")
+end
+
 --- Tell a receiver how to cut its input. As a setting, a changed frame starts a new receiver.
 ---@param node table as api/sources.lua describes it
 function M.pass_on(node)
@@ -237,7 +259,7 @@ end
 ---       (compile/presence.lua), label = of the source}
 function M.describe(given, source, names)
    source.format, source.strict = given.format or "text", given.strict or false
-   source.padded, source.repeats = given.padded, given.repeats ~= nil or nil
+   source.padded, source.repeats = given.padded, given.repeats ~= nil or given.implies_repeats
    local prepare = CODE[source.format].prepare
    source.layout, source.frame = given.layout, frames.text(given.framing)
    source.prepared = prepare and prepare(given, names)

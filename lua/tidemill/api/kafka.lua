@@ -1,5 +1,6 @@
 --- What job:kafka and to_kafka share: the brokers, names of topics, and librdkafka's options.
 --- engine/pipeline/client/kafka.c reads the settings that are made here.
+local editions = require "tidemill.api.editions"
 local options = require "tidemill.api.options"
 local security = require "tidemill.api.kafka.security"
 local similar = require "tidemill.api.similar"
@@ -104,6 +105,17 @@ function M.check_topic(what, name)
    return name
 end
 
+local SECRET_ENDINGS = words "password secret token"
+
+--- The first edition gets a warning from the engine.
+local function check_secret(what, name, text)
+   local is_secret = SECRET_ENDINGS[name:match("%a+$")] or name == "ssl.key.pem"
+   if is_secret and not text:find("${secret:", 1, true) then
+      editions.refuse("kafka_secrets", ('%s: %s is given as text, which the data directory would '
+         .. 'save; write mill.secret("NAME") instead'):format(what, name))
+   end
+end
+
 --- The settings of a client: `brokers`, and "kafka.NAME" for each of librdkafka's options.
 ---@param role "consumer"|"producer"
 ---@param checked table what options.check made with the group "kafka"
@@ -113,6 +125,7 @@ function M.settings(what, role, checked)
    for name, value in pairs(checked.options or {}) do
       check_name(what, role, name)
       settings["kafka." .. name] = check_value(what, name, value)
+      check_secret(what, name, settings["kafka." .. name])
    end
    security.check(what, settings)
    return settings

@@ -18,6 +18,7 @@
 ---                only writes it besides (compile/edits.lua). Other entries are passed over
 ---     needs_pairs  the option that does not work with records, for the message
 ---     follow     is called with the node whose rows the output gets, and the job's nodes
+---     columns    if its target has columns: a tidemill.Columns (compile/columns.lua)
 ---     takes_slices  the function of make_writer can take the bytes of a source instead of strings
 ---
 --- For changing rows:
@@ -27,7 +28,6 @@
 ---                the length of the pairs' keys, if that is known. Without it, the target appends
 ---     make_deleter  makes the function that writes a deletion of a key's last row. Without it,
 ---                make_writer does that, and gets `tools.deletes`
----     way_to_time  if it has columns: see compile/time_columns.lua
 ---     way_to_key  what to do so that the target can delete a record, for the warning
 ---     shows_versions  the target is a history: it gets each new version, and no withdrawal
 local options = require "tidemill.api.options"

@@ -347,13 +347,30 @@ local function is_time_of_bound(column)
    return column.is_bound and (column.type or "time") == "time"
 end
 
+--- Mark the columns that get times. Those that are not known yet keep the place of their field.
+---@param columns table[]
+---@param names string[]?
+---@return string text the member `times` of the schema
+local function add_times(columns, names)
+   if not names then return "" end
+   local members = {}
+   for i, name in ipairs(names) do
+      members[i] = quote(name) .. ":true"
+      for _, column in ipairs(columns) do
+         if column.name == name then column.unit = "ms" end
+      end
+   end
+   return ',"times":' .. quote("{" .. table.concat(members, ",") .. "}")
+end
+
 --- The text of the schema before its first row.
 ---@param checked table options that M.check has taken
----@param rows {keyed: boolean?, windowed: boolean?, has_local_times: any, leave_out: string[]?}
+---@param rows table keyed, windowed, has_local_times; times: the columns that get times;
 ---       leave_out: the columns that are in a file's path, and not in the file
 ---@return string
 function M.text(checked, rows)
    local format, columns, texts, written = checked.format, first_columns(checked, rows), {}, 0
+   local times = add_times(columns, rows.times)
    for i, column in ipairs(columns) do
       column.is_local = rows.has_local_times and is_time_of_bound(column)
       texts[i] = column_text(column, format)
@@ -367,7 +384,7 @@ function M.text(checked, rows)
    return ('{"format":"%s"'):format(format) .. flag("keyed", rows.keyed)
       .. flag("fixed", checked.columns) .. flag("has_value", checked.value)
       .. flag("header", format_kinds.TABLES[format].has_header and checked.header ~= false)
-      .. flag("formulas", checked.formulas) .. flag("excel", checked.excel)
+      .. flag("formulas", checked.formulas) .. flag("excel", checked.excel) .. times
       .. (checked.decimal and ',"decimal":' .. quote(checked.decimal) or "")
       .. (',"separator":%s,"null":%s,"value":%s,"columns":[%s]}'):format(
          quote(separator_of(checked)), quote(checked.null or ""),

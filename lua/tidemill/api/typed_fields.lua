@@ -60,7 +60,7 @@ function M.describe(given, names)
       separator = given.separator or "", header = given.header or false,
       multiline = given.multiline or false, escape = given.escape or "",
       comment = given.comment, excel = given.excel,
-      has_null = given.null ~= nil, null = given.null or "",
+      has_null = type(given.null) == "string", null = given.null or "",
       reads = names.reads, spelled = names.spelled, has_key = given.key ~= nil,
    }
 end

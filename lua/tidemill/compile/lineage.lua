@@ -236,9 +236,9 @@ local function any_stage(t, node, ...)
       table.insert(all, t.result(part.name .. part.kind, t.read(part.fn, (...))))
    end
    if node.combine then table.insert(all, terms.symbol(node.combine)) end
-   local key = terms.either(keys)
-   return with((...), { key = key, value = t.result(node.kind, unpack(all)),
-      origin = t.result(node.kind, key, (...).origin) })
+   local key, value = terms.either(keys), t.result(node.kind, unpack(all))
+   if node.inputs then value.sides = { left = all[2], right = all[1] } end -- columns/shapes.lua
+   return with((...), { key = key, value = value, origin = t.result(node.kind, key, (...).origin) })
 end
 
 ---@param t table
@@ -269,6 +269,7 @@ end
 local function row_of_source(node)
    local format = formats.describe(node.options, {}, { reads = {}, spelled = {} })
    format.strict, format.record_wait = nil, nil
+   if node.options.implies_repeats then format.repeats = nil end -- a default changes no state
    return {
       key = node.keyed and terms.symbol("key") or NIL, window = NIL, time = NIL,
       value = terms.symbol("e", terms.symbol(computed.digest(format))),
@@ -282,6 +283,7 @@ end
 ---@return table[] rows
 local function trace_node(t, node, inputs)
    if node.source then return { row_of_source(node) } end
+   if node.keeps_lineage then return inputs[1] end
    if node.stage then return trace_stage(t, node, inputs) end
    local rows, operator = {}, operators.of(node)
    local trace = operator.lineage or single[node.kind]
@@ -326,7 +328,7 @@ function Lineage:gather(node, input, seen, items)
    if node.source then
       items[#items + 1] = { role = "source", term = terms.symbol(node.kind .. ":" .. node.target),
          input = input }
-   elseif node.fn and node.kind ~= "filter" then
+   elseif node.fn and node.kind ~= "filter" and not node.keeps_lineage then
       items[#items + 1] = { role = "step", term = terms.constant(node.fn), name = node.line }
    end
 end

@@ -24,3 +24,16 @@ it("filters that are apart are sorted, so their order changes nothing", function
    assert.equal("$SYS/#\n+/b\na\na/b/+\n",
       half.source(SOURCE:format('{ "a/b/+", "a", "+/b", "$SYS/#" }')).settings.topics)
 end)
+
+it("v2 cuts a message into lines if its format has one record in each", function()
+   local function cuts(module, given)
+      local job = half.load(('local job = require(%q).job("j") '
+         .. 'job:mqtt { url = "mqtt://127.0.0.1", topics = "a", %s } return job')
+         :format(module, given))
+      return bit.band(job.nodes[1].settings.reading, 4) ~= 0
+   end
+   assert.is_true(cuts("tidemill.v2", 'format = "logfmt"'))
+   assert.is_false(cuts("tidemill.v2", 'format = "logfmt", lines = false'))
+   assert.is_false(cuts("tidemill.v2", 'format = "json"'))
+   assert.is_false(cuts("tidemill", 'format = "logfmt"'))
+end)

@@ -364,7 +364,7 @@ static int open_output(struct output *o, struct error *e)
     k->size = transaction_size_begin(
         settings_count(s, "transaction_max"),
         (int64_t)kafka_option_number(s, "kafka.transaction.timeout.ms", TRANSACTION_TIMEOUT_MS));
-    if (!k->remote.has_marks) {
+    if (!k->remote.has_marks && !settings_flag(s, "is_quiet")) {
         log_warn_once(k->id,
                       "%s: exactly_once = false: the producer is idempotent, but after a crash or "
                       "an outage some messages may be sent twice",

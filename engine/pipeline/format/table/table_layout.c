@@ -9,6 +9,7 @@
 #include "pipeline/data/json/json_read.h"
 
 #define BUCKET_COUNT (4 * LIMIT_COLUMNS_MAX)
+#define MS_NS        1000000
 #define DAY_NS       864e11
 
 const char *table_type_name(enum table_type type)
@@ -59,6 +60,12 @@ uint32_t table_layout_find(const struct table_layout *l, struct slice name, uint
     return found == 0 ? TABLE_NO_COLUMN : found - 1;
 }
 
+bool table_layout_gets_times(const struct table_layout *l, const struct table_column *c)
+{
+    struct slice times = {l->times, strlen(l->times)};
+    return times.size > 0 && json_member_text(times, c->name).size > 0;
+}
+
 struct table_column *table_layout_add(struct table_layout *l, struct slice name)
 {
     if (l->count == LIMIT_COLUMNS_MAX || name.size > LIMIT_FILE_COLUMN_BYTES) {
@@ -72,6 +79,11 @@ struct table_column *table_layout_add(struct table_layout *l, struct slice name)
                                .type = l->format->has_types ? TABLE_OPEN : TABLE_STRING,
                                .is_typed = !l->format->has_types,
                                .is_learned = true};
+    if (table_layout_gets_times(l, c)) {
+        c->type = TABLE_TIME;
+        c->unit_ns = MS_NS;
+        c->is_typed = true;
+    }
     return c;
 }
 
@@ -91,6 +103,7 @@ void table_layout_copy(struct table_layout *to, const struct table_layout *from)
     to->separator = memory_text(from->separator);
     to->null = memory_text(from->null);
     to->value = memory_text(from->value);
+    to->times = memory_text(from->times);
     to->columns = memory_zero(from->capacity, sizeof *to->columns);
     for (uint32_t i = 0; i < from->count; i++) {
         to->columns[i] = from->columns[i];
@@ -105,6 +118,7 @@ void table_layout_deinit(struct table_layout *l)
     memory_free(l->separator);
     memory_free(l->null);
     memory_free(l->value);
+    memory_free(l->times);
 }
 
 /* --- reading the text --- */
@@ -187,6 +201,7 @@ static bool read_layout(struct table_layout *l, struct slice text)
     l->separator = copy_string(text, "separator", &scratch);
     l->null = copy_string(text, "null", &scratch);
     l->value = copy_string(text, "value", &scratch);
+    l->times = copy_string(text, "times", &scratch);
     struct slice columns = json_member_text(text, "columns");
     struct mill_cursor c;
     is_good = is_good && mill_json_begin(&c, columns.data, columns.size);
@@ -249,6 +264,9 @@ void table_layout_write(const struct table_layout *l, struct buffer *into)
     write_string(into, "separator", l->separator);
     write_string(into, "null", l->null);
     write_string(into, "value", l->value);
+    if (l->times[0] != '\0') {
+        write_string(into, "times", l->times);
+    }
     json_add_text(into, ",\"columns\":[");
     for (uint32_t i = 0; i < l->count; i++) {
         const struct table_column *c = &l->columns[i];

@@ -59,6 +59,7 @@ struct table_layout {
     char *separator;
     char *null;
     char *value; /**< the column of values without fields; empty: they are left out */
+    char *times; /**< {"NAME":true,...}: columns without a type that get times in ms; or empty */
 
     struct table_column *columns;
     uint32_t count;
@@ -73,6 +74,9 @@ static inline struct slice table_column_name(const struct table_column *c)
 {
     return (struct slice){c->name, c->name_size};
 }
+
+/** Whether a column is among `times`. */
+bool table_layout_gets_times(const struct table_layout *l, const struct table_column *c);
 
 /** Returns a type's name as the option `columns` spells it. */
 const char *table_type_name(enum table_type type);

@@ -118,6 +118,11 @@ void table_schema_continue(struct table_schema *s, const struct table_schema *st
         if (c == NULL && from->is_learned && !l->is_fixed) {
             c = table_layout_add(l, table_column_name(from));
         }
+        if (c != NULL && !from->is_typed && from->type != TABLE_OPEN &&
+            table_layout_gets_times(l, c)) { /* readers need one type in all files */
+            c->is_typed = false;
+            c->unit_ns = 0;
+        }
         if (c != NULL && !c->is_typed && !c->is_left_out && !from->is_typed) {
             c->type = from->type;
             c->digits = from->digits;

@@ -4,6 +4,9 @@
 #include "base/memory.h"
 #include "base/text.h"
 
+/* These follow from the table's own definition. */
+#define EXPECTED (NOTE_GENERATED | NOTE_FIXED | NOTE_NULL | NOTE_MISSING)
+
 static const struct {
     enum column_note note;
     const char *option; /* no note if the script sets this option */
@@ -33,6 +36,7 @@ void column_notes_report(const struct columns *c, const char *label)
             column++;
         }
         bool is_chosen =
+            ((notes[i].note & EXPECTED) != 0 && settings_flag(c->settings, "is_quiet")) ||
             (notes[i].option != NULL && settings_text(c->settings, notes[i].option) != NULL) ||
             (notes[i].note == NOTE_NULL && c->keeps_nulls);
         if (column < c->items + c->count && !is_chosen) {

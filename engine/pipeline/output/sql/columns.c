@@ -150,10 +150,51 @@ static bool is_reserved(const struct columns *c, struct slice name)
     return false;
 }
 
+bool columns_setting_has(const struct columns *c, const char *setting, const struct column *column)
+{
+    const char *line = settings_text(c->settings, setting);
+    while (line != NULL && *line != '\0') {
+        size_t size = strcspn(line, "\n");
+        if (size == column->name.size && strncasecmp(line, column->name.data, size) == 0) {
+            return true;
+        }
+        line += size + (line[size] != '\0');
+    }
+    return false;
+}
+
+/* In SQLite, only the name of a type shows that it is for times. A STRICT table has no such type,
+ * so the next transaction could not tell a new column from one of numbers. */
+static bool holds_times(const struct columns *c, const struct column *column)
+{
+    if (column->sql_type == NULL) {
+        return (c->traits & TRAIT_STRICT) == 0;
+    }
+    if (column->type == COLUMN_UNKNOWN) {
+        return strncasecmp(column->sql_type, "date", 4) == 0 ||
+               strncasecmp(column->sql_type, "timestamp", 9) == 0;
+    }
+    return (column->type == COLUMN_TIME || column->type == COLUMN_STRING) &&
+           (column->traits & (TRAIT_INTERVAL | TRAIT_TIME_OF_DAY)) == 0;
+}
+
+static void imply_unit(const struct columns *c, struct column *column)
+{
+    if (column != NULL && column->unit_ns == 0 && columns_setting_has(c, "times", column) &&
+        holds_times(c, column)) {
+        column->unit_ns = nanoseconds_of("ms");
+        column->type = column->sql_type == NULL ? COLUMN_TIME : column->type;
+    }
+}
+
 struct column *columns_provide(struct columns *c, struct slice name)
 {
     struct column *column = columns_find(c, name);
-    return column == NULL && is_name(name) && !is_reserved(c, name) ? add(c, name) : column;
+    if (column == NULL && is_name(name) && !is_reserved(c, name)) {
+        column = add(c, name);
+        imply_unit(c, column);
+    }
+    return column;
 }
 
 bool columns_need_update_first(const struct columns *c)
@@ -276,6 +317,24 @@ static int declare_unit(struct columns *c, char *line, struct error *e)
     return 0;
 }
 
+static int check_zone(const struct columns *c, const struct column *column, struct error *e)
+{
+    const char *type = column->sql_type;
+    if (type == NULL || !column_is_of_window(column) || (c->is_closed && !column->is_declared) ||
+        !settings_flag(c->settings, "has_many_zones")) {
+        return 0;
+    }
+    if (strcasecmp(type, "date") != 0 && strcasecmp(type, "timestamp") != 0 &&
+        strstr(type, "without") == NULL) {
+        return 0;
+    }
+    return error_set(e, MILL_EINVAL,
+                     "the column \"%s\" has the type %s, which is for local times, but the windows "
+                     "have several zones. Write local_times = false to store UTC; for a local "
+                     "date, put window:format() into the value",
+                     column->name.data, type);
+}
+
 int columns_declare(struct columns *c, const char *written, struct error *e)
 {
     int rc = 0;
@@ -287,6 +346,10 @@ int columns_declare(struct columns *c, const char *written, struct error *e)
     }
     for (char *rest = lines_of(c, "units"); rc == 0 && rest != NULL;) {
         rc = declare_unit(c, strsep(&rest, "\n"), e);
+    }
+    for (uint32_t i = 0; rc == 0 && i < c->count; i++) {
+        imply_unit(c, &c->items[i]);
+        rc = check_zone(c, &c->items[i], e);
     }
     for (char *rest = keep(c, slice_of(written)); !c->is_closed && rest != NULL;) {
         struct column *column = columns_find(c, slice_of(strsep(&rest, "\n")));

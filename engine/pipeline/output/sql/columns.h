@@ -10,6 +10,12 @@
  *     nulls    "keep": a null is NULL, not the column's default
  *     missing  "keep": an upsert keeps the columns that its row lacks; implies `nulls` = "keep"
  *     zone     of the rows' windows, if they have a zone
+ *     times    fields that are times in milliseconds, if their column can hold a time
+ *
+ *     is_quiet        no warning about defaults, generated columns, or a table that is missing
+ *     has_many_zones  the windows have no common zone, so no column can get their local time
+ *     checked_keys    a row is refused if its key and a field differ in one of these key columns;
+ *                     in the others, the key wins. Missing: the key wins, with a warning
  *
  * Owner: one transaction. The next transaction reads the table again, since it may have been
  * altered.
@@ -127,6 +133,9 @@ struct column *columns_provide(struct columns *c, struct slice name);
 /** Whether an upsert must look for the row before it offers a new row. A database checks the
  * constraints of a new row first, and our row would lack columns that the stored row has. */
 bool columns_need_update_first(const struct columns *c);
+
+/** Whether a setting has a line with the column's name. Ignores case. */
+bool columns_setting_has(const struct columns *c, const char *setting, const struct column *column);
 
 bool column_is_of_window(const struct column *column);
 /** The name of the column for a value without fields. */

@@ -100,6 +100,19 @@ static uint64_t hash_as_text(struct row_batch *s, const struct mill_cell *value)
     return hash_bytes(text.data, text.size);
 }
 
+static void settle_contest(struct row_batch *s, const struct column *column)
+{
+    if (!column->is_key || column_is_of_window(column) ||
+        settings_text(s->columns->settings, "checked_keys") == NULL) {
+        s->contested = s->contested == NULL ? column : s->contested;
+    } else if (columns_setting_has(s->columns, "checked_keys", column)) {
+        refuse(s, text_format("the pair's key and the field \"%s\" have different values for that "
+                              "key column; to write the field, put values() before the output, and "
+                              "to write the key, leave the field out",
+                              column->name.data));
+    }
+}
+
 static void note_second_value(struct row_batch *s, const struct column *column,
                               const struct mill_cell *value)
 {
@@ -112,9 +125,9 @@ static void note_second_value(struct row_batch *s, const struct column *column,
         as_column = exact_number_for(column, value, s->keeps_digits, &s->arena, &s->losses);
         value = &as_column;
     }
-    if (s->contested == NULL && value->kind != MILL_EMPTY && value->kind != MILL_BAD &&
-        !has_its_text && !is_converted && hash_as_text(s, value) != hash_as_text(s, first)) {
-        s->contested = column;
+    if (value->kind != MILL_EMPTY && value->kind != MILL_BAD && !has_its_text && !is_converted &&
+        hash_as_text(s, value) != hash_as_text(s, first)) {
+        settle_contest(s, column);
     }
 }
 

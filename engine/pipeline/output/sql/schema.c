@@ -195,7 +195,8 @@ static int check_table(struct sql_output *o, struct columns *c, struct error *e)
     int rc = schema_read(o, c, "", e);
     rc = rc == 0 && c->is_closed ? schema_provide(o, c, e) : rc;
     if (rc == 0 && !c->has_table && !settings_flag(c->settings, "create")) {
-        log_warn("%s: %s does not exist; the first rows will show how to create it",
+        log_with(settings_flag(c->settings, "is_quiet") ? LOG_INFO : LOG_WARN, NULL,
+                 "%s: %s does not exist; the first rows will show how to create it",
                  graph_of(o)->label, graph_of(o)->target);
     }
     return rc == 0 && c->has_table ? try_insert(o, c, e) : rc;

@@ -3,6 +3,27 @@ local NULLS = "databases.md#nulls-and-missing-fields"
 return {
    summary = "Options for outputs that can be down, and for databases.",
    kinds = { query = {} },
+   differences = {
+      key_columns = {
+         of = "a pair's key that does not fit an output's `key`",
+         v1 = "it fills the first columns, also over fields of those names.",
+         v2 = "it is refused; so is an SQL row whose key and field differ in a key column.",
+         write = "Give the key one part for each column, or put `values()` before the output.",
+      },
+      table_keys = {
+         of = "an SQL table whose key lacks the window, or changing rows into one without a key",
+         v1 = "each window replaces the last, or each version is appended.",
+         v2 = "it is refused.",
+         write = 'Complete `key`; or write `keep = "last"` for windows, `updates()` for versions.',
+      },
+      quiet_outputs = {
+         of = "an SQL column that gets its default or is generated, a table that is missing at "
+            .. "the start, `exactly_once = false`, or charts without `--http`",
+         v1 = "the job warns.",
+         v2 = "the job does not warn.",
+         write = "No change is needed.",
+      },
+   },
    groups = {
       backlog = {
          summary = "How many rows may wait for an output that is down or slow.",
@@ -45,6 +66,15 @@ return {
                type = "any", shape = "string|string[]", otherwise = "rows are appended",
                help = "The column or columns of a primary key or unique index. A new row replaces "
                   .. "the stored row with the same key.",
+            },
+            keep = {
+               type = "choice", "last", otherwise = "`key` must have the window",
+               help = "Allows a `key` without the window. Each window then replaces the last one.",
+            },
+            local_times = {
+               type = "boolean", otherwise = "`true`",
+               help = "With `false`, window bounds are in UTC even in a column for [local "
+                  .. "times](databases.md#types).",
             },
             value = {
                type = "string",

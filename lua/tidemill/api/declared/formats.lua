@@ -5,6 +5,33 @@ return {
    summary = "Options for the formats of input and of files, and tables beside a stream.",
    kinds = { format = { "text" }, table_format = {} },
    formats = { text = { order = 0, gives_strings = true, takes_record_begins = true } },
+   differences = {
+      message_lines = {
+         of = "CSV, logfmt or an access log from a source that takes `lines`",
+         v1 = "a message is one record.",
+         v2 = "each line of a message is a record.",
+         write = "To keep one, write `lines = false`.",
+      },
+      local_times = {
+         of = "windows with a zone, in CSV, Parquet or folder names",
+         v1 = "their bounds are in UTC, unless they have `starts_at` or a zone for each key.",
+         v2 = "their bounds are local times, except for windows of an hour or less in Parquet.",
+         write = "To choose, write `local_times = false` or `true`.",
+      },
+      many_zones = {
+         of = "windows without a common zone, in a column for local times",
+         v1 = "their bounds are in UTC, with a warning.",
+         v2 = "it is refused.",
+         write = "For UTC, write `local_times = false`.",
+      },
+      time_columns = {
+         of = "a field that was read as a time, in CSV, Parquet or SQL",
+         v1 = "it is written as milliseconds.",
+         v2 = "it is written as a time, unless the SQL or Parquet column exists and is for "
+            .. "numbers.",
+         write = 'For a number, give the column the type `"integer"`, or write `e.at + 0`.',
+      },
+   },
    groups = {
       batch_size = {
          summary = "How much a batch takes from one source.",
@@ -90,9 +117,7 @@ return {
                   .. "streams of pairs.",
             },
             local_times = {
-               type = "boolean",
-               otherwise = "true for windows with `starts_at` or a zone for each key; else false, "
-                  .. "with a warning",
+               type = "boolean", otherwise = "true, except for short windows in Parquet",
                help = "Writes window bounds as [local times](csv-parquet.md#local-times) in the "
                   .. "window's `zone`. Also applies to partition folders, in any format.",
             },

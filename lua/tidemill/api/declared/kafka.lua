@@ -1,6 +1,14 @@
 return {
    summary = "Options for the clients of Kafka, and for clusters.",
    kinds = { codec = {}, metrics = {} }, -- rooms fill these tables
+   differences = {
+      kafka_secrets = {
+         of = "a password or token as text in Kafka's `options`",
+         v1 = "the job warns.",
+         v2 = "it is refused.",
+         write = 'Write `mill.secret("NAME")`.',
+      },
+   },
    groups = {
       kafka = {
          summary = "How to connect to the Kafka brokers.",

@@ -149,6 +149,25 @@ end
 ---@return any
 local function is_converted(node, checked, by) return node.encoder or checked.compress or by end
 
+---@param node table
+---@param checked table
+---@param by Partitions?
+---@param rows table as for table_format.text
+local function add_columns(node, checked, by, rows)
+   node.settings.schema = table_format.text(checked, rows)
+   node.columns = {
+      key = checked.key and table_format.key_columns(checked), value = checked.value,
+      way_to_number = checked.columns and "columns" or "types",
+      type_of = function(name)
+         return not names_folder(by, name) and table_format.type_of(checked, name)
+      end,
+      set_times = function(names)
+         rows.times = names
+         node.settings.schema = table_format.text(checked, rows)
+      end,
+   }
+end
+
 --- Add to an output's description what its options need. Plain rows need nothing.
 ---@param what string the method
 ---@param node table see outputs.lua
@@ -167,21 +186,15 @@ function M.apply(what, node, checked, always)
    if is_table then
       node.format, settings.keeps_columns = "json", what == "to_files"
       node.needs_pairs = checked.key and "the option key"
-      function node.way_to_time(name)
-         local is_chosen = checked.value or names_folder(by, name)
-            or table_format.type_of(checked, name) ~= nil
-         return not is_chosen and ('for a number, make it an "integer" in %s')
-            :format(checked.columns and "columns" or "types") or nil
-      end
    end
    local function make(tools) return make_writer(node, by, tools) end
    function node.follow(input)
-      local zone = local_times.choose(what, input, checked.local_times,
-         shows_bounds(checked, by, is_table))
-      if by then by.zone = zone end
+      local of_folders, zone = local_times.choose(what, input, checked.local_times,
+         shows_bounds(checked, by, is_table), checked.format)
+      if by then by.zone = of_folders end
       if not is_table then return end
       if zone then node.local_zone, node.make_writer = zone, make end
-      settings.schema = table_format.text(checked, {
+      add_columns(node, checked, by, {
          keyed = input.keyed, windowed = input.windowed, has_local_times = zone,
          leave_out = by and by.fields or {},
       })

@@ -2,6 +2,7 @@
 --- settings of engine/pipeline/output/sql.
 local backlog = require "tidemill.api.outputs.backlog"
 local databases = require "tidemill.api.databases"
+local editions = require "tidemill.api.editions"
 local options = require "tidemill.api.options"
 local sql_keys = require "tidemill.api.outputs.sql_keys"
 local window_zones = require "tidemill.api.window_zones"
@@ -84,36 +85,50 @@ local function check_missing(what, checked)
    return checked.missing
 end
 
---- The time zone that the script has given all windows of a stream's records, if any.
+--- Set the time zone that the script has given all windows of a stream's records, if any.
 ---@param what string
 ---@param node table
----@param creates boolean? the output makes its table, whose columns then take instants
----@return string?
-local function zone_of(what, node, creates)
+---@param settings table with `create`, the output makes its table, whose columns take instants
+local function set_zone(what, node, settings)
    local zone = node.windowed and window_zones.of(node) or {}
    local by_key = type(zone.place) == "function"
-   if by_key and not creates then
+   if not (by_key or zone.problem) then
+      settings.zone = zone.place
+   elseif editions.follows("many_zones") then
+      settings.has_many_zones = true
+   elseif not by_key then
+      table.insert(node.job.notes, ("%s%s: %s, so their times are written in UTC; give each stream "
+         .. "an output of its own"):format(options.where(), what, zone.problem))
+   elseif not settings.create then
       table.insert(node.job.notes, ("%s%s: each key has its own zone, so window_start and "
          .. "window_end are written in UTC. For a local date, put window:format() into the value")
          :format(options.where(), what))
-   elseif zone.problem and not by_key then
-      table.insert(node.job.notes, ("%s%s: %s, so their times are written in UTC; give each stream "
-         .. "an output of its own"):format(options.where(), what, zone.problem))
    end
-   return not by_key and zone.place or nil
 end
 
---- Check the key of a table that gets corrected results straight from their windows.
----@param names table? its columns; nil: rows are appended
-local function check_corrections(what, input, names)
+--- A table without a key cannot replace a row.
+local function check_appending(what, input)
    local changes = input.changes
-   if not (changes and changes.is_corrected) then return end
-   if not names then
+   if not changes then return end
+   if changes.is_corrected then
       table.insert(input.job.notes, ("%s%s: %s has correct_for, and a table without a key gets a "
          .. "further row for each correction; to replace rows, give it a key with the window in it")
          :format(options.where(), what, changes.from))
-      return
    end
+   local can_go = not (changes.is_released and changes.never_go) or changes.dropped_by
+   if can_go and not input.keyed then return end -- all outputs refuse such records
+   local key = input.keyed and '"key"' or '"COLUMN"'
+   editions.refuse("table_keys", ("%s: %s gives rows that change, and a table without a key gets "
+      .. "one more row for each version. To replace rows, write key = %s; to keep all versions, "
+      .. "put updates() before it"):format(what, changes.from,
+      input.windowed and ('{ %s, "window_start" }'):format(key) or key))
+end
+
+--- Check the key of a table that gets corrected results straight from their windows.
+---@param names table its columns
+local function check_corrections(what, input, names)
+   local changes = input.changes
+   if not (changes and changes.is_corrected) then return end
    for _, name in ipairs(names) do
       if name == "window_start" or name == "window_end" then return end
    end
@@ -122,6 +137,22 @@ local function check_corrections(what, input, names)
       options.fail("%s: %s has correct_for, so a correction would change the row of another "
          .. 'window; write key = { "%s", "window_start" }', what, changes.from, names[1])
    end
+end
+
+---@return tidemill.Columns
+local function describe_columns(checked, names, settings)
+   local columns = {
+      key = names, value = checked.value, replaces_rows = true, keeps_last = checked.keep ~= nil,
+      way_to_number = checked.create and not checked.columns and "columns" or nil,
+   }
+   function columns.type_of(name)
+      if (checked.units or {})[name] then return "time" end
+      local declared = checked.columns and (checked.columns[name] or false)
+      if declared ~= "time" then return declared end -- SQLite needs the unit too
+   end
+   function columns.set_times(times) settings.times = table.concat(times, "\n") end
+   function columns.check_keys(keys) settings.checked_keys = table.concat(keys, "\n") end
+   return columns
 end
 
 --- Add the settings that engine/pipeline/output/sql/columns.h describes.
@@ -133,21 +164,20 @@ local function describe(what, checked, settings)
    settings.key = checked.key ~= nil and key_lines(what, checked.key, checked.columns) or nil
    settings.value = checked.value and check_name(what, "value", checked.value)
    settings.create = checked.create
+   settings.is_quiet = editions.silences("quiet_outputs") or nil
+   if checked.keep and not checked.key then options.fail('%s: keep = "last" needs a key', what) end
    local node = databases.output(what, checked.table, checked.id, settings)
    local names = type(checked.key) == "string" and { checked.key } or checked.key
    function node.follow(input)
-      settings.zone = zone_of(what, input, checked.create)
+      if checked.local_times ~= false then set_zone(what, input, settings) end
+      if not names then return check_appending(what, input) end
       check_corrections(what, input, names)
    end
    function node.target_of(input, key_parts)
       return names and sql_keys.target(names, checked.value, input, key_parts)
    end
    function node.make_deleter(tools) return sql_keys.make_deleter(names, checked.value, tools) end
-   function node.way_to_time(name)
-      local is_chosen = checked.columns or checked.value or (checked.units or {})[name]
-      return checked.create and not is_chosen
-         and 'for a number, make it an "integer" in columns' or nil
-   end
+   node.columns = describe_columns(checked, names, settings)
    node.way_to_key = "give the table a key"
    return node
 end

@@ -127,6 +127,7 @@ return function(name, given)
       follow = function(input)
          local slide = slide_before(input)
          settings.keep = checked.keep or shown.keep(input)
+         settings.if_off = shown.if_off(input.job)
          settings.expire_ms = settings.expire_ms
             or default_expiry(input, slide, input.keyed or settings.labels)
          settings.shape = table.concat({ name, settings.labels or "", settings.value or "",

@@ -1,4 +1,5 @@
 --- What to_dashboard and to_metrics have in common: they show the newest row of each key.
+local editions = require "tidemill.api.editions"
 local stages = require "tidemill.api.stages"
 local timing = require "tidemill.api.timing"
 
@@ -22,6 +23,17 @@ end
 ---@return boolean
 function M.are_current(node)
    return node.changes ~= nil and not node.changes.is_released and not node.windowed
+end
+
+--- What a new output does if the dashboard is off. Only the first of a job says so.
+---@param job table
+---@return "say"|"nothing"|nil setting nil: it warns
+function M.if_off(job)
+   if not editions.silences("quiet_outputs") then return nil end
+   for _, node in ipairs(job.nodes) do
+      if node.output and (node.settings or {}).if_off then return "nothing" end
+   end
+   return "say"
 end
 
 --- The default of the option `keep`, for the rows of a node.

@@ -2,6 +2,7 @@
 local backlog = require "tidemill.api.outputs.backlog"
 local cluster = require "tidemill.connectors.kafka.cluster"
 local codecs = require "tidemill.connectors.kafka.codecs"
+local editions = require "tidemill.api.editions"
 local encoders = require "tidemill.api.outputs.encoders"
 local kafka = require "tidemill.api.kafka"
 local messages = require "tidemill.connectors.kafka.messages"
@@ -58,6 +59,7 @@ local function make_settings(checked)
    settings.mark_topic = kafka.check_topic("to_kafka",
       checked.mark_topic or settings.topic or ALWAYS_THERE)
    settings.exactly_once, settings.transaction_max = checked.exactly_once, checked.transaction_max
+   settings.is_quiet = not checked.exactly_once and editions.silences("quiet_outputs") or nil
    return settings
 end
 

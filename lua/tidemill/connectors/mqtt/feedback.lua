@@ -1,5 +1,6 @@
---- Warns of a job that subscribes to what it publishes. The topics of a function are known only
+--- Refuses a job that subscribes to what it publishes. The topics of a function are known only
 --- when it runs, so its output gets the filters (engine/connectors/mqtt/sender.h).
+local editions = require "tidemill.api.editions"
 local topics = require "tidemill.connectors.mqtt.topics"
 local url = require "tidemill.api.url"
 
@@ -38,6 +39,10 @@ function M.check(source, output, job, line)
          table.insert(job.notes, ("to_mqtt at %s publishes to %s, and the job subscribes to %s, so "
             .. "it may read its own results again and again; publish outside the source's topics")
             :format(line, topic, filter))
+         editions.refuse("mqtt_feedback", ("to_mqtt: the job subscribes to %s, so it would read "
+            .. "what it publishes to %s. Publish outside the source's topics; if the loop is "
+            .. "meant, write topic = || -> %q"):format(filter, topic, topic),
+            { job = job, line = line })
       end
    end
 end

@@ -60,7 +60,7 @@ local MQTT = {
             .. "later are always read.",
       },
       lines = {
-         type = "boolean", otherwise = "false, with a warning",
+         type = "boolean", otherwise = "true for CSV, logfmt and access logs",
          help = "Read each line of a [payload](connectors/mqtt.md#payloads) as a record.",
       },
       unpack = {
@@ -168,6 +168,14 @@ return {
    kinds = { receiver = { "mqtt" }, output = { "to_mqtt" }, metrics = { "mqtt" } },
    code = { test_messages = "messages" },
    groups = { mqtt = CONNECTION },
+   differences = {
+      mqtt_feedback = {
+         of = "`to_mqtt` to a topic that the job subscribes to",
+         v1 = "the job warns.",
+         v2 = "it is refused.",
+         write = "Use another topic, or a function that returns the topic.",
+      },
+   },
    methods = { Job = { mqtt = MQTT }, Stream = { to_mqtt = TO_MQTT } },
    classes = { Origin = { fields = ORIGIN }, Message = { fields = FIELDS } },
 }

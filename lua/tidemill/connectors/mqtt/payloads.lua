@@ -1,6 +1,7 @@
 --- How job:mqtt finds the records in a payload (engine/connectors/mqtt/payload.h).
 local abi = require "tidemill.abi"
 local format_kinds = require "tidemill.api.format_kinds"
+local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 
@@ -42,6 +43,7 @@ end
 ---@return integer reading
 function M.reading(checked)
    local chosen = default_steps(checked)
+   chosen.lines = formats.implies_lines(checked) or chosen.lines
    local reading = format_kinds.can(checked.format).lines_are_json and CUTS_JSON
       or checked.format == "msgpack" and CUTS_MSGPACK or 0
    for name, step in pairs(STEPS) do

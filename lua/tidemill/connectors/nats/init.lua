@@ -47,7 +47,7 @@ local NATS = {
          help = "How long a pull request waits on the server for new messages.",
       },
       lines = {
-         type = "boolean", default = false,
+         type = "boolean", otherwise = "true for CSV, logfmt and access logs",
          help = "Each line of a payload is a record. Otherwise a line end in a text becomes `\\n`.",
       },
       metadata = {

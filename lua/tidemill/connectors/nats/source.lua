@@ -1,6 +1,7 @@
 --- job:nats. Each connection makes a temporary consumer at the job's position. It acknowledges
 --- nothing, so the server keeps no position that could differ from ours.
 local client = require "tidemill.connectors.nats.client"
+local formats = require "tidemill.api.formats"
 local shipped = require "tidemill.connectors.lua.shipped"
 local subjects = require "tidemill.connectors.nats.subjects"
 
@@ -189,6 +190,7 @@ return shipped.source("nats", {
    name = "nats",
    check = function(o)
       client.check(o)
+      o.lines = o.lines or formats.implies_lines(o)
       if o.subject then subjects.check(o.subject, true) end
       if o.metadata and (o.format ~= "json" or o.lines) then
          error('metadata needs format = "json", without lines', 0)

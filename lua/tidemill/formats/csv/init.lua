@@ -6,10 +6,19 @@ return {
       csv = {
          order = 2, has_types = true, needs_names = true, table_endings = { "csv" },
          file_endings = { "csv", "tsv" }, has_fixed_fields = true, group = "csv_input",
+         is_one_line = true,
          in_place_of_record_begins = "multiline = true reads line ends in quotes",
       },
    },
    table_formats = { csv = { has_header = true } },
+   differences = {
+      csv_empties = {
+         of = "CSV input without `null`",
+         v1 = 'an empty string field is `""`, and a record lacks other fields without a value.',
+         v2 = "an empty field is null, unless it is quoted.",
+         write = 'To keep `""`, write `null = false`.',
+      },
+   },
    groups = {
       csv_input = {
          summary = 'Options of `format = "csv"` in sources.',
@@ -46,10 +55,10 @@ return {
                   .. "one worker.",
             },
             null = {
-               type = "string", of_format = "csv",
-               otherwise = "words such as `NA`, in typed columns",
-               help = 'An unquoted field with this text, such as `"\\\\N"`, is read as `nil`. Use '
-                  .. '`""` to read empty fields as `nil`.',
+               type = "any", shape = "string|false", of_format = "csv",
+               otherwise = "an empty field; in typed columns also words such as `NA`",
+               help = 'An unquoted field with this text, such as `"\\\\N"`, is read as `nil`. With '
+                  .. 'such a text, or with `false`, an empty string field is `""`.',
             },
             separator = {
                type = "string", of_format = "csv",

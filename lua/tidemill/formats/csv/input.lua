@@ -1,4 +1,5 @@
 --- Checks the options of format = "csv" in sources, for api/formats.lua.
+local editions = require "tidemill.api.editions"
 local options = require "tidemill.api.options"
 local typed_fields = require "tidemill.api.typed_fields"
 
@@ -35,7 +36,7 @@ local function check_received_csv(what, given)
    end
 end
 
---- Check the bytes with a meaning: separator, escape, null.
+--- Check the bytes with a meaning: separator, escape.
 ---@param what string
 ---@param given table
 local function check_marks(what, given)
@@ -46,7 +47,19 @@ local function check_marks(what, given)
    local escape = given.escape
    if escape and (#escape ~= 1 or escape:find('["\r\n%z]') or separator:find(escape, 1, true)) then
       options.fail('%s: escape must be one byte that comes before a quote: escape = "\\\\"', what)
-   elseif given.null and given.null:find("%z") then
+   end
+end
+
+---@param what string
+---@param given table
+local function check_null(what, given)
+   local null = given.null
+   if null == nil then
+      given.is_empty_null = editions.follows("csv_empties") or nil
+   elseif null and type(null) ~= "string" then
+      options.fail("%s: null = %s is not allowed; it must be a string, or false", what,
+         options.show(null))
+   elseif null and null:find("%z") then
       options.fail("%s: null contains a NUL byte", what)
    end
 end
@@ -58,6 +71,7 @@ local function check_csv(what, given, is_file)
    local columns = given.columns and check_columns(what, given.columns)
    if given.types then typed_fields.check(what, given.types, columns) end
    check_marks(what, given)
+   check_null(what, given)
    if given.comment and not given.comment:find('^[^"\r\n%z]+$') then
       options.fail('%s: comment must be what a line begins with, such as "#", without a quote',
          what)
@@ -73,12 +87,14 @@ local EMPTY = '%s: the column %q has an empty field, which is read as "", not ni
    .. 'present at %s; add the option null = "" to read unquoted empty fields as nil, or compare '
    .. 'the field with ""'
 
---- The columns in which an empty field gets a warning (csv_empties.h).
+--- "null" if an empty field is one, or else the columns in which it gets a warning (csv_empties.h).
+--- A lineage asks without `tested`, so that neither changes what a state means.
 ---@param given table
 ---@param names table? as for formats.describe
 ---@return string?
 local function prepare(given, names)
-   if given.null or not (names and names.tested) then return nil end
+   if given.null ~= nil or not (names and names.tested) then return nil end
+   if given.is_empty_null then return "null" end
    local texts = {}
    for _, test in ipairs(names.tested) do
       if (given.types and given.types[test.name] or "string") == "string"

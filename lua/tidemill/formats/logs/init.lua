@@ -6,12 +6,20 @@ return {
       pattern = { order = 3, has_values = true, takes_record_begins = true,
          has_fixed_fields = true, takes_pattern = true, group = "line_pattern" },
       access_log = { order = 4, has_types_with = "extra", needs_names = true,
-         has_fixed_fields = true, group = "access_log" },
-      logfmt = { order = 6, has_types = true },
+         has_fixed_fields = true, is_one_line = true, group = "access_log" },
+      logfmt = { order = 6, has_types = true, is_one_line = true },
       syslog = { order = 7, has_dates = true, takes_record_begins = true, time_field = "time",
          group = "syslog_input" },
       cri = { order = 8, joins_lines = true, takes_record_begins = true },
       docker = { order = 9, joins_lines = true, takes_record_begins = true },
+   },
+   differences = {
+      syslog_repeats = {
+         of = "syslog input without `repeats`",
+         v1 = "`message repeated 3 times` is one record.",
+         v2 = "`message repeated 3 times` is three records.",
+         write = "To keep one, write `repeats = false`.",
+      },
    },
    groups = {
       access_log = {
@@ -37,10 +45,9 @@ return {
          page = "formats/logs.md#repeated-messages",
          options = {
             repeats = {
-               type = "boolean", of_format = "syslog", otherwise = "`false`, with a warning",
+               type = "boolean", of_format = "syslog", otherwise = "`true`",
                help = "Expands `message repeated 3 times: [ text]` into three records with the "
-                  .. "message `text`. An explicit `false` keeps it as one record and turns off "
-                  .. "the warning.",
+                  .. "message `text`. `false` keeps it as one record.",
             },
          },
       },

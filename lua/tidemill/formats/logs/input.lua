@@ -115,11 +115,25 @@ end
 ---@return table
 local function describe_logfmt(given) return typed_fields.describe { types = given.types } end
 
+---@return string[]
+local function only_time() return { "time" } end
+
+---@param given table
+---@return string[]
+local function times_of_pattern(given)
+   local names = {}
+   for name in given.layout:gmatch("<([^<>:]+):time>") do names[#names + 1] = name end
+   return names
+end
+
 return {
    access_log = {
       check = check_access_log, describe = describe_access_log, field_names = access_log_names,
+      time_fields = only_time,
    },
+   cri = { time_fields = only_time },
+   docker = { time_fields = only_time },
    logfmt = { check = check_logfmt, describe = describe_logfmt },
-   pattern = { check = check_pattern },
-   syslog = { follow = repeats.follow },
+   pattern = { check = check_pattern, time_fields = times_of_pattern },
+   syslog = { follow = repeats.follow, time_fields = only_time },
 }

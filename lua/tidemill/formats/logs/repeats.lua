@@ -3,6 +3,7 @@
 ---     message repeated 3 times: [ Failed password for root]
 ---
 --- A flat_map after the source makes the records, so each has its own identity and dead letter.
+local editions = require "tidemill.api.editions"
 local records = require "tidemill.values.records"
 
 local M = {}
@@ -30,6 +31,15 @@ end
 ---@param stream table of a source
 ---@param given table its options
 ---@return table stream
-function M.follow(stream, given) return given.repeats and stream:flat_map(expand) or stream end
+function M.follow(stream, given)
+   if given.repeats then return stream:flat_map(expand) end
+   if given.repeats == false or not editions.follows("syslog_repeats") then return stream end
+   given.implies_repeats = true
+   local expanded = stream:flat_map(expand)
+   local node = expanded.node -- to names and states, it is a part of the source
+   node.decodes, node.keeps_place, node.keeps_lineage = stream.node, true, true
+   node.title, node.is_optional = "repeats of " .. stream.node.kind, true
+   return expanded
+end
 
 return M

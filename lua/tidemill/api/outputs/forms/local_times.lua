@@ -1,7 +1,9 @@
 --- The option local_times: the bounds of windows that have a zone, in columns and folders.
 local abi = require "tidemill.abi"
+local editions = require "tidemill.api.editions"
 local format_kinds = require "tidemill.api.format_kinds"
 local options = require "tidemill.api.options"
+local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 local window_zones = require "tidemill.api.window_zones"
 
@@ -9,36 +11,64 @@ local C = abi.C
 
 local M = {}
 
-local DAY_MS = 24 * 3600 * 1000
+local HOUR_MS = 3600 * 1000
+local DAY_MS = 24 * HOUR_MS
 
 --- Whether 0.3.0 had windows of this zone. It wrote their bounds in UTC.
 ---@param zone WindowZone
 ---@return boolean
 local function is_released(zone) return type(zone.place) == "string" and not zone.has_start end
 
---- Decide whether an output writes local times, and warn if their days may be a surprise.
+--- Whether two windows would get the same bounds when summer time ends. A format with types has no
+--- place for the offset.
+---@param zone WindowZone
+---@param input table
+---@param format string?
+---@return boolean
+local function repeats_times(zone, input, format)
+   if zone.unit ~= "part" or not (format_kinds.TABLES[format] or {}).has_types then return false end
+   local window = timing.window_of(input)
+   return not window or window.slide <= HOUR_MS
+end
+
+---@param what string
+---@param input table
+---@param zone WindowZone
+---@param format string?
+---@return WindowZone? of_folders, WindowZone? of_columns
+local function choose_default(what, input, zone, format)
+   local repeats = repeats_times(zone, input, format)
+   if is_released(zone) and zone.place == "UTC" then return nil end
+   if (is_released(zone) or repeats) and editions.follows("local_times") then
+      return zone, not repeats and zone or nil
+   end
+   if not is_released(zone) then return zone, zone end
+   table.insert(input.job.notes, ("%s%s: the bounds of the windows are written in UTC, where a day "
+      .. "of %s may have another date. Write local_times = true for those of that zone, or false "
+      .. "to keep UTC"):format(options.where(), what, zone.place))
+end
+
+--- Decide whether an output writes local times.
 ---@param what string the output
 ---@param input table the node that it reads
 ---@param wanted boolean? the option
 ---@param shows_bounds boolean whether a column or a folder gets a bound as a time
----@return WindowZone? nil: it writes UTC
-function M.choose(what, input, wanted, shows_bounds)
+---@param format string?
+---@return WindowZone? of_folders, WindowZone? of_columns nil: UTC
+function M.choose(what, input, wanted, shows_bounds, format)
    local zone = input.windowed and shows_bounds and wanted ~= false and window_zones.of(input)
    if not zone or not zone.place and not zone.problem then return nil end
-   local function note(format, ...)
-      table.insert(input.job.notes, ("%s%s: " .. format):format(options.where(), what, ...))
+   if not zone.problem then
+      if wanted then return zone, zone end
+      return choose_default(what, input, zone, format)
    end
-   if zone.problem then
-      local text = "%s, so their bounds are written in UTC. Put window:format() into the value "
-         .. "before that; local_times = false ends this warning"
-      if wanted then options.fail("%s: local_times: %s; remove the option", what, zone.problem) end
-      return note(text, zone.problem)
-   elseif wanted or not is_released(zone) then
-      return zone
-   elseif zone.place ~= "UTC" then
-      note("the bounds of the windows are written in UTC, where a day of %s may have another date. "
-         .. "Write local_times = true for those of that zone, or false to keep UTC", zone.place)
-   end
+   if wanted then options.fail("%s: local_times: %s; remove the option", what, zone.problem) end
+   table.insert(input.job.notes, ("%s%s: %s, so their bounds are written in UTC. Put "
+      .. "window:format() into the value before that; local_times = false ends this warning")
+      :format(options.where(), what, zone.problem))
+   editions.refuse("many_zones", ("%s: %s, so their bounds have no local time. Write local_times = "
+      .. "false for UTC; for a local date, also put window:format() into the value before that")
+      :format(what, zone.problem))
 end
 
 --- The format of a bound as text: a date if that says all, else a time with its offset.

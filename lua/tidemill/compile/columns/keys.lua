@@ -1,0 +1,295 @@
+--- Refuses a pair's key that does not fit the option `key` of an output. What only the rows can
+--- show is left to the output (engine/pipeline/output/sql/row_batch.c).
+local editions = require "tidemill.api.editions"
+local shapes = require "tidemill.compile.columns.shapes"
+local terms = require "tidemill.compile.terms"
+local timing = require "tidemill.api.timing"
+
+local M = {}
+
+local GIVES_SCALAR = {
+   [".."] = true, ["+"] = true, ["-"] = true, ["*"] = true, ["/"] = true, ["%"] = true,
+}
+local HOLDS_LISTS = { json = true }
+local GIVES_NUMBER = { count = true, sum = true, avg = true, distinct = true }
+
+--- One form of the pairs that an output gets.
+---@class tidemill.KeyFit
+---@field node table the output
+---@field names string[] the columns for the key
+---@field row table of lineage.lua
+---@field key table a term
+---@field parts table[] terms
+---@field form string? see shapes.parts_of
+
+---@param names string[]
+---@param name any
+---@return integer?
+local function place_of(names, name)
+   for i, own in ipairs(names) do
+      if own:lower() == tostring(name):lower() then return i end
+   end
+end
+
+---@param term table
+---@param wanted table
+---@param seen table<table, boolean>?
+---@return boolean
+local function contains(term, wanted, seen)
+   seen = seen or {}
+   if term == wanted or seen[term] then return term == wanted end
+   seen[term] = true
+   for _, operand in ipairs(term) do
+      if contains(operand, wanted, seen) then return true end
+   end
+   return false
+end
+
+--- The option with other columns for the pair's key.
+---@param fit tidemill.KeyFit
+---@param names string[]
+---@return string
+local function option_text(fit, names)
+   local all = { unpack(names) }
+   for _, name in ipairs(fit.node.columns.key) do
+      all[#all + 1] = shapes.IS_BOUND[name] and name or nil
+   end
+   return (#all > 1 and 'key = { "%s" }' or 'key = "%s"'):format(table.concat(all, '", "'))
+end
+
+--- What the value gives a column; terms.NIL if surely nothing.
+---@param fit tidemill.KeyFit
+---@param name string
+---@return table term
+local function field_for(fit, name)
+   local value, whole = fit.row.value, fit.node.columns.value
+   if whole or GIVES_SCALAR[value.op] or value.op == "result" and GIVES_NUMBER[value.name] then
+      return name:lower() == (whole or "value"):lower() and value or terms.NIL
+   end
+   for _, own in ipairs(value.keys or {}) do
+      if place_of({ name }, own) then return terms.field(value, own) end
+   end
+   return terms.field(value, name)
+end
+
+--- The place of the column that has the name of a part. That of a nested field says too little.
+---@param fit tidemill.KeyFit
+---@param part table
+---@return integer?
+local function home_of(fit, part)
+   return part.op == "field" and part[1].op ~= "field" and place_of(fit.names, part.name) or nil
+end
+
+--- A column for each part, which has the part's name if that is known.
+---@param fit tidemill.KeyFit
+---@return string[]
+local function names_of_parts(fit)
+   local names = {}
+   for i, part in ipairs(fit.parts) do
+      local name = part.op == "field" and part.name or fit.names[i]
+      names[i] = name and not place_of(names, name) and name or "key" .. i
+   end
+   return names
+end
+
+-- Each rule returns what is wrong with a tidemill.KeyFit, or nil.
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function too_many(fit)
+   local first = fit.names[1]
+   if #fit.names == 1 and (fit.form == "object" or first == "key"
+      or HOLDS_LISTS[fit.node.columns.type_of(first)]) then
+      return nil
+   end
+   for _, name in ipairs(fit.form == "object" and fit.key.keys or {}) do
+      if not place_of(fit.names, name) then
+         return ("the pair's key has a field %q, which is no key column. Write %s")
+            :format(name, option_text(fit, fit.key.keys))
+      end
+   end
+   if #fit.parts <= #fit.names then return nil end
+   return ("the pair's key has %d parts, which is too many for %s. Write %s%s"):format(#fit.parts,
+      option_text(fit, fit.names), option_text(fit, names_of_parts(fit)), #fit.names > 1 and ""
+      or "; for the whole key in one column, put map_keys(|k, _| -> mill.json.encode(k)) first")
+end
+
+---@param fit tidemill.KeyFit
+---@return boolean
+local function has_known_length(fit)
+   local key = fit.key
+   return fit.form == "list" and key[#key].op ~= "call" -- a call may return several parts
+      or GIVES_SCALAR[key.op] or home_of(fit, key) ~= nil or type(key.value) == "string"
+end
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function too_few(fit)
+   if #fit.parts >= #fit.names or not has_known_length(fit) then return nil end
+   local unfilled = 0
+   for _, name in ipairs(fit.names) do
+      if not fit.node.columns.replaces_rows or field_for(fit, name) == terms.NIL then
+         unfilled = unfilled + 1
+      end
+   end
+   if unfilled <= #fit.parts then return nil end
+   return ("the pair's key has %d part%s, which is too few for %s. Key the pairs by all of these, "
+      .. "or write %s"):format(#fit.parts, #fit.parts > 1 and "s" or "",
+      option_text(fit, fit.names), option_text(fit, names_of_parts(fit)))
+end
+
+--- The columns, with each one that is named like a part in that part's place.
+---@param fit tidemill.KeyFit
+---@return string[]
+local function reorder(fit)
+   local names = { unpack(fit.names) }
+   for i, part in ipairs(fit.parts) do
+      local from = home_of(fit, part) and place_of(names, part.name) or i
+      names[i], names[from] = names[from], names[i]
+   end
+   return names
+end
+
+--- Whether the column with a part's name is meant for something else.
+---@param fit tidemill.KeyFit
+---@param home integer
+---@param part table
+---@return boolean
+local function is_taken(fit, home, part)
+   local other, field = fit.parts[home], field_for(fit, fit.names[home])
+   if other then return other.name == part.name end
+   for _, case in ipairs(shapes.cases(field)) do
+      if case.name == part.name then return false end
+   end
+   return field ~= terms.NIL
+end
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function misplaced(fit)
+   if fit.form == "object" or #fit.parts > #fit.names then return nil end
+   for i, part in ipairs(fit.parts) do
+      local home = home_of(fit, part)
+      if home and home ~= i and not is_taken(fit, home, part) then
+         return ("the pair's key fills the columns in order, so its field %q would go into the "
+            .. "column %q. Write %s; if that is meant, name the parts of the key, as in "
+            .. "{ %s = ... }"):format(part.name, fit.names[i], option_text(fit, reorder(fit)),
+            fit.names[i])
+      end
+   end
+end
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function overwrites(fit)
+   local written = {}
+   terms.split(fit.row.value, written)
+   for i, name in ipairs(fit.names) do
+      local part, field = fit.parts[i] or terms.NIL, field_for(fit, name)
+      if written[name] and part.op == "field" and field.op == "field" and part ~= field
+         and part[1] == field[1] and (fit.form or #fit.names == 1) then
+         return ("the pair's key %q would replace the field %q of its value. Write %s, or make "
+            .. "that field the key"):format(part.name, name, option_text(fit, names_of_parts(fit)))
+      end
+   end
+end
+
+--- Whether a part of a key is a constant, or a field of a source other than the time. Any other
+--- part may tell the window.
+---@param part table
+---@param window table
+---@return boolean
+local function is_timeless(part, window)
+   if part.op == "constant" then return part ~= terms.NIL end
+   if contains(window, part) then return false end
+   while part.op == "field" do part = part[1] end
+   return part.op == "symbol"
+end
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function lacks_window(fit)
+   local columns, input = fit.node.columns, fit.node.input
+   local window = input.windowed and timing.window_of(input)
+   if not window or window.is_by_batch or not columns.replaces_rows or columns.keeps_last
+      or #fit.parts < #columns.key or #fit.names < #columns.key then
+      return nil
+   end
+   for _, part in ipairs(fit.parts) do
+      if not is_timeless(part, fit.row.window) then return nil end
+   end
+   return ('key lacks the window, so each window would replace the one before it. Write key = '
+      .. '{ "%s", "window_start" }, or keep = "last" if that is meant')
+      :format(table.concat(fit.names, '", "'))
+end
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function misfit(fit)
+   return too_many(fit) or too_few(fit) or misplaced(fit) or overwrites(fit)
+end
+
+--- Refuse an output if all forms of its pairs break a rule. A union may swap two parts on purpose.
+---@param fits tidemill.KeyFit[]
+---@param rule fun(fit: tidemill.KeyFit): string?
+---@param difference string
+---@return boolean is_refused
+local function apply(fits, rule, difference)
+   for _, fit in ipairs(fits) do
+      if not rule(fit) then return false end
+   end
+   local first = fits[1]
+   if first then editions.refuse(difference, first.node.kind .. ": " .. rule(first), first.node) end
+   return first ~= nil
+end
+
+--- Whether a key may replace a field by mistake. It is meant if the key names the column, or is
+--- made of that field, as by e.email:lower().
+---@param fit tidemill.KeyFit
+---@param place integer
+---@return boolean
+local function may_replace(fit, place)
+   local field, part = field_for(fit, fit.names[place]), fit.parts[place]
+   if field == terms.NIL or fit.form == "object" then return false end
+   if not part then return not has_known_length(fit) end
+   for _, case in ipairs(part.op ~= "result" and shapes.cases(field) or {}) do
+      if contains(part, case) then return false end
+   end
+   return true
+end
+
+---@param node table
+---@param names string[]
+---@param fits tidemill.KeyFit[]
+local function check_rows(node, names, fits)
+   local doubtful = {}
+   for i, name in ipairs(names) do
+      local is_doubtful = not fits[1]
+      for _, fit in ipairs(fits) do is_doubtful = is_doubtful or may_replace(fit, i) end
+      doubtful[#doubtful + 1] = is_doubtful and name or nil
+   end
+   local text = ('%s: in v2, a row is refused if its key differs from a field "%s" of its value. '
+      .. "If it can, leave that field out"):format(node.kind, table.concat(doubtful, '" or "'))
+   if doubtful[1] and editions.follows("key_columns", node, text)
+      or editions.is_strict(node.job.edition) then
+      node.columns.check_keys(doubtful)
+   end
+end
+
+---@param node table an output of pairs that has the option `key`
+---@param rows table[] of lineage.lua; none if they are not known
+function M.check(node, rows)
+   local names, fits = shapes.key_columns(node.columns), {}
+   if not place_of(node.columns.key, names[1]) then return end -- the window is the whole key
+   for _, row in ipairs(rows) do
+      for _, key in ipairs(shapes.cases(row.key)) do
+         local parts, form = shapes.parts_of(key, names)
+         fits[#fits + 1] =
+            { node = node, names = names, row = row, key = key, parts = parts, form = form }
+      end
+   end
+   if apply(fits, misfit, "key_columns") or apply(fits, lacks_window, "table_keys") then return end
+   if node.columns.check_keys then check_rows(node, names, fits) end
+end
+
+return M
