@@ -72,6 +72,7 @@ struct group_row {
     uint32_t left; /**< mill_group.left */
     bool is_again; /**< it has not changed */
     bool is_first; /**< its id had no row before this epoch */
+    bool is_last;  /**< it is forgotten after this version */
     bool is_filled;
 };
 

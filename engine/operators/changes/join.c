@@ -12,10 +12,15 @@
  *
  * Events that are joined with current rows come as a third side, and are not kept. The current rows
  * are then the right side, whatever the script calls them.
+ *
+ * A row that running() has forgotten comes as CHANGE_SETTLED. It leaves its set, and its pairs are
+ * forgotten in turn. In a cluster, its last version may come in the same epoch.
  */
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/stage/changes/ledger.h"
+#include "pipeline/stage/join_watch.h"
 
 static const struct slice right_tag = {"\1", 1};
 static const struct slice left_tag = {"\2", 1};
@@ -31,6 +36,7 @@ struct side_row {
     struct change_version was; /* value empty: it was not there */
     struct change_version is;
     bool is_changed;
+    bool is_forgotten; /* after `is`, if it has that version */
 };
 
 struct side_rows {
@@ -67,6 +73,7 @@ static bool read_version(struct slice bytes, struct change_version *v)
 static int read_change(const struct row_change *c, struct side_row *row, struct error *e)
 {
     *row = (struct side_row){.id = row_change_name(c, 1), .is_changed = true};
+    row->is_forgotten = c->is_settled && !c->is_event;
     return read_version(c->old, &row->was) && read_version(c->new, &row->is) ? 0
                                                                              : row_set_damaged(e);
 }
@@ -84,6 +91,16 @@ static struct row_place place_of(const struct join *j, struct slice tag)
     struct row_place place = j->g->place;
     place.tag = tag;
     return place;
+}
+
+static int write_change(struct join *j, const struct side_row *row, const struct row_change *c,
+                        struct error *e)
+{
+    if (!row->is_forgotten) {
+        return row_writer_change(&j->writer, row->id, c->delta, c->new, e);
+    }
+    return c->delta > 0 ? 0
+                        : row_writer_change(&j->writer, row->id, -1, (struct slice){NULL, 0}, e);
 }
 
 /* --- pairs --- */
@@ -125,6 +142,7 @@ static int give(struct join *j, const struct side_row *left, const struct side_r
         .cell_count = 2,
         .is_again = was && !left->is_changed && !right->is_changed,
         .is_first = !was && !j->may_come_again,
+        .is_last = left->is_forgotten || right->is_forgotten,
     };
     return group_give(j->g, &row, e);
 }
@@ -137,6 +155,9 @@ static int follow(struct join *j, const struct side_row *left, const struct side
     struct change_window new = window_of(j, &left->is, &right->is);
     bool has_moved = old.end_ms != new.end_ms || old.start_ms != new.start_ms;
     bool is_new = !was || left->is_changed || right->is_changed;
+    if (was && !is && (left->is_forgotten || right->is_forgotten)) {
+        return ledgers_forget_row(j->g->c, j->g->key, old, id_of(j, left, right), e);
+    }
     int rc = was && (!is || has_moved) ? group_withdraw(j->g, old, id_of(j, left, right), e) : 0;
     return rc == 0 && is && (is_new || j->g->c->gives_all) ? give(j, left, right, was, e) : rc;
 }
@@ -176,7 +197,7 @@ static int take_right(struct join *j, struct error *e)
         c.old = row_copy(&j->arena, c.old);
         c.new = row_copy(&j->arena, c.new);
         rc = read_change(&c, &row, e);
-        rc = rc == 0 ? row_writer_change(&j->writer, row.id, c.delta, c.new, e) : rc;
+        rc = rc == 0 ? write_change(j, &row, &c, e) : rc;
         add_row(&j->changed, &row);
     }
     return row_writer_close(&j->writer, rc, &j->right, e);
@@ -272,7 +293,7 @@ static int take_left(struct join *j, struct slice old, struct error *e)
         rc = read_change(c, &row, e);
         rc = rc == 0 ? meet_stored(j, &cursor, &row.id, &has_row, e) : rc;
         rc = rc == 0 ? meet(j, &row, e) : rc;
-        rc = rc == 0 ? row_writer_change(&j->writer, row.id, c->delta, c->new, e) : rc;
+        rc = rc == 0 ? write_change(j, &row, c, e) : rc;
         group_note_fan_out(g, j->all.count);
     }
     rc = rc == 0 ? meet_stored(j, &cursor, NULL, &has_row, e) : rc;
@@ -349,8 +370,52 @@ static bool reads_windows(const struct stage_chunk *c)
     return reads;
 }
 
+static void watch_address(struct join_watch *w, struct slice address, bool is_right)
+{
+    struct slice key = {address.data + CHANGE_ADDRESS_HEAD_BYTES,
+                        address.size - CHANGE_ADDRESS_HEAD_BYTES};
+    join_watch_add(w, (struct side_key){key, change_address_window(address).end_ms, is_right});
+}
+
+/* A withdrawn key may be one that a reload has just corrected. */
+static void watch_change(struct join_watch *w, const struct shuffle_entry *entry)
+{
+    size_t size = change_address_size((struct slice){entry->key, entry->key_size});
+    if (size > 0 && size < entry->key_size && entry->cell.kind == MILL_PACKED &&
+        entry->cell.len > 0 && entry->cell.ptr[0] != CHANGE_WITHDRAWN) {
+        watch_address(w, (struct slice){entry->key, size}, entry->key[size] == right_tag.data[0]);
+    }
+}
+
+static void watch_group(struct join_watch *w, struct slice key, struct slice value)
+{
+    uint8_t flags = 0;
+    uint64_t indexed_ms = 0;
+    struct slice sets;
+    struct reader in;
+    if (change_address_size(key) != key.size ||
+        !group_read_value(value, &flags, &indexed_ms, &sets)) {
+        return;
+    }
+    reader_init(&in, sets.data, sets.size);
+    if (reader_string(&in).size > 0) {
+        watch_address(w, key, true);
+    }
+    if (reader_left(&in) > 0) {
+        watch_address(w, key, false);
+    }
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
+    struct join_layout layout = {
+        .read_entry = watch_change,
+        .read_stored = watch_group,
+        .is_by_time = true,
+        .in_lists = true,
+        .is_mirrored = settings_flag(&c->stage->settings, "has_right_events"),
+    };
+    join_watch_run(c, &layout);
     struct join j = {
         .keeps_left = settings_flag(&c->stage->settings, "keeps_left"),
         .keeps_right = settings_flag(&c->stage->settings, "keeps_right"),

@@ -27,6 +27,7 @@
 #include "operators/joins/join_kept.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
+#include "pipeline/stage/join_watch.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
 #include "pipeline/stage/state_lookup.h"
@@ -482,6 +483,7 @@ static int run(struct stage_chunk *c, struct error *e)
     if (!c->task->is_due) {
         return 0; /* like all stages after a window, wait for that window's results */
     }
+    join_watch_run(c, &(struct join_layout){.read_entry = join_watch_read_pair});
     struct joins w = {
         .c = c,
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),

@@ -6,9 +6,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
+#include "pipeline/stage/join_watch.h"
 #include "pipeline/stage/shard.h"
 
 #define ENTRY_BYTES_MAX (LIMIT_RECORD_BYTES_MAX + KIB)
@@ -457,4 +459,28 @@ int latest_run(struct latest *l, struct call_key *k, const struct call_record *r
         rc = add_entry(l, k->key, &entry, r->input == 0, true, e);
     }
     return rc == 0 && k->is_complete ? close_key(l, k, e) : rc;
+}
+
+static void watch_state(struct join_watch *w, struct slice key, struct slice stored)
+{
+    struct state_value value;
+    struct error ignored;
+    size_t at = 0;
+    uint32_t count = 0;
+    if (state_value_read(stored, &value, &ignored) != 0 || !read_list(value.state, &at, &count)) {
+        return;
+    }
+    for (int side = 0; side < 2; side++) {
+        size_t first = 0;
+        if (read_list(msgpack_next(value.state, &at), &first, &count) && count > 0) {
+            join_watch_add(w, (struct side_key){key, 0, side == 1});
+        }
+    }
+}
+
+void latest_watch(const struct stage_chunk *chunk)
+{
+    static const struct join_layout layout = {.read_entry = join_watch_read_pair,
+                                              .read_stored = watch_state};
+    join_watch_run(chunk, &layout);
 }

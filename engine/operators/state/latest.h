@@ -66,6 +66,8 @@ struct latest {
 
 void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_rules *rules);
 void latest_deinit(struct latest *l);
+/** Warn if the sides cannot match: pipeline/stage/join_watch.h. */
+void latest_watch(const struct stage_chunk *chunk);
 
 /**
  * Take a key's records. If the key is complete, add its pairs to the chunk, which runs when it is

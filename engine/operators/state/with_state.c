@@ -670,6 +670,9 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
         .shown_by = c->task->worker_count == 0 ? SNAPSHOTS_NONE /* stage_run: only initials */
                                                : snapshots_of(c->h->graph, c->task->stage),
     };
+    if (w.joins_latest) {
+        latest_watch(c);
+    }
     calls_init(&w.calls, c, &rules, machine);
     latest_init(&w.latest, c, &rules);
     duplicates_init(&w.duplicates, c, &rules);

@@ -41,6 +41,7 @@
 #include "pipeline/data/key.h"
 #include "pipeline/flow/merge.h"
 #include "pipeline/stage/idle_keys.h"
+#include "pipeline/stage/join_watch.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
@@ -618,8 +619,27 @@ static int give_unchanged(struct element_run *w, struct error *e)
     return rc == 0 ? unchanged_give(&w->unchanged, &w->idle, read_window, w, e) : rc;
 }
 
+/* Each value of a list with `has_sides` is a pair that begins with "left" or "right". */
+static void watch_side(struct join_watch *w, const struct shuffle_entry *entry)
+{
+    static const char right[] = "\x92\xa5right";
+    const struct mill_cell *value = &entry->cell;
+    if (value->kind != MILL_PACKED || entry->key_size <= PANE_HEADER_BYTES) {
+        return;
+    }
+    struct side_key k = {
+        .key = {entry->key + PANE_HEADER_BYTES, entry->key_size - PANE_HEADER_BYTES},
+        .window = (bytes_get_u64(entry->key) >> 16) + 1, /* the first pane is 0 */
+        .is_right = value->len >= sizeof right && memcmp(value->ptr, right, sizeof right - 1) == 0,
+    };
+    join_watch_add(w, k);
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
+    if (settings_flag(&c->stage->settings, "has_sides")) {
+        join_watch_run(c, &(struct join_layout){.read_entry = watch_side, .in_lists = true});
+    }
     struct element_run w = {
         .c = c,
         .shape = &c->stage->window,

@@ -6,6 +6,7 @@
 #include "base/profile/activity.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/flow/join_keys.h"
 #include "pipeline/script/loading.h"
 #include "pipeline/script/values.h"
 
@@ -370,6 +371,7 @@ int host_create(const struct host_options *options, struct host **result, struct
 
 void host_destroy(struct host *h)
 {
+    join_keys_end(h->graph);
     doubts_note_suspected();
     close_state(h);
     host_free(h);

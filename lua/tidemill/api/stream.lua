@@ -69,7 +69,7 @@ needless.install(Stream, needless.OF_STREAM, function(stream) return stream.job 
 local NAMED_OPTIONS = rooms.options("Stream", "named")
 
 --- Give the operator, source or output a name. The store finds its data by the name, or by the old
---- name in `was`.
+--- name in `was`. A step with further states names them in its function `name_parts`.
 function Stream:named(name, given)
    if not options.is_name(name) then
       options.fail("named: %s is not allowed; a name must be %s", options.show(name),
@@ -83,6 +83,7 @@ function Stream:named(name, given)
    end
    own.name = name
    own.was = options.check("named", NAMED_OPTIONS, given).was
+   if own.name_parts then own.name_parts(name, own.was) end
    return self
 end
 

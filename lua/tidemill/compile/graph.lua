@@ -7,8 +7,8 @@ local function inputs_of(node)
 end
 M.inputs_of = inputs_of
 
---- What messages call a node: 'map "clean" at job.lua:7', or 'cogroup of join at job.lua:8' if the
---- script called join.
+--- What messages call a node: 'map "clean" at job.lua:7', or the `title` of the method that has
+--- added it.
 function M.label(node)
    local of = node.part_of and not node.title and " of " .. node.part_of or ""
    local name = node.name and (" %q"):format(node.name) or ""

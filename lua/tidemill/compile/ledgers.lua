@@ -3,6 +3,7 @@
 ---
 --- A node has `changes` if its rows change, and a stage has `reads_changes` if it takes rows back.
 --- `computes` lists the values and functions, beside `fn`, on which a node's rows depend.
+--- `forgets` says for each input of a stage whether it tells expired rows from withdrawn ones.
 local bytecode = require "tidemill.compile.bytecode"
 local computed = require "tidemill.compile.computed"
 local field_names = require "tidemill.api.field_names"
@@ -205,7 +206,8 @@ function M.describe(plan)
          is_last = ledger.is_last, hash = hash_of(ledger),
          has_windows = plan.stages[ledger.producer].node.windowed,
          wants_repeats = reader.wants_repeats, wants_settled = reader.wants_settled,
-         keeps_forgotten = reader.keeps_forgotten, keeps_failed = reader.keeps_failed,
+         keeps_forgotten = reader.keeps_forgotten or (reader.forgets or {})[ledger.input + 1],
+         keeps_failed = reader.keeps_failed,
       }
    end
    return list

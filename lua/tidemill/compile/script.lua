@@ -14,6 +14,7 @@ local literals = require "tidemill.compile.literals"
 local rooms = require "tidemill.api.rooms"
 local script_text = require "tidemill.api.script_text"
 local plan = require "tidemill.compile.plan"
+local shifted_keys = require "tidemill.compile.shifted_keys"
 local steps = require "tidemill.compile.steps"
 local traversal = require "tidemill.values.traversal"
 
@@ -248,6 +249,7 @@ function M.plan(spec)
    for _, module in pairs(attachments.lua_modules(spec)) do
       table.insert(made.texts, module.text)
    end
+   shifted_keys.check(made)
    check_allowed(made, spec.allowed)
    ask_for_headers(made, spec)
    tell_longest_idle(made)

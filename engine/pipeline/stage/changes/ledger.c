@@ -169,17 +169,36 @@ static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, str
     return send_difference(all, l, key, entries, false, e);
 }
 
+static int send_settled(struct ledgers *all, const struct ledger *l, struct slice key,
+                        struct slice entry, struct error *e)
+{
+    struct entry_reader r = entry_first_row(entry);
+    int rc = 0;
+    for (; rc == 0 && r.row.size > 0; entry_next_row(&r)) {
+        rc = send(all, l, key, &r, CHANGE_SETTLED, e);
+    }
+    return rc == 0 && r.in.failed ? damaged(e) : rc;
+}
+
 /* Remove an entry whose rows stay with the reader. */
 static int settle(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
                   struct error *e)
 {
-    struct entry_reader r = entry_first_row(entry);
-    int rc = 0;
     write_entry(all, l, key, entry, (struct slice){"", 0});
-    for (; l->plan->wants_settled && rc == 0 && r.row.size > 0; entry_next_row(&r)) {
-        rc = send(all, l, key, &r, CHANGE_SETTLED, e);
+    return l->plan->wants_settled ? send_settled(all, l, key, entry, e) : 0;
+}
+
+/* Remove the entry of a row that has expired. @param last  what its last version has given */
+static int forget(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
+                  struct slice last, struct error *e)
+{
+    if (!l->plan->keeps_forgotten) {
+        return withdraw(all, l, key, entry, e);
     }
-    return rc == 0 && r.in.failed ? damaged(e) : rc;
+    const struct slice entries[] = {entry, last};
+    write_entry(all, l, key, entry, (struct slice){"", 0});
+    int rc = send_difference(all, l, key, entries, false, e);
+    return rc == 0 ? send_settled(all, l, key, last, e) : rc;
 }
 
 /* --- the rows of a chunk --- */
@@ -298,6 +317,10 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     struct slice new = {all->bytes.size == 0 ? "" : all->bytes.data, all->bytes.size};
     bool repeats = l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0;
     const struct slice entries[] = {old.data == NULL ? (struct slice){"", 0} : old, new};
+    if ((id->flags & LEDGER_ROW_FORGOTTEN) != 0) {
+        bool is_given = (id->flags & MILL_ROW_GONE) == 0;
+        return forget(all, l, key, entries[0], is_given ? new : entries[0], e);
+    }
     if (!slice_equal(entries[0], new)) {
         write_entry(all, l, key, entries[0], new);
     }
@@ -427,16 +450,28 @@ static int take_chunk(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_window window,
-                     struct slice rest, struct error *e)
+static int add_gone(struct stage_chunk *c, struct slice key, struct change_window window,
+                    struct slice rest, uint32_t flags, struct error *e)
 {
     struct ledgers *all = c->ledgers;
     if (all == NULL) {
         return 0;
     }
-    add_id(&all->ids, id_of(all, key, window, rest), NO_GROUP, MILL_ROW_GONE);
+    add_id(&all->ids, id_of(all, key, window, rest), NO_GROUP, MILL_ROW_GONE | flags);
     bool is_full = all->ids.count == IDS_MAX || all->ids.arena.bytes >= MIB;
     return is_full ? take_list(all, &all->ids, 0, e) : 0;
+}
+
+int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_window window,
+                     struct slice rest, struct error *e)
+{
+    return add_gone(c, key, window, rest, 0, e);
+}
+
+int ledgers_forget_row(struct stage_chunk *c, struct slice key, struct change_window window,
+                       struct slice rest, struct error *e)
+{
+    return add_gone(c, key, window, rest, LEDGER_ROW_FORGOTTEN, e);
 }
 
 int ledgers_keep(struct stage_chunk *c, struct slice key, struct change_window window,
@@ -538,13 +573,6 @@ struct sweep {
     uint64_t stays_ms; /* see stays_until */
 };
 
-static int forget(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
-                  struct error *e)
-{
-    return l->plan->keeps_forgotten ? settle(all, l, key, entry, e)
-                                    : withdraw(all, l, key, entry, e);
-}
-
 /* Withdraw the entries of a slot whose ids are not among those that were given. */
 static int sweep(void *context, struct merge *m, struct error *e)
 {
@@ -565,7 +593,7 @@ static int sweep(void *context, struct merge *m, struct error *e)
         uint64_t end_ms = bytes_get_u64(id.data);
         bool is_seen = has_seen == 1 && order == 0;
         if (is_seen) {
-            rc = seen->input == SEEN_FORGOTTEN ? forget(s->all, s->l, key, entry, e) : 0;
+            rc = seen->input == SEEN_FORGOTTEN ? forget(s->all, s->l, key, entry, entry, e) : 0;
         } else {
             bool stays = end_ms != 0 && end_ms <= s->stays_ms;
             rc = stays ? 0 : withdraw(s->all, s->l, key, entry, e);
@@ -591,7 +619,8 @@ static int take_forgotten(void *context, struct merge *m, struct error *e)
         all->lookup.keys[0] = key_of(all, s->l, id);
         rc = is_gone ? state_lookup_run(&all->lookup, all->c->task->store, 1, e) : 0;
         if (rc == 0 && is_gone && all->lookup.found[0].data != NULL) {
-            rc = forget(all, s->l, all->lookup.keys[0], all->lookup.found[0], e);
+            struct slice entry = all->lookup.found[0];
+            rc = forget(all, s->l, all->lookup.keys[0], entry, entry, e);
         }
         arena_reset(&all->keys);
         rc = rc == 0 ? check_changes(all, s->l, MIB, e) : rc;

@@ -26,6 +26,9 @@
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/stage_chunk.h"
 
+/** In mill_group.row, beside enum mill_row_flag: the row is forgotten after this version. */
+#define LEDGER_ROW_FORGOTTEN 0x100u
+
 /** Open the ledgers of the chunk's stage, and set c->ledgers and c->gives_all. ledgers_close must
  * follow, also after a failure. @return 0, MILL_ECORRUPT, MILL_EIO */
 int ledgers_open(struct stage_chunk *c, struct error *e);
@@ -36,11 +39,14 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e);
  * caller knows that the functions on the way give the same again. */
 bool ledgers_absorb_repeats(const struct stage_chunk *c);
 
-/* The next three do nothing if the stage has no ledgers. */
+/* The next four do nothing if the stage has no ledgers. */
 
 /** Withdraw a row that is not given in this epoch. @param rest  of its id; may be empty */
 int ledgers_withdraw(struct stage_chunk *c, struct slice key, struct change_window window,
                      struct slice rest, struct error *e);
+/** The same for a row that has expired: the readers with keeps_forgotten get CHANGE_SETTLED. */
+int ledgers_forget_row(struct stage_chunk *c, struct slice key, struct change_window window,
+                       struct slice rest, struct error *e);
 /** A function has failed, so a row is not given. Its earlier version stands, also in a refresh. */
 int ledgers_keep(struct stage_chunk *c, struct slice key, struct change_window window,
                  struct error *e);

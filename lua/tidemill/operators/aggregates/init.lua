@@ -116,9 +116,9 @@ return {
          write = "Use `running()`, a window, `latest()` or `within`; or put `per_batch()` first.",
       },
       different_windows = {
-         of = "a join or `cogroup` of different windows",
+         of = "a join or `cogroup` of different windows, or of keys shifted to another window",
          v1 = "their rows do not match.", v2 = "it is refused.",
-         write = "Give both streams the same windows.",
+         write = "Give both streams the same windows, or drop the windows with `map_to_pair`.",
       },
       windows_wait = {
          of = "a join or `cogroup` of windows that may close in different batches",

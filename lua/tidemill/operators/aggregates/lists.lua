@@ -37,6 +37,7 @@ local function cogroup_node(stream, other, part_of)
    end
    return {
       keyed = true, inputs = { left, right }, windowed = left.windowed, part_of = part_of,
+      title = part_of,
       event = left.windowed and inputs.unite_events { left, right }, combines_batch = true,
       in_cluster_instead = part_of and (':%s(other, { within = "10s" })'):format(part_of),
    }
@@ -61,6 +62,7 @@ local function must_wait(name, left, right, spans_batches)
 end
 
 local COGROUP_WAY = 'For a period, write :union(other):tumbling("1m"):list()'
+local UNION_WAY = "a:union(b):by_window():list()"
 local JOIN_WAY = "To join the last values of each key, put :latest() after both streams; to join "
    .. 'by event time, add { within = "10m" }'
 
@@ -87,7 +89,11 @@ local function install(own)
       if given ~= nil then
          options.fail("cogroup: has no options; join(stream, {within = ...}) joins in time")
       end
-      return cogroup(stream, other)
+      local sides = cogroup(stream, other)
+      local is_per_batch = sides.node.combines_batch and sides.node.batch_scope ~= "asked"
+      local loss = is_per_batch and window_sides.find_loss(stream.node, other.node, UNION_WAY)
+      if loss then window_sides.warn(sides.node, "cogroup: " .. loss) end
+      return window_sides.watch_keys("cogroup", stream.node, other.node, sides)
    end
 end
 
@@ -110,7 +116,11 @@ return {
    install = install,
    cogroup = cogroup,
 
-   describe = function() return {} end,
+   describe = function(node)
+      return { settings = node.inputs and {
+         has_sides = true, has_windows = node.windowed, shifts_windows = node.shifts_windows,
+      } }
+   end,
 
    gather = function(w, node, stage)
       local put = w:upvalue("shuffle" .. stage, { kind = "shuffle", stage = stage })

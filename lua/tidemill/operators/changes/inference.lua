@@ -9,6 +9,8 @@
 ---     has_events    a union has added events to the rows
 ---     shares_keys   several rows may have the same key and window
 ---     never_go      the producer withdraws no row
+---     expire_in     a running() with a ttl before it. Outputs keep the rows that it forgets...
+---     undone_by     ...unless this step has taken them for withdrawn
 ---     is_mapped     a function has made the values since the producer
 ---     is_plain      each row of such a producer comes here under its own key and window, or a
 ---                   null in its place. So a target needs no ledger to stay right
@@ -70,7 +72,9 @@ function M.need_withdrawals(node)
 end
 
 local OF_ALL = { "is_released", "is_plain", "never_go" }
-local OF_ANY = { "is_corrected", "dropped_by", "shares_keys", "is_mapped" }
+local OF_ANY = {
+   "is_corrected", "dropped_by", "shares_keys", "is_mapped", "expire_in", "undone_by",
+}
 
 --- What the changing rows of several streams have in common.
 ---@param nodes table[]
@@ -189,16 +193,21 @@ local function follow_passing_stage(node, changes)
    node.changes = changes
    changes.is_released = changes.is_released and (node.stands_for or not changes.is_corrected)
    changes.is_plain = changes.is_plain and changes.is_released
+   if changes.expire_in and node.pass_withdrawals then changes.undone_by = node.kind end
    pass_row_time(node)
+end
+
+---@param node table
+local function name_producer(node)
+   local changes = node.changes
+   changes.from = ("%s at %s"):format(node.part_of or node.kind, caller.line())
+   if node.window and node.ttl and not node.reads_changes then changes.expire_in = changes.from end
 end
 
 --- Describe the records of a new node that is no output, or refuse it.
 ---@param node table
 function M.inherit(node)
-   if node.changes then
-      node.changes.from = ("%s at %s"):format(node.part_of or node.kind, caller.line())
-      return
-   end
+   if node.changes then return name_producer(node) end
    local operator, changes = operators.of(node), M.unite(inputs_of(node))
    if operator and not node.inputs then node.versions_from = node.input.versions_from end
    if not changes or node.reads_changes or operator and operator.gives_events then return end

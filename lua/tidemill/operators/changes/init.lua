@@ -71,6 +71,12 @@ return {
          v2 = "an edit of the function corrects all rows, and a row for which it fails is deleted.",
          write = "No change is needed.",
       },
+      running_expires = {
+         of = "an output, after `running { ttl = }` and a join, a union or a `lookup`",
+         v1 = "the rows of an expired key are deleted.",
+         v2 = "they stay. A `lookup`, or an outer join that would lose its match, is refused.",
+         write = "To delete them, put `latest()` after the aggregate.",
+      },
       withdrawn_records = {
          of = "an output without a key, of records that can be withdrawn",
          v1 = "it never shows that a record is withdrawn.", v2 = "it is refused.",

@@ -13,6 +13,10 @@ local M = {}
 
 local RIGHT, LEFT, EVENTS = "\1", "\2", "\3"
 
+---@param node table
+---@return string
+local function name_of(node) return node.title or node.kind end
+
 ---@param name string
 ---@param left table
 ---@param right table
@@ -25,10 +29,10 @@ local function check_sides(name, left, right, keeps, events)
       if keeps[i] and events == 3 - i then
          options.fail("%s: %s at %s gives events, and a matching event may always arrive later, so "
             .. "no row is known to be unmatched. Turn the events into rows with latest(), or "
-            .. "use join", name, other.kind, other.line)
+            .. "use join", name, name_of(other), other.line)
       elseif keeps[i] and other.windowed and not side.windowed and side.changes then
          options.fail("%s: a row of %s at %s without a partner would have no window; drop the "
-            .. "windows with map_to_pair, or use join", name, side.kind, side.line)
+            .. "windows with map_to_pair, or use join", name, name_of(side), side.line)
       end
    end
    if left.windowed and right.windowed and not timing.window_of { inputs = sides } then
@@ -49,26 +53,46 @@ local function times_of(sides)
 end
 
 --- Whether the results of windows are to be kept, because the other side's rows for the same window
---- may still change.
+--- may still change, or are given without a partner too.
 ---@param left table
 ---@param right table
+---@param keeps boolean[]
 ---@param spans_batches boolean?
 ---@return boolean
-local function keeps_results(left, right, spans_batches)
+local function keeps_results(left, right, keeps, spans_batches)
    if not (left.windowed and right.windowed) then return false end
    local is_final = timing.close_together(left, right)
-      and (left.changes or right.changes).for_ms == 0
+      and (left.changes or right.changes).for_ms == 0 and not keeps[left.changes and 1 or 2]
    return not is_final and (spans_batches or editions.follows("windows_with_rows"))
 end
 
 --- The side whose events meet the rows of their batch, and are not kept.
 ---@param left table
 ---@param right table
+---@param keeps boolean[]
 ---@param spans_batches boolean?
 ---@return integer? side
-local function find_events(left, right, spans_batches)
-   if left.changes and right.changes or keeps_results(left, right, spans_batches) then return end
+local function find_events(left, right, keeps, spans_batches)
+   if left.changes and right.changes then return end
+   if keeps_results(left, right, keeps, spans_batches) then return end
    return left.changes and 2 or 1
+end
+
+--- Let a join forget the pairs of a row that running() forgets. It cannot if their partners are
+--- then given without a match, since that replaces what was written.
+---@param node table
+---@param name string
+local function pass_expiry(node, name)
+   local own = node.changes
+   node.forgets = {}
+   for i, side in ipairs(node.inputs) do
+      local before = side.changes or {}
+      node.forgets[i] = before.expire_in and not node.keeps[3 - i]
+      if before.expire_in and not own.undone_by then
+         own.expire_in = before.expire_in
+         own.undone_by = before.undone_by or node.keeps[3 - i] and name
+      end
+   end
 end
 
 --- The fields of the node of such a join.
@@ -79,7 +103,7 @@ end
 ---@param spans_batches boolean? whether it has the rules of v2 in any edition
 ---@return table node
 function M.node(name, left, right, keeps, spans_batches)
-   local sides, events = { left, right }, find_events(left, right, spans_batches)
+   local sides, events = { left, right }, find_events(left, right, keeps, spans_batches)
    check_sides(name, left, right, keeps, events)
    local node = {
       stage = "changing_join", reads_changes = true, inputs = sides, keyed = true, keeps = keeps,
@@ -90,6 +114,7 @@ function M.node(name, left, right, keeps, spans_batches)
    local for_ms = node.by_window and both.for_ms or math.huge
    if not events then
       node.changes = { for_ms = for_ms, shares_keys = both.shares_keys or both.has_events }
+      pass_expiry(node, name)
    elseif not node.by_window then
       node.event, node.windowed = sides[events].event, sides[events].windowed
    end
@@ -107,7 +132,8 @@ function M.describe(node)
       has_state = true, detail = events and "events with current rows" or "current rows",
       settings = {
          keeps_left = node.keeps[events or 1], keeps_right = not events and node.keeps[2],
-         expires = node.expires,
+         expires = node.expires, has_right_events = events == 2 or nil,
+         shifts_windows = node.shifts_windows,
       },
    }
 end

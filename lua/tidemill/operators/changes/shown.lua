@@ -68,6 +68,21 @@ function M.derived_name(job, base)
    return count == 1 and base or base .. "#" .. count
 end
 
+--- Whether an output keeps the rows of the keys that running() forgets.
+---@param reader string its kind
+---@param changes table
+---@return boolean?
+local function keeps_forgotten(reader, changes)
+   if changes.undone_by then
+      editions.refuse("running_expires", ("%s: when the ttl of %s expires a key, %s takes back "
+         .. "what was written for it. If you want that, put :latest() straight after the "
+         .. "aggregate; to keep each key's last result, put :updates():latest() there")
+         :format(reader, changes.expire_in, changes.undone_by))
+      return changes.is_released
+   end
+   return changes.is_released or changes.expire_in and editions.follows("running_expires")
+end
+
 --- Put such a stage between a stream and its reader.
 ---@param stream table
 ---@param reader string its kind
@@ -79,8 +94,10 @@ function M.add(stream, reader, base, target)
    node.kind, node.part_of, node.keeps_place, node.derived_from = "current_rows", reader, true, base
    node.derived_name = M.derived_name(stream.job, base)
    node.wants_settled, node.tells_time = true, target.tells_time
-   node.keeps_forgotten = stream.node.changes.is_released and not target.tells_time
-   node.keeps_failed = node.keeps_forgotten and not editions.follows("running_refreshes")
+   local changes = stream.node.changes
+   node.keeps_forgotten = not target.tells_time and keeps_forgotten(reader, changes)
+   node.keeps_failed = node.keeps_forgotten and changes.is_released
+      and not editions.follows("running_refreshes")
    node.wants_repeats = target.wants_repeats or node.keeps_failed
    node.event = target.event or node.event
    return stages.add_node(stream, node)

@@ -1,10 +1,9 @@
 --- Joins of a batch or a window: each pair of a left and a right value of a key. cogroup has
 --- collected the values; the loop goes through their pairs, without a list of them.
 local inference = require "tidemill.operators.changes.inference"
-local inputs = require "tidemill.api.inputs"
 local lists = require "tidemill.operators.aggregates.lists"
 local stages = require "tidemill.api.stages"
-local timing = require "tidemill.api.timing"
+local window_sides = require "tidemill.operators.aggregates.window_sides"
 
 local M = {}
 
@@ -35,18 +34,6 @@ function M.write(w, node)
    w.value = v
 end
 
----@param left table
----@param right table
----@return boolean whether both have windows of a known size, and the sizes differ
-local function have_different_sizes(left, right)
-   local function size_of(node)
-      local window = node.windowed and timing.window_of(node)
-      return window and window.kind ~= "session" and not window.is_regrouped and window.size
-   end
-   local a, b = size_of(left), size_of(right)
-   return a and b and a ~= b or false
-end
-
 --- Warn where a join of each batch is probably meant to be one of all data.
 ---@param name string
 ---@param left table
@@ -61,15 +48,9 @@ local function note_batches(name, left, right)
    elseif left.event and right.event and not left.windowed then
       inference.note(left.job, text .. '; to join by event time, add { within = "10m" }, or write '
          .. ":latest() after both streams to join their current rows", name)
-   elseif left.windowed and #inputs.unite_events { left, right } > math.min(#left.event,
-      #right.event) then
-      inference.note(left.job, "%s: rows will be lost: the streams have separate event_time calls, "
-         .. "so a window may close in a different batch on each side, and only values of the same "
-         .. "batch are joined; write a:latest():%s(b:latest())", name, name)
-   elseif have_different_sizes(left, right) then
-      inference.note(left.job, "%s: the streams have windows of different sizes, so no rows will "
-         .. "match. Give them the same windows; or on both sides, put the longer period in the key "
-         .. "with map_to_pair, and join with the option within", name)
+   else
+      local loss = window_sides.find_loss(left, right, ("a:latest():%s(b:latest())"):format(name))
+      if loss then inference.note(left.job, "%s: %s", name, loss) end
    end
 end
 

@@ -11,6 +11,7 @@ local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.joins.rows"
 local stage = require "tidemill.operators.joins.stage"
 local stages = require "tidemill.api.stages"
+local window_sides = require "tidemill.operators.aggregates.window_sides"
 
 local M = {}
 
@@ -44,10 +45,13 @@ local function match(join, stream, other)
       return stages.add(stream, "joins", join.kind, stage.join_in_time, other, join.in_time,
          join.name, unpack(join.keeps))
    end
-   if not reads_rows(join, left, right) then return batch_joins.add(join, stream, other) end
-   return stages.add(stream, "changing_join", join.kind, function()
+   local function of_rows()
       return changing_join.node(join.name, left, right, join.keeps, join.spans_batches)
-   end)
+   end
+   local matches = reads_rows(join, left, right)
+      and stages.add(stream, "changing_join", join.kind, of_rows)
+      or batch_joins.add(join, stream, other)
+   return window_sides.watch_keys(join.name, left, right, matches)
 end
 
 --- Each left row keeps its key, and gets its match as a field.
@@ -100,11 +104,22 @@ local function is_there() return true end
 ---@return boolean
 local function has_no_match(_, sides) return sides.right == nil end
 
+--- Drop the values of a stream. A key that expires is then withdrawn, so rows come and go with it.
+---@param stream table
+---@return table keys
+local function marks_of(stream)
+   local keys = stream:map_values(is_there)
+   local changes = keys.node.changes
+   if changes then changes.expire_in, changes.undone_by = nil, nil end
+   return keys
+end
+
 --- One row for each key of a stream, or for each key and window.
 ---@param name string
 ---@param left table the node whose rows are chosen
 ---@param other table
 ---@return table stream
+---@return table? counts the stream of the state that this needs
 local function keys_of(name, left, other)
    local right = other.node
    local by_window = left.windowed and right.windowed
@@ -115,9 +130,14 @@ local function keys_of(name, left, other)
    end
    local is_unique = right.changes and not right.changes.shares_keys
       and (by_window or not right.windowed)
-   local keys = is_unique and other or (by_window and other:by_window() or other:running()):count()
-   return keys:map_values(is_there)
+   if is_unique then return marks_of(other) end
+   local counts = (by_window and other:by_window() or other:running()):count()
+   return marks_of(counts), counts
 end
+
+---@param name string of a where_in
+---@return string name of the state that counts its keys; at most 64 characters
+local function name_of_keys(name) return name:sub(-59) .. ".keys" end
 
 --- Give streams where_in and where_not_in.
 ---@param methods table<string, function>
@@ -131,12 +151,17 @@ function M.install(methods)
          end
          if on == nil then inputs.check_pairs(name, stream.node) end
          inputs.check_pairs(name, inputs.node_of(name, stream, other))
-         return stages.compose(name, stream.job, function()
-            local keys = keys_of(name, stream.node, other)
+         local keys, counts
+         local chosen = stages.compose(name, stream.job, function()
+            keys, counts = keys_of(name, stream.node, other)
             local matches = match(join, rows.regroup(join, stream, on), keys)
             if is_negated then matches = matches:filter(has_no_match) end
             return rows.restore(matches, stream.node, keys.node, { on = on })
          end)
+         chosen.node.gives_for.name_parts = counts and function(own, was)
+            counts:named(name_of_keys(own), { was = was and name_of_keys(was) })
+         end
+         return chosen
       end
    end
 end

@@ -79,7 +79,7 @@ function M.regroup(join, stream, on)
    local read = field_names.check(join.name .. ": on", on, { is_key = true, may_lack = true })
    return stages.add_node(stream, {
       kind = "join_key", keyed = true, fn = read, read = read, wraps = true,
-      keeps_nulls = join.keeps[1],
+      keeps_nulls = join.keeps[1], title = join.name,
    })
 end
 

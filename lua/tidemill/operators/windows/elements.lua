@@ -48,6 +48,7 @@ return {
             updates = node.window.emit == "update", is_list = is_list,
             is_single = node.elements == "single", is_filled = node.is_filled,
             follows_input = traced.follows_input(node),
+            has_sides = node.has_sides, shifts_windows = node.shifts_windows,
          }, node, plan),
       }
    end,
