@@ -102,6 +102,7 @@ return function(title, given)
    }
    function node.follow(input)
       settings.keep = settings.keep or shown.keep(input)
+      settings.if_off = shown.if_off(input.job)
       node.shows_versions = input.changes and is_history(settings, input)
       if node.shows_versions then return end
       settings.by_arrival = input.changes and settings.time and settings.kind ~= "line"
