@@ -76,6 +76,15 @@ void mill_pack_exact_at(struct buffer *b, const struct mill_cursor *c);
 /* The same for a text that mill_text_integer has found to be a long integer. */
 void mill_pack_long_text(struct buffer *b, const char *s, size_t size);
 
+/* --- arithmetic on whole numbers of any size: data/whole.c --- */
+
+/* Compute a + b, or with another sign of "+-*%/". A long integer is given as a STRING. The result
+ * is left in `a`, as in data/numbers.h; its bytes are valid until the thread's next call.
+ * @return false: an operand is not whole, the divisor is 0, or the result is too long */
+bool mill_whole_apply(int sign, struct mill_cell *a, const struct mill_cell *b);
+/* Append the digits of a whole number beyond 2^53 as a MSGPACK_SUM. */
+void mill_pack_sum(struct buffer *b, double near, const char *text, size_t size);
+
 /* --- exact sums: data/aggregate/exact_sum.h --- */
 
 /* The sum of those values of a touched slot, or of a column, that the loop does not add itself.
@@ -97,5 +106,7 @@ void mill_sum_result_of_cell(const struct mill_cell *cell, struct mill_cell *res
 
 /* A division of 64-bit integers has dropped a fraction. */
 void mill_fraction_dropped(const char *place, const char *division);
+/* type() has not called a large integer a number. */
+void mill_integer_mistyped(const char *place, const char *integer);
 /* An aggregate has left out a record, because a text of it is not a number. */
 void mill_number_unread(const char *label, const char *aggregate, const char *text, size_t size);

@@ -240,6 +240,22 @@ fault("64-bit integers times a fraction", function()
    return tonumber(2LL ^ 60 * 0.5), 2 ^ 59
 end)
 
+fault("wholes", function()
+   local ffi = require "ffi"
+   local whole = ffi.metatype("const volatile int64_t", { __mul = function() return 1 end })
+   local seen, count = { [2LL ^ 60] = 1 }, 0
+   for _ = 1, 1000 do
+      local id = whole(2LL ^ 60)
+      count = count + id * 16 + tonumber(id * 16LL) + seen[id]
+   end
+   return count, 2000
+end)
+
+fault("%d beyond 64 bits", function()
+   return ("%d %023d"):format(2 ^ 64, "-89490200001234567891"),
+      "18446744073709551616 -0089490200001234567891"
+end)
+
 local number = tonumber((...))
 if not number then return #faults end
 local got, wanted = faults[number].run()

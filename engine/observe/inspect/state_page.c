@@ -2,8 +2,8 @@
 
 #include "observe/inspect/state.h"
 #include "observe/inspect/survey_message.h"
-#include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/state/key_range.h"
 #include "runtime/run/background.h"
@@ -40,6 +40,13 @@ static struct slice field_of(const struct state_page *p, const char *name)
 
 /* --- on a thread of the pool --- */
 
+static void add_value(const struct buffer *packed, struct buffer *json)
+{
+    size_t from = json->size;
+    json->failed |= json_add_with_marks(buffer_slice(packed), json) != 0;
+    mill_json_drop_marks(json, from);
+}
+
 /* @return 1; 0 if the key has no state; or an error code */
 static int write_shown(struct state_page *p, const struct key_state *k, struct buffer *json)
 {
@@ -54,7 +61,7 @@ static int write_shown(struct state_page *p, const struct key_state *k, struct b
     if (shown->value.size == 0) {
         pack_nil(&shown->value);
     }
-    cell_scanned_to_json(buffer_slice(&shown->value), json);
+    add_value(&shown->value, json);
     OWNED_BUFFER more = {.max = shown->more.size + KIB};
     size_t brace = json->size;
     pack_map(&more, shown->more_count);
@@ -62,7 +69,7 @@ static int write_shown(struct state_page *p, const struct key_state *k, struct b
     if (shown->more_count == 0) {
         json_add_text(json, "}");
     } else {
-        cell_scanned_to_json(buffer_slice(&more), json);
+        add_value(&more, json);
     }
     if (json->failed) {
         return error_set(&p->error, MILL_EIO, "a state is too large, or changed while it was read");

@@ -101,6 +101,17 @@ struct mill_cell cell_of_msgpack(struct slice bytes)
     return read_any(bytes);
 }
 
+/* A sum that has 64 bits. @param near  what a damaged one is */
+static struct mill_cell read_sum(struct slice text, struct mill_cell near)
+{
+    struct mill_decimal d;
+    if (!decimal_parse(text, &d)) {
+        return near;
+    }
+    bool is_large = decimal_units(&d) > INT64_MAX;
+    return (struct mill_cell){.kind = is_large ? MILL_UINT64 : MILL_INT64, .u64 = d.low};
+}
+
 /* @param packed  an extension that is not a record */
 static struct mill_cell read_spelled(struct mill_cell packed)
 {
@@ -116,6 +127,8 @@ static struct mill_cell read_spelled(struct mill_cell packed)
         cell.known |= MILL_IS_DECIMAL;
     } else if (cell.kind == MILL_NUMBER && long_integer_is(text)) {
         cell.known |= MILL_IS_LONG;
+    } else if (cell.kind == MILL_NUMBER && msgpack_is_sum(bytes)) {
+        return read_sum(text, cell);
     }
     return cell;
 }
@@ -290,6 +303,11 @@ static bool is_whole_float(const struct mill_cell *cell, struct slice packed)
            cell->num == floor(cell->num) && !(cell->num == 0 && signbit(cell->num));
 }
 
+static const char *name_non_finite(double v)
+{
+    return isnan(v) ? "\"NaN\"" : v > 0 ? "\"Infinity\"" : "\"-Infinity\"";
+}
+
 /* Adds the value at *at, and moves *at to its end. msgpack_scan has limited the depth. */
 static void add_value(struct slice bytes, size_t *at, bool has_marks, struct buffer *into)
 {
@@ -299,6 +317,9 @@ static void add_value(struct slice bytes, size_t *at, bool has_marks, struct buf
         if (is_whole_float(&cell, item.scalar)) {
             cell_add_json(&cell, into);
             json_add_text(into, ".0");
+        } else if (cell.known == 0 && has_marks && cell.kind == MILL_NUMBER &&
+                   !isfinite(cell.num)) {
+            json_add_text(into, name_non_finite(cell.num));
         } else if (cell.known == 0) {
             cell_add_json(&cell, into);
         } else {

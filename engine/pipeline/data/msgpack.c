@@ -199,6 +199,11 @@ void msgpack_add_spelled(struct buffer *b, double number, struct slice text)
     add_with_text(b, number, text, MSGPACK_SPELLED);
 }
 
+void mill_pack_sum(struct buffer *b, double near, const char *text, size_t size)
+{
+    add_with_text(b, near, (struct slice){text, size}, MSGPACK_SUM);
+}
+
 void mill_pack_decimal(struct buffer *b, const struct mill_decimal *d)
 {
     char text[DECIMAL_TEXT_BYTES];
@@ -219,8 +224,9 @@ struct head {
     uint64_t count; /* of elements, or of members */
     unsigned each;  /* values of each: 1 in an array, 2 in a map */
     bool is_extension;
-    bool is_spelled; /* also a decimal */
+    bool is_spelled; /* also a decimal or a sum */
     bool is_decimal;
+    bool is_sum;
     bool is_bad; /* also extensions that we do not write */
 };
 
@@ -249,7 +255,8 @@ static inline struct head read_wide_header(struct reader *r, uint8_t byte)
     if (h.is_extension) {
         uint8_t type = reader_u8(r);
         h.is_decimal = type == MSGPACK_DECIMAL;
-        h.is_spelled = type == MSGPACK_SPELLED || h.is_decimal;
+        h.is_sum = type == MSGPACK_SUM;
+        h.is_spelled = type == MSGPACK_SPELLED || h.is_decimal || h.is_sum;
         h.is_bad = type != MSGPACK_RECORD && !h.is_spelled;
     }
     return h;
@@ -352,6 +359,13 @@ bool msgpack_is_decimal(struct slice value)
     struct reader r;
     reader_init(&r, value.data, value.size);
     return read_head(&r).is_decimal;
+}
+
+bool msgpack_is_sum(struct slice value)
+{
+    struct reader r;
+    reader_init(&r, value.data, value.size);
+    return read_head(&r).is_sum;
 }
 
 static int scan(const void *bytes, size_t size, bool takes_extensions, size_t *value_size)

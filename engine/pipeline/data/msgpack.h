@@ -19,6 +19,9 @@
  * (data/decimal.h), which has the same bytes in an extension of type MSGPACK_DECIMAL. Code that
  * knows neither thus finds the nearest double, and all digits.
  *
+ * A sum beyond 2^53 has these bytes too, in an extension of type MSGPACK_SUM. To C it is an integer
+ * like any other; a script computes with it differently (lua/tidemill/values/wholes.lua).
+ *
  * Values are written with mill_pack_* of base/tidemill_ffi.h, as the Lua half does.
  */
 #pragma once
@@ -35,6 +38,7 @@
 #define MSGPACK_RECORD  1
 #define MSGPACK_SPELLED 2
 #define MSGPACK_DECIMAL 3
+#define MSGPACK_SUM     4
 
 /** Whether a byte can be part of a number in JSON. */
 static inline bool msgpack_is_of_number(char c)
@@ -55,6 +59,7 @@ struct slice msgpack_spelling(struct slice value, double *number);
 
 /** @param value one whole value */
 bool msgpack_is_decimal(struct slice value);
+bool msgpack_is_sum(struct slice value);
 
 /** The text of a record; data is NULL for any other value. @param value one whole value */
 struct slice msgpack_record(struct slice value);

@@ -15,7 +15,8 @@ static uint64_t bits_of_whole(double v)
 struct mill_cell number_of_msgpack(struct slice bytes)
 {
     struct mill_cell cell = cell_of_scalar(bytes);
-    if (cell_is_near(&cell)) {
+    if (cell_is_near(&cell) ||
+        ((cell.kind == MILL_INT64 || cell.kind == MILL_UINT64) && msgpack_is_sum(bytes))) {
         return cell_bytes(MILL_PACKED, bytes);
     }
     cell.known = 0;

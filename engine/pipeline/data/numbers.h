@@ -1,6 +1,6 @@
 /*
  * Numbers of any kind, as cells: doubles, signed and unsigned 64-bit integers, and as PACKED also
- * decimals and long integers.
+ * decimals, long integers and sums beyond 2^53.
  */
 #pragma once
 

@@ -6,6 +6,7 @@
 --- loops nor the engine know the edition.
 local caller = require "tidemill.api.caller"
 local rooms = require "tidemill.api.rooms"
+local wholes = require "tidemill.values.wholes"
 
 local M = {}
 
@@ -39,12 +40,17 @@ end
 
 local current = M.new()
 
+--- The difference "large_integers" is a setting of the Lua state. Only data shows it, so it leaves
+--- no finding.
+local function set_integers() wholes.use_for_all(current.number == 2) end
+
 --- Say whose script runs from now on. One Lua state may load several.
 ---@param edition tidemill.Edition
 ---@return tidemill.Edition previous
 function M.use(edition)
    local previous = current
    current = edition
+   set_integers()
    return previous
 end
 
@@ -57,6 +63,7 @@ function M.current() return current end
 function M.on_require(edition, module)
    if edition.is_fixed then return end
    edition.number = edition.number or M.NUMBERS[module]
+   set_integers()
    if edition.number == M.NUMBERS[module] then return end
    error(('%s: both "tidemill" and "tidemill.v2" are required; choose one in the first line of '
       .. 'the script: local mill = require %q'):format(caller.line(), M.MODULES[2]), 0)

@@ -22,7 +22,7 @@ local REP_MAX = 16 * 2 ^ 20 -- LIMIT_RECORD_BYTES_MAX
 
 local SAFE = {
    "assert", "error", "pcall", "rawequal", "rawget", "rawset", "select",
-   "setmetatable", "tostring", "type", "unpack", "_VERSION",
+   "setmetatable", "tostring", "unpack", "_VERSION",
 }
 
 local function copy(library, without)
@@ -237,7 +237,7 @@ function M.make(spec, mill)
    env.coroutine = copy(coroutine)
    env.table = copy(table)
    env.table.insert, env.table.remove, env.table.sort = lists.insert, lists.remove, lists.sort
-   env.tonumber = arithmetic.tonumber
+   env.tonumber, env.type = arithmetic.tonumber, arithmetic.type
    env.string = make_string()
    env.utf8 = copy(utf8)
    env.math = make_math(spec.control)

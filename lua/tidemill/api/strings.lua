@@ -172,8 +172,6 @@ function M.time(s, given)
    return ms
 end
 
-local long = ffi.new("struct mill_cell")
-
 M.format_time = times.format
 
 local unread = arithmetic.unread
@@ -194,11 +192,7 @@ function M.number(s)
       unread.text = s
       return nil
    end
-   C.mill_text_integer(s, #s, long)
-   if long.kind == abi.INT64 then return long.i64 end
-   if long.kind == abi.UINT64 then return long.u64 end
-   if bit.band(long.known, abi.IS_EXACT) ~= 0 then return (numbers.long_of(s)) end
-   return n
+   return (numbers.of_text(s, n))
 end
 
 M.decimal, M.round = decimals.make, decimals.round

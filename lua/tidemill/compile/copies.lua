@@ -4,6 +4,7 @@
 ---
 --- It knows members with constant names, assignments to computed names, tests, `type`, `emit`,
 --- table.insert at the end, and the script's local functions. All else lets a value escape.
+local arithmetic = require "tidemill.values.arithmetic"
 local bytecode = require "tidemill.compile.bytecode"
 local jutil = require "jit.util"
 local lists = require "tidemill.values.lists"
@@ -115,9 +116,11 @@ local function captured(f, number)
    return is_immutable ~= false and value or nil, name, is_immutable
 end
 
+local function is_type(f) return rawequal(f, arithmetic.type) or rawequal(f, type) end
+
 --- Whether a member is at its place in the library. A script may change its own tables and globals.
 local function is_of_library(t, name, value)
-   if rawequal(value, type) then return name == "type" and rawequal(rawget(t, "_G"), t) end
+   if is_type(value) then return name == "type" and rawequal(rawget(t, "_G"), t) end
    if rawequal(value, lists.insert) then return rawequal(rawget(t, "sort"), lists.sort) end
    return rawequal(rawget(t, "pick"), records.pick)
 end
@@ -207,7 +210,7 @@ function Run:follow_call(pc, values)
       self:escape(values, 2)
    elseif rawequal(callee, lists.insert) and self:inserts_last(pc, values) then
       for i = 2, #values do self:store(values[1], ANY, values[i]) end
-   elseif not rawequal(callee, type) then
+   elseif not is_type(callee) then
       return is_constant and self:follow_own(pc, callee, name, values)
    end
    return true

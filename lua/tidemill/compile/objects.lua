@@ -10,6 +10,7 @@ local conditions = require "tidemill.api.conditions"
 local constructors = require "tidemill.compile.constructors"
 local edits = require "tidemill.compile.edits"
 local encoded = require "tidemill.values.encoded"
+local numbers = require "tidemill.values.numbers"
 local records = require "tidemill.values.records"
 local row_writers = require "tidemill.compile.row_writers"
 local spelling = require "tidemill.values.spelling"
@@ -40,7 +41,7 @@ local function set(cell, v)
       cell.kind = EMPTY
    elseif t == "boolean" then
       cell.len, cell.kind = v and 1 or 0, BOOLEAN
-   elseif t ~= "cdata" then
+   elseif t ~= "cdata" or numbers.needs_mark(v) then
       return false
    elseif istype(int64, v) then
       cell.i64, cell.kind = v, INT64

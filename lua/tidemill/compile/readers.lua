@@ -1,6 +1,7 @@
 --- Functions that loops call to read cells, keys and groups as Lua values, and to write states.
 --- They need the worker's control block and the functions of C.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
 local marshal = require "tidemill.values.marshal"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -30,8 +31,7 @@ local function make_value_of(of_chunk)
       if c.kind == NUMBER then return c.num end
       if c.kind == 0 then return nil end
       if c.kind == RECORD then return (of_chunk(c.ptr, c.len)) end
-      if c.kind == INT64 then return c.i64 end
-      if c.kind == UINT64 then return c.u64 end
+      if c.kind == INT64 or c.kind == UINT64 then return (integers.of_cell(c)) end
       return (unpack_cell(c, from_c))
    end
 end

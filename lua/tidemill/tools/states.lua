@@ -102,9 +102,21 @@ local function print_by_room(options)
    return false
 end
 
+local NON_FINITE = { [math.huge] = "Infinity", [-math.huge] = "-Infinity" }
+
+--- Replace the numbers that JSON does not have by their names, at any depth.
+---@param t table
+local function name_non_finite(t)
+   for key, v in next, t do
+      if type(v) == "table" then name_non_finite(v) end
+      if type(v) == "number" then t[key] = v ~= v and "NaN" or NON_FINITE[v] or v end
+   end
+end
+
 --- What a key has beside its value, such as timers, is a third column.
 local function show_states(states, as_json)
    local rows = {}
+   name_non_finite(states)
    for i, s in ipairs(states) do
       rows[i] = { s.key, s.value == nil and "-" or json.encode(s.value),
          s.more and json.encode(s.more) }

@@ -1,17 +1,20 @@
---- What scripts compute with numbers that are not Lua numbers: their `math` and `tonumber`, and the
---- warning about a division of 64-bit integers.
+--- What scripts compute with numbers that are not Lua numbers: their `math`, `tonumber` and
+--- `type`, and the warning about a division of 64-bit integers.
 ---
 --- For Lua numbers, each function ends without a tail call, so that a trace can begin in it. For a
 --- wrong argument it ends with one, so that the error names the script's line.
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
 local integers = require "tidemill.values.integers"
+local jutil = require "jit.util"
 local longs = require "tidemill.values.longs"
 local numbers = require "tidemill.values.numbers"
+require "tidemill.values.wholes" -- their operators
 
 local C = abi.C
 local type, select, tonumber = type, select, tonumber
 local is_exact, is_decimal, is_integer = numbers.is_exact, decimals.is_one, integers.is_one
+local is_whole = longs.is_whole
 
 local M = {}
 
@@ -92,17 +95,35 @@ for _, name in ipairs { "sqrt", "log10", "exp" } do
    end)
 end
 
-for _, name in ipairs { "log", "pow", "fmod" } do
+local modf, fmod = math.modf, math.fmod
+
+replace("modf", function(v)
+   if is_whole(v) then return v, 0 end
+   if type(v) ~= "number" then return modf(v) end
+   local whole, fraction = modf(v)
+   return whole, fraction
+end)
+
+replace("fmod", function(a, b)
+   if type(a) == "number" and type(b) == "number" then return (fmod(a, b)) end
+   if not (is_whole(a) or is_whole(b)) then
+      return fmod(longs.is_one(a) and longs.near(a) or a, longs.is_one(b) and longs.near(b) or b)
+   end
+   local rest = M.MATH.abs(a) % M.MATH.abs(b)
+   return a < 0 and 0 - rest or rest
+end)
+
+for _, name in ipairs { "log", "pow" } do
    local built_in = math[name]
    replace(name, function(a, b)
-      if longs.is_one(a) or name ~= "fmod" and is_exact(a) then a = numbers.near(a) end
+      if is_exact(a) then a = numbers.near(a) end
       if b == nil and name == "log" then
          if type(a) == "number" then return (built_in(a)) end
          return built_in(a)
       end
       if type(a) ~= "number" then return built_in(a, b) end
       if type(b) == "number" then return (built_in(a, b)) end
-      return built_in(a, longs.is_one(b) and numbers.near(b) or b)
+      return built_in(a, longs.near(b))
    end)
 end
 
@@ -120,22 +141,63 @@ local function check_rounding(text, n)
    end
 end
 
---- tonumber for scripts. It warns once if it has rounded a text which mill.number would not round.
+---@param v ffi.cdata*
+---@return number|ffi.cdata*
+local function exact_to_number(v)
+   if not integers.are_all_whole or is_decimal(v) then return (numbers.near(v)) end
+   return is_integer(v) and integers.plain(v) or v
+end
+
+--- tonumber for scripts. Where all large integers are wholes, it rounds none. Elsewhere it warns
+--- once if it has rounded a text which mill.number would not round.
 ---@param v any
 ---@param base integer?
----@return number?
+---@return number|ffi.cdata*|nil
 function M.tonumber(v, base)
    if base ~= nil then return tonumber(v, base) end
-   if is_exact(v) then return (numbers.near(v)) end
+   if is_exact(v) then return (exact_to_number(v)) end
    local n = tonumber(v)
    if type(v) ~= "string" then return n end
    if not n then
       unread.text = v
-   elseif (n >= 2 ^ 53 or n <= -2 ^ 53) and not is_rounding_said then
-      check_rounding(v, n)
+   elseif n >= 2 ^ 53 or n <= -2 ^ 53 then
+      if integers.are_all_whole then return (numbers.of_text(v:match("%S+"), n)) end
+      if not is_rounding_said then check_rounding(v, n) end
    end
    return n
 end
+
+local looks_left = 1000 -- looking for a caller is slow
+
+--- Whether a function seems to test for numbers, and not for large integers.
+---@param f function
+---@return boolean
+local function expects_only_numbers(f)
+   local has = {}
+   for i = 1, jutil.funcinfo(f).gcconsts or 0 do has[jutil.funck(f, -i)] = true end
+   return has.number and not has.cdata
+end
+
+---@param v ffi.cdata*
+local function check_type_test(v)
+   local caller = debug.getinfo(3, "Slf")
+   looks_left = looks_left - 1
+   if caller and caller.source:sub(1, 1) == "@" and expects_only_numbers(caller.func) then
+      C.mill_integer_mistyped(("%s:%d"):format(caller.short_src, caller.currentline), tostring(v))
+   end
+end
+
+--- type for scripts: a whole is a number. A trace knows the answer, so it costs nothing there.
+---@param v any
+---@return string
+function M.type(v)
+   local kind = type(v)
+   if kind ~= "cdata" or not (is_integer(v) or longs.is_one(v)) then return kind end
+   if integers.are_all_whole or is_whole(v) then return "number" end
+   if looks_left > 0 and (v > 2 ^ 53 or v < -2 ^ 53) then check_type_test(v) end
+   return kind
+end
+M.BUILT_IN[M.type] = type
 
 local is_fraction_said = false
 
@@ -154,9 +216,10 @@ local divide = of_cdata.__div
 
 function of_cdata.__div(a, b)
    local quotient = divide(a, b)
-   if not is_fraction_said and is_integer(quotient) and b ~= 0 and quotient * b ~= a then
-      say_fraction(a, b, quotient)
+   if is_fraction_said or integers.are_all_whole or not is_integer(quotient) then
+      return quotient
    end
+   if not is_whole(quotient) and b ~= 0 and quotient * b ~= a then say_fraction(a, b, quotient) end
    return quotient
 end
 

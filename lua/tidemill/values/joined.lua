@@ -5,6 +5,7 @@
 --- A function may change an object or an array that is in a field. So the first read of such a
 --- field makes the side's table, which stands for the side from then on.
 local abi = require "tidemill.abi"
+local integers = require "tidemill.values.integers"
 local numbers = require "tidemill.values.numbers"
 local spelling = require "tidemill.values.spelling"
 local views = require "tidemill.values.views"
@@ -67,8 +68,7 @@ local function read(side, name)
    if kind == STRING then return (str(c.ptr, c.len)) end
    if kind == EMPTY then return nil end
    if kind == BOOLEAN then return c.len ~= 0 end
-   if kind == INT64 then return c.i64 end
-   if kind == UINT64 then return c.u64 end
+   if kind == INT64 or kind == UINT64 then return (integers.of_cell(c)) end
    local inner = inner_of(side, name)
    return inner
 end

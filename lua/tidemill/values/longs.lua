@@ -1,5 +1,6 @@
 --- Long integers: whole numbers beyond 64 bits (engine/pipeline/data/long_integer.h). One has all
---- its digits as a key, in comparisons and as text. Arithmetic takes the nearest Lua number.
+--- its digits as a key, in comparisons and as text. Arithmetic takes the nearest Lua number,
+--- unless an operand is a whole (wholes.lua).
 ---
 --- Only C makes them (script/marshal/numbers.c), and equal ones are one object. So they work as the
 --- keys of tables.
@@ -16,6 +17,7 @@ local long_type = ffi.typeof [[
       const double tidemill_near_;
       const uint32_t tidemill_size_;
       const char tidemill_text_[80];
+      const bool tidemill_is_sum_;
    }
 ]]
 
@@ -23,6 +25,15 @@ local long_type = ffi.typeof [[
 ---@return boolean
 local function is_one(v) return type(v) == "cdata" and istype(long_type, v) end
 M.is_one = is_one
+
+--- Whether a value is a long or 64-bit integer that is a whole.
+---@param v any
+---@return boolean
+local function is_whole(v)
+   if is_one(v) then return integers.are_all_whole or v.tidemill_is_sum_ end
+   return (integers.is_whole(v))
+end
+M.is_whole = is_whole
 
 --- The nearest Lua number of a long or 64-bit integer; any other value as it is.
 ---@param v any
@@ -76,14 +87,29 @@ local function operator(name, own)
    end
 end
 
+local of_wholes
+
+---@param meta table the metamethods of wholes
+function M.compute_wholes_with(meta) of_wholes = meta end
+
+---@param name string of a metamethod
+---@param rounded function
+---@return function
+local function arithmetic(name, rounded)
+   return operator(name, function(a, b)
+      if is_whole(a) or is_whole(b) then return of_wholes[name](a, b) end
+      return rounded(a, b)
+   end)
+end
+
 ffi.metatype(long_type, {
-   __add = operator("__add", function(a, b) return near(a) + near(b) end),
-   __sub = operator("__sub", function(a, b) return near(a) - near(b) end),
-   __mul = operator("__mul", function(a, b) return near(a) * near(b) end),
-   __div = operator("__div", function(a, b) return near(a) / near(b) end),
-   __mod = operator("__mod", function(a, b) return near(a) % near(b) end),
+   __add = arithmetic("__add", function(a, b) return near(a) + near(b) end),
+   __sub = arithmetic("__sub", function(a, b) return near(a) - near(b) end),
+   __mul = arithmetic("__mul", function(a, b) return near(a) * near(b) end),
+   __div = arithmetic("__div", function(a, b) return near(a) / near(b) end),
+   __mod = arithmetic("__mod", function(a, b) return near(a) % near(b) end),
    __pow = function(a, b) return near(a) ^ near(b) end,
-   __unm = function(a) return -a.tidemill_near_ end,
+   __unm = arithmetic("__unm", function(a) return -a.tidemill_near_ end),
    __eq = operator("__eq", function(a, b)
       if is_one(a) then return compare(a, b) == 0 end
       return compare(b, a) == 0

@@ -23,6 +23,11 @@ function M.is_exact(v)
    return type(v) == "cdata" and (is_decimal(v) or is_integer(v) or is_long(v))
 end
 
+--- Whether a value is a whole that needs a mark to be read back as one (wholes.lua).
+---@param v any
+---@return boolean
+function M.needs_mark(v) return not integers.are_all_whole and longs.is_whole(v) end
+
 --- The nearest Lua number.
 ---@param v number|ffi.cdata*
 ---@return number
@@ -32,16 +37,26 @@ function M.near(v)
    return (tonumber(v))
 end
 
---- Append a decimal or a long integer as msgpack.
+--- Append a decimal, a long integer or a whole that needs a mark as msgpack.
 ---@param b ffi.cdata* struct buffer *
 ---@param v ffi.cdata*
 function M.pack(b, v)
    if is_decimal(v) then
       C.mill_pack_decimal(b, decimals.for_c(v))
+   elseif M.needs_mark(v) then
+      local text = tostring(v)
+      C.mill_pack_sum(b, M.near(v), text, #text)
    else
       local text, size = longs.text_of(v)
       C.mill_pack_long_text(b, text, size)
    end
+end
+
+local function to_packed_cell(v)
+   C.mill_buffer_clear(buffer)
+   M.pack(buffer, v)
+   cell.kind, cell.ptr, cell.len = PACKED, C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)
+   return cell
 end
 
 --- A number as a cell, which is valid until the next call.
@@ -49,11 +64,13 @@ end
 ---@return ffi.cdata*
 function M.to_cell(v)
    if type(v) == "number" or is_integer(v) then return (integers.to_cell(v)) end
-   C.mill_buffer_clear(buffer)
-   M.pack(buffer, v)
-   cell.kind, cell.ptr, cell.len = PACKED, C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)
-   return cell
+   return (to_packed_cell(v))
 end
+
+--- Like M.to_cell, for a number that the script gets back.
+---@param v number|ffi.cdata*
+---@return ffi.cdata*
+function M.to_kept_cell(v) return M.needs_mark(v) and to_packed_cell(v) or M.to_cell(v) end
 
 --- The number in a cell; nil if it is empty. One of the kind BAD raises its error.
 ---@param c ffi.cdata*
@@ -61,8 +78,7 @@ end
 function M.of_cell(c)
    local kind = c.kind
    if kind == NUMBER then return c.num end
-   if kind == INT64 then return c.i64 end
-   if kind == UINT64 then return c.u64 end
+   if kind == INT64 or kind == UINT64 then return (integers.of_cell(c)) end
    if kind == abi.EMPTY then return nil end
    if kind ~= PACKED then error(ffi.string(c.ptr, c.len), 0) end
    return (marshal.unpack_cell(c))
@@ -88,6 +104,20 @@ function M.long_of(text)
    C.mill_buffer_clear(buffer)
    C.mill_pack_long_text(buffer, text, #text)
    return (take_buffer())
+end
+
+local read = ffi.new("struct mill_cell")
+
+--- The number of a text, with all its digits if it is whole.
+---@param text string
+---@param near number its nearest Lua number
+---@return number|ffi.cdata*
+function M.of_text(text, near)
+   if near < 2 ^ 53 and near > -2 ^ 53 then return near end
+   C.mill_text_integer(text, #text, read)
+   if read.kind == INT64 or read.kind == UINT64 then return (integers.of_cell(read)) end
+   if bit.band(read.known, abi.IS_EXACT) ~= 0 then return (M.long_of(text)) end
+   return near
 end
 
 --- The nearest Lua number, and a rest. Such pairs sort as the numbers do.

@@ -179,6 +179,7 @@ M.msgpack = {}
 local function without_exact(v)
    if decimals.is_one(v) then return tostring(v) end
    if longs.is_one(v) then return longs.near(v) end
+   if longs.is_whole(v) then return v + 0LL end
    if type(v) ~= "table" then return v end
    for name, inner in next, v do
       if type(inner) == "table" or type(inner) == "cdata" then v[name] = without_exact(inner) end

@@ -123,9 +123,9 @@ local function pack_hole(b, v, depth, refuse, whole)
 end
 
 --- Pack a number that is not a Lua number.
----@return boolean whether it is read back as a number, or as an int64_t though it was unsigned
+---@return boolean whether it is read back as another type
 local function pack_exact(b, v)
-   if not is_integer(v) then
+   if not is_integer(v) or numbers.needs_mark(v) then
       numbers.pack(b, v)
       return false
    end
@@ -136,6 +136,7 @@ local function pack_exact(b, v)
    else
       C.mill_pack_int64(b, v)
    end
+   if integers.are_all_whole then return not integers.is_whole(v) end
    return n >= -2 ^ 53 and n <= highest
 end
 

@@ -10,6 +10,7 @@
 --- script keeps it.
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
+local integers = require "tidemill.values.integers"
 local marks = require "tidemill.values.marks"
 local marshal = require "tidemill.values.marshal"
 local numbers = require "tidemill.values.numbers"
@@ -142,8 +143,7 @@ local function other_value(c, name, generation, life, stamp, owner)
       local make = kind == RECORD and make_document or read_list
       return (make(c.ptr, c.len, generation, life, abs(stamp), owner))
    end
-   if kind == INT64 then return c.i64 end
-   if kind == UINT64 then return c.u64 end
+   if kind == INT64 or kind == UINT64 then return (integers.of_cell(c)) end
    if kind == DECIMAL then return (decimals.of_cell(c)) end
    error(("%s: %s"):format(name, str(c.ptr, c.len)), 0)
 end

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/decimal.h"
-#include "pipeline/data/msgpack.h"
 #include "pipeline/data/number_text.h"
 #include "pipeline/data/numbers.h"
 
@@ -133,6 +132,9 @@ void mill_sum_add(struct mill_sum *s, const struct mill_cell *number)
         exact_sum_add_binary(s, number->kind == MILL_INT64 ? (int128)number->i64 : number->u64, 0);
     } else if (number_as_decimal(number, &d)) {
         mill_sum_decimal(s, &d);
+    } else if (number->kind == MILL_PACKED) {
+        struct mill_cell plain = cell_of_scalar((struct slice){number->ptr, number->len});
+        mill_sum_add(s, &plain);
     } else {
         mill_sum_number(s, number_split(number).near);
     }
@@ -295,17 +297,12 @@ static struct mill_cell whole_result(int128 v, char *bytes)
     if (int128_abs(v) <= (uint128)1 << 53) {
         return cell_number((double)(int64_t)v);
     }
-    if (v == (int64_t)v) {
-        return (struct mill_cell){.kind = MILL_INT64, .i64 = (int64_t)v};
-    }
-    if (v == (uint64_t)v) {
-        return (struct mill_cell){.kind = MILL_UINT64, .u64 = (uint64_t)v};
-    }
     char text[DECIMAL_TEXT_BYTES];
     struct mill_decimal d = decimal_make(v, 0);
     struct buffer b = {
         .data = bytes, .capacity = EXACT_SUM_RESULT_BYTES, .max = EXACT_SUM_RESULT_BYTES};
-    msgpack_add_spelled(&b, (double)v, decimal_format(&d, text));
+    struct slice digits = decimal_format(&d, text);
+    mill_pack_sum(&b, (double)v, digits.data, digits.size);
     check(!b.failed);
     return cell_bytes(MILL_PACKED, buffer_slice(&b));
 }

@@ -6,7 +6,7 @@
  * and moves to the arena when values lie so far apart that it needs more.
  *
  *     the values                           the result
- *     whole numbers                        exact: a NUMBER, a 64-bit integer or a long integer
+ *     whole numbers                        exact: a NUMBER, or beyond 2^53 a MSGPACK_SUM
  *     also fractions, or larger doubles    the nearest double, as Python's math.fsum
  *     also decimals                        a decimal; of the doubles' sum, 15 digits count
  *

@@ -4,6 +4,7 @@
 
 #include "pipeline/data/aggregate/deviation.h"
 #include "pipeline/data/aggregate/exact_sum.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/decimal.h"
 #include "pipeline/data/numbers.h"
 
@@ -61,6 +62,9 @@ void sum_bins_add(struct bins *sums, const struct mill_cell *number, struct aren
         wide_append_zeros(&w, DECIMAL_DIGITS_MAX - d.scale);
         add_digits(sums, w.is_negative ? NEGATIVE_DECIMALS : POSITIVE_DECIMALS, &w, arena);
         bins_add(sums, SCALES + d.scale * COUNT_DIGITS, 1, arena);
+    } else if (number->kind == MILL_PACKED) {
+        struct mill_cell plain = cell_of_scalar((struct slice){number->ptr, number->len});
+        sum_bins_add(sums, &plain, arena);
     } else {
         add_double(sums, number_split(number).near, arena);
     }
@@ -121,7 +125,8 @@ struct mill_cell sum_bins_result(struct slice bytes, double divisor, struct aren
     char *room = arena_alloc(arena, EXACT_SUM_RESULT_BYTES);
     struct mill_cell result = exact_sum_result(&sum, divisor, room);
     if (result.kind == MILL_PACKED && sum.has == 0 && !o.has_integers) { /* large doubles */
-        return (struct mill_cell){.kind = MILL_NUMBER, .len = 1, .num = number_split(&result).near};
+        struct mill_cell plain = cell_of_scalar((struct slice){result.ptr, result.len});
+        return cell_is_near(&plain) ? cell_number(plain.num) : result;
     }
     return result;
 }

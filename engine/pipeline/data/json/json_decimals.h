@@ -28,7 +28,8 @@ static inline bool json_is_marked(const char *value)
  * @param cell  what the token is without its mark */
 struct mill_cell json_marked_cell(struct mill_cell cell, struct slice token);
 
-/** Like cell_msgpack_to_json, but decimals get their mark. In cell.c. */
+/** Like cell_msgpack_to_json, for showing a state: decimals get their mark, and NaN and infinities
+ * become "NaN", "Infinity" and "-Infinity". In cell.c. */
 int json_add_with_marks(struct slice value, struct buffer *into);
 
 /** Remove the marks in a buffer, from an offset on. row_writers.lua declares this too. */

@@ -70,6 +70,7 @@ static inline void set_integer(lua_State *L, TValue *v, uint64_t bits, bool is_u
         setnumV(v, (double)(int64_t)bits);
         return;
     }
+    type += marshal_are_all_whole(L) ? CINT_TOWHOLE : 0;
     GCcdata *integer = lj_cdata_new_(L, type, sizeof bits);
     cint_bits(integer) = bits;
     setcdataV(L, v, integer);

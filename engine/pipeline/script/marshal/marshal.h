@@ -113,7 +113,14 @@ GCtab *mill_marshal_sorted_keys(lua_State *L, GCtab *context, const GCtab *t);
 GCtab *mill_marshal_copy(lua_State *L, GCtab *context, GCtab *t, size_t finds_views, size_t depth);
 /** @return whether the bytes are exactly one value of msgpack */
 int32_t mill_marshal_is_value(lua_State *L, GCtab *context, const char *bytes, size_t size);
+/** Set whether all large integers become wholes (values/wholes.lua). @return 0 */
+int32_t mill_marshal_use_wholes(lua_State *L, GCtab *context, size_t is_so);
 #pragma GCC visibility pop
+
+static inline bool marshal_are_all_whole(lua_State *L)
+{
+    return ctype_ctsG(G(L))->haswholes != 0;
+}
 
 #define MARSHAL_NULLS_SHOWN 3 /* members that are null become mill.null */
 

@@ -12,6 +12,7 @@ struct marshal_long {
     double near;
     uint32_t size;
     char text[LONG_INTEGER_BYTES_MAX];
+    bool is_sum;
 };
 
 static inline const void *marshal_like(const GCtab *context, enum marshal_slot model,
@@ -42,3 +43,5 @@ static inline int marshal_compare_longs(const TValue *a, const TValue *b)
 
 /** Make the decimal or the long integer of a text. @return false: the text is neither */
 bool marshal_set_exact(lua_State *L, GCtab *context, TValue *v, struct slice text, bool is_decimal);
+/** Turn an integer that was just made into a whole. */
+void marshal_mark_sum(lua_State *L, GCtab *context, TValue *v);

@@ -65,14 +65,15 @@ static bool unpack_rare(struct unpacker *u, TValue *v, uint32_t depth)
     if (cell.kind == MILL_RECORD) {
         return take_record(u, v);
     }
-    if (cell_is_near(&cell)) {
-        return marshal_set_exact(u->m.L, u->m.context, v, msgpack_spelling(left, &cell.num),
-                                 (cell.known & MILL_IS_DECIMAL) != 0) ||
-               is_damaged(u);
+    if (!cell_is_near(&cell)) {
+        set_scalar(u->m.L, v, &cell);
+        u->text = cell.known != 0 ? msgpack_spelling(left, &cell.num) : u->text;
+    } else if (!marshal_set_exact(u->m.L, u->m.context, v, msgpack_spelling(left, &cell.num),
+                                  (cell.known & MILL_IS_DECIMAL) != 0)) {
+        return is_damaged(u);
     }
-    set_scalar(u->m.L, v, &cell);
-    if (cell.known != 0) {
-        u->text = msgpack_spelling(left, &cell.num);
+    if (tviscdata(v) && msgpack_is_sum(left)) {
+        marshal_mark_sum(u->m.L, u->m.context, v);
     }
     return true;
 }

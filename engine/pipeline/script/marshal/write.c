@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/profile/activity.h"
+#include "pipeline/data/decimal.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/marshal/partial.h"
 #include "pipeline/script/marshal/writer.h"
@@ -279,23 +280,48 @@ static inline void pack_head(struct buffer *b, bool is_map, uint32_t count)
     b->size++;
 }
 
-/* Whether an integer is read back as another type: a small integer as a number, and a uint64_t that
- * fits as an int64_t. */
-static bool changes_type(GCcdata *integer)
+/* Whether an integer is read back as another type: a small integer as a number, a uint64_t that
+ * fits as an int64_t, and any as a whole, if all are. */
+static bool changes_type(lua_State *L, GCcdata *integer)
 {
+    bool is_whole = cint_iswhole(integer->ctypeid);
+    if (is_whole || marshal_are_all_whole(L)) {
+        return !is_whole;
+    }
     uint64_t bits = cint_bits(integer);
     return integer->ctypeid == CTID_UINT64 ? (double)bits <= 0x1p63
                                            : fabs((double)(int64_t)bits) <= 0x1p53;
 }
 
+static void pack_sum(struct buffer *b, GCcdata *integer)
+{
+    uint64_t bits = cint_bits(integer);
+    int128 units = cint_id(integer) == CTID_UINT64 ? (int128)bits : (int64_t)bits;
+    struct mill_decimal d = decimal_make(units, 0);
+    char bytes[DECIMAL_TEXT_BYTES];
+    struct slice text = decimal_format(&d, bytes);
+    mill_pack_sum(b, (double)units, text.data, text.size);
+}
+
+static void pack_long(struct buffer *b, const struct marshal_long *integer)
+{
+    if (integer->is_sum) {
+        mill_pack_sum(b, integer->near, integer->text, integer->size);
+    } else {
+        msgpack_add_spelled(b, integer->near, (struct slice){integer->text, integer->size});
+    }
+}
+
 static void pack_integer(struct writer *w, GCcdata *integer)
 {
-    if (integer->ctypeid == CTID_UINT64) {
+    if (cint_iswhole(integer->ctypeid) && !marshal_are_all_whole(w->L)) {
+        pack_sum(w->b, integer);
+    } else if (cint_id(integer) == CTID_UINT64) {
         mill_pack_uint64(w->b, cint_bits(integer));
     } else {
         mill_pack_int64(w->b, (int64_t)cint_bits(integer));
     }
-    w->changes |= w->captured != NULL && changes_type(integer);
+    w->changes |= w->captured != NULL && changes_type(w->L, integer);
 }
 
 static void pack_table(struct writer *w, GCtab *t, size_t depth);
@@ -309,8 +335,7 @@ static void pack_other(struct writer *w, const TValue *v, size_t depth)
     } else if (depth > 0 && marshal_decimal(w->context, v) != NULL) {
         mill_pack_decimal(w->b, marshal_decimal(w->context, v));
     } else if (marshal_long(w->context, v) != NULL) {
-        const struct marshal_long *integer = marshal_long(w->context, v);
-        msgpack_add_spelled(w->b, integer->near, (struct slice){integer->text, integer->size});
+        pack_long(w->b, marshal_long(w->context, v));
     } else if (tvislightud(v)) {
         const struct buffer *outlines = partial_outlines(w->context);
         json_outline_pack_value(w->b, outlines, partial_part(outlines, v));
@@ -535,10 +560,11 @@ static bool has_its_texts(struct writer *w, GCtab *t, GCtab *texts)
     return true;
 }
 
-static inline bool is_plain_scalar(const TValue *v, int64_t *room)
+static inline bool is_plain_scalar(lua_State *L, const TValue *v, int64_t *room)
 {
     *room -= tvisstr(v) ? strV(v)->len : 0;
-    return tvisnumber(v) || tvisstr(v) || tvisbool(v) || (tviscint(v) && !changes_type(cdataV(v)));
+    return tvisnumber(v) || tvisstr(v) || tvisbool(v) ||
+           (tviscint(v) && !changes_type(L, cdataV(v)));
 }
 
 /* Whether a table could be written, and would be read back as it is.
@@ -556,9 +582,10 @@ static bool is_plain(struct writer *w, GCtab *t, size_t depth, int64_t *room)
     for (uint32_t place = 0, places = marshal_places(t); place < places && is_so; place++) {
         TValue name;
         const TValue *v = marshal_member(t, place, &name);
-        is_so = tvisnil(v) ||
-                (is_plain_scalar(&name, room) &&
-                 (tvistab(v) ? is_plain(w, tabV(v), depth + 1, room) : is_plain_scalar(v, room)));
+        is_so =
+            tvisnil(v) ||
+            (is_plain_scalar(w->L, &name, room) &&
+             (tvistab(v) ? is_plain(w, tabV(v), depth + 1, room) : is_plain_scalar(w->L, v, room)));
     }
     return is_so;
 }
@@ -620,7 +647,7 @@ static void json_value(struct writer *w, const TValue *v, size_t depth)
         mill_json_boolean(w->b, tvistrue(v));
     } else if (tvisnil(v)) {
         mill_json_raw(w->b, "null", 4);
-    } else if (tviscint(v) && cdataV(v)->ctypeid == CTID_INT64) {
+    } else if (tviscint(v) && cint_id(cdataV(v)) == CTID_INT64) {
         mill_json_int64(w->b, (int64_t)cint_bits(cdataV(v)));
     } else if (tviscint(v)) {
         mill_json_uint64(w->b, cint_bits(cdataV(v)));

@@ -15,7 +15,7 @@ static void key_element(struct writer *w, const TValue *v, size_t depth)
         key_list(w, tabV(v), depth);
     } else if (tvisbool(v)) {
         mill_key_boolean(w->b, tvistrue(v));
-    } else if (tviscint(v) && cdataV(v)->ctypeid == CTID_INT64) {
+    } else if (tviscint(v) && cint_id(cdataV(v)) == CTID_INT64) {
         mill_key_int64(w->b, (int64_t)cint_bits(cdataV(v)));
     } else if (tviscint(v)) {
         mill_key_uint64(w->b, cint_bits(cdataV(v)));

@@ -9,6 +9,17 @@ local READS = "the name of a field, or a function; omit it to use the value itse
 
 return {
    summary = "The functions of `mill` for arguments, records and aggregates.",
+   differences = {
+      large_integers = {
+         of = "A field or key beyond 2^53",
+         v1 = "it computes as in C: `/` drops the fraction, and overflow wraps around. Beyond 64 "
+            .. 'bits, it computes as the nearest Lua number. Its `type` is `"cdata"`, and '
+            .. "`tonumber` rounds it.",
+         v2 = 'its arithmetic is exact, its `type` is `"number"`, and `tonumber` keeps its digits.',
+         write = "For the rules of C, give the other operand `LL`: `e.ns / 1000000LL`. `lint` "
+            .. "cannot see which fields are large, but `diff` shows the effect.",
+      },
+   },
    classes = {
       mill = { summary = 'What `require "tidemill"` returns.' },
       ["mill.json"] = { summary = "Values as JSON text." },

@@ -118,7 +118,7 @@ end
 ---@param form ffi.cdata*
 ---@return number ms
 local function of_integer(v, form)
-   local if_ns, ms = tonumber(v / 1000000), of_number(tonumber(v), form)
+   local if_ns, ms = tonumber(v / 1000000LL), of_number(tonumber(v), form)
    return math.abs(ms - if_ns) < 2 and ms > 2 ^ 32 and if_ns or ms
 end
 

@@ -86,7 +86,7 @@ ways.avg = ways.sum
 for name, sign in pairs { min = "<", max = ">" } do
    ways[name] = function(w, t)
       needs_number(w)
-      w:constant("to_cell", numbers.to_cell)
+      w:constant("to_cell", numbers.to_kept_cell)
       local n = w.value
       w:add("if s.kind == 1 and type(%s) == 'number' then if %s %s s.num then s.num = %s end", n, n,
          sign, n)

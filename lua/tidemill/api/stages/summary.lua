@@ -210,7 +210,7 @@ local function make_tools(linker, node)
    local write_key, pack_value = values.key, values.pack
    return {
       C = C, S = summaries, T = linker:table(stage).pointer, BOXED = abi.BOXED, type = type,
-      to_number = results.to_number, to_cell = numbers.to_cell, add_to = numbers.add_to,
+      to_number = results.to_number, to_cell = numbers.to_kept_cell, add_to = numbers.add_to,
       unread = arithmetic.unread, say_unread = results.say_unread,
       check_condition = conditions.check,
       to_measure = results.to_measure, place = place, bounds = make_bounds(node.parts),
@@ -268,8 +268,7 @@ end
 local function value_of(cell)
    if cell.kind == abi.EMPTY then return nil end
    if cell.kind == abi.NUMBER then return cell.num end
-   if cell.kind == abi.INT64 then return cell.i64 end
-   if cell.kind == abi.UINT64 then return cell.u64 end
+   if cell.kind == abi.INT64 or cell.kind == abi.UINT64 then return (numbers.of_cell(cell)) end
    if cell.kind == abi.RECORD then return views.of_chunk(cell.ptr, cell.len) end
    local bytes = ffi.string(cell.ptr, cell.len)
    if cell.kind == abi.STRING then return bytes end
