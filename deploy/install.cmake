@@ -40,6 +40,10 @@ install(CODE [[
    execute_process(COMMAND ${program} definitions
       OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
    file(WRITE "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/tidemill/library/tidemill.lua"
+      "${text}")
+   execute_process(COMMAND ${program} definitions --edition 2
+      OUTPUT_VARIABLE text COMMAND_ERROR_IS_FATAL ANY)
+   file(WRITE "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/tidemill/library/tidemill_v2.lua"
       "${text}")]])
 install(FILES CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)

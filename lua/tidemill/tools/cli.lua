@@ -242,8 +242,8 @@ function commands.completion(options)
    return 0
 end
 
-function commands.definitions()
-   io.stdout:write(require("tidemill.tools.definitions").text())
+function commands.definitions(options)
+   io.stdout:write(require("tidemill.tools.definitions").text(tonumber(options.edition)))
    return 0
 end
 

@@ -1,6 +1,7 @@
 --- `tidemill definitions` prints the declarations (api/rooms.lua) for lua-language-server, in its
 --- annotations (LuaCATS).
 local declared = require "tidemill.tools.declared"
+local editions = require "tidemill.api.editions"
 local rooms = require "tidemill.api.rooms"
 
 local M = {}
@@ -20,6 +21,17 @@ local HEAD = [[
 
 --- A record, a key or a value of the script's own.
 ---@alias tidemill.Value any]]
+
+-- The server takes one module name from a file. All editions have the same methods.
+local ALIAS = [[
+---@meta %s
+
+--- The output of `tidemill definitions` must be in the same library.
+---@type tidemill
+local mill
+
+return mill
+]]
 
 local Writer = {}
 Writer.__index = Writer
@@ -135,8 +147,10 @@ function Writer:add_class(name, class)
    end
 end
 
+---@param edition integer? make only the file that adds its module's name
 ---@return string a Lua file with annotations and empty functions
-function M.text()
+function M.text(edition)
+   if edition then return ALIAS:format(editions.MODULES[edition]) end
    local writer, classes = setmetatable({ lines = { HEAD } }, Writer), declared.classes()
    for name in pairs(rooms.METHODS) do classes[name] = classes[name] or {} end
    for name, class in sorted(classes) do writer:add_class(name, class) end

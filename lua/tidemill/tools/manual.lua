@@ -181,10 +181,40 @@ local function rooms_of(name)
    return paragraphs
 end
 
+local EDITIONS = { edition = true, editions = true, v2 = true }
+
+---@param is_full boolean? with all differences
+---@return string[] lines
+local function tell_editions(is_full)
+   local lines = { 'local mill = require "tidemill.v2"' }
+   add_text(lines, "   ", 'The second edition, for new scripts. A script that requires "tidemill" '
+      .. "has the first edition, and keeps its results. `tidemill lint --edition 2 job.lua` lists "
+      .. "the lines that would differ.")
+   local function add(subject, first, second)
+      lines[#lines + 1] = ""
+      add_text(lines, "", subject)
+      add_text(lines, "   ", "First edition: " .. first)
+      add_text(lines, "   ", "v2: " .. second)
+   end
+   local is_told = {}
+   each_option(function(name, spec)
+      if not (is_full and spec.v2) or is_told[spec.v2] then return end
+      is_told[spec.v2] = true
+      add("the default of " .. name, declared.default_of { default = spec.v2.keep },
+         declared.default_of(spec))
+   end)
+   for _, one in declared.sorted(is_full and rooms.DIFFERENCES or {}) do
+      add(one.of, one.v1, one.v2 .. " " .. one.write)
+   end
+   lines[#lines + 1] = ""
+   lines[#lines + 1] = "see docs/reference/editions.md"
+   return lines
+end
+
 --- Return all names that the manual explains, sorted.
 ---@return string[]
 function M.names()
-   local set, names = {}, {}
+   local set, names = { editions = true }, {}
    for name in pairs(OF_THE_PROMPT) do set[name] = true end
    for _, method in ipairs(declared.methods()) do set[method.name] = true end
    each_option(function(name) set[name] = true end)
@@ -237,6 +267,13 @@ local function tell_of_prompt(topic)
       { "see docs/reference/" .. (topic.page or "prompt.md") } }
 end
 
+---@param name string that no method or option has
+---@param is_full boolean?
+---@return string[]? lines
+local function tell_topic(name, is_full)
+   return EDITIONS[name] and tell_editions(is_full) or joined(rooms_of(name))
+end
+
 --- Return the manual's lines for a name; nil if the name is unknown.
 ---@param text string
 ---@param is_full boolean? a method comes with all its options
@@ -250,7 +287,7 @@ function M.lines(text, is_full)
    for _, paragraph in ipairs(text == name and meanings_of(name) or {}) do
       paragraphs[#paragraphs + 1] = paragraph
    end
-   return joined(#paragraphs > 0 and paragraphs or rooms_of(name))
+   return joined(paragraphs) or tell_topic(name, is_full)
 end
 
 --- Return the message for an unknown name, with similar names.

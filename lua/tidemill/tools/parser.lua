@@ -319,6 +319,8 @@ function M.make(has_failpoints)
    add_script_options(repl, "?")
    repl:epilog("SCRIPT may also be a data file, such as orders.csv. Its records are in `rows`.")
    add_execute(repl)
+   repl:option("--edition", "The edition, if there is no script (default: 2 at a terminal, 1 with "
+      .. "-e or a pipe)."):choices { "1", "2" }
    repl:flag("--plain", "Turn off colours and line editing.")
 
    local jobs = parser:command("jobs", "List the jobs: their status, start time and progress.")
@@ -481,9 +483,11 @@ function M.make(has_failpoints)
       :argument("shell", "bash, zsh or fish."):choices { "bash", "zsh", "fish" }
 
    parser:command("definitions", "Print the API of scripts for lua-language-server.")
+      :option("--edition", "Print the second file, which adds this edition's module name.")
+      :choices { "2" }
 
    parser:command("help", "Explain a command, or a method, function or option of scripts.")
-      :argument("name", "Such as run, to_files or max_delay."):args("*")
+      :argument("name", "Such as run, to_files, max_delay or editions."):args("*")
 
    if has_failpoints then
       parser:command("failpoints", "List the failpoints of this test build.")

@@ -46,3 +46,7 @@ it("each field has a text, and a table of options takes no other name", function
    assert.matches('@field unit%? "s"|"ms"|', class)
    assert.matches('@field %[string%] "no such option"', class)
 end)
+
+it("a second file gives the module of v2 the same class", function()
+   assert.matches("^%-%-%-@meta tidemill%.v2\n.*\n%-%-%-@type tidemill\n", definitions.text(2))
+end)

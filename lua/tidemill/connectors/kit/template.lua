@@ -11,7 +11,7 @@ local FILES = {}
 
 FILES["@NAME@.lua"] = [[
 -- A source and an output for a web API. Change the two requests to fit your server.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 return mill.connector {
    name = "@NAME@",
@@ -44,7 +44,7 @@ return mill.connector {
 FILES["@NAME@_test.lua"] = [[
 -- Tests the connector by injecting an error and a crash at each network call.
 -- The servers here are fakes: make them behave like your real server.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local connector = require "@NAME@"
 
 local job = mill.job("test", { allow = { "net" } })
@@ -84,7 +84,7 @@ return job
 
 FILES["@NAME@_job.lua"] = [[
 -- Prints the items from a server. Pass its address with --set url=URL.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local connector = require "@NAME@"
 
 local job = mill.job("@NAME@", { allow = { "net" } })
