@@ -1,6 +1,7 @@
 --- The methods that streams have only at the prompt, where the input has an end
 --- (docs/internals/prompt.md). A job has them if it has a `prompt`, which M.open makes in each Lua
 --- state that runs the session.
+local editions = require "tidemill.api.editions"
 local endings = require "tidemill.api.questions.endings"
 local field_order = require "tidemill.values.field_order"
 local options = require "tidemill.api.options"
@@ -87,7 +88,8 @@ end
 ---@return table stream
 function Prompt.input_for(node, stream)
    local changes = (node.combines_batch or node.ranks_batch) and stream.node.changes
-   local is_refused = changes and (not changes.is_released or changes.is_corrected)
+   local is_refused = changes and (not changes.is_released or changes.is_corrected
+      or editions.is_strict(stream.job.edition))
    return is_refused and not node.reads_changes and stream:updates() or stream
 end
 

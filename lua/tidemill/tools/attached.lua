@@ -1,6 +1,7 @@
 --- The prompt of `tidemill attach`. It offers all of `tidemill repl` with the running script, and
 --- functions that inspect the job and its past, or change its script. The prompt's Lua runs in this
 --- process; the job only answers requests, so typed code cannot harm the job.
+local editions = require "tidemill.api.editions"
 local edits = require "tidemill.tools.attached.edits"
 local engine = require "tidemill.engine"
 local forked = require "tidemill.tools.forked"
@@ -276,8 +277,8 @@ end
 
 --- If the script cannot be loaded, the prompt opens without the script's variables.
 local function open_world(data, run_unsafe, attached)
+   local now, err = engine.ask(data, "history", { number = 1 })
    local ok, world = pcall(function()
-      local now, err = engine.ask(data, "history", { number = 1 })
       if not now then error(err, 0) end
       local spec = spec_of(now, run_unsafe)
       for name in pairs(playground.OVERRIDES) do spec.overrides[name] = nil end
@@ -286,7 +287,8 @@ local function open_world(data, run_unsafe, attached)
    end)
    if ok then return world end
    engine.log("info", "the script's variables are not here: " .. tostring(world))
-   return playground.new(nil, nil, nil, attached)
+   local module = now and now.text:match("require[%s(]*[\"'](tidemill[%w.]*)")
+   return playground.new(nil, nil, nil, attached, editions.NUMBERS[module])
 end
 
 --- The script's variables whose streams past() takes by name. A step of that name comes first.

@@ -161,13 +161,13 @@ local function set_folders(spec, made)
 end
 
 --- Plan a script, and refuse it if its edition does. The prompt's input has an end, and its user
---- sees each result, so nothing is refused there.
----@param spec table
+--- sees each result, so it warns instead (playground/runs.lua).
+---@param spec table with `is_typed` if the prompt has made it of its entries
 ---@param is_moving boolean? find what v2 would refuse, whatever the edition is
 ---@return table plan
 function M.plan(spec, is_moving)
    local made = script.plan(spec)
-   if rawget(made.job, "prompt") then return made end
+   if spec.is_typed or rawget(made.job, "prompt") then return made end
    if is_moving or editions.is_strict(made.job.edition) then
       require("tidemill.tools.lint").find_refusals(spec, made)
    end

@@ -157,6 +157,25 @@ function M.find_refusals(spec, plan)
    own.findings = kept
 end
 
+-- A session has streams without outputs, and its script is stored nowhere.
+local NOT_AT_PROMPT = { [operators.dead_ends] = true, [operators.plain_tokens] = true }
+
+--- What the edition of a prompt's session would refuse in a job, without tools/mistakes.lua.
+---@param spec table
+---@param plan table
+---@return string[] warnings
+function M.refusals_at_prompt(spec, plan)
+   local script, texts = describe(spec, plan), {}
+   script.is_strict, script.functions = true, functions_that_run(plan)
+   for _, finding in ipairs(plan.job.edition.findings) do
+      if finding.is_refusal and (not finding.lint_code or stands(script, spec, finding)) then
+         texts[#texts + 1] = editions.text_of(finding)
+      end
+   end
+   for _, one in ipairs(find(script, REFUSED, NOT_AT_PROMPT)) do texts[#texts + 1] = one.text end
+   return texts
+end
+
 --- @param spec table see command_script.make_spec
 --- @param is_moving boolean? find what v2 would change, in place of mistakes
 --- @return table list of {path=, line=, code=, text=}, in this order

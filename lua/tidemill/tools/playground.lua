@@ -6,6 +6,7 @@
 --- and the entries. To show a stream, the session runs as a job that outputs this stream, on the
 --- beginning of its input, with its state in memory (docs/internals/prompt.md).
 local asking = require "tidemill.tools.playground.asking"
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local file_finder = require "tidemill.tools.playground.files"
@@ -38,16 +39,17 @@ local OVERRIDES = {
    max_error_ratio = "1", on_error = "dead_letter",
 }
 
-local EMPTY = 'local mill = require "tidemill" local job = mill.job("playground") return job'
+local EMPTY = 'local mill = require %q local job = mill.job("playground") return job'
 
 -- `print` is silent until the session has run, as it printed when it was loaded or typed.
 local SILENCE = "do local say, is_on = print function __unmute() is_on = true end "
    .. "function print(...) if is_on then return say(...) end end end "
 
--- The job's Lua states cannot look at files, so they are told what was found.
+-- The job's Lua states cannot look at files, so they are told what was found. The latest edition
+-- that a text requires is that of all of it, so MODULE decides for the prompt's other code too.
 local HELPERS = [[
 do
-   local mill, returned, files = require "tidemill", (JOB), FILES
+   local mill, returned, files = require MODULE, (JOB), FILES
    job, _G.mill = job or returned, mill
    local source = returned:queue_stream {}
    local prompt = source.__questions.open(returned, ANSWERS)
@@ -109,6 +111,22 @@ local function write_words(...)
    io.stdout:write(table.concat(words, "\t"), "\n")
 end
 
+--- The session's edition is settled. An entry that required a later one would change it for the
+--- runs, and so the meaning of the entries before it.
+local function fix_edition(self)
+   local edition, require_module = self.job.edition, self.env.require
+   edition.number, edition.is_fixed = edition.number or 1, true
+   self.module = editions.MODULES[edition.number]
+   function self.env.require(name)
+      local number = editions.NUMBERS[name]
+      if number and number > edition.number and self.running:find(name, 1, true) then
+         options.fail("require: this session uses %q; for %q, %s", self.module, name, self.is_script
+            and "change the script" or "start it with --edition " .. number)
+      end
+      return require_module(name)
+   end
+end
+
 --- Make the prompt's globals: those of the script, its local variables, and its named streams.
 local function load_script(self, spec)
    local env
@@ -120,7 +138,8 @@ local function load_script(self, spec)
    end
    self.job, self.env = script.load(spec), env
    env.print = write_words
-   self.mill = env.require "tidemill"
+   fix_edition(self)
+   self.mill = env.require(self.module)
    env.job, env.mill = env.job or self.job, self.mill
    for _, node in ipairs(self.job.nodes) do
       if node.name and node.name:find("^[%a_][%w_]*$") and env[node.name] == nil then
@@ -139,14 +158,19 @@ M.OVERRIDES = OVERRIDES
 
 local function count_line_ends(text) return select(2, text:gsub("\n", "")) end
 
+local function empty_spec(allow, edition)
+   return { path = "prompt", text = EMPTY:format(editions.MODULES[edition or 1]), args = {},
+      overrides = {}, allow = allow or {} }
+end
+
 --- @param given table? a script's spec (command_script.lua); the prompt gets its streams
 ---@param jit_off boolean? interpret everything
 ---@param allow table? {[name] = true}: what is open where no script says it
 ---@param attached table? for a running job: {folder = its working folder, if that is another one,
 --- answers = of tools/job_answers.lua, text = function(world) -> Lua text before the entries}
-function M.new(given, jit_off, allow, attached)
-   local spec = given
-      or { path = "prompt", text = EMPTY, args = {}, overrides = {}, allow = allow or {} }
+---@param edition integer? of a session without a script; by default the first
+function M.new(given, jit_off, allow, attached, edition)
+   local spec = given or empty_spec(allow, edition)
    local given_workers = spec.overrides.workers
    for name, value in pairs(OVERRIDES) do spec.overrides[name] = spec.overrides[name] or value end
    spec.modules, spec.read_file = spec.modules or {}, launch_module.read_file
@@ -210,6 +234,7 @@ function Playground:resolve(text)
 end
 
 function Playground:begin_entry(goes_on)
+   editions.use(self.job.edition) -- a command may have loaded another script
    self.answers:begin_entry(goes_on)
    self.node_count = #self.job.nodes
 end
@@ -290,6 +315,7 @@ function Playground:script_of(expression, files, ending)
    local helpers = HELPERS:gsub("\n%s*", " "):gsub("%u%u%u+", {
       JOB = self.returned:gsub("\n%s*", " "), FILES = literal.write(files or self.files),
       NAMED = literal.write(self.named), ANSWERS = self.answers:list_text("ask"),
+      MODULE = literal.write(self.module),
    })
    local texts = self.session:statements(true)
    local begin = SILENCE .. self.begin:gsub("^\239\187\191", ""):gsub("^#", "-- ")

@@ -1,5 +1,6 @@
 --- `tidemill repl [job.lua]`: a playground for streams.
 local command_script = require "tidemill.tools.command_script"
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local found_format = require "tidemill.tools.found_format"
 local playground = require "tidemill.tools.playground"
@@ -48,6 +49,22 @@ function M.converse(world, options)
    return session:interact(not options.plain and session:open_editor() or PLAIN_EDITOR)
 end
 
+--- A person gets v2. Code from -e or a pipe may be in a shell script, which keeps its answers.
+---@param options table
+---@param spec table? of the script, which has its own edition
+---@param is_live boolean
+---@return table world
+local function open_world(options, spec, is_live)
+   local allow, asked = {}, tonumber(options.edition)
+   for _, name in ipairs(options.allow) do allow[name] = true end
+   local world = playground.new(spec, options.jit == "off", allow, nil, asked or is_live and 2 or 1)
+   if asked and editions.MODULES[asked] ~= world.module then
+      error(("--edition %d: %s requires %q, and the prompt follows its script; remove the option")
+         :format(asked, world.name, world.module), 0)
+   end
+   return world
+end
+
 --- The command. @return integer exit code
 function M.main(options)
    local spec, err
@@ -59,13 +76,10 @@ function M.main(options)
       spec, err = command_script.make_spec(options)
       if not spec then return refuse(err) end
    end
-   local allow = {}
-   for _, name in ipairs(options.allow) do allow[name] = true end
-   local ok, world = pcall(playground.new, spec, options.jit == "off", allow)
+   local is_live = not options.execute and engine.is_interactive()
+   local ok, world = pcall(open_world, options, spec, is_live)
    if not ok then return refuse(tostring(world)) end
-   if not options.execute and engine.is_interactive() then
-      io.stdout:write("? helps, Ctrl-D leaves\n")
-   end
+   if is_live then io.stdout:write("? helps, Ctrl-D leaves\n") end
    return M.converse(world, options)
 end
 

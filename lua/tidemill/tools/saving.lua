@@ -186,8 +186,8 @@ local function check_calls(texts, names)
 end
 
 --- @param session table {begin = text of a script or nil, job = its variable, name = of a new job,
---- entries =, modules = those that it loaded, files = by path (tools/playground.lua),
---- prompt_only = list of functions that a script lacks}
+--- module = of its edition, entries =, modules = those that it loaded, files = by path
+--- (tools/playground.lua), prompt_only = list of functions that a script lacks}
 --- @param expression string the stream that the script is to put out
 --- @param is_output boolean whether it ends in an output already
 --- @return string text without the end, `return job`
@@ -203,8 +203,8 @@ function M.write(session, expression, is_output)
       entry = translate(add_local(entry:match("^%s*(.*)"), seen), session.job, files)
       entries[i] = layout.one_step_a_line(entry, session.job)
    end
-   local begin = session.begin or ('local mill = require "tidemill"\n\nlocal job = mill.job(%s)\n')
-      :format(literal.write(session.name))
+   local begin = session.begin or ('local mill = require %q\n\nlocal job = mill.job(%s)\n')
+      :format(session.module, literal.write(session.name))
    local output = table.remove(entries)
    local middle = #entries > 0 and "\n" .. join(entries) .. "\n" or ""
    return begin .. middle .. "\n" .. output .. "\n"

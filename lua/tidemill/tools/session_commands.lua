@@ -2,10 +2,12 @@
 --- notes what to do when the entry has ended. A command's bare name runs the command, too.
 local cli = require "tidemill.tools.cli"
 local display = require "tidemill.tools.display"
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local explain = require "tidemill.tools.explain"
 local launch = require "tidemill.tools.launch"
 local manual = require "tidemill.tools.manual"
+local rooms = require "tidemill.api.rooms"
 local saving = require "tidemill.tools.saving"
 local script = require "tidemill.compile.script"
 local seen_rows = require "tidemill.tools.seen_rows"
@@ -60,7 +62,7 @@ local function script_of(world, name)
    return saving.write({
       begin = world.is_script and world.begin:gsub("%s*$", "\n") or nil, job = job,
       name = name or "playground", entries = world.entries, files = world.files,
-      modules = world.spec.modules,
+      modules = world.spec.modules, module = world.module,
       prompt_only = world.attached
          and { "past", "state", "state_details", "dead_letters", "late_records", "stats" },
    }, world.last.expression, world.last.value.node.output), job
@@ -87,18 +89,52 @@ local function write_file(path, text, replaces)
    if not ok then error(("%s: %s"):format(path, err), 0) end
 end
 
---- Name the states of a script. This also refuses the steps that only the prompt has.
+--- The spec of a script without its end, ready to be planned.
+local function loadable(world, path, text, job)
+   local spec = spec_of(world, path, text .. "\nreturn " .. job)
+   spec.modules, spec.read_file, spec.call = {}, launch.read_file, engine.call_loader
+   return spec
+end
+
+--- The lines of a script that is not saved mean nothing to the user.
+local function refuse(err)
+   error("nothing is saved: " .. ("\n" .. tostring(err)):gsub("\n%S+:%d+: ", "\n"):sub(2), 0)
+end
+
+--- Name the states of a script. This also refuses the steps that only the prompt has, and what the
+--- script's edition refuses.
 ---@return string text
 ---@return string[] warnings
 local function with_names(world, path, text, job)
    local ok, named, warnings = pcall(saving.name_states, text,
       world.is_script and #world.begin:match("^.*%S") or 0, function(one)
-         local spec = spec_of(world, path, one .. "\nreturn " .. job)
-         spec.modules, spec.read_file, spec.call = {}, launch.read_file, engine.call_loader
-         return script.plan(spec)
+         return script.plan(loadable(world, path, one, job))
       end)
-   if not ok then error("nothing is saved: " .. tostring(named):gsub("^%S+:%d+: ", ""), 0) end
+   if not ok then refuse(named) end
+   local is_accepted, err = pcall(launch.plan, loadable(world, path, named, job))
+   if not is_accepted then refuse(err) end
    return named, warnings
+end
+
+---@return string? test
+local function make_test(world, path, text, job)
+   return seen_rows.write(spec_of(world, path, text .. "\nreturn " .. job), job,
+      function(node) return world:source_rows(text, job, node.id) end)
+end
+
+--- Move a new script to v2, if only the job's own defaults differ there, and the rows of its test
+--- stay the same.
+---@return string text
+local function move_to_v2(world, path, text, job, test)
+   if world.is_script or editions.is_strict(world.job.edition) then return text end
+   local of_job = rooms.options("mill", "job")
+   local plan = launch.plan(loadable(world, path, text, job), true)
+   for _, finding in ipairs(plan.job.edition.findings) do
+      if not of_job[finding.name] then return text end
+   end
+   local moved = text:gsub(world.module, editions.MODULES[2], 1)
+   local ok, own = pcall(make_test, world, path, moved, job)
+   return ok and own == test and moved or text
 end
 
 local function save(world, path, replaces)
@@ -106,8 +142,8 @@ local function save(world, path, replaces)
    local name = path:match("([^/]*)$"):gsub("%.lua$", ""):gsub("[^%w_.-]", "-"):gsub("^%.+", "")
    local typed, job = script_of(world, name ~= "" and name:sub(1, 64) or nil)
    local text, warnings = with_names(world, path, typed, job)
-   local test = seen_rows.write(spec_of(world, path, text .. "\nreturn " .. job), job,
-      function(node) return world:source_rows(text, job, node.id) end)
+   local test = make_test(world, path, text, job)
+   text = move_to_v2(world, path, text, job, test)
    write_file(path, text .. (test or "") .. "\nreturn " .. job .. "\n",
       replaces or world.saved == path)
    world.saved = path
@@ -135,7 +171,9 @@ end
 
 local function explain_last(world)
    local text, job = script_of(world)
-   explain.show(spec_of(world, world.name, text .. "\nreturn " .. job), world.jit_off)
+   local spec = spec_of(world, world.name, text .. "\nreturn " .. job)
+   spec.is_typed = true
+   explain.show(spec, world.jit_off)
    return {}
 end
 

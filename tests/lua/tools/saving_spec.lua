@@ -7,12 +7,13 @@ local FILES = {
 }
 
 local function write(entries, expression, given)
-   local session = { job = "job", name = "x", entries = entries, files = FILES }
+   local session = { job = "job", name = "x", entries = entries, files = FILES,
+      module = "tidemill.v2" }
    for name, value in pairs(given or {}) do session[name] = value end
    return saving.write(session, expression, given and given.is_output)
 end
 
-local HEAD = 'local mill = require "tidemill"\n\nlocal job = mill.job("x")\n'
+local HEAD = 'local mill = require "tidemill.v2"\n\nlocal job = mill.job("x")\n'
 
 it("only what is needed is there", function()
    assert.equal(HEAD .. [[

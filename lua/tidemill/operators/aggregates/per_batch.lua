@@ -60,6 +60,7 @@ function M.check(name, stream, instead, other)
    other = other or stream
    if stream.node.changes or other.node.changes then return end -- those have their own rules
    if M.of_both(stream, other) then return end
+   if rawget(stream.job, "prompt") then return end -- there, all input is one batch
    editions.refuse("per_batch", ("%s: would see only one batch at a time. %s; if one batch is "
       .. "meant, put :per_batch() before it"):format(name, instead))
 end

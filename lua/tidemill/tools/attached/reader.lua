@@ -1,5 +1,6 @@
 --- Writes a job's states, windows and rejected records into folders that streams of the prompt read
 --- (docs/internals/attach.md). All come from one snapshot until `release` is called.
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
@@ -109,7 +110,9 @@ end
 --- Load the script of the snapshot's batch, which need not be the prompt's.
 ---@param step string? as compile/steps.lua takes it
 local function load_script(self, step)
-   local ok, launch, plan = pcall(function()
+   local own = editions.current()
+   -- On this stack, the nodes that the planner adds would get the line of the typed entry.
+   local ok, launch, plan = coroutine.resume(coroutine.create(function()
       local spec = self.spec_of(must(self.snapshot:script()))
       spec.steps = step
       function spec.own_call(chunk, handler) -- the guard of the typed entry covers it
@@ -117,7 +120,8 @@ local function load_script(self, step)
          return xpcall(chunk, handler)
       end
       return launch_module.prepare(spec)
-   end)
+   end))
+   editions.use(own) -- the typed entry goes on
    if ok then return launch, plan end
    error(("%s. state_details() reads what is stored without the script"):format(launch), 0)
 end

@@ -3,6 +3,7 @@
 --- The session only ever runs with its rows captured, so that it leaves no trace at its sources.
 --- Its rows go to a draft. A second job reads the draft and writes the file with to_files, which
 --- syncs it. Both happen in a hidden folder beside the file, so that a rename publishes it.
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local format_kinds = require "tidemill.api.format_kinds"
 local found_format = require "tidemill.tools.found_format"
@@ -17,7 +18,7 @@ local M = {}
 local DRAFT_FORMAT = "json" -- in which the engine captures rows
 
 local WRITER = [[
-local job = require("tidemill").job("export", { batch_bytes = %q, keep = false, on_error = "fail" })
+local job = require(%q).job("export", { batch_bytes = %q, keep = false, on_error = "fail" })
 job:file_stream(%s, { format = %q, files = "draft" }):to_files(%s, %s)
 return job]]
 
@@ -62,8 +63,8 @@ end
 ---@return userdata launch
 local function prepare_writer(folder, chosen)
    local ok, launch = pcall(launch_module.prepare, { path = "export", text = WRITER:format(
-      sample.WHOLE_BATCH, literal.write(folder), DRAFT_FORMAT, literal.write(folder .. "/out"),
-      literal.write(chosen)) })
+      editions.MODULES[editions.current().number or 1], sample.WHOLE_BATCH, literal.write(folder),
+      DRAFT_FORMAT, literal.write(folder .. "/out"), literal.write(chosen)) })
    if not ok then fail("%s", (launch:gsub("^export:%d+: to_files: ", ""))) end
    return launch
 end

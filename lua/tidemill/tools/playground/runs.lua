@@ -1,5 +1,6 @@
 --- Runs the script of a session, and chooses how much of the input a batch reads.
 local base64 = require("tidemill.api.text").base64
+local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local launch_module = require "tidemill.tools.launch"
@@ -64,6 +65,18 @@ local function doubt_nulls(found, output)
    end
 end
 
+---@param plan table
+---@param spec table
+---@return string[]
+local function warnings_of(plan, spec)
+   local list = mistakes.warnings(plan, spec)
+   if not editions.is_strict(plan.job.edition) then return list end
+   for _, text in ipairs(require("tidemill.tools.lint").refusals_at_prompt(spec, plan)) do
+      list[#list + 1] = text
+   end
+   return list
+end
+
 ---@param world table
 ---@param prepared table
 ---@param wanted SampleWish
@@ -73,7 +86,7 @@ local function take(world, prepared, wanted)
    if before_run then before_run(prepared.plan) end
    wanted.is_whole = prepared.spec.overrides.batch_bytes == sample.WHOLE_BATCH
    local found = sample.take(prepared.launch, prepared.plan, world.jit_off, wanted)
-   found.warnings = mistakes.warnings(prepared.plan, prepared.spec)
+   found.warnings = warnings_of(prepared.plan, prepared.spec)
    doubt_nulls(found, sample.output_for(prepared.plan, "rows"))
    return found
 end
