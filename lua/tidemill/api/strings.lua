@@ -163,6 +163,7 @@ function M.time(s, given)
       if ms == s then doubt_early(ms, form, false) end
       return ms
    end
+   if integers.is_one(s) then return (times.of_integer(s, form)) end
    if type(s) ~= "string" then refuse("time", "the text", s) end
    local ms = C.mill_text_time(s, #s, form)
    if ms ~= ms then return nil end

@@ -103,4 +103,13 @@ function M.format(ms, format, given)
    return result
 end
 
+--- As a Lua number, a time in nanoseconds may be rounded into the millisecond next to its own.
+---@param v ffi.cdata*
+---@param form ffi.cdata*
+---@return number ms
+function M.of_integer(v, form)
+   local if_ns, ms = tonumber(v / 1000000LL), M.of_number(tonumber(v), form)
+   return math.abs(ms - if_ns) < 2 and ms > 2 ^ 32 and if_ns or ms
+end
+
 return M

@@ -113,15 +113,6 @@ local function of_number(x, form)
    return ms
 end
 
---- As a Lua number, a time in nanoseconds may be rounded into the millisecond next to its own.
----@param v ffi.cdata*
----@param form ffi.cdata*
----@return number ms
-local function of_integer(v, form)
-   local if_ns, ms = tonumber(v / 1000000LL), of_number(tonumber(v), form)
-   return math.abs(ms - if_ns) < 2 and ms > 2 ^ 32 and if_ns or ms
-end
-
 --- The time that a value stands for: a number, a text or a 64-bit integer.
 local function to_time(v, form)
    if type(v) == "number" then return of_number(v, form) end
@@ -131,7 +122,9 @@ local function to_time(v, form)
       if ms == ms then return ms end
       no_known_time(v, form)
    elseif integers.is_one(v) then
-      return of_integer(v, form)
+      local ms = times.of_integer(v, form)
+      doubt_early(ms, form, true)
+      return ms
    elseif numbers.is_exact(v) then
       return of_number(numbers.near(v), form)
    end
