@@ -9,6 +9,7 @@ import fcntl
 import json
 import pathlib
 import random
+import re
 import runpy
 import shutil
 import sqlite3
@@ -26,6 +27,7 @@ from harness import RELEASE, TIMEOUT_S, check
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 COMMIT = "10948e22"  # 0.4.0
 OPTIONS = ["--clock", "virtual", "--data", "data", "--option", "workers=1"]
+OLD_DEFAULTS = 'nulls = "drop", on_change = "keep",'  # lint asks every job for these
 
 # The seeds for which the release gives a wrong result, each with the changelog's words for it.
 CORRECTED: dict[int, str] = {}
@@ -42,7 +44,7 @@ def build_release():
 
 def of_batches(seed):
     """A queue would be read whole in the first run, so all sources become files."""
-    job = random_jobs.a_job(seed)
+    job = random_jobs.any_job(random.Random(seed))
     for stream in job.streams:
         if not stream.inputs:
             stream.size = stream.size or 8
@@ -51,11 +53,13 @@ def of_batches(seed):
 
 
 def in_event_time(seed):
+    """Two of its outputs, since one finding of lint would keep all others from v2."""
     job = law_jobs.a_job(seed)
+    outputs = sorted(random.Random(seed).sample(job.outputs(), 2))
     names = {source: f"in{job.streams.index(source)}" for source in job.sources()}
     sources = {source: f'job:file_stream("{name}", {{ format = "json", max_records_per_batch = 10 }})'
                for source, name in names.items()}
-    return job.script(job.outputs(), sources, ', idle = "never"') + "return job\n", {
+    return job.script(outputs, sources, ', idle = "never"') + "return job\n", {
         name: "".join(json.dumps(event) + "\n"
                       for event in running.in_disorder(source.events, source.disorder, seed))
         for source, name in names.items()}
@@ -120,7 +124,8 @@ class Runs:
         self.run(1, *second)
         return rows_in(self.folder)
 
-    def is_same_in_v2(self):
+    def is_same_in_v2(self, script):
+        (self.folder / "job.lua").write_text(script, "utf-8")
         linted = subprocess.run([RELEASE, "lint", "--edition", "2", "job.lua"], cwd=self.folder,
                                 capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
         check(linted.returncode in (0, 1), "lint fails: {}", linted.stderr)
@@ -138,7 +143,8 @@ def check_same(came, wanted, way, script):
 def test_a_random_job_keeps_its_rows(place, released, seed):
     script, files = KINDS[seed % len(KINDS)](seed // len(KINDS))
     old, new = (released, script), (RELEASE, script)
-    v2 = RELEASE, script.replace('require "tidemill"', 'require "tidemill.v2"')
+    prepared = re.sub(r'mill\.job\("\w+", \{', rf"\g<0> {OLD_DEFAULTS}", script)
+    v2 = RELEASE, prepared.replace('require "tidemill"', 'require "tidemill.v2"')
     runs = Runs(place, seed, files)
     wanted = runs.rows_of(new, new)
     if seed in CORRECTED:
@@ -146,6 +152,6 @@ def test_a_random_job_keeps_its_rows(place, released, seed):
         return
     check_same(runs.rows_of(old, old), wanted, "the release", script)
     check_same(runs.rows_of(old, new), wanted, "the upgrade", script)
-    if runs.is_same_in_v2():
+    if runs.is_same_in_v2(prepared):
         check_same(runs.rows_of(v2, v2), wanted, "v2", script)
         check_same(runs.rows_of(new, v2), wanted, "the move to v2", script)
