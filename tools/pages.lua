@@ -5,7 +5,7 @@
 -- It fills what stands between a line such as these and the next <!-- end -->:
 --   <!-- options Stream.to_x -->   <!-- options group backlog -->   <!-- methods mill -->
 --   <!-- index -->   <!-- guarantees -->   <!-- commands -->   <!-- rooms connectors -->
---   <!-- differences -->   <!-- defaults -->
+--   <!-- differences -->   <!-- defaults -->   <!-- names -->
 package.path = "lua/?.lua;lua/?/init.lua;build/made/?.lua;" .. package.path
 local declared = require "tidemill.tools.declared"
 local rooms = require "tidemill.api.rooms"
@@ -173,19 +173,35 @@ function make.differences()
    return table_of({ "the script has", "first edition", "v2", "what to write" }, rows)
 end
 
----@return string
-function make.defaults()
+--- A row for each option that has a certain field.
+---@param field string
+---@param cells_of fun(spec: table): string, string the cells after its name and its owner
+---@return string[][]
+local function rows_of_options(field, cells_of)
    local rows = {}
    local function add(owner, title)
       for name, spec in sorted(owner.options) do
-         rows[#rows + 1] = spec.v2 and { ("`%s`"):format(name),
-            ("[%s](%s)"):format(title, owner.page), declared.default_of { default = spec.v2.keep },
-            declared.default_of(spec) } or nil
+         rows[#rows + 1] = spec[field] and { ("`%s`"):format(name),
+            ("[%s](%s)"):format(title, owner.page), cells_of(spec) } or nil
       end
    end
    for _, method in ipairs(declared.methods()) do add(method, declared.full_name(method)) end
    for name, group in sorted(rooms.GROUPS) do add(group, (name:gsub("_", " "))) end
-   return table_of({ "option", "of", "first edition", "v2" }, rows)
+   return rows
+end
+
+---@return string
+function make.defaults()
+   return table_of({ "option", "of", "first edition", "v2" }, rows_of_options("v2", function(spec)
+      return declared.default_of { default = spec.v2.keep }, declared.default_of(spec)
+   end))
+end
+
+---@return string
+function make.names()
+   return table_of({ "option", "of", "old name", "in v2" }, rows_of_options("was", function(spec)
+      return ("`%s`"):format(spec.was), spec.keeps_was and "accepted" or "refused"
+   end))
 end
 
 ---@param rows string[][]

@@ -48,7 +48,7 @@ def test_rows_that_do_not_fit_are_not_collected(place):
     place.write("in/2.txt", (b"x" * 99 + b"\n") * 12_000)
     jobs.run_once(place).exits(1).says(r"rows:collect: the batch has 12\d+ bytes of rows, more than "
                                        "the 1048576 that fit into memory; use each.., or raise "
-                                       "rows_max")
+                                       "collect_max")
     jobs.run_once(place, "job.lua", "--option", "rows_max=2MiB").exits(0)
     check_equal((place / "came").read_text(), "9000\n12000\n", "batches")
 

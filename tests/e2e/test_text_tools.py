@@ -92,7 +92,7 @@ def test_too_much_backtracking_costs_only_its_record(place):
     write_texts(place, [b"a" * 60 + b"!", (b"a" * 18 + b"!") * 50_000] + good)
     script(place, "local re = mill.regex [[(a+)+$]]", "re:test(s)")
     jobs.run_once(place, "job.lua").exits(0).says(
-        r"2 records failed.*job.lua:6: mill.regex: `\(a\+\)\+\$` backtracks too much.*steps_max")
+        r"2 records failed.*job.lua:6: mill.regex: `\(a\+\)\+\$` backtracks too much.*max_steps")
     check_equal(results(place) == {text: [True] for text in good}, True, "rows")
 
 

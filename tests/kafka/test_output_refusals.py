@@ -151,7 +151,7 @@ def test_to_kafka_gives_messages_the_timestamp_of_the_script(place):
     job = Copy(place).write(b"1714557600123.9", b"1", b"now", b"0", b"-5")
     job.script('format = "text", headers = { a = "b" }, timestamp = function(l) return tonumber(l) end')
     before = time.time() * 1000 - 1
-    job.once().exits(0).says("timestamp must return milliseconds")
+    job.once().exits(0).says("time must return milliseconds")
     messages = job.messages()
     check_equal([one.headers() for one in messages], [[("a", b"b")]] * 3, "headers")
     *given, now = [one.timestamp()[1] for one in messages]

@@ -143,8 +143,7 @@ static int settle_items(struct attempt *a, struct bulk_item *items, size_t count
 static int read_items(struct attempt *a, struct bulk_item *items, size_t count, struct error *e)
 {
     return a->answer.failed
-               ? error_set(e, MILL_ELIMIT,
-                           "the answer has more than %zu bytes; lower max_rows_per_request",
+               ? error_set(e, MILL_ELIMIT, "the answer has more than %zu bytes; lower max_rows",
                            a->answer.max)
                : bulk_answer_read(buffer_slice(&a->answer), items, count, e);
 }

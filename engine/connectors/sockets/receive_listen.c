@@ -134,7 +134,7 @@ static void refuse(struct receive_listen *l, struct stream_peer *p)
     if (l->refused++ == 0) {
         log_warn("%s: more than %" PRIu32 " clients; others are refused (%s)", l->base.name, max,
                  max == settings_count(&l->base.settings, "clients")
-                     ? "option clients"
+                     ? "option max_clients"
                      : "ulimit -n allows no more files");
     }
     snprintf(line, sizeof line,

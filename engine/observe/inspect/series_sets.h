@@ -21,7 +21,7 @@ struct series_figures {
 
 #define SERIES_OVER_LIMIT                                                                          \
     "it has as many series as max_series allows, or 16 MiB of them; use fewer keys, raise "        \
-    "max_series, or shorten expire_after"
+    "max_series, or shorten ttl"
 
 struct series_sets {
     pthread_mutex_t lock;

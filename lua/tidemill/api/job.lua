@@ -5,6 +5,7 @@ local cluster = require "tidemill.api.cluster"
 local counterparts = require "tidemill.api.counterparts"
 local editions = require "tidemill.api.editions"
 local needless = require "tidemill.api.needless"
+local old_names = require "tidemill.api.old_names"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local similar = require "tidemill.api.similar"
@@ -19,9 +20,24 @@ local JOB_OPTIONS = rooms.options("mill", "job")
 
 --- job.options is read-only, because a value that a script assigned would not be checked.
 local function read_only(given)
+   setmetatable(given, { __index = function(_, name)
+      return rawget(given, old_names.resolve(JOB_OPTIONS, name))
+   end })
    return setmetatable({}, { __index = given, __newindex = function(_, name)
       options.fail("job.options.%s: options are given to mill.job", tostring(name))
    end })
+end
+
+--- Copy options under their new names. Beside its new name an old one stays, for the check to fail.
+---@param merged table
+---@param given table
+---@return table merged
+local function merge(merged, given)
+   for written, value in pairs(given) do
+      local name = old_names.resolve(JOB_OPTIONS, written)
+      merged[given[name] == nil and name or written] = value
+   end
+   return merged
 end
 
 --- Make a job.
@@ -34,9 +50,7 @@ function M.new(name, given, overrides)
          options.NAME_RULE)
    end
    options.check("mill.job", JOB_OPTIONS, given)
-   local merged = {}
-   for key, value in pairs(given or {}) do merged[key] = value end
-   for key, value in pairs(overrides or {}) do merged[key] = value end
+   local merged = merge(merge({}, given or {}), overrides or {})
    local job = setmetatable({
       name = name, nodes = {}, tests = {}, handlers = {}, notes = {}, doubts = {}, ignored = {},
       edition = editions.current(),

@@ -2,6 +2,7 @@
 --- range. The error names the option, the value, what is allowed, and the script's line.
 local caller = require "tidemill.api.caller"
 local editions = require "tidemill.api.editions"
+local old_names = require "tidemill.api.old_names"
 local secrets = require "tidemill.api.secrets"
 local units = require "tidemill.api.units"
 local url = require "tidemill.api.url"
@@ -230,6 +231,25 @@ local function add_defaults(schema, result)
    end
 end
 
+---@param what string
+---@param schema table
+---@param given any the table of options
+---@param written any one of its keys
+---@return string name in the schema
+local function check_name(what, schema, given, written)
+   local name = old_names.resolve(schema, written)
+   if not schema[name] then
+      M.fail("%s: unknown option %s; %s", what, show(name),
+         next(schema) and "known are: " .. known_names(schema) or "it has none")
+   end
+   if name == written then return name end
+   if given[name] ~= nil then
+      M.fail("%s: %s is the old name of %s; give only %s", what, written, name, name)
+   end
+   old_names.refuse(what, name, schema[name])
+   return name
+end
+
 --- Check a table of options against a schema.
 ---@param what string whose options they are, for messages, e.g. "mill.job"
 ---@param schema table name -> {type=, default=, min=, max=, or the choices as a list}
@@ -240,17 +260,14 @@ function M.check(what, schema, given)
       M.fail("%s: the options must be a table, not a %s", what, type(given))
    end
    local result = {}
-   for name, value in pairs(given or {}) do
+   for written, value in pairs(given or {}) do
+      local name = check_name(what, schema, given, written)
       local spec = schema[name]
-      if not spec then
-         M.fail("%s: unknown option %s; %s", what, show(name),
-            next(schema) and "known are: " .. known_names(schema) or "it has none")
-      end
       local converted, allowed = M.check_value(spec, value)
       if spec.objects and choosers[value] then
          converted, result[name .. "_object"] = choosers[value](value, what, spec.objects)
       elseif converted == nil then
-         M.fail("%s: %s = %s is not allowed; it must be %s", what, name,
+         M.fail("%s: %s = %s is not allowed; it must be %s", what, written,
             show(value, spec.type == "url"), allowed)
       end
       result[name] = converted

@@ -11,7 +11,7 @@
 ---     keyed        whether the rows are pairs
 ---     row_count    how many there are; false if that is not known before they are read
 ---     byte_count   their size; false likewise
----     collect_max  bytes that may be kept in memory: the job's rows_max
+---     collect_max  bytes that may be kept in memory: the job's collect_max
 ---     spill_folder where rows are sorted that do not fit into memory
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
@@ -128,7 +128,7 @@ local function make_budget(rows, what, instead)
       size = size + size_of(a, 1) + size_of(b, 1)
       if size > max then
          error(("%s: the rows take more than the %d bytes that may be kept in memory; use %s, or "
-            .. "raise rows_max"):format(what, max, instead), 0)
+            .. "raise collect_max"):format(what, max, instead), 0)
       end
    end
 end
@@ -136,7 +136,7 @@ end
 local function check_size(self, what)
    if self.byte_count and self.byte_count > self.collect_max then
       error(("rows:%s: the batch has %d bytes of rows, more than the %d that fit into memory; "
-         .. "use each(), or raise rows_max"):format(what, self.byte_count, self.collect_max), 0)
+         .. "use each(), or raise collect_max"):format(what, self.byte_count, self.collect_max), 0)
    end
 end
 

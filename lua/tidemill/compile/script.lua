@@ -11,6 +11,7 @@ local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
 local job_module = require "tidemill.api.job"
 local literals = require "tidemill.compile.literals"
+local old_names = require "tidemill.api.old_names"
 local rooms = require "tidemill.api.rooms"
 local script_text = require "tidemill.api.script_text"
 local plan = require "tidemill.compile.plan"
@@ -179,6 +180,7 @@ function M.load(spec)
    local chunk, err = load(spec.text, "@" .. spec.path, "t")
    if not chunk then error(err, 0) end
    editions.use(editions.new(edition_of(chunk)))
+   old_names.set_script(chunk, spec.text)
    local mill = api.make(spec)
    local env = environment.make(spec, mill)
    environment.set_string_methods(env)

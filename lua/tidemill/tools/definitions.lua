@@ -73,6 +73,9 @@ function Writer:add_options(class, schema)
    self:add("---@class %s", class)
    for name, spec in sorted(schema) do
       self:add_field(name, spec, spec.fields and class .. "." .. name)
+      if spec.was then
+         self:add("---@field %s? %s # The old name of %s.", spec.was, type_of(spec), name)
+      end
    end
    self:add('---@field [string] "no such option" # A name that is not an option.')
 end

@@ -21,7 +21,7 @@ describe("text_file_stream", function()
       assert.equal('text_file_stream: the folder must be a string, not ""',
          refusal("job:text_file_stream('')"))
       assert.equal('text_file_stream: unknown option "patern"; known are: '
-         .. 'encoding, max_bytes_per_batch, max_records_per_batch, new_files_only, order, pattern, '
+         .. 'encoding, files, max_bytes_per_batch, max_records_per_batch, new_files_only, order, '
          .. 'record_begins, record_wait, recursive',
          refusal('job:text_file_stream("in", { patern = "*" })'))
    end)

@@ -30,7 +30,7 @@ it("a timestamp follows the value", function()
    assert.equal("\x94\xc0\xc0\xa1v\xcf\0\0\1\0\0\0\0\2", row(at(2 ^ 40 + 2.5), "v"))
    assert.equal("\x93\xc0\xc0\xa1v", row(at(nil), "v"))
    for _, wrong in ipairs { 0, 0 / 0, 1714557600000000, "2024-05-01" } do
-      assert.matches("timestamp must return milliseconds", half.failure(row, at(wrong), "v"))
+      assert.matches("time must return milliseconds", half.failure(row, at(wrong), "v"))
    end
 end)
 

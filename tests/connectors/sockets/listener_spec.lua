@@ -10,14 +10,14 @@ local PROTOCOL = {
 }
 
 local function make(host, token)
-   return listener.make("f", PROTOCOL, "x://a", { format = "text", clients = 3, token = token },
+   return listener.make("f", PROTOCOL, "x://a", { format = "text", max_clients = 3, token = token },
       { host = host })
 end
 
 it("another default leaves the declaration as it is", function()
-   local clients = listener.with_default(rooms.group "listener", "clients", 7).clients
+   local clients = listener.with_default(rooms.group "listener", "max_clients", 7).max_clients
    assert.same({ 7, 65536 }, { clients.default, clients.max })
-   assert.equal(1024, rooms.group("listener").clients.default)
+   assert.equal(1024, rooms.group("listener").max_clients.default)
 end)
 
 it("a protocol adds its settings, and needs a token beyond loopback", function()

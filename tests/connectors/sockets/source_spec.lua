@@ -33,11 +33,11 @@ describe("listen", function()
       local node = node_of('\njob:listen("tcp://127.0.0.1:9999")')
       assert.same({ "listen", "listen", "tcp://127.0.0.1:9999", "127.0.0.1", 9999 },
          { node.kind, node.source, node.target, node.settings.host, node.settings.port })
-      assert.same({ format = "text", clients = half.limit("LIMIT_CLIENTS_DEFAULT") },
+      assert.same({ format = "text", max_clients = half.limit("LIMIT_CLIENTS_DEFAULT") },
          node.options)
       node = node_of('job:listen("unix:///run/a b.sock", { clients = 2, token = "x y" })')
       assert.same({ "/run/a b.sock", 0 }, { node.settings.path, node.settings.port })
-      assert.same({ format = "text", clients = 2, token = "x y" }, node.options)
+      assert.same({ format = "text", max_clients = 2, token = "x y" }, node.options)
       assert.equal("127.0.0.1", node_of('job:listen("tcp://localhost:0")').settings.host)
       assert.equal("::1", node_of('job:listen("tcp://[::1]:1")').settings.host)
       assert.equal("rel.sock", node_of('job:listen("unix://rel.sock")').settings.path)

@@ -32,7 +32,7 @@ describe("a job's options", function()
       assert.same({
          batch = 1000, batch_bytes = 2 ^ 30, on_error = "dead_letter", max_error_ratio = 0.05,
          late = "dead_letter", deadline = 5000, max_strikes = 3, memory_max = 2 ^ 28, allow = {},
-         shuffle_memory = 2 ^ 26, state_cache = 2 ^ 24, rows_max = 2 ^ 28,
+         shuffle_memory = 2 ^ 26, state_cache = 2 ^ 24, collect_max = 2 ^ 28,
          dead_letters_max = 2 ^ 30, received_max = 10 * 2 ^ 30, keep = 3600000, keep_max = 2 ^ 31,
       }, job_module.new("a").options)
    end)
@@ -58,7 +58,7 @@ describe("a job's options", function()
          { "shuffle_memory", "1MiB", "1023KiB", "at least 1MiB" },
          { "state_cache", "1MiB", "1023KiB", "at least 1MiB" },
          { "late", "drop", "keep", 'one of "dead_letter", "drop"' },
-         { "rows_max", "1MiB", "1023KiB", "at least 1MiB" },
+         { "collect_max", "1MiB", "1023KiB", "at least 1MiB" },
          { "dead_letters_max", "1MiB", "1023KiB", "at least 1MiB" },
          { "keep", "1s", "999ms", "false, or at least 1s" },
          { "keep_max", "1MiB", "1023KiB", "at least 1MiB" },
@@ -80,9 +80,10 @@ describe("a job's options", function()
    it("are a table of known names", function()
       assert.equal("mill.job: the options must be a table, not a string",
          half.failure(job_module.new, "a", "1s"))
-      local known = "known are: allow, batch, batch_bytes, cluster, dead_letters_max, deadline, "
+      local known = "known are: allow, batch, batch_bytes, cluster, collect_max, "
+         .. "dead_letters_max, deadline, "
          .. "keep, keep_max, late, max_error_ratio, max_strikes, memory_max, nulls, on_change, "
-         .. "on_error, received_max, rows_max, shuffle_memory, state_cache, workers"
+         .. "on_error, received_max, shuffle_memory, state_cache, workers"
       assert.equal('mill.job: unknown option "bach"; ' .. known,
          half.failure(job_module.new, "a", { bach = "1s" }))
       assert.equal('--option: unknown option "bach"; ' .. known,

@@ -70,7 +70,8 @@ describe("rows", function()
       assert.same({ 1, 2, 3 }, rows_of({ 1, 2, 3 }):collect())
       assert.same({ { "a", 1 } }, rows_of({ { "a", 1 } }, true):collect())
       assert.equal("rows:collect: the batch has 40 bytes of rows, more than the 30 that fit into "
-         .. "memory; use each(), or raise rows_max", half.failure(rows_of({ 1, 2, 3, 4 }).collect,
+         .. "memory; use each(), or raise collect_max",
+         half.failure(rows_of({ 1, 2, 3, 4 }).collect,
          (rows_of { 1, 2, 3, 4 })))
    end)
 
@@ -79,7 +80,7 @@ describe("rows", function()
          rows_of({ { "a", 1 }, { "b", 2 }, { "a", 3 } }, true):to_table())
       local many = rows_of({ { 1, 1 }, { 2, 2 }, { 3, 3 }, { 4, 4 } }, true)
       assert.equal("rows:to_table: the batch has 40 bytes of rows, more than the 30 that fit into "
-         .. "memory; use each(), or raise rows_max", half.failure(many.to_table, many))
+         .. "memory; use each(), or raise collect_max", half.failure(many.to_table, many))
    end)
 
    it("say what they cannot", function()
@@ -179,7 +180,7 @@ describe("rows made of rows", function()
    it("say what to use when they do not fit into memory", function()
       local big = ("x"):rep(20)
       local message = "rows:%s: the rows take more than the 30 bytes that may be kept in memory; "
-         .. "use %s, or raise rows_max"
+         .. "use %s, or raise collect_max"
       local rows = rows_of({ big, 2 }):map(function(x) return x end)
       assert.equal(message:format("collect", "each()"), half.failure(rows.collect, rows))
       rows = rows_of({ { 1, big } }, true)

@@ -41,7 +41,7 @@ local function world(numbers)
    package.loaded["tidemill.abi"] = abi
    local linker = {
       runtime = {}, host = { spill_folder = "." }, key = half.buffer().pointer,
-      plan = { options = { rows_max = 1000 } },
+      plan = { options = { collect_max = 1000 } },
    }
    return linker, module, written
 end

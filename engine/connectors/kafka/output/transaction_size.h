@@ -10,7 +10,7 @@
 
 struct transaction_size {
     uint64_t bytes;
-    uint64_t bytes_max; /**< the option transaction_max */
+    uint64_t bytes_max; /**< the option max_bytes */
     int64_t wanted_ms;  /**< that a transaction should take at most */
 };
 

@@ -42,7 +42,7 @@ local JOB_OPTIONS = {
       fixed = "a change takes effect at the next start",
       help = "The size of the read cache for state. Each operator with expiring keys may also "
          .. "use four times this size for its expiry index." },
-   rows_max = { type = "size", default = "256MiB", min = MIB,
+   collect_max = { type = "size", default = "256MiB", min = MIB, was = "rows_max",
       help = "The maximum size of one result of `rows:collect()` or another method of "
          .. "[rows](outputs.md#rows)." },
    dead_letters_max = { type = "size", default = "1GiB", min = MIB,
@@ -70,6 +70,14 @@ local JOB_OPTIONS = {
 
 return {
    summary = "A job: its options, its tests and its events.",
+   differences = {
+      option_names = {
+         of = "an option's [old name](editions.md#names-of-options)",
+         v1 = "both names work.",
+         v2 = "it is refused, except in modules and with `--option`.",
+         write = "Write the new name.",
+      },
+   },
    classes = {
       Job = {
          summary = "A job, which a script creates with `mill.job` and returns. It has a method "

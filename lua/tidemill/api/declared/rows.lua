@@ -42,7 +42,7 @@ local rows = {
       example = reading("lines", "print(rows:first())"), page = PAGE,
    },
    collect = {
-      summary = "Returns a list of all rows. It fails if they are larger than `rows_max`.",
+      summary = "Returns a list of all rows. It fails if they are larger than `collect_max`.",
       parameters = {}, result = VALUE .. "[]",
       example = reading("lines", 'print(table.concat(rows:collect(), " "))'), page = PAGE,
    },

@@ -144,7 +144,7 @@ return {
                      .. "`(?x)` work, too." },
                bytes = { type = "boolean", default = false,
                   help = "Matches bytes instead of UTF-8 characters." },
-               steps_max = { type = "integer", min = 1, max = 1e9, default = 1e7,
+               max_steps = { type = "integer", min = 1, max = 1e9, default = 1e7, was = "steps_max",
                   help = "The maximum number of backtracking steps per call, plus 20 for each "
                      .. "byte of the text." },
             },

@@ -16,7 +16,7 @@ local ALL = 2 ^ 31 - 1
 local GROUPS_MAX = 100 -- a function of Lua has room for few more values
 local SHOWN_BYTES = 60
 local SCHEMA = rooms.options("mill", "regex")
-local STEPS_DEFAULT = SCHEMA.steps_max.default
+local STEPS_DEFAULT = SCHEMA.max_steps.default
 
 local matcher -- made with the first expression
 
@@ -28,7 +28,7 @@ end
 -- By enum mill_regex_failure.
 local FAILURES = {
    [-1] = "backtracks too much on this text: more than STEPS steps. Anchor it with ^, avoid a "
-      .. "repeat within a repeat such as (a+)+, or raise steps_max",
+      .. "repeat within a repeat such as (a+)+, or raise max_steps",
    [-2] = "needs more than 64 MiB to backtrack in this text; make its repeats possessive: (...)*+",
    [-3] = "has too large a result in this text",
    [-4] = "has no group for a $ of the replacement; write $1 or ${name}, and $$ for a $",
@@ -37,7 +37,7 @@ local FAILURES = {
 
 local function fail(self, failure)
    options.fail("mill.regex: `%s` %s", shorten(self.pattern),
-      (FAILURES[failure]:gsub("STEPS", ("%d"):format(self.steps_max))))
+      (FAILURES[failure]:gsub("STEPS", ("%d"):format(self.max_steps))))
 end
 
 local Regex = {}
@@ -180,9 +180,9 @@ local function make_readers(code, groups)
    return assert(loadstring(text, "=tidemill.regex"))(sub, setmetatable, marks.OBJECT)
 end
 
-local function make(_, pattern, flags, steps_max)
+local function make(_, pattern, flags, max_steps)
    local place = ffi.new("int32_t[1]")
-   local code = C.mill_regex_create(pattern, #pattern, flags, steps_max, place, calls.buffer)
+   local code = C.mill_regex_create(pattern, #pattern, flags, max_steps, place, calls.buffer)
    if code == nil then
       local reason, at = calls.result("mill.regex"), place[0]
       if at < 0 then options.fail("mill.regex: %s", reason) end
@@ -199,7 +199,7 @@ local function make(_, pattern, flags, steps_max)
    matcher = matcher or ffi.gc(C.mill_matcher_create(), C.mill_matcher_destroy)
    local values, item = make_readers(code, groups)
    return setmetatable({
-      pattern = pattern, steps_max = steps_max, code = code, width = groups + 1, values = values,
+      pattern = pattern, max_steps = max_steps, code = code, width = groups + 1, values = values,
       item = item,
    }, Regex)
 end
@@ -216,8 +216,8 @@ function M.new(pattern, given)
    local checked = options.check("mill.regex", SCHEMA, given)
    local flags = (checked.ignore_case and C.MILL_REGEX_IGNORE_CASE or 0)
       + (checked.bytes and C.MILL_REGEX_BYTES or 0)
-   local key = ("%d %d %s"):format(flags, checked.steps_max, pattern)
-   local regex = make_with_options(key, pattern, flags, checked.steps_max)
+   local key = ("%d %d %s"):format(flags, checked.max_steps, pattern)
+   local regex = make_with_options(key, pattern, flags, checked.max_steps)
    return regex
 end
 

@@ -64,8 +64,8 @@ local TO_METRICS = {
       help = '[As for a chart](connectors/dashboard.md#to_dashboard). With `"newest"`, a series '
          .. "is removed if its key is missing from the newest window or batch.",
    },
-   expire_after = {
-      type = "string", otherwise = "depends on the stream",
+   ttl = {
+      type = "string", otherwise = "depends on the stream", was = "expire_after",
       help = 'A duration, or `"never"`. A series is removed after the job has run this long '
          .. "without a row for it.",
    },

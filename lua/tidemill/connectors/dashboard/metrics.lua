@@ -72,7 +72,7 @@ local function check_expiry(given)
    if given == nil or given == "never" then return given and 0 end
    local ms = options.check_value({ type = "duration" }, given)
    if not ms then
-      options.fail('to_metrics: expire_after must be a duration such as "10m", or "never", not %s',
+      options.fail('to_metrics: ttl must be a duration such as "10m", or "never", not %s',
          options.show(given))
    end
    return ms
@@ -115,7 +115,7 @@ return function(name, given)
    local checked = options.check("to_metrics", OPTIONS, given)
    local settings = {
       name = name, labels = check_labels(checked.labels), value = checked.value,
-      help = check_help(checked.help), expire_ms = check_expiry(checked.expire_after),
+      help = check_help(checked.help), expire_ms = check_expiry(checked.ttl),
       max_series = checked.max_series,
    }
    local target = "metrics:" .. name

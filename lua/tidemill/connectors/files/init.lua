@@ -10,6 +10,8 @@ local ORDER = {
    help = 'How to sort files that are found together: by modification time or by name. `"name"` '
       .. "also declares that the names are in event-time order.",
 }
+local FILES_HELP = "The file names to read: a pattern with the wildcards `*` and `?`, or a list "
+   .. 'such as `{"*.csv", "*.csv.gz"}`.'
 local RECURSIVE = {
    type = "boolean", otherwise = "`false`, with a warning if there are any",
    help = "Also read the [subfolders](connectors/files.md#subfolders).",
@@ -39,15 +41,15 @@ return {
             result = "tidemill.Stream",
             groups = { "batch_size", "encoding", "record_begins", "s3_source" },
             options = {
-               pattern = {
-                  type = "string", default = "*",
-                  help = "The file names to read. `*` and `?` are wildcards.",
+               files = {
+                  type = "any", shape = "string|string[]", default = "*", help = FILES_HELP,
+                  was = "pattern", keeps_was = true,
                },
                new_files_only = NEW_FILES_ONLY,
                order = ORDER,
                recursive = RECURSIVE,
             },
-            example = 'job:text_file_stream("logs", { pattern = "*.log" })',
+            example = 'job:text_file_stream("logs", { files = "*.log" })',
             page = "connectors/files.md#text_file_stream",
             can = EXACTLY_ONCE,
          },
@@ -60,9 +62,7 @@ return {
             groups = { "format", "batch_size", "encoding", "s3_source" },
             options = {
                files = {
-                  type = "any", shape = "string|string[]", otherwise = '`"*"`',
-                  help = "The file names to read: a pattern with the wildcards `*` and `?`, or a "
-                     .. 'list such as `{"*.csv", "*.csv.gz"}`.',
+                  type = "any", shape = "string|string[]", otherwise = '`"*"`', help = FILES_HELP,
                },
                new_files_only = NEW_FILES_ONLY,
                order = ORDER,

@@ -31,14 +31,14 @@ local function is_alternative(pattern)
 end
 
 --- The option files as one text, for engine/pipeline/source/files/file_pattern.h.
-local function join_patterns(given)
+local function join_patterns(what, given)
    if given == nil or type(given) == "string" then return given end
    local is_list = type(given) == "table" and given[1] ~= nil
    for key, pattern in pairs(is_list and given or {}) do
       is_list = is_list and type(key) == "number" and is_alternative(pattern)
    end
    if not is_list then
-      options.fail('file_stream: files must be a string such as "*.csv", or a list of them')
+      options.fail('%s: files must be a string such as "*.csv", or a list of them', what)
    end
    return table.concat(given, "//")
 end
@@ -97,8 +97,8 @@ local function find_subfolders(what, dir, checked, is_bucket)
    set_recursive(what, checked, rest or checked.pattern, is_bucket)
    if rest and rest ~= "**" then
       if checked.pattern ~= "*" then
-         options.fail("%s: both the folder and the option %s choose files; write the folder as %q",
-            what, what == "file_stream" and "files" or "pattern", folder .. "/**")
+         options.fail("%s: both the folder and the option files choose files; write the folder "
+            .. "as %q", what, folder .. "/**")
       end
       checked.pattern = rest
    end
@@ -124,6 +124,7 @@ end
 
 function M.text_file_stream(_, dir, given)
    local checked, is_bucket = check("text_file_stream", dir, given)
+   checked.pattern, checked.files = join_patterns("text_file_stream", checked.files), nil
    joining.check("text_file_stream", checked)
    encodings.check("text_file_stream", checked.encoding)
    dir = find_subfolders("text_file_stream", dir, checked, is_bucket)
@@ -134,7 +135,7 @@ end
 
 function M.file_stream(_, dir, given)
    local checked, is_bucket = check("file_stream", dir, given)
-   checked.files = join_patterns(checked.files)
+   checked.files = join_patterns("file_stream", checked.files)
    encodings.check("file_stream", checked.encoding)
    if checked.encoding and checked.format == "msgpack" then
       options.fail("file_stream: encoding is an option of text formats, not of msgpack")

@@ -51,12 +51,12 @@ local TO_HTTP = {
          type = "string",
          help = "A name for this output. Required if a job has several `to_http` outputs.",
       },
-      max_rows_per_request = {
-         type = "integer", default = 1000, min = 1, max = 100000,
+      max_rows = {
+         type = "integer", default = 1000, min = 1, max = 100000, was = "max_rows_per_request",
          help = "The maximum number of rows in a request.",
       },
-      max_bytes_per_request = {
-         type = "size", default = "1MiB",
+      max_bytes = {
+         type = "size", default = "1MiB", was = "max_bytes_per_request",
          help = "The maximum size of a request, up to 64 MiB. A single larger row is sent alone.",
       },
       timeout = { type = "duration", default = "30s", help = "How long a request may take." },

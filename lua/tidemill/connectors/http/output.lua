@@ -28,8 +28,8 @@ local function check(given)
             table.concat(formats, '" or "'))
       end
    end
-   if checked.max_bytes_per_request > BYTES_MAX then
-      options.fail("to_http: max_bytes_per_request must be at most 64MiB")
+   if checked.max_bytes > BYTES_MAX then
+      options.fail("to_http: max_bytes must be at most 64MiB")
    elseif given.skip_after and not checked.skip_refused then
       options.fail("to_http: skip_after needs skip_refused = true")
    elseif checked.id and not options.is_name(checked.id) then
@@ -49,8 +49,8 @@ local function make_settings(checked)
    local settings = http.settings("to_http", checked,
       { ["Content-Type"] = CONTENT_TYPES[format] or "application/json" })
    settings.format, settings.is_bulk = format, format == "elastic"
-   settings.rows_max = format == "single" and 1 or checked.max_rows_per_request
-   settings.bytes_max = checked.max_bytes_per_request
+   settings.rows_max = format == "single" and 1 or checked.max_rows
+   settings.bytes_max = checked.max_bytes
    settings.timeout_ms, settings.skip_refused = checked.timeout, checked.skip_refused
    settings.skip_after_ms, settings.resolve_ms = checked.skip_after, checked.resolve_after
    return settings

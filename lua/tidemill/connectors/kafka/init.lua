@@ -84,8 +84,8 @@ local TO_KAFKA = {
          help = "A table of names and values, or a function that returns such a table. Values are "
             .. "written as text.",
       },
-      timestamp = {
-         type = "reader", otherwise = "the time of sending",
+      time = {
+         type = "reader", otherwise = "the time of sending", was = "timestamp",
          help = "A field name, or a function that returns the message's Unix time in milliseconds "
             .. "or `nil`. To keep the input's time, use `function() return "
             .. "mill.origin().timestamp end`. A topic with `LogAppendTime` ignores it.",
@@ -95,8 +95,8 @@ local TO_KAFKA = {
          help = "With `false`, the job uses an idempotent producer without transactions or a "
             .. "mark. A batch may then be sent twice after a crash or an outage.",
       },
-      transaction_max = {
-         type = "size", default = "64MiB",
+      max_bytes = {
+         type = "size", default = "64MiB", was = "transaction_max",
          help = "The maximum size of a transaction. Waiting batches are combined up to this size, "
             .. "and a larger batch is split.",
       },

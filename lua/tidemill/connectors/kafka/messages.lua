@@ -113,7 +113,7 @@ end
 local function check_time(ms)
    if is_nothing(ms) then return nil, 0 end
    if type(ms) ~= "number" or not (ms >= 1 and ms < TIME_MS_MAX) then
-      error(("timestamp must return milliseconds after 1970, as mill.time does, not %s"):format(
+      error(("time must return milliseconds after 1970, as mill.time does, not %s"):format(
          type(ms) == "string" and ("%q"):format(ms:sub(1, 40)) or tostring(ms)), 0)
    end
    return math.floor(ms), 1

@@ -58,7 +58,7 @@ local function make_settings(checked)
    end
    settings.mark_topic = kafka.check_topic("to_kafka",
       checked.mark_topic or settings.topic or ALWAYS_THERE)
-   settings.exactly_once, settings.transaction_max = checked.exactly_once, checked.transaction_max
+   settings.exactly_once, settings.transaction_max = checked.exactly_once, checked.max_bytes
    settings.is_quiet = not checked.exactly_once and editions.silences("quiet_outputs") or nil
    return settings
 end
@@ -70,7 +70,7 @@ return function(given)
    local form = {
       topic = not settings.topic and checked.topic or nil, key = check_key(checked.key),
       headers = check_headers(checked.headers), is_json = checked.format ~= "text",
-      timestamp = checked.timestamp, encoder = encoder,
+      timestamp = checked.time, encoder = encoder,
       checkers = codecs.set_up_output("to_kafka", settings, checked),
       bytes_max = tonumber(settings["kafka.message.max.bytes"]) or MESSAGE_BYTES_DEFAULT,
    }

@@ -43,8 +43,8 @@ local POLL_SQL = {
          type = "duration", default = "1s",
          help = "How long to wait after the last row before polling again.",
       },
-      page_rows = {
-         type = "integer", default = 1000, min = 1, max = 3000,
+      max_rows = {
+         type = "integer", default = 1000, min = 1, max = 3000, was = "page_rows",
          help = "How many rows one statement reads.",
       },
    },

@@ -86,7 +86,7 @@ end
 ---@return { text: string, place: any[], digest: string }[] rows
 ---@return boolean has_more
 local function read_page(o, net, after, up_to)
-   local rows, range = {}, { after = after, up_to = up_to, limit = o.page_rows + 1 }
+   local rows, range = {}, { after = after, up_to = up_to, limit = o.max_rows + 1 }
    local previous = after and mill.json.encode(after)
    for i, text in ipairs(query(o, net, statements.range(o, range))) do
       local place = place_of(o, net, text)
@@ -95,7 +95,7 @@ local function read_page(o, net, after, up_to)
          net.fail(('two rows have (%s) = %s; name a column that tells them apart: key = "id"')
             :format(table.concat(o.order, ", "), id))
       end
-      if i > o.page_rows then return rows, true end
+      if i > o.max_rows then return rows, true end
       rows[i] = { text = text, place = place, digest = mill.sha256(id):sub(1, DIGEST_DIGITS) }
       previous = id
    end
@@ -183,7 +183,7 @@ local function have_transactions_ended(o, at, net)
          .. "%s, they are not read"):format(open, mill.json.encode(at.top)))
    elseif now >= wait.since_ms + o.overlap then
       net.warn("long_transactions", ("%s is still open and may commit older rows, so rows after "
-         .. "the next %d wait for it; end it, or set max_wait"):format(open, o.page_rows),
+         .. "the next %d wait for it; end it, or set max_wait"):format(open, o.max_rows),
          wait.is_counted and 0 or 1)
       wait.is_counted = true
    end

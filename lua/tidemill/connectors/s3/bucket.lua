@@ -13,10 +13,9 @@ function M.read(what, node)
    node.source, node.reads_folder, node.reads_bucket = "s3", nil, true
    node.written, node.target = node.target, s3.check_url(what, node.target)
    if node.target:find("*", 1, true) then
-      options.fail('%s: the URL names a folder; choose its objects with %s = "*.json"', what,
-         what == "file_stream" and "files" or "pattern")
+      options.fail('%s: the URL names a folder; choose its objects with files = "*.json"', what)
    end
-   s3.settings(what, node.options, node.settings).poll_ms = node.options.poll
+   s3.settings(what, node.options, node.settings).poll_ms = node.options.every
 end
 
 ---@param what string the method, for messages

@@ -9,8 +9,8 @@ return {
          page = "connectors/s3.md#reading",
          groups = { "s3" },
          options = {
-            poll = {
-               type = "duration", default = "5s",
+            every = {
+               type = "duration", default = "5s", was = "poll",
                help = "The time between two [listings](connectors/s3.md#what-listing-costs).",
             },
          },

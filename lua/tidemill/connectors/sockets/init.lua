@@ -8,8 +8,8 @@ return {
          page = "connectors/sockets.md#all-listeners",
          groups = { "batch_size", "encoding", "tls" },
          options = {
-            clients = {
-               type = "integer", default = 1024, min = 1, max = 65536,
+            max_clients = {
+               type = "integer", default = 1024, min = 1, max = 65536, was = "clients",
                help = "The maximum number of connected clients. For webhooks the default is 128.",
             },
             token = {

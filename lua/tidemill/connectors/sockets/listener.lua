@@ -61,7 +61,7 @@ function M.make(what, protocol, target, checked, settings)
       options.fail('%s: %s can be reached from other machines; set token = "...", which %s, or '
          .. "listen on 127.0.0.1", what, host, protocol.token_rule)
    end
-   settings.clients, settings.token = checked.clients, token
+   settings.clients, settings.token = checked.max_clients, token
    if protocol.complete then protocol.complete(checked, settings) end
    return {
       source = protocol.source, target = target, is_received = true,

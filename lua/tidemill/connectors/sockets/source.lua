@@ -34,7 +34,7 @@ end
 --- Each protocol of listen takes a part of the declared options.
 local WEBHOOK_OPTIONS = rooms.options("Job", "listen")
 listener.with_default(WEBHOOK_OPTIONS, "format", "json")
-listener.with_default(WEBHOOK_OPTIONS, "clients", 128)
+listener.with_default(WEBHOOK_OPTIONS, "max_clients", 128)
 
 local STREAM_OPTIONS = rooms.options("Job", "listen")
 STREAM_OPTIONS.signature = nil

@@ -56,8 +56,8 @@ return {
                   help = 'How long an answer is cached, by the clock. With `"0s"`, it is used only '
                      .. "for its batch.",
                },
-               into = {
-                  type = "string", default = "answer",
+               as = {
+                  type = "string", default = "answer", was = "into",
                   help = "The field in which the answer is stored. An existing field of that name "
                      .. "is replaced.",
                },
@@ -80,7 +80,7 @@ return {
                },
             },
             example = [[
-events:lookup("user", { url = "http://127.0.0.1:8080/users/{key}", into = "profile" })]],
+events:lookup("user", { url = "http://127.0.0.1:8080/users/{key}", as = "profile" })]],
             page = "operators/lookups.md#the-operator",
             can = { needs_server = true, is_cache = true },
          },

@@ -56,11 +56,11 @@ function M.methods.lookup(stream, field_or_f, given)
    local fn = field_names.check("lookup", field_or_f,
       { of_pairs = before.keyed, is_key = true, may_lack = true })
    local settings, checked = servers.check(given)
-   if checked.into == "" or checked.into == "value" or checked.into:find("%z") then
-      options.fail('lookup: into names the field for the answer, such as "customer"; "value" is '
+   if checked.as == "" or checked.as == "value" or checked.as:find("%z") then
+      options.fail('lookup: `as` names the field for the answer, such as "customer"; "value" is '
          .. 'reserved for a value that has no fields')
    end
-   settings.ttl_ms, settings.into, settings.on_error = checked.ttl, checked.into, checked.on_error
+   settings.ttl_ms, settings.into, settings.on_error = checked.ttl, checked.as, checked.on_error
    if checked.types then
       typed_fields.check_decimals("lookup", checked.types)
       local names = typed_fields.describe({ types = checked.types }).typed

@@ -179,7 +179,7 @@ function M.make_source(linker, batch, input, from, clock)
       call = call + 1
       local own = call
       return rows_module.make {
-         keyed = from.keyed or false, collect_max = linker.plan.options.rows_max,
+         keyed = from.keyed or false, collect_max = linker.plan.options.collect_max,
          spill_folder = linker.host.spill_folder, has_times = clock ~= nil,
          open = function()
             if own ~= call then stale() end
