@@ -63,10 +63,30 @@ end
 
 local checks = {}
 
+--- The ms of "forever". C can add it to any time without overflow.
+M.FOREVER = 2 ^ 53 -- WATERMARK_NEVER
+
+--- A checked duration, or nil if it is "forever".
+---@param ms number?
+---@return number?
+function M.finite(ms) return ms ~= M.FOREVER and ms or nil end
+
+---@param spec table
+---@return number? ms
+---@return string? allowed
+local function check_forever(spec)
+   if not spec.forever then return nil, 'a duration such as "5s"; this option needs a limit' end
+   return units.duration(spec.forever) or M.FOREVER
+end
+
 function checks.duration(value, spec)
-   if type(value) ~= "string" then return nil, 'a duration such as "5s"' end
+   if value == "forever" or value == "never" and spec.takes_never then
+      return check_forever(spec)
+   end
+   local word = spec.forever and '"forever" or ' or ""
+   if type(value) ~= "string" then return nil, word .. 'a duration such as "5s"' end
    local ms, err = units.duration(value)
-   if not ms then return nil, "a duration: " .. err end
+   if not ms then return nil, word .. "a duration: " .. err end
    if ms < (spec.min or 1) then
       return nil, ("at least %s"):format(units.format_duration(spec.min or 1))
    end
@@ -228,6 +248,7 @@ local function add_defaults(schema, result)
          local default = editions.default_of(name, spec)
          if default ~= nil then result[name] = M.check_value(spec, default) end
       end
+      if spec.forever and spec.default == "forever" then result[name] = M.finite(result[name]) end
    end
 end
 

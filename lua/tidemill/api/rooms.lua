@@ -49,6 +49,9 @@
 ---     fields      of a table of options: these, or the name of a group
 ---     objects     a choice also takes objects that serve this purpose: options.allow_object
 ---     fixed       a reload may not change it, or the change drops state or input: what happens
+---     forever     a duration also takes "forever": true for options.FOREVER, or the duration that
+---                 stands for it. If "forever" is the default too, the checked options have nil
+---     takes_never  "never", the first edition's word, means "forever"
 ---     was         its name in the first edition, which v2 refuses unless it has `keeps_was`
 ---     v2          { default = its default in v2, keep = the value that means the old default }
 ---

@@ -247,6 +247,7 @@ function M.allowed(spec)
       return words_for(spec)
    end
    return (WORDS[spec.type] or spec.type) .. range_of(spec)
+      .. (spec.forever and ', or `"forever"`' or "")
 end
 
 --- Return an option's help, with what a reload does to the option, in Markdown.

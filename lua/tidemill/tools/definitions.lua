@@ -46,6 +46,7 @@ end
 ---@return string
 local function type_of(spec, class)
    if class then return spec.shape and class .. "|" .. spec.shape or class end
+   if spec.forever then return TYPES[spec.type] .. '|"forever"' end
    if spec.shape or #spec == 0 then return spec.shape or TYPES[spec.type] end
    local choices = {}
    for i, choice in ipairs(spec) do choices[i] = ("%q"):format(choice) end

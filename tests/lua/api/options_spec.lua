@@ -3,6 +3,7 @@
 -- Method: values on both sides of each bound, for each type.
 local half = require "half"
 local options = require "tidemill.api.options"
+local rooms = require "tidemill.api.rooms"
 
 local function check(spec, value)
    return (options.check_value(spec, value))
@@ -13,6 +14,40 @@ local function refusal(spec, value)
    assert.is_nil(converted)
    return allowed
 end
+
+describe('"forever"', function()
+   it("is taken only by a duration that declares it", function()
+      assert.equal(options.FOREVER, check({ type = "duration", forever = true }, "forever"))
+      assert.equal(2000, check({ type = "duration", forever = "2s" }, "forever"))
+      assert.matches("needs a limit", refusal({ type = "duration" }, "forever"))
+   end)
+
+   it('is the advice for "never", unless the first edition took that', function()
+      local spec = { type = "duration", forever = true }
+      assert.matches('"forever" or a duration', refusal(spec, "never"))
+      spec.takes_never = true
+      assert.equal(options.FOREVER, check(spec, "never"))
+   end)
+
+   it("is nil where it is the default", function()
+      for name, method in pairs { resolve_after = "to_http", max_wait = "to_mqtt", ttl = "to_redis",
+         timeout = "map_with_state" } do
+         local schema = { [name] = rooms.options("Stream", method)[name] }
+         assert.same({}, options.check(method, schema, { [name] = "forever" }))
+         assert.same({}, options.check(method, schema, {}))
+      end
+   end)
+
+   it("reaches the engine as the number that means no limit there", function()
+      local function settings(text) return half.last_node(text).settings end
+      assert.equal(2 ^ 32 - 1, settings("job:mqtt { url = 'mqtt://127.0.0.1:1', topics = 't', "
+         .. "session_expiry = 'forever' }").session_expiry_s)
+      for _, given in ipairs { "ttl = 'forever'", "expire_after = 'never'" } do
+         assert.equal(0, settings(("job:stdin():to_metrics('m', { labels = 'k', %s })")
+            :format(given)).expire_ms)
+      end
+   end)
+end)
 
 describe("a value", function()
    it("that is a duration becomes milliseconds", function()

@@ -23,7 +23,7 @@ end)
 it("a join in time needs an end and times", function()
    for text, wrong in pairs {
       ["a:join(a, {within = 3})"] = "within",
-      ["a:join(a, {within = 'soon'})"] = 'within must be a duration such as "10m", or "forever"',
+      ["a:join(a, {within = 'soon'})"] = 'must be "forever" or a duration',
       ["a:join(a, {within = 'forever'})"] = 'within = "forever" needs until_time',
       ["a:join(a, {within = '1s', until_time = print})"] = "until_time needs",
       ["a:full_outer_join(a, {within = 'forever'})"] = "within must be finite",

@@ -10,8 +10,8 @@ it("it says what it needs", function()
       ["values:event_time('t'):match(TWO, {within = '1s'})"] = "works on pairs",
       ["values:key_by('k'):match(TWO, {within = '1s'})"] = "call event_time() first",
       ["a:match(TWO)"] = 'needs the option within, as in { within = "30m" }',
-      ["a:match(TWO, {within = 'soon'})"] = "within must be a duration",
-      ["a:match(TWO, {within = '0ms'})"] = 'at least "1ms"',
+      ["a:match(TWO, {within = 'soon'})"] = 'must be "forever" or a duration',
+      ["a:match(TWO, {within = '0ms'})"] = "at least 1ms",
       ["a:match(TWO, {within = '1s', overlap = true, one_at_a_time = true})"] = "leave out one",
       ["a:match(TWO, {within = '1s', max_open = 0})"] = "from 1 to 100000",
       ["a:tumbling('1s', {correct_for = '1m'}):count():match(TWO, {within = '1s'})"] =

@@ -51,7 +51,7 @@ local JOB_OPTIONS = {
    received_max = { type = "size", default = "10GiB", min = 256 * MIB,
       help = "The maximum disk space for the input log of each receiving source, such as "
          .. "`stdin` or `listen`." },
-   keep = { type = "duration_or_false", default = "1h", min = 1000,
+   keep = { type = "duration_or_false", default = "1h", min = 1000, forever = true,
       help = "How long [past batches](past.md) are kept so that they can be rerun. `false` "
          .. "keeps none." },
    keep_max = { type = "size", default = "2GiB", min = MIB,

@@ -65,9 +65,9 @@ local TO_METRICS = {
          .. "is removed if its key is missing from the newest window or batch.",
    },
    ttl = {
-      type = "string", otherwise = "depends on the stream", was = "expire_after",
-      help = 'A duration, or `"never"`. A series is removed after the job has run this long '
-         .. "without a row for it.",
+      type = "duration", forever = true, takes_never = true,
+      otherwise = "depends on the stream", was = "expire_after",
+      help = "A series is removed after the job has run this long without a row for it.",
    },
    max_series = {
       type = "integer", default = 10000, min = 1, max = 200000,

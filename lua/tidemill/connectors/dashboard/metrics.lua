@@ -67,17 +67,6 @@ local function check_help(help)
    return (help:gsub("\\", "\\\\"))
 end
 
---- @return number? 0 for never
-local function check_expiry(given)
-   if given == nil or given == "never" then return given and 0 end
-   local ms = options.check_value({ type = "duration" }, given)
-   if not ms then
-      options.fail('to_metrics: ttl must be a duration such as "10m", or "never", not %s',
-         options.show(given))
-   end
-   return ms
-end
-
 --- The slide of the nearest windows before a node, in ms; nil for sessions, or without windows.
 local function slide_before(node)
    while node and not node.window do node = node.input or node.inputs and node.inputs[1] end
@@ -115,8 +104,8 @@ return function(name, given)
    local checked = options.check("to_metrics", OPTIONS, given)
    local settings = {
       name = name, labels = check_labels(checked.labels), value = checked.value,
-      help = check_help(checked.help), expire_ms = check_expiry(checked.ttl),
-      max_series = checked.max_series,
+      help = check_help(checked.help), max_series = checked.max_series,
+      expire_ms = checked.ttl == options.FOREVER and 0 or checked.ttl,
    }
    local target = "metrics:" .. name
    return {

@@ -91,7 +91,7 @@ local TO_HTTP = {
          help = "For Alertmanager: a table, or a function that returns one for a row.",
       },
       resolve_after = {
-         type = "duration", otherwise = "never",
+         type = "duration", default = "forever", forever = true,
          help = "Alertmanager resolves an alert that is not repeated within this time.",
       },
    },

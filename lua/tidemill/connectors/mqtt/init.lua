@@ -72,7 +72,7 @@ local MQTT = {
          help = "Remove NUL bytes from the end of a payload.",
       },
       session_expiry = {
-         type = "duration", default = "7d", min = 1000,
+         type = "duration", default = "7d", min = 1000, forever = true,
          help = "How long the broker keeps messages while the job is disconnected. In MQTT 3.1.1 "
             .. "the broker decides.",
       },
@@ -129,7 +129,7 @@ local TO_MQTT = {
             .. "limit](connectors/mqtt.md#full-queues-and-rate-limits).",
       },
       max_wait = {
-         type = "duration", min = 1, otherwise = "no limit",
+         type = "duration", min = 1, default = "forever", forever = true,
          help = "If the broker is up but does not accept a row within this time, the row is set "
             .. "aside in `refused/`.",
       },

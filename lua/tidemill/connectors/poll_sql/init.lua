@@ -36,7 +36,7 @@ local POLL_SQL = {
             .. "(connectors/poll_sql.md#rows-that-commit-out-of-order).",
       },
       max_wait = {
-         type = "duration", min = 0, otherwise = "no limit",
+         type = "duration", min = 0, default = "forever", forever = true,
          help = "PostgreSQL: how long to wait for open transactions after `overlap`.",
       },
       every = {

@@ -53,7 +53,7 @@ return {
                   help = "The Redis [data type](connectors/redis.md#writing) to write.",
                },
                ttl = {
-                  type = "duration", min = 1, otherwise = "never",
+                  type = "duration", min = 1, default = "forever", forever = true,
                   help = "The time to live. Strings expire individually. With other types, the "
                      .. "whole `key` expires after this long without a new row.",
                },

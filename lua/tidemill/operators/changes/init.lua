@@ -7,7 +7,7 @@ local stream = {
       parameters = { { "options?" } }, result = STREAM,
       options = {
          ttl = {
-            type = "duration", min = 1, otherwise = "rows are kept forever",
+            type = "duration", min = 1, default = "forever", forever = true,
             help = "Withdraws a key's row after this long without a record. Uses event time if "
                .. "the stream has it, and otherwise the clock.",
          },

@@ -84,7 +84,7 @@ return {
          page = PAGE .. "#joins-in-time",
          options = {
             within = {
-               type = "string",
+               type = "duration", min = 0, forever = true,
                otherwise = 'times do not matter; with `until_time`, `"forever"`',
                help = "The largest difference in event time between a left and a right value, such "
                   .. 'as `"10m"`. `"forever"` works only with `join`, and requires `until_time`.',

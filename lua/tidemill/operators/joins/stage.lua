@@ -20,7 +20,7 @@ local NUMBER, RECORD = abi.NUMBER, abi.RECORD
 
 --- A join with {within =}. The operators join, left_outer_join and so on call this.
 local function join_in_time(stream, other, checked, name, keeps_left, keeps_right)
-   local within = timed_joins.check_within(name, checked.within)
+   local within = options.finite(checked.within)
    if within and checked.until_time then
       options.fail('%s: until_time needs within = "forever"', name)
    elseif not within and (keeps_left or keeps_right) then

@@ -52,7 +52,7 @@ return {
             takes_one_group = true,
             options = {
                ttl = {
-                  type = "duration", default = "10m", min = 0,
+                  type = "duration", default = "10m", min = 0, forever = true,
                   help = 'How long an answer is cached, by the clock. With `"0s"`, it is used only '
                      .. "for its batch.",
                },

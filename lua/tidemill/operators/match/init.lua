@@ -54,7 +54,7 @@ amounts:match({
             can = { has_steps = true, packs_values = true },
             options = {
                within = {
-                  type = "string", required = true,
+                  type = "duration", forever = true, required = true,
                   fixed = 'a change to or from `"forever"` is refused',
                   help = 'The time limit of a match, measured from its first record. With `"30m"`, '
                      .. 'a record exactly 30 minutes later is too late. With `"forever"`, matches '

@@ -14,7 +14,6 @@ local reading = require "tidemill.operators.state.reading"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
 local time_order = require "tidemill.operators.state.time_order"
-local timed_joins = require "tidemill.operators.state.timed_joins"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -213,12 +212,10 @@ local function check_within(checked, last)
       options.fail('match: needs the option within, as in { within = "30m" }: how long a match may '
          .. 'stay open. With "forever", each key keeps its open matches without end')
    end
-   local within = timed_joins.check_within("match", checked.within)
+   local within = options.finite(checked.within)
    local need = not within and needs_end(checked, last)
    if need then
       options.fail('match: %s; within must be a duration, not "forever"', need)
-   elseif within == 0 then
-      options.fail('match: within excludes its end, so it must be at least "1ms"')
    end
    return within
 end

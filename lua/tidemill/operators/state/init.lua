@@ -107,7 +107,7 @@ end)]],
                      .. "order](operators/state.md#the-order-of-time).",
                },
                timeout = {
-                  type = "duration", min = 1,
+                  type = "duration", min = 1, forever = true, default = "forever",
                   help = "A key with a state times out if it has no record for longer than this.",
                },
             },

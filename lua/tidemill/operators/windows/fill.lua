@@ -34,15 +34,15 @@ end
 ---@param checked table the options
 ---@return number? ms nil for WINDOWS_DEFAULT
 local function check_fill_for(name, checked)
-   local ms = checked.fill_for ~= nil and options.check_wait(name, "fill_for", checked.fill_for)
+   local ms = checked.fill_for
    if not checked.fill_gaps_only then
-      return ms or editions.follows("endless_fill") and options.NEVER or nil
+      return ms or editions.follows("endless_fill") and options.FOREVER or nil
    end
    local text = name .. ": fill_gaps_only needs the longest gap to fill, since later steps wait "
       .. 'that long; write for example fill_for = "1h"'
-   if ms == options.NEVER then options.fail("%s", text) end
+   if ms == options.FOREVER then options.fail("%s", text) end
    if not ms then editions.refuse("endless_fill", text) end
-   return ms or nil
+   return ms
 end
 
 --- How long a key is filled. If the script has not chosen that, `cut_text` is for the warning.
@@ -55,7 +55,7 @@ local function limit_of(name, slide, ms)
    if not ms then
       return { for_ms = math.min(WINDOWS_DEFAULT * slide, most), cut_text = ("%d windows, the "
          .. "default of fill_for; set fill_for to choose another limit"):format(WINDOWS_DEFAULT) }
-   elseif ms == options.NEVER then
+   elseif ms == options.FOREVER then
       return { for_ms = most, is_endless = true, cut_text = ("%d windows, the most that fill_for "
          .. "allows; check the records' times, or set fill_for to forget such keys without a "
          .. "warning"):format(most / slide) }

@@ -79,7 +79,7 @@ local stream = {
       result = WINDOWS,
       options = {
          ttl = {
-            type = "duration", min = 1, otherwise = "keys are kept forever",
+            type = "duration", min = 1, default = "forever", forever = true,
             help = "Deletes the state of a key that has no record for longer than this, so its "
                .. "next record starts from zero. Measured in event time if the stream has one, "
                .. "otherwise by the clock.",
@@ -273,7 +273,7 @@ return {
       endless_fill = {
          of = "`fill` without `fill_for`",
          v1 = "a key is filled for 100 windows.",
-         v2 = 'the default is `fill_for = "never"`, and `fill_gaps_only` needs a duration.',
+         v2 = 'the default is `fill_for = "forever"`, and `fill_gaps_only` needs a duration.',
          write = "To forget keys that have stopped, set `fill_for`.",
       },
       count_with_condition = {
@@ -295,7 +295,7 @@ return {
          page = "late-records.md#correcting-results",
          options = {
             correct_for = {
-               type = "duration", otherwise = "results are never corrected",
+               type = "duration", otherwise = "results are never corrected", forever = "36500d",
                help = "Keeps a window for this long after its end, and emits its result again "
                   .. "whenever a late record changes it.",
             },
@@ -312,9 +312,9 @@ return {
                   .. "as the result: `0`, `mill.null`, `{ n = 0 }`.",
             },
             fill_for = {
-               type = "any", shape = 'string|"never"', otherwise = '`"never"`',
+               type = "duration", forever = true, otherwise = '`"forever"`',
                help = "How long after a key's last result filling ends; at most 100,000 windows. "
-                  .. 'With `"never"`, the job warns if a key reaches that limit.',
+                  .. 'With `"forever"`, the job warns if a key reaches that limit.',
             },
             fill_gaps_only = {
                type = "boolean", otherwise = "false",
