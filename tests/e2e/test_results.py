@@ -135,6 +135,7 @@ def test_no_answer_is_partial_in_silence(place):
     ask(place, 'job:queue_stream { {1}, {2} }:sort_by("value")').exits(0).says("so far")
     ask(place, 'mill.stream { "9", "10" }:sort_by()').exits(0).says("sort as text")
     ask(place, 'rows:sort_by("q")').exits(1).says('no row has a value for "q"')
+    ask(place, 'rows:sort_by { e -> 1, "q" }').exits(0).says('has a value for "q"')
 
 
 @pytest.mark.gate

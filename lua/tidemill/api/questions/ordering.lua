@@ -2,7 +2,7 @@
 ---
 ---     readers     of the columns to sort by (columns.lua)
 ---     descending  whether the largest comes first. Nulls are last either way
----     name        of the first column, for the error if no row has it
+---     names       of the columns, for the message if no row has one
 local abi = require "tidemill.abi"
 local columns = require "tidemill.api.questions.columns"
 local doubts = require "tidemill.api.doubts"
@@ -85,30 +85,32 @@ function M.sieve(n, order)
    end
 end
 
----@param x any a value of the first column
----@param order table
-local function doubt_text(x, order)
+---@param x any a value of a column
+---@param name string
+local function doubt_text(x, name)
    if type(x) ~= "string" or not x:find("^%-?%d+%.?%d*$") then return end
    local text = ('sort_by: %s has strings, which sort as text: "10" is less than "9". To sort them '
-      .. "as numbers, write a function, as in sort_by(e -> tonumber(e.price))"):format(order.name)
+      .. "as numbers, write a function, as in sort_by(e -> tonumber(e.price))"):format(name)
    doubts.say(text, text)
 end
 
---- Raise an error if each row lacks the column, since the rows would only seem sorted.
+--- Raise an error if each row lacks the first column, since the rows would only seem sorted. A
+--- later column gets a warning: the first has chosen these rows, and others may have it.
 ---@param rows table of api/rows.lua
 ---@param order table
-local function check_column(rows, order)
-   if not order.name then return end
-   local has_rows = false
+---@param i integer
+local function check_column(rows, order, i)
+   local has_rows, name = false, order.names[i]
    for a, b, window in rows:each() do
-      local x = order.readers[1](a, b, window)
-      if x ~= nil then return doubt_text(x, order) end
+      local x = order.readers[i](a, b, window)
+      if x ~= nil then return doubt_text(x, name) end
       has_rows = true
    end
-   if has_rows then
-      error(("sort_by: no row has a value for %s; describe(stream) lists the fields")
-         :format(order.name), 0)
-   end
+   if not has_rows then return end
+   local text = ("sort_by: no row%s has a value for %s; describe(stream) lists the fields")
+      :format(i > 1 and " of the result" or "", name)
+   if i == 1 then error(text, 0) end
+   doubts.say(text, text)
 end
 
 --- The first n rows; unlike rows:take, this keeps none in memory.
@@ -171,7 +173,7 @@ function M.sort(stream, order, n)
    stream = is_ranked and rank(stream, key_of, n)
       or stream:filter(columns.compile(node, "key_of(ROW) return true", { key_of = key_of }))
    return stream:transform(function(rows)
-      check_column(rows, order)
+      for i in ipairs(order.names or {}) do check_column(rows, order, i) end
       return is_ranked and rows or head_of(rows:sort_by(key_of), n or math.huge)
    end, M.PATIENT)
 end

@@ -121,10 +121,12 @@ local function check_order(node, by, how)
    if next(list, #list) then
       options.fail('sort_by: the direction follows the list: sort_by({ "a", "b" }, "desc")')
    end
-   local order = { readers = {}, descending = is_descending(how),
-      name = type(list[1]) == "string" and options.show(list[1])
-         or node.keyed and "the function, which gets (key, value)" or "the function" }
-   for i, column in ipairs(list) do order.readers[i] = columns.reader("sort_by", node, column) end
+   local order = { readers = {}, descending = is_descending(how), names = {} }
+   for i, column in ipairs(list) do
+      order.readers[i] = columns.reader("sort_by", node, column)
+      order.names[i] = type(column) == "string" and options.show(column)
+         or node.keyed and "the function, which gets (key, value)" or "the function"
+   end
    return order
 end
 
