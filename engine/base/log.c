@@ -145,6 +145,14 @@ void log_with(enum log_level level, const char *fields, const char *format, ...)
     }
 }
 
+/* @return whether the topic is new */
+static bool take_topic(const char *topic)
+{
+    LOCKED(&log_state.lock);
+    bool is_full = log_state.topics.count == REPEATS_MAX;
+    return !remember(&log_state.topics, topic) && !is_full;
+}
+
 void log_warn_once(const char *topic, const char *format, ...)
 {
     char line[LOG_LINE_BYTES_MAX];
@@ -152,12 +160,15 @@ void log_warn_once(const char *topic, const char *format, ...)
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    pthread_mutex_lock(&log_state.lock);
-    bool is_full = log_state.topics.count == REPEATS_MAX;
-    bool is_known = remember(&log_state.topics, topic) || is_full;
-    pthread_mutex_unlock(&log_state.lock);
-    if (!is_known) {
+    if (take_topic(topic)) {
         log_warn("%s", line);
+    }
+}
+
+void log_info_once(const char *topic, const char *line)
+{
+    if (take_topic(topic)) {
+        log_info("%s", line);
     }
 }
 

@@ -55,6 +55,8 @@ void log_with(enum log_level level, const char *fields, const char *format, ...)
 /** Log a warning once in the life of the program. @param topic tells this warning from others */
 void log_warn_once(const char *topic, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/** The same for a line that is no warning. */
+void log_info_once(const char *topic, const char *line);
 /** Let log_warn_once warn again about all topics. */
 void log_forget_topics(void);
 

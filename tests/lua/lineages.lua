@@ -16,7 +16,7 @@ function M.items(text)
    end
    for line in lineage:gmatch("[^\n]+") do
       local role, input, name, kind, hash, shown =
-         line:match("^(%a+)\t(%d)\t([^\t]*)\t([^\t]*)\t([^\t]+)\t[^\t]+\t[^\t]+\t([^\t]*)$")
+         line:match("^(%a+)\t(%d)\t([^\t]*)\t([^\t]*)\t([^\t]+)\t[^\t]+\t[^\t]+\t~?([^\t]*)$")
       assert(role, line)
       items[#items + 1] =
          { role = role, input = input, name = name, kind = kind, hash = hash, text = shown }

@@ -49,7 +49,7 @@ static int send_state(struct forked_story *s, struct forked_out *out, const stru
         (now.size != told->size || (now.size > 0 && memcmp(now.data, told->data, now.size) != 0))) {
         OWNED_BUFFER b = {.max = STORY_EVENT_BYTES_MAX};
         story_event_begin(&b, s->has_begun ? "state" : "start",
-                          g->operators[g->stages[member->index].operator_id].label,
+                          graph_json_label(&g->operators[g->stages[member->index].operator_id]),
                           story_log_key(key));
         mill_json_end(&b);
         add_value(&b, "before", buffer_slice(told));

@@ -79,13 +79,29 @@ static void pair_by_identity(struct state_difference *d)
     }
 }
 
+/* Programs know a state by its own kind, also if it is a part of a step. @owns the caller */
+static char *json_label_of(const struct identity *m)
+{
+    const char *at = strstr(m->line, " at ");
+    if (at == NULL) {
+        return memory_text(m->line);
+    }
+    if (identity_is_derived(m)) {
+        return text_starts_with(m->line, m->kind)
+                   ? memory_text(m->line)
+                   : text_format("%s of %.*s%s", m->kind, (int)strcspn(m->line, " "), m->line, at);
+    }
+    return m->is_named ? text_format("%s \"%s\"%s", m->kind, m->identity, at)
+                       : text_format("%.*s%s", (int)strcspn(m->identity, "#"), m->identity, at);
+}
+
 static void describe(struct compared_state *s)
 {
     const struct identity *after = s->members[DIFFERENCE_AFTER];
     const struct identity *m = after != NULL ? after : s->members[DIFFERENCE_BEFORE];
     check(m != NULL);
     s->identity = m->identity;
-    s->label = m->line;
+    s->label = json_label_of(m);
     s->name = text_format("state \"%s\"", m->identity);
     s->presence = after == NULL                           ? COMPARED_REMOVED
                   : s->members[DIFFERENCE_BEFORE] == NULL ? COMPARED_ADDED
@@ -217,6 +233,7 @@ void state_difference_clear(struct state_difference *d)
 {
     for (uint32_t i = 0; i < d->count; i++) {
         memory_free(d->states[i].name);
+        memory_free(d->states[i].label);
     }
     memory_free(d->states);
     identity_set_deinit(&d->identities[0]);

@@ -19,7 +19,7 @@ enum compared_presence {
 
 struct compared_state {
     const char *identity;
-    const char *label;
+    char *label;
     char *name; /**< for people: state "cards" */
     enum compared_presence presence;
     bool is_partial; /**< the state started empty with the span, but the job is older */

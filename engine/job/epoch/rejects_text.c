@@ -165,8 +165,11 @@ uint32_t rejects_fields(const struct job *job, const struct reason *reason, uint
     bool has_source = first->source != REASON_NO_SOURCE;
     uint32_t count = 0;
     fields[count++] = (struct rejects_field){"kind", kind_names[reason->kind], 0};
-    fields[count++] =
-        (struct rejects_field){"operator", job->graph->operators[reason->operator_id].label, 0};
+    const struct graph_operator *o = &job->graph->operators[reason->operator_id];
+    fields[count++] = (struct rejects_field){"operator", graph_json_label(o), 0};
+    if (o->json_label != NULL) {
+        fields[count++] = (struct rejects_field){"step", o->label, 0};
+    }
     fields[count++] = (struct rejects_field){"count", NULL, (double)reason->count};
     fields[count++] = (struct rejects_field){"reason", reason->text, 0};
     if (first->name != NULL) {

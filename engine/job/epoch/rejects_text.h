@@ -30,7 +30,7 @@ struct rejects_field {
     const char *text; /**< borrowed; NULL: the field is a number */
     double number;
 };
-#define REJECTS_FIELDS_MAX 8
+#define REJECTS_FIELDS_MAX 9
 /** List the fields. @return how many */
 uint32_t rejects_fields(const struct job *job, const struct reason *reason, uint64_t line,
                         struct rejects_field fields[REJECTS_FIELDS_MAX]);

@@ -268,9 +268,7 @@ void changes_log_states(const struct job *job)
         if (i->category != IDENTITY_STATE || !i->is_present || !is_shown(i)) {
             continue;
         }
-        enum state_outcome outcome = job->states[i->index].outcome;
-        bool is_warned =
-            outcome == STATE_MIXED || outcome == STATE_ACCEPTED || outcome == STATE_RESET;
+        bool is_warned = job->states[i->index].outcome == STATE_MIXED;
         OWNED char *remark = state_report_remark(job, i->index);
         OWNED_BUFFER lines = {.max = WARNINGS_BYTES_MAX};
         bool is_said = state_report_outcome(job, i->index, &lines);

@@ -432,7 +432,8 @@ static bool is_meant(const struct job *job, enum identity_category category, uin
     uint32_t id =
         category == IDENTITY_EVENT ? g->events[index].operator_id : g->stages[index].operator_id;
     return strcmp(identity_find(&job->identities, category, index)->identity, name) == 0 ||
-           strcmp(g->operators[id].label, name) == 0;
+           strcmp(g->operators[id].label, name) == 0 ||
+           strcmp(graph_json_label(&g->operators[id]), name) == 0;
 }
 
 /* --reset-time names an event_time(), or an operator that goes by the watermarks to reset. */

@@ -1,5 +1,7 @@
 #include "job/start/stored_lineages.h"
 
+#include <string.h>
+
 #include "base/log.h"
 #include "job/start/catalog/catalog.h"
 #include "job/start/versions.h"
@@ -63,11 +65,21 @@ static bool recall(struct job *job, const struct source_text *stored)
     return rc == 0;
 }
 
+/* Another version may have stored why a state is mixed with terms that this one would not show. */
+static void drop_old_terms(struct identity *i)
+{
+    char *terms = i->mixed != NULL && lacks_lineage(i) ? strstr(i->mixed, ": ") : NULL;
+    if (terms != NULL) {
+        *terms = '\0';
+    }
+}
+
 bool stored_lineages_recall(struct job *job)
 {
     const struct catalog *catalog = job->options.basis.catalog;
     bool lacks = false;
     for (uint32_t k = 0; k < job->changes.before.count; k++) {
+        drop_old_terms(&job->changes.before.items[k]);
         lacks = lacks || lacks_lineage(&job->changes.before.items[k]);
     }
     if (!lacks || job->options.is_as_recorded || job->options.members != NULL) {

@@ -65,7 +65,7 @@ static const struct graph_operator *step_of(const struct graph *g, uint32_t outp
 static void pack_step(const struct graph_operator *o, const struct step *s, struct buffer *into)
 {
     pack_map(into, 3);
-    pack_text(into, "step", o->label);
+    pack_text(into, "step", graph_json_label(o));
     pack_number(into, "count", (double)s->count);
     pack_name(into, "rows");
     pack_array(into, s->packed);
@@ -109,7 +109,7 @@ static void pack_holders(const struct graph *g, struct buffer *into)
     pack_array(into, count);
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (is_by_time(&g->stages[i])) {
-            pack_name(into, g->operators[g->stages[i].operator_id].label);
+            pack_name(into, graph_json_label(&g->operators[g->stages[i].operator_id]));
         }
     }
 }

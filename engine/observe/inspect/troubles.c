@@ -238,11 +238,13 @@ static void find_mixed(struct troubles *t, const struct driver *d)
         int64_t now_ms = is_by_event ? times_in_force(&d->commit.times, i) : d->last.time_ms;
         OWNED char *word = text_shell_word(state->identity);
         if (now_ms < state->history.mixed_until_ms) {
-            (void)add(t, TROUBLE_STATE_MIXED, g->operators[s->operator_id].label,
-                      text_format("it mixes values of an earlier script with new ones, since %s. "
-                                  "Reload with %s--keep-state %s or --reset-state %s",
-                                  state->mixed, g->cluster.count == 0 ? "--rebuild, " : "", word,
-                                  word));
+            const struct graph_operator *o = &g->operators[s->operator_id];
+            struct trouble *one = add(
+                t, TROUBLE_STATE_MIXED, graph_json_label(o),
+                text_format("it mixes values of an earlier script with new ones, since %s. "
+                            "Reload with %s--keep-state %s or --reset-state %s",
+                            state->mixed, g->cluster.count == 0 ? "--rebuild, " : "", word, word));
+            one->step = o->json_label != NULL ? o->label : NULL;
         }
     }
 }
@@ -441,9 +443,12 @@ const char *trouble_kind_name(enum trouble_kind kind)
 
 void trouble_pack(const struct trouble *one, struct buffer *into)
 {
-    pack_map(into, 5u + (one->since_us != 0) + (one->kept_in != NULL));
+    pack_map(into, 5u + (one->since_us != 0) + (one->kept_in != NULL) + (one->step != NULL));
     pack_text(into, "kind", kind_names[one->kind]);
     pack_text(into, "operator", one->label);
+    if (one->step != NULL) {
+        pack_text(into, "step", one->step);
+    }
     pack_number(into, "count", (double)one->count);
     pack_text(into, "reason", one->reason);
     pack_name(into, "hinders");

@@ -42,6 +42,7 @@ enum trouble_kind {
 struct trouble {
     enum trouble_kind kind;
     const char *label; /**< of an operator, or of what else has the trouble; borrowed */
+    const char *step;  /**< what messages say in place of the label; or NULL */
     char *reason;      /**< what is wrong, as it reads after "LABEL: " */
     uint64_t count;    /**< of records, rows or lines; 0: the trouble has no count */
     int64_t since_us;  /**< by clock_elapsed_us; 0: not known */

@@ -139,7 +139,7 @@ static void pack_operator(const struct graph_operator *o, uint32_t id, struct bu
 {
     pack_map(b, 3);
     pack_number(b, "id", id);
-    pack_text(b, "label", o->label);
+    pack_text(b, "label", graph_json_label(o));
     pack_name(b, "inputs");
     pack_array(b, o->input_count);
     for (uint32_t i = 0; i < o->input_count; i++) {

@@ -250,7 +250,7 @@ int alert_find_first_time(const struct stage_task *t, uint32_t shards, uint64_t 
     return rc;
 }
 
-int alert_warn_if_nothing_came(const struct stage_chunk *c, struct error *e)
+int alert_tell_if_nothing_came(const struct stage_chunk *c, struct error *e)
 {
     const struct stage_task *t = c->task;
     if (!settings_flag(&c->stage->settings, "may_get_nothing") || c->h->options.is_quiet ||
@@ -261,12 +261,12 @@ int alert_warn_if_nothing_came(const struct stage_chunk *c, struct error *e)
     int rc = alert_find_first_time(t, SHARDS_ALL, UINT64_MAX, &first_ms, e);
     if (rc == 0 && first_ms == UINT64_MAX) {
         const char *label = dead_letter_label(c->h, c->stage->operator_id);
-        OWNED char *topic = text_format("first record of %s", label);
-        log_warn_once(topic,
-                      "%s: the input has records, but none has reached the alert. Until one does, "
-                      "no key of the option keys is reported as silent; to watch them from a time "
-                      "of their own, list them in a table, and give keys_since",
-                      label);
+        OWNED char *line = text_format(
+            "%s: the input has records, but none has reached the alert. Until one does, "
+            "no key of the option keys is reported as silent; to watch them from a time "
+            "of their own, list them in a table, and give keys_since",
+            label);
+        log_info_once(line, line);
     }
     return rc;
 }

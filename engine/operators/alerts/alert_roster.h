@@ -52,6 +52,6 @@ void alert_roster_check_kind(const struct alert_roster *r, const struct stage_ch
 int alert_find_first_time(const struct stage_task *t, uint32_t shards, uint64_t until_ms,
                           uint64_t *first_ms, struct error *e);
 
-/** Warn once if a step before the alert has dropped all records. Call it while listed keys wait for
+/** Log once if a step before the alert has dropped all records. Call it while listed keys wait for
  * the first one, after event time has begun. @return as alert_find_first_time */
-int alert_warn_if_nothing_came(const struct stage_chunk *c, struct error *e);
+int alert_tell_if_nothing_came(const struct stage_chunk *c, struct error *e);

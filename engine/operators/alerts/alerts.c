@@ -571,7 +571,7 @@ static int find_beginning(struct alerts *a, struct error *e)
     a->listed_ms = a->note.waits ? ALERT_NEVER
                    : is_alone    ? first_ms
                                  : smaller(first_ms, a->at.due_ms);
-    return rc == 0 && a->note.waits && a->at.due_ms > 0 ? alert_warn_if_nothing_came(a->c, e) : rc;
+    return rc == 0 && a->note.waits && a->at.due_ms > 0 ? alert_tell_if_nothing_came(a->c, e) : rc;
 }
 
 /* @param waited  in the epoch before */
@@ -699,7 +699,7 @@ static bool has_change(const struct graph_stage *stage, const struct stage_task 
     return false;
 }
 
-/* Whether alert_warn_if_nothing_came may have something to say. */
+/* Whether alert_tell_if_nothing_came may have something to say. */
 static bool lacks_first_record(const struct graph_stage *stage, const struct stage_task *t)
 {
     bool may = settings_flag(&stage->settings, "may_get_nothing") && t->watermark_ms > t->before_ms;

@@ -77,7 +77,17 @@ struct graph_operator {
     const char *content;
     /** What its built-in aggregates compute (compile/computed.lua); or NULL. */
     const char *aggregates;
+    /** What programs know it by, if that is not its label (api/step_names.lua); or NULL. */
+    const char *json_label;
+    /** What its state is called without a name, if that is not its kind; or NULL. */
+    const char *state_name;
 };
+
+/** Return an operator's label in JSON answers, dead letters and metrics. */
+static inline const char *graph_json_label(const struct graph_operator *o)
+{
+    return o->json_label != NULL ? o->json_label : o->label;
+}
 
 struct graph_source {
     const char *kind; /**< its name in source_kinds; if is_received, in receiver_kinds */

@@ -124,8 +124,8 @@ static void add(struct identity_set *set, const struct graph_operator *o,
         i->identity = memory_text(o->name);
         return;
     }
-    OWNED char *base =
-        *target == '\0' ? memory_text(o->kind) : text_format("%s:%s", o->kind, target);
+    const char *word = o->state_name != NULL ? o->state_name : o->kind;
+    OWNED char *base = *target == '\0' ? memory_text(word) : text_format("%s:%s", word, target);
     i->identity = unnamed(set, category, base);
 }
 

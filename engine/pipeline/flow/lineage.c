@@ -307,9 +307,16 @@ static char *subject_of(const struct item *i)
                        SHOWN(i->name));
 }
 
+static bool is_readable(const struct item *i)
+{
+    return i->text.size > 0 && i->text.data[0] != '~';
+}
+
 static void note_replaced(struct comparison *c, const struct item *was, const struct item *i)
 {
-    OWNED char *subject = subject_of(i);
+    /* A list may be one that a step has put around the values. */
+    bool is_element = is(i, "value") && strspn(i->name.data, "0123456789") == i->name.size;
+    OWNED char *subject = is_element ? memory_text("its values") : subject_of(i);
     if (!slice_equal(was->kind, i->kind)) {
         note(c, LINEAGE_CHANGED,
              text_format("%s is %.*s in place of %.*s, and begins again", subject, SHOWN(i->kind),
@@ -322,6 +329,10 @@ static void note_replaced(struct comparison *c, const struct item *was, const st
                                                                    : LINEAGE_DOUBTFUL;
     c->change.has_fold = c->change.has_fold || is(i, "fold");
     c->change.has_time = c->change.has_time || is(i, "time");
+    if (!is_readable(was) || !is_readable(i)) {
+        note(c, verdict, text_format("%s changed", subject));
+        return;
+    }
     note(c, verdict,
          slice_equal(was->text, i->text)
              ? text_format("%s changed: %.*s has other code, or other captured values", subject,
@@ -334,6 +345,9 @@ static void note_new(struct comparison *c, const struct item *i)
     OWNED char *subject = subject_of(i);
     if (is(i, "aggregate") && find_renamed(c->before, c->now, i) == NULL) {
         note(c, LINEAGE_CHANGED, text_format("%s is new: it lacks the earlier records", subject));
+    } else if (is(i, "value") && !is_readable(i)) {
+        note(c, LINEAGE_DOUBTFUL,
+             text_format(i->name.size > 0 ? "%s is new" : "%s changed", subject));
     } else if (is(i, "value")) {
         note(c, LINEAGE_DOUBTFUL,
              text_format(i->name.size > 0 ? "%s is new: %.*s" : "%s changed: they are %.*s now",
@@ -384,13 +398,18 @@ static char *describe_rules(const struct items *before, const struct items *now)
     uint32_t count = 0;
     FOR_EACH_ITEM (i, now) {
         if (is(i, "rule") && !has_like(before, i)) {
-            add_phrase(&text, count++, text_format("%.*s (%.*s)", SHOWN(i->text), SHOWN(i->name)));
+            add_phrase(&text, count++,
+                       is_readable(i) ? text_format("%.*s (%.*s)", SHOWN(i->text), SHOWN(i->name))
+                                      : text_format("the one at %.*s", SHOWN(i->name)));
         }
     }
     bool has_new = count > 0;
     FOR_EACH_ITEM (i, before) {
         if (!has_new && is(i, "rule") && !has_like(now, i)) {
-            add_phrase(&text, count++, text_format("no longer %.*s", SHOWN(i->text)));
+            add_phrase(&text, count++,
+                       is_readable(i)
+                           ? text_format("no longer %.*s", SHOWN(i->text))
+                           : text_format("no longer the one that was at %.*s", SHOWN(i->name)));
         }
     }
     return text;

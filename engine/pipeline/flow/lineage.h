@@ -16,7 +16,8 @@
  *
  * `input` is 1 or 2 for a side of a join, else 0. `hash` is that of an expression, `shape` is the
  * same without its constants, and `own` without what earlier stages have read. Hashes of two
- * versions of the program cannot be compared, so the first line has the version.
+ * versions of the program cannot be compared, so the first line has the version. A `text`
+ * that begins with "~" does not read like the script, and no message shows it.
  *
  * Pure.
  */

@@ -23,6 +23,11 @@ const char *dead_letter_label(const struct host *h, uint32_t operator_id)
     return operator_id == 0 ? "reading" : h->graph->operators[operator_id].label;
 }
 
+const char *dead_letter_json_label(const struct host *h, uint32_t operator_id)
+{
+    return operator_id == 0 ? "reading" : graph_json_label(&h->graph->operators[operator_id]);
+}
+
 /* Whether the format of a state was being changed. */
 static bool is_migrating(const struct host *h)
 {
@@ -191,7 +196,7 @@ static struct buffer *begin(struct host *h, struct mill_rows *rows, uint32_t ope
 {
     OWNED char *reason = memory_text(message); /* it may be on the Lua stack */
     struct buffer *b = mill_row_begin(rows);
-    const char *label = dead_letter_label(h, operator_id);
+    const char *label = dead_letter_json_label(h, operator_id);
     json_add_text(b, "{");
     add_number(b, "epoch", h->epoch.number);
     add_name(b, "operator");

@@ -26,6 +26,8 @@
 
 /** @return the operator's label; "reading" for 0 */
 const char *dead_letter_label(const struct host *h, uint32_t operator_id);
+/** The same for programs: see graph_json_label. */
+const char *dead_letter_json_label(const struct host *h, uint32_t operator_id);
 
 /** Handle the failure of a segment's element at h->control. */
 int dead_letter_of_segment(struct host *h, uint32_t segment, const char *message, struct error *e);

@@ -284,7 +284,8 @@ void host_seal_second_pass(struct host *h, uint32_t stage)
 
 int host_seal_stage(struct host *h, uint32_t stage, struct error *e)
 {
-    WORKING_FOR(WORK_SHUFFLE, h->graph->operators[h->graph->stages[stage].operator_id].label);
+    WORKING_FOR(WORK_SHUFFLE,
+                graph_json_label(&h->graph->operators[h->graph->stages[stage].operator_id]));
     struct host_stage *own = &h->stages[stage];
     if (h->graph->stages[stage].has_table) {
         int rc = seal_table(h, stage, e);

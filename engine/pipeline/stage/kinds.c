@@ -69,7 +69,7 @@ static int run_partial(struct stage_chunk *c, struct error *e)
 int stage_run(struct host *h, const struct stage_task *task, struct error *e)
 {
     WORKING_FOR(WORK_OPERATORS,
-                h->graph->operators[h->graph->stages[task->stage].operator_id].label);
+                graph_json_label(&h->graph->operators[h->graph->stages[task->stage].operator_id]));
     struct stage_chunk c = {.h = h, .task = task, .stage = &h->graph->stages[task->stage]};
     uint32_t pass = task->is_second_pass ? 1 : 0;
     c.groups_run = (uint64_t)pass << 40; /* it seeds math.random */

@@ -126,8 +126,11 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
     bool has_cuts = fill != NULL && lost.dropped_matches > 0;
     pack_map(b, 11u + (state != NULL) + (fill != NULL) + corrects + (lost.lacking > 0) + holds +
-                    has_order + has_steps + has_figures + has_cuts);
-    pack_text(b, "operator", o->label);
+                    has_order + has_steps + has_figures + has_cuts + (o->json_label != NULL));
+    pack_text(b, "operator", graph_json_label(o));
+    if (o->json_label != NULL) {
+        pack_text(b, "step", o->label);
+    }
     pack_text(b, "id", stats_id(s, job, id));
     pack_text(b, "name", o->name == NULL ? "" : o->name);
     pack_number(b, "in", (double)c->in[id]);
@@ -190,7 +193,7 @@ static void pack_operators(struct stats *s, const struct job *job, struct buffer
 static void pack_step(const struct graph *g, uint32_t id, struct buffer *into)
 {
     if (id != 0) {
-        pack_name(into, g->operators[id].label);
+        pack_name(into, graph_json_label(&g->operators[id]));
     }
 }
 

@@ -4,6 +4,7 @@ local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
 local jutil = require "jit.util"
 local marshal = require "tidemill.values.marshal"
+local step_names = require "tidemill.api.step_names"
 local views = require "tidemill.values.views"
 
 local M = {}
@@ -148,7 +149,7 @@ end
 ---@param role string? which of the operator's conditions it is
 ---@return string
 function M.place(node, role)
-   return ("%s at %s%s"):format(node.kind, node.line, role and ", " .. role or "")
+   return ("%s at %s%s"):format(step_names.of(node), node.line, role and ", " .. role or "")
 end
 
 --- For conditions outside of loops: a function that calls f, and checks its result.

@@ -2,6 +2,7 @@
 --- counts something else. So event_time warns once of such a time, unless an option says how to
 --- read it.
 local doubts = require "tidemill.api.doubts"
+local step_names = require "tidemill.api.step_names"
 local times = require "tidemill.api.times"
 
 local M = {}
@@ -53,7 +54,7 @@ local function make_watch(linker, node)
    function watch.look(ms, value)
       watch.is_open = false
       if ms == linker.control.time_ms and not node.field then return end -- of a virtual clock
-      check(ms, value, ("%s at %s"):format(node.kind, node.line), node.field)
+      check(ms, value, ("%s at %s"):format(step_names.of(node), node.line), node.field)
    end
    return { watch = watch }
 end

@@ -97,13 +97,14 @@ function M.follows(name, place, text)
       difference.write), place)
 end
 
---- Like M.follows, for a warning of the engine that v2 leaves out. No row differs, so it leaves no
+--- Like M.follows, for a warning or a name that v2 leaves out. No row differs, so it leaves no
 --- finding.
 ---@param name string of a difference
+---@param job table? by default the one that is being loaded
 ---@return boolean
-function M.silences(name)
+function M.silences(name, job)
    assert(rooms.DIFFERENCES[name], name)
-   return M.is_strict(current)
+   return M.is_strict(job and job.edition or current)
 end
 
 --- Note what v2 refuses. M.check raises the error, so that the user sees all refusals at once.

@@ -1,12 +1,14 @@
 --- Checks of the streams that an operator reads.
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
 --- An operator cannot read an output.
 function M.check_open(name, node)
    if node.output then
-      options.fail("%s: %s at %s is an output; nothing can follow it", name, node.kind, node.line)
+      options.fail("%s: %s at %s is an output; nothing can follow it", name, step_names.of(node),
+         node.line)
    end
 end
 
@@ -42,7 +44,7 @@ local function way_to_time(node)
    if not stage then return "" end
    if M.time_advice(stage) then return "; " .. M.time_advice(stage) end
    return (". Put event_time before %s at %s; if that works on whole batches, use a window in its "
-      .. 'place, such as :tumbling("10s"):count()'):format(stage.kind, stage.line)
+      .. 'place, such as :tumbling("10s"):count()'):format(step_names.of(stage), stage.line)
 end
 
 --- The stage that reads records with a time, and emits them without one.
@@ -69,7 +71,7 @@ function M.refuse_untimed(name, node, request)
    if stage then
       options.fail("%s: the records have no time, because %s at %s drops their event time; use a "
          .. 'window in its place, such as :tumbling("10s"):count(), or move %s before it',
-         name, stage.part_of or stage.kind, stage.line, name)
+         name, step_names.of(stage), stage.line, name)
    end
    options.fail("%s: %s%s", name, request, way_to_time(node))
 end

@@ -65,6 +65,10 @@ local M = {}
 ---@type function
 M.add_node = nil
 
+--- The step that M.compose is building, which is the title of each new node.
+---@type string?
+M.composed = nil
+
 --- M.KINDS has all kinds by name. Its first use loads them, so prefer M.of.
 setmetatable(M, {
    __index = function(_, name)
@@ -102,10 +106,14 @@ end
 function M.compose(name, job, build)
    local is_old, last_stage = {}, nil
    for _, node in ipairs(job.nodes) do is_old[node] = true end -- a stage may be put among them
-   local stream = build()
+   local outer = M.composed
+   M.composed = outer or name
+   local ok, stream = pcall(build)
+   M.composed = outer
+   if not ok then error(stream, 0) end
    for _, node in ipairs(job.nodes) do
       if not is_old[node] and not node.derived_name then
-         node.title, node.is_optional = name, node ~= stream.node
+         node.is_optional = node ~= stream.node
          last_stage = node.stage and node or last_stage
       end
    end

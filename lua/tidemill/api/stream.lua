@@ -10,6 +10,7 @@ local outputs = require "tidemill.api.outputs"
 local rooms = require "tidemill.api.rooms"
 local similar = require "tidemill.api.similar"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 
 local M = {}
@@ -28,8 +29,9 @@ end
 
 --- Add a node that reads the stream, or the streams that it names. @return the node's stream
 local function add(self, node)
+   if not node.derived_name then node.title = stages.composed or node.title end
    if not node.inputs then
-      inputs.check_open(node.kind, self.node)
+      inputs.check_open(step_names.of(node), self.node)
       local prompt = rawget(self.job, "prompt")
       node.input = (prompt and prompt.input_for(node, self) or self).node
    end
@@ -78,7 +80,8 @@ function Stream:named(name, given)
    local own = self.node.gives_for or self.node.stands_for or self.node.decodes or self.node
    for _, node in ipairs(self.job.nodes) do
       if node.name == name and node ~= own then
-         options.fail("named: %q is already the name of the %s at %s", name, node.kind, node.line)
+         options.fail("named: %q is already the name of the %s at %s", name, step_names.of(node),
+            node.line)
       end
    end
    own.name = name

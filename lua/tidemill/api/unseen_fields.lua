@@ -5,6 +5,7 @@ local field_names = require "tidemill.api.field_names"
 local null = require("tidemill.values.marks").null
 local records = require "tidemill.values.records"
 local similar = require "tidemill.api.similar"
+local step_names = require "tidemill.api.step_names"
 local is_view = require("tidemill.values.views").is_view
 
 local M = {}
@@ -80,7 +81,8 @@ function M.write(w, node, f, value, role, effect)
          node.watches = node.watches or {} -- the loops of one worker share them
          local key = role .. i
          node.watches[key] = node.watches[key]
-            or make_watch(linker.host, ("%s at %s"):format(node.kind, node.line), name, effect,
+            or make_watch(linker.host, ("%s at %s"):format(step_names.of(node), node.line), name,
+               effect,
                debug.getinfo(f, "u").nparams == 2)
          return node.watches
       end, role .. i)

@@ -10,8 +10,12 @@
 local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
+
+--- Whether a node is the cogroup inside a join.
+local function is_join(node) return node.inputs and node.title end
 
 --- In `in_cluster_instead`, ALL stands for one of these, which give all records the same key.
 local ALL_RECORDS = ':key_by(function() return "all" end)'
@@ -28,7 +32,7 @@ end
 local function warn(node, text, lint_code)
    text = ": in a cluster, " .. text
    table.insert(node.job.notes, editions.hint(graph.label(node) .. text))
-   editions.refuse("cluster_mistakes", (node.title or node.kind) .. text,
+   editions.refuse("cluster_mistakes", step_names.of(node) .. text,
       { line = node.line, lint_code = lint_code })
 end
 
@@ -57,7 +61,7 @@ end
 local function changing_way(node, input, way)
    local other = node.inputs and node.inputs[2] or {}
    if not input.changes and not other.changes then return nil end
-   if node.part_of then return join_way(node.part_of, input, other) end
+   if is_join(node) then return join_way(node.title, input, other) end
    if node.ranks_batch and input.keyed then return ":top_keys(n, f)" end
    local running, count = way:gsub('tumbling%("10s"%)', "running()")
    return count > 0 and not input.windowed and running or nil
@@ -67,11 +71,11 @@ local function other_way(node, input)
    local way = node.in_cluster_instead or rooms.can(node.kind).in_cluster_instead
    if not way then return nil end
    way = way:gsub("ALL", input.keyed and ALL_PAIRS or ALL_RECORDS)
-   if node.inputs and not node.part_of then way = ":union(other)" .. way end
+   if node.inputs and not is_join(node) then way = ":union(other)" .. way end
    local changing = changing_way(node, input, way)
    if changing then return changing end
    way = input.event and way or way .. ", after an event_time"
-   return node.part_of and way .. "; to join current rows, put latest after both streams" or way
+   return is_join(node) and way .. "; to join current rows, put latest after both streams" or way
 end
 
 local function check_stage(node)

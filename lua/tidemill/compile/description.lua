@@ -11,6 +11,7 @@ local migration = require "tidemill.api.migration"
 local operators = require "tidemill.api.operators"
 local presence = require "tidemill.compile.presence"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local tables = require "tidemill.api.tables"
 local timing = require "tidemill.api.timing"
 local tombstones = require "tidemill.compile.tombstones"
@@ -33,6 +34,8 @@ local function describe_operators(plan, traced)
       for k, input in ipairs(graph.inputs_of(node)) do inputs[k] = input.id end
       list[i] = {
          kind = operator.kind, label = operator.label, name = node.name or node.derived_name,
+         json_label = step_names.json_label(node),
+         state_name = node.stage and step_names.of_state(node),
          was = node.was, place = graph.place_of(node),
          role = operator.needed and role_of(node) or "unused", inputs = inputs,
          aggregates = computed.of(node),

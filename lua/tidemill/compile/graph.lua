@@ -1,4 +1,6 @@
 --- The graph of nodes that a script made: who reads whom, and the names and places of operators.
+local step_names = require "tidemill.api.step_names"
+
 local M = {}
 
 --- The nodes that a node reads.
@@ -7,13 +9,7 @@ local function inputs_of(node)
 end
 M.inputs_of = inputs_of
 
---- What messages call a node: 'map "clean" at job.lua:7', or the `title` of the method that has
---- added it.
-function M.label(node)
-   local of = node.part_of and not node.title and " of " .. node.part_of or ""
-   local name = node.name and (" %q"):format(node.name) or ""
-   return ("%s%s%s at %s"):format(node.title or node.kind, of, name, node.line)
-end
+M.label = step_names.label
 
 --- The nodes that lead to an output, as a set; the others never run.
 function M.find_needed(job)

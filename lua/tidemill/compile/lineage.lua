@@ -346,7 +346,8 @@ local function line_of(w, item)
    local name = (item.branch and w:hash(item.branch, "whole") .. " " or "") .. (item.name or "")
    return table.concat({
       item.role, item.input or 0, escaped(name), item.kind or "", w:hash(item.term, "whole"),
-      w:hash(item.term, "shape"), w:hash(item.term, "own"), w:text(item.term) }, "\t") .. "\n"
+      w:hash(item.term, "shape"), w:hash(item.term, "own"),
+      (w:is_readable(item.term) and "" or "~") .. w:text(item.term) }, "\t") .. "\n"
 end
 
 --- The lineage of a stage's state.
@@ -387,7 +388,9 @@ function M.new(plan)
       end
       return false
    end
-   local writer = term_text.new(computed.namer(plan.tables or {}), is_public)
+   local words = {}
+   for word in table.concat(plan.texts or {}, " "):gmatch("[%w_]+") do words[word] = true end
+   local writer = term_text.new(computed.namer(plan.tables or {}), is_public, words)
    return setmetatable({ traced = {}, writer = writer }, Lineage)
 end
 

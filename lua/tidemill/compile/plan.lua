@@ -21,6 +21,7 @@ local lineage = require "tidemill.compile.lineage"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local time_columns = require "tidemill.compile.time_columns"
 
 local M = {}
@@ -233,7 +234,8 @@ local function add_operator(plan, node, needed)
    local id, operator, label = node.id, operators.of(node), graph.label(node)
    plan.operators[id] = { node = node, kind = node.kind, label = label, needed = needed }
    if not needed then
-      if not node.is_optional then table.insert(plan.unused, label) end
+      local is_part = node.is_optional or step_names.continues(node)
+      if not is_part then table.insert(plan.unused, label) end
    elseif node.output then
       table.insert(plan.outputs, { node = node, operator = id })
       plan.output_of[node] = #plan.outputs

@@ -2,6 +2,7 @@
 --- wanted also gets an output, whose rows are captured.
 local graph = require "tidemill.compile.graph"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 local stream = require "tidemill.api.stream"
 
 local M = {}
@@ -36,7 +37,10 @@ end
 local function is_wanted(node, wanted)
    if node.output then return false end
    if wanted == "#" .. node.id then return true end
-   return wanted == "" or node.name == wanted or node.kind == wanted or graph.label(node) == wanted
+   if wanted == "" or node.name == wanted or node.kind == wanted then return true end
+   if step_names.released_label(node) == wanted then return true end
+   return not (node.is_optional and node.title or step_names.continues(node))
+      and (step_names.of(node) == wanted or graph.label(node) == wanted)
 end
 
 ---@param node table
@@ -63,7 +67,9 @@ local function find_one(nodes, wanted)
    local found, labels = nil, {}
    for _, node in ipairs(nodes) do
       if node.name == wanted then return node.output and M.step_of(node.input) or node end
-      if is_wanted(node, wanted) then found, labels[#labels + 1] = node, graph.label(node) end
+      if is_wanted(node, wanted) and not (found and node.gives_for == found) then
+         found, labels[#labels + 1] = node, graph.label(node)
+      end
    end
    if #labels > 1 then
       error(("the job has %d steps %q; write one of: %s"):format(#labels, wanted,
@@ -105,7 +111,7 @@ end
 local function refuse(nodes, wanted)
    local names, seen = {}, {}
    for _, node in ipairs(nodes) do
-      local name = not node.output and (node.name or node.kind)
+      local name = not node.output and not node.stands_for and (node.name or step_names.of(node))
       if name and not seen[name] then names[#names + 1], seen[name] = name, true end
    end
    error(("the job has no step %q; it has: %s"):format(wanted, table.concat(names, ", ")), 0)

@@ -1,6 +1,7 @@
 --- Writes terms (terms.lua) for people, and hashes them for the store.
 local abi = require "tidemill.abi"
 local computed = require "tidemill.compile.computed"
+local rooms = require "tidemill.api.rooms"
 local terms = require "tidemill.compile.terms"
 local traversal = require "tidemill.values.traversal"
 
@@ -22,11 +23,12 @@ Writer.__index = Writer
 
 ---@param name_of fun(value: any): string? a lasting name for a value of the engine
 ---@param is_public fun(text: string): boolean whether a captured string may be shown
+---@param words table<string, true>? those of the script
 ---@return table writer
-function M.new(name_of, is_public)
+function M.new(name_of, is_public, words)
    return setmetatable({
       name_of = name_of, is_public = is_public, texts = {}, ranks = {}, digests = {},
-      hashes = { whole = {}, shape = {}, own = {} },
+      hashes = { whole = {}, shape = {}, own = {} }, words = words or {}, readable = {},
    }, Writer)
 end
 
@@ -211,10 +213,70 @@ function Writer:text(term)
       local text, rank = (write[term.op] or write_operator)(self, term)
       if #text > TEXT_MAX then
          text = text:sub(1, TEXT_MAX - 3):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+         self.readable[term] = false
       end
       self.texts[term], self.ranks[term] = text:gsub("%c", "?"), rank or ATOM_RANK
    end
    return self.texts[term]
+end
+
+---@param w table
+---@param name string? such as "rates.euro"
+---@return boolean
+local function is_written(w, name) return name ~= nil and w.words[name:match("[%w_]*$")] == true end
+
+---@param w table
+---@param term table
+---@return boolean
+local function has_readable_operands(w, term)
+   for _, operand in ipairs(term) do
+      if w:text(operand):find("^if ") or not w:is_readable(operand) then return false end
+   end
+   return true
+end
+
+-- Each says whether a term reads like the script. Lua's operators do if their operands do.
+local reads = {
+   index = has_readable_operands, call = has_readable_operands, unary = has_readable_operands,
+   steps = has_readable_operands, choice = has_readable_operands,
+}
+
+function reads.constant(w, term)
+   local kind = type(term.value)
+   return kind ~= "table" and kind ~= "function" or is_written(w, term.name)
+end
+
+function reads.time(w, term) return w:is_readable(term[1]) end
+
+function reads.field(w, term)
+   return w.is_public(term.name) and has_readable_operands(w, term)
+end
+
+function reads.table(w, term)
+   for _, key in ipairs(term.keys) do
+      if type(key) == "string" and not w.is_public(key) then return false end
+   end
+   return has_readable_operands(w, term)
+end
+
+-- Of all stages, only an aggregate reads like a call: sum(e.cents).
+function reads.result(w, term)
+   return rooms.METHODS.Windows[term.name] ~= nil and is_written(w, term.name)
+      and has_readable_operands(w, { term[1] })
+end
+
+--- Whether a term's text reads like the user's Lua: it is whole, has no `if` inside an expression,
+--- and nothing of the steps and functions that only the library has.
+---@param term table
+---@return boolean
+function Writer:is_readable(term)
+   if term.op == "symbol" then return true end
+   if self.readable[term] == nil then
+      local judge = reads[term.op] or RANKS[term.op] and has_readable_operands
+      self:text(term) -- which marks one that it cuts
+      self.readable[term] = self.readable[term] == nil and judge ~= nil and judge(self, term)
+   end
+   return self.readable[term]
 end
 
 return M

@@ -101,7 +101,8 @@ function M.errors(cluster)
    for _, one in ipairs(M.answering(cluster)) do
       for _, list in ipairs { one.errors, one.why.troubles } do
          for _, e in ipairs(list) do
-            all[#all + 1] = { operator = e.operator, reason = one.instance .. ": " .. e.reason }
+            all[#all + 1] = { operator = e.operator, step = e.step,
+               reason = one.instance .. ": " .. e.reason }
          end
       end
    end

@@ -22,7 +22,7 @@ local function print_late(e, late_by, is_trace)
    if not e.reason:find("window") then
       text = is_trace and "%s: late by %s" or "%s: %s of these records are behind the watermark"
    end
-   printing.line(text:format(e.operator, is_trace and duration(late_by) or count(e.count)))
+   printing.line(text:format(printing.step(e), is_trace and duration(late_by) or count(e.count)))
 end
 
 --- Format rows for people: records as a table, other rows as JSON.

@@ -65,16 +65,19 @@ end
 local WHAT = { late = "were late", skipped = "failed, and were skipped", dead_letter = "failed",
    time = "had a time that was guessed" }
 
+--- What messages call the operator of an entry in an answer (api/step_names.lua).
+function M.step(entry) return entry.step or entry.operator end
+
 --- Why records of an operator failed or were late: an entry of what `errors` answers.
 function M.failure(e)
-   return ("%s: %s %s: %s"):format(e.operator, M.count(e.count), WHAT[e.kind] or e.kind, e.reason)
+   return ("%s: %s %s: %s"):format(M.step(e), M.count(e.count), WHAT[e.kind] or e.kind, e.reason)
 end
 
 --- Print a trouble of a job: an entry of `troubles`, or an entry of `errors` that has `hinders`.
 function M.trouble(t)
    local form = t.kind:find("^reload_") and " (%s ago)" or " (for %s)"
    local age = t.age and form:format(M.duration(t.age)) or ""
-   M.line(("%s%s: %s"):format(t.operator, age, (t.reason:gsub("\n", "\n   "))))
+   M.line(("%s%s: %s"):format(M.step(t), age, (t.reason:gsub("\n", "\n   "))))
 end
 
 --- A time in ms since 1970.

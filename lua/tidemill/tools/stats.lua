@@ -29,7 +29,7 @@ local STATE_MARKS = { exact = "", estimated = "~", ["at least"] = ">" }
 local function operator_rows(operators)
    local rows = { { "OPERATOR", "IN", "OUT", "FILTERED", "DEAD", "SKIPPED", "LATE", "CODE" } }
    for _, o in ipairs(operators) do
-      local row = { o.operator }
+      local row = { printing.step(o) }
       for _, name in ipairs(COUNTERS) do row[#row + 1] = unless_zero(o[name]) end
       row[#row + 1] = (o.code or "") == "" and "-" or o.code -- older programs send no `code`
       if o.state then
@@ -46,16 +46,16 @@ local function print_order(operators)
    local function records(n) return n == 1 and "1 record" or count(n) .. " records" end
    for _, o in ipairs(operators) do
       if (o.held or 0) > 0 then
-         printing.line(("%s: %s %s for the watermark"):format(o.operator, records(o.held),
+         printing.line(("%s: %s %s for the watermark"):format(printing.step(o), records(o.held),
             o.held == 1 and "waits" or "wait"))
       end
       if o.lacking then
          printing.line(("%s: %s lacked a field that an aggregate names, or a number")
-            :format(o.operator, records(o.lacking)))
+            :format(printing.step(o), records(o.lacking)))
       end
       if (o.out_of_order or 0) > 0 then
-         printing.line(("%s: %s came after a later one of the same key; %s"):format(o.operator,
-            records(o.out_of_order),
+         printing.line(("%s: %s came after a later one of the same key; %s"):format(
+            printing.step(o), records(o.out_of_order),
             o.held and 'order = "time" sorts them' or "the later one is kept"))
       end
    end
@@ -66,7 +66,7 @@ local function print_changes(operators)
    for _, o in ipairs(operators) do
       local c = o.changes
       if c and c.ledger_rows + c.fan_out > 0 then
-         printing.line(("%s: remembers %s in %s, to take changes back%s"):format(o.operator,
+         printing.line(("%s: remembers %s in %s, to take changes back%s"):format(printing.step(o),
             rows(c.ledger_rows), size(c.ledger_bytes),
             c.fan_out > 0 and "; the largest fan-out of a change is " .. rows(c.fan_out) or ""))
       end
@@ -77,7 +77,7 @@ local function print_dropped_matches(operators)
    for _, o in ipairs(operators) do
       if (o.dropped_matches or 0) > 0 then
          printing.line(("%s: %s dropped at a limit; the log names a key, and what to do")
-            :format(o.operator, o.dropped_matches == 1 and "1 open match was"
+            :format(printing.step(o), o.dropped_matches == 1 and "1 open match was"
                or count(o.dropped_matches) .. " open matches were"))
       end
    end
@@ -86,15 +86,15 @@ end
 local function print_corrections(operators)
    for _, o in ipairs(operators) do
       if o.filled then
-         printing.line(("%s: %s filled"):format(o.operator,
+         printing.line(("%s: %s filled"):format(printing.step(o),
             o.filled == 1 and "1 row" or count(o.filled) .. " rows"))
       end
       if (o.cut_gaps or 0) > 0 then
-         printing.line(("%s: %s reached the limit of fill_for"):format(o.operator,
+         printing.line(("%s: %s reached the limit of fill_for"):format(printing.step(o),
             o.cut_gaps == 1 and "1 gap" or count(o.cut_gaps) .. " gaps"))
       end
       if o.corrections then
-         printing.line(("%s: %s corrected"):format(o.operator,
+         printing.line(("%s: %s corrected"):format(printing.step(o),
             o.corrections == 1 and "1 result" or count(o.corrections) .. " results"))
       end
    end

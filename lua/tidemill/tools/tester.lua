@@ -108,7 +108,8 @@ local function run_steps(launch, plan, steps, run_options, skips_errors)
    add_batches(launch, plan, steps)
    local ok, why = pcall(launch.open, launch, run_options)
    if not ok then return tostring(why) end
-   local came = { skips_errors = skips_errors, tables = checks.new_tables(launch, plan, steps) }
+   local came = { skips_errors = skips_errors, operators = plan.operators,
+      tables = checks.new_tables(launch, plan, steps) }
    local err
    for _, step in ipairs(steps) do
       ok, err = pcall(run_step, launch, step, came, #plan.outputs)

@@ -84,9 +84,12 @@ local function slowest(loops)
    return found, most / all
 end
 
-local function name_loop(loop)
-   local steps = loop.steps
-   return #steps == 1 and steps[1] or ("%s ... %s"):format(steps[1], steps[#steps])
+local function name_loop(loop, stats)
+   local first, last = loop.steps[1], loop.steps[#loop.steps]
+   for _, o in ipairs(stats.operators) do
+      first, last = o.operator == first and o.step or first, o.operator == last and o.step or last
+   end
+   return first == last and first or ("%s ... %s"):format(first, last)
 end
 
 --- Print the loop that takes the most time, and why that loop is not compiled.
@@ -94,7 +97,7 @@ local function print_slowest(stats)
    local loop, share = slowest(stats.loops)
    if not loop then return end
    printing.line(("   %.0f %% of their time goes to %s, %s ns per record"):format(share * 100,
-      name_loop(loop), count(loop.ns)))
+      name_loop(loop, stats), count(loop.ns)))
    for _, o in ipairs(stats.operators) do
       if o.operator == loop.steps[1] and (o.why_not_compiled or "") ~= "" then
          printing.line("   it is not compiled: " .. o.why_not_compiled)
@@ -168,7 +171,9 @@ end
 
 --- Whether a text names an operator: by its name, its method, or its whole label.
 local function is_meant(o, text)
+   local step = printing.step(o)
    return o.name == text or o.operator == text or o.operator:match("^%S+") == text
+      or step == text or step:match("^%S+") == text
 end
 
 local LOST = {
@@ -192,12 +197,13 @@ local function describe_records(o)
 end
 
 local function explain_operator(o, stats)
-   printing.line(("%s: %s"):format(o.operator, describe_records(o)))
+   printing.line(("%s: %s"):format(printing.step(o), describe_records(o)))
    for _, loop in ipairs(stats.loops) do
       for _, step in ipairs(loop.steps) do
          if step == o.operator then
-            printing.line(("   its loop, %s, takes %s ns per record%s"):format(name_loop(loop),
-               count(loop.ns), (o.code or "") == "" and "" or "; it runs " .. o.code))
+            printing.line(("   its loop, %s, takes %s ns per record%s"):format(
+               name_loop(loop, stats), count(loop.ns),
+               (o.code or "") == "" and "" or "; it runs " .. o.code))
          end
       end
    end

@@ -34,7 +34,7 @@ it("the steps that a table adds are labelled with its name", function()
    for i, operator in ipairs(half.plan(DB .. 'db:table("t"):event_time("at"):print()').operators) do
       labels[i] = operator.label
    end
-   assert.matches("filter for the table t at .*event_time for the table t at", table.concat(labels))
+   assert.matches("table at .*event_time for the table t at", table.concat(labels))
 end)
 
 it("the prompt says why a followed table has no rows", function()

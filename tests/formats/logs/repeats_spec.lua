@@ -3,8 +3,8 @@ local repeats = require "tidemill.formats.logs.repeats"
 --- The messages that the option makes of one.
 local function messages_of(message)
    local found = {}
-   local stream = { flat_map = function(_, f) return f end }
-   repeats.follow(stream, { repeats = true })({ message = message },
+   local stream = { node = {}, flat_map = function(_, f) return { node = { fn = f } } end }
+   repeats.follow(stream, { repeats = true }).node.fn({ message = message },
       function(e) found[#found + 1] = e.message end)
    return found
 end

@@ -190,7 +190,8 @@ def test_it_is_said_if_no_record_reaches_the_listed_keys(place: Place, case: tup
     for time_ms in 0, 1000, 60000:
         add(place, ("x", time_ms, case[0]))
         said = jobs.run_once(place, "job.lua", "--keep-open").exits(0).err
-        check_equal(said.count("and give keys_since"), int(case[1]), f"the warnings at {time_ms}")
+        check_equal(said.count("and give keys_since"), int(case[1]), f"the messages at {time_ms}")
+        check_equal(said.count("warning: alert"), 0, "warnings")
 
 
 # --- changes ---

@@ -166,7 +166,7 @@ def test_the_clock_fills_while_all_input_is_silent(place):
     running.advance(ms=600)
     check_equal(table_of(oracle.part_rows(place / "out")), wanted, "the rows, four of them filled")
     check_equal(fill_stats(), [4], "the count of stats")
-    check(b"fill at job.lua:7: 4 rows filled" in place.run("stats", "job").exits(0).out, "stats")
+    check(b"at job.lua:7: 4 rows filled" in place.run("stats", "job").exits(0).out, "stats")
     address = re.search(r"http://127.0.0.1:\d+", running.err())[0]
     with urllib.request.build_opener(urllib.request.ProxyHandler({})) \
             .open(f"{address}/metrics") as answer:

@@ -202,10 +202,13 @@ static bool has_id(const struct letter_routes *r, uint32_t id, const char *wante
     return is_same(r->ids.items[id], wanted) || is_same(r->graph->operators[id].was, wanted);
 }
 
-/* A label is `map "clean" at job.lua:7`, or has no name. */
+/* A label is `map "clean" at job.lua:7`, or has no name. It begins with the operator's kind, or
+ * with the step that the operator is a part of. */
 static bool has_kind(const struct graph_operator *o, const char *label)
 {
-    return text_starts_with(label, o->kind) && label[strlen(o->kind)] == ' ';
+    const char *own = graph_json_label(o);
+    return (text_starts_with(label, o->kind) && label[strlen(o->kind)] == ' ') ||
+           strncmp(label, own, strcspn(own, " ") + 1) == 0;
 }
 
 static bool has_name(const struct graph_operator *o, const char *label)
@@ -263,7 +266,9 @@ static int rank_operator(const struct letter_routes *r, const struct letter *l, 
 {
     const struct graph_operator *o = &r->graph->operators[id];
     if (!l->has_route) {
-        return has_name(o, l->label) ? 3 : is_same(o->label, l->label) ? 2 : has_kind(o, l->label);
+        return has_name(o, l->label)                    ? 3
+               : is_same(graph_json_label(o), l->label) ? 2
+                                                        : has_kind(o, l->label);
     }
     bool leads_there = is_same(r->leads_to.items[id], l->to);
     if (has_id(r, id, l->id)) {

@@ -51,7 +51,7 @@ static void find_operator(const struct host *h, struct sample *s, const char **l
     }
     const struct graph_operator *o = &h->graph->operators[id];
     /* The script has no such operator: it passes on the results of the one before it. */
-    *label = strcmp(o->kind, "emitted") == 0 ? o[-1].label : o->label;
+    *label = strcmp(o->kind, "emitted") == 0 ? o->label : graph_json_label(o);
     bool is_engine = s->place.work == WORK_OPERATORS || s->place.work == WORK_PACKING;
     if (o->role == ROLE_OUTPUT && is_engine && s->place.line == 0) {
         s->place.work = WORK_OUTPUTS;

@@ -103,7 +103,7 @@ static struct slice slice_at(lua_State *L, int index)
 static struct host *begin_from_lua(lua_State *L, const char *kind, struct buffer *b)
 {
     struct host *h = lua_touserdata(L, lua_upvalueindex(1));
-    story_event_begin(b, kind, dead_letter_label(h, (uint32_t)lua_tointeger(L, 2)),
+    story_event_begin(b, kind, dead_letter_json_label(h, (uint32_t)lua_tointeger(L, 2)),
                       story_log_key((uint32_t)lua_tointeger(L, 1)));
     return h;
 }
@@ -140,7 +140,7 @@ static int tell_row(lua_State *L)
 {
     OWNED_BUFFER b = {.max = STORY_EVENT_BYTES_MAX};
     struct host *h = begin_from_lua(L, "row", &b);
-    add_text(&b, "to", dead_letter_label(h, (uint32_t)lua_tointeger(L, 3)));
+    add_text(&b, "to", dead_letter_json_label(h, (uint32_t)lua_tointeger(L, 3)));
     add_packed(&b, "row", slice_at(L, 4));
     if (!lua_isnil(L, 5)) {
         add_key(&b, "new_key", slice_at(L, 5));
@@ -241,7 +241,7 @@ static void on_element_lost(struct host *h, uint32_t segment, const struct graph
         return;
     }
     OWNED_BUFFER b = {.max = STORY_EVENT_BYTES_MAX};
-    story_event_begin(&b, kind, dead_letter_label(h, at->operator_id),
+    story_event_begin(&b, kind, dead_letter_json_label(h, at->operator_id),
                       is_group ? key : story_log_key(marked.key));
     add_reason(&b, reason);
     if (is_group && h->chunk.groups[root].count == 1) {
@@ -258,7 +258,7 @@ static void on_key_lost(struct host *h, uint32_t operator_id, struct slice key, 
 {
     if (is_told(key)) {
         OWNED_BUFFER b = {.max = STORY_EVENT_BYTES_MAX};
-        story_event_begin(&b, "failed", dead_letter_label(h, operator_id), key);
+        story_event_begin(&b, "failed", dead_letter_json_label(h, operator_id), key);
         add_reason(&b, reason);
         story_log_add(h, &b);
     }

@@ -15,6 +15,12 @@ return {
       question = {},
    },
    differences = {
+      step_names = {
+         of = "`operator` in dead letters, JSON answers and metrics",
+         v1 = "it may name a part of a step, such as the `key_by` inside `drop_duplicates`.",
+         v2 = "it names the step in the script, as messages do.",
+         write = "Use that name in queries, and under `-- dead` in golden cases.",
+      },
       running_history = {
          of = "a target's key that changes with a running result, or the peak of such results",
          v1 = "it gets a warning, since 0.3.0 kept the earlier versions.",

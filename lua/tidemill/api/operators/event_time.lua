@@ -7,6 +7,7 @@ local inputs = require "tidemill.api.inputs"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 local times = require "tidemill.api.times"
 local no_value = require("tidemill.api.field_names").no_value
 local null = require("tidemill.values.marks").null
@@ -55,7 +56,7 @@ local function refuse_new_time(before)
    local node = before
    while node.input and not node.window do node = node.input end
    local time = node.windowed and before.event
-      and ("the end of their window from %s at %s"):format(node.part_of or node.kind, node.line)
+      and ("the end of their window from %s at %s"):format(step_names.of(node), node.line)
       or "based on the earlier event_time"
    options.fail("event_time: these rows already have a time, %s, and it cannot be changed. Remove "
       .. "this call. To group by another time, put its period in the key, in place of a window: "
@@ -70,10 +71,10 @@ local function refuse_after(stage, before)
    if before.event or before.row_time then refuse_new_time(before) end
    if stage.asks_server then
       options.fail("event_time: must come before %s at %s; write :event_time(...):%s(...), and "
-         .. "the records keep their time", stage.kind, stage.line, stage.kind)
+         .. "the records keep their time", step_names.of(stage), stage.line, step_names.of(stage))
    end
    options.fail("event_time: must come before the first shuffle, and %s at %s is one (a step "
-      .. "that groups records); move it before that", stage.part_of or stage.kind, stage.line)
+      .. "that groups records); move it before that", step_names.of(stage), stage.line)
 end
 
 --- Check the arguments of event_time(), and return the fields of its node.

@@ -2,6 +2,7 @@
 --- (engine/pipeline/data/time/calendar.h), so the stage needs no zone.
 local abi = require "tidemill.abi"
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 local times = require "tidemill.api.times"
 local values = require "tidemill.values.values"
 local window_zones = require "tidemill.api.window_zones"
@@ -69,7 +70,8 @@ end
 ---@param node table
 ---@return table made
 local function make_check(linker, node)
-   local find, label = make_finder(linker, node).find, ("%s at %s"):format(node.kind, node.line)
+   local find = make_finder(linker, node).find
+   local label = ("%s at %s"):format(step_names.of(node), node.line)
    local has_warned, seen, seen_count = false, {}, 0
 
    local function warn(k, first, name)

@@ -15,6 +15,7 @@ local groups = require "tidemill.api.stages.groups"
 local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
+local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -127,7 +128,7 @@ function M.take(node, aggregate, i, f)
    if not (aggregate.fn and aggregate.name and NEED_NUMBERS[aggregate.kind]) or node.is_single then
       return code
    end
-   local label = ("%s at %s"):format(node.kind, node.line)
+   local label = ("%s at %s"):format(step_names.of(node), node.line)
    local say = ("if x%d == nil and unread.text then lacks = true say_unread(%s, %s, unread.text) "
       .. "end"):format(i, M.quoted(label), M.quoted(aggregate.name))
    if aggregate.field then return code .. " " .. say end -- an earlier step may have read the text

@@ -32,7 +32,7 @@ end
 local function readers_of_rows(job)
    local own = {}
    for _, node in ipairs(job.nodes) do
-      if node.part_of ~= "table" then own[#own + 1] = node end
+      if not node.reads_table_lines then own[#own + 1] = node end
       for _, time in ipairs(node.followed and node.followed.times or {}) do
          own[#own + 1] = { [type(time[1]) == "string" and "field" or "fn"] = time[1] }
       end

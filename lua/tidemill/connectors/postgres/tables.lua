@@ -9,6 +9,7 @@ local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
 
 local M = {}
@@ -64,20 +65,13 @@ local function test_input(name)
    end
 end
 
---- Mark a step that the script did not write. Its label begins with its kind, by which a retry
---- finds the step of a dead letter.
----@param node table
----@param name string of the table
-local function mark_as_part(node, name)
-   node.part_of, node.title = "table", ("%s for the table %s"):format(node.kind, name)
-end
-
 ---@param followed table
 ---@param keep fun(line: table): boolean
 ---@return table stream
 local function filter(followed, keep)
    local kept = followed.lines:filter(keep)
-   mark_as_part(kept.node, followed.name)
+   step_names.precede(kept.node, "table", "filter for the table " .. followed.name)
+   kept.node.reads_table_lines = true
    return kept
 end
 
@@ -136,6 +130,7 @@ local function add_copy(followed, state, node, timed)
    local own = filter(followed, function(line) return line.table == name end)
    node.name, node.followed = state_name(own.job, state), followed
    node.keyed, node.changes, node.only_frees = true, { for_ms = math.huge }, true
+   node.title, node.released_as = "table", "postgres_table"
    node.inputs = timed and { own.node, timed }
    return stages.add(own, "postgres_table", "postgres_table", function() return node end)
 end
@@ -151,11 +146,11 @@ local function event_time(rows, field, given)
    local name, count = followed.name, #followed.times + 1
    local function has_row(line) return line.table == name and line.row ~= nil end
    local timed = filter(followed, has_row):event_time(time_reader(field), given).node
-   mark_as_part(timed, name)
+   timed.title, timed.reads_table_lines = "event_time for the table " .. name, true
    timed.time_warning = TIME_WARNING
    followed.times[count] = { field, given or false }
    followed.lines.node.hashed["times." .. name] = followed.times
-   rows.node.is_optional, rows.node.input.is_optional = true, true
+   rows.node.is_optional = true
    return add_copy(followed, ("%s.timed%s"):format(name, count > 1 and count or ""),
       { event = timed.event, keeps_time = true }, timed)
 end

@@ -5,6 +5,7 @@
 --- A flat_map after the source makes the records, so each has its own identity and dead letter.
 local editions = require "tidemill.api.editions"
 local records = require "tidemill.values.records"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -32,13 +33,14 @@ end
 ---@param given table its options
 ---@return table stream
 function M.follow(stream, given)
-   if given.repeats then return stream:flat_map(expand) end
-   if given.repeats == false or not editions.follows("syslog_repeats") then return stream end
-   given.implies_repeats = true
+   local is_implied = given.repeats == nil and editions.follows("syslog_repeats")
+   if not (given.repeats or is_implied) then return stream end
    local expanded = stream:flat_map(expand)
-   local node = expanded.node -- to names and states, it is a part of the source
+   local node = expanded.node
+   node.title, node.released_as = step_names.of(stream.node), node.kind
+   if not is_implied then return expanded end
+   given.implies_repeats = true -- to names and states, the node is then a part of the source
    node.decodes, node.keeps_place, node.keeps_lineage = stream.node, true, true
-   node.title, node.is_optional = "repeats of " .. stream.node.kind, true
    return expanded
 end
 

@@ -5,6 +5,7 @@ local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
 local results = require "tidemill.api.results"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -57,7 +58,9 @@ local function choose(format, what, purpose)
       encode_input = encode and function(_, record) return encode(record) end,
       follow = function(source)
          local stream = add_decode(source, format)
-         stream.node.decodes, stream.node.part_of = source.node, "the format " .. format.name
+         local node = stream.node
+         node.decodes, node.title = source.node, step_names.of(source.node)
+         node.released_as = ("%s of the format %s"):format(node.kind, format.name)
          return stream
       end,
    }

@@ -36,8 +36,9 @@ local function cogroup_node(stream, other, part_of)
             .. "results:join_latest(other)" or "")
    end
    return {
-      keyed = true, inputs = { left, right }, windowed = left.windowed, part_of = part_of,
-      title = part_of,
+      keyed = true, inputs = { left, right }, windowed = left.windowed,
+      title = part_of, released_as = part_of and "cogroup of " .. part_of,
+      is_optional = part_of ~= nil,
       event = left.windowed and inputs.unite_events { left, right }, combines_batch = true,
       in_cluster_instead = part_of and (':%s(other, { within = "10s" })'):format(part_of),
    }

@@ -14,6 +14,7 @@ local M = {}
 function M.install(Stream)
    function Stream:per_batch()
       local events = self.node.changes and self:updates() or self
+      if events ~= self then events.node.title = "per_batch" end
       return setmetatable({ node = events.node, job = self.job, batch_scope = "asked" }, Stream)
    end
 end

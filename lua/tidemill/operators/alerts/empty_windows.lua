@@ -3,6 +3,7 @@
 local editions = require "tidemill.api.editions"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
 local upvalues = require "tidemill.api.upvalues"
@@ -101,7 +102,7 @@ local function describe_unresolved(before)
    return ("if %s at %s stops emitting results for a firing key, the key stays firing, "
       .. "and a later problem raises no new alert; give %sthe alert forget_after or silent_after, "
       .. "with a duration longer than the usual time between results"):format(
-      stage.title or stage.part_of or stage.kind, stage.line,
+      step_names.of(stage), stage.line,
       stage == before and can_fill(stage) and "the window fill, or " or "")
 end
 

@@ -14,6 +14,7 @@ local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
 local shown_rows = require "tidemill.operators.changes.shown"
+local step_names = require "tidemill.api.step_names"
 local time_order = require "tidemill.operators.state.time_order"
 local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
@@ -106,7 +107,8 @@ local function note_silence(before, silent_after)
    local is_regular = window and window.kind ~= "session" and not window.is_endless
    if is_regular and window.slide > silent_after then
       warn(before.job, "%s at %s gives a result every %s, so each key is silent between two "
-         .. "results; raise silent_after", stages[1].kind, stages[1].line, shown(window.slide))
+         .. "results; raise silent_after", step_names.of(stages[1]), stages[1].line,
+         shown(window.slide))
    end
 end
 

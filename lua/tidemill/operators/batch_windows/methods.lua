@@ -8,6 +8,7 @@ local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -133,7 +134,8 @@ function M.inherit(node)
    for _, input in ipairs(all) do
       if interval_of(input) ~= interval_of(all[1]) then
          options.fail("%s: the streams have different batches, every %s and every %s; give their "
-            .. "windows the same slide", node.kind, units.format_duration(interval_of(all[1])),
+            .. "windows the same slide", step_names.of(node),
+            units.format_duration(interval_of(all[1])),
             units.format_duration(interval_of(input)))
       end
    end

@@ -4,6 +4,7 @@ local abi = require "tidemill.abi"
 local inference = require "tidemill.operators.changes.inference"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.operators.changes.rows"
+local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 
@@ -19,7 +20,7 @@ local function changes(stream, given)
    options.check("changes", {}, given)
    if not input.changes then
       options.fail("changes: %s at %s gives events, which do not change; latest() makes changing "
-         .. "rows of pairs", input.kind, input.line)
+         .. "rows of pairs", step_names.of(input), input.line)
    end
    inference.need_withdrawals(input)
    local window = timing.window_of(input)

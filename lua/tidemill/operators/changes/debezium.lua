@@ -4,6 +4,7 @@ local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -175,8 +176,13 @@ function M.method(stream, given)
       options.fail("debezium: needs change events, and %s gives rows that change. Put updates() "
          .. "before it", stream.node.changes.from)
    end
-   local pairs_of = (stream.node.keyed and stream:values() or stream):flat_map_to_pair(read)
-   pairs_of.node.part_of, pairs_of.node.ignores_nulls = "debezium", true
+   if stream.node.keyed then
+      stream = stream:values()
+      step_names.precede(stream.node, "debezium", "values")
+   end
+   local pairs_of = stream:flat_map_to_pair(read)
+   step_names.precede(pairs_of.node, "debezium", "flat_map_to_pair of debezium")
+   pairs_of.node.ignores_nulls = true
    return stages.add(pairs_of, "latest", "debezium", function()
       local node = latest.node(pairs_of.node)
       node.skips_repeats, node.reads_envelopes = true, true

@@ -5,6 +5,7 @@
 --- (engine/job/start/meanings.h). The terms that show it are those of compile/terms.lua.
 local editions = require "tidemill.api.editions"
 local parts = require "tidemill.operators.changes.parts"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -190,7 +191,7 @@ function M.review_target(node, traced)
    if most < YES then return end
    local text = ("%s: a row's key here changes with the result of %s. To keep the rows of its "
       .. "earlier keys as a history, put updates() before %s; to have them deleted, put latest() "
-      .. "straight after the aggregate"):format(node.part_of, node.input.changes.from, node.part_of)
+      .. "straight after the aggregate"):format(node.title, node.input.changes.from, node.title)
    if is_sure then editions.refuse("running_history", text, node) end
    warn(node, text)
 end
@@ -222,7 +223,8 @@ function M.review_aggregate(node, traced)
             node.may_mean_history = true
             return warn(node, ("%s: each result of %s replaces its earlier versions. To include "
                .. "these, as for a peak, put updates() after that aggregate; for only the current "
-               .. "results, put latest() there"):format(node.kind, node.input.changes.from))
+               .. "results, put latest() there"):format(step_names.of(node),
+               node.input.changes.from))
          end
       end
    end

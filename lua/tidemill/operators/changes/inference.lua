@@ -24,6 +24,7 @@ local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -113,7 +114,7 @@ local function follow_filter(node, changes)
       node.nulls_from = nulls_before(node) or node
       return
    end
-   changes.is_plain, changes.dropped_by = false, node.kind
+   changes.is_plain, changes.dropped_by = false, step_names.of(node)
    changes.is_released = changes.is_released and not changes.is_corrected
 end
 
@@ -131,7 +132,7 @@ local function note_reshaping(node, operator, changes)
    local moves_rows = node.inputs or not is_one_to_one(operator) and not node.stands_for
    if moves_rows then changes.shares_keys = true end
    if node.fn then changes.is_mapped = true end
-   if operator.role == "flat" then changes.dropped_by = node.kind end
+   if operator.role == "flat" then changes.dropped_by = step_names.of(node) end
 end
 
 ---@param node table
@@ -163,11 +164,11 @@ end
 ---@param node table
 ---@param changes table
 local function follow_other_stage(node, changes)
-   local name, before = node.part_of or node.kind, inputs_of(node)[1]
+   local name, before = step_names.of(node), inputs_of(node)[1]
    local text = ("%s: %s gives rows that change, and %s cannot take an earlier version back. %s")
       :format(name, changes.from, name, way_on(node))
    if not changes.is_released or changes.is_corrected then options.fail("%s", text) end
-   local is_join = node.combines_batch and node.part_of -- in v2, it would read the current rows
+   local is_join = node.combines_batch and node.title -- in v2, it would read the current rows
    if not is_join then editions.refuse("running_versions", text) end
    if node.ranks_batch then
       M.note(before.job, "%s: %s gives only the rows that have changed in a batch, so only these "
@@ -193,14 +194,14 @@ local function follow_passing_stage(node, changes)
    node.changes = changes
    changes.is_released = changes.is_released and (node.stands_for or not changes.is_corrected)
    changes.is_plain = changes.is_plain and changes.is_released
-   if changes.expire_in and node.pass_withdrawals then changes.undone_by = node.kind end
+   if changes.expire_in and node.pass_withdrawals then changes.undone_by = step_names.of(node) end
    pass_row_time(node)
 end
 
 ---@param node table
 local function name_producer(node)
    local changes = node.changes
-   changes.from = ("%s at %s"):format(node.part_of or node.kind, caller.line())
+   changes.from = ("%s at %s"):format(step_names.of(node), caller.line())
    if node.window and node.ttl and not node.reads_changes then changes.expire_in = changes.from end
 end
 

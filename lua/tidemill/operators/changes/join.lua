@@ -6,6 +6,7 @@ local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.operators.changes.rows"
+local step_names = require "tidemill.api.step_names"
 local traced = require "tidemill.api.stages.traced"
 local timing = require "tidemill.api.timing"
 
@@ -13,9 +14,7 @@ local M = {}
 
 local RIGHT, LEFT, EVENTS = "\1", "\2", "\3"
 
----@param node table
----@return string
-local function name_of(node) return node.title or node.kind end
+local name_of = step_names.of
 
 ---@param name string
 ---@param left table

@@ -8,6 +8,7 @@ local inference = require "tidemill.operators.changes.inference"
 local latest = require "tidemill.operators.changes.latest"
 local rows = require "tidemill.operators.changes.rows"
 local shown = require "tidemill.operators.changes.shown"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -19,7 +20,8 @@ local SHARED = { "job", "line", "every", "windowed" }
 ---@return table node
 local function complete(node, like, base)
    for _, name in ipairs(SHARED) do node[name] = like[name] end
-   node.kind, node.part_of, node.keeps_place = "current_rows", like.kind, true
+   node.kind, node.keeps_place = "current_rows", true
+   node.title, node.released_as = step_names.of(like), "current_rows of " .. like.kind
    node.derived_from, node.derived_name = base, shown.derived_name(like.job, base)
    node.event, node.only_frees = inference.time_of(like), true
    node.keeps_time = node.event ~= nil

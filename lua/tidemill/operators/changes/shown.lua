@@ -91,7 +91,8 @@ end
 ---@return table stream
 function M.add(stream, reader, base, target)
    local node = node_after(stream.node, target)
-   node.kind, node.part_of, node.keeps_place, node.derived_from = "current_rows", reader, true, base
+   node.kind, node.keeps_place, node.derived_from = "current_rows", true, base
+   node.title, node.released_as = reader, "current_rows of " .. reader
    node.derived_name = M.derived_name(stream.job, base)
    node.wants_settled, node.tells_time = true, target.tells_time
    local changes = stream.node.changes

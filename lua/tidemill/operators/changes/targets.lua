@@ -6,6 +6,7 @@ local inference = require "tidemill.operators.changes.inference"
 local jutil = require "jit.util"
 local operators = require "tidemill.api.operators"
 local shown = require "tidemill.operators.changes.shown"
+local step_names = require "tidemill.api.step_names"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local timing = require "tidemill.api.timing"
 local vmdef = require "jit.vmdef"
@@ -109,7 +110,7 @@ end
 local function refuse_records(node, changes, is_quiet)
    local text = ("%s: %s gives rows that change, and a record without a key cannot show that it is "
       .. "withdrawn, so each new version is one more row; %s, or write updates() or changes() "
-      .. "before it"):format(node.kind, changes.from, node.way_to_key or "keep the pairs")
+      .. "before it"):format(step_names.of(node), changes.from, node.way_to_key or "keep the pairs")
    editions.refuse("withdrawn_records", text)
    if not is_quiet then inference.note(node.input.job, "%s", text) end
 end
@@ -119,7 +120,7 @@ end
 local function warn_of_stale_rows(node, changes)
    inference.note(node.input.job, "%s: when %s drops the new version of a row, nothing is sent, so "
       .. "the key keeps its old message; write latest() straight after %s to have it deleted, or "
-      .. "updates() to keep this", node.kind, changes.dropped_by, changes.from)
+      .. "updates() to keep this", step_names.of(node), changes.dropped_by, changes.from)
 end
 
 --- Whether 0.3.0 left rows in a target that are now deleted, and its key can be traced.
@@ -149,6 +150,7 @@ function M.inherit(node)
    end
    local base = "rows of " .. node.kind
    node.input = shown.add({ node = input, job = input.job }, node.kind, base, target).node
+   node.input.title = step_names.of(node)
    if could_keep_history(target, changes) then node.input.review = history.review_target end
 end
 

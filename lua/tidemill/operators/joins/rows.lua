@@ -9,6 +9,7 @@ local field_names = require "tidemill.api.field_names"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
 local records = require "tidemill.values.records"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
@@ -96,10 +97,11 @@ function M.keep_nulls(join, stream, side)
    local makes_keys = step.kind == "key_by" or step.kind == "map_keys"
    if not (join.keeps[side] and makes_keys and editions.follows("null_keys")) then return stream end
    local names = field_names.of(step.fn)
-   local read = field_names.check(step.kind, field_names.only(step.fn) or names[1] and names
-      or step.fn, { of_pairs = step.input.keyed, is_key = true, may_lack = true })
+   local read = field_names.check(step_names.of(step),
+      field_names.only(step.fn) or names[1] and names or step.fn,
+      { of_pairs = step.input.keyed, is_key = true, may_lack = true })
    local own = stages.add_node({ node = step.input, job = step.job }, {
-      kind = "join_key", replaces = step.kind, title = step.title or step.kind, keyed = true,
+      kind = "join_key", replaces = step.kind, title = step_names.of(step), keyed = true,
       fn = step.fn, read = read, keeps_nulls = true, null_key = NULL_KEYS[side],
       batch_scope = per_batch.of(stream),
    })

@@ -1,6 +1,7 @@
 --- Whether the rows of a window must come in one batch. A tumbling window can give each key's row
 --- as soon as it is complete, but what follows must not depend on the batch that it comes in.
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -71,7 +72,7 @@ function M.check(node)
          options.fail("%s: only values of the same batch are joined, and some of these windows "
             .. "close %s after the others, since they wait for max_gap. Put the aggregates into "
             .. "one summarize, or write :latest() after both streams and join those",
-            node.part_of or node.kind, units.format_duration(most - least))
+            step_names.of(node), units.format_duration(most - least))
       end
    end
 end

@@ -2,6 +2,7 @@
 --- A node's `waits_for_gap` is the stage of readings before it that has not been warned of.
 local editions = require "tidemill.api.editions"
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 local together = require "tidemill.operators.meters.together"
 local units = require "tidemill.api.units"
 
@@ -45,7 +46,8 @@ function M.inherit(node)
       node.waits_for_gap = nil
       editions.warn(from.job, "long_default_gap", ("%s%s: its rows come %s after their time, since "
          .. "%s may wait that long for a key's next reading; give it a max_gap that fits your "
-         .. "readings"):format(options.where(), node.kind, units.format_duration(from.holds),
+         .. "readings"):format(options.where(), step_names.of(node),
+         units.format_duration(from.holds),
          from.series[1].kind))
    end
 end

@@ -123,7 +123,8 @@ function M.prepare(windows, name, given)
    local node, series, others = check_row(name, given, window)
    check_window(series[1].kind, window, stream.node)
    local before = time_order.add_order(series[1].kind, {
-      kind = "readings", stage = "readings", part_of = name, keeps_place = true, keyed = true,
+      kind = "readings", stage = "readings", keeps_place = true, keyed = true,
+      title = name, released_as = "readings of " .. name,
       derived_from = "readings", derived_name = shown.derived_name(stream.job, "readings"),
       series = series, others = others, reader = node, other_fns = {}, gap_ms = 0,
       piece = { what = 0, amount = 0, known = 0 },

@@ -2,6 +2,7 @@
 local groups = require "tidemill.api.stages.groups"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
+local step_names = require "tidemill.api.step_names"
 
 local HEAD = {
    calls = true, -- migrate
@@ -17,7 +18,8 @@ local methods = {}
 function methods.state_snapshots(stream)
    local of = stream.node.stands_for or stream.node
    if of.kind ~= "map_with_state" then
-      options.fail("state_snapshots: must come right after map_with_state, not after %s", of.kind)
+      options.fail("state_snapshots: must come right after map_with_state, not after %s",
+         step_names.of(of))
    elseif of.shown_by then
       options.fail("state_snapshots: the one at %s gives the same rows; keep its stream in a "
          .. "variable",

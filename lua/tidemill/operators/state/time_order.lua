@@ -7,6 +7,7 @@ local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local records = require "tidemill.values.records"
+local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -49,7 +50,7 @@ function M.refuse_updates(name, before)
             .. 'batch, and %s would count each version as one more record. Leave emit out; for '
             .. 'earlier results, take sliding windows. Put updates() before it if each version is '
             .. 'to count',
-            name, stage.kind, stage.line, name)
+            name, step_names.of(stage), stage.line, name)
       end
    end
 end

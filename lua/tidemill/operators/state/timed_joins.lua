@@ -6,6 +6,7 @@ local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
 
@@ -67,6 +68,7 @@ function M.METHODS.drop_duplicates(stream, f, given)
    local by = f or function(v) return v end
    local before = stream:key_by(field_names.check("drop_duplicates", by,
       { is_key = true, may_be_empty = true }))
+   step_names.precede(before.node, "drop_duplicates", "key_by")
    local node = {
       variant = duplicates, within = within, has_timers = within ~= nil, version = 1,
       refuses_late = within and stream.node.event and true, only_frees = true,

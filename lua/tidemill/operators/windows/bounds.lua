@@ -8,6 +8,7 @@ local inputs = require "tidemill.api.inputs"
 local nesting = require "tidemill.operators.windows.nesting"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
+local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
 local values = require "tidemill.values.values"
@@ -145,7 +146,7 @@ function M.by_window(self)
    if not of or of.kind == "session" then
       fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
          .. "one size, and %s at %s gives other rows; use a window in its place. To change the "
-         .. "key of results, use map_keys: map_to_pair drops the window", self.node.kind,
+         .. "key of results, use map_keys: map_to_pair drops the window", step_names.of(self.node),
          self.node.line)
    end
    return windows_of(self, {

@@ -14,6 +14,7 @@ local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local sketches = require "tidemill.api.sketches"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -102,9 +103,9 @@ local function open_ways(window, input)
    open_way(window, input, found)
    for _, node in ipairs(window.window.correct_for and found.blocks or {}) do
       local why = ("records behind the watermark are late for %s at %s before it, so they correct "
-         .. "nothing; raise max_delay to wait for them"):format(node.title or node.kind, node.line)
+         .. "nothing; raise max_delay to wait for them"):format(step_names.of(node), node.line)
       table.insert(node.job.notes, editions.hint(("%s at %s has correct_for, but %s")
-         :format(window.title or window.kind, window.line, why)))
+         :format(step_names.of(window), window.line, why)))
       if not found.is_open then
          editions.refuse("window_mistakes", ("correct_for: %s, and remove correct_for%s"):format(
             why, node.window and "; or move correct_for to the first window"

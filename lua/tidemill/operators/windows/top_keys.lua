@@ -11,6 +11,7 @@ local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
+local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -125,9 +126,10 @@ local function window_before(input, n)
    if not of and (not input.windowed or not input.inputs and not input.last_stage.window) then
       fail("needs the results of tumbling() or sliding() with their windows, as in "
          .. ':tumbling("1h"):count():top_keys(10), or of running(), but %s at %s gives none; the '
-         .. "largest records of a batch are top(n, f)", input.kind, input.line)
+         .. "largest records of a batch are top(n, f)", step_names.of(input), input.line)
    elseif not of then
-      fail("%s at %s has different windows; rank each stream by itself", input.kind, input.line)
+      fail("%s at %s has different windows; rank each stream by itself", step_names.of(input),
+         input.line)
    elseif of.kind == "session" then
       fail("each key has sessions of its own, so there is no window to compare keys in. Put the "
          .. 'sessions into one first: :tumbling("1h"):sum():top_keys(%d)', n)

@@ -12,6 +12,7 @@ local records = require "tidemill.values.records"
 local statements = require "tidemill.tools.attached.statements"
 local states = require "tidemill.tools.states"
 local stats = require "tidemill.tools.stats"
+local step_names = require "tidemill.api.step_names"
 local steps = require "tidemill.compile.steps"
 
 local M = {}
@@ -71,7 +72,7 @@ local STORES_ROWS = { latest = true, debezium = true, postgres_table = true, run
 --- @return table? step, table? last the node that gives the step's rows
 local function find_step(self, name)
    for _, node in ipairs(name and self.world.job.nodes or {}) do
-      if (node.name or node.kind) == name:gsub("#%d+$", "") then
+      if (node.name or node.stage and step_names.of_state(node)) == name:gsub("#%d+$", "") then
          return node, steps.last_node(self.world.job, node)
       end
    end

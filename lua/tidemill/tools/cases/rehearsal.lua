@@ -228,18 +228,19 @@ function OTHERS.append(r, step) return folder.write(r.root, step.name, step.byte
 function OTHERS.error(r, step)
    local failure = r.failure
    r.failure = nil
-   return not failure and "it should have failed" or messages.check_some(step.lines, { failure })
+   return not failure and "it should have failed"
+      or messages.check_some(step.lines, { failure }, r.plan)
 end
 
 --- A restart repeats some warnings, and divides the counts of others.
 function OTHERS.warns(r, step)
    local warnings = r.warnings
    r.warnings = {}
-   return not r.was_interrupted and messages.check_all(step.lines, warnings) or nil
+   return not r.was_interrupted and messages.check_all(step.lines, warnings, r.plan) or nil
 end
 
 function OTHERS.says(r, step)
-   return not r.was_interrupted and messages.check_some(step.lines, r.said) or nil
+   return not r.was_interrupted and messages.check_some(step.lines, r.said, r.plan) or nil
 end
 
 ---@param r tidemill.Rehearsal

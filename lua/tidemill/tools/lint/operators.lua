@@ -10,6 +10,7 @@ local graph = require "tidemill.compile.graph"
 local launch = require "tidemill.tools.launch"
 local lineage = require "tidemill.compile.lineage"
 local records = require "tidemill.values.records"
+local step_names = require "tidemill.api.step_names"
 local url = require "tidemill.api.url"
 
 local M = {}
@@ -121,7 +122,7 @@ function M.unnamed(script, report)
       for _, node in ipairs(alike[2] and alike or {}) do
          report("T106", script.place_of(node), ("%s is one of %d operators with the same state, "
             .. 'and has no name: a changed script may be refused; add :named("...")')
-            :format(node.title or node.kind, #alike))
+            :format(step_names.of(node), #alike))
       end
    end
 end
@@ -145,7 +146,7 @@ function M.dead_ends(script, report)
       local node = operator.node
       if ends[node] or node.needs_output and not operator.needed then
          report("T115", script.place_of(node), ("%s leads to no output and is not run; add one, "
-            .. "such as :to_stdout(), or remove it"):format(node.title or node.kind))
+            .. "such as :to_stdout(), or remove it"):format(step_names.of(node)))
       end
    end
 end

@@ -13,6 +13,7 @@ local literal = require "tidemill.tools.literal"
 local printing = require "tidemill.tools.printing"
 local records = require "tidemill.values.records"
 local stages = require "tidemill.api.stages"
+local step_names = require "tidemill.api.step_names"
 local tester = require "tidemill.tools.tester"
 local units = require "tidemill.api.units"
 
@@ -30,11 +31,16 @@ local function same_form(value) return json.encode(records.plain(value)) end
 --- The operators and outputs of a plan, by their labels.
 local function by_label(plan)
    local nodes = {}
-   for _, operator in ipairs(plan.operators) do nodes[operator.label] = operator.node end
+   for _, operator in ipairs(plan.operators) do
+      local node = operator.node
+      local label = step_names.json_label(node) or operator.label
+      local is_part = step_names.continues(node) or node.title and not node.stage
+      if not (nodes[label] and is_part) then nodes[label] = node end
+   end
    return nodes
 end
 
-local function state_name(node) return node.name or node.kind end
+local function state_name(node) return node.name or step_names.of_state(node) end
 
 --- Whether t:state can give an operator its state, and t:expect_state shows it as the story does.
 local function has_plain_state(node)

@@ -13,6 +13,7 @@ local output_table = require "tidemill.tools.tester.output_table"
 local records = require "tidemill.values.records"
 local rows_module = require "tidemill.tools.tester.rows"
 local spelling = require "tidemill.values.spelling"
+local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -213,12 +214,24 @@ local function is_operator(wanted, label)
    return wanted == label or wanted == kind or wanted == rest:match('^ "(.-)" at ')
 end
 
-local function fits(launch, wanted, letter)
+--- In both editions, a test may name the step, or the part of it that 0.4.0 named.
+local function is_step(wanted, label, operators)
+   for _, operator in ipairs(operators) do
+      local old = step_names.released_label(operator.node)
+      if old and (label == old or label == operator.label)
+         and (is_operator(wanted, old) or is_operator(wanted, operator.label)) then
+         return true
+      end
+   end
+   return is_operator(wanted, label)
+end
+
+local function fits(launch, wanted, letter, operators)
    return (wanted.record == nil or letter.record ~= nil
          and is_record(launch, wanted.record, letter.record))
       and (wanted.key == nil or letter.key ~= nil
          and to_json(launch, wanted.key) == to_json(launch, letter.key))
-      and (wanted.operator == nil or is_operator(tostring(wanted.operator), letter.operator))
+      and (wanted.operator == nil or is_step(tostring(wanted.operator), letter.operator, operators))
       and (wanted.reason == nil or letter.reason:find(tostring(wanted.reason), 1, true) ~= nil)
 end
 
@@ -238,7 +251,7 @@ function M.letters(launch, step, came, output_count)
    for i, text in ipairs(came[output] or {}) do letters[i] = json.decode(text) end
    came[output] = {}
    local partner_of, taken_by = matching.match(#wanted, #letters, function(i, j)
-      return fits(launch, wanted[i], letters[j])
+      return fits(launch, wanted[i], letters[j], came.operators or {})
    end)
    for i = 1, #wanted do
       if not partner_of[i] then out[#out + 1] = "  - " .. to_json(launch, step.list[i]) end

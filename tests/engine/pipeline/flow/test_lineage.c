@@ -65,6 +65,8 @@ static void another_constant_is_a_change_and_other_code_may_be_one(void **state)
                "its values changed: x / 10 -> x * 0.1");
     changes_to(before, V VALUE("y / 10", "y / n", "own"), LINEAGE_INHERITED,
                "its values changed: x / 10 -> y / 10");
+    changes_to(before, V VALUE("~each(x)", "x / n", "other"), LINEAGE_CHANGED,
+               "its values changed");
 }
 
 static void what_needs_no_earlier_record_is_no_change(void **state)
