@@ -11,13 +11,13 @@
 --
 --   CREATE SECRET (TYPE s3, PROVIDER credential_chain);
 --   SELECT day, status, count(*) FROM 's3://logs/web/*/*.parquet' GROUP BY ALL ORDER BY ALL;
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job = mill.job("access_archive")
 
 local function day(request) return mill.format_time(request.time, "%F") end
 
 job:file_stream(mill.arg("input", mill.beside("data/access/")),
-      { format = "access_log", pattern = mill.arg("pattern", "access*") })
+      { format = "access_log", files = mill.arg("pattern", "access*") })
    :map(function(r)
       return { time = r.time, method = r.method, path = r.path, status = r.status, bytes = r.bytes }
    end)

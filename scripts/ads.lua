@@ -9,7 +9,7 @@
 --
 -- A window closes when events from a minute later have arrived. Views that arrive after that go to
 -- late/ of the data directory.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local job = mill.job("ads", { batch = "1s" })
 local ads = mill.table(mill.arg("ads", mill.beside("data/ads/ads.csv")),

@@ -11,7 +11,7 @@
 --
 -- One value below the threshold restarts the hold time. An alert ends only below a lower
 -- threshold, so that a value at the threshold does not switch it on and off.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local BEGINS = { cpu = 90, memory = 95, network = 80 }
 local ENDS = { cpu = 80, memory = 90, network = 60 }
@@ -46,7 +46,7 @@ local alerts = job:file_stream(mill.arg("input", mill.beside("data/samples/")),
    :map_to_pair(function(s)
       return s.host .. " " .. s.metric, { metric = s.metric, value = s.value }
    end)
-   :map_with_state(watch, { gives = "pairs", order = "time" })
+   :map_with_state(watch, { gives = "pairs" })
    :named("alerts")
    :map(function(key, alert) return { key, alert.what, alert.time } end)
 

@@ -11,7 +11,7 @@
 --
 -- A record is late by the watermark before its batch. So batches are small: then old files give
 -- the same invoices as they did when they were new. An id is kept while its month can change.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, dir = mill.job("billing"), mill.arg("input", mill.beside("data/billing/"))
 local db, D = mill.arg("output", "out/") .. "billing.db", "decimal"
 local zones, tiers = mill.table(dir .. "customers.csv", { key = "customer" }),

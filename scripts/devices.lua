@@ -7,7 +7,7 @@
 --         which may be wrong: when it measured v, and when it sent it. rx is by the gateway's
 -- output  gets alerts/, rows {dev, what, at}, and minutes.db
 -- url     a PostgreSQL database for the minutes, in place of minutes.db
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, out, url = mill.job("devices"), mill.arg("output", "out/"), mill.arg("url")
 local readings = job:file_stream(mill.arg("input", mill.beside("data/devices/")),
    { format = "json" })
@@ -19,10 +19,8 @@ readings:event_time("rx", { max_delay = "5s" }):named("received"):key_by("dev")
    :to_files(out .. "alerts")
 
 local minutes = readings:event_time(function(e) return e.ts + e.rx - e.sent end):named("measured")
-   :key_by("dev")
-   :tumbling("1m", { fill = "previous", fill_gaps_only = true, fill_for = "100m",
-      correct_for = "2h" })
-   :summarize { avg = mill.avg("v"), n = mill.count() }:named("minutes")
+   :key_by("dev"):tumbling("1m", { fill = "previous", fill_gaps_only = true, fill_for = "100m",
+      correct_for = "2h" }):summarize { avg = mill.avg("v"), n = mill.count() }:named("minutes")
    :map(function(dev, r, w)
       return { dev = dev, minute = w.start_ms, avg = r.avg, n = w.filled and 0 or r.n }
    end)

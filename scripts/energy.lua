@@ -6,7 +6,7 @@
 -- input   a folder of CSV with the columns meter, ts, kwh (a counter, which may be reset) and watts
 -- meters  CSV with the columns meter, building and since
 -- output  gets alerts/, and energy.db with the tables hours, days and shares
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, out = mill.job("energy"), mill.arg("output", "out/")
 local meters = mill.table(mill.arg("meters", mill.beside("data/energy/meters.csv")),
    { key = "meter" })
@@ -39,9 +39,8 @@ local days = hours:tumbling("1d", ZONE):summarize { kwh = mill.sum("kwh"), cost 
 days:values():to_sqlite(into("days", "day"))
 
 local parts = days:map_keys(function(meter) return meters[meter].building end)
-parts:join(parts:by_window():sum("kwh"):named("buildings")):map(function(_, v)
-   local share = v.right > 0 and v.left.kwh / v.right or 0
-   return { meter = v.left.meter, day = v.left.day, share = share }
+parts:join(parts:by_window():sum("kwh"):named("buildings"), { as = "total" }):map(function(_, r)
+   return { meter = r.meter, day = r.day, share = r.total > 0 and r.kwh / r.total or 0 }
 end):to_sqlite(into("shares", "day"))
 
 readings:alert { silent_after = "30m", keys = meters, keys_since = "since" }

@@ -6,7 +6,7 @@
 -- input   has tx/, files of JSON records {id, card, ts, amount, lat, lon}; rules.csv, the limits,
 --         which you can replace while the job runs; and cards.db, with a table cards(card, risk)
 -- output  gets alerts/, rows {card, rule, tx, ts}
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, input = mill.job("fraud"), mill.arg("input", mill.beside("data/fraud/"))
 local rules = mill.table(input .. "rules.csv", { key = "rule", types = { limit = "number" } })
 
@@ -25,7 +25,7 @@ end
 
 job:file_stream(input .. "tx", { format = "json" }):event_time("ts", { max_delay = "30s" })
    :lookup("card", { file = input .. "cards.db", query = "SELECT risk FROM cards WHERE card = ?" })
-   :key_by("card"):map_with_state(judge, { order = "time", timeout = "1d" }):named("cards")
+   :key_by("card"):map_with_state(judge, { timeout = "1d" }):named("cards")
    :drop_duplicates({ "card", "rule" }, { within = "10m", order = "time" }):named("told")
    :to_files(mill.arg("output", "out/") .. "alerts")
 

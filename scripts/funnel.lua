@@ -6,7 +6,7 @@
 -- input   has clicks/, files of JSON records {user, product, kind, ts}, where kind is view, cart
 --         or purchase; and products/, with a record {product, price, ts} for each new price
 -- output  gets funnel/, rows {user, product, start, price, outcome}, and sessions/
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, out = mill.job("funnel"), mill.arg("output", "out/")
 local input, JSON = mill.arg("input", mill.beside("data/funnel/")), { format = "json" }
 local clicks = job:file_stream(input .. "clicks", JSON):event_time("ts", { max_delay = "30s" })

@@ -17,7 +17,7 @@
 --   bin/kafka-console-producer.sh --bootstrap-server 127.0.0.1:9092 --topic lines
 --
 -- For other brokers or topics: --set brokers=HOST:PORT --set from=TOPIC --set to=TOPIC
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local brokers = mill.arg("brokers", "127.0.0.1:9092")
 

@@ -9,7 +9,7 @@
 --
 -- Each point pulls its nearest center towards itself. The error is the mean squared distance to
 -- that center, before it moves. In the sample data one cluster jumps after 150 points.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local K = tonumber(mill.arg("k", "3"))
 local WEIGHT_MAX = 30 -- older points fade, so that a center follows a cluster that moves

@@ -9,8 +9,8 @@
 --
 -- It shows how to find a pattern of events. The state of a user is the part of the pattern seen
 -- so far: the last failed logins, at most three. A timer removes those that are too old, so
--- inactive users cost nothing. order = "time" sorts logins that were logged out of order.
-local mill = require "tidemill"
+-- inactive users cost nothing. event_time sorts logins that were logged out of order.
+local mill = require "tidemill.v2"
 
 local WITHIN = 5 * 60 * 1000
 local TRIES = 3
@@ -46,7 +46,7 @@ local logins = job:file_stream(mill.arg("input", mill.beside("data/logins/")), {
       return e.user,
          { time = mill.time(e.time), user = e.user, address = e.address, result = e.result }
    end)
-   :map_with_state(watch, { order = "time" })
+   :map_with_state(watch)
    :named("logins")
 
 if output then

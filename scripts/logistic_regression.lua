@@ -8,7 +8,7 @@
 --
 -- Each example is first predicted and then learned, so the error is that of unseen examples.
 -- The model is state: it survives a restart, and `tidemill state` shows it.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local RATE = 0.1 -- constant, so that the model follows a world that changes
 local output = mill.arg("output")

@@ -8,7 +8,7 @@
 --
 -- Each hour, it fits a line to the last six hours, and reports machines that will reach the limit
 -- within a day.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local LIMIT = tonumber(mill.arg("limit", "7.1"))
 local HOURS_AHEAD = 24

@@ -6,7 +6,7 @@
 --
 -- It connects to localhost:9999, and reconnects if the connection ends. With an output folder the
 -- counts are written there as JSON rows: ["word", 3].
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local host = mill.arg("host", "localhost")
 local port = mill.arg("port", "9999")

@@ -7,7 +7,7 @@
 -- output  a folder for JSON rows {patient, sign, status, time}; else they are printed
 --
 -- Silence is measured by the clock, not in event time, which stands still if all sensors fail.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local RANGES = { pulse = { 50, 110 }, oxygen = { 92, 100 }, temperature = { 35.5, 38.5 } }
 local READINGS = 3 -- in a row change the status; a single one is often a sensor that slipped

@@ -6,7 +6,7 @@
 -- output  a folder for JSON rows [item, [{item, times}, ...]]; else they are printed
 --
 -- A batch gives the items whose counts have changed, so the last row of an item is its current one.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local RECENT = 5 -- items that are remembered of a user
 local KEPT, SHOWN = 50, 3 -- companions of an item

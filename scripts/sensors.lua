@@ -10,7 +10,7 @@
 -- New files appear every ten minutes, and when the job stops. In DuckDB:
 --
 --   SELECT day, device, max(celsius) FROM 'out/*/*.parquet' GROUP BY ALL ORDER BY ALL;
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, url = mill.job("sensors"), mill.arg("url", "mqtt://localhost")
 
 local readings = job:mqtt { url = url, topics = "sensors/+", format = "json" }

@@ -6,7 +6,7 @@
 -- input   a folder with access.log in the combined format, and $request_time after it
 -- output  gets latency/, users/, top/ and burn/. `page` in burn/ is true while both the last five
 --         minutes and the last hour use up the budget more than 14.4 times as fast as they may
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, out, ids = mill.job("slo"), mill.arg("output", "out/"), mill.regex("[0-9]+")
 local requests = job:file_stream(mill.arg("input", mill.beside("data/slo/")),
    { files = "access.log*", format = "access_log", extra = { "took" },

@@ -9,15 +9,15 @@
 -- output  gets guessed/, logins after five failures of their address in ten minutes; sprayed/,
 --         addresses that tried more than 20 users in an hour; and new/, a user's first login from a
 --         /24, or from a /64 of IPv6
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, input = mill.job("ssh_logins"), mill.arg("input", mill.beside("data/ssh/"))
 local out, zone, year = mill.arg("output", "out/"), mill.arg("zone"), mill.arg("year")
 local allowed = mill.network(mill.table(input .. "allow.csv", { key = "network" }))
 local attempt = mill.regex([[^(?<is>Accepted|Failed) \S+ for (?:invalid user )?(?<user>.*) ]]
    .. [[from (?<ip>\S+) port]])
 
-local tries = job:file_stream(input .. "auth", { format = "syslog", repeats = true, zone = zone,
-      year = year }):event_time("time", { max_delay = "30s" }):flat_map(function(e, emit)
+local tries = job:file_stream(input .. "auth", { format = "syslog", zone = zone, year = year })
+   :event_time("time", { max_delay = "30s" }):flat_map(function(e, emit)
       local m = mill.starts_with(e.app or "", "sshd") and attempt:match(e.message)
       if m and not allowed:contains(m.ip) then
          emit { time = e.time, ip = m.ip, user = m.user, ok = m.is == "Accepted" } end end)

@@ -7,19 +7,18 @@
 --         order_lines {id, order_id, product_id, quantity, price_cents} and products {id,
 --         category, stock, threshold}
 -- output  gets alerts/, and stock.db with the tables categories and top
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 local job, out = mill.job("stock"), mill.arg("output", "out/")
 local db, SUMS = out .. "stock.db", { revenue = mill.sum("revenue"), open = mill.sum("open") }
 local events = job:file_stream(mill.arg("input", mill.beside("data/stock/")), { format = "json" })
    :event_time(function(e) return e.source.ts_ms end, { max_delay = "1m" })
 local function rows(name) return events:debezium { key = "id", table = name }:named(name) end
 
-local sold = rows("order_lines"):map_keys("order_id"):join(rows "orders"):named("sold")
-   :filter(function(_, v) return v.right.status ~= "cancelled" end)
-   :map_to_pair(function(_, v)
-      local line, order = v.left, v.right
+local sold = rows("order_lines"):join(rows "orders", { on = "order_id", as = "order" })
+   :named("sold"):filter(function(_, line) return line.order.status ~= "cancelled" end)
+   :map_to_pair(function(_, line)
       return line.product_id, { revenue = line.quantity * line.price_cents,
-         open = order.status == "open" and line.quantity or 0, customer = order.customer }
+         open = line.order.status == "open" and line.quantity or 0, customer = line.order.customer }
    end)
 local stock = sold:running():summarize(SUMS):named("sales")
    :right_outer_join(rows "products"):named("stock")

@@ -7,7 +7,7 @@
 -- The most frequent word comes first; ties are in alphabetical order.
 -- With an output folder they are written there as JSON rows: ["word", 3].
 -- `--option batch=10s` shows them every ten seconds.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local output = mill.arg("output")
 

@@ -7,7 +7,7 @@
 --
 -- Each minute gives a symbol's average price over five minutes, weighted by volume. Outliers are
 -- judged by medians, because one wild price would widen a standard deviation and hide the next.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local RECENT = 21 -- trades with which a price is compared
 local SPREADS = 8 -- an outlier is so many median deviations from their median
@@ -50,7 +50,7 @@ local averages = trades:sliding("5m", "1m")
       volume = mill.sum("volume") }:named("sums")
    :map_values(function(sums) return math.floor(sums.paid / sums.volume * 1e4 + 0.5) / 1e4 end)
 
-local outliers = trades:map_with_state(find_outliers, { order = "time" }):named("prices")
+local outliers = trades:map_with_state(find_outliers):named("prices")
 
 if output then averages:to_files(output .. "/averages") else averages:print(100) end
 if output then outliers:to_files(output .. "/outliers") else outliers:print(100) end

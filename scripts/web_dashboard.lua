@@ -5,7 +5,7 @@
 --
 -- input  a folder with an access.log, common or combined (data/access/)
 -- demo   make up visitors instead, and draw a point for each second, not each minute
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local demo = mill.arg("demo")
 local job = mill.job(demo and "web_demo" or "web_dashboard", { batch = "1s" })
@@ -23,7 +23,7 @@ end
 
 local source = demo and job:rate_stream { rows_per_second = 1000 }:flat_map(made_up)
    or job:file_stream(mill.arg("input", mill.beside("data/access/")),
-      { format = "access_log", pattern = "access.log" })
+      { format = "access_log", files = "access.log" })
 
 local requests = source:event_time("time", { max_delay = demo and "0s" or "10s" })
 

@@ -10,7 +10,7 @@
 -- A view is a GET that was answered with 200 or 304; what follows a "?" does not count. A minute is
 -- shown once, ten seconds after it is over in the log; later lines are kept in late/ of the data
 -- directory. Lines that are not log lines are dead letters.
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local output = mill.arg("output")
 
@@ -26,7 +26,7 @@ local function page(request)
 end
 
 local views = job:file_stream(mill.arg("input", mill.beside("data/access/")),
-      { format = "access_log", pattern = mill.arg("pattern", "*") })
+      { format = "access_log", files = mill.arg("pattern", "*") })
    :event_time("time", { max_delay = "10s", idle = "1m" })
    :filter(is_view)
    :map_to_pair(function(request) return page(request), 1 end)

@@ -7,7 +7,7 @@
 -- webhook  the name of the secret that has the URL. It gets {"text": ...}, as Slack and Mattermost
 --          expect; without it, the alerts are printed
 -- output   a folder that keeps the alerts too
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local FAILING, RECOVERED = 0.2, 0.05 -- shares of the requests of a minute
 local REQUESTS_MIN = 10 -- fewer say nothing about a service
@@ -40,7 +40,7 @@ local alerts = job:file_stream(mill.arg("input", mill.beside("data/requests/")),
    :summarize { requests = mill.count(), failed = mill.count(function(s) return s >= 500 end) }
    :named("minutes")
    :filter(function(_, minute) return minute.requests >= REQUESTS_MIN end)
-   :map_with_state(watch, { order = "time" })
+   :map_with_state(watch)
    :named("failing")
 
 if webhook then alerts:to_http { url = mill.secret(webhook), format = "single" } end

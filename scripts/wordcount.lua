@@ -4,7 +4,7 @@
 --   tidemill run --once --set input=DIR --set output=OUT scripts/wordcount.lua
 --
 -- With an output folder the counts are written there as JSON rows: ["word", 3].
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local input = mill.arg("input", mill.beside("text/"))
 local output = mill.arg("output")

@@ -6,7 +6,7 @@
 --
 -- Each batch gives all words with their totals. With an output folder they are written there as
 -- JSON rows: ["word", 3].
-local mill = require "tidemill"
+local mill = require "tidemill.v2"
 
 local input = mill.arg("input", mill.beside("text/"))
 local output = mill.arg("output")

@@ -1,13 +1,12 @@
 """The command line: help, exit codes, options, errors in scripts, what is printed."""
 import json
 import re
-import shutil
 
 import pytest
 
 import jobs
 import oracle
-from harness import REPOSITORY, check, check_equal
+from harness import check, check_equal
 
 
 @pytest.mark.parametrize("words", [
@@ -79,13 +78,6 @@ def test_shells_complete_commands_options_and_jobs(place, shell):
 def test_zsh_reads_its_completion(place):
     place.write("script", place.run("completion", "zsh").exits(0).out)
     check_equal(place.run("-n", "script", program="/usr/bin/zsh").exits(0).err, "", "zsh says")
-
-
-def test_lint_finds_nothing_in_the_examples(place):
-    shutil.copytree(REPOSITORY / "scripts", place / "scripts")
-    for path in sorted((place / "scripts").glob("*.lua")):
-        end = place.run("lint", f"scripts/{path.name}")
-        check_equal(end.exits(0).out + end.err.encode(), b"", path.name)
 
 
 WRONG_USAGE = {

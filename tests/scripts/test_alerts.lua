@@ -1,6 +1,6 @@
 -- More tests of scripts/alerts.lua than an example has room for.
 local job = require "alerts"
-local output = require("tidemill").arg("output")
+local output = require("tidemill.v2").arg("output")
 
 --- Lines of one metric of one host, ten seconds apart.
 local function samples(first, host, metric, ...)

@@ -30,14 +30,6 @@ local function replace(text, from, to)
    return (text:gsub(from:gsub("%p", "%%%0"), (to:gsub("%%", "%%%%"))))
 end
 
---- Give the script's job the option on_change = "rebuild".
-local function with_rebuild(script)
-   local option = 'on_change = "rebuild"'
-   local changed, count = script:gsub('(mill%.job%("[^"]*", {)(%s*)', "%1%2" .. option .. ",%2", 1)
-   if count > 0 then return (changed:gsub('"rebuild",(%S)', '"rebuild", %1', 1)) end
-   return (script:gsub('(mill%.job%("[^"]*")%)', "%1, { " .. option .. " })", 1))
-end
-
 --- The files of a new job: {[path] = text}.
 function M.files_of(name, example)
    local examples = require "tidemill.examples"
@@ -47,7 +39,6 @@ function M.files_of(name, example)
    script = replace(script, 'mill.beside("' .. input, 'mill.beside("input/')
    script = replace(script, "(" .. input, "(input/") -- in the comment at its head
    script = replace(script, ("mill.job(%q"):format(example), ("mill.job(%q"):format(name))
-   script = with_rebuild(script)
    local files = { [name .. "/job.lua"] = script }
    for path, text in pairs(examples) do
       if path:sub(1, #input) == input then

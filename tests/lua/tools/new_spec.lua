@@ -25,10 +25,10 @@ it("a job has its name, its tests and its input in its folder", function()
    end
 end)
 
-it("a job rebuilds the states that change", function()
+it("a job is written for v2", function()
    for _, example in ipairs(new.names()) do
       local text = new.files_of("a", example)["a/job.lua"]
-      assert.matches('mill%.job%("a", {%s*on_change = "rebuild"[, ]', text)
+      assert.matches('\nlocal mill = require "tidemill.v2"\n', text, 1, true)
       assert(loadstring(text, example))
    end
 end)
