@@ -115,8 +115,9 @@ local HEAD = 'local mill = require "tidemill" local job = mill.job("test") '
    .. 'local lines = job:text_file_stream("in") local values = job:queue_stream({}) '
 
 --- The plan of a job whose streams are built from `lines` and `values`.
-function M.plan(text, given)
-   local spec = spec_of(HEAD .. text .. " return job", given)
+function M.plan(text, given, edition)
+   local head = edition == 2 and HEAD:gsub("tidemill", "tidemill.v2") or HEAD
+   local spec = spec_of(head .. text .. " return job", given)
    return with_own_strings(require("tidemill.compile.script").plan, spec)
 end
 

@@ -15,10 +15,12 @@ local windows = amounts:tumbling("1m")
 local orders, payments, readings = events, events, events
 ]]
 
-local function plan(chain) return half.plan(STREAMS .. chain .. ":to_stdout()") end
+local function plan(chain, edition)
+   return half.plan(STREAMS .. chain .. ":to_stdout()", nil, edition)
+end
 
-local function is_per_batch(chain)
-   local stages = description.of(plan(chain)).stages
+local function is_per_batch(chain, edition)
+   local stages = description.of(plan(chain, edition)).stages
    for _, stage in ipairs(stages) do
       if stage.has_state then return false end
    end
@@ -95,8 +97,8 @@ it("every line that 'Which operator?' recommends is valid, and none is per batch
    for page, chain in guide:gmatch("\n| %b[]%(([^#)]*)[^)]*%) | `(.-)` |") do
       local has_room = pcall(half.read, "docs/guides/" .. page)
       if has_room and not rooms.can(chain:match(":([%w_]+)")).needs_server then
-         assert.is_false(is_per_batch(chain), chain)
-         assert.same({}, plan(chain).job.notes, chain)
+         assert.is_false(is_per_batch(chain, 2), chain)
+         assert.same({}, plan(chain, 2).job.notes, chain)
          count = count + 1
       end
    end
