@@ -10,8 +10,8 @@ local ALERT = ":filter(print):alert { when = print, forget_after = '1d' }"
 
 it("sliding windows wait, and so does what goes by time after a window", function()
    assert.matches("sliding_rate: its rows come 1h after", notes "sliding('5m', '1m'):rate()")
-   assert.matches("tumbling_rate: its rows come 1h after", notes "tumbling('1m',
-      { fill = 0 }):rate()")
+   assert.matches("tumbling_rate: its rows come 1h after",
+      notes "tumbling('1m', { fill = 0 }):rate()")
    assert.matches("alert: its rows come 1h after", notes("tumbling('1m'):rate()" .. ALERT))
 end)
 
