@@ -113,7 +113,7 @@ void times_add_cause(const struct job *job, const struct watermark_cause *cause,
     if (cause->follows_outage && cause->mover != MOVED_BY_END) {
         (void)!buffer_printf(b,
                              ", after a source had been down for longer than max_outage; "
-                             "max_outage = \"never\" in %s waits for it",
+                             "max_outage = \"forever\" in %s waits for it",
                              label_of(job, cause->event));
         return;
     }
@@ -125,7 +125,7 @@ void times_add_cause(const struct job *job, const struct watermark_cause *cause,
         break;
     case MOVED_BY_CLOCK:
         (void)!buffer_printf(
-            b, "the clock, when the input was idle; idle = \"never\" in %s waits for the input",
+            b, "the clock, when the input was idle; idle = \"forever\" in %s waits for the input",
             label_of(job, cause->event));
         break;
     case MOVED_BY_END:
@@ -166,7 +166,7 @@ void times_warn_of_outages(const struct job *job, uint32_t event, const struct o
         if (outages_is_passing(o, source, g->max_outage_ms)) {
             log_warn("%s: %s has been down for longer than max_outage, so event time goes on "
                      "without it, and its records may be late when it is back; max_outage = "
-                     "\"never\" waits for it",
+                     "\"forever\" waits for it",
                      label_of(job, event), times_label_source(job, source));
         }
     }

@@ -180,7 +180,7 @@ static void describe_options(const struct graph_options *b, const struct graph_o
     describe_number("max_strikes", b->max_strikes, o->max_strikes, into);
     describe_number("memory_max", b->memory_max, o->memory_max, into);
     describe_number("shuffle_memory", b->shuffle_memory, o->shuffle_memory, into);
-    describe_number("rows_max", b->rows_max, o->rows_max, into);
+    describe_number("collect_max", b->rows_max, o->rows_max, into);
     describe_number("dead_letters_max", b->dead_letters_max, o->dead_letters_max, into);
     describe_number("received_max", b->received_max, o->received_max, into);
     describe_number("keep (ms)", (uint64_t)b->keep_ms, (uint64_t)o->keep_ms, into);

@@ -297,20 +297,4 @@ function M.check(what, schema, given)
    return result
 end
 
-M.NEVER = 2 ^ 53 -- WATERMARK_NEVER
-
---- Check an option that is a duration or "never".
----@param name string of the method
----@param option string
----@param value any
----@return number ms
-function M.check_wait(name, option, value)
-   if value == "never" then return M.NEVER end
-   local ms, allowed = M.check_value({ type = "duration" }, value)
-   if not ms then
-      M.fail('%s: %s = %s: must be "never" or %s', name, option, M.show(value), allowed)
-   end
-   return ms
-end
-
 return M

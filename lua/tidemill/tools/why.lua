@@ -17,7 +17,7 @@ local function describe_holder(holder, limit_ms)
    local seen = holder.seen == 0 and "it has no event time yet"
       or "its newest time is " .. printing.time(holder.seen)
    if holder.place == "is open" then return seen .. ", and there is more to read" end
-   if limit_ms >= NEVER then return seen .. '; idle = "never" waits for it' end
+   if limit_ms >= NEVER then return seen .. '; idle = "forever" waits for it' end
    return ("%s; it holds the watermark until it has been idle for %s (now %s)"):format(seen,
       duration(limit_ms), duration(holder.idle_ms))
 end

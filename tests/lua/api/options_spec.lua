@@ -38,6 +38,14 @@ describe('"forever"', function()
       end
    end)
 
+   it("lifts the limits of event_time", function()
+      for _, word in ipairs { "forever", "never" } do
+         local o = half.last_node(("job:stdin():event_time(tonumber, { idle = %q, max_jump = "
+            .. "'forever', max_ahead = 'forever' })"):format(word)).options
+         assert.same({ 2 ^ 53, 2 ^ 53, 2 ^ 53 }, { o.idle, o.max_outage, o.max_ahead, o.max_jump })
+      end
+   end)
+
    it("reaches the engine as the number that means no limit there", function()
       local function settings(text) return half.last_node(text).settings end
       assert.equal(2 ^ 32 - 1, settings("job:mqtt { url = 'mqtt://127.0.0.1:1', topics = 't', "

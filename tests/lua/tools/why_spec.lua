@@ -50,7 +50,7 @@ it("says what the watermark holds back or assumes", function()
       max_delay_ms = 0, limit_ms = 2 ^ 53, moved_by = "clock", by_clock = 2000, ahead_records = 7,
       ahead_time = 9000, ahead_partition = "in/c", feed_ahead = 1,
       holder = { name = "in/b", place = "ended", seen = 1000, idle_ms = 5 } } } }
-   for _, text in ipairs { 'idle = "never" waits for it', "the clock moved it there",
+   for _, text in ipairs { 'idle = "forever" waits for it', "the clock moved it there",
       "the input is idle", "too far ahead to move it: 7", "the furthest is in in/c",
       "the whole feed is ahead" } do
       assert.matches(text, out, 1, true)

@@ -174,8 +174,8 @@ def test_only_a_live_test_has_silence_and_another_one_says_so(place):
         check(text in shown, "{} is not in {}", text, shown)
 
 
-@pytest.mark.gate("idle_never_idle_never_so_no_key_is_reported")
-@pytest.mark.parametrize("case", (("idle = 'never'", 'idle = "never", so no key is reported'),
+@pytest.mark.gate("idle_never_idle_forever_so_no_key_is_reported")
+@pytest.mark.parametrize("case", (("idle = 'never'", 'idle = "forever", so no key is reported'),
                                   ("max_delay = '5s'", "reported only after 45s")))
 def test_a_job_says_when_silence_is_reported_late(place, case):
     write_job(place, "silent_after = '10s'", case[0])

@@ -8,7 +8,7 @@ it("they need times and records", function()
    for text, wrong in pairs {
       ["a:join_latest(values:map_to_pair(print))"] = "both streams need event_time()",
       ["a:drop_duplicates()"] = "works on records",
-      ["values:drop_duplicates('id', {within = 'soon'})"] = "within must be a duration",
+      ["values:drop_duplicates('id', {within = 'soon'})"] = 'must be "forever" or a duration',
    } do
       local message = half.plan_refusal(TIMED .. text)
       assert.truthy(message:find(wrong, 1, true), message)

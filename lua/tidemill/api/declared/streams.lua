@@ -81,19 +81,18 @@ return {
                max_delay = { type = "duration", default = "0s", min = 0,
                   help = "How far a record's time may be behind the latest time seen without the "
                      .. "record being late." },
-               idle = { type = "any", default = "30s", shape = 'string|"never"',
+               idle = { type = "duration", forever = true, takes_never = true, default = "30s",
                   help = "Stops waiting for a partition that has delivered no records for this "
-                     .. "long, and [lets the clock close windows](event-time.md#silence). "
-                     .. '`"never"` waits forever.' },
-               max_outage = { type = "any", otherwise = '`"1h"`', shape = 'string|"never"',
+                     .. "long, and [lets the clock close windows](event-time.md#silence)." },
+               max_outage = { type = "duration", forever = true, takes_never = true,
+                  otherwise = '`"1h"`; with `idle = "forever"`, `"forever"`',
                   help = "How long event time [waits for a source that is "
-                     .. 'down](event-time.md#a-source-that-is-down). `"never"` waits forever, as '
-                     .. 'does `idle = "never"`.' },
-               max_jump = { type = "duration", otherwise = "no limit",
+                     .. "down](event-time.md#a-source-that-is-down)." },
+               max_jump = { type = "duration", default = "forever", forever = true,
                   help = "A record that is more than this ahead of the others [moves the watermark "
                      .. "only once most records have caught "
                      .. "up](event-time.md#outliers-in-old-data)." },
-               max_ahead = { type = "duration", default = "1d",
+               max_ahead = { type = "duration", default = "1d", forever = true,
                   help = "A record that is more than this ahead of the machine's clock becomes a "
                      .. "dead letter. This does not apply with `--clock virtual`." },
             },

@@ -18,6 +18,7 @@ local type, error = type, error
 local time_of_number, doubt_early = times.of_number, times.doubt_early
 
 local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
+local OUTAGE_MS = 3600 * 1000
 
 local OPTIONS = rooms.options("Stream", "event_time")
 
@@ -41,11 +42,10 @@ local function form_of(checked, before, field)
 end
 
 local function check_waiting(checked)
-   checked.idle = options.check_wait("event_time", "idle", checked.idle)
-   local usual = checked.idle == options.NEVER and "never" or "1h"
-   checked.max_outage = options.check_wait("event_time", "max_outage", checked.max_outage or usual)
-   if checked.idle == options.NEVER and checked.max_outage ~= options.NEVER then
-      options.fail('event_time: idle = "never" waits for ever, also for a source that is down; '
+   local usual = checked.idle == options.FOREVER and options.FOREVER or OUTAGE_MS
+   checked.max_outage = checked.max_outage or usual
+   if checked.idle == options.FOREVER and checked.max_outage ~= options.FOREVER then
+      options.fail('event_time: idle = "forever" also waits for a source that is down; '
          .. "leave max_outage out, or give idle a duration")
    end
 end

@@ -138,7 +138,7 @@ local function follow_windows(before, stage, checked)
    local text = describe_unresolved(before)
    table.insert(before.job.notes, editions.hint(options.where() .. "alert: " .. text))
    if not add_default(before, stage, checked) then
-      refuse(text .. '; or forget_after = "never" to wait for a good result')
+      refuse(text .. '; or forget_after = "forever" to wait for a good result')
    end
 end
 
@@ -148,7 +148,7 @@ end
 local function follow_trailing(size, checked)
    if math.max(checked.hold or 0, checked.clear_hold or 0) >= size then
       refuse(('over(%q) emits nothing when its window becomes empty, so a key may stay firing; '
-         .. 'give the alert forget_after, with a duration or "never"')
+         .. 'give the alert forget_after, with a duration or "forever"')
          :format(units.format_duration(size)))
    elseif editions.follows("alerts_resolve") then
       checked.forget_after = size

@@ -14,7 +14,7 @@ return {
          of = "`alert` after `over`, or after windows of sums and counts",
          v1 = "a key without records keeps firing, except directly after a window's count.",
          v2 = "a key is resolved when its window is empty.",
-         write = 'To keep it firing, write `forget_after = "never"`.',
+         write = 'To keep it firing, write `forget_after = "forever"`.',
       },
       alert_mistakes = {
          of = "an `alert` that may never resolve, or that misjudges empty windows, silence or "
@@ -43,7 +43,7 @@ return {
                      .. 'false, so `0` and `""` are true.',
                },
                max_outage = {
-                  type = "any", shape = 'string|"never"', otherwise = '`"1h"`',
+                  type = "duration", forever = true, takes_never = true, otherwise = '`"1h"`',
                   help = "Without event time: the longest time by which [a source "
                      .. "outage](operators/alerts.md#without-event-time) postpones `silent_after` "
                      .. "and `forget_after`.",
@@ -83,8 +83,8 @@ return {
                   help = "Repeats the row of a firing or silent key at this interval.",
                },
                forget_after = {
-                  type = "any", shape = 'string|"never"',
-                  otherwise = '`"never"`, except [after '
+                  type = "duration", forever = true,
+                  otherwise = '`"forever"`, except [after '
                      .. "windows](operators/alerts.md#after-windows)",
                   help = "Deletes the state of a key that has no record for longer than this. Must "
                      .. "be longer than `silent_after`.",

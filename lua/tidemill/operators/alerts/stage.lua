@@ -25,6 +25,7 @@ local C = abi.C
 local band, rshift, error = bit.band, bit.rshift, error
 
 local OPTIONS = rooms.options("Stream", "alert")
+local OUTAGE_MS = 3600 * 1000
 
 --- The enums of alert_key.h.
 local GOOD, BETWEEN, BAD = 1, 2, 3
@@ -34,9 +35,7 @@ local REPEATED = 5
 
 ---@param checked table the options
 local function check_forget_after(checked)
-   if checked.forget_after == nil then return end
-   checked.forget_after = options.check_wait("alert", "forget_after", checked.forget_after)
-   if checked.forget_after <= (checked.silent_after or 0) then
+   if checked.forget_after and checked.forget_after <= (checked.silent_after or 0) then
       options.fail("alert: forget_after must be longer than silent_after, or a key is forgotten "
          .. "before it is silent")
    end
@@ -75,7 +74,7 @@ local function check_outage(checked, before)
       options.fail("alert: with event time, give max_outage to event_time at %s",
          before.event[1].line)
    end
-   local ms = options.check_wait("alert", "max_outage", checked.max_outage or "1h")
+   local ms = checked.max_outage or OUTAGE_MS
    return not before.event and (checked.silent_after or checked.forget_after) and ms or nil
 end
 
@@ -93,8 +92,8 @@ local function note_silence(before, silent_after)
    local shown = units.format_duration
    for _, event in ipairs(before.event or {}) do
       local idle = event.options.idle
-      if idle == options.NEVER then
-         note(before.job, 'event_time at %s has idle = "never", so no key is reported while all '
+      if idle == options.FOREVER then
+         note(before.job, 'event_time at %s has idle = "forever", so no key is reported while all '
             .. "input is silent; give idle a duration to report keys in that case too", event.line)
       elseif idle > silent_after then
          note(before.job, "if all input falls silent, keys are reported only after %s, since "
@@ -158,7 +157,7 @@ local function alert(stream, given)
       empty_windows.follow(before, checked)
       check_times(before, checked)
    end
-   if checked.forget_after == options.NEVER then checked.forget_after = nil end
+   checked.forget_after = options.finite(checked.forget_after)
    checked.max_outage = check_outage(checked, before)
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1,
       slide = checked.slide, needs_output = true, gets_value_first = true }

@@ -141,7 +141,7 @@ end)]],
             page = "operators/state.md#duplicates",
             options = {
                within = {
-                  type = "string", otherwise = '`"forever"`',
+                  type = "duration", min = 0, default = "forever", forever = true,
                   help = "How long after an emitted record the same key counts as a duplicate. "
                      .. 'With `"forever"`, each key is emitted only once.',
                },

@@ -8,22 +8,10 @@ local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local step_names = require "tidemill.api.step_names"
 local time_order = require "tidemill.operators.state.time_order"
-local units = require "tidemill.api.units"
 
 local M = {}
 
 local DUPLICATES = rooms.options("Stream", "drop_duplicates")
-
---- The ms of `within`; nil for "forever".
-function M.check_within(name, within)
-   if within == nil or within == "forever" then return nil end
-   local ms = units.duration(within)
-   if not ms then
-      options.fail('%s: within must be a duration such as "10m", or "forever", not %s; %s', name,
-         options.show(within), units.DURATION_FORM)
-   end
-   return ms
-end
 
 --- The node of a join of two streams of pairs with event time.
 function M.node(name, stream, other)
@@ -60,7 +48,7 @@ function M.METHODS.drop_duplicates(stream, f, given)
          .. "its options; to compare whole records, write drop_duplicates(nil, { ... })")
    end
    local checked = options.check("drop_duplicates", DUPLICATES, given)
-   local within = M.check_within("drop_duplicates", checked.within)
+   local within = checked.within
    if checked.take_late and not (stream.node.event and (within or checked.order == "time")) then
       options.fail('drop_duplicates: take_late needs event_time(), and within or order = "time"; '
          .. "without them no record is late")
