@@ -87,6 +87,12 @@ def test_save_says_how_a_job_counts_all_input(place):
     check(b"3" in place.run("run", "--once", "saved.lua").exits(0).out.split(b"all")[1], "no total")
 
 
+def test_a_saved_test_tells_an_empty_string_from_a_null(place):
+    place.write("a.csv", 'id,user\n1,\n2,""\n')
+    saved(place, 'mill.file("a.csv"):map(e -> e.id .. (e.user or "null"))', 2).exits(0)
+    check('"1null",\n      "2",' in (place / "saved.lua").read_text(), "the rows have changed")
+
+
 class JobOfV2(Job):
     def save(self, body, path="job.lua", options=None):
         text = (self.place / super().save(body, path, options)).read_text()

@@ -21,7 +21,7 @@ return {
       },
    },
    classes = {
-      mill = { summary = 'What `require "tidemill"` returns.' },
+      mill = { summary = 'What `require "tidemill.v2"` returns.' },
       ["mill.json"] = { summary = "Values as JSON text." },
       ["mill.msgpack"] = { summary = "Values as msgpack." },
       Native = {

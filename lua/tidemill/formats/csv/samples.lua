@@ -38,6 +38,7 @@ end
 --- A value as the source reads it. @param options table separator =, decimal = or nil
 local function cell_of(value, options, show)
    if value == nil or value == values.null then return "" end
+   if value == "" and options.is_empty_null then return '""' end
    local text = type(value) == "string" and value or show(value)
    if type(value) == "number" then text = text:gsub("%.", options.decimal or ".") end
    local separator = options.separator or ","
