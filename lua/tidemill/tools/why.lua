@@ -86,7 +86,7 @@ end
 
 local function name_loop(loop, stats)
    local first, last = loop.steps[1], loop.steps[#loop.steps]
-   for _, o in ipairs(stats.operators) do
+   for _, o in ipairs(stats.operators or {}) do
       first, last = o.operator == first and o.step or first, o.operator == last and o.step or last
    end
    return first == last and first or ("%s ... %s"):format(first, last)
@@ -111,7 +111,8 @@ local function print_transaction(stats)
    local loop, share = slowest(stats.loops)
    if not loop then return end
    printing.line(("   its operators take %s a batch on average, %.0f %% of that in %s"):format(
-      duration(loop.records * loop.ns / share / stats.batches / 1e6), share * 100, name_loop(loop)))
+      duration(loop.records * loop.ns / share / stats.batches / 1e6), share * 100,
+      name_loop(loop, stats)))
 end
 
 --- Whether a trouble leaves input unread or rows unsent, however fast the batches are.
