@@ -101,9 +101,10 @@ end
 --- The latest edition that a script requires. It is read from the code, because it also applies to
 --- the modules that are required before it.
 ---@param chunk function
+---@param least integer?
 ---@return integer? number
-local function edition_of(chunk)
-   local number, before = nil, {}
+local function edition_of(chunk, least)
+   local number, before = least, {}
    for _, ins in ipairs(bytecode.instructions(chunk)) do
       local own = before.op == "GGET" and before.constant == "require" and ins.op == "KSTR"
          and editions.NUMBERS[ins.constant]
@@ -151,6 +152,7 @@ end
 ---   is_offline boolean, whether mill.table and lookup take their sample, and ask no server
 ---   answers    table?, what a test gives to lookups, by their nodes' numbers
 ---   is_tested  boolean, whether its functions are to be tried (compile/rules.lua)
+---   edition    integer?, in place of an earlier one that the script requires
 ---   time_ms    number, the time of os.time() while the script runs; 0 by default
 ---   env        out: table, the script's globals
 ---   missing_secret  out: string, why mill.hmac has no key; such a script must not run
@@ -179,7 +181,7 @@ function M.load(spec)
    end
    local chunk, err = load(spec.text, "@" .. spec.path, "t")
    if not chunk then error(err, 0) end
-   editions.use(editions.new(edition_of(chunk)))
+   editions.use(editions.new(edition_of(chunk, spec.edition)))
    old_names.set_script(chunk, spec.text)
    local mill = api.make(spec)
    local env = environment.make(spec, mill)

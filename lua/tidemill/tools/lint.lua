@@ -13,6 +13,7 @@ local luacheck = require "tidemill.tools.lint.luacheck"
 local launch = require "tidemill.tools.launch"
 local mistakes = require "tidemill.tools.mistakes"
 local operators = require "tidemill.tools.lint.operators"
+local plans = require "tidemill.compile.script"
 local views = require "tidemill.tools.lint.views"
 
 local M = {}
@@ -176,6 +177,24 @@ function M.refusals_at_prompt(spec, plan)
    return texts
 end
 
+--- Load a script as if it required v2. Its graph may differ then, and so may what is refused.
+---@param spec table of its load in the first edition
+---@param first table the plan of that load
+---@return tidemill.Finding[]
+local function findings_in_v2(spec, first)
+   local moved = setmetatable({ edition = 2, fingerprint = false, is_running = false },
+      { __index = spec })
+   local has_loaded, plan = pcall(plans.plan, moved)
+   if has_loaded then
+      M.find_refusals(moved, plan)
+      return plan.job.edition.findings
+   end
+   local text, findings = tostring(plan):match("[^\n]*"), first.job.edition.findings
+   table.insert(findings,
+      { line = text:match("^(.-:%d+): ") or "", text = text, is_refusal = true })
+   return findings
+end
+
 --- @param spec table see command_script.make_spec
 --- @param is_moving boolean? find what v2 would change, in place of mistakes
 --- @return table list of {path=, line=, code=, text=}, in this order
@@ -183,7 +202,10 @@ function M.check(spec, is_moving)
    spec.modules, spec.read_file = spec.modules or {}, launch.read_file
    spec.call = engine.call_loader
    local script = describe(spec, launch.plan(spec, is_moving))
-   return find(script, is_moving and { edition.differences } or RULES, {})
+   if not is_moving then return find(script, RULES, {}) end
+   if editions.is_strict(script.job.edition) then return {} end
+   script.findings = findings_in_v2(spec, script.plan)
+   return find(script, { edition.differences }, {})
 end
 
 --- Return the findings for a script that launch.lua has prepared, except those that it warns of.

@@ -8,12 +8,17 @@ local M = {}
 
 local COMPUTES = { ADD = true, SUB = true, MUL = true }
 
---- The instructions of a function, each with its position as `at`.
+--- The instructions of a function, each with its position as `at`. A global is treated as an
+--- upvalue, with its name in place of a number.
 ---@param f function
 ---@return table[]
 local function numbered(f)
    local list = bytecode.instructions(f)
-   for i, ins in ipairs(list) do ins.at = i end
+   for i, ins in ipairs(list) do
+      ins.at = i
+      if ins.op == "GGET" then ins.op, ins.d = "UGET", ins.constant end
+      if ins.op == "GSET" then ins.op, ins.a, ins.d = "USETV", ins.constant, ins.a end
+   end
    return list
 end
 
@@ -104,6 +109,19 @@ local function collects(list, write)
    return COMPUTES[value.op:sub(1, 3)] and origin_of(list, value, value.b) == write.upvalue or false
 end
 
+--- Whether a function only remembers the value that it compares. A cache would also keep a result.
+---@param list table[]
+---@param test table
+---@param write table
+---@return boolean
+local function notes_changes(list, test, write)
+   for _, ins in ipairs(list) do
+      if ins.upvalue and ins ~= write then return false end
+   end
+   local is_copy = not write.value or write.value.op:find("^TGET") or write.value.op == "MOV"
+   return is_copy and test.op:find("^IS..V$") ~= nil
+end
+
 ---@param list table[]
 ---@param write table
 ---@param changed table<integer, boolean>
@@ -112,7 +130,9 @@ local function is_state(list, write, changed)
    if not is_read_first(list, write) then return false end
    if collects(list, write) then return true end
    for i = 1, write.at - 1 do
-      if is_lookup(list, list[i], changed) and decides(list, list[i], write) then return false end
+      if is_lookup(list, list[i], changed) and decides(list, list[i], write) then
+         return notes_changes(list, list[i], write)
+      end
    end
    return true
 end
@@ -150,7 +170,8 @@ function M.states(script, report)
    for _, f in ipairs(script.functions) do
       for _, write in ipairs(M.find(f)) do
          report("T103", write, M.text_of(write.is_element and "writes into" or "assigns to",
-            (debug.getupvalue(f, write.upvalue + 1))))
+            type(write.upvalue) == "string" and write.upvalue
+               or debug.getupvalue(f, write.upvalue + 1)))
       end
    end
 end

@@ -12,6 +12,8 @@ it("state is refused, unless a comment says that it is meant", function()
       "t[e.k] = (t[e.k] or 0) + 1", "if t[e.k] then t[e.k] = t[e.k] + 1 else t[e.k] = 1 end",
       "if t[e.id] then return end t[e.id] = true", "local old = t[e.k] t[e.k] = e.v f(old)",
       "f(x and e.v - x or 0) x = e.v", "if x then f(x) end x = e.v", "t.sum = t.sum + e.v",
+      "total = (total or 0) + 1", "string[e.k] = (string[e.k] or 0) + 1",
+      "if t[e.k] ~= e.v then t[e.k] = e.v return end", "if x == e.v then return end x = e.v",
    } do
       v2.refuses(job(body), "add -- lint: ignore T103")
       v2.passes(job(body) .. " -- lint: ignore T103")
@@ -28,7 +30,7 @@ it("caches, setup on first use, and scratch variables pass", function()
       "if not t[e.k] then n = n + 1 if n > 99 then t, n = {}, 0 end t[e.k] = f(e.k) end",
       "x = x or f(1)", "if not x then x = true n = f(1) end",
       "if e.k ~= x then x, n = e.k, f(e.k) end", "t.a = e.v t.b = t.a + 1", "x = e f(x)",
-      "n = 0 for i = 1, 3 do n = n + i end",
+      "n = 0 for i = 1, 3 do n = n + i end", "scratch = e.v f(scratch)",
    } do
       v2.passes(job(body))
    end

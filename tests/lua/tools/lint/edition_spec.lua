@@ -29,6 +29,12 @@ it("another meaning and a refusal have their own codes and lines", function()
       found_in("tidemill", SETTLED, "pairs:key_by('a')\n:count():print()"))
 end)
 
+it("it also lists what v2 refuses only because an earlier step means something else", function()
+   local found = found_in("tidemill", SETTLED, "local n = pairs:running():count()\n"
+      .. "n:join(n)\n:map_with_state(print):print()")
+   assert.matches("^4 V201 a join after[^\n]*\n5 V202 [^\n]*updates", found)
+end)
+
 it("a script of v2 has nothing to move", function()
    assert.equal("", found_in("tidemill.v2", "", "pairs:key_by('a'):print()"))
 end)
