@@ -49,6 +49,7 @@ struct join {
     struct group *g;
     bool keeps_left;
     bool keeps_right;
+    bool has_left_time;  /* a pair has the time of its left row, and not the later one */
     bool may_come_again; /* a row that comes as new may have the id of one that is kept */
     struct row_writer writer;
     struct buffer id;
@@ -134,10 +135,12 @@ static int give(struct join *j, const struct side_row *left, const struct side_r
                 struct error *e)
 {
     const struct mill_cell cells[] = {cell_of(&left->is), cell_of(&right->is)};
+    bool takes_left_time =
+        j->has_left_time ? left != &no_row : left->is.time_ms > right->is.time_ms;
     struct group_row row = {
         .id = id_of(j, left, right),
         .window = window_of(j, &left->is, &right->is),
-        .time_ms = left->is.time_ms > right->is.time_ms ? left->is.time_ms : right->is.time_ms,
+        .time_ms = takes_left_time ? left->is.time_ms : right->is.time_ms,
         .cells = cells,
         .cell_count = 2,
         .is_again = was && !left->is_changed && !right->is_changed,
@@ -419,6 +422,7 @@ static int run(struct stage_chunk *c, struct error *e)
     struct join j = {
         .keeps_left = settings_flag(&c->stage->settings, "keeps_left"),
         .keeps_right = settings_flag(&c->stage->settings, "keeps_right"),
+        .has_left_time = settings_flag(&c->stage->settings, "has_left_time"),
         .may_come_again = reads_windows(c),
         .id.max = SIZE_MAX / 2,
         .right.max = SIZE_MAX / 2,

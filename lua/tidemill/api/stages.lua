@@ -113,11 +113,11 @@ function M.compose(name, job, build)
    if not ok then error(stream, 0) end
    for _, node in ipairs(job.nodes) do
       if not is_old[node] and not node.derived_name then
-         node.is_optional = node ~= stream.node
+         node.is_optional, node.is_inner = node ~= stream.node, true
          last_stage = node.stage and node or last_stage
       end
    end
-   stream.node.gives_for = last_stage
+   stream.node.gives_for, assert(last_stage).is_inner = last_stage, nil
    return stream
 end
 

@@ -82,11 +82,13 @@ end
 --- the job's sources.
 ---@param job table
 ---@return table[] nodes
----@return table givers by step, the planner's stage that gives its rows, if there is one
+---@return table givers by step, the planner's node that gives its rows, if there is one
 local function running_nodes(job)
    local nodes, givers, needed = {}, {}, graph.find_needed(job)
    for _, node in ipairs(job.nodes) do
-      if needed[node] and not node.derived_name then nodes[#nodes + 1] = node end
+      local is_step = not (node.derived_name or node.is_inner or node.gives_for)
+      if needed[node] and is_step then nodes[#nodes + 1] = node end
+      if node.gives_for then givers[node.gives_for] = node end
       if node.derived_name and node.stands_for then givers[node.stands_for] = node end
    end
    return nodes, givers

@@ -21,12 +21,6 @@ return {
          v2 = "it names the step in the script, as messages do.",
          write = "Use that name in queries, and under `-- dead` in golden cases.",
       },
-      running_history = {
-         of = "a target's key that changes with a running result, or the peak of such results",
-         v1 = "it gets a warning, since 0.3.0 kept the earlier versions.",
-         v2 = "only the current rows count. A key that only a history needs is refused.",
-         write = "Add `updates()` for all versions, or `latest()` for the current rows.",
-      },
       key_by_on_pairs = {
          of = "`key_by` on pairs",
          v1 = "the value becomes the list `{key, value}`, and the window is dropped.",

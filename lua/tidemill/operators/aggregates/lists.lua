@@ -52,9 +52,9 @@ end
 ---@return boolean
 local function must_wait(name, left, right, spans_batches)
    if left.changes or right.changes then return false end
-   local are_known = timing.window_of(left) and timing.window_of(right)
-   local may_match = not are_known or timing.window_of { inputs = { left, right } }
-   if may_match and timing.close_together(left, right) then return false end
+   if window_sides.may_match(left, right) and timing.close_together(left, right) then
+      return false
+   end
    local obstacle = window_sides.find_obstacle(left, right)
    if not obstacle then return spans_batches or editions.follows("windows_wait") end
    if spans_batches then options.fail("%s: %s", name, obstacle) end

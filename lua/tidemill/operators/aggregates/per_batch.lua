@@ -38,7 +38,9 @@ end
 ---@return "asked"|"whole"|nil
 local function scope_before(node, stream)
    local scope = M.of(stream)
-   for _, input in ipairs(scope == "whole" and node.inputs or {}) do
+   if scope ~= "whole" then return scope end
+   if node.stage and not (node.gets_batches or node.asks_server) then return nil end
+   for _, input in ipairs(node.inputs or {}) do
       if not input.batch_scope then return nil end
    end
    return scope

@@ -1,6 +1,7 @@
 --- An empty window has no result, so an alert after it hears nothing. Decides what then becomes of
 --- a firing key, and refuses the alerts that would be wrong.
 local editions = require "tidemill.api.editions"
+local field_names = require "tidemill.api.field_names"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local step_names = require "tidemill.api.step_names"
@@ -77,15 +78,44 @@ local function is_regular(node)
    return not (node.changes or node.reads_changes or node.window.unit or node.window.shown_size)
 end
 
---- Whether `when` is known to hold for a value. It is called only if it can have no effect, and
---- depends on nothing but the value and constants: every worker must get the same answer.
+--- Call a function of the script, but only if it can have no effect, and depends on nothing but the
+--- value and constants: every worker must get the same answer.
+---@param f function
+---@param value any
+---@return boolean is_known, any result
+local function try(f, value)
+   if not (upvalues.is_pure(f) or field_names.only(f)) then return false end
+   return pcall(f, value)
+end
+
 ---@param when function
 ---@param value any
----@return boolean
+---@return boolean whether `when` is known to hold
 local function holds_for(when, value)
-   if not upvalues.is_pure(when) then return false end
-   local ok, result = pcall(when, value)
-   return ok and result == true
+   local is_known, result = try(when, value)
+   return is_known and result == true
+end
+
+--- What an empty window would have become at a node after its stage.
+---@param node table
+---@return boolean is_known, any value
+local function zero_at(node)
+   if node.stage then return true, zero_of(node) end
+   if node.kind ~= "map_values" then return false end
+   local is_known, value = zero_at(node.input)
+   if not is_known then return false end
+   return try(node.fn, value)
+end
+
+--- Whether a key may be forgotten at its first empty window, since that is known to be good.
+---@param before table
+---@param checked table the options
+---@return boolean
+local function may_forget(before, checked)
+   local is_known, value = zero_at(before)
+   if not is_known or checked.hold or checked.clear_hold then return false end
+   is_known, value = try(checked.when, value)
+   return is_known and not value
 end
 
 ---@param stage table
@@ -117,7 +147,7 @@ local function add_default(before, stage, checked)
       return false
    end
    local name = is_direct and zero == 0 and "slide" or "forget_after"
-   if name ~= "slide" and (checked.hold or checked.clear_hold) then return false end
+   if name ~= "slide" and not may_forget(before, checked) then return false end
    if editions.follows("alerts_resolve") then checked[name] = stage.window.slide end
    return true
 end

@@ -8,7 +8,8 @@ return {
       running_alerts = {
          of = "`alert` after `running()` of records with event time",
          v1 = "it goes by the clock.", v2 = "it goes by event time.",
-         write = "To go by the clock, leave `event_time` out.",
+         write = "To go by the clock, leave `event_time` out. In the move, a firing key may "
+            .. "resolve and fire again.",
       },
       alerts_resolve = {
          of = "`alert` after `over`, or after windows of sums and counts",

@@ -160,6 +160,7 @@ local function alert(stream, given)
    checked.forget_after = options.finite(checked.forget_after)
    checked.max_outage = check_outage(checked, before)
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1,
+      judges_rows = true,
       slide = checked.slide, needs_output = true, gets_value_first = true }
    local rows = follow_changes(stream, before)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows

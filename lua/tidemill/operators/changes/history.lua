@@ -221,10 +221,14 @@ function M.review_aggregate(node, traced)
       for _, part in ipairs(parts.of(node)) do
          if is_peak(p, part.kind, t.read(part.fn, row), row.key) then
             node.may_mean_history = true
-            return warn(node, ("%s: each result of %s replaces its earlier versions. To include "
+            local text = ("%s: each result of %s replaces its earlier versions. To include "
                .. "these, as for a peak, put updates() after that aggregate; for only the current "
                .. "results, put latest() there"):format(step_names.of(node),
-               node.input.changes.from))
+               node.input.changes.from)
+            if has_whole_key(p, parts_of(row.key)) then -- the peak of a single row
+               editions.refuse("running_history", text, node)
+            end
+            return warn(node, text)
          end
       end
    end

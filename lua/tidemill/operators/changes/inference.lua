@@ -15,9 +15,10 @@
 ---     is_plain      each row of such a producer comes here under its own key and window, or a
 ---                   null in its place. So a target needs no ledger to stay right
 ---
---- Two more fields of nodes belong to this:
+--- More fields of nodes belong to this:
 ---
 ---     reads_changes  of a stage: it takes rows back
+---     judges_rows    of a stage: it is right with each new version of rows that never go
 ---     nulls_from     the session or filter before it whose nulls withdraw corrected results
 local caller = require "tidemill.api.caller"
 local editions = require "tidemill.api.editions"
@@ -36,6 +37,19 @@ local function inputs_of(node) return node.inputs or { node.input } end
 ---@param node table
 ---@return table[]?
 function M.time_of(node) return node.event or node.row_time end
+
+--- The node that has made the keys of a stream's pairs, as far as that is sure.
+---@param node table
+---@return table maker
+function M.find_key_maker(node)
+   while node.input and node.input.keyed do
+      local operator = operators.of(node)
+      local keeps_keys = operator and operator.gives == "same" and not operator.moves
+      if not keeps_keys and not (node.stage and node.changes) then break end
+      node = node.input
+   end
+   return node
+end
 
 --- Whether a stream has events, or rows that 0.3.0 gave to any stage as events.
 ---@param node table
@@ -169,7 +183,7 @@ local function follow_other_stage(node, changes)
       :format(name, changes.from, name, way_on(node))
    if not changes.is_released or changes.is_corrected then options.fail("%s", text) end
    local is_join = node.combines_batch and node.title -- in v2, it would read the current rows
-   if not is_join then editions.refuse("running_versions", text) end
+   if not (is_join or node.judges_rows) then editions.refuse("running_versions", text) end
    if node.ranks_batch then
       M.note(before.job, "%s: %s gives only the rows that have changed in a batch, so only these "
          .. "are ranked; for all current rows write :top_keys(%d), or put updates() before %s",

@@ -77,6 +77,12 @@ return {
          v2 = "they stay. A `lookup`, or an outer join that would lose its match, is refused.",
          write = "To delete them, put `latest()` after the aggregate.",
       },
+      running_history = {
+         of = "a target's key that changes with a running result, or the peak of such results",
+         v1 = "it gets a warning, since 0.3.0 kept the earlier versions.",
+         v2 = "only the current rows count. What only a history needs is refused.",
+         write = "Add `updates()` for all versions, or `latest()` for the current rows.",
+      },
       withdrawn_records = {
          of = "an output without a key, of records that can be withdrawn",
          v1 = "it never shows that a record is withdrawn.", v2 = "it is refused.",
@@ -87,11 +93,16 @@ return {
          v1 = "it drops all but one row of each key.", v2 = "it is refused.",
          write = "Remove it, or write `running():last()`.",
       },
+      events_with_windows = {
+         of = "a join of events with windows that change",
+         v1 = "each event matches all windows of its key.", v2 = "it is refused.",
+         write = "On both sides, put the period in the key with `map_to_pair`.",
+      },
       windows_with_rows = {
          of = "a join of final windows with windows that may change later",
          v1 = "a final result meets the rows of that moment.",
          v2 = "the results are changing rows, which follow both sides.",
-         write = "Give the output a key.",
+         write = "Give the output a key. The state of the join must be rebuilt.",
       },
    },
    methods = { Stream = stream },

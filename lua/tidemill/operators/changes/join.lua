@@ -94,6 +94,31 @@ local function pass_expiry(node, name)
    end
 end
 
+--- Events have no window by which to choose among those of the other side.
+---@param name string
+---@param spans_batches boolean?
+local function refuse_all_windows(name, spans_batches)
+   local text = name .. ": each event would match every window of its key. On both sides, put the "
+      .. "period in the key with map_to_pair, which drops the window"
+   if spans_batches then options.fail("%s", text) end
+   editions.refuse("events_with_windows", text)
+end
+
+--- Give the results the time of the side that they continue, if there is one.
+---@param node table
+---@param name string
+---@param spans_batches boolean?
+local function choose_time(node, name, spans_batches)
+   local sides, events = node.inputs, node.events_side
+   if events then
+      if sides[3 - events].windowed then refuse_all_windows(name, spans_batches) end
+      node.event, node.windowed = sides[events].event, sides[events].windowed
+   elseif spans_batches and not sides[2].windowed then
+      local own = inference.time_of(sides[1])
+      node.has_left_time, node.event = true, own and node.keeps[2] and node.event or own
+   end
+end
+
 --- The fields of the node of such a join.
 ---@param name string
 ---@param left table
@@ -114,10 +139,12 @@ function M.node(name, left, right, keeps, spans_batches)
    if not events then
       node.changes = { for_ms = for_ms, shares_keys = both.shares_keys or both.has_events }
       pass_expiry(node, name)
-   elseif not node.by_window then
-      node.event, node.windowed = sides[events].event, sides[events].windowed
    end
-   if node.by_window then rows.expire_windows(node, for_ms) end
+   if node.by_window then
+      rows.expire_windows(node, for_ms)
+   else
+      choose_time(node, name, spans_batches)
+   end
    inference.need_withdrawals(left)
    inference.need_withdrawals(right)
    return node
@@ -132,7 +159,7 @@ function M.describe(node)
       settings = {
          keeps_left = node.keeps[events or 1], keeps_right = not events and node.keeps[2],
          expires = node.expires, has_right_events = events == 2 or nil,
-         shifts_windows = node.shifts_windows,
+         shifts_windows = node.shifts_windows, has_left_time = node.has_left_time,
       },
    }
 end

@@ -4,7 +4,6 @@ local field_names = require "tidemill.api.field_names"
 local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
 local jutil = require "jit.util"
-local operators = require "tidemill.api.operators"
 local shown = require "tidemill.operators.changes.shown"
 local step_names = require "tidemill.api.step_names"
 local target_keys = require "tidemill.api.outputs.target_keys"
@@ -12,19 +11,6 @@ local timing = require "tidemill.api.timing"
 local vmdef = require "jit.vmdef"
 
 local M = {}
-
---- The node that has made the keys of a stream's pairs, as far as that is sure.
----@param node table
----@return table maker
-local function find_key_maker(node)
-   while node.input and node.input.keyed do
-      local operator = operators.of(node)
-      local keeps_keys = operator and operator.gives == "same" and not operator.moves
-      if not keeps_keys and not (node.stage and node.changes) then break end
-      node = node.input
-   end
-   return node
-end
 
 --- The length of the list `{a, b, ...}` that a function without branches returns first, or nil.
 ---@param f function
@@ -81,7 +67,7 @@ end
 ---@param input table the node whose rows it gets
 ---@return table target
 local function find_target(node, input)
-   local key_parts = input.keyed and count_parts(find_key_maker(input)) or nil
+   local key_parts = input.keyed and count_parts(inference.find_key_maker(input)) or nil
    local target = node.target_of and node.target_of(input, key_parts) or target_keys.appending()
    if input.keyed then target.key_of = target.key_of or own_key end
    settle_window(target, input)

@@ -72,7 +72,8 @@ local function join_rows(join, stream, other, checked)
    end
    join.spans_batches = true
    return stages.compose(join.name, stream.job, function()
-      local matches = match(join, rows.regroup(join, stream, checked.on), other)
+      local matches = match(join, rows.regroup(join, stream, checked.on, right),
+         rows.keep_nulls(join, other, 2))
       return rows.restore(matches, left, right, checked)
    end)
 end
@@ -114,6 +115,16 @@ local function marks_of(stream)
    return keys
 end
 
+---@param name string
+---@param left table
+---@param other table a stream of results of windows
+---@return table windows
+local function windows_of(name, left, other)
+   local obstacle = window_sides.find_obstacle(left, other.node)
+   if obstacle then options.fail("%s: %s", name, obstacle) end
+   return other:by_window()
+end
+
 --- One row for each key of a stream, or for each key and window.
 ---@param name string
 ---@param left table the node whose rows are chosen
@@ -131,7 +142,7 @@ local function keys_of(name, left, other)
    local is_unique = right.changes and not right.changes.shares_keys
       and (by_window or not right.windowed)
    if is_unique then return marks_of(other) end
-   local counts = (by_window and other:by_window() or other:running()):count()
+   local counts = (by_window and windows_of(name, left, other) or other:running()):count()
    return marks_of(counts), counts
 end
 
@@ -154,7 +165,7 @@ function M.install(methods)
          local keys, counts
          local chosen = stages.compose(name, stream.job, function()
             keys, counts = keys_of(name, stream.node, other)
-            local matches = match(join, rows.regroup(join, stream, on), keys)
+            local matches = match(join, rows.regroup(join, stream, on, other.node), keys)
             if is_negated then matches = matches:filter(has_no_match) end
             return rows.restore(matches, stream.node, keys.node, { on = on })
          end)

@@ -6,6 +6,7 @@
 --- and so matches nothing.
 local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
+local inference = require "tidemill.operators.changes.inference"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
 local records = require "tidemill.values.records"
 local stages = require "tidemill.api.stages"
@@ -69,14 +70,23 @@ function M.join_key.lineage(t, node, row)
    return { key = t.read(node.fn, row), value = t.terms.table { row.key, row.value } }
 end
 
+--- key_by { "id" } makes lists of one part, but the key of a table with one column is that value.
+---@param node table
+---@return boolean
+local function has_list_keys(node)
+   local f = inference.find_key_maker(node).fn
+   return field_names.of(f)[1] ~= nil and not field_names.only(f)
+end
+
 --- Give the left rows of a join the key that `on` names.
 ---@param join tidemill.Join
 ---@param stream table
 ---@param on string|string[]|function|nil
+---@param right table the node of the other side
 ---@return table stream
-function M.regroup(join, stream, on)
-   if on == nil then return stream end
-   if type(on) == "table" and #on == 1 then on = on[1] end -- as the key of debezium
+function M.regroup(join, stream, on, right)
+   if on == nil then return M.keep_nulls(join, stream, 1) end
+   if type(on) == "table" and #on == 1 and not has_list_keys(right) then on = on[1] end
    local read = field_names.check(join.name .. ": on", on, { is_key = true, may_lack = true })
    return stages.add_node(stream, {
       kind = "join_key", keyed = true, fn = read, read = read, wraps = true,

@@ -146,7 +146,7 @@ function M.by_window(self)
    if not of or of.kind == "session" then
       fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
          .. "one size, and %s at %s gives other rows; use a window in its place. To change the "
-         .. "key of results, use map_keys: map_to_pair drops the window", step_names.of(self.node),
+         .. "key of results, use map_keys, which keeps the window", step_names.of(self.node),
          self.node.line)
    end
    return windows_of(self, {

@@ -13,7 +13,8 @@ local SEASONS = { 1736899200000, 1752537600000 } -- 15 January and 15 July 2025
 ---@param window table
 ---@return number ms
 local function step_of(window)
-   return window.unit and window.unit ~= "part" and DAY_MS or window.size
+   return window.unit and window.unit ~= "part" and DAY_MS
+      or window.kind == "sliding" and window.pane or window.size
 end
 
 --- How far the bounds of a window are from those of UTC.
@@ -46,13 +47,15 @@ end
 ---@param outer table that window
 function M.check(before, outer)
    local inner = before.windowed and timing.window_of(before)
-   if not inner or inner.kind ~= "tumbling" or inner.shown_size or outer.kind ~= "tumbling"
+   if not inner or inner.kind ~= "tumbling" or inner.shown_size or outer.kind == "session"
       or nests(inner, outer) then
       return
    end
-   editions.refuse("window_mistakes", "tumbling: the windows before it cross the bounds of these "
-      .. "windows, so records would count for the wrong one; give the first windows the same zone "
-      .. "and starts_at, and a size that divides this one", { lint_code = "T118" })
+   editions.refuse("window_mistakes", outer.kind .. ": the windows before it cross the bounds of "
+      .. "these windows, so records would count for the wrong one; give the first windows the same "
+      .. "zone and starts_at, and a size that divides "
+      .. (outer.kind == "sliding" and "the size and the slide" or "this one"),
+      { lint_code = "T118" })
 end
 
 return M
