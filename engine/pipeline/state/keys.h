@@ -95,8 +95,9 @@
  * 5   0.2.0. A store that began in format 1 may still have such values
  * 6   0.3.0. It adds held records, named timers, and windows that stay for corrections
  * 7   0.4.0. It adds ledgers, states of changing rows under the kinds of states of events, and
- *     expiring entries */
-#define STORE_FORMAT_VERSION 7
+ *     expiring entries
+ * 8   0.5.0. It adds a mark of large sums (data/msgpack.h), and of outputs that keep a history */
+#define STORE_FORMAT_VERSION 8
 
 /** Room for any key of META, OUTBOX or REDO but "t". */
 #define STORE_KEY_BYTES 32

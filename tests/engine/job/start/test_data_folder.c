@@ -126,10 +126,10 @@ static void a_newer_format_is_refused(void **state)
 {
     struct fixture *x = *state;
     assert_int_equal(open_again(x), 0);
-    put(x, "version", "\0\0\0\10\0\0\0\0\0\0\0\1", 12);
+    put(x, "version", "\0\0\0\11\0\0\0\0\0\0\0\1", 12);
     assert_int_equal(open_again(x), MILL_EREFUSED);
     assert_non_null(
-        strstr(x->e.message, "written by a newer tidemill (format 8, this one reads 7)"));
+        strstr(x->e.message, "written by a newer tidemill (format 9, this one reads 8)"));
 }
 
 static void formats_that_were_never_released_are_refused(void **state)
