@@ -192,8 +192,8 @@ struct mill_counter {
     uint64_t late; /* behind the watermark: part of what arrived, and not of what is counted */
     uint64_t out_of_order; /* records that map_with_state got after a later one of their key */
     uint64_t corrections;  /* of a stage's results: those that replace or withdraw an earlier one */
-    uint64_t dropped_matches; /* open matches that were dropped at a limit */
-    uint64_t lacking;         /* records without a value that an aggregate of summarize needs */
+    uint64_t beyond_limit; /* what a stage has dropped at a limit: open matches, or gaps */
+    uint64_t lacking;      /* records without a value that an aggregate of summarize needs */
 };
 
 /* One event_time(). */

@@ -138,7 +138,7 @@ static void report(const struct stage_chunk *c, const struct mill_match *m, stru
     if (m->too_many + m->too_large == 0) {
         return;
     }
-    c->h->counts.heads[c->task->stage].dropped_matches += m->too_many + m->too_large;
+    c->h->counts.heads[c->task->stage].beyond_limit += m->too_many + m->too_large;
     const char *label = dead_letter_label(c->h, c->stage->operator_id);
     OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
     (void)!json_add_key(&text, key.data, key.size);

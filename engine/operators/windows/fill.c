@@ -202,8 +202,7 @@ static void report_cut(const struct fill_run *f)
     if (f->rule.cut_text == NULL) {
         return;
     }
-    /* This counter has what a stage drops at a limit. */
-    if (c->h->counts.heads[c->task->stage].dropped_matches++ > 0 || c->h->options.is_quiet) {
+    if (c->h->counts.heads[c->task->stage].beyond_limit++ > 0 || c->h->options.is_quiet) {
         return;
     }
     const char *label = dead_letter_label(c->h, c->stage->operator_id);

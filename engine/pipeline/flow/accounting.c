@@ -123,7 +123,7 @@ void accounting_add(struct mill_counter *sum, const struct mill_counter *added, 
         sum[i].late += added[i].late;
         sum[i].out_of_order += added[i].out_of_order;
         sum[i].corrections += added[i].corrections;
-        sum[i].dropped_matches += added[i].dropped_matches;
+        sum[i].beyond_limit += added[i].beyond_limit;
         sum[i].lacking += added[i].lacking;
     }
 }

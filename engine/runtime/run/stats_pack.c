@@ -124,7 +124,7 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     bool has_order = holds || lost.out_of_order > 0;
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
-    bool has_cuts = fill != NULL && lost.dropped_matches > 0;
+    bool has_cuts = fill != NULL && lost.beyond_limit > 0;
     pack_map(b, 11u + (state != NULL) + (fill != NULL) + corrects + (lost.lacking > 0) + holds +
                     has_order + has_steps + has_figures + has_cuts + (o->json_label != NULL));
     pack_text(b, "operator", graph_json_label(o));
@@ -146,7 +146,7 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
         pack_number(b, "filled", (double)count_filled(g, c, id));
     }
     if (has_cuts) {
-        pack_number(b, "cut_gaps", (double)lost.dropped_matches);
+        pack_number(b, "cut_gaps", (double)lost.beyond_limit);
     }
     if (corrects) {
         pack_number(b, "corrections", (double)lost.corrections);
@@ -158,7 +158,7 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
         pack_number(b, "out_of_order", (double)lost.out_of_order);
     }
     if (has_steps) {
-        pack_number(b, "dropped_matches", (double)lost.dropped_matches);
+        pack_number(b, "dropped_matches", (double)lost.beyond_limit);
     }
     if (has_figures) {
         uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
