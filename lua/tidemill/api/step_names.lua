@@ -2,6 +2,7 @@
 --- call each of them by that step. A node's `kind` is for the planner and the store.
 ---
 ---     title        the step, if that is not the node's kind
+---     state_title  of a step's second state
 ---     stands_for   the stage whose rows the node gives. It has that stage's name
 ---     released_as  what programs know it as in the first edition, if that is not its title
 local editions = require "tidemill.api.editions"
@@ -46,7 +47,9 @@ end
 --- What commands call a stage's state if it has no name.
 ---@param node table
 ---@return string
-function M.of_state(node) return not node.released_as and node.title or node.kind end
+function M.of_state(node)
+   return node.state_title or not node.released_as and node.title or node.kind
+end
 
 --- Whether a node only continues the step of the node before it.
 ---@param node table

@@ -75,7 +75,8 @@ return {
             },
             as = {
                type = "string", otherwise = "the result is `{left =, right =}`",
-               help = "The field that gets the match. `on` requires it.",
+               help = "The field that gets the match. `on` requires it. A left value without "
+                  .. "fields, such as a total, becomes the field `value`.",
             },
          },
       },

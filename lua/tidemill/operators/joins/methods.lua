@@ -63,8 +63,8 @@ end
 local function join_rows(join, stream, other, checked)
    local left, right = stream.node, other.node
    if not checked.as or checked.as == "" then
-      options.fail('%s: name the field that gets the match: { on = "customer_id", as = '
-         .. '"customer" }', join.name)
+      options.fail('%s: name the field that gets the match, for example with as = "other". Then '
+         .. "read row.other; a left value without fields becomes row.value", join.name)
    elseif not (join.in_time or right.changes or left.windowed and right.windowed) then
       options.fail("%s: the other stream has events, so a match may arrive at any time. To join "
          .. "with the last event of each key, put :latest() after that stream; to join events that "
@@ -73,7 +73,7 @@ local function join_rows(join, stream, other, checked)
    join.spans_batches = true
    return stages.compose(join.name, stream.job, function()
       local matches = match(join, rows.regroup(join, stream, checked.on, right),
-         rows.keep_nulls(join, other, 2))
+         rows.allow_nulls(join, other, 2))
       return rows.restore(matches, left, right, checked)
    end)
 end
@@ -93,7 +93,7 @@ for name, keeps in pairs {
          options.fail("%s: until_time does not go with on; put key_by before the join", name)
       end
       if gives_rows then return nil, join_rows(join, stream, other, checked) end
-      return nil, match(join, rows.keep_nulls(join, stream, 1), rows.keep_nulls(join, other, 2))
+      return nil, match(join, rows.allow_nulls(join, stream, 1), rows.allow_nulls(join, other, 2))
    end
    M[name] = { gives = "same", role = "flat", write = batch_joins.write, method = method }
 end
@@ -143,6 +143,7 @@ local function keys_of(name, left, other)
       and (by_window or not right.windowed)
    if is_unique then return marks_of(other) end
    local counts = (by_window and windows_of(name, left, other) or other:running()):count()
+   counts.node.state_title = name .. ".keys"
    return marks_of(counts), counts
 end
 
@@ -164,7 +165,7 @@ function M.install(methods)
          inputs.check_pairs(name, inputs.node_of(name, stream, other))
          local keys, counts
          local chosen = stages.compose(name, stream.job, function()
-            keys, counts = keys_of(name, stream.node, other)
+            keys, counts = keys_of(name, stream.node, rows.allow_nulls(join, other, 2))
             local matches = match(join, rows.regroup(join, stream, on, other.node), keys)
             if is_negated then matches = matches:filter(has_no_match) end
             return rows.restore(matches, stream.node, keys.node, { on = on })

@@ -85,7 +85,7 @@ end
 ---@param right table the node of the other side
 ---@return table stream
 function M.regroup(join, stream, on, right)
-   if on == nil then return M.keep_nulls(join, stream, 1) end
+   if on == nil then return M.allow_nulls(join, stream, 1) end
    if type(on) == "table" and #on == 1 and not has_list_keys(right) then on = on[1] end
    local read = field_names.check(join.name .. ": on", on, { is_key = true, may_lack = true })
    return stages.add_node(stream, {
@@ -96,23 +96,27 @@ end
 
 local NULL_KEYS = { "{}", "{{}}" } -- of the two sides, which must not match
 
---- In v2, an outer join also keeps the rows for which key_by, just before it, finds a null. That
---- step may have other readers, so the join gets one of its own.
+--- Let the key_by just before a join find a null: the row then has no match. A plain join does so
+--- only in v2, for the rows that it keeps. That step may have other readers, so the join gets one
+--- of its own.
 ---@param join tidemill.Join
 ---@param stream table
 ---@param side integer
 ---@return table stream
-function M.keep_nulls(join, stream, side)
+function M.allow_nulls(join, stream, side)
    local step = stream.node
    local makes_keys = step.kind == "key_by" or step.kind == "map_keys"
-   if not (join.keeps[side] and makes_keys and editions.follows("null_keys")) then return stream end
+   if not makes_keys then return stream end
+   if not (join.spans_batches or join.keeps[side] and editions.follows("null_keys")) then
+      return stream
+   end
    local names = field_names.of(step.fn)
    local read = field_names.check(step_names.of(step),
       field_names.only(step.fn) or names[1] and names or step.fn,
       { of_pairs = step.input.keyed, is_key = true, may_lack = true })
    local own = stages.add_node({ node = step.input, job = step.job }, {
       kind = "join_key", replaces = step.kind, title = step_names.of(step), keyed = true,
-      fn = step.fn, read = read, keeps_nulls = true, null_key = NULL_KEYS[side],
+      fn = step.fn, read = read, keeps_nulls = join.keeps[side], null_key = NULL_KEYS[side],
       batch_scope = per_batch.of(stream),
    })
    own.node.line, step.is_optional = step.line, true
