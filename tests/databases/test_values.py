@@ -36,6 +36,19 @@ return job""")
     target.holds(("1970-01-03", 86400000), columns=as_text("born") + ", ms")
 
 
+def test_a_text_key_that_has_milliseconds_keeps_them_in_v2(place):
+    target, job = writing(place, Postgres, "at text PRIMARY KEY, v text")
+    output = target.to('key = "at"')
+    for name, module in ("a", "tidemill"), ("b", "tidemill.v2"):
+        place.write("job.lua", f"""local mill = require "{module}"
+local job = mill.job("j")
+job:file_stream("in", {{format = "csv", types = {{at = "time"}}}}):{output}
+return job""")
+        place.write(f"in/{name}", f"at,v\n1970-01-02,{name}\n")
+        job.once().exits(0)
+    target.holds(("86400000", "b"), columns="at, v")
+
+
 @pytest.mark.gate
 def test_times_keep_their_microseconds_in_each_unit(place):
     target, job = writing(place, Postgres, "at timestamptz PRIMARY KEY, us bigint", 'key = "at"')

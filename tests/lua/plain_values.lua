@@ -385,11 +385,23 @@ function json(b, v, depth)
 end
 M.json = json
 
-local key_element
+local key_element, whole_key
+
+local function refuse_nil_part()
+   for place in next, whole_key do
+      if type(place) ~= "number" then return end
+   end
+   for i = 1, table.maxn(whole_key) do
+      if rawequal(whole_key[i], nil) or rawequal(whole_key[i], null) then
+         error("part " .. i .. " of the key is nil; give it a default, as in { e.a, e.b or '' }", 0)
+      end
+   end
+end
 
 local function key_array(b, t, depth)
    local n = list_length(t)
    if not n or t == null then
+      refuse_nil_part()
       error("a key is a string, a number, a boolean or a list of these, not a table", 0)
    end
    if depth > DEPTH_MAX then cannot("a key", t) end
@@ -432,6 +444,7 @@ function M.key(b, v)
    if t == "string" then
       C.mill_key_string(b, v, #v)
    elseif t == "table" then
+      whole_key = v
       key_array(b, v, 1)
    else
       key_scalar(b, v, t)

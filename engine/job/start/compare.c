@@ -238,6 +238,28 @@ static int rename_members(struct job *job, struct error *e)
     return rc;
 }
 
+/* An output has the setting `needs_choice` if a default decides how it writes. Its detail then
+ * ends with that decision, after a blank. The setting says what to do if its target has others. */
+static int check_choices(const struct job *job, struct error *e)
+{
+    for (uint32_t k = 0; k < job->identities.count; k++) {
+        const struct identity *i = &job->identities.items[k];
+        const struct identity *old =
+            identity_numbered(&job->changes.before, IDENTITY_OUTPUT, i->number);
+        if (i->category != IDENTITY_OUTPUT || !i->is_present || old == NULL ||
+            strcmp(old->target, i->target) != 0) {
+            continue;
+        }
+        const struct graph_output *g = &job->options.graph->outputs[i->index];
+        const char *advice = settings_text(&g->settings, "needs_choice");
+        if (advice != NULL && strcmp(old->detail + strcspn(old->detail, " "),
+                                     i->detail + strcspn(i->detail, " ")) != 0) {
+            return error_set(e, MILL_EREFUSED, "%s: %s", g->label, advice);
+        }
+    }
+    return 0;
+}
+
 static int match(struct job *job, struct error *e)
 {
     identity_set_deinit(&job->identities);
@@ -250,6 +272,7 @@ static int match(struct job *job, struct error *e)
         rc = recorded_match(job, e);
     } else if (rc == 0) {
         rc = identity_match(before, &job->identities, e);
+        rc = rc == 0 ? check_choices(job, e) : rc;
         rc = rc == 0 ? meanings_renew(job, e) : rc;
     }
     if (rc == 0) {

@@ -4,6 +4,7 @@
 
 #include "base/kinds.h"
 #include "base/text.h"
+#include "job/start/readings.h"
 #include "job/start/stored_times.h"
 #include "pipeline/flow/graph_order.h"
 #include "pipeline/flow/identity_match.h"
@@ -144,6 +145,8 @@ static void compare_lineages(struct deciding *d)
         .context = &d->job->changes.before,
     };
     d->change->lineage = lineage_compare(o->lineage, d->state->lineage, &how);
+    readings_compare(d->job->data->store, o, d->state->lineage,
+                     d->up->is_built || d->up->mixed_until_ms != 0, &d->change->lineage);
 }
 
 /* An operator that takes rows back has the names of its aggregates in its ledger too. */

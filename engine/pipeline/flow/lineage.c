@@ -107,7 +107,7 @@ static uint32_t count_like(const struct items *a, const struct items *b)
 {
     uint32_t count = 0;
     FOR_EACH_ITEM (i, a) {
-        count += has_like(b, i);
+        count += !is(i, "reading") && has_like(b, i);
     }
     return count;
 }
@@ -115,7 +115,7 @@ static uint32_t count_like(const struct items *a, const struct items *b)
 static bool has_all(const struct items *list, const struct items *of)
 {
     FOR_EACH_ITEM (i, of) {
-        if (!is(i, "step") && !has_like(list, i)) {
+        if (!is(i, "step") && !is(i, "reading") && !has_like(list, i)) {
             return false;
         }
     }
@@ -388,8 +388,8 @@ static void compare_item(struct comparison *c, const struct item *i)
 static bool is_compared(const struct comparison *c, const struct item *i)
 {
     bool is_of_values = is(i, "value") || is(i, "fold") || is(i, "branch");
-    return !is(i, "rule") && !is(i, "step") && !(is_of_values && c->how->is_migrated) &&
-           !group_has(c->before, i);
+    return !is(i, "rule") && !is(i, "step") && !is(i, "reading") &&
+           !(is_of_values && c->how->is_migrated) && !group_has(c->before, i);
 }
 
 static char *describe_rules(const struct items *before, const struct items *now)

@@ -64,7 +64,7 @@ local function no_record(v, name)
 end
 
 local TEXT = [[
-local type, rawequal, null, is_view, no_record, no_value = ...
+local type, rawequal, null, is_view, no_record, no_value, null_part = ...
 return function(%s)
    if not is_view(v) and (type(v) ~= "table" or rawequal(v, null)) then %s no_record(v, %q) end
    %s
@@ -72,13 +72,28 @@ return function(%s)
 end]]
 local NEEDED = "local x%d = v[%q] if x%d == nil or rawequal(x%d, null) then no_value(v, %q) end"
 local OPTIONAL = "local x%d = v[%q] if rawequal(x%d, null) then x%d = nil end"
+local NULLABLE = "local x%d = v[%q] if x%d == nil or rawequal(x%d, null) then "
+   .. "x%d = null_part(v, %q) end"
+
+local NULL_PART = {} -- null cannot be a part of a key, but an empty list can
+
+--- A field that is missing is still an error, since its name may be wrong.
+local function null_part(record, name)
+   if find_field(record, name) ~= name then M.no_value(record, name) end
+   return NULL_PART
+end
 
 local SKIPS_STRINGS = 'if type(v) == "string" then return nil end'
+
+local function read_text(i, name, how)
+   if how.takes_nulls then return NULLABLE:format(i, name, i, i, i, name) end
+   return (how.may_lack and OPTIONAL or NEEDED):format(i, name, i, i, name)
+end
 
 local function compile(names, is_list, how)
    local reads, results = {}, {}
    for i, name in ipairs(names) do
-      reads[i] = (how.may_lack and OPTIONAL or NEEDED):format(i, name, i, i, name)
+      reads[i] = read_text(i, name, how)
       results[i] = "x" .. i
    end
    local text = TEXT:format(how.of_pairs and "_, v" or "v",
@@ -86,7 +101,7 @@ local function compile(names, is_list, how)
       is_list and "{" .. table.concat(results, ", ") .. "}" or results[1])
    local make = assert(loadstring(text, "=tidemill.field " .. table.concat(names, " ")))
    local function no_value(record, name) M.no_value(record, name, how.of_pairs) end
-   local f = make(type, rawequal, null, views.is_view, no_record, no_value)
+   local f = make(type, rawequal, null, views.is_view, no_record, no_value, null_part)
    names_by_function[f] = names
    only_by_function[f] = not is_list and names[1] or nil
    return f
@@ -116,7 +131,8 @@ end
 ---@param what string the method, for messages
 ---@param how table? of_pairs: the function is called with a key and then the value; is_key: a list
 ---   of names is allowed, and gives a list; may_lack: a missing field is nil, and not an error;
----   skips_strings: so is any field of a string; may_be_empty: "" is a name too
+---   skips_strings: so is any field of a string; may_be_empty: "" is a name too; takes_nulls: a
+---   null gives an empty list
 ---@return function
 function M.check(what, f, how)
    how = how or {}

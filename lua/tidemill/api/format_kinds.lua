@@ -21,6 +21,7 @@
 ---     file_endings               mill.file chooses the format for files with these endings
 ---     has_fixed_fields           all records of a file have the same fields, so lint checks names
 ---     is_one_line                a message with several lines has a record in each
+---     has_empty_fields           an empty field is "" or null, as the option `null` says
 ---     time_field                 the field that always has the type time
 ---     time_units                 the units of the fields that are times, by name, for event_time
 ---     http_receiver              the receiver of listen("http://..."), which logs messages

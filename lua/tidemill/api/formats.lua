@@ -41,6 +41,13 @@ function M.field_names(given)
    return field_names and field_names(given)
 end
 
+--- Whether a source has fields that may be empty. With `is_empty_null`, they are null.
+---@param given table checked options
+---@return boolean
+function M.has_empty_fields(given)
+   return format_kinds.can(given.sent_as or given.format).has_empty_fields == true
+end
+
 --- The fields that a source reads as times, and gives as milliseconds.
 ---@param given table checked options
 ---@return string[]

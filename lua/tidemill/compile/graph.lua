@@ -84,4 +84,19 @@ function M.place_of(node)
    return node.place
 end
 
+--- A node and all that lead to it, each after its inputs.
+---@param node table
+---@return table[]
+function M.up_to(node)
+   local list, seen = {}, {}
+   local function visit(one)
+      if seen[one] then return end
+      seen[one] = true
+      for _, input in ipairs(M.inputs_of(one)) do visit(input) end
+      list[#list + 1] = one
+   end
+   visit(node)
+   return list
+end
+
 return M

@@ -10,6 +10,7 @@ local computed = require "tidemill.compile.computed"
 local formats = require "tidemill.api.formats"
 local graph = require "tidemill.compile.graph"
 local operators = require "tidemill.api.operators"
+local readings = require "tidemill.compile.readings"
 local stages = require "tidemill.api.stages"
 local symbolic = require "tidemill.compile.symbolic"
 local term_text = require "tidemill.compile.term_text"
@@ -269,7 +270,7 @@ end
 local function row_of_source(node)
    local format = formats.describe(node.options, {}, { reads = {}, spelled = {} })
    format.strict, format.record_wait = nil, nil
-   if node.options.implies_repeats then format.repeats = nil end -- a default changes no state
+   format.repeats = nil -- it only turns a warning off
    return {
       key = node.keyed and terms.symbol("key") or NIL, window = NIL, time = NIL,
       value = terms.symbol("e", terms.symbol(computed.digest(format))),
@@ -354,7 +355,8 @@ end
 ---@param node table
 ---@return string
 function Lineage:of(node)
-   local t, w, items, lines, seen = self:trace(node), self.writer, {}, {}, {}
+   local t, w, lines, seen = self:trace(node), self.writer, {}, {}
+   local items = readings.of(self, node)
    for i, input in ipairs(node.inputs or {}) do self:gather(input, i, {}, items) end
    local sides = {}
    for _, input in ipairs(node.inputs or {}) do sides[input] = true end

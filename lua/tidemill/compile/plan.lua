@@ -13,6 +13,7 @@
 --- Every worker runs the script and makes the same plan. C gets a description of it
 --- (description.lua).
 local cluster_check = require "tidemill.compile.cluster_check"
+local columns = require "tidemill.compile.columns"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
 local joining = require "tidemill.api.joining"
@@ -22,7 +23,6 @@ local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
-local time_columns = require "tidemill.compile.time_columns"
 
 local M = {}
 
@@ -300,7 +300,7 @@ function M.make(job)
    ledgers.plan(plan)
    check_targets(plan)
    review_stages(plan)
-   time_columns.check(plan)
+   columns.check(plan)
    if plan.cluster then cluster_check.check(plan) end
    return plan
 end

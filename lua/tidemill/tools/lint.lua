@@ -187,6 +187,7 @@ local function findings_in_v2(spec, first)
    local has_loaded, plan = pcall(plans.plan, moved)
    if has_loaded then
       M.find_refusals(moved, plan)
+      edition.trace_keys(plan)
       return plan.job.edition.findings
    end
    local text, findings = tostring(plan):match("[^\n]*"), first.job.edition.findings

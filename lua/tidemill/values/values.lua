@@ -282,12 +282,26 @@ local function key_scalar(b, v, t)
    end
 end
 
+--- Raise an error if a key is a list with a part that has no value.
+local function refuse_nil_part(key)
+   for place in next, key do
+      if type(place) ~= "number" then return end
+   end
+   for i = 1, table.maxn(key) do
+      if rawequal(key[i], nil) or rawequal(key[i], null) then
+         error(("part %d of the key is nil; give it a default, as in { e.a, e.b or '' }")
+            :format(i), 0)
+      end
+   end
+end
+
 --- Raise the error for the element of a list that C could not write as a key.
-local function refuse_key(b)
+local function refuse_key(b, key)
    local v = marshal.holes()[1]
    if v == true then error(TOO_LONG, 0) end
    if type(v) ~= "table" then key_scalar(b, v, type(v)) end
    if rawequal(v, null) or not list_length(v) then
+      refuse_nil_part(key)
       error("a key is a string, a number, a boolean or a list of these, not a table", 0)
    end
    cannot("a key", v)
@@ -297,7 +311,7 @@ end
 function M.key(b, v)
    local t = type(v)
    if t == "table" then
-      if key_table(b, v) ~= 0 then refuse_key(b) end
+      if key_table(b, v) ~= 0 then refuse_key(b, v) end
       return
    end
    C.mill_buffer_clear(b)

@@ -51,6 +51,17 @@ def test_a_time_is_a_time_unless_its_column_has_numbers(place, first, wanted):
     check_equal(query(place, "select seen, n from t order by k"), [(wanted, 2), (wanted, 1)], "t")
 
 
+@pytest.mark.parametrize("kind", ["text", "datetime"])
+@pytest.mark.parametrize("first, wanted", [("tidemill.v2", "2024-05-13 00:00:00"),
+                                           ("tidemill", "1715558400000")])
+def test_a_key_column_keeps_the_form_of_its_times(place, kind, first, wanted):
+    query(place, f"create table t (at {kind} primary key, v)")
+    for name, module in ("a", first), ("b", "tidemill.v2"):
+        place.write(f"in/{name}", f"at,v\n2024-05-13,{name}\n")
+        run(place, CSV, "", 'key = "at"', module).exits(0)
+    check_equal(query(place, "select cast(at as text), v from t"), [(wanted, "b")], "the rows")
+
+
 def test_nulls_and_missing_fields_get_their_defaults_quietly(place):
     query(place, "create table t (k primary key, a not null default 7, b)")
     place.write("in/1", '{"k":1,"a":null,"b":1,"c":null}\n{"k":2,"a":1}\n')

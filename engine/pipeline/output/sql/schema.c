@@ -1,5 +1,7 @@
 #include "pipeline/output/sql/schema.h"
 
+#include <stdlib.h>
+
 #include "base/log.h"
 #include "pipeline/output/sql/statement.h"
 
@@ -36,6 +38,61 @@ static bool may_wait(const struct sql_output *o)
     return o->database.has_answered && !o->database.remote.base.env->is_once;
 }
 
+/* Returns the stored column for the next line of the setting `times`, if it could hold numbers as
+ * well as times; or NULL. */
+static struct column *next_time_column(const struct columns *c, const char **lines)
+{
+    struct slice name = {*lines, strcspn(*lines, "\n")};
+    *lines = name.data[name.size] == '\0' ? NULL : name.data + name.size + 1;
+    struct column *column = columns_find(c, name);
+    bool takes_both = column != NULL && column->sql_type != NULL && column->unit_ns != 0 &&
+                      column->type != COLUMN_TIME;
+    return takes_both ? column : NULL;
+}
+
+/* A role that may only insert cannot look, but then it has no keys to match either. */
+static int find_numbers(struct sql_output *o, const struct columns *c, struct error *e)
+{
+    const char *lines = settings_text(c->settings, "times");
+    for (uint32_t i = 0; lines != NULL && i < LIMIT_TABLE_COLUMNS_MAX; i++) {
+        const struct column *column = next_time_column(c, &lines);
+        if (column == NULL) {
+            continue;
+        }
+        struct column copy = *column;
+        copy.is_written = true;
+        struct columns one = {.settings = c->settings, .items = &copy, .count = 1};
+        OWNED char *query = statement_build(
+            &one, "SELECT CAST(<w|%n> AS text) FROM %t WHERE <w|%n> IS NOT NULL LIMIT 1");
+        OWNED_TEXTS values = {0};
+        int rc = o->dialect->run(o, query, NULL, 0, &values, e);
+        if (rc == MILL_EIO) {
+            log_info("%s: the column \"%s\" gets times; its values cannot be read: %s",
+                     graph_of(o)->label, column->name.data, e->message);
+        } else if (rc != 0) {
+            return database_judge_error(&o->database, rc, e);
+        }
+        char *end = NULL;
+        if (values.count > 0) {
+            (void)strtod(values.items[0], &end);
+        }
+        o->has_numbers[i] = end != NULL && end != values.items[0] && *end == '\0';
+    }
+    return 0;
+}
+
+/* A time would not match a key that is stored as milliseconds, nor sort among such values. */
+static void keep_numbers(const struct sql_output *o, const struct columns *c)
+{
+    const char *lines = settings_text(c->settings, "times");
+    for (uint32_t i = 0; lines != NULL && i < LIMIT_TABLE_COLUMNS_MAX; i++) {
+        struct column *column = next_time_column(c, &lines);
+        if (column != NULL && o->has_numbers[i]) {
+            column->unit_ns = 0;
+        }
+    }
+}
+
 int schema_read(struct sql_output *o, struct columns *c, const char *written, struct error *e)
 {
     c->reserved = o->dialect->reserved;
@@ -44,6 +101,7 @@ int schema_read(struct sql_output *o, struct columns *c, const char *written, st
         return rc;
     }
     rc = columns_declare(c, written, e);
+    keep_numbers(o, c);
     return may_wait(o) ? database_judge_error(&o->database, rc, e) : rc;
 }
 
@@ -133,6 +191,9 @@ int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
             log_info("%s: %s", graph_of(o)->label, changes.items[i]);
         }
     }
+    if (rc == 0 && !c->has_table) {
+        memset(o->has_numbers, 0, sizeof o->has_numbers);
+    }
     return rc == 0 ? learn_columns(o, c, e) : rc;
 }
 
@@ -192,7 +253,9 @@ int schema_check_statements(struct sql_output *o, const struct columns *c, bool 
 
 static int check_table(struct sql_output *o, struct columns *c, struct error *e)
 {
+    memset(o->has_numbers, 0, sizeof o->has_numbers);
     int rc = schema_read(o, c, "", e);
+    rc = rc == 0 ? find_numbers(o, c, e) : rc;
     rc = rc == 0 && c->is_closed ? schema_provide(o, c, e) : rc;
     if (rc == 0 && !c->has_table && !settings_flag(c->settings, "create")) {
         log_with(settings_flag(c->settings, "is_quiet") ? LOG_INFO : LOG_WARN, NULL,

@@ -16,6 +16,12 @@ return {
          v2 = "it is refused.",
          write = 'Complete `key`; or write `keep = "last"` for windows, `updates()` for versions.',
       },
+      empty_updates = {
+         of = 'an empty CSV field with a type, into a table with `missing = "keep"`',
+         v1 = "the stored value stays.",
+         v2 = "it writes NULL over the stored value.",
+         write = "To keep the value, give the source `null = false`.",
+      },
       quiet_outputs = {
          of = "an SQL column that gets its default or is generated, a table that is missing at "
             .. "the start, `exactly_once = false`, or charts without `--http`",

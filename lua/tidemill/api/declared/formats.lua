@@ -15,7 +15,8 @@ return {
       local_times = {
          of = "windows with a zone, in CSV, Parquet or folder names",
          v1 = "their bounds are in UTC, unless they have `starts_at` or a zone for each key.",
-         v2 = "their bounds are local times, except for windows of an hour or less in Parquet.",
+         v2 = "their bounds are local times, except for windows of an hour or less in Parquet. "
+            .. "An existing output to files is refused until it chooses.",
          write = "To choose, write `local_times = false` or `true`.",
       },
       many_zones = {
@@ -27,8 +28,8 @@ return {
       time_columns = {
          of = "a field that was read as a time, in CSV, Parquet or SQL",
          v1 = "it is written as milliseconds.",
-         v2 = "it is written as a time, unless the SQL or Parquet column exists and is for "
-            .. "numbers.",
+         v2 = "it is written as a time, unless the SQL or Parquet column already has "
+            .. "numbers. A column of its name that may or may not be a time is refused.",
          write = 'For a number, give the column the type `"integer"`, or write `e.at + 0`.',
       },
    },

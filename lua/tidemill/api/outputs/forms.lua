@@ -68,7 +68,7 @@ end
 ---@param tools table see compile/row_writers.lua
 ---@return RowWriter
 local function make_writer(node, by, tools)
-   local write = node.local_zone and local_times.pair_writer(node.local_zone, node.detail)
+   local write = node.local_zone and local_times.pair_writer(node.local_zone, node.file_format)
       or tools[tools.keyed and node.format .. "_pair" or node.format]
    local check = node.settings.schema and table_format.make_check(node.settings.schema)
    if check then write = with_check(write, check) end
@@ -189,11 +189,17 @@ function M.apply(what, node, checked, always)
    end
    local function make(tools) return make_writer(node, by, tools) end
    function node.follow(input)
-      local of_folders, zone = local_times.choose(what, input, checked.local_times,
+      local of_folders, zone, is_new = local_times.choose(what, input, checked.local_times,
          shows_bounds(checked, by, is_table), checked.format)
       if by then by.zone = of_folders end
+      local is_local = {}
+      if shows_bounds(checked, by, false) then is_local.folders = of_folders ~= nil end
+      if shows_bounds(checked, nil, is_table) then is_local.columns = zone ~= nil end
+      if what == "to_files" then local_times.guard(node, input, is_local, is_new) end
       if not is_table then return end
-      if zone then node.local_zone, node.make_writer = zone, make end
+      if zone then
+         node.local_zone, node.file_format, node.make_writer = zone, checked.format, make
+      end
       add_columns(node, checked, by, {
          keyed = input.keyed, windowed = input.windowed, has_local_times = zone,
          leave_out = by and by.fields or {},

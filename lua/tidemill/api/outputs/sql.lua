@@ -143,6 +143,7 @@ end
 local function describe_columns(checked, names, settings)
    local columns = {
       key = names, value = checked.value, replaces_rows = true, keeps_last = checked.keep ~= nil,
+      keeps_missing = checked.missing == "keep",
       way_to_number = checked.create and not checked.columns and "columns" or nil,
    }
    function columns.type_of(name)

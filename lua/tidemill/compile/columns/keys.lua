@@ -12,6 +12,14 @@ local GIVES_SCALAR = {
 }
 local HOLDS_LISTS = { json = true }
 local GIVES_NUMBER = { count = true, sum = true, avg = true, distinct = true }
+local HOUR_MS = 3600 * 1000
+local DAY_MS = 24 * HOUR_MS
+-- The shortest window that a field tells if its name ends with this word.
+local PERIODS_MS = {
+   window = 0, period = 0, bucket = 0, slot = 0, shift = 0, second = 1000, minute = 60 * 1000,
+   hour = HOUR_MS, day = DAY_MS, date = DAY_MS, week = 7 * DAY_MS, month = 28 * DAY_MS,
+   quarter = 84 * DAY_MS, year = 336 * DAY_MS,
+}
 
 --- One form of the pairs that an output gets.
 ---@class tidemill.KeyFit
@@ -27,7 +35,7 @@ local GIVES_NUMBER = { count = true, sum = true, avg = true, distinct = true }
 ---@return integer?
 local function place_of(names, name)
    for i, own in ipairs(names) do
-      if own:lower() == tostring(name):lower() then return i end
+      if tostring(own):lower() == tostring(name):lower() then return i end
    end
 end
 
@@ -194,16 +202,45 @@ local function overwrites(fit)
    end
 end
 
---- Whether a part of a key is a constant, or a field of a source other than the time. Any other
---- part may tell the window.
+--- Whether a part of a key is made only of constants, and of fields of a source other than the
+--- time. Any other part may tell the window.
 ---@param part table
 ---@param window table
+---@param seen table<table, boolean>
 ---@return boolean
-local function is_timeless(part, window)
-   if part.op == "constant" then return part ~= terms.NIL end
-   if contains(window, part) then return false end
-   while part.op == "field" do part = part[1] end
-   return part.op == "symbol"
+local function is_timeless(part, window, seen)
+   if seen[part] or part.op == "constant" then return true end
+   seen[part] = true
+   if part.op == "result" or contains(window, part) then return false end
+   local record = part
+   while record.op == "field" do record = record[1] end
+   if record.op == "symbol" then return true end
+   for _, operand in ipairs(part) do
+      if not is_timeless(operand, window, seen) then return false end
+   end
+   return part.op ~= "call" or #part > 1 -- without arguments, it may read a clock
+end
+
+--- Whether a name such as "order_day" says that each window has other values.
+---@param name any
+---@param window table
+---@return boolean
+local function names_period(name, window)
+   local period_ms = PERIODS_MS[(tostring(name):match("%u*%l*$")):lower()]
+   return period_ms ~= nil and period_ms <= (window.slide or 0)
+end
+
+---@param fit tidemill.KeyFit
+---@param window table
+---@return boolean
+local function may_tell_window(fit, window)
+   for i, part in ipairs(fit.parts) do
+      if part == terms.NIL or names_period(part.name, window) or names_period(fit.names[i], window)
+         or not is_timeless(part, fit.row.window, {}) then
+         return true
+      end
+   end
+   return false
 end
 
 ---@param fit tidemill.KeyFit
@@ -215,12 +252,24 @@ local function lacks_window(fit)
       or #fit.parts < #columns.key or #fit.names < #columns.key then
       return nil
    end
-   for _, part in ipairs(fit.parts) do
-      if not is_timeless(part, fit.row.window) then return nil end
-   end
+   if may_tell_window(fit, window) then return nil end
    return ('key lacks the window, so each window would replace the one before it. Write key = '
-      .. '{ "%s", "window_start" }, or keep = "last" if that is meant')
-      :format(table.concat(fit.names, '", "'))
+      .. '{ "%s", "window_start" }, or keep = "last" if that is meant, or if the key already '
+      .. "differs from window to window"):format(table.concat(fit.names, '", "'))
+end
+
+---@param fit tidemill.KeyFit
+---@return string?
+local function lost_window(fit)
+   if fit.node.input.windowed or not fit.node.columns.replaces_rows then return nil end
+   for _, name in ipairs(fit.node.columns.key) do
+      if shapes.IS_BOUND[name] and field_for(fit, name) == terms.NIL
+         and not (fit.form == "object" and place_of(fit.key.keys, name)) then
+         return ("key has %q, but the rows have neither a window nor such a field. map and "
+            .. "map_to_pair drop the window: use map_values or map_keys, or add the field")
+            :format(name)
+      end
+   end
 end
 
 ---@param fit tidemill.KeyFit
@@ -276,11 +325,10 @@ local function check_rows(node, names, fits)
    end
 end
 
----@param node table an output of pairs that has the option `key`
+---@param node table an output that has the option `key`
 ---@param rows table[] of lineage.lua; none if they are not known
 function M.check(node, rows)
    local names, fits = shapes.key_columns(node.columns), {}
-   if not place_of(node.columns.key, names[1]) then return end -- the window is the whole key
    for _, row in ipairs(rows) do
       for _, key in ipairs(shapes.cases(row.key)) do
          local parts, form = shapes.parts_of(key, names)
@@ -288,6 +336,8 @@ function M.check(node, rows)
             { node = node, names = names, row = row, key = key, parts = parts, form = form }
       end
    end
+   if apply(fits, lost_window, "table_keys") or not node.input.keyed then return end
+   if not place_of(node.columns.key, names[1]) then return end -- the window is the whole key
    if apply(fits, misfit, "key_columns") or apply(fits, lacks_window, "table_keys") then return end
    if node.columns.check_keys then check_rows(node, names, fits) end
 end

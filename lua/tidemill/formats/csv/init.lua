@@ -6,7 +6,7 @@ return {
       csv = {
          order = 2, has_types = true, needs_names = true, table_endings = { "csv" },
          file_endings = { "csv", "tsv" }, has_fixed_fields = true, group = "csv_input",
-         is_one_line = true,
+         is_one_line = true, has_empty_fields = true,
          in_place_of_record_begins = "multiline = true reads line ends in quotes",
       },
    },

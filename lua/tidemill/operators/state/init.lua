@@ -15,6 +15,12 @@ end)]]
 return {
    summary = "Keeps a state for each key.",
    differences = {
+      null_duplicates = {
+         of = "`drop_duplicates` by a list of names",
+         v1 = "a record with a null in one of these fields is a dead letter.",
+         v2 = "a null equals a null.",
+         write = "To leave such records out, put a `filter` before it.",
+      },
       state_in_time_order = {
          of = "`map_with_state` after `event_time`, without `order`",
          v1 = "records are processed as they arrive, and `timeout` goes by the clock.",

@@ -2,6 +2,7 @@
 --- their state when the watermark has passed it. C does their work (latest.h and duplicates.h
 --- of engine/operators/state). Other joins in event time are in the room operators/joins.
 local duplicates = require "tidemill.operators.state.duplicates"
+local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
@@ -55,7 +56,8 @@ function M.METHODS.drop_duplicates(stream, f, given)
    end
    local by = f or function(v) return v end
    local before = stream:key_by(field_names.check("drop_duplicates", by,
-      { is_key = true, may_be_empty = true }))
+      { is_key = true, may_be_empty = true,
+         takes_nulls = type(f) == "table" and editions.follows("null_duplicates") }))
    step_names.precede(before.node, "drop_duplicates", "key_by")
    local node = {
       variant = duplicates, within = within, has_timers = within ~= nil, version = 1,

@@ -1,7 +1,16 @@
 --- The lint rule of `--edition 2`: the lines of a script that v2 would treat differently.
 local editions = require "tidemill.api.editions"
+local lineage = require "tidemill.compile.lineage"
+local readings = require "tidemill.compile.readings"
 
 local M = {}
+
+--- Add the findings about computed keys, which only the lineage shows.
+---@param plan table
+function M.trace_keys(plan)
+   local traced = lineage.new(plan)
+   for _, stage in ipairs(plan.stages) do readings.of(traced, stage.node) end
+end
 
 --- V201: another meaning. V202: a refusal.
 ---@param script table of tools/lint.lua, with the `findings` of v2

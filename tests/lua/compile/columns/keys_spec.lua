@@ -29,6 +29,9 @@ for _, case in ipairs {
       'key = { "a", "c" }' },
    { A .. ":map_values(function(e) return { b = e.b } end)", 'key = "b"', 'key = "a"' },
    { A .. MINUTES, 'key = "a"', 'key = { "a", "window_start" }' },
+   { ":key_by(function(e) return e.a:lower() end)" .. MINUTES, 'key = "a"',
+      'key = { "a", "window_start" }' },
+   { ':key_by("day")' .. MINUTES, 'key = "day"', 'key = { "day", "window_start" }' },
    { A .. TOTAL, "", 'key = "key"' },
 } do
    it(("%s does not fit {%s}"):format(case[1], case[2]), function()
@@ -47,6 +50,9 @@ for _, case in ipairs {
    { A .. MINUTES, 'key = "a", keep = "last"' },
    { A .. MINUTES, 'key = "window_start"' },
    { A .. MINUTES, "" },
+   { ':key_by { "a", "day" }:tumbling("1d"):count()', 'key = { "a", "day" }' },
+   { ":key_by(function(e) return e.a .. e.at:sub(1, 16) end)" .. MINUTES, 'key = "a"' },
+   { "", 'key = { "a", "window_start" }' },
    { A .. MINUTES .. ":top_keys(3)", "" },
    { A .. MINUTES .. ":map_keys(function(k, _, w) return { k, w.start_ms } end)",
       'key = { "a", "minute" }' },
@@ -58,3 +64,14 @@ for _, case in ipairs {
       assert.is_nil(refusal(case[1], case[2]))
    end)
 end
+
+it("a bound in the key needs a window or a field", function()
+   local option = 'key = { "a", "window_start" }'
+   local function after(method, result)
+      local step = (":%s(function(k, n, w) return %s end)"):format(method, result)
+      return refusal(A .. MINUTES .. step, option)
+   end
+   assert.matches("neither a window", after("map", "{ a = k, n = n }"))
+   assert.matches("neither a window", after("map_to_pair", "k, n"))
+   assert.is_nil(after("map", "{ a = k, window_start = w.start_ms }"))
+end)

@@ -59,6 +59,9 @@ for rest, names in pairs {
    [':tumbling("1m"):max("at"):join(p:tumbling("1m"):count())'] = "left",
    [SEEN:format("v.ok and v.at or nil")] = "seen",
    [SEEN:format('v.at or "never"')] = false,
+   [SEEN:format("v.at + 1000")] = "seen",
+   [SEEN:format("v.at - v.at % 60000")] = "seen",
+   [SEEN:format("v.at - 1715558400000")] = false,
    [SEEN:format("v.at + 0")] = false,
 } do
    it("v2 finds the times of " .. rest, function() assert.equal(names, written(rest) or false) end)

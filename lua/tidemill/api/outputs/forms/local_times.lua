@@ -35,12 +35,12 @@ end
 ---@param input table
 ---@param zone WindowZone
 ---@param format string?
----@return WindowZone? of_folders, WindowZone? of_columns
+---@return WindowZone? of_folders, WindowZone? of_columns, boolean? is_new
 local function choose_default(what, input, zone, format)
    local repeats = repeats_times(zone, input, format)
    if is_released(zone) and zone.place == "UTC" then return nil end
    if (is_released(zone) or repeats) and editions.follows("local_times") then
-      return zone, not repeats and zone or nil
+      return zone, not repeats and zone or nil, true
    end
    if not is_released(zone) then return zone, zone end
    table.insert(input.job.notes, ("%s%s: the bounds of the windows are written in UTC, where a day "
@@ -55,6 +55,7 @@ end
 ---@param shows_bounds boolean whether a column or a folder gets a bound as a time
 ---@param format string?
 ---@return WindowZone? of_folders, WindowZone? of_columns nil: UTC
+---@return boolean? is_new a default has decided, which earlier releases did not have
 function M.choose(what, input, wanted, shows_bounds, format)
    local zone = input.windowed and shows_bounds and wanted ~= false and window_zones.of(input)
    if not zone or not zone.place and not zone.problem then return nil end
@@ -69,6 +70,26 @@ function M.choose(what, input, wanted, shows_bounds, format)
    editions.refuse("many_zones", ("%s: %s, so their bounds have no local time. Write local_times = "
       .. "false for UTC; for a local date, also put window:format() into the value before that")
       :format(what, zone.problem))
+end
+
+--- Keep a default from changing the bounds in a folder that has files (engine/job/start/compare.c).
+---@param node table the output
+---@param input table
+---@param is_local { folders: boolean?, columns: boolean? } nil: these have no bounds
+---@param is_new boolean? see M.choose
+function M.guard(node, input, is_local, is_new)
+   local zone = input.windowed and window_zones.of(input)
+   if not (zone and zone.place and editions.silences("local_times")) then return end
+   local was_local = not is_released(zone)
+   local words = { [true] = "local time", [false] = "UTC" }
+   for _, part in ipairs { "folders", "columns" } do
+      if is_local[part] == not was_local then
+         node.detail = ("%s %s in %s"):format(node.detail or "", part, words[not was_local])
+         node.settings.needs_choice = is_new and ("its earlier files may have the bounds of "
+            .. "windows in %s, unlike the new ones. Write local_times = %s to go on as before, or "
+            .. "%s to change"):format(words[was_local], was_local, not was_local)
+      end
+   end
 end
 
 --- The format of a bound as text: a date if that says all, else a time with its offset.

@@ -1,0 +1,112 @@
+--- Finds the states that depend on how input is read, although their code stays the same. Each
+--- such *reading* is an item of the lineage, which engine/job/start/readings.h compares.
+---
+---     null_keys          its key is made of a field that is "" or null when it is empty
+---     earlier_null_keys  so is that of a state before it
+---     null_tests         it depends on such a field in a way that its keys do not show
+---     exact_keys         a key is computed in a way that differs for large integers
+local editions = require "tidemill.api.editions"
+local formats = require "tidemill.api.formats"
+local graph = require "tidemill.compile.graph"
+local terms = require "tidemill.compile.terms"
+
+local M = {}
+
+local COUNTS_PRESENT = { count = true, distinct = true }
+
+---@alias tidemill.Readings table<string, table<string, true>> "on" and "off", by name
+
+---@param found tidemill.Readings
+---@param name string
+---@param is_on boolean?
+local function add(found, name, is_on)
+   found[name] = found[name] or {}
+   found[name][is_on and "on" or "off"] = true
+end
+
+--- Visit a term and its operands, but not what earlier stages have read, nor `x or ""`.
+---@param term table
+---@param visit fun(term: table)
+---@param seen table<table, boolean>
+local function walk(term, visit, seen)
+   local is_filled = term.op == "choice" and term[1] == term[2] and term[3].value == ""
+   if seen[term] or term.op == "result" or is_filled and term[1].op == "field" then return end
+   seen[term] = true
+   visit(term)
+   for _, operand in ipairs(term) do walk(operand, visit, seen) end
+end
+
+---@param term table
+---@return boolean
+local function may_round(term)
+   return term.op == "/" or term.op == "call" and term[1].name == "tonumber"
+end
+
+--- The operands that a term may tell from nil, and so hide in another value.
+---@param term table
+---@return table[]
+local function tested_by(term)
+   if term.op == "choice" then return { term[1] ~= term[2] and term[1] or nil } end
+   local tested = {}
+   for _, operand in ipairs(term) do
+      if term.op == "==" and (operand == terms.NIL or operand.value == "") then return term end
+      tested[#tested + 1] = term.op == "call" and operand.op == "symbol" and operand or nil
+   end
+   return tested
+end
+
+--- Add the readings of what a node keeps.
+---@param found tidemill.Readings
+---@param t table its tracer (lineage.lua)
+---@param sources table<table, table> the terms of the records, by the options of their source
+local function add_own(found, t, sources)
+   local function add_field(name, term)
+      for given, record in pairs(sources) do
+         local is_text = term.op == "field" and term[1] == record
+            and ((given.types or {})[term.name] or "string") == "string"
+         if is_text or term == record then add(found, name, given.is_empty_null) end
+      end
+   end
+   local function add_tests(term)
+      for _, tested in ipairs(tested_by(term)) do add_field("null_tests", tested) end
+   end
+   local function add_key(term)
+      add_tests(term)
+      if term.op == "field" then add_field("null_keys", term) end
+      if not may_round(term) then return end
+      add(found, "exact_keys", editions.follows("large_integers", t.node, t.node.kind
+         .. ": its key is computed with / or tonumber. In v2, a field beyond 2^53 gives another "
+         .. "key there, and the state must then be rebuilt"))
+   end
+   for _, item in ipairs(t.items) do
+      if item.role == "key" then walk(item.term, add_key, {}) end
+      if item.role == "aggregate" then walk(item.term, add_tests, {}) end
+      if COUNTS_PRESENT[item.kind] and item.term.op == "field" then
+         add_field("null_tests", item.term)
+      end
+   end
+end
+
+--- The items for a stage's lineage.
+---@param traced table the plan's lineage
+---@param node table
+---@return table[] items
+function M.of(traced, node)
+   local found, sources, items = {}, {}, {}
+   for _, one in ipairs(graph.up_to(node)) do
+      local t = traced:trace(one)
+      if one.source and formats.has_empty_fields(one.options) then
+         sources[one.options] = t.rows[1].value
+      end
+      if one == node then found.earlier_null_keys, found.null_keys = found.null_keys, nil end
+      add_own(found, t, sources)
+   end
+   for name, kinds in pairs(found) do
+      for kind in pairs(kinds) do
+         items[#items + 1] = { role = "reading", name = name, kind = kind, term = terms.NIL }
+      end
+   end
+   return items
+end
+
+return M

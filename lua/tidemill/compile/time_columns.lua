@@ -1,2 +1,0 @@
---- The name by which plan.lua knows columns.lua.
-return require "tidemill.compile.columns"
