@@ -265,8 +265,9 @@ local function lost_window(fit)
    for _, name in ipairs(fit.node.columns.key) do
       if shapes.IS_BOUND[name] and field_for(fit, name) == terms.NIL
          and not (fit.form == "object" and place_of(fit.key.keys, name)) then
-         return ("key has %q, but the rows have neither a window nor such a field. map and "
-            .. "map_to_pair drop the window: use map_values or map_keys, or add the field")
+         return ("key has %q, but the rows have neither a window nor such a field. Steps such "
+            .. "as map and map_with_state drop the window: put it into the value before them, "
+            .. "with map_values")
             :format(name)
       end
    end
