@@ -513,3 +513,68 @@ def test_a_script_that_allows_io_is_rebuilt_with_consent(place):
     shop.once("--rebuild", "--allow", "io").exits(0).says("cannot rebuild.*add --run-unsafe")
     shop.once("--rebuild", "--allow", "io", "--run-unsafe").exits(0)
     shop.check_table(2)
+
+
+# --- a repair after a rebuild ---------------------------------------------------------------------
+
+def rebuild_doubled(place):
+    """Batches 1 and 2 have records, and batch 3 is the rebuild."""
+    shop = Shop(place, TOTAL, REBUILDS)
+    shop.step()
+    shop.step()
+    shop.write(doubled(TOTAL), REBUILDS)
+    shop.step()
+    return shop
+
+
+def advised_since(end):
+    return re.search(r"use (--since batch:\d+)", end.err + end.out.decode())[1].split()
+
+
+@pytest.mark.parametrize("since, body, factor", [
+    ("batch:3", TOTAL, 1), ("batch:2", doubled(TOTAL), 2)], ids=["reverted", "kept"])
+def test_a_repair_must_go_back_as_far_as_a_rebuild(place, since, body, factor):
+    shop = rebuild_doubled(place)
+    shop.write(body, REBUILDS)
+    words = advised_since(shop.reload("--since", since, "--yes").exits(3))
+    check_equal(advised_since(place.run("diff", "job", "--since", since)), words, "diff's advice")
+    shop.check_table(2)
+    shop.reload(*words, "--yes").exits(0)
+    shop.check_table(factor)
+
+
+def test_a_running_job_is_not_repaired_from_the_time_of_a_rebuild(place):
+    shop = Shop(place, TOTAL, REBUILDS)
+    shop.start()
+    shop.feed()
+    shop.write(doubled(TOTAL), REBUILDS)
+    shop.reload().exits(0)
+    place.run("advance", "job", "20s").exits(0)
+    shop.feed()
+    shop.write(TOTAL, REBUILDS)
+    words = advised_since(shop.reload("--since", "2026-01-01T00:00:15Z", "--yes").exits(3))
+    shop.reload(*words, "--yes").exits(0)
+    shop.check_table(1)
+
+
+def test_a_repair_keeps_rebuilt_values_on_request(place):
+    shop = rebuild_doubled(place)
+    shop.reload("--since", "batch:3", "--check").exits(0)
+    shop.write(TOTAL, REBUILDS)
+    words = advice_of(shop.reload("--since", "batch:3", "--yes").exits(3), "--keep-state")
+    shop.reload("--since", "batch:3", "--yes", *words).exits(0)
+    mixed = collections.Counter(shop.totals(2)) - collections.Counter(shop.totals(first=8))
+    check_equal(shop.table(), dict(mixed), "the totals")
+
+
+def test_undo_repairs_all_that_was_rebuilt(place):
+    shop = rebuild_doubled(place)
+    place.run("undo", "job", "--repair", "--yes").exits(0)
+    shop.check_table(1)
+
+
+def test_a_repair_from_before_a_rebuild_reverts_it(place):
+    shop = rebuild_doubled(place)
+    shop.write(TOTAL, REBUILDS)
+    shop.reload("--since", "batch:2", "--yes").exits(0)
+    shop.check_table(1)

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/tree.h"
 #include "change/fork/forked_earlier.h"
+#include "change/fork/forked_mixing.h"
 #include "change/fork/forked_scope.h"
 #include "change/fork/forked_state.h"
 #include "change/fork/reach.h"
@@ -161,7 +162,7 @@ static int change_script(struct forked *f, const struct recorded *first, struct 
     f->is_script_sent = f->is_script_sent && was_new;
     f->now = s;
     forked_script_destroy(before);
-    return rc;
+    return rc == 0 && s->is_new && !was_new ? forked_mixing_check(f, e) : rc;
 }
 
 /* --- one batch --- */

@@ -1,0 +1,97 @@
+#include "change/fork/forked_mixing.h"
+
+#include <inttypes.h>
+
+#include "base/text.h"
+#include "job/past/checkpoint.h"
+#include "job/start/state_changes.h"
+
+/* The kept rebuild that went back furthest. */
+struct oldest_rebuild {
+    uint64_t batch;
+    uint64_t from;
+    bool is_from_kept;
+};
+
+static bool was_rebuilt(const struct identity *state)
+{
+    return state != NULL && state->history.since < state->history.born;
+}
+
+/* Return a mixed state that the job has rebuilt, before the span or in it; or NULL. */
+static const struct identity *find_mixed(const struct forked *f)
+{
+    const struct job *job = &f->now->job;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        if (job->states[i].outcome != STATE_MIXED) {
+            continue;
+        }
+        const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
+        if (was_rebuilt(state_changes_predecessor(job, i)) ||
+            was_rebuilt(identity_named(&f->known, IDENTITY_STATE, state->identity))) {
+            return state;
+        }
+    }
+    return NULL;
+}
+
+static int scan_journal(const struct forked *f, const struct checkpoint *oldest,
+                        struct oldest_rebuild *found, struct error *e)
+{
+    struct journal_reader journal;
+    const struct past_batch *b = NULL;
+    int rc = 1;
+    journal_reader_open(&journal, f->start.links, oldest->index + 1);
+    while (journal.next <= f->start.linked && (rc = journal_next(&journal, &b, e)) == 1) {
+        struct slice repair = past_find(b, PAST_REPAIR, 0);
+        if (past_find(b, PAST_REBUILD, 0).data == NULL || repair.size < sizeof(uint64_t)) {
+            continue;
+        }
+        uint64_t from = bytes_get_u64(repair.data);
+        if (from <= found->from) {
+            *found = (struct oldest_rebuild){b->number, from, from > oldest->number};
+        }
+    }
+    journal_reader_close(&journal);
+    return rc < 0 ? rc : 0;
+}
+
+static int find_rebuild(const struct forked *f, struct oldest_rebuild *found, struct error *e)
+{
+    struct checkpoints list = {NULL, 0};
+    int rc = checkpoints_read(f->start.data, &list, e);
+    rc = rc == 0 && list.count > 0 ? scan_journal(f, list.items, found, e) : rc;
+    checkpoints_clear(&list);
+    return rc;
+}
+
+/* @owns the caller */
+static char *explain(const char *name, const struct oldest_rebuild *r)
+{
+    OWNED char *word = text_shell_word(name);
+    OWNED char *advice =
+        r->is_from_kept
+            ? text_format("To compute those batches again too, use --since batch:%" PRIu64, r->from)
+            : memory_text("That batch is no longer kept, so reload with --rebuild in place of "
+                          "--since");
+    return text_format("\"%s\" would continue from the values of another script, and the rebuild "
+                       "in batch %" PRIu64 " went back further than --since, to batch %" PRIu64
+                       ". %s. To keep those values, repair with --keep-state %s",
+                       name, r->batch, r->from, advice, word);
+}
+
+int forked_mixing_check(struct forked *f, struct error *e)
+{
+    const struct identity *state = f->rebuild == NULL ? find_mixed(f) : NULL;
+    struct oldest_rebuild rebuild = {.from = UINT64_MAX};
+    int rc = state == NULL ? 0 : find_rebuild(f, &rebuild, e);
+    if (rc != 0 || state == NULL || rebuild.from >= f->first_number) {
+        return rc;
+    }
+    OWNED char *why = explain(state->identity, &rebuild);
+    if (f->start.keeps_past) {
+        return error_set(e, MILL_EREFUSED, "the job is not repaired: %s", why);
+    }
+    forked_note(&f->out, text_format("a repair of these batches would be refused: %s", why));
+    return 0;
+}
