@@ -12,12 +12,14 @@ local graph = require "tidemill.compile.graph"
 local job_module = require "tidemill.api.job"
 local literals = require "tidemill.compile.literals"
 local old_names = require "tidemill.api.old_names"
+local quotients = require "tidemill.compile.quotients"
 local rooms = require "tidemill.api.rooms"
 local script_text = require "tidemill.api.script_text"
 local plan = require "tidemill.compile.plan"
 local shifted_keys = require "tidemill.compile.shifted_keys"
 local steps = require "tidemill.compile.steps"
 local traversal = require "tidemill.values.traversal"
+local wholes = require "tidemill.values.wholes"
 
 local M = {}
 
@@ -190,6 +192,7 @@ function M.load(spec)
    spec.env = env
    local ok, job = run_alike(spec, setfenv(chunk, env))
    if not ok then error(explain_failure(spec, job), 0) end
+   wholes.watch_quotients(quotients.check)
    literals.check(spec.text, spec.path)
    for _, module in pairs(attachments.lua_modules(spec)) do
       literals.check(module.text, module.path)

@@ -144,27 +144,62 @@ end
 ---@param v ffi.cdata*
 ---@return number|ffi.cdata*
 local function exact_to_number(v)
-   if not integers.are_all_whole or is_decimal(v) then return (numbers.near(v)) end
+   if is_decimal(v) then return (numbers.near(v)) end
    return is_integer(v) and integers.plain(v) or v
 end
 
---- tonumber for scripts. Where all large integers are wholes, it rounds none. Elsewhere it warns
---- once if it has rounded a text which mill.number would not round.
----@param v any
----@param base integer?
----@return number|ffi.cdata*|nil
-function M.tonumber(v, base)
+--- tonumber where not all large integers are wholes. It warns once if it has rounded a text which
+--- mill.number would not round.
+local function to_near(v, base)
    if base ~= nil then return tonumber(v, base) end
-   if is_exact(v) then return (exact_to_number(v)) end
+   if is_exact(v) then return (numbers.near(v)) end
    local n = tonumber(v)
    if type(v) ~= "string" then return n end
    if not n then
       unread.text = v
-   elseif n >= 2 ^ 53 or n <= -2 ^ 53 then
-      if integers.are_all_whole then return (numbers.of_text(v:match("%S+"), n)) end
-      if not is_rounding_said then check_rounding(v, n) end
+   elseif (n >= 2 ^ 53 or n <= -2 ^ 53) and not is_rounding_said then
+      check_rounding(v, n)
    end
    return n
+end
+
+--- The number of a text that tonumber has read as 2^53 or more, with all its digits if it is whole.
+---@param text string
+---@param base integer
+---@param near number
+---@return number|ffi.cdata*
+local function read_large(text, base, near)
+   local sign, digits = text:match("^%s*([+-]?)(%w+)%s*$")
+   if not digits then return near end
+   if (base == 10 or base == 16) and digits:find("^0[xX]%x+$") then
+      digits, base = digits:sub(3), 16
+   end
+   if base == 10 then return (numbers.of_text(sign .. digits, near)) end
+   local n, whole = 0, integers.WHOLE
+   for i = 1, #digits do n = n * whole(base) + whole(tonumber(digits:sub(i, i), base)) end
+   return sign == "-" and 0 - n or n
+end
+
+--- tonumber where all large integers are wholes: it rounds none.
+local function to_exact(v, base)
+   if is_exact(v) and (base or 10) == 10 then return (exact_to_number(v)) end
+   if type(v) ~= "string" then return to_near(v, base) end
+   local n = tonumber(v, base or 10)
+   if not n then
+      unread.text = v
+   elseif n >= 2 ^ 53 or n <= -2 ^ 53 then
+      return (read_large(v, tonumber(base or 10), n))
+   end
+   return n
+end
+
+--- tonumber for scripts.
+---@param v any
+---@param base integer?
+---@return number|ffi.cdata*|nil
+function M.tonumber(v, base)
+   if integers.are_all_whole then return to_exact(v, base) end
+   return to_near(v, base)
 end
 
 local looks_left = 1000 -- looking for a caller is slow

@@ -48,6 +48,7 @@ M.holes = direct("mill_marshal_holes", true)
 M.fill = direct("mill_marshal_fill", false)
 M.length = direct("mill_marshal_length", false)
 M.use_wholes = direct("mill_marshal_use_wholes", false)
+M.extend = direct("mill_marshal_extend", false)
 M.sorted_keys = direct("mill_marshal_sorted_keys", true)
 
 local is_value = direct("mill_marshal_is_value", false)

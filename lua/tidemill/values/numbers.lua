@@ -37,6 +37,19 @@ function M.near(v)
    return (tonumber(v))
 end
 
+--- Whether a value is a long whole. C adds one exactly only if it has the mark.
+---@param v any
+---@return boolean
+function M.is_long_whole(v) return is_long(v) and longs.is_whole(v) end
+
+--- Append a whole with its mark.
+---@param b ffi.cdata* struct buffer *
+---@param v ffi.cdata*
+function M.pack_marked(b, v)
+   local text = tostring(v)
+   C.mill_pack_sum(b, M.near(v), text, #text)
+end
+
 --- Append a decimal, a long integer or a whole that needs a mark as msgpack.
 ---@param b ffi.cdata* struct buffer *
 ---@param v ffi.cdata*
@@ -44,17 +57,16 @@ function M.pack(b, v)
    if is_decimal(v) then
       C.mill_pack_decimal(b, decimals.for_c(v))
    elseif M.needs_mark(v) then
-      local text = tostring(v)
-      C.mill_pack_sum(b, M.near(v), text, #text)
+      M.pack_marked(b, v)
    else
       local text, size = longs.text_of(v)
       C.mill_pack_long_text(b, text, size)
    end
 end
 
-local function to_packed_cell(v)
+local function to_packed_cell(v, pack)
    C.mill_buffer_clear(buffer)
-   M.pack(buffer, v)
+   pack(buffer, v)
    cell.kind, cell.ptr, cell.len = PACKED, C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)
    return cell
 end
@@ -64,13 +76,20 @@ end
 ---@return ffi.cdata*
 function M.to_cell(v)
    if type(v) == "number" or is_integer(v) then return (integers.to_cell(v)) end
-   return (to_packed_cell(v))
+   return (to_packed_cell(v, M.pack))
 end
 
 --- Like M.to_cell, for a number that the script gets back.
 ---@param v number|ffi.cdata*
 ---@return ffi.cdata*
-function M.to_kept_cell(v) return M.needs_mark(v) and to_packed_cell(v) or M.to_cell(v) end
+function M.to_kept_cell(v) return M.needs_mark(v) and to_packed_cell(v, M.pack) or M.to_cell(v) end
+
+--- Like M.to_cell, for a number that C adds to a sum.
+---@param v number|ffi.cdata*
+---@return ffi.cdata*
+function M.to_summand(v)
+   return M.is_long_whole(v) and to_packed_cell(v, M.pack_marked) or M.to_cell(v)
+end
 
 --- The number in a cell; nil if it is empty. One of the kind BAD raises its error.
 ---@param c ffi.cdata*
@@ -137,7 +156,7 @@ function M.add_to(sum, v)
    elseif is_decimal(v) then
       C.mill_sum_decimal(sum, decimals.for_c(v))
    else
-      C.mill_sum_add(sum, M.to_cell(v))
+      C.mill_sum_add(sum, M.to_summand(v))
    end
 end
 

@@ -50,13 +50,20 @@ local function result()
    return (marshal.unpack_cell(left))
 end
 
---- Raise an error with the line of the nearest caller in a script.
----@param v any
-local function refuse(v)
+--- The nearest caller in a script.
+---@return table? info
+---@return integer level as the function that asks counts it
+local function find_caller()
    local level, caller = 1, debug.getinfo(1, "S")
    while caller and caller.source:sub(1, 1) ~= "@" do
-      level, caller = level + 1, debug.getinfo(level + 1, "S")
+      level, caller = level + 1, debug.getinfo(level + 1, "Slf")
    end
+   return caller, level - 1
+end
+
+---@param v any
+local function refuse(v)
+   local _, level = find_caller()
    error(("attempt to perform arithmetic on a %s value"):format(type(v)), level)
 end
 
@@ -85,11 +92,34 @@ local function operator(sign, apply)
    end
 end
 
+local check_quotient, quotient_count, next_look = nil, 0, math.huge
+
+--- Show a function some of the divisions that give a Lua number. Finding the caller is slow, so it
+--- sees the first ones, and then ever fewer.
+---@param check fun(caller: table, quotient: number, divisor: number)
+function M.watch_quotients(check) check_quotient, quotient_count, next_look = check, 0, 0 end
+
+local function look_at(quotient, divisor)
+   next_look = quotient_count * 1.1
+   local caller = find_caller()
+   if caller and math.abs(quotient) <= 2 ^ 53 then check_quotient(caller, quotient, divisor) end
+end
+
+local quotient_of = operator("/", function(a, b) return a / b end)
+
+local function divide(a, b)
+   local quotient = quotient_of(a, b)
+   if type(quotient) ~= "number" or type(b) ~= "number" then return quotient end
+   quotient_count = quotient_count + 1
+   if quotient_count >= next_look then look_at(quotient, b) end
+   return quotient
+end
+
 local meta = {
    __add = operator("+", function(a, b) return a + b end),
    __sub = operator("-", function(a, b) return a - b end),
    __mul = operator("*", function(a, b) return a * b end),
-   __div = operator("/", function(a, b) return a / b end),
+   __div = divide,
    __mod = operator("%", function(a, b) return a % b end),
    __pow = function(a, b) return near(operand(a)) ^ near(operand(b)) end,
    __unm = function(a) return 0 - a end,
@@ -98,5 +128,16 @@ local meta = {
 ffi.metatype(signed, meta)
 ffi.metatype(unsigned, meta)
 longs.compute_wholes_with(meta)
+
+local BIT, FORMAT, CONCAT, MATH, OPERATOR = 0, 1, 2, 3, 4 -- enum builtin_step
+local of_cdata = debug.getmetatable(0LL)
+
+marshal.extend({ bit.tobit, bit.tohex, bit.bnot, bit.bswap, bit.band, bit.bor, bit.bxor,
+   bit.lshift, bit.rshift, bit.arshift, bit.rol, bit.ror }, BIT)
+marshal.extend({ string.format }, FORMAT)
+marshal.extend({ table.concat }, CONCAT)
+marshal.extend({ math.sin, math.cos, math.tan, math.asin, math.acos, math.atan, math.atan2,
+   math.sinh, math.cosh, math.tanh, math.frexp, math.ldexp }, MATH)
+marshal.extend({ of_cdata.__add, of_cdata.__sub, of_cdata.__mul }, OPERATOR)
 
 return M

@@ -39,6 +39,6 @@ it("where all are wholes, they need no mark, and tonumber keeps the digits", fun
    for _, text in ipairs { "1790123456789012481", "-89490200001234567891" } do
       assert.equal(text, tostring(arithmetic.tonumber(arithmetic.tonumber(" " .. text))))
    end
-   assert.same({ 2 ^ 64, 1e30, 1 / 0 }, { arithmetic.tonumber "0x10000000000000000",
+   assert.same({ 2 ^ 64, 1e30, 1 / 0 }, { arithmetic.tonumber "0x1p64",
       arithmetic.tonumber "1e30", arithmetic.tonumber "inf" })
 end)

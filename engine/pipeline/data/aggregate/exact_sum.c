@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "pipeline/data/aggregate/summand.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/decimal.h"
 #include "pipeline/data/number_text.h"
@@ -128,13 +129,11 @@ void mill_sum_decimal(struct mill_sum *s, const struct mill_decimal *d)
 void mill_sum_add(struct mill_sum *s, const struct mill_cell *number)
 {
     struct mill_decimal d;
-    if (number->kind == MILL_INT64 || number->kind == MILL_UINT64) {
-        exact_sum_add_binary(s, number->kind == MILL_INT64 ? (int128)number->i64 : number->u64, 0);
+    int128 integer = 0;
+    if (summand_as_integer(number, &integer)) {
+        exact_sum_add_binary(s, integer, 0);
     } else if (number_as_decimal(number, &d)) {
         mill_sum_decimal(s, &d);
-    } else if (number->kind == MILL_PACKED) {
-        struct mill_cell plain = cell_of_scalar((struct slice){number->ptr, number->len});
-        mill_sum_add(s, &plain);
     } else {
         mill_sum_number(s, number_split(number).near);
     }
@@ -313,6 +312,16 @@ static bool as_whole(const struct wide *units, int32_t exponent, int128 *v)
     return exponent >= 0 && wide_get(units, v) && scale_up_narrow(v, BINARY, exponent);
 }
 
+/* Like as_whole, for a whole number of up to 38 digits. */
+static bool as_digits(const struct wide *units, int32_t exponent, int128 *v)
+{
+    if (exponent < 0 || wide_bits(units) + (uint32_t)exponent > 127 || !wide_get(units, v)) {
+        return false;
+    }
+    *v = (int128)((uint128)*v << exponent);
+    return int128_abs(*v) / 10 < (uint128)decimal_power(DECIMAL_DIGITS_MAX - 1);
+}
+
 /* The binary part as a decimal. @param units  changed */
 static bool binary_as_decimal(struct wide *units, int32_t exponent, struct mill_decimal *d)
 {
@@ -365,7 +374,7 @@ struct mill_cell exact_sum_result(const struct mill_sum *s, double divisor, char
     struct wide units;
     int128 whole = 0;
     int32_t exponent = load_odd(&s->binary, &units);
-    if (s->has == 0 && divisor == 0 && as_whole(&units, exponent, &whole)) {
+    if (s->has == 0 && divisor == 0 && as_digits(&units, exponent, &whole)) {
         return whole_result(whole, bytes);
     }
     double v = round_binary(&units, exponent);

@@ -4,6 +4,7 @@
 
 #include "pipeline/data/aggregate/deviation.h"
 #include "pipeline/data/aggregate/exact_sum.h"
+#include "pipeline/data/aggregate/summand.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/decimal.h"
 #include "pipeline/data/numbers.h"
@@ -52,8 +53,9 @@ void sum_bins_add(struct bins *sums, const struct mill_cell *number, struct aren
 {
     struct mill_decimal d;
     struct wide w;
-    if (number->kind == MILL_INT64 || number->kind == MILL_UINT64) {
-        wide_set(&w, number->kind == MILL_INT64 ? (int128)number->i64 : number->u64);
+    int128 integer = 0;
+    if (summand_as_integer(number, &integer)) {
+        wide_set(&w, integer);
         wide_shift_left(&w, ONE_SHIFT);
         add_digits(sums, w.is_negative ? NEGATIVE : POSITIVE, &w, arena);
         bins_add(sums, INTEGERS, 1, arena);
@@ -62,9 +64,6 @@ void sum_bins_add(struct bins *sums, const struct mill_cell *number, struct aren
         wide_append_zeros(&w, DECIMAL_DIGITS_MAX - d.scale);
         add_digits(sums, w.is_negative ? NEGATIVE_DECIMALS : POSITIVE_DECIMALS, &w, arena);
         bins_add(sums, SCALES + d.scale * COUNT_DIGITS, 1, arena);
-    } else if (number->kind == MILL_PACKED) {
-        struct mill_cell plain = cell_of_scalar((struct slice){number->ptr, number->len});
-        sum_bins_add(sums, &plain, arena);
     } else {
         add_double(sums, number_split(number).near, arena);
     }

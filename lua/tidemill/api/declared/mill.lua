@@ -15,8 +15,11 @@ return {
          v1 = "it computes as in C: `/` drops the fraction, and overflow wraps around. Beyond 64 "
             .. 'bits, it computes as the nearest Lua number. Its `type` is `"cdata"`, and '
             .. "`tonumber` rounds it.",
-         v2 = 'its arithmetic is exact, its `type` is `"number"`, and `tonumber` keeps its digits.',
-         write = "For the rules of C, give the other operand `LL`: `e.ns / 1000000LL`. `lint` "
+         v2 = '`+`, `-`, `*`, `%` and `sum` are exact, `/` keeps the fraction below 2^52, '
+            .. 'its `type` is `"number"`, and `tonumber` keeps its digits. A result up to 2^53 '
+            .. "is a Lua number, so `math.floor(e.ns / 1000) * 1000` is rounded.",
+         write = "To round down, write `e.ns - e.ns % 1000`. "
+            .. "For the rules of C, give the other operand `LL`: `e.ns / 1000000LL`. `lint` "
             .. "cannot see which fields are large, but `diff` shows the effect.",
       },
    },

@@ -175,7 +175,7 @@ local function make_item_tools(linker, items)
       if type(n) == "number" then
          C.mill_change_number(value, tag, #tag, n)
       else
-         C.mill_change_exact(value, tag, #tag, numbers.to_cell(n))
+         C.mill_change_exact(value, tag, #tag, numbers.to_summand(n))
       end
    end
    function tools.put_numbers()

@@ -5,6 +5,7 @@
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
 local conditions = require "tidemill.api.conditions"
+local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
@@ -24,7 +25,7 @@ local LIST_MAX = 16 * 2 ^ 20
 ---@type tidemill.TrailingWriter
 local function write_summand(list, v)
    if type(v) ~= "number" then v = to_number(v) end
-   pack(list, v)
+   if numbers.is_long_whole(v) then numbers.pack_marked(list, v) else pack(list, v) end
 end
 
 ---@type tidemill.TrailingWriter
