@@ -11,4 +11,12 @@ local M = {}
 ---@param text string
 function M.say(topic, text) abi.C.mill_doubt(topic, text) end
 
+--- A warning about the script itself, for the start and for `lint`.
+---@param place { job: table, line: string } such as a node
+---@param text string
+function M.at_start(place, text)
+   table.insert(place.job.notes, place.line .. ": " .. text)
+   table.insert(place.job.doubts, { line = place.line, text = text })
+end
+
 return M

@@ -1,5 +1,6 @@
 --- group_by_key and cogroup: all values of each key in a batch, as lists. The joins of a batch are
 --- made of cogroup (operators/joins/batch_joins.lua).
+local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
@@ -93,7 +94,7 @@ local function install(own)
       local sides = cogroup(stream, other)
       local is_per_batch = sides.node.combines_batch and sides.node.batch_scope ~= "asked"
       local loss = is_per_batch and window_sides.find_loss(stream.node, other.node, UNION_WAY)
-      if loss then window_sides.warn(sides.node, "cogroup: " .. loss) end
+      if loss then doubts.at_start(sides.node, "cogroup: " .. loss) end
       return window_sides.watch_keys("cogroup", stream.node, other.node, sides)
    end
 end

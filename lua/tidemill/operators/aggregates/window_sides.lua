@@ -4,6 +4,7 @@
 ---     left  ─ mark ─┐
 ---                   union ─ by_window():list() ─ split ─► {left = {...}, right = {...}}
 ---     right ─ mark ─┘
+local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
 local null = require("tidemill.values.marks").null
@@ -91,14 +92,6 @@ function M.find_loss(left, right, way)
       .. way
 end
 
---- Add a warning for the start and for `lint`.
----@param node table
----@param text string
-function M.warn(node, text)
-   table.insert(node.job.notes, node.line .. ": " .. text)
-   table.insert(node.job.doubts, { line = node.line, text = text })
-end
-
 local SHIFTED = "%s: no rows will match: one key is shifted to another period, but rows keep their "
    .. "window, and match only in the same one. On both sides, make the key with map_to_pair("
    .. "function(k, v, w) return KEY, v end), which drops the window; then join, with :latest() "
@@ -114,7 +107,7 @@ function M.watch_keys(name, left, right, joined)
    if not (left.windowed and right.windowed) then return joined end
    local stage = joined.node.stage and joined.node or joined.node.last_stage
    local function report()
-      M.warn(stage, SHIFTED:format(name))
+      doubts.at_start(stage, SHIFTED:format(name))
       editions.refuse("different_windows", SHIFTED:format(name), stage)
    end
    stage.window_sides = { left, right, report = report }

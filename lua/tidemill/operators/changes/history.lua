@@ -3,6 +3,7 @@
 ---
 --- Their stages get `may_mean_history`, so a data directory keeps the meaning that it has
 --- (engine/job/start/meanings.h). The terms that show it are those of compile/terms.lua.
+local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local parts = require "tidemill.operators.changes.parts"
 local step_names = require "tidemill.api.step_names"
@@ -171,9 +172,7 @@ end
 ---@param node table
 ---@param text string
 local function warn(node, text)
-   if editions.follows("running_history", node) then return end
-   table.insert(node.job.notes, ("%s: %s"):format(node.line, text))
-   table.insert(node.job.doubts, { line = node.line, text = text })
+   if not editions.follows("running_history", node) then doubts.at_start(node, text) end
 end
 
 --- The `review` (compile/plan.lua) of the stage before an output.

@@ -21,6 +21,7 @@
 ---     judges_rows    of a stage: it is right with each new version of rows that never go
 ---     nulls_from     the session or filter before it whose nulls withdraw corrected results
 local caller = require "tidemill.api.caller"
+local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
 local operators = require "tidemill.api.operators"
@@ -63,9 +64,7 @@ end
 ---@param job table
 ---@param format string
 function M.note(job, format, ...)
-   local where, text = options.where(), format:format(...)
-   table.insert(job.notes, where .. text)
-   table.insert(job.doubts, { line = where:sub(1, -3), text = text })
+   doubts.at_start({ job = job, line = caller.line() }, format:format(...))
 end
 
 --- Add such a warning, which is a refusal in v2.
