@@ -128,6 +128,22 @@ def test_a_reload_says_what_has_changed_its_meaning(place):
     check_equal(shop.troubles(), ["state_mixed"], "the troubles")
 
 
+def test_an_edited_key_is_not_blamed_on_an_aggregate(place):
+    body = ('src:event_time("t", { unit = "ms" }):key_by(e -> e.user):tumbling("1m")'
+            ':summarize { n = mill.count(e -> e.cents >= 2) }'
+            ':alert { when = r -> r.n > 0 }:named("busy"):to_files("out")')
+    shop = Shop(place, body, REBUILDS)
+    shop.start()
+    shop.feed(14)
+    shop.write(body.replace("e.user", "e.user:upper()"), REBUILDS)
+    report = shop.reload("--check").exits(0).out.decode()
+    check('"n" of its values changed with an earlier step' in report, "the cause in {}", report)
+    shop.write(body.replace("e.user", "e.user:lower()"), REBUILDS)
+    report = shop.reload().exits(0).out.decode()
+    check("= busy: keeps its state" in report, "a kept alert in {}", report)
+    check("a rule has changed" not in report, "no changed rule in {}", report)
+
+
 @pytest.mark.parametrize("option", ["--rebuild", "--keep-state", "--reset-state"])
 def test_a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
     shop = Shop(place, TOTAL)

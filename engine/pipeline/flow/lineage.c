@@ -333,8 +333,13 @@ static void note_replaced(struct comparison *c, const struct item *was, const st
         note(c, verdict, text_format("%s changed", subject));
         return;
     }
+    bool has_same_text = slice_equal(was->text, i->text);
+    if (has_same_text && slice_equal(was->own, i->own)) {
+        note(c, verdict, text_format("%s changed with an earlier step", subject));
+        return;
+    }
     note(c, verdict,
-         slice_equal(was->text, i->text)
+         has_same_text
              ? text_format("%s changed: %.*s has other code, or other captured values", subject,
                            SHOWN(i->text))
              : text_format("%s changed: %.*s -> %.*s", subject, SHOWN(was->text), SHOWN(i->text)));
@@ -392,12 +397,24 @@ static bool is_compared(const struct comparison *c, const struct item *i)
            !(is_of_values && c->how->is_migrated) && !group_has(c->before, i);
 }
 
+/* A rule is still the same if only the input of an earlier stage has changed. */
+static bool has_rule(const struct items *list, const struct item *of)
+{
+    FOR_EACH_ITEM (i, list) {
+        if (is(i, "rule") && i->input == of->input && slice_equal(i->own, of->own) &&
+            is_readable(i) && slice_equal(i->text, of->text)) {
+            return true;
+        }
+    }
+    return has_like(list, of);
+}
+
 static char *describe_rules(const struct items *before, const struct items *now)
 {
     char *text = NULL;
     uint32_t count = 0;
     FOR_EACH_ITEM (i, now) {
-        if (is(i, "rule") && !has_like(before, i)) {
+        if (is(i, "rule") && !has_rule(before, i)) {
             add_phrase(&text, count++,
                        is_readable(i) ? text_format("%.*s (%.*s)", SHOWN(i->text), SHOWN(i->name))
                                       : text_format("the one at %.*s", SHOWN(i->name)));
@@ -405,7 +422,7 @@ static char *describe_rules(const struct items *before, const struct items *now)
     }
     bool has_new = count > 0;
     FOR_EACH_ITEM (i, before) {
-        if (!has_new && is(i, "rule") && !has_like(now, i)) {
+        if (!has_new && is(i, "rule") && !has_rule(now, i)) {
             add_phrase(&text, count++,
                        is_readable(i)
                            ? text_format("no longer %.*s", SHOWN(i->text))
