@@ -89,6 +89,11 @@ int forked_mixing_check(struct forked *f, struct error *e)
         return rc;
     }
     OWNED char *why = explain(state->identity, &rebuild);
+    bool reaches_edit = rebuild.batch + 1 >= f->first_number;
+    if (!reaches_edit) {
+        forked_note(&f->out, memory_text(why));
+        return 0;
+    }
     if (f->start.keeps_past) {
         return error_set(e, MILL_EREFUSED, "the job is not repaired: %s", why);
     }
