@@ -573,6 +573,30 @@ def test_a_running_job_is_not_repaired_from_the_time_of_a_rebuild(place):
     shop.check_table(1)
 
 
+def test_a_repair_from_well_after_a_rebuild_runs_with_a_note(place):
+    shop = rebuild_doubled(place)
+    shop.step()
+    shop.write(TOTAL, REBUILDS)
+    end = shop.reload("--since", "batch:5", "--yes").exits(0)
+    check_equal(advised_since(end), ["--since", "batch:1"], "the note's advice")
+    mixed = collections.Counter(shop.totals(2)) - collections.Counter(shop.totals(first=12))
+    check_equal(shop.table(), dict(mixed), "the totals")
+
+
+def test_an_earlier_rebuild_does_not_hide_a_later_one(place):
+    shop = Shop(place, f"{TOTAL}\n{WINDOWS}", REBUILDS)
+    shop.step()
+    right = f"{doubled(TOTAL)}\n{WINDOWS}"
+    shop.write(right, REBUILDS)
+    for _ in range(4):
+        shop.step(count=10)
+    shop.write(doubled(f"{TOTAL}\n{WINDOWS}"), REBUILDS)
+    shop.step()
+    shop.write(right, REBUILDS)
+    end = shop.reload("--since", "batch:7", "--yes").exits(3).says("the rebuild in batch 7")
+    shop.reload(*advised_since(end), "--check").exits(0)
+
+
 def test_a_repair_keeps_rebuilt_values_on_request(place):
     shop = rebuild_doubled(place)
     shop.reload("--since", "batch:3", "--check").exits(0)

@@ -6,11 +6,16 @@
 #include "job/past/checkpoint.h"
 #include "job/start/state_changes.h"
 
-/* The kept rebuild that went back furthest. */
-struct oldest_rebuild {
-    uint64_t batch;
+struct past_rebuild {
+    uint64_t batch; /* 0: there is none */
     uint64_t from;
     bool is_from_kept;
+};
+
+/* Of the kept rebuilds that went back further than the span, those that went back furthest. */
+struct missed {
+    struct past_rebuild any;
+    struct past_rebuild reached; /* the span has all records that came after its edit */
 };
 
 static bool was_rebuilt(const struct identity *state)
@@ -35,28 +40,40 @@ static const struct identity *find_mixed(const struct forked *f)
     return NULL;
 }
 
+static void keep_furthest(struct past_rebuild *kept, struct past_rebuild r)
+{
+    if (kept->batch == 0 || r.from <= kept->from) {
+        *kept = r;
+    }
+}
+
 static int scan_journal(const struct forked *f, const struct checkpoint *oldest,
-                        struct oldest_rebuild *found, struct error *e)
+                        struct missed *found, struct error *e)
 {
     struct journal_reader journal;
     const struct past_batch *b = NULL;
     int rc = 1;
     journal_reader_open(&journal, f->start.links, oldest->index + 1);
     while (journal.next <= f->start.linked && (rc = journal_next(&journal, &b, e)) == 1) {
+        if (b->records > 0 && b->number < f->first_number) {
+            found->reached.batch = 0;
+        }
         struct slice repair = past_find(b, PAST_REPAIR, 0);
         if (past_find(b, PAST_REBUILD, 0).data == NULL || repair.size < sizeof(uint64_t)) {
             continue;
         }
         uint64_t from = bytes_get_u64(repair.data);
-        if (from <= found->from) {
-            *found = (struct oldest_rebuild){b->number, from, from > oldest->number};
+        if (from < f->first_number) {
+            struct past_rebuild r = {b->number, from, from > oldest->number};
+            keep_furthest(&found->any, r);
+            keep_furthest(&found->reached, r);
         }
     }
     journal_reader_close(&journal);
     return rc < 0 ? rc : 0;
 }
 
-static int find_rebuild(const struct forked *f, struct oldest_rebuild *found, struct error *e)
+static int find_missed(const struct forked *f, struct missed *found, struct error *e)
 {
     struct checkpoints list = {NULL, 0};
     int rc = checkpoints_read(f->start.data, &list, e);
@@ -66,7 +83,7 @@ static int find_rebuild(const struct forked *f, struct oldest_rebuild *found, st
 }
 
 /* @owns the caller */
-static char *explain(const char *name, const struct oldest_rebuild *r)
+static char *explain(const char *name, const struct past_rebuild *r)
 {
     OWNED char *word = text_shell_word(name);
     OWNED char *advice =
@@ -83,17 +100,16 @@ static char *explain(const char *name, const struct oldest_rebuild *r)
 int forked_mixing_check(struct forked *f, struct error *e)
 {
     const struct identity *state = f->rebuild == NULL ? find_mixed(f) : NULL;
-    struct oldest_rebuild rebuild = {.from = UINT64_MAX};
-    int rc = state == NULL ? 0 : find_rebuild(f, &rebuild, e);
-    if (rc != 0 || state == NULL || rebuild.from >= f->first_number) {
+    struct missed missed = {0};
+    int rc = state == NULL ? 0 : find_missed(f, &missed, e);
+    if (rc != 0 || state == NULL || missed.any.batch == 0) {
         return rc;
     }
-    OWNED char *why = explain(state->identity, &rebuild);
-    bool reaches_edit = rebuild.batch + 1 >= f->first_number;
-    if (!reaches_edit) {
-        forked_note(&f->out, memory_text(why));
+    if (missed.reached.batch == 0) {
+        forked_note(&f->out, explain(state->identity, &missed.any));
         return 0;
     }
+    OWNED char *why = explain(state->identity, &missed.reached);
     if (f->start.keeps_past) {
         return error_set(e, MILL_EREFUSED, "the job is not repaired: %s", why);
     }
