@@ -5,12 +5,9 @@ too, and with the move to v2 in mid-stream.
 Each way has two runs, with the same input and the same batches. tools/released builds the release.
 """
 import contextlib
-import fcntl
 import json
-import pathlib
 import random
 import re
-import runpy
 import shutil
 import sqlite3
 import subprocess
@@ -23,8 +20,8 @@ import law_jobs
 import random_jobs
 import running
 from harness import RELEASE, TIMEOUT_S, check
+from released import build_release
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 COMMIT = "10948e22"  # 0.4.0
 OPTIONS = ["--clock", "virtual", "--data", "data", "--option", "workers=1"]
 OLD_DEFAULTS = 'nulls = "drop", on_change = "keep",'  # lint asks every job for these
@@ -34,10 +31,8 @@ CORRECTED: dict[int, str] = {}
 
 
 @pytest.fixture(scope="module", name="released")
-def build_release():
-    with open(REPOSITORY / "tools/released", encoding="utf-8") as tool:
-        fcntl.flock(tool, fcntl.LOCK_EX)  # other processes of pytest want it too
-        return runpy.run_path(tool.name)["build"](COMMIT)
+def last_release():
+    return build_release(COMMIT)
 
 
 # --- jobs: each is a script, and the text of each input folder

@@ -5,6 +5,7 @@ unfinished work behind. archives/ has the results. A test does the steps that ar
 all rows. docs/internals/releases.md says more.
 """
 import collections
+import fcntl
 import functools
 import inspect
 import json
@@ -37,6 +38,13 @@ def with_failpoints():
     if not has_failpoints(DEBUG):
         raise Skip(f"it needs failpoints, and {DEBUG} has none")
     return DEBUG
+
+
+def build_release(commit):
+    """@return its program"""
+    with open(HERE.parents[1] / "tools/released", encoding="utf-8") as tool:
+        fcntl.flock(tool, fcntl.LOCK_EX)  # other processes of pytest want it too
+        return runpy.run_path(tool.name)["build"](commit)
 
 
 class Job:

@@ -508,6 +508,9 @@ static int compare(struct job *job, struct error *e)
     if (rc == 0) {
         rc = is_fork ? compare_recorded_members(job, e) : compare_members(job, e);
     }
+    if (rc == 0) {
+        stored_lineages_inherit(job);
+    }
     return rc == 0 ? find_resets(job, e) : rc;
 }
 

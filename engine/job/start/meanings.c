@@ -135,6 +135,7 @@ struct graph *meanings_own_graph(struct job *job)
         copy->stages = copy_array(a, g->stages, g->stage_count * sizeof *g->stages);
         copy->segments = copy_array(a, g->segments, g->segment_count * sizeof *g->segments);
         copy->outputs = copy_array(a, g->outputs, g->output_count * sizeof *g->outputs);
+        copy->ledgers = copy_array(a, g->ledgers, g->ledger_count * sizeof *g->ledgers);
         job->graph = job->own_graph = copy;
     }
     return job->own_graph;

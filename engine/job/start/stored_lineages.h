@@ -1,6 +1,7 @@
 /*
  * Gives stored states their lineages (flow/lineage.h), if another version of the program has
- * written them. The script that ran last is loaded for that.
+ * written them, and finds the ledgers that are as that version left them. The script that ran last
+ * is loaded for that.
  *
  * @thread the coordinator
  */
@@ -13,3 +14,11 @@
  * @return whether it has changed
  */
 bool stored_lineages_recall(struct job *job);
+
+/** After the match: add LEDGER_INHERITED to the ledgers of job.graph that no edit has changed. */
+void stored_lineages_inherit(struct job *job);
+/**
+ * Give the notes of those ledgers their new hash, in a batch that commits the graph and has run no
+ * stages. @return 0, MILL_ECORRUPT, MILL_EIO
+ */
+int stored_lineages_put_notes(const struct job *job, struct store_batch *batch, struct error *e);

@@ -27,23 +27,26 @@ static int describe(struct script_state *lua, const struct source_text *script, 
     return rc;
 }
 
-int recall_members(const struct embedded_module *modules, const struct source_text *script,
-                   bool is_foreign, struct identity_set *set, struct error *e)
+int recall_script(const struct embedded_module *modules, const struct source_text *script,
+                  bool is_foreign, struct recalled *r, struct error *e)
 {
     struct script_state lua;
+    arena_init(&r->arena);
     int rc = script_state_open(&lua, &(struct lua_options){modules, LOAD_BYTES_MAX, true}, e);
     if (rc != 0) {
         return rc;
     }
-    struct arena arena;
-    struct graph graph = {0};
-    arena_init(&arena);
     rc = describe(&lua, script, is_foreign, e);
     heap_lift(&lua.heap);
-    rc = rc == 0 ? plan_read(lua.L, &arena, &graph, e) : rc;
+    rc = rc == 0 ? plan_read(lua.L, &r->arena, &r->graph, e) : rc;
     heap_lower(&lua.heap);
-    rc = rc == 0 ? identity_set_of_graph(&graph, set, e) : rc;
-    arena_deinit(&arena);
+    rc = rc == 0 ? identity_set_of_graph(&r->graph, &r->members, e) : rc;
     script_state_close(&lua);
     return rc;
+}
+
+void recalled_deinit(struct recalled *r)
+{
+    identity_set_deinit(&r->members);
+    arena_deinit(&r->arena);
 }

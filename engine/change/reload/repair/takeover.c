@@ -21,6 +21,7 @@
 #include "job/start/outputs.h"
 #include "job/start/script_link.h"
 #include "job/start/store_swap.h"
+#include "job/start/stored_lineages.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/state/keys.h"
@@ -313,6 +314,7 @@ static int add_script(struct job *job, const struct takeover_plan *plan, struct 
     job->changes.has_script = false;
     script_link_commit_into(text, job->changes.is_adopted, batch);
     int rc = job_commit_into(job, batch, e);
+    rc = rc == 0 ? stored_lineages_put_notes(job, batch, e) : rc;
     rc = rc == 0 ? add_withdrawn(job, plan, batch, e) : rc;
     rc = rc == 0 ? versions_note_origin(job->data->store, batch, text, true, e) : rc;
     return rc == 0 ? versions_commit_into(job->data->store, batch, text, plan->first, e) : rc;

@@ -691,6 +691,9 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
     ledger_prefix(l->prefix, t->operator_numbers[l->plan->reader], t->shard, l->plan->slot);
     int rc = ledger_note_read(t->store, l->prefix, &l->stored, e);
     l->note = l->stored;
+    if (ledger_inherits(l->plan, &l->stored)) {
+        l->note.hash = ledger_note_hash(l->plan);
+    }
     l->is_stale = ledger_is_stale(l->plan, &l->stored, of) ||
                   (c->h->epoch.is_retry && l->stored.has_failures);
     if (rc != 0 || !l->is_stale || !t->may_refresh) {
@@ -700,7 +703,7 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
     const struct stage_ops *ops = stage_ops_of(c->stage);
     bool gives_all = ops->can_give_all != NULL && ops->can_give_all(c->stage);
     l->is_refreshed = gives_all || l->stored.producer.birth != of->birth;
-    l->note.hash = l->plan->hash;
+    l->note.hash = ledger_note_hash(l->plan);
     l->note.producer = *of;
     l->note.has_failures = false;
     all->notes_seen = all->notes_seen || (l->is_refreshed && l->stored.entries > 0);

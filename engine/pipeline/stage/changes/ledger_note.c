@@ -120,10 +120,41 @@ int ledger_note_put_stale(struct store_batch *b, const char prefix[LEDGER_PREFIX
     return 0;
 }
 
+/* A note has the mark of a version above the bits of the hash. 0.4.0 has the mark 0. */
+#define HASH_BITS 54
+#define HASH_MASK (((uint64_t)1 << HASH_BITS) - 1)
+#define MARK_MAX  1021
+
+static uint64_t version_mark(void)
+{
+    uint64_t mark = 0;
+    for (const char *c = TIDEMILL_VERSION; *c != '\0'; c++) {
+        mark = (mark * 10 + (uint8_t)*c) % MARK_MAX;
+    }
+    return mark + 1;
+}
+
+uint64_t ledger_note_hash(const struct graph_ledger *l)
+{
+    return version_mark() << HASH_BITS | (l->hash & HASH_MASK);
+}
+
+static bool has_same_hash(const struct graph_ledger *l, const struct ledger_note *n)
+{
+    return (n->hash & HASH_MASK) == (l->hash & HASH_MASK);
+}
+
+bool ledger_inherits(const struct graph_ledger *l, const struct ledger_note *n)
+{
+    return (l->hash & LEDGER_INHERITED) != 0 && n->hash != 0 &&
+           n->hash >> HASH_BITS != version_mark();
+}
+
 bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
                      const struct producer_note *of)
 {
-    return n->hash != l->hash || n->producer.birth != of->birth || n->producer.edits != of->edits;
+    bool is_edited = !has_same_hash(l, n) && !ledger_inherits(l, n);
+    return is_edited || n->producer.birth != of->birth || n->producer.edits != of->edits;
 }
 
 static bool has_group(const struct stage_task *t, uint32_t number, uint32_t group)
@@ -154,7 +185,8 @@ static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage
         ledger_note_read(t->store, prefix, &n, NULL) != 0) {
         return true; /* the stage meets the error again, and reports it */
     }
-    return ledger_is_stale(l, &n, &of) && (n.hash != 0 || has_rows(t, shard));
+    return ledger_inherits(l, &n) ||
+           (ledger_is_stale(l, &n, &of) && (n.hash != 0 || has_rows(t, shard)));
 }
 
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)

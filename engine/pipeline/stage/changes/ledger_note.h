@@ -16,13 +16,17 @@
 
 #define LEDGER_PREFIX_BYTES (STATE_KEY_HEADER_BYTES + 1)
 
+/** Added to graph_ledger.hash: the functions are those that another version of the program ran
+ * last. So its notes stand, whatever hash it gave them. */
+#define LEDGER_INHERITED ((uint64_t)1 << 63)
+
 struct producer_note {
     uint64_t birth; /**< tells its state from any that was in its place; 0: there is no note */
     uint64_t edits;
 };
 
 struct ledger_note {
-    uint64_t hash; /**< graph_ledger.hash */
+    uint64_t hash; /**< ledger_note_hash */
     struct producer_note producer;
     uint64_t entries;
     uint64_t bytes;
@@ -50,11 +54,16 @@ void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTE
 int ledger_note_put_stale(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
                           struct slice stored, struct error *e);
 
+/** Return graph_ledger.hash with a mark of this version of the program. */
+uint64_t ledger_note_hash(const struct graph_ledger *l);
+/** Whether a note is to take the ledger's hash without a refresh. */
+bool ledger_inherits(const struct graph_ledger *l, const struct ledger_note *n);
+
 bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b);
 bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
                      const struct producer_note *of);
-/** Whether a ledger of the task's stage is stale in a shard that is not ignored, or cannot be read.
- */
+/** Whether a ledger of the task's stage is stale or inherits in a shard that is not ignored, or
+ * cannot be read. */
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t);
 
 /** Add up the `entries` and `bytes` of an operator's ledgers. @param shards  a bit for each */
