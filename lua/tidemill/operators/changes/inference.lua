@@ -166,11 +166,11 @@ end
 ---@param node table a stage that cannot take a row back
 ---@return string
 local function way_on(node)
-   local way = "Put %s before it for each new version, or changes() for the old and the new"
-   if not (node.ranks_batch or node.combines_batch) then return way:format("updates()") end
-   return way:format("updates():per_batch()")
-      .. (node.ranks_batch and ". The largest of all current rows are :top_keys(n)"
+   local way = "Put updates() before it for each new version, or changes() for the old and the new"
+   if not (node.ranks_batch or node.combines_batch) then return way end
+   return way .. (node.ranks_batch and ". The largest of all current rows are :top_keys(n)"
       or ". For all current rows, write :running() and an aggregate")
+      .. "; for the new versions of one batch, put :per_batch() first"
 end
 
 --- A stage that cannot take back what it has made of a row.
