@@ -25,9 +25,10 @@ function M.use_for_all(is_so)
    marshal.use_wholes(is_so)
 end
 
+---@type any, any
 local left, right = ffi.new("struct mill_cell"), ffi.new("struct mill_cell")
 
----@param cell ffi.cdata*
+---@param cell any a struct mill_cell
 ---@param v any
 ---@return boolean whether it is a Lua number or an integer
 local function put(cell, v)
@@ -73,7 +74,8 @@ end
 local function operand(v)
    local kind = type(v)
    if kind == "number" or kind == "cdata" or kind == "table" and getmetatable(v) then return v end
-   local n = tonumber(v) or refuse(v)
+   local n = tonumber(v)
+   if not n then return (refuse(v)) end
    return (numbers.of_text(v, n))
 end
 
@@ -92,7 +94,8 @@ local function operator(sign, apply)
    end
 end
 
-local check_quotient, quotient_count, next_look = nil, 0, math.huge
+local check_quotient ---@type function
+local quotient_count, next_look = 0, math.huge
 
 --- Show a function some of the divisions that give a Lua number. Finding the caller is slow, so it
 --- sees the first ones, and then ever fewer.

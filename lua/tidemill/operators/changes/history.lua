@@ -90,7 +90,7 @@ end
 ---@param p tidemill.Producers
 ---@param term table
 ---@param seen table<table, integer> the answers so far
----@return integer NO, MAYBE or YES
+---@return integer # NO, MAYBE or YES
 local function varies(p, term, seen)
    if seen[term] then return seen[term] end
    local source, aggregate = picked(p, term)
