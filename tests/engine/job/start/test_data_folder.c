@@ -157,7 +157,7 @@ static void an_older_format_becomes_this_one(void **state)
     buffer_init(&version, 64);
     assert_int_equal(
         store_get(x->d.store, STORE_META, (struct slice){"version", 7}, &version, &x->e), 0);
-    assert_memory_equal(version.data, "\0\0\0\7\0\0\0\0\0\0\0\7", 12);
+    assert_memory_equal(version.data, "\0\0\0\10\0\0\0\0\0\0\0\7", 12);
     buffer_deinit(&version);
 }
 
