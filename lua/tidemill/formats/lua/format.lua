@@ -59,7 +59,8 @@ local function choose(format, what, purpose)
       follow = function(source)
          local stream = add_decode(source, format)
          local node = stream.node
-         node.decodes, node.title = source.node, step_names.of(source.node)
+         node.decodes = source.node
+         node.title = ("%s with the format %s"):format(step_names.of(source.node), format.name)
          node.released_as = ("%s of the format %s"):format(node.kind, format.name)
          return stream
       end,
