@@ -115,7 +115,7 @@ local function check_appending(what, input)
          .. "further row for each correction; to replace rows, give it a key with the window in it")
          :format(options.where(), what, changes.from))
    end
-   local can_go = not (changes.is_released and changes.never_go) or changes.dropped_by
+   local can_go = not changes.never_go or changes.dropped_by
    if can_go and not input.keyed then return end -- all outputs refuse such records
    local key = input.keyed and '"key"' or '"COLUMN"'
    editions.refuse("table_keys", ("%s: %s gives rows that change, and a table without a key gets "

@@ -119,6 +119,15 @@ local function choose_time(node, name, spans_batches)
    end
 end
 
+--- Whether a join withdraws no pair.
+---@param both table the changes of its sides
+---@param keeps boolean[]
+---@return true?
+local function pairs_stay(both, keeps)
+   local may_go = keeps[1] or keeps[2] or both.dropped_by or both.shares_keys
+   return both.never_go and not may_go or nil
+end
+
 --- The fields of the node of such a join.
 ---@param name string
 ---@param left table
@@ -138,6 +147,7 @@ function M.node(name, left, right, keeps, spans_batches)
    local for_ms = node.by_window and both.for_ms or math.huge
    if not events then
       node.changes = { for_ms = for_ms, shares_keys = both.shares_keys or both.has_events }
+      node.changes.never_go = pairs_stay(both, keeps)
       pass_expiry(node, name)
    end
    if node.by_window then

@@ -1,5 +1,6 @@
 --- latest: the last value of each key, as a changing row (engine/operators/changes/latest.c).
 local editions = require "tidemill.api.editions"
+local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
@@ -10,6 +11,13 @@ local shown = require "tidemill.operators.changes.shown"
 local M = {}
 
 local OPTIONS = rooms.options("Stream", "latest")
+
+--- Whether no value of a node is null: each is a record in which key_by has found a field.
+---@param node table
+---@return boolean
+local function has_whole_records(node)
+   return node.kind == "key_by" and field_names.of(node.fn)[1] ~= nil
+end
 
 --- The fields of a node that keeps the latest values of a stream of events.
 ---@param input table
@@ -22,6 +30,7 @@ function M.node(input, ttl)
       orders_by_time = input.event ~= nil and not input.windowed, only_frees = not ttl,
       changes = { for_ms = input.windowed and 0 or math.huge },
    }
+   node.changes.never_go = not ttl and has_whole_records(input) or nil
    if input.windowed then rows.expire_windows(node, 0) end
    inputs.keep_times(input)
    return node

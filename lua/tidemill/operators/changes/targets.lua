@@ -94,10 +94,12 @@ end
 ---@param changes table
 ---@param is_quiet boolean? in the first edition
 local function refuse_records(node, changes, is_quiet)
+   local may_go = not changes.never_go or changes.dropped_by
+   if not may_go and editions.silences("withdrawn_records") then return end
    local text = ("%s: %s gives rows that change, and a record without a key cannot show that it is "
       .. "withdrawn, so each new version is one more row; %s, or write updates() or changes() "
       .. "before it"):format(step_names.of(node), changes.from, node.way_to_key or "keep the pairs")
-   editions.refuse("withdrawn_records", text)
+   if may_go then editions.refuse("withdrawn_records", text) end
    if not is_quiet then inference.note(node.input.job, "%s", text) end
 end
 
