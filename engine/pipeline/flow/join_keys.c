@@ -247,8 +247,9 @@ static void judge_types(struct join_keys *j, bool has_ended)
     const struct key_sample *pair[] = {j->sides[0].samples, j->sides[1].samples};
     bool has_waited =
         has_ended || j->key_count >= KEYS_SURE || j->batch.clock_ms - j->one_sided_ms >= TIMEOUT_MS;
-    bool is_meant = has_only_placeholder(&j->sides[0]) || has_only_placeholder(&j->sides[1]);
-    if (!find_twins(j, pair) && j->has_same_lengths && (is_meant || !has_waited)) {
+    bool is_meant = j->has_same_lengths &&
+                    (has_only_placeholder(&j->sides[0]) || has_only_placeholder(&j->sides[1]));
+    if (!find_twins(j, pair) && (is_meant || !has_waited)) {
         return;
     }
     const char *advice = !j->has_same_lengths ? "Give both keys the same number of parts"

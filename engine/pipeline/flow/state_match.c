@@ -219,12 +219,20 @@ static bool replaces(const struct matching *m, const struct identity *o, const s
 
 /* --- whether a state fits --- */
 
+/* A label begins with the script's step, and a kind may be a part of that step. @owns the caller */
+static char *describe_other_kind(const struct identity *o, const struct identity *i)
+{
+    OWNED char *was = text_format("%.*s", (int)strcspn(o->line, " "), o->line);
+    OWNED char *is = text_format("%.*s", (int)strcspn(i->line, " "), i->line);
+    return text_format("\"%s\" is a %s in the data directory; its state cannot be used by a %s%s",
+                       i->identity, was, is, same(was, is) ? " of other streams" : "");
+}
+
 /* @return NULL: it fits. @owns the caller */
 static char *describe_misfit(const struct identity *o, const struct identity *i)
 {
     if (!same(o->kind, i->kind)) {
-        return text_format("\"%s\" is a %s in the data directory; its state cannot be used by a %s",
-                           i->identity, o->kind, i->kind);
+        return describe_other_kind(o, i);
     }
     if (identity_inverse_differs(o, i)) {
         return text_format("\"%s\" has gained or lost its inverse function, so the windows in the "

@@ -77,7 +77,8 @@ local function print_changes(plan)
    local lines, has_changes, needed = {}, false, graph.find_needed(plan.job)
    for _, node in ipairs(plan.job.nodes) do
       if needed[node] and not node.output then
-         lines[#lines + 1] = ("%s gives %s"):format(graph.label(node), kind_text(node))
+         local line = ("%s gives %s"):format(graph.label(node), kind_text(node))
+         if line ~= lines[#lines] then lines[#lines + 1] = line end -- a step may have several nodes
          has_changes = has_changes or node.changes ~= nil
       end
    end
