@@ -76,6 +76,16 @@ function M.refuse_untimed(name, node, request)
    options.fail("%s: %s%s", name, request, way_to_time(node))
 end
 
+--- Refuse results whose window a step has dropped.
+---@param name string of the operator that needs the window
+---@param step table? nil: there is no such step
+function M.refuse_lost_window(name, step)
+   if not step then return end
+   options.fail("%s: needs the results of windows with their windows, and %s at %s drops these. In "
+      .. "its place, change the value with map_values and the key with map_keys, which keep them",
+      name, step_names.of(step), step.line)
+end
+
 --- The node of another stream that an operator of `stream` reads, too.
 function M.node_of(name, stream, other)
    if getmetatable(other) ~= getmetatable(stream) then

@@ -62,6 +62,50 @@ function M.window_of(node)
    return found
 end
 
+---@param node table
+---@return boolean whether it gives the results of sessions
+function M.has_sessions(node)
+   local window = node.windowed and M.window_of(node)
+   return window and window.kind == "session" or false
+end
+
+--- Collect what tells the windows of a node's results apart. Sessions go by their records.
+---@param node table
+---@param shapes table<string, true>
+---@return table<string, true>? shapes nil if a window is not known
+local function shapes_of(node, shapes)
+   local window = node.window
+   if window then
+      shapes[shape_of(window) .. (window.kind == "session" and tostring(node.input) or "")] = true
+      return shapes
+   end
+   if node.gets_batches then return nil end
+   for _, input in ipairs(node.inputs or { node.input }) do
+      if input.windowed and not shapes_of(input, shapes) then return nil end
+   end
+   return next(shapes) and shapes
+end
+
+--- Whether results of two nodes may have a window with the same bounds.
+---@param a table
+---@param b table
+---@return boolean
+function M.may_share_windows(a, b)
+   local own, others = shapes_of(a, {}), shapes_of(b, {})
+   for shape in pairs(own and others or {}) do
+      if own[shape] then return true end
+   end
+   return not (own and others)
+end
+
+--- The step that has dropped the window of results, and kept their time.
+---@param node table
+---@return table? step nil if the records of the node are no such results
+function M.find_window_loss(node)
+   if node.windowed or node.stage or not node.input then return nil end
+   return node.input.windowed and node or M.find_window_loss(node.input)
+end
+
 --- How far a node's watermark is behind that of its event_time. Outer joins delay it for what
 --- follows them. Sessions wait 1 ms: a record at the watermark is on time, and touches a session
 --- that ends there.
@@ -84,6 +128,19 @@ function M.close_together(a, b)
    return events ~= nil and #events == #a.event and #events == #b.event
       and M.behind_of(a) + (a.holds or 0) == M.behind_of(b) + (b.holds or 0)
       and not rawget(a.job, "cluster")
+end
+
+--- Whether all results of a window come in one batch, also after a union.
+---@param node table
+---@return boolean
+function M.comes_at_once(node)
+   if node.stage then return true end
+   local before = node.inputs or { node.input }
+   for i, input in ipairs(before) do
+      if i > 1 and not M.close_together(before[1], input) then return false end
+      if not M.comes_at_once(input) then return false end
+   end
+   return true
 end
 
 return M

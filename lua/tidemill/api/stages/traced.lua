@@ -1,5 +1,6 @@
 --- The lineage of the aggregates of all windows, and of joins: `lineage` of api/stages.lua.
 local aggregates = require "tidemill.api.aggregates"
+local timing = require "tidemill.api.timing"
 local window_zones = require "tidemill.api.window_zones"
 
 local M = {}
@@ -103,7 +104,8 @@ end
 ---@param node table
 ---@return true?
 function M.follows_input(node)
-   return (node.window.is_new or node.built_in == "top_keys") and true or nil
+   local regroups = node.window.is_new or node.built_in == "top_keys"
+   return regroups and (node.reads_changes or timing.comes_at_once(node.input)) or nil
 end
 
 --- The lineage of all joins that keep records.

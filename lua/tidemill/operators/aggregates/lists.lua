@@ -50,10 +50,12 @@ end
 ---@param left table
 ---@param right table
 ---@param spans_batches boolean?
+---@param is_per_batch any whether the script has said that one batch is meant
 ---@return boolean
-local function must_wait(name, left, right, spans_batches)
+local function must_wait(name, left, right, spans_batches, is_per_batch)
    if left.changes or right.changes then return false end
-   if window_sides.may_match(left, right) and timing.close_together(left, right) then
+   if timing.may_share_windows(left, right)
+      and (is_per_batch or timing.close_together(left, right)) then
       return false
    end
    local obstacle = window_sides.find_obstacle(left, right)
@@ -79,7 +81,7 @@ local function cogroup(stream, other, join)
    if not spans_batches then node.batch_scope = per_batch.of_both(stream, other) end
    if not node.windowed then
       per_batch.check(name, stream, join and JOIN_WAY or COGROUP_WAY, other)
-   elseif not node.batch_scope and must_wait(name, stream.node, other.node, spans_batches) then
+   elseif must_wait(name, stream.node, other.node, spans_batches, node.batch_scope) then
       return window_sides.cogroup(name, stream, other)
    end
    return stages.add(stream, "lists", "cogroup", function() return node end)

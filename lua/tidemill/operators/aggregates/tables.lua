@@ -10,6 +10,7 @@ local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
 local summary = require "tidemill.api.stages.summary"
+local timing = require "tidemill.api.timing"
 
 local methods = {}
 
@@ -17,7 +18,10 @@ local methods = {}
 ---@param call string
 ---@return string
 local function total_way(stream, call)
-   if stream.node.windowed then
+   if timing.has_sessions(stream.node) then
+      return ('For the sessions of each hour, write :key_by(|| -> "all"):tumbling("1h"):%s')
+         :format(call)
+   elseif stream.node.windowed then
       return ('For each window, write :key_by(|| -> "all"):by_window():%s'):format(call)
    end
    return ('For all input, write :key_by(|| -> "all"):running():%s'):format(call)

@@ -5,6 +5,8 @@ local groups = require "tidemill.api.stages.groups"
 local options = require "tidemill.api.options"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
 local results = require "tidemill.api.results"
+local step_names = require "tidemill.api.step_names"
+local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -15,7 +17,7 @@ local function make_list(linker, node)
    local key_buffer, value, write_key, pack = linker.key, linker.value, values.key, values.pack
    local function put(score, rest, v, k)
       C.mill_buffer_clear(key_buffer)
-      if k ~= nil then write_key(key_buffer, k) end
+      if node.keyed then write_key(key_buffer, k) end
       C.mill_buffer_clear(value)
       pack(value, v, 1)
       local rc = rest == 0 and C.mill_top_put(t, score, key_buffer, value)
@@ -25,8 +27,20 @@ local function make_list(linker, node)
    return { pointer = t, put = put }
 end
 
-local WINDOW_WAY = 'For the largest of each window, write :top_keys(%d), with a field if needed'
-local ALL_WAY = 'For all input, write :key_by(|| -> "all"):running():top(%d, "field")'
+---@param node table that top reads
+---@param n integer
+---@return string advice
+local function way_across_batches(node, n)
+   local loss = timing.find_window_loss(node)
+   if timing.has_sessions(node) then
+      return ('For the sessions of each hour, write :key_by(|| -> "all"):tumbling("1h"):top(%d)')
+         :format(n)
+   elseif node.windowed or loss then
+      return ("For the largest of each window, write :top_keys(%d), with a field if needed%s")
+         :format(n, loss and ", and map_values in place of " .. step_names.of(loss) or "")
+   end
+   return ('For all input, write :key_by(|| -> "all"):running():top(%d, "field")'):format(n)
+end
 
 local HEAD = { write = groups.read_value }
 
@@ -38,7 +52,7 @@ return {
             options.fail("top: needs a function or a field's name to rank by, as in "
                .. 'top(%d, "price"); only the top of windows takes options', n)
          end
-         per_batch.check("top", stream, (stream.node.windowed and WINDOW_WAY or ALL_WAY):format(n))
+         per_batch.check("top", stream, way_across_batches(stream.node, n))
          return {
             n = n,
             fn = field_names.check("top", f, { of_pairs = stream.node.keyed }),

@@ -33,21 +33,6 @@ local function split(marked)
    return sides
 end
 
---- Whether the windows of two nodes may have the same bounds. Sessions need the same records.
----@param left table
----@param right table
----@return boolean
-function M.may_match(left, right)
-   if not (timing.window_of(left) and timing.window_of(right)) then return true end
-   local both = timing.window_of { inputs = { left, right } }
-   if not both or both.kind ~= "session" then return both ~= nil end
-   local function records_of(node)
-      while not node.window do node = node.input or node.inputs[1] end
-      return node.input
-   end
-   return records_of(left) == records_of(right)
-end
-
 --- Why the windows of two nodes cannot wait for each other, with what to write; nil if they can.
 ---@param left table
 ---@param right table

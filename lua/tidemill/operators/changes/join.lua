@@ -14,7 +14,13 @@ local M = {}
 
 local RIGHT, LEFT, EVENTS = "\1", "\2", "\3"
 
-local name_of = step_names.of
+--- The script's step before a join, without the nodes that the join has added.
+---@param side table
+---@return string label
+local function step_before(side)
+   while side.precedes_join do side = side.input end
+   return ("%s at %s"):format(step_names.of(side), side.line)
+end
 
 ---@param name string
 ---@param left table
@@ -26,18 +32,28 @@ local function check_sides(name, left, right, keeps, events)
    for i, side in ipairs(sides) do
       local other = sides[3 - i]
       if keeps[i] and events == 3 - i then
-         options.fail("%s: %s at %s gives events, and a matching event may always arrive later, so "
+         options.fail("%s: %s gives events, and a matching event may always arrive later, so "
             .. "no row is known to be unmatched. Turn the events into rows with latest(), or "
-            .. "use join", name, name_of(other), other.line)
+            .. "use join", name, step_before(other))
       elseif keeps[i] and other.windowed and not side.windowed and side.changes then
-         options.fail("%s: a row of %s at %s without a partner would have no window; drop the "
-            .. "windows with map_to_pair, or use join", name, name_of(side), side.line)
+         options.fail("%s: a row of %s without a partner would have no window; drop the "
+            .. "windows with map_to_pair, or use join", name, step_before(side))
       end
    end
-   if left.windowed and right.windowed and not timing.window_of { inputs = sides } then
-      options.fail("%s: the streams have different windows, so no rows would match. Give them the "
-         .. "same windows, or put the window into the key with map_to_pair", name)
-   end
+end
+
+--- Refuse windows whose bounds differ. 0.4.0 took the sessions of different records.
+---@param name string
+---@param left table
+---@param right table
+---@param spans_batches boolean?
+local function check_windows(name, left, right, spans_batches)
+   local is_known = timing.window_of { inputs = { left, right } }
+   if is_known and timing.may_share_windows(left, right) then return end
+   local text = name .. ": the streams have different windows, so no rows would match. Give them "
+      .. "the same windows, or put the window into the key with map_to_pair"
+   if spans_batches or not is_known then options.fail("%s", text) end
+   editions.refuse("different_windows", text)
 end
 
 ---@param sides table[]
@@ -97,9 +113,10 @@ end
 --- Events have no window by which to choose among those of the other side.
 ---@param name string
 ---@param spans_batches boolean?
-local function refuse_all_windows(name, spans_batches)
+function M.refuse_all_windows(name, spans_batches)
    local text = name .. ": each event would match every window of its key. On both sides, put the "
-      .. "period in the key with map_to_pair, which drops the window"
+      .. "period in the key with map_to_pair, which drops the window. For the last result of each "
+      .. "key, put map_to_pair and latest() after the windows"
    if spans_batches then options.fail("%s", text) end
    editions.refuse("events_with_windows", text)
 end
@@ -111,7 +128,7 @@ end
 local function choose_time(node, name, spans_batches)
    local sides, events = node.inputs, node.events_side
    if events then
-      if sides[3 - events].windowed then refuse_all_windows(name, spans_batches) end
+      if sides[3 - events].windowed then M.refuse_all_windows(name, spans_batches) end
       node.event, node.windowed = sides[events].event, sides[events].windowed
    elseif spans_batches and not sides[2].windowed then
       local own = inference.time_of(sides[1])
@@ -138,6 +155,7 @@ end
 function M.node(name, left, right, keeps, spans_batches)
    local sides, events = { left, right }, find_events(left, right, keeps, spans_batches)
    check_sides(name, left, right, keeps, events)
+   if left.windowed and right.windowed then check_windows(name, left, right, spans_batches) end
    local node = {
       stage = "changing_join", reads_changes = true, inputs = sides, keyed = true, keeps = keeps,
       events_side = events, by_window = left.windowed and right.windowed, only_frees = true,

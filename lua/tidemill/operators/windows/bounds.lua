@@ -144,10 +144,11 @@ end
 function M.by_window(self)
    local of = self.node.windowed and timing.window_of(self.node)
    if not of or of.kind == "session" then
+      inputs.refuse_lost_window("by_window", timing.find_window_loss(self.node))
       fail("by_window", "needs the results of tumbling() or sliding() with their windows, all of "
-         .. "one size, and %s at %s gives other rows; use a window in its place. To change the "
-         .. "key of results, use map_keys, which keeps the window", step_names.of(self.node),
-         self.node.line)
+         .. "one size, and %s; use a window in its place, such as tumbling(\"1h\")",
+         of and "each key has sessions of its own"
+         or ("%s at %s gives other rows"):format(step_names.of(self.node), self.node.line))
    end
    return windows_of(self, {
       kind = "tumbling", size = of.pane, slide = of.pane, pane = of.pane, zone = of.zone,

@@ -123,6 +123,7 @@ end
 ---@return table window
 local function window_before(input, n)
    local of = input.windowed and timing.window_of(input)
+   inputs.refuse_lost_window("top_keys", timing.find_window_loss(input))
    if not of and (not input.windowed or not input.inputs and not input.last_stage.window) then
       fail("needs the results of tumbling() or sliding() with their windows, as in "
          .. ':tumbling("1h"):count():top_keys(10), or of running(), but %s at %s gives none; the '
