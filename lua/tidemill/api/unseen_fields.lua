@@ -28,28 +28,33 @@ end
 
 ---@param name string
 ---@param guess string|false|nil the most similar field
+---@param node table
 ---@param of_pairs boolean
 ---@return string
-local function advice(name, guess, of_pairs)
+local function advice(name, guess, node, of_pairs)
    local is_flat = guess and guess:find(".", 1, true) -- the record's own names have dots
    return not is_flat and field_names.dotted_advice(name, of_pairs, true)
       or (guess and ("did you mean %q?"):format(guess) or "check its spelling.")
       .. " For a field that is rare, pass a function instead of its name to end this warning"
+      .. (node.has_nil_watch and ", and let it return mill.null for a missing field" or "")
 end
 
---- Makes {is_open=, look=}: while is_open, the loop calls look with each record.
-local function make_watch(host, label, name, effect, of_pairs)
+--- A loop that was compiled with the call of look would leave its trace for each record.
+---@param watch table
+---@param count integer of the records that it has looked at
+local function close(watch, count)
+   watch.is_open = false
+   if count >= SEARCHED_ALL then jit.flush() end
+end
+
+--- Makes {is_open=, look=, dismiss=}: while is_open, the loop calls look with each record.
+local function make_watch(host, node, name, effect, of_pairs)
+   local label = ("%s at %s"):format(step_names.of(node), node.line)
    local watch, count, next_search, guess = { is_open = true }, 0, 1, nil
    local topic = label .. " " .. name
 
-   -- A loop that was compiled with the call of look would leave its trace for each record.
-   local function close()
-      watch.is_open = false
-      if count >= SEARCHED_ALL then jit.flush() end
-   end
-
    local function dismiss()
-      close()
+      close(watch, count)
       host.dismiss_doubt(topic)
    end
 
@@ -58,11 +63,12 @@ local function make_watch(host, label, name, effect, of_pairs)
       local ok, found = pcall(search, v, name)
       if ok and found == name then return dismiss() end
       guess = guess or ok and found
-      if count >= RECORDS_MAX then close() end
+      if count >= RECORDS_MAX then close(watch, count) end
       host.suspect(topic, ("%s: no record so far has the field %q, %s; %s")
-         :format(label, name, effect, advice(name, guess, of_pairs)), not watch.is_open)
+         :format(label, name, effect, advice(name, guess, node, of_pairs)), not watch.is_open)
    end
 
+   watch.dismiss = dismiss
    function watch.look(v)
       if not is_view(v) and (type(v) ~= "table" or rawequal(v, null)) then return end
       if type(v[name]) ~= "nil" then return dismiss() end
@@ -81,13 +87,51 @@ function M.write(w, node, f, value, role, effect)
          node.watches = node.watches or {} -- the loops of one worker share them
          local key = role .. i
          node.watches[key] = node.watches[key]
-            or make_watch(linker.host, ("%s at %s"):format(step_names.of(node), node.line), name,
-               effect,
-               debug.getinfo(f, "u").nparams == 2)
+            or make_watch(linker.host, node, name, effect, debug.getinfo(f, "u").nparams == 2)
          return node.watches
       end, role .. i)
       w:add("if %s.is_open then %s.look(%s) end", watch, watch, value)
+      w.watch = watch
    end
+end
+
+--- Like make_watch. Its look gets each result of a function.
+---@param host table
+---@param text string the warning
+---@return table
+local function make_nil_watch(host, text)
+   local watch, count = { is_open = true }, 0
+   function watch.dismiss()
+      close(watch, count)
+      host.dismiss_doubt(text)
+   end
+   function watch.look(result)
+      if not rawequal(result, nil) then return watch.dismiss() end
+      count = count + 1
+      if count == RECORDS_MAX then close(watch, count) end
+      if count == 1 or not watch.is_open then host.suspect(text, text, not watch.is_open) end
+   end
+   return watch
+end
+
+--- Like M.write, for a function of the script: a misspelt field makes it return only nil.
+---@param w table
+---@param node table with the function `fn`
+---@param result string the variable with what it has returned
+---@param effect string
+function M.write_result(w, node, result, effect)
+   node.has_nil_watch = true
+   if field_names.of(node.fn)[1] then return end
+   local text = ("%s at %s: its function has returned nil for each record so far, %s; check the "
+      .. 'names of its fields. If a value is rare, add "or mill.null" to end this warning')
+      :format(step_names.of(node), node.line, effect)
+   local watch = w:made("nils" .. node.id, node, function(linker)
+      node.watches = node.watches or {}
+      node.watches.nils = node.watches.nils or make_nil_watch(linker.host, text)
+      return node.watches
+   end, "nils")
+   w:add("if %s.is_open then %s.look(%s) end", watch, watch, result)
+   w.watch = watch
 end
 
 return M

@@ -71,6 +71,20 @@ end
 
 local function new_view(w) return ("view(%s, generation)"):format(w.origin) end
 
+--- Finish the branch for keys that need the script's function. Any other key shows that the field
+--- exists.
+---@param w table
+---@param node table
+---@param write fun(w: table, node: table)
+---@param k string the variable for the key
+local function write_other_keys(w, node, write, k)
+   w.watch = nil
+   write(w, node)
+   w:add("%s = %s", k, w.key)
+   if w.watch then w:add("elseif %s.is_open then %s.dismiss()", w.watch, w.watch) end
+   w:add("end")
+end
+
 local writers = {}
 
 function writers.key_by(w, node, write)
@@ -82,8 +96,7 @@ function writers.key_by(w, node, write)
    w:enter(node)
    w:add("local %s = %s(%s) if not %s then", k,
       (is_own and key_reader or kept_key_reader)(w, node, name), is_own and w.origin or value, k)
-   write(w, node)
-   w:add("%s = %s end", k, w.key)
+   write_other_keys(w, node, write, k)
    w:set_pair(k, is_own and new_view(w) or value)
    return true
 end
@@ -166,8 +179,8 @@ end
 ---@param write function(w, node): writes it as always
 ---@return boolean whether it has written the operator
 function M.write_operator(w, node, write)
-   return writers[node.kind] and is_taken(w, node.kind == "key_by")
-      and writers[node.kind](w, node, write) or false
+   local kind = node.replaces or node.kind
+   return writers[kind] and is_taken(w, kind == "key_by") and writers[kind](w, node, write) or false
 end
 
 local function make_cells(linker)

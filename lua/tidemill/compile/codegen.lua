@@ -261,7 +261,7 @@ end
 --- Whether the last operator of a segment makes each key with a constructor `{a, b}`.
 local function makes_keys_of_two(segment)
    local last = segment.operators[#segment.operators]
-   local kind = last and last.node.kind
+   local kind = last and (last.node.replaces or last.node.kind)
    return (kind == "key_by" or kind == "map_to_pair")
       and constructors.returns_list_of_two(last.node.fn)
 end

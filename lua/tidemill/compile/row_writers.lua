@@ -141,7 +141,8 @@ function M.make(linker, what)
    local key_buffer, write_key = linker.key, values.key
    local sorted = node.sorted
    local function put(v, k, first, last, filled, target_key)
-      if sorted then write_key(key_buffer, k) else C.mill_buffer_clear(key_buffer) end
+      local has_key = sorted and k ~= nil and not rawequal(k, values.null) -- after an outer join
+      if has_key then write_key(key_buffer, k) else C.mill_buffer_clear(key_buffer) end
       local b = C.mill_row_begin(rows)
       write(b, v, k, first, last, filled, target_key)
       if C.mill_row_end(rows, key_buffer) ~= 0 then error("the row is larger than 16 MiB", 0) end

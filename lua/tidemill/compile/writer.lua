@@ -16,6 +16,7 @@
 ---     word         while the record is a word: the variable with the word's number
 ---     new_view     an expression that makes a new view of the input record; nil if it has none
 ---     own_view     the variable that holds a view of the input record, if there is one
+---     watch        the last watch that api/unseen_fields.lua has written
 ---     has_slices   key and value are not strings, but each a struct mill_slice, or nil
 ---     story        compile/story.lua, if the loop is to tell the story of a key; else nil
 ---     segment      the segment that is being written

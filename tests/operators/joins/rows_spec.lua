@@ -13,5 +13,5 @@ it("the join has the same place and lineage in both editions", function()
    local old, old_count = identity ""
    local new, new_count = identity 'require "tidemill.v2"'
    assert.same(old, new)
-   assert.equal(old_count + 2, new_count)
+   assert.equal(old_count + 3, new_count)
 end)

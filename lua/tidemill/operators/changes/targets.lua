@@ -1,45 +1,22 @@
 --- Decides how an output gets changing rows. shown.lua says what an output tells of its target.
 local editions = require "tidemill.api.editions"
-local field_names = require "tidemill.api.field_names"
 local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
-local jutil = require "jit.util"
+local key_parts = require "tidemill.operators.changes.key_parts"
 local shown = require "tidemill.operators.changes.shown"
 local step_names = require "tidemill.api.step_names"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local timing = require "tidemill.api.timing"
-local vmdef = require "jit.vmdef"
 
 local M = {}
-
---- The length of the list `{a, b, ...}` that a function without branches returns first, or nil.
----@param f function
----@return integer?
-local function count_returned(f)
-   local lengths = {} -- by register, while it holds a new table
-   for pc = 1, (jutil.funcinfo(f).bytecodes or 0) - 1 do
-      local ins = jutil.funcbc(f, pc)
-      local at = bit.band(ins, 255) * 6
-      local a, b = bit.band(bit.rshift(ins, 8), 255), bit.rshift(ins, 24)
-      local op = vmdef.bcnames:sub(at + 1, at + 6)
-      if op:find "^RET" then return lengths[a] end
-      if op:find "^JMP" or op:find "FOR" or op:find "^CALLM?T" then return nil end
-      if op == "TSETB " then
-         lengths[b] = lengths[b] and lengths[b] + 1
-      else
-         lengths[a] = op == "TNEW  " and 0 or nil
-      end
-   end
-end
 
 --- How many parts each key has that a node makes; nil if that is not known.
 ---@param node table
 ---@return integer?
 local function count_parts(node)
    if node.kind ~= "key_by" and node.kind ~= "map_to_pair" then return nil end
-   local names = field_names.of(node.fn)
-   local count = names[1] and #names or count_returned(node.fn)
-   return count and count > 1 and count or nil
+   local count, is_exact = key_parts.count(node.fn)
+   return is_exact and count and count > 1 and count or nil
 end
 
 ---@param k any
@@ -67,8 +44,8 @@ end
 ---@param input table the node whose rows it gets
 ---@return table target
 local function find_target(node, input)
-   local key_parts = input.keyed and count_parts(inference.find_key_maker(input)) or nil
-   local target = node.target_of and node.target_of(input, key_parts) or target_keys.appending()
+   local count = input.keyed and count_parts(inference.find_key_maker(input)) or nil
+   local target = node.target_of and node.target_of(input, count) or target_keys.appending()
    if input.keyed then target.key_of = target.key_of or own_key end
    settle_window(target, input)
    return target

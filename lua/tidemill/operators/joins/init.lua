@@ -8,6 +8,10 @@ local stream = {
       summary = "Gives the left rows of a join the key that `on` names.",
       is_hidden = true, is = "operator", code = "rows:join_key",
    },
+   join_nulls = {
+      summary = "Gives the rows of an outer join their null keys again.",
+      is_hidden = true, is = "operator", code = "nulls:join_nulls",
+   },
    join_row = {
       summary = "Gives the left rows of a join their own key again, and their match.",
       is_hidden = true, is = "operator", code = "rows:join_row",
@@ -57,9 +61,9 @@ return {
          write = "To join one batch, put `per_batch()` after both streams.",
       },
       null_keys = {
-         of = "`key_by` or `map_keys` just before an outer join",
+         of = "`key_by` or `map_keys` just before a join",
          v1 = "a row whose key is null becomes a dead letter.",
-         v2 = "a row whose key is null is kept without a match, under an empty list as its key.",
+         v2 = "a null key matches nothing. An outer join keeps the row, and its key is `nil`.",
          write = "To leave such rows out, put a `filter` first.",
       },
    },

@@ -6,6 +6,7 @@ local changing_join = require "tidemill.operators.changes.join"
 local editions = require "tidemill.api.editions"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
+local nulls = require "tidemill.operators.joins.nulls"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.joins.rows"
@@ -39,7 +40,7 @@ end
 ---@param stream table
 ---@param other table
 ---@return table stream of {left =, right =}
-local function match(join, stream, other)
+local function add_join(join, stream, other)
    local left, right = stream.node, other.node
    if join.in_time then
       return stages.add(stream, "joins", join.kind, stage.join_in_time, other, join.in_time,
@@ -54,6 +55,27 @@ local function match(join, stream, other)
    return window_sides.watch_keys(join.name, left, right, matches)
 end
 
+--- Like add_join, and a row with a null key has it again.
+---@param join tidemill.Join
+---@param stream table
+---@param other table
+---@return table stream
+local function match(join, stream, other)
+   local matches, left = add_join(join, stream, other), stream.node
+   local has_marks = left.mark and not left.wraps or other.node.mark
+   return has_marks and nulls.restore(matches, join.name) or matches
+end
+
+--- Refuse events that are to be matched with results of windows.
+---@param name string
+---@param left table
+---@param right table
+local function check_periods(name, left, right)
+   if right.windowed and not (left.windowed or left.changes) then
+      changing_join.refuse_all_windows(name, true)
+   end
+end
+
 --- Each left row keeps its key, and gets its match as a field.
 ---@param join tidemill.Join
 ---@param stream table
@@ -62,6 +84,7 @@ end
 ---@return table stream
 local function join_rows(join, stream, other, checked)
    local left, right = stream.node, other.node
+   if not join.in_time then check_periods(join.name, left, right) end
    if not checked.as or checked.as == "" then
       options.fail('%s: name the field that gets the match, for example with as = "other". Then '
          .. "read row.other; a left value without fields becomes row.value", join.name)
@@ -134,6 +157,7 @@ end
 local function keys_of(name, left, other)
    local right = other.node
    local by_window = left.windowed and right.windowed
+   check_periods(name, left, right)
    if not (left.changes or right.changes or by_window) then
       options.fail("%s: both streams have events, so the result would depend on which arrives "
          .. "first. To look at the keys that have arrived so far, put :latest() after the other "

@@ -2,11 +2,12 @@
 ---
 ---     (k, row) ─ join_key ─► (on(row), {k, row}) ─ the join ─ join_row ─► (k, row with its match)
 ---
---- A null cannot be a key. Where a row with one must go on, its key is an empty list, or has one,
---- and so matches nothing.
+--- nulls.lua says what becomes of a null key.
 local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
-local inference = require "tidemill.operators.changes.inference"
+local key_parts = require "tidemill.operators.changes.key_parts"
+local nulls = require "tidemill.operators.joins.nulls"
+local operators = require "tidemill.api.operators"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
 local records = require "tidemill.values.records"
 local stages = require "tidemill.api.stages"
@@ -15,43 +16,47 @@ local target_keys = require "tidemill.api.outputs.target_keys"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 
-local has_fields, is_nothing = target_keys.has_fields, target_keys.is_nothing
+local has_fields = target_keys.has_fields
 local null, type, with = values.null, type, records.with
 
 local M = {}
 
---- Whether a key, or a part of it, is null.
----@param k any
----@param count integer? of its parts, if that is known
----@return boolean
-local function has_null(k, count)
-   if is_nothing(k) then return true end
-   if type(k) ~= "table" then return false end
-   for i = 1, count or values.list_length(k) or table.maxn(k) do
-      if is_nothing(k[i]) then return true end
-   end
-   return false
-end
-
---- Its node has `read`, which is `fn` but gives nil for a missing field; `keeps_nulls`; and either
---- `replaces`, the kind of the script's own step with its `null_key`, or else `wraps`.
+--- Its node has `read`, which is `fn` but gives nil for a missing field; `key_length`, of a
+--- list; `mark`, if rows with a null go on; and either `wraps`, or else `replaces`, the kind of the
+--- script's own step. Without `fn`, it reads the key that the row has.
 M.join_key = { gives = "same", moves = true }
 
 ---@param w table
 ---@param node table
-function M.join_key.write(w, node)
-   local k, names = w:fresh("k"), field_names.of(node.fn)
-   local arguments = node.wraps and w.keyed and w:value_arguments(node.fn) or w:arguments(node.fn)
+---@return string k the variable with the new key
+---@return string is_null an expression
+local function write_reading(w, node)
+   local k, has_null = w:fresh("k"), w:constant("has_null", nulls.has_null)
+   local is_null = ("%s(%s, %d)"):format(has_null, k, node.key_length or 0)
    w:enter(node)
+   if not node.fn then
+      w:add("local %s = %s", k, w.key)
+      return k, is_null
+   end
+   local arguments = node.wraps and w.keyed and w:value_arguments(node.fn) or w:arguments(node.fn)
    unseen_fields.write(w, node, node.fn, w.value, "on", "so none has a match")
    w:add("local %s = %s(%s)", k, w:constant("read" .. node.id, node.read), arguments)
-   local is_null = ("%s(%s, %s)"):format(w:constant("has_null", has_null), k,
-      names[2] and #names or "nil")
-   if node.keeps_nulls then
-      local spread = ("{{}, %s}"):format(w.key or w.time or "0") -- so that they are no hot key
-      w:add("if %s then %s = %s end", is_null, k, node.null_key or spread)
-   else
+   unseen_fields.write_result(w, node, k, "so none has a match")
+   return k, is_null
+end
+
+---@param w table
+---@param node table
+function M.join_key.write(w, node)
+   local k, is_null = write_reading(w, node)
+   local mark = node.mark and w:constant("mark" .. node.id, node.mark)
+   if not mark then
       w:skip_if(node, is_null)
+   elseif node.wraps then -- with the row's own key, so that nulls are no hot key
+      w:add("if %s then %s = {%s, %s} end", is_null, k, mark, w.key or w.time or "0")
+   else
+      w:add("if %s then %s = %s(%s, %d, %s) end", is_null, k, w:constant("marked", nulls.marked), k,
+         node.key_length or 0, mark)
    end
    if node.wraps then
       local v = w:fresh("v")
@@ -66,16 +71,35 @@ end
 ---@param row table
 ---@return table parts
 function M.join_key.lineage(t, node, row)
+   if not node.fn then return {} end
    if not node.wraps then return { key = t:call_on_row(node.fn, row)[1] } end
    return { key = t.read(node.fn, row), value = t.terms.table { row.key, row.value } }
 end
 
---- key_by { "id" } makes lists of one part, but the key of a table with one column is that value.
+--- The node whose keys a node's pairs have; nil if the node makes them.
 ---@param node table
+---@return table?
+local function keys_from(node)
+   local before, operator = node.left or node.input or (node.inputs or {})[1], operators.of(node)
+   local makes_keys = node.fn and operator and (operator.gives ~= "same" or operator.moves)
+   return not makes_keys and before and before.keyed and before or nil
+end
+
+--- How many parts the keys of a node's pairs have at least, if they are lists.
+---@param node table
+---@return integer?
+local function parts_of(node)
+   local before = keys_from(node)
+   if before then return parts_of(before) end
+   return node.fn and (key_parts.count(node.fn))
+end
+
+--- Whether an outer join may have given a node's pairs a null key. No stage passes one on.
+---@param node table?
 ---@return boolean
-local function has_list_keys(node)
-   local f = inference.find_key_maker(node).fn
-   return field_names.of(f)[1] ~= nil and not field_names.only(f)
+local function may_be_null(node)
+   if not node or node.stage then return false end
+   return node.kind == "join_nulls" or may_be_null(keys_from(node))
 end
 
 --- Give the left rows of a join the key that `on` names.
@@ -86,42 +110,60 @@ end
 ---@return table stream
 function M.regroup(join, stream, on, right)
    if on == nil then return M.allow_nulls(join, stream, 1) end
-   if type(on) == "table" and #on == 1 and not has_list_keys(right) then on = on[1] end
+   -- key_by { "id" } makes lists of one part, but the key of a table with one column is that value.
+   if type(on) == "table" and #on == 1 and not parts_of(right) then on = on[1] end
    local read = field_names.check(join.name .. ": on", on, { is_key = true, may_lack = true })
    return stages.add_node(stream, {
-      kind = "join_key", keyed = true, fn = read, read = read, wraps = true,
-      keeps_nulls = join.keeps[1], title = join.name,
+      kind = "join_key", keyed = true, fn = read, read = read, wraps = true, title = join.name,
+      key_length = key_parts.count(read), mark = join.keeps[1] and nulls.MARKS[1] or nil,
+      gets_value_first = true, precedes_join = true,
    })
 end
 
-local NULL_KEYS = { "{}", "{{}}" } -- of the two sides, which must not match
-
---- Let the key_by just before a join find a null: the row then has no match. A plain join does so
---- only in v2, for the rows that it keeps. That step may have other readers, so the join gets one
---- of its own.
----@param join tidemill.Join
----@param stream table
----@param side integer
+--- Put a join_key in place of a key_by. That step may have other readers, so it stays in the graph.
+---@param stream table after the step
+---@param mark table?
 ---@return table stream
-function M.allow_nulls(join, stream, side)
+local function replace_step(stream, mark)
    local step = stream.node
-   local makes_keys = step.kind == "key_by" or step.kind == "map_keys"
-   if not makes_keys then return stream end
-   if not (join.spans_batches or join.keeps[side] and editions.follows("null_keys")) then
-      return stream
-   end
    local names = field_names.of(step.fn)
    local read = field_names.check(step_names.of(step),
       field_names.only(step.fn) or names[1] and names or step.fn,
       { of_pairs = step.input.keyed, is_key = true, may_lack = true })
    local own = stages.add_node({ node = step.input, job = step.job }, {
-      kind = "join_key", replaces = step.kind, title = step_names.of(step), keyed = true,
-      fn = step.fn, read = read, keeps_nulls = join.keeps[side], null_key = NULL_KEYS[side],
-      batch_scope = per_batch.of(stream),
+      kind = "join_key", replaces = step.kind, keyed = true, fn = step.fn, read = read,
+      key_length = key_parts.count(step.fn), mark = mark, batch_scope = per_batch.of(stream),
    })
-   own.node.line, step.is_optional = step.line, true
+   own.node.title, own.node.line, step.is_optional = step_names.of(step), step.line, true
    own.node.name, step.name = step.name, nil
    return own
+end
+
+--- Whether a join takes null keys on one side. A plain join does so only in v2.
+---@param join tidemill.Join
+---@param side integer
+---@return boolean
+local function takes_nulls(join, side)
+   if join.spans_batches then return true end
+   return (join.keeps[side] and editions.follows or editions.silences)("null_keys")
+end
+
+--- Let a row whose key is null have no match, if key_by just before the join has found that null,
+--- or an earlier outer join has passed it on.
+---@param join tidemill.Join
+---@param stream table
+---@param side integer
+---@return table stream
+function M.allow_nulls(join, stream, side)
+   local step, mark = stream.node, join.keeps[side] and nulls.MARKS[side] or nil
+   if step.kind == "map_keys" or step.kind == "key_by" and not step.input.keyed then
+      return takes_nulls(join, side) and replace_step(stream, mark) or stream
+   end
+   if not may_be_null(step) then return stream end
+   return stages.add_node(stream, {
+      kind = "join_key", keyed = true, title = join.name, key_length = parts_of(step), mark = mark,
+      keeps_place = true, is_optional = true, precedes_join = true,
+   })
 end
 
 --- Makes the function that turns a result of the join into a row.
@@ -178,6 +220,7 @@ function M.restore(matches, left, right, given)
    local unwraps = given.on ~= nil
    local restored = stages.add_node(matches, {
       kind = "join_row", keyed = true, as = given.as, unwraps = unwraps,
+      left = unwraps and left or nil,
       restore = make_restorer(given.as, unwraps), computes = { given.as or false, unwraps },
    })
    if restored.node.changes and left.changes and right.changes then

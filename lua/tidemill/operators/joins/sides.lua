@@ -213,6 +213,7 @@ end
 --- The same of an operator. Only an output may get what it places in a row.
 local function uses_of_operator(operator, next_node)
    local node = operator.node
+   if node.kind == "join_nulls" then return READ end
    if not PAIR_IS[node.kind] then return {} end
    local uses = M.uses(node.fn, PAIR_IS[node.kind])
    local makes_row = (node.kind == "map" or node.kind == "map_values") and next_node
@@ -240,7 +241,7 @@ function M.after(after)
       local uses = uses_of_changed(after.changed, operator.node)
          or uses_of_operator(operator, i == #after.operators and after.node)
       all = { left = both(all.left, uses.left), right = both(all.right, uses.right) }
-      if operator.node.kind ~= "filter" then return all end
+      if operator.node.kind ~= "filter" and operator.node.kind ~= "join_nulls" then return all end
    end
    local uses = uses_of_end(after.node)
    return { left = both(all.left, uses.left), right = both(all.right, uses.right) }

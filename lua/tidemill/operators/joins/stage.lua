@@ -87,7 +87,9 @@ end
 
 --- Whether the first operator drops the key, and its function never looks at it.
 local function drops_key(after)
-   local node = after.operators[1] and after.operators[1].node
+   local first, second = after.operators[1] or {}, after.operators[2] or {}
+   local node = first.node
+   if node and node.kind == "join_nulls" then node = second.node end
    return node and (node.kind == "map" or node.kind == "map_to_pair")
       and reading.use_of(node.fn, 0) == "none"
 end
