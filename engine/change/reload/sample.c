@@ -16,6 +16,9 @@ struct side {
     uint64_t hashes[LIMIT_STAGES_MAX];
     uint64_t keys[LIMIT_STAGES_MAX];
     uint64_t calls[LIMIT_STAGES_MAX]; /* of functions that get their records in the order of time */
+    /* Windows have opened and closed within the last batch, so their values were not compared. */
+    bool has_unseen[LIMIT_STAGES_MAX];
+    uint32_t batch_count;
 };
 
 static bool is_in_doubt(const struct job *job, uint32_t stage)
@@ -63,10 +66,15 @@ static void inspect(void *context, const struct driver *d)
         const struct identity *state =
             identity_named(&d->job->identities, IDENTITY_STATE, named->identity);
         if (state != NULL && state_view_has(state)) {
+            const struct graph_stage *stage = &s->job->graph->stages[i];
+            uint64_t out = d->commit.results.counts.heads[state->index].out;
+            s->has_unseen[i] = s->batch_count > 0 && s->keys[i] == 0 && out > 0 &&
+                               stage->has_windows && !stage->is_endless;
             add_state(s, i, d->job->data->store, state);
-            s->calls[i] += d->commit.results.counts.heads[state->index].out;
+            s->calls[i] += out;
         }
     }
+    s->batch_count++;
 }
 
 static int run_side(struct trials *all, struct side *s, const struct job_options *options,
@@ -147,7 +155,7 @@ void sample_run(struct trials *all, const struct job *job, const struct source_t
         bool is_untried = job->states[i].lineage.has_fold && new.calls[i] == 0 &&
                           settings_flag(&job->graph->stages[i].settings, "is_by_time");
         if (new.keys[i] > 0 && new.hashes[i] == old.hashes[i] && !is_untried &&
-            !is_left_to_rebuild(job, i) &&
+            !new.has_unseen[i] && !is_left_to_rebuild(job, i) &&
             has_compared_texts(job->states[i].lineage.what, recent)) {
             review->same[review->same_count++] = state_changes_predecessor(job, i)->number;
         }

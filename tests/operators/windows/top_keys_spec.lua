@@ -9,7 +9,7 @@ it("it needs the final results of one kind of window", function()
    for text, reason in pairs {
       ["session('1m'):count()"] = "each key has sessions of its own",
       ["reduce_by_key(f)"] = "the largest records of a batch are top",
-      ["tumbling('1m'):count():map_to_pair(f)"] = "map_to_pair at .* gives none",
+      ["tumbling('1m'):count():map_to_pair(f)"] = "map_to_pair at .* drops these",
       ["tumbling('1m'):count():union(keyed:tumbling('1h'):count())"] = "has different windows",
       ["tumbling('1m'):summarize { n = mill.count() }"] = 'top_keys%(3, "n"%)',
    } do

@@ -63,7 +63,15 @@ it("a later state depends on the size of the windows", function()
 end)
 
 it("only a window over final results follows its input", function()
-   assert.is_true(traced.follows_input { window = { is_new = true } })
-   assert.is_true(traced.follows_input { window = {}, built_in = "top_keys" })
-   assert.is_nil(traced.follows_input { window = {}, built_in = "top" })
+   local function results(event) return { stage = "windows", event = { event } } end
+   local one, other = results {}, results {}
+   one.job = {}
+   assert.is_true(traced.follows_input { window = { is_new = true }, input = one })
+   assert.is_true(traced.follows_input { window = {}, built_in = "top_keys", input = one })
+   assert.is_nil(traced.follows_input { window = {}, built_in = "top", input = one })
+   local function after_union(...)
+      return traced.follows_input { window = { is_new = true }, input = { inputs = { ... } } }
+   end
+   assert.is_true(after_union(one, one))
+   assert.is_nil(after_union(one, other))
 end)
