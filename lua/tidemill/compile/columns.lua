@@ -18,7 +18,8 @@ local M = {}
 ---@field way_to_number string? the option that gives a new column its type
 ---@field type_of fun(name: string): string|false|nil false: it is not written; nil: it is open
 ---@field set_times fun(names: string[]) these open columns get times
----@field check_keys fun(names: string[])? in these key columns, a key must not replace a field
+---@field check_keys fun(names: string[], fieldless: string[])? in the first key columns, a key must
+--- not replace a field; for the others, the value has no field
 
 --- Whether a function of whole batches comes before a node. The lineage cannot see its rows.
 ---@param node table

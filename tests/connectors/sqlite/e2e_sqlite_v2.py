@@ -75,3 +75,19 @@ def test_a_local_date_needs_one_zone(place):
     steps = ':event_time("at"):key_by("k"):tumbling("1d", {zone = k -> k}):count()'
     run(place, CSV, steps, "").exits(1, 2).says("local_times = false")
     run(place, CSV, steps, "local_times = false").exits(0).says_not("warning")
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("edit, wanted", [
+    (':key_by("d"):values()', [(1, "a"), (2, "a")]),
+    (':key_by("d"):map_values(e -> {d = e.d})', [("a", "a")]),
+    (':key_by("id")', None)])
+def test_rows_that_wait_keep_their_check_of_keys(place, edit, wanted):
+    place.write("in/1", '{"id":1,"d":"a"}\n{"id":2,"d":"a"}\n')
+    run(place, JSON, ':key_by("d")', 'key = "id"').exits(1).says("put values")
+    result = run(place, JSON, edit, 'key = "id"')
+    if wanted is None:
+        result.exits(1).says("put values")
+        return
+    result.exits(0).says_not("warning")
+    check_equal(query(place, "select id, d from t order by id"), wanted, "the rows")

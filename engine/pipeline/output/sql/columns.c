@@ -150,9 +150,9 @@ static bool is_reserved(const struct columns *c, struct slice name)
     return false;
 }
 
-bool columns_setting_has(const struct columns *c, const char *setting, const struct column *column)
+bool column_is_listed(const struct column *column, const char *lines)
 {
-    const char *line = settings_text(c->settings, setting);
+    const char *line = lines;
     while (line != NULL && *line != '\0') {
         size_t size = strcspn(line, "\n");
         if (size == column->name.size && strncasecmp(line, column->name.data, size) == 0) {
@@ -180,8 +180,8 @@ static bool holds_times(const struct columns *c, const struct column *column)
 
 static void imply_unit(const struct columns *c, struct column *column)
 {
-    if (column != NULL && column->unit_ns == 0 && columns_setting_has(c, "times", column) &&
-        holds_times(c, column)) {
+    if (column != NULL && column->unit_ns == 0 &&
+        column_is_listed(column, settings_text(c->settings, "times")) && holds_times(c, column)) {
         column->unit_ns = nanoseconds_of("ms");
         column->type = column->sql_type == NULL ? COLUMN_TIME : column->type;
     }

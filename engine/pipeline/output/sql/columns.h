@@ -16,6 +16,8 @@
  *     has_many_zones  the windows have no common zone, so no column can get their local time
  *     checked_keys    a row is refused if its key and a field differ in one of these key columns;
  *                     in the others, the key wins. Missing: the key wins, with a warning
+ *     fieldless_keys  key columns for which the value has no field. In these, the key also wins in
+ *                     rows that an earlier script has left
  *
  * Owner: one transaction. The next transaction reads the table again, since it may have been
  * altered.
@@ -134,8 +136,8 @@ struct column *columns_provide(struct columns *c, struct slice name);
  * constraints of a new row first, and our row would lack columns that the stored row has. */
 bool columns_need_update_first(const struct columns *c);
 
-/** Whether a setting has a line with the column's name. Ignores case. */
-bool columns_setting_has(const struct columns *c, const char *setting, const struct column *column);
+/** Whether a setting has a line with the column's name. Ignores case. @param lines  may be NULL */
+bool column_is_listed(const struct column *column, const char *lines);
 
 bool column_is_of_window(const struct column *column);
 /** The name of the column for a value without fields. */

@@ -100,12 +100,20 @@ static uint64_t hash_as_text(struct row_batch *s, const struct mill_cell *value)
     return hash_bytes(text.data, text.size);
 }
 
+static bool is_checked(const struct row_batch *s, const struct column *column)
+{
+    const struct settings *now = s->columns->settings;
+    return column_is_listed(column, settings_text(now, "checked_keys")) ||
+           (column_is_listed(column, s->checked_then) &&
+            !column_is_listed(column, settings_text(now, "fieldless_keys")));
+}
+
 static void settle_contest(struct row_batch *s, const struct column *column)
 {
     if (!column->is_key || column_is_of_window(column) ||
-        settings_text(s->columns->settings, "checked_keys") == NULL) {
+        (settings_text(s->columns->settings, "checked_keys") == NULL && s->checked_then == NULL)) {
         s->contested = s->contested == NULL ? column : s->contested;
-    } else if (columns_setting_has(s->columns, "checked_keys", column)) {
+    } else if (is_checked(s, column)) {
         refuse(s, text_format("the pair's key and the field \"%s\" have different values for that "
                               "key column; to write the field, put values() before the output, and "
                               "to write the key, leave the field out",
@@ -143,7 +151,7 @@ static void check_time(struct row_batch *s, struct column *column, struct mill_c
     }
 }
 
-/* The first value for a column counts. */
+/* The first value for a column counts, except as row_batch_add says. */
 static void put(struct row_batch *s, struct column *column, const struct mill_cell *value)
 {
     struct mill_cell *cell = &s->cells[column - s->columns->items];
@@ -151,7 +159,11 @@ static void put(struct row_batch *s, struct column *column, const struct mill_ce
         return;
     }
     column->is_filled = true;
-    if (cell->kind != MILL_EMPTY) {
+    bool is_late_key = s->prefers_fields && column->is_key && !column_is_of_window(column);
+    if (cell->kind != MILL_EMPTY && is_late_key && is_checked(s, column)) {
+        return;
+    }
+    if (cell->kind != MILL_EMPTY && !is_late_key) {
         note_second_value(s, column, value);
         return;
     }
@@ -474,9 +486,14 @@ void row_batch_add(struct row_batch *s, struct slice bytes)
     *row = (struct row_batch_row){
         .bytes = bytes,
         .deletes = has_key && (s->wants_only_key || fields.value.kind == MILL_EMPTY)};
-    put_key(s, &fields.key);
+    if (!s->prefers_fields) {
+        put_key(s, &fields.key);
+    }
     put_window(s, fields.window);
     put_value(s, &fields.value);
+    if (s->prefers_fields) { /* the key replaces a field only where it has always done so */
+        put_key(s, &fields.key);
+    }
     build_key(s);
     move_cells(s, row);
     if (has_key && row->refusal == NULL) {

@@ -36,6 +36,10 @@ struct row_batch {
     const struct column *contested;
     struct number_losses losses;
     bool keeps_digits; /**< set by the owner: a column of numbers can keep any number of digits */
+    /** Set by the owner: the setting `checked_keys` with which the rows were made; or NULL. */
+    const char *checked_then;
+    /** Set by the owner: the rows are pairs, but the script now gives the output only values. */
+    bool prefers_fields;
 
     uint32_t capacity;
     bool is_keyed;

@@ -288,11 +288,25 @@ static bool has_found_proof(const struct transaction *t)
     return t->stuck_epoch != 0 && t->output->search.proof >= t->needed;
 }
 
+/* Rows that wait were made by an earlier script, so an edit must not lift their check of keys. */
+static void recall_checks(struct transaction *t, const struct manifest *m, struct arena *arena)
+{
+    struct settings then;
+    struct row_batch *b = &t->row_batch;
+    bool has_settings = m->name.size > 0 && settings_decode(m->name, arena, &then);
+    b->checked_then = has_settings ? settings_text(&then, "checked_keys") : NULL;
+    b->prefers_fields = b->checked_then != NULL && *b->checked_then != '\0' &&
+                        !t->output->database.remote.base.graph->is_keyed;
+}
+
 /* A row batch has rows of one epoch, so what the table gets does not depend on the backlog. */
 static int write_epoch(struct transaction *t, struct publication one, struct error *e)
 {
     struct outbox_rows rows;
     struct slice row;
+    struct arena arena;
+    arena_init(&arena);
+    recall_checks(t, one.manifest, &arena);
     one.next = NULL;
     t->epoch = one.manifest->epoch;
     t->rows += one.manifest->row_count;
@@ -303,6 +317,7 @@ static int write_epoch(struct transaction *t, struct publication one, struct err
     }
     rc = rc == 0 && t->row_batch.count > 0 ? write_row_batch(t, e) : rc;
     outbox_rows_close(&rows);
+    arena_deinit(&arena);
     return rc;
 }
 

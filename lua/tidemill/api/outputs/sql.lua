@@ -152,7 +152,10 @@ local function describe_columns(checked, names, settings)
       if declared ~= "time" then return declared end -- SQLite needs the unit too
    end
    function columns.set_times(times) settings.times = table.concat(times, "\n") end
-   function columns.check_keys(keys) settings.checked_keys = table.concat(keys, "\n") end
+   function columns.check_keys(keys, fieldless)
+      settings.checked_keys = table.concat(keys, "\n")
+      settings.fieldless_keys = fieldless[1] and table.concat(fieldless, "\n")
+   end
    return columns
 end
 

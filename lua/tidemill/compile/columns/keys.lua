@@ -312,17 +312,21 @@ end
 ---@param names string[]
 ---@param fits tidemill.KeyFit[]
 local function check_rows(node, names, fits)
-   local doubtful = {}
+   local doubtful, fieldless = {}, {}
    for i, name in ipairs(names) do
-      local is_doubtful = not fits[1]
-      for _, fit in ipairs(fits) do is_doubtful = is_doubtful or may_replace(fit, i) end
+      local is_doubtful, has_field = not fits[1], not fits[1]
+      for _, fit in ipairs(fits) do
+         is_doubtful = is_doubtful or may_replace(fit, i)
+         has_field = has_field or field_for(fit, name) ~= terms.NIL
+      end
       doubtful[#doubtful + 1] = is_doubtful and name or nil
+      fieldless[#fieldless + 1] = not has_field and name or nil
    end
    local text = ('%s: in v2, a row is refused if its key differs from a field "%s" of its value. '
       .. "If it can, leave that field out"):format(node.kind, table.concat(doubtful, '" or "'))
    if doubtful[1] and editions.follows("key_columns", node, text)
       or editions.is_strict(node.job.edition) then
-      node.columns.check_keys(doubtful)
+      node.columns.check_keys(doubtful, fieldless)
    end
 end
 
