@@ -51,7 +51,7 @@ function M.check(plan)
       if node.columns then
          traced = traced or require("tidemill.compile.lineage").new(plan)
          if node.columns.key then
-            keys.check(node, is_opaque(node) and {} or traced:trace(node.input).rows)
+            keys.check(node, is_opaque(node) and {} or traced:trace(node.input).rows, traced)
          end
          if node.columns.keeps_missing then note_empty_fields(node) end
          times.check(plan, node, traced)

@@ -91,3 +91,25 @@ def test_rows_that_wait_keep_their_check_of_keys(place, edit, wanted):
         return
     result.exits(0).says_not("warning")
     check_equal(query(place, "select id, d from t order by id"), wanted, "the rows")
+
+
+SALES = "shop,item,at\nn,tea,2024-05-13T00:00:00Z\n" + "n,tea,2024-05-13T01:00:00Z\n" * 2
+HOURS = ':event_time("at"):key_by("item"):tumbling("1h"):count()'
+
+
+@pytest.mark.parametrize("step", [":map(|k, n| -> {item = k, n = n})",
+                                  ":map_to_pair(function(k, n) return k, {n = n} end)"])
+def test_a_table_keeps_the_last_window_after_a_map(place, step):
+    place.write("in/1", SALES)
+    run(place, CSV, HOURS + step, 'key = "item"').exits(2).says('keep = "last"')
+    run(place, CSV, HOURS + step, 'key = "item", keep = "last"').exits(0).says_not("warning")
+    check_equal(query(place, "select item, n from t"), [("tea", 2)], "the rows")
+
+
+def test_the_parts_of_a_key_can_go_into_each_others_columns(place):
+    place.write("in/1", SALES)
+    steps, key = ':key_by{"shop", "item"}:running():count()', 'key = {"item", "shop"}'
+    run(place, CSV, steps, key).exits(2).says("make records directly before the output")
+    steps += ":map(|k, v| -> {item = k[1], shop = k[2], n = v})"
+    run(place, CSV, steps, key).exits(0).says_not("warning")
+    check_equal(query(place, "select item, shop, n from t"), [("n", "tea", 3)], "the rows")

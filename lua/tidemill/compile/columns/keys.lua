@@ -25,6 +25,7 @@ local PERIODS_MS = {
 ---@class tidemill.KeyFit
 ---@field node table the output
 ---@field names string[] the columns for the key
+---@field traced table the plan's lineage
 ---@field row table of lineage.lua
 ---@field key table a term
 ---@field parts table[] terms
@@ -180,9 +181,9 @@ local function misplaced(fit)
       local home = home_of(fit, part)
       if home and home ~= i and not is_taken(fit, home, part) then
          return ("the pair's key fills the columns in order, so its field %q would go into the "
-            .. "column %q. Write %s; if that is meant, name the parts of the key, as in "
-            .. "{ %s = ... }"):format(part.name, fit.names[i], option_text(fit, reorder(fit)),
-            fit.names[i])
+            .. "column %q. Write %s; if that is meant, make records directly before the output, "
+            .. "as in map(|k, v| -> { %s = %s, ... })"):format(part.name, fit.names[i],
+            option_text(fit, reorder(fit)), fit.names[i], fit.form and ("k[%d]"):format(i) or "k")
       end
    end
 end
@@ -231,31 +232,92 @@ local function names_period(name, window)
 end
 
 ---@param fit tidemill.KeyFit
+---@param parts table[] what the key columns get
 ---@param window table
+---@param term table that of the window
 ---@return boolean
-local function may_tell_window(fit, window)
-   for i, part in ipairs(fit.parts) do
+local function may_tell_window(fit, parts, window, term)
+   for i, part in ipairs(parts) do
       if part == terms.NIL or names_period(part.name, window) or names_period(fit.names[i], window)
-         or not is_timeless(part, fit.row.window, {}) then
+         or not is_timeless(part, term, {}) then
          return true
       end
    end
    return false
 end
 
+--- The last node that has windows, if only steps on single records follow it.
+---@param node table?
+---@return table?
+local function last_windowed(node)
+   while node and not node.windowed do node = not node.stage and node.input or nil end
+   return node
+end
+
+--- What the key columns get: the parts of a pair's key, and then fields of the value.
+---@param fit tidemill.KeyFit
+---@return table[] terms
+local function key_values(fit)
+   local parts = fit.node.input.keyed and { unpack(fit.parts) } or {}
+   local is_known = not parts[1] or has_known_length(fit)
+   for i = #parts + 1, #fit.names do
+      parts[i] = is_known and field_for(fit, fit.names[i]) or terms.NIL
+   end
+   return parts
+end
+
 ---@param fit tidemill.KeyFit
 ---@return string?
 local function lacks_window(fit)
-   local columns, input = fit.node.columns, fit.node.input
-   local window = input.windowed and timing.window_of(input)
-   if not window or window.is_by_batch or not columns.replaces_rows or columns.keeps_last
-      or #fit.parts < #columns.key or #fit.names < #columns.key then
+   local columns, last = fit.node.columns, last_windowed(fit.node.input)
+   local window = last and timing.window_of(last)
+   if not last or not window or window.is_by_batch or not columns.replaces_rows
+      or columns.keeps_last or #fit.names < #columns.key then
       return nil
    end
-   if may_tell_window(fit, window) then return nil end
-   return ('key lacks the window, so each window would replace the one before it. Write key = '
+   local parts = key_values(fit)
+   for _, row in ipairs(fit.traced:trace(last).rows) do
+      if may_tell_window(fit, parts, window, row.window) then return nil end
+   end
+   return ('key lacks the window, so each window would replace the one before it. %s key = '
       .. '{ "%s", "window_start" }, or keep = "last" if that is meant, or if the key already '
-      .. "differs from window to window"):format(table.concat(fit.names, '", "'))
+      .. "differs from window to window"):format(last == fit.node.input and "Write"
+      or "Give the rows a field window_start, such as the window's start_ms, and write",
+      table.concat(fit.names, '", "'))
+end
+
+--- Whether a term is made only of constants and the window.
+---@param term table
+---@param window table
+---@param seen table<table, boolean>
+---@return boolean
+local function is_fixed(term, window, seen)
+   if seen[term] or term == window then return true end
+   seen[term] = true
+   for _, operand in ipairs(term) do
+      if not is_fixed(operand, window, seen) then return false end
+   end
+   return term.op ~= "symbol" and term.op ~= "result"
+end
+
+--- Refuse a window as the whole key of a table, if a window may have several pairs.
+---@param node table
+---@param fits tidemill.KeyFit[]
+local function check_window_alone(node, fits)
+   local input, first = node.input, fits[1]
+   local stage = input.stage and input or input.last_stage or input
+   if not (first and input.windowed and node.columns.replaces_rows)
+      or stage.built_in == "top_keys" and stage.n == 1 then
+      return
+   end
+   for _, fit in ipairs(fits) do
+      if fit.key ~= first.key or not is_fixed(fit.key, fit.row.window, {}) then
+         return editions.refuse("key_columns", ("%s: key has only the window, so the pairs of a "
+            .. "window would replace each other. Write %s; if there is only one key, make it a "
+            .. "constant with map_keys"):format(node.kind, option_text(fit, names_of_parts(fit))),
+            node)
+      end
+   end
 end
 
 ---@param fit tidemill.KeyFit
@@ -332,19 +394,23 @@ end
 
 ---@param node table an output that has the option `key`
 ---@param rows table[] of lineage.lua; none if they are not known
-function M.check(node, rows)
+---@param traced table the plan's lineage
+function M.check(node, rows, traced)
    local names, fits = shapes.key_columns(node.columns), {}
    for _, row in ipairs(rows) do
       for _, key in ipairs(shapes.cases(row.key)) do
          local parts, form = shapes.parts_of(key, names)
-         fits[#fits + 1] =
-            { node = node, names = names, row = row, key = key, parts = parts, form = form }
+         fits[#fits + 1] = { node = node, names = names, traced = traced, row = row, key = key,
+            parts = parts, form = form }
       end
    end
-   if apply(fits, lost_window, "table_keys") or not node.input.keyed then return end
-   if not place_of(node.columns.key, names[1]) then return end -- the window is the whole key
-   if apply(fits, misfit, "key_columns") or apply(fits, lacks_window, "table_keys") then return end
-   if node.columns.check_keys then check_rows(node, names, fits) end
+   if apply(fits, lost_window, "table_keys") then return end
+   if not place_of(node.columns.key, names[1]) then return check_window_alone(node, fits) end
+   local keyed = node.input.keyed
+   if keyed and apply(fits, misfit, "key_columns") or apply(fits, lacks_window, "table_keys") then
+      return
+   end
+   if keyed and node.columns.check_keys then check_rows(node, names, fits) end
 end
 
 return M

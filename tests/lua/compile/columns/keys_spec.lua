@@ -33,6 +33,9 @@ for _, case in ipairs {
       'key = { "a", "window_start" }' },
    { ':key_by("day")' .. MINUTES, 'key = "day"', 'key = { "day", "window_start" }' },
    { A .. TOTAL, "", 'key = "key"' },
+   { A .. MINUTES, 'key = "window_start"', 'key = { "a", "window_start" }' },
+   { ":key_by(function(e) return e.a and 1 or 2 end)" .. MINUTES, 'key = "window_end"',
+      'key = { "key", "window_end" }' },
 } do
    it(("%s does not fit {%s}"):format(case[1], case[2]), function()
       assert.matches("rite " .. case[3], refusal(case[1], case[2]), 1, true)
@@ -48,7 +51,12 @@ for _, case in ipairs {
    { ":key_by(function(e) return e.customer.id end)", 'key = { "customer_id", "id" }' },
    { ":key_by(function(e) return { a = e.b, b = e.a } end)", 'key = { "a", "b" }' },
    { A .. MINUTES, 'key = "a", keep = "last"' },
-   { A .. MINUTES, 'key = "window_start"' },
+   { ':key_by(function() return "all" end)' .. MINUTES, 'key = "window_start"' },
+   { A .. MINUTES .. ":top_keys(1)", 'key = "window_start"' },
+   { A .. MINUTES .. ":map(function(k, n, w) return { a = k, t = w.start_ms, n = n } end)",
+      'key = { "a", "t" }' },
+   { A .. MINUTES .. ":map_to_pair(function(k, n, w) return k .. w:format(), n end)", 'key = "a"' },
+   { A .. MINUTES .. ":map_to_pair(function(k, n) return k, n end):running():sum()", 'key = "a"' },
    { A .. MINUTES, "" },
    { ':key_by { "a", "day" }:tumbling("1d"):count()', 'key = { "a", "day" }' },
    { ":key_by(function(e) return e.a .. e.at:sub(1, 16) end)" .. MINUTES, 'key = "a"' },
@@ -75,3 +83,14 @@ it("a bound in the key needs a window or a field", function()
    assert.matches("neither a window", after("map_to_pair", "k, n"))
    assert.is_nil(after("map", "{ a = k, window_start = w.start_ms }"))
 end)
+
+for _, step in ipairs {
+   ":map(function(k, n, w) return { a = k, n = n, window_start = w.start_ms } end)",
+   ":map_to_pair(function(k, n, w) return k, { n = n, window_start = w.start_ms } end)",
+} do
+   it("a key lacks the window after " .. step, function()
+      assert.matches("key lacks the window", refusal(A .. MINUTES .. step, 'key = "a"'))
+      assert.is_nil(refusal(A .. MINUTES .. step, 'key = "a", keep = "last"'))
+      assert.is_nil(refusal(A .. MINUTES .. step, 'key = { "a", "window_start" }'))
+   end)
+end
