@@ -1,15 +1,18 @@
 #include "pipeline/script/marshal/builtins.h"
 
+#include <inttypes.h>
 #include <lj_ff.h>
 #include <lj_strfmt.h>
 #include <math.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <lauxlib.h>
 
 #include "base/check.h"
 #include "pipeline/data/doubts.h"
+#include "pipeline/data/long_integer.h"
 #include "pipeline/script/marshal/numbers.h"
 
 #define WRAP_NOTES_MAX 100 /* of a thread: a note takes a lock */
@@ -58,10 +61,86 @@ static int call_bit(lua_State *L)
     return call_original(L);
 }
 
+static bool is_large_integer(lua_State *L, const TValue *v)
+{
+    return tviscint(v) || (tviscdata(v) && marshal_long(context_of(L), v) != NULL);
+}
+
+/* Replace a large integer by what %f makes of it, but for the blanks. */
+static void spell_fixed(lua_State *L, int index, SFormat format)
+{
+    const TValue *v = L->base + index - 1;
+    const struct marshal_long *integer = marshal_long(context_of(L), v);
+    char digits[LONG_INTEGER_BYTES_MAX + 1];
+    if (integer != NULL) {
+        snprintf(digits, sizeof digits, "%.*s", (int)integer->size, integer->text);
+    } else if (cint_id(cdataV(v)) == CTID_UINT64) {
+        snprintf(digits, sizeof digits, "%" PRIu64, cint_bits(cdataV(v)));
+    } else {
+        snprintf(digits, sizeof digits, "%" PRId64, (int64_t)cint_bits(cdataV(v)));
+    }
+    bool is_negative = digits[0] == '-';
+    const char *plus = (format & STRFMT_F_PLUS) ? "+" : (format & STRFMT_F_SPACE) ? " " : "";
+    const char *sign = is_negative ? "-" : plus;
+    int places = (int)STRFMT_PREC(format) < 0 ? 6 : (int)STRFMT_PREC(format);
+    const char *point = places > 0 || (format & STRFMT_F_ALT) ? "." : "";
+    int size = (int)(strlen(sign) + strlen(digits + is_negative) + strlen(point)) + places;
+    int zeros = (int)STRFMT_WIDTH(format) - size;
+    zeros = zeros > 0 && (format & (STRFMT_F_ZERO | STRFMT_F_LEFT)) == STRFMT_F_ZERO ? zeros : 0;
+    char text[2 * UINT8_MAX + sizeof digits + 2]; /* a format has a byte for each count */
+    snprintf(text, sizeof text, "%s%.*d%s%s%.*d", sign, zeros, 0, digits + is_negative, point,
+             places, 0);
+    lua_pushstring(L, text);
+    lua_replace(L, index);
+}
+
+/* A double would lose digits, so each %f of a large integer becomes a %s of its text. */
+static void replace_fixed(lua_State *L)
+{
+    int count = lua_gettop(L);
+    FormatState state;
+    lj_strfmt_init(&state, strVdata(L->base), strV(L->base)->len);
+    lua_pushliteral(L, "");
+    const char *copied = strVdata(L->base);
+    for (int i = 2; i <= count;) {
+        const char *start = (const char *)state.p;
+        SFormat format = lj_strfmt_parse(&state);
+        if (format == STRFMT_EOF || format == STRFMT_ERR) {
+            break;
+        }
+        if (STRFMT_TYPE(format) == STRFMT_NUM && STRFMT_FP(format) == STRFMT_FP(STRFMT_F) &&
+            is_large_integer(L, L->base + i - 1)) {
+            spell_fixed(L, i, format);
+            lua_pushlstring(L, copied, (size_t)(start - copied));
+            lua_pushfstring(L, (format & STRFMT_F_LEFT) ? "%%-%ds" : "%%%ds",
+                            (int)STRFMT_WIDTH(format));
+            lua_concat(L, 3);
+            copied = (const char *)state.p;
+        }
+        i += format != STRFMT_LIT;
+    }
+    lua_pushlstring(L, copied, (size_t)((const char *)state.e - copied));
+    lua_concat(L, 2);
+    lua_replace(L, 1);
+}
+
+static bool has_large_argument(lua_State *L)
+{
+    const TValue *v = L->base;
+    while (v < L->top && !is_large_integer(L, v)) {
+        v++;
+    }
+    return v < L->top;
+}
+
 static int call_format(lua_State *L)
 {
-    if (!may_have_longs(L) || lua_type(L, 1) != LUA_TSTRING) {
+    if (!has_large_argument(L) || lua_type(L, 1) != LUA_TSTRING) {
         return call_original(L);
+    }
+    if (memchr(strVdata(L->base), 'f', strV(L->base)->len) != NULL ||
+        memchr(strVdata(L->base), 'F', strV(L->base)->len) != NULL) {
+        replace_fixed(L);
     }
     FormatState state;
     lj_strfmt_init(&state, strVdata(L->base), strV(L->base)->len);

@@ -14,7 +14,7 @@
 /** values/wholes.lua has the same numbers. */
 enum builtin_step {
     BUILTIN_BIT,     /**< a long whole becomes its low 64 bits */
-    BUILTIN_FORMAT,  /**< the same, for %x, %o and %u */
+    BUILTIN_FORMAT,  /**< the same, for %x, %o and %u; %f writes all digits of an integer */
     BUILTIN_CONCAT,  /**< a long integer in the list becomes its text */
     BUILTIN_MATH,    /**< a large integer becomes the nearest double */
     BUILTIN_OPERATOR /**< warns if +, - or * wraps around */
