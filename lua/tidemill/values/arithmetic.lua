@@ -251,7 +251,8 @@ local divide = of_cdata.__div
 
 function of_cdata.__div(a, b)
    local quotient = divide(a, b)
-   if is_fraction_said or integers.are_all_whole or not is_integer(quotient) then
+   if is_fraction_said or not is_integer(quotient) then return quotient end
+   if integers.are_all_whole and is_integer(b) and not is_whole(b) then -- LL asks for C's division
       return quotient
    end
    if not is_whole(quotient) and b ~= 0 and quotient * b ~= a then say_fraction(a, b, quotient) end
