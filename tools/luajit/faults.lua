@@ -240,6 +240,14 @@ fault("64-bit integers times a fraction", function()
    return tonumber(2LL ^ 60 * 0.5), 2 ^ 59
 end)
 
+fault("an unsigned integer times a fraction", function()
+   local list, count = { 9223372036854900056ULL, 9223372036854900056ULL }, 0
+   for i = 1, 1000 do
+      if list[i % 2 + 1] * 0.5 == 4611686018427450368 then count = count + 1 end
+   end
+   return count, 1000
+end)
+
 fault("wholes", function()
    local ffi = require "ffi"
    local whole = ffi.metatype("const volatile int64_t", { __mul = function() return 1 end })

@@ -29,6 +29,14 @@ function M.of_cell(c)
    return M.are_all_whole and unsigned_whole(c.u64) or c.u64
 end
 
+--- The nearest Lua number. Compiled code would round an integer from 2^63 on twice.
+---@param v ffi.cdata*
+---@return number
+function M.near(v)
+   if istype(int64, v) then return (tonumber(v)) end
+   return tonumber(bit.rshift(v, 11)) * 2048 + tonumber(bit.band(v, 2047))
+end
+
 --- An integer in the form in which records have it: a number up to 2^53, and unsigned only if it
 --- has to be.
 function M.plain(v)

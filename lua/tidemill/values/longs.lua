@@ -8,7 +8,7 @@ local abi = require "tidemill.abi"
 local integers = require "tidemill.values.integers"
 
 local ffi, C = abi.ffi, abi.C
-local type, error, tostring, tonumber, istype = type, error, tostring, tonumber, ffi.istype
+local type, error, tostring, istype = type, error, tostring, ffi.istype
 
 local M = {}
 
@@ -41,7 +41,7 @@ M.is_whole = is_whole
 local function near(v)
    if type(v) ~= "cdata" then return v end
    if istype(long_type, v) then return v.tidemill_near_ end
-   if integers.is_one(v) then return (tonumber(v)) end
+   if integers.is_one(v) then return (integers.near(v)) end
    return v
 end
 M.near = near

@@ -33,7 +33,7 @@ function M.needs_mark(v) return not integers.are_all_whole and longs.is_whole(v)
 ---@return number
 function M.near(v)
    if is_decimal(v) then return (decimals.near(v)) end
-   if is_long(v) then return (longs.near(v)) end
+   if is_long(v) or is_integer(v) then return (longs.near(v)) end
    return (tonumber(v))
 end
 
