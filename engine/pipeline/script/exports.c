@@ -38,6 +38,14 @@ void mill_integer_rounded(const char *text, double number)
                 text, number);
 }
 
+void mill_long_encoded(const char *text)
+{
+    doubts_note("msgpack",
+                "mill.msgpack.encode rounds %s, because msgpack has no integers beyond 64 bits; "
+                "convert it with tostring, or require \"tidemill.v2\", where it becomes a string",
+                text);
+}
+
 void mill_fraction_dropped(const char *place, const char *division)
 {
     OWNED char *topic = text_format("division %s", place);

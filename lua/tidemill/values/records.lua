@@ -3,6 +3,7 @@
 --- the texts of the numbers that they copy (spelling.lua).
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
+local integers = require "tidemill.values.integers"
 local longs = require "tidemill.values.longs"
 local marks = require "tidemill.values.marks"
 local marshal = require "tidemill.values.marshal"
@@ -175,10 +176,17 @@ end
 
 M.msgpack = {}
 
+local is_rounding_said = false
+
 --- Replace the numbers for which msgpack has no type, in a value that nobody else has.
 local function without_exact(v)
    if decimals.is_one(v) then return tostring(v) end
-   if longs.is_one(v) then return longs.near(v) end
+   if longs.is_one(v) then
+      if integers.are_all_whole then return tostring(v) end
+      if not is_rounding_said then C.mill_long_encoded(tostring(v)) end
+      is_rounding_said = true
+      return longs.near(v)
+   end
    if longs.is_whole(v) then return v + 0LL end
    if type(v) ~= "table" then return v end
    for name, inner in next, v do
@@ -188,7 +196,7 @@ local function without_exact(v)
 end
 
 --- A value as msgpack that any program reads: views become maps, numbers have no texts, and
---- decimals are strings.
+--- decimals are strings. So are long integers in v2.
 function M.msgpack.encode(v)
    C.mill_buffer_clear(buffer)
    values.pack(buffer, without_exact(spelling.plain(copy(v), marks.null)))

@@ -14,7 +14,7 @@ return {
          of = "A field or key beyond 2^53",
          v1 = "it computes as in C: `/` drops the fraction, and overflow wraps around. Beyond 64 "
             .. 'bits, it computes as the nearest Lua number. Its `type` is `"cdata"`, and '
-            .. "`tonumber` rounds it.",
+            .. "`tonumber` rounds it, as `mill.msgpack.encode` does beyond 64 bits.",
          v2 = '`+`, `-`, `*`, `%` and `sum` are exact, `/` keeps the fraction below 2^52, '
             .. 'its `type` is `"number"`, and `tonumber` keeps its digits. A result up to 2^53 '
             .. "is a Lua number, so `math.floor(e.ns / 1000) * 1000` is rounded.",
