@@ -42,10 +42,20 @@ def test_a_key_that_was_rounded_is_rebuilt(place, key):
     result = move(place, '{"n":1790123456789012481}\n', JSON, steps).says("or tonumber")
     check_equal(result.out[-4:], b",2]\n", "the count")
     write(place, "tidemill", JSON, steps)
-    assert b"/ or tonumber" in place.run("lint", "--edition", "2", "job.lua").out
+    assert b"arithmetic or tonumber" in place.run("lint", "--edition", "2", "job.lua").out
+
+
+@pytest.mark.parametrize("text, steps, reason", [
+    ('{"n":89490200001234567891}\n', ":key_by(e -> e.n % 10)", "arithmetic"),
+    ('{"n":null}\n', ":key_by(e -> mill.json.encode(mill.with(e, {z = 1})))", "nulls")])
+def test_a_key_that_changes_with_the_edition_is_rebuilt(place, text, steps, reason):
+    result = move(place, text, JSON, steps + COUNT).says(reason)
+    check_equal(result.out[-4:], b",2]\n", "the count")
 
 
 @pytest.mark.parametrize("text, source, key, added", [
+    ('{"n":15}\n', JSON, "e.n % 10", ""),
+    ('{"n":15}\n', JSON, "mill.json.encode(e)", ""),
     ("a,b\n1,\n", CSV, "e.a", ""),
     ("a,b\n1,\n", CSV, 'e.b or ""', ""),
     ("a,b\n1,\n", CSV, "e.b", ", null = false"),

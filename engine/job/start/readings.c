@@ -55,6 +55,11 @@ void readings_compare(struct store *store, const struct identity *old, const cha
     }
     if (is_turned(old->lineage, lineage, "exact_keys")) {
         raise_verdict(change, LINEAGE_DOUBTFUL,
-                      "a key is computed with / or tonumber, whose results beyond 2^53 changed");
+                      "a key is computed with arithmetic or tonumber, whose results beyond 2^53 "
+                      "changed");
+    }
+    if (is_turned(old->lineage, lineage, "encoded_nulls")) {
+        raise_verdict(change, LINEAGE_DOUBTFUL,
+                      "a key is an encoded record, and the job option nulls changed");
     }
 }

@@ -5,14 +5,18 @@
 ---     earlier_null_keys  so is that of a state before it
 ---     null_tests         it depends on such a field in a way that its keys do not show
 ---     exact_keys         a key is computed in a way that differs for large integers
+---     encoded_nulls      a key is an encoded record, which may be a copy with or without its nulls
 local editions = require "tidemill.api.editions"
 local formats = require "tidemill.api.formats"
 local graph = require "tidemill.compile.graph"
+local records = require "tidemill.values.records"
 local terms = require "tidemill.compile.terms"
 
 local M = {}
 
 local COUNTS_PRESENT = { count = true, distinct = true }
+local COMPUTES = { ["+"] = true, ["-"] = true, ["*"] = true, ["%"] = true }
+local ENCODES = { [records.json.encode] = true, [records.msgpack.encode] = true }
 
 ---@alias tidemill.Readings table<string, table<string, true>> "on" and "off", by name
 
@@ -36,9 +40,16 @@ local function walk(term, visit, seen)
    for _, operand in ipairs(term) do walk(operand, visit, seen) end
 end
 
+--- Whether a term may give another value in v2 if a field is a large integer.
 ---@param term table
+---@param times table<table, boolean> fields that are times, which have at most 64 bits
 ---@return boolean
-local function may_round(term)
+local function may_round(term, times)
+   for _, operand in ipairs(COMPUTES[term.op] and term or {}) do
+      local is_read = operand.op == "field" or operand.op == "index" or operand.op == "call"
+         and operand[1].name == "mill.number"
+      if is_read and not times[operand] then return true end
+   end
    return term.op == "/" or term.op == "call" and term[1].name == "tonumber"
 end
 
@@ -59,7 +70,8 @@ end
 ---@param found tidemill.Readings
 ---@param t table its tracer (lineage.lua)
 ---@param sources table<table, table> the terms of the records, by the options of their source
-local function add_own(found, t, sources)
+---@param times table<table, boolean>
+local function add_own(found, t, sources, times)
    local function add_field(name, term)
       for given, record in pairs(sources) do
          local is_text = term.op == "field" and term[1] == record
@@ -73,10 +85,13 @@ local function add_own(found, t, sources)
    local function add_key(term)
       add_tests(term)
       if term.op == "field" then add_field("null_keys", term) end
-      if not may_round(term) then return end
+      if term.op == "call" and ENCODES[term[1].value] then
+         add(found, "encoded_nulls", t.node.job.options.nulls == "keep")
+      end
+      if not may_round(term, times) then return end
       add(found, "exact_keys", editions.follows("large_integers", t.node, t.node.kind
-         .. ": its key is computed with / or tonumber. In v2, a field beyond 2^53 gives another "
-         .. "key there, and the state must then be rebuilt"))
+         .. ": its key is computed with arithmetic or tonumber. In v2, a field beyond 2^53 may "
+         .. "give another key there, and the state must then be rebuilt"))
    end
    for _, item in ipairs(t.items) do
       if item.role == "key" then walk(item.term, add_key, {}) end
@@ -92,14 +107,17 @@ end
 ---@param node table
 ---@return table[] items
 function M.of(traced, node)
-   local found, sources, items = {}, {}, {}
+   local found, sources, times, items = {}, {}, {}, {}
    for _, one in ipairs(graph.up_to(node)) do
       local t = traced:trace(one)
       if one.source and formats.has_empty_fields(one.options) then
          sources[one.options] = t.rows[1].value
       end
       if one == node then found.earlier_null_keys, found.null_keys = found.null_keys, nil end
-      add_own(found, t, sources)
+      for _, row in ipairs(t.rows) do
+         if row.time.op == "time" then times[row.time[1]] = true end
+      end
+      add_own(found, t, sources, times)
    end
    for name, kinds in pairs(found) do
       for kind in pairs(kinds) do

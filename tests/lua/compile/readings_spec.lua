@@ -11,6 +11,11 @@ for steps, wanted in pairs {
    [KEY:format('e.a or ""')] = "",
    [KEY:format("e.a and 1 or 2")] = "null_keys null_tests",
    [KEY:format("e.n / 10")] = "exact_keys",
+   [KEY:format("e.n % 10")] = "exact_keys",
+   [KEY:format("mill.number(e.n) + 1")] = "exact_keys",
+   [':event_time("n")' .. KEY:format("e.n - e.n % 1000")] = "",
+   [KEY:format("#tostring(e.n) % 10")] = "",
+   [KEY:format("mill.json.encode { e.n }")] = "encoded_nulls",
    [KEY:format("{ 1, tonumber(e.n) }")] = "exact_keys",
    [':drop_duplicates("a"):key_by("n")'] = "earlier_null_keys",
 } do
