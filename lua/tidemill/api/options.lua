@@ -287,6 +287,9 @@ function M.check(what, schema, given)
       local converted, allowed = M.check_value(spec, value)
       if spec.objects and choosers[value] then
          converted, result[name .. "_object"] = choosers[value](value, what, spec.objects)
+      elseif value == false and spec.takes_false then
+         editions.refuse("mistakes", ("%s: %s = false has no effect; leave it out, or write %s")
+            :format(what, written, allowed))
       elseif converted == nil then
          M.fail("%s: %s = %s is not allowed; it must be %s", what, written,
             show(value, spec.type == "url"), allowed)

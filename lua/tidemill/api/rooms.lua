@@ -52,6 +52,7 @@
 ---     forever     a duration also takes "forever": true for options.FOREVER, or the duration that
 ---                 stands for it. If "forever" is the default too, the checked options have nil
 ---     takes_never  "never", the first edition's word, means "forever"
+---     takes_false  in the first edition, false is the same as leaving the option out
 ---     was         its name in the first edition, which v2 refuses unless it has `keeps_was`
 ---     v2          { default = its default in v2, keep = the value that means the old default }
 ---

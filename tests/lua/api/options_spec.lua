@@ -29,6 +29,19 @@ describe('"forever"', function()
       assert.equal(options.FOREVER, check(spec, "never"))
    end)
 
+   it("is the refresh of a query that never runs again", function()
+      local settings = require("tidemill.api.tables.query").check("a.db",
+         { query = "SELECT 1", refresh = "forever" })
+      assert.equal(0, settings.refresh)
+   end)
+
+   it("is not what false means, which only the first edition takes", function()
+      local steps = 'events:event_time("t", { max_outage = false })'
+      half.plan('local events = job:file_stream("j", { format = "json" }) '
+         .. steps .. ":to_stdout()")
+      require("refusals").refuses(steps, "max_outage = false has no effect")
+   end)
+
    it("is nil where it is the default", function()
       for name, method in pairs { resolve_after = "to_http", max_wait = "to_mqtt", ttl = "to_redis",
          timeout = "map_with_state" } do

@@ -128,7 +128,7 @@ return {
          options = {
             query = { type = "string", help = "The SELECT statement. It runs read-only." },
             refresh = {
-               type = "duration", otherwise = "never",
+               type = "duration", default = "forever", forever = true,
                help = "How long to wait before running the query again. The job keeps running "
                   .. "during the query, and switches to the new rows between two batches.",
             },
