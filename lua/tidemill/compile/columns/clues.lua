@@ -116,6 +116,18 @@ local function operands_of(term, times)
    return term.op == "-" and M.is_time(term[2], times) and {} or term
 end
 
+--- Whether a field is read from a record in a list that a stage has made, and may be a time.
+---@param field table
+---@param times tidemill.Times
+---@param name string
+---@param depth integer
+---@return boolean
+local function is_kept(field, times, name, depth)
+   local list = field[1].op == "index" and field[1][1]
+   return list and list.op == "result" and list[1] ~= nil
+      and M.may_be_time(terms.field(list[1], name), times, name, depth + 1)
+end
+
 --- Whether a term may be a time, may be computed from one, or is a hidden field of a time's name.
 ---@param term table
 ---@param times tidemill.Times
@@ -125,7 +137,8 @@ end
 function M.may_be_time(term, times, name, depth)
    depth = depth or 0
    for _, case in ipairs(depth < DEPTH_MAX and shapes.cases(term) or {}) do
-      if times[case] or case.op == "field" and case.name == name and hides(case, name) then
+      if times[case] or case.op == "field" and case.name == name
+         and (hides(case, name) or is_kept(case, times, name, depth)) then
          return true
       end
       for _, operand in ipairs(operands_of(case, times)) do

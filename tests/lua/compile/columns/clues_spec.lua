@@ -16,6 +16,7 @@ end
 
 local LOOP = ":map(function(e) for _ = 1, 2 do end return %s end)"
 local AT = ":map(function(e) return { at = %s } end)"
+local LIST = ':key_by("k"):group_by_key():map_values(function(l) return %s end)'
 local STATE = ':key_by("k"):map_with_state(function(_, e, s) local old = s:get() s:update(e.at) '
    .. "return %s end)"
 
@@ -35,6 +36,10 @@ for steps, wanted in pairs {
    [STATE:format("{ at = old }")] = true,
    [STATE:format("{ n = old }")] = false,
    [':key_by("k"):running():count()'] = false,
+   [LIST:format("{ at = l[1].at }")] = true,
+   [LIST:format("{ at = l[#l].at }")] = true,
+   [LIST:format("{ at = l[1].at + 0 }")] = false,
+   [LIST:format("{ at = #l }")] = false,
 } do
    it(steps .. (wanted and " is refused" or " passes"), function()
       assert.equal(wanted, is_refused(steps, ""))
