@@ -91,3 +91,13 @@ def test_a_stored_nan_is_not_shown_as_null(place):
         end = place.run(*command).exits(0)
         check(all(word in end.out for word in (b"NaN", b"-Infinity")), "{}", end.describe())
     job.stop()
+
+
+def test_a_note_quotes_no_rounded_time(place):
+    place.write("in/1", '{"t":1700000000098338333}\n')
+    place.write("job.lua", """local mill = require "tidemill.v2"
+local job = mill.job("j")
+job:file_stream("in", {format = "json"}):event_time("t"):to_stdout()
+return job
+""")
+    place.run("run", "--once", "job.lua").exits(0).says("times like 1.7e.18 are read as nano")

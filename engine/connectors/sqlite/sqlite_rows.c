@@ -14,6 +14,10 @@
 
 /* --- values --- */
 
+#define TOO_LARGE                                                                                  \
+    "is too large for the column's type; declare the column as TEXT, or as \"string\" in "         \
+    "`columns`"
+
 static bool is_numeral(struct slice text, bool is_whole, struct buffer *scratch)
 {
     buffer_clear(scratch);
@@ -40,7 +44,7 @@ static const char *find_misfit(const struct column *column, const struct mill_ce
     bool is_numeric = is_whole || column->type == COLUMN_NUMBER;
     const char *no_number = is_whole ? "is not a whole number" : "is not a number";
     if (value->kind == MILL_NUMBER && is_whole && fabs(value->num) >= 0x1p63) {
-        return "is too large";
+        return TOO_LARGE;
     }
     if (value->kind == MILL_NUMBER) {
         return isnan(value->num) || (is_whole && value->num != floor(value->num)) ? no_number
@@ -48,14 +52,14 @@ static const char *find_misfit(const struct column *column, const struct mill_ce
     }
     if (value->kind == MILL_STRING && is_numeric) {
         return !is_numeral(row_fields_bytes(value), is_whole, scratch) ? no_number
-               : is_whole && is_beyond_64_bits(scratch)                ? "is too large"
+               : is_whole && is_beyond_64_bits(scratch)                ? TOO_LARGE
                                                                        : NULL;
     }
     if (value->kind == MILL_STRING && column->type != COLUMN_BYTES) {
         return text_is_utf8(value->ptr, value->len) ? NULL : "is not UTF-8 text";
     }
     if (value->kind == MILL_UINT64 && is_numeric) {
-        return "is too large";
+        return TOO_LARGE;
     }
     return is_numeric && cell_has_bytes(value) ? no_number : NULL;
 }

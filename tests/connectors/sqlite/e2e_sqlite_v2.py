@@ -113,3 +113,8 @@ def test_the_parts_of_a_key_can_go_into_each_others_columns(place):
     steps += ":map(|k, v| -> {item = k[1], shop = k[2], n = v})"
     run(place, CSV, steps, key).exits(0).says_not("warning")
     check_equal(query(place, "select item, shop, n from t"), [("n", "tea", 3)], "the rows")
+
+
+def test_an_id_that_is_too_large_names_the_type_that_holds_it(place):
+    place.write("in/1", '{"id":5}\n{"id":18000000000000000001}\n')
+    run(place, JSON, "", 'columns = {id = "integer"}').exits(0).says('as "string" in `columns`')

@@ -59,7 +59,7 @@ static const char *complete(struct slice text, const struct mill_time_form *form
 
 /* --- numbers --- */
 
-/* Logs the guessed unit, only once: jobs run for months. */
+/* Logs the guessed unit, only once: jobs run for months. Beyond 2^53, the number is rounded. */
 static void note_unit(enum time_unit unit, double number)
 {
     static const char *const names[] = {"", "s", "ms", "us", "ns"};
@@ -68,8 +68,10 @@ static void note_unit(enum time_unit unit, double number)
     static atomic_bool is_told[5];
     if (unit != TIME_UNIT_MS && !atomic_load_explicit(&is_told[unit], memory_order_relaxed) &&
         !atomic_exchange(&is_told[unit], true)) {
-        log_info("times like %.0f are read as %s since 1970; choose with unit = \"%s\" or \"ms\"",
-                 number, words[unit], names[unit]);
+        char shown[32];
+        snprintf(shown, sizeof shown, fabs(number) > 0x1p53 ? "%.4g" : "%.0f", number);
+        log_info("times like %s are read as %s since 1970; choose with unit = \"%s\" or \"ms\"",
+                 shown, words[unit], names[unit]);
     }
 }
 
