@@ -40,6 +40,8 @@ describe('"forever"', function()
       half.plan('local events = job:file_stream("j", { format = "json" }) '
          .. steps .. ":to_stdout()")
       require("refusals").refuses(steps, "max_outage = false has no effect")
+      half.plan('job:file_stream("j", { format = "json" }):key_by("k")'
+         .. ':alert { silent_after = "1m", max_outage = false }:to_stdout()')
    end)
 
    it("is nil where it is the default", function()

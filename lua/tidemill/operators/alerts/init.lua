@@ -44,7 +44,8 @@ return {
                      .. 'false, so `0` and `""` are true.',
                },
                max_outage = {
-                  type = "duration", forever = true, takes_never = true, otherwise = '`"1h"`',
+                  type = "duration", forever = true, takes_never = true, takes_false = true,
+                  otherwise = '`"1h"`',
                   help = "Without event time: the longest time by which [a source "
                      .. "outage](operators/alerts.md#without-event-time) postpones `silent_after` "
                      .. "and `forget_after`.",
