@@ -1,6 +1,5 @@
---- Finds functions of the script that assign to a captured variable or write into a captured table.
---- It reads their bytecode. Each worker has its own captured variables, so such a function sees
---- only some of the records, and loses what it collected in a crash.
+--- Tells by their bytecode which functions of the script change nothing outside of themselves, so
+--- that the engine may take a faster way. compile/captured.lua finds the changes for messages.
 local M = {}
 
 local jutil = require "jit.util"
@@ -33,21 +32,13 @@ local KNIL = opcode(function() local a, b = nil, nil return a, b end, 1)
 local LOOP = opcode(function(done) repeat until done end, 1)
 local FNEW = opcode(function() return function() end end, 1)
 
-local ASSIGNS = { [USETV] = true, [USETN] = true, [USETS] = true, [USETP] = true }
-local ASSIGNS_ALL = {
-   [USETV] = true, [USETN] = true, [USETS] = true, [USETP] = true, [GSET] = true,
-}
-local GETS, GETS_ALL = { [UGET] = true }, { [UGET] = true, [GGET] = true }
+local ASSIGNS = { [USETV] = true, [USETN] = true, [USETS] = true, [USETP] = true, [GSET] = true }
+local GETS = { [UGET] = true, [GGET] = true }
 local IMPURE = { [GGET] = true, [FNEW] = true, [LOOP] = true } -- a loop may never end
 local SCALARS = { number = true, string = true, boolean = true }
 local WRITES = { [TSETS] = true, [TSETV] = true, [TSETB] = true }
 -- These write to their register and to all registers after it.
 local FILLS = { [CALL] = true, [CALLM] = true, [VARG] = true, [KNIL] = true }
-
-local function line_of(f, pc)
-   local info = jutil.funcinfo(f, pc)
-   return info.currentline or info.linedefined or 0
-end
 
 --- Whether a function is the script's: neither written in C, nor one of the library.
 local function is_scripts(f)
@@ -55,42 +46,22 @@ local function is_scripts(f)
    return info.proto ~= nil and not info.source:match("^[=@]tidemill%.")
 end
 
---- Find the captured variables that a function changes.
----@param and_globals boolean? whether to find global variables, too; they have no names
----@return table list of {name=, line=, how=}
-function M.find(f, and_globals)
-   if not is_scripts(f) then return {} end
-   local found, seen = {}, {}
-   local assigns, gets = ASSIGNS, GETS
-   if and_globals then assigns, gets = ASSIGNS_ALL, GETS_ALL end
-   local captured = {} -- by register: the number of the upvalue whose value is in it
-   local function note(upvalue, pc, how)
-      local name = jutil.funcuvname(f, upvalue) or "?"
-      if not seen[name] then
-         seen[name] = true
-         found[#found + 1] = { name = name, line = line_of(f, pc), how = how }
-      end
-   end
-   local pc = 1
-   while true do
+--- Whether a function assigns to a captured or global variable, or writes into its table.
+---@param f function of the script
+---@return boolean
+local function changes_variable(f)
+   local captured = {} -- the registers that hold the value of such a variable
+   for pc = 1, jutil.funcinfo(f).bytecodes - 1 do
       local ins = jutil.funcbc(f, pc)
-      if not ins then break end
-      local op, a, d = band(ins, 0xff), band(rshift(ins, 8), 0xff), rshift(ins, 16)
-      if assigns[op] then
-         note(a, pc, "assigns to")
-      elseif WRITES[op] then
-         local table_register = rshift(ins, 24)
-         if captured[table_register] then note(captured[table_register], pc, "writes into") end
-      elseif gets[op] then
-         captured[a] = d
-      elseif FILLS[op] then
+      local op, a = band(ins, 0xff), band(rshift(ins, 8), 0xff)
+      if ASSIGNS[op] or WRITES[op] and captured[rshift(ins, 24)] then return true end
+      if FILLS[op] then
          for register = a, 255 do captured[register] = nil end
-      else
-         captured[a] = nil
+      elseif not WRITES[op] then
+         captured[a] = GETS[op]
       end
-      pc = pc + 1
    end
-   return found
+   return false
 end
 
 local VALUES_MAX = 10000 -- functions and tables that is_tame looks at
@@ -118,7 +89,7 @@ function M.is_tame(f)
    while i <= count do
       local v = waiting[i]
       local is_function = type(v) == "function"
-      if is_function and #reached_by(v) > 0 and #M.find(v, true) > 0 then return false end
+      if is_function and #reached_by(v) > 0 and changes_variable(v) then return false end
       for _, member in pairs(is_function and reached_by(v) or v) do
          local kind = type(member)
          if (kind == "function" or kind == "table") and not seen[member] then
@@ -144,37 +115,9 @@ function M.is_pure(f)
    end
    for pc = 1, info.bytecodes - 1 do
       local op = opcode(f, pc)
-      if ASSIGNS_ALL[op] or IMPURE[op] then return false end
+      if ASSIGNS[op] or IMPURE[op] then return false end
    end
    return true
-end
-
---- An operator's functions, always in the same order.
-local function functions_of(node)
-   local list = { node.fn }
-   for _, f in ipairs(node.other_fns or {}) do list[#list + 1] = f end
-   for _, name in ipairs { "init", "add", "merge", "result" } do
-      list[#list + 1] = node.acc and node.acc[name]
-   end
-   return list
-end
-
---- Warnings for all functions of a plan.
----@return table list of strings
-function M.check(plan)
-   local warnings = {}
-   for _, operator in ipairs(plan.operators) do
-      -- An output's function runs in one place, not in each worker.
-      local functions = operator.node.output and {} or functions_of(operator.node)
-      for _, f in ipairs(functions) do
-         for _, change in ipairs(M.find(f)) do
-            warnings[#warnings + 1] = ("%s %s the captured variable %q (line %d): each worker has "
-               .. "its own copy, and a crash loses it; keep state with map_with_state")
-               :format(operator.label, change.how, change.name, change.line)
-         end
-      end
-   end
-   return warnings
 end
 
 return M

@@ -10,22 +10,10 @@ local M = {}
 local ROUNDS = { floor = true, ceil = true }
 local SHIFTS = { ADDVN = true, ADDNV = true, SUBVN = true }
 
---- The instruction that made what another finds in a register; copies are passed over.
----@param list table[] instructions with `pc`
----@param ins table
----@param register integer
----@return table? writer nil for a parameter
----@return integer register
-local function origin(list, ins, register)
-   local writer = bytecode.writer_of(list, ins.pc, register)
-   if writer and writer.op == "MOV" then return origin(list, writer, writer.d) end
-   return writer, register
-end
-
 --- What a register holds: the name of a variable or field, else its instruction or parameter.
 ---@return string|table
 local function name_of(f, list, ins, register)
-   local writer, first = origin(list, ins, register)
+   local writer, first = bytecode.origin(list, ins, register)
    if not writer then return "parameter " .. first end
    return writer.op == "UGET" and jutil.funcuvname(f, writer.d) or writer.constant or writer
 end
@@ -33,7 +21,7 @@ end
 --- The division whose quotient, perhaps rounded, is in a register.
 ---@return table?
 local function division_in(f, list, ins, register)
-   local writer = origin(list, ins, register)
+   local writer = bytecode.origin(list, ins, register)
    if not writer or writer.op:find("^DIVV") then return writer end
    if SHIFTS[writer.op] then return division_in(f, list, writer, writer.b) end
    if writer.op ~= "CALL" or not ROUNDS[name_of(f, list, writer, writer.a)] then return nil end
@@ -57,8 +45,7 @@ function M.multiplies_back(f, line, divisor)
       return division.op == "DIVVV"
          and name_of(f, list, ins, factor) == name_of(f, list, division, division.c)
    end
-   for pc, ins in ipairs(list) do
-      ins.pc = pc
+   for _, ins in ipairs(list) do
       if ins.op:find("^MUL") and undoes(ins, ins.b, ins.c) then return true end
       if ins.op == "MULVV" and undoes(ins, ins.c, ins.b) then return true end
    end

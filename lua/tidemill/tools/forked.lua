@@ -1,6 +1,6 @@
 --- What is different when a fork loads a script (engine/change/fork/forked_script.h).
 local engine = require "tidemill.engine"
-local upvalues = require "tidemill.api.upvalues"
+local captured = require "tidemill.compile.captured"
 
 local M = {}
 
@@ -47,7 +47,7 @@ end
 
 --- Why a script's batches may give other rows when they run again. @return string?
 function M.doubt(plan, spec)
-   local changed = upvalues.check(plan)[1]
+   local changed = captured.warnings(plan)[1]
    if changed then return changed end
    local name = find_outside(spec.allowed)
    if name then

@@ -7,7 +7,7 @@ local editions = require "tidemill.api.editions"
 local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
 local script_text = require "tidemill.api.script_text"
-local upvalues = require "tidemill.api.upvalues"
+local captured = require "tidemill.compile.captured"
 local description = require "tidemill.compile.description"
 local script = require "tidemill.compile.script"
 local values = require "tidemill.values.values"
@@ -128,7 +128,7 @@ function M.warnings(plan, spec)
    end
    if is_strict then return list end
    for _, mistake in ipairs(mistakes.find_all(plan, spec)) do list[#list + 1] = mistake.text end
-   for _, text in ipairs(upvalues.check(plan)) do list[#list + 1] = text end
+   for _, text in ipairs(captured.warnings(plan)) do list[#list + 1] = text end
    return list
 end
 

@@ -83,7 +83,7 @@ describe("in v2", function()
          T101 = "events:map(function(e) return tonunber(e.v) end)",
          T107 = "keyed:reduce_by_key(function(a, b) return (a + b) / 2 end)",
          T108 = "events:map(function(e) local s = '' for k in next, e do s = s .. k end end)",
-         T109 = "local all = {} events:map(function(e) all[#all + 1] = e end)",
+         T109 = "local t = {} events:map(function(e) for i = 1, 2 do t[i] = e end return t end)",
          T112 = "events:filter(function(e) return e.id == 1790123456789012481 end)",
          T115 = "keyed:alert { silent_after = '1h' } events",
          T118 = "keyed:running():percentile('v', 0.95)",

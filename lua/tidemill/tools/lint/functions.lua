@@ -1,8 +1,7 @@
 --- The lint rules for the functions of a script.
 local bytecode = require "tidemill.compile.bytecode"
-local captured = require "tidemill.tools.lint.captured"
+local captured = require "tidemill.compile.captured"
 local mistakes = require "tidemill.tools.mistakes"
-local upvalues = require "tidemill.api.upvalues"
 
 local M = {}
 
@@ -50,10 +49,7 @@ end
 --- T103: state in a captured variable.
 function M.captured(script, report)
    for _, f in ipairs(script.functions) do
-      for _, change in ipairs(upvalues.find(f)) do
-         change.path = debug.getinfo(f, "S").source:sub(2)
-         report("T103", change, captured.text_of(change.how, change.name))
-      end
+      for _, write in ipairs(captured.find(f)) do report("T103", write, captured.text_of(write)) end
    end
 end
 

@@ -14,6 +14,17 @@ it("state is refused, unless a comment says that it is meant", function()
       "f(x and e.v - x or 0) x = e.v", "if x then f(x) end x = e.v", "t.sum = t.sum + e.v",
       "total = (total or 0) + 1", "string[e.k] = (string[e.k] or 0) + 1",
       "if t[e.k] ~= e.v then t[e.k] = e.v return end", "if x == e.v then return end x = e.v",
+      "local s = t[e.k] if not s then s = { n = 0 } t[e.k] = s end s.n = s.n + 1",
+      "if t[e.k] then return end t[e.k] = 1", "t[e.k] = 1", "t[#t + 1] = e.v",
+      "local v = e.v if not t[e.k] or v > t[e.k] then t[e.k] = v end",
+      "t[e.k] = t[e.k] or { n = 0 } t[e.k].n = t[e.k].n + 1", "t[e.k] = t[e.k] or {} f(t[e.k])",
+      "if e.bad then x = true end f(x)", "if not x and e.bad then x = true end",
+      "if e.bad and not x then x = true f(1) end f(x)", "if not x then x = true return end",
+      "t.seen[e.k] = true", "table.insert(t, e.v)", "t[e.k] = t[e.k] or e.v", "x = x or f(e.v)",
+      "t[e.k] = t[e.k] or f(e.v)", "if e.rate then x = e.rate end f(x)", "x = e.v",
+      "if not t[e.k] then n = n + 1 t[e.k] = f(n) end", "if e.k ~= x then x, n = e.k, n + 1 end",
+      "local k, v = f(e) t[k] = t[k] or f(v)", "t[1] = t[2] t[2] = e.v",
+      "for k, v in pairs(e) do t[k] = v end f(t)",
    } do
       v2.refuses(job(body), "add -- lint: ignore T103")
       v2.passes(job(body) .. " -- lint: ignore T103")
@@ -29,11 +40,37 @@ it("caches, setup on first use, and scratch variables pass", function()
       "if t[e.k] then f(1) else t[e.k] = f(e.k) end",
       "if not t[e.k] then n = n + 1 if n > 99 then t, n = {}, 0 end t[e.k] = f(e.k) end",
       "x = x or f(1)", "if not x then x = true n = f(1) end",
-      "if e.k ~= x then x, n = e.k, f(e.k) end", "t.a = e.v t.b = t.a + 1", "x = e f(x)",
+      "if e.k ~= x then x, n = e.k, f(e.k) end", "t.a = e.v t.b = t.a f(t)", "x = e f(x)",
       "n = 0 for i = 1, 3 do n = n + i end", "scratch = e.v f(scratch)",
+      "t[e.k] = t[e.k] or f(e.k) or false", "t[e.k] = t[e.k] or { name = f(e.k) }",
+      "local key = e.a .. e.b if not t[key] then t[key] = f(e.a, e.b) end",
+      "for w in f(e) do t[w] = t[w] or f(w) end",
+      "local k = f(e) t[k] = t[k] or f(k)", "if not x then x = true f(1) end",
+      "local u = t[e.a] if not u then u = {} t[e.a] = u end u[e.b] = u[e.b] or f(e.a, e.b)",
+      "if not x then x = {} for i = 1, 9 do table.insert(x, i) end end",
+      "for i = 1, e.n do t[i] = e.v end f(t)", "for i, v in ipairs(e.list) do t[i] = v end f(t)",
+      "local m = 0 for w in f(e) do m = m + 1 t[m] = w end f(t, m)",
+      "table.clear(t) table.insert(t, e.v) f(t)", "t = {} t[e.k] = e.v f(t)",
+      "for k in pairs(t) do t[k] = nil end t[e.k] = 1 f(t)",
+      "for i = #t, 1, -1 do t[i] = nil end t[#t + 1] = e.v f(t)",
    } do
       v2.passes(job(body))
    end
+end)
+
+it("a local copy of table.insert is known", function()
+   v2.refuses("local t, add = {}, table.insert events:map(function(e) add(t, e.v) return #t end)",
+      "T103")
+end)
+
+it("a variable that functions share is judged as a whole", function()
+   local helpers = "local at, x local function step() at = at + 1 end "
+      .. "local function init() x = mill.regex('a') end "
+   v2.passes(helpers .. "events:map(function() at = 0 step() return at end)")
+   v2.passes(helpers .. "events:map(function() if not x then init() end return x end)")
+   v2.refuses(helpers .. "events:map(function() step() return 1 end)", "T103")
+   v2.refuses(helpers .. "events:filter(function(e) at = e.v return at end)"
+      .. ":map(function() return at end)", "T103")
 end)
 
 it("functions that workers do not run pass", function()
