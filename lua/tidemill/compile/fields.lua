@@ -30,6 +30,18 @@ function M.source_of(node)
    return node
 end
 
+local KEEP_VALUES = { filter = true, event_time = true, map_keys = true, values = true,
+   latest = true, updates = true, drop_duplicates = true }
+
+--- The step that has made a node's records, or the values of its pairs.
+---@param node table
+---@return table node
+function M.maker_of(node)
+   local step = node.kind == "emitted" and node.stands_for or node
+   local keeps = KEEP_VALUES[step.kind] or step.kind == "key_by" and not step.input.keyed
+   return keeps and step.input and M.maker_of(step.input) or node
+end
+
 local function sorted(set)
    local list = {}
    for name in pairs(set) do list[#list + 1] = name end

@@ -29,6 +29,7 @@ local RULES = {
 local REFUSED = {
    functions.globals, captured.states, functions.orders, operators.reductions,
    operators.plain_tokens, operators.dead_ends, views.kept, views.in_states,
+   mistakes.find_wrong_fields,
 }
 
 -- Each start and reload warns of these rules' findings anyway.

@@ -12,6 +12,7 @@ local rooms = require "tidemill.api.rooms"
 local s3 = require "tidemill.api.s3"
 local script_text = require "tidemill.api.script_text"
 local similar = require "tidemill.api.similar"
+local source_fields = require "tidemill.tools.mistakes.source_fields"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -223,6 +224,13 @@ function M.find_unknown_functions(job, report)
    end
 end
 
+--- T102 and T117 for what only v2 refuses: a rule for tools/lint.lua.
+---@param script table
+---@param report function
+function M.find_wrong_fields(script, report)
+   source_fields.check_strictly(script, types_of, report)
+end
+
 ---@param plan table
 ---@param spec table
 ---@return tidemill.Mistake[]
@@ -235,9 +243,11 @@ function M.find(plan, spec)
          place.line, text), "T101")
    end)
    for _, node in ipairs(plan.job.nodes) do
-      parameters.check(node, types_of, function(lint_code, text)
+      local function report(lint_code, text)
          add(list, node, ("%s: %s"):format(graph.label(node), text), lint_code)
-      end)
+      end
+      parameters.check(node, report)
+      source_fields.check_types(node, types_of, report)
    end
    for _, source in ipairs(plan.sources) do
       check_name_pattern(source.node, list)

@@ -106,4 +106,13 @@ local function prepare(given, names)
    return texts[1] and table.concat(texts)
 end
 
-return { csv = { check = check_csv, prepare = prepare, describe = typed_fields.describe } }
+---@param given table
+---@return table<string, boolean>?
+local function field_names(given) return given.columns and check_columns("csv", given.columns) end
+
+return {
+   csv = {
+      check = check_csv, prepare = prepare, describe = typed_fields.describe,
+      field_names = field_names,
+   },
+}

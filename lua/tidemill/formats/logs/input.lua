@@ -126,6 +126,15 @@ local function times_of_pattern(given)
    return names
 end
 
+---@param given table
+---@return table<string, boolean>
+local function names_of_pattern(given)
+   local names = {}
+   for name in given.layout:gsub("<<", ""):gmatch("<([^<>:]+)") do names[name] = true end
+   names._ = nil
+   return names
+end
+
 return {
    access_log = {
       check = check_access_log, describe = describe_access_log, field_names = access_log_names,
@@ -134,6 +143,7 @@ return {
    cri = { time_fields = only_time },
    docker = { time_fields = only_time },
    logfmt = { check = check_logfmt, describe = describe_logfmt },
-   pattern = { check = check_pattern, time_fields = times_of_pattern },
+   pattern = { check = check_pattern, field_names = names_of_pattern,
+      time_fields = times_of_pattern },
    syslog = { follow = repeats.follow, time_fields = only_time },
 }

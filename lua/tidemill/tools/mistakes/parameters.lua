@@ -1,16 +1,13 @@
---- Finds functions that take a parameter for something else: the key for the value, a list or a
---- text for what `==` could match. Lua then gives nil or false, and no error.
+--- Finds functions that take a parameter for something else: the key for the value, or a list
+--- for what `==` could match. Lua then gives nil or false, and no error.
 local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
-local format_kinds = require "tidemill.api.format_kinds"
-local read_columns = require "tidemill.tools.read_columns"
 
 local M = {}
 
 local KEY_FIRST = { filter = true, map = true, flat_map = true, map_to_pair = true, key_by = true,
    map_keys = true }
 local FOLDS = { sum = true, min = true, max = true, avg = true, count = true }
-local KEEPS_VALUE = { filter = true, event_time = true, map_keys = true }
 local MAKES_KEY = { key_by = true, map_keys = true, map_to_pair = true }
 
 ---@alias tidemill.ReportMistake fun(lint_code: string, text: string)
@@ -113,63 +110,11 @@ local function check_list_key(input, f, key, report)
    end
 end
 
---- The source of a node's records or values, if its fields are texts unless they are given a type.
----@param node table
----@return table? source
-local function source_of_texts(node)
-   while KEEPS_VALUE[node.kind] or node.kind == "key_by" and not node.input.keyed do
-      node = node.input
-   end
-   local can = node.source and format_kinds.can(node.options.format) or {}
-   return (can.has_types or can.takes_pattern) and node or nil
-end
-
----@param f function
----@param ins table?
----@return boolean whether the instruction loads a number
-local function is_number(f, ins)
-   if not ins then return false end
-   return ins.op == "KSHORT" or ins.op == "KNUM"
-      or ins.op == "UGET" and type(select(2, debug.getupvalue(f, ins.d + 1))) == "number"
-end
-
----@param f function
----@param list table[] its instructions
----@param i integer
----@return table? instruction whose result number i compares with a number
-local function compared_with_number(f, list, i)
-   local ins = list[i]
-   if ins.op == "ISEQN" or ins.op == "ISNEN" then return bytecode.writer_of(list, i, ins.a) end
-   if not (ins.op:find("^IS[LG]") or ins.op:find("^IS..V$")) then return nil end
-   local left, right = bytecode.writer_of(list, i, ins.a), bytecode.writer_of(list, i, ins.d)
-   return is_number(f, right) and left or is_number(f, left) and right or nil
-end
-
----@param given table the options of the source
----@param types table<string, string>
----@param f function
----@param value integer the register of the record
----@param report tidemill.ReportMistake
-local function check_texts(given, types, f, value, report)
-   local list = uses_of(f, value)
-   for i in ipairs(list) do
-      local read = compared_with_number(f, list, i)
-      local name = read and read.op == "TGETS" and read.b == value and read.constant
-      if name and not types[read_columns.plain(name)] then
-         local form = given.layout and "<%s:number> in its pattern"
-            or name:find("^[%a_][%w_]*$") and 'types = { %s = "number" }'
-            or 'types = { [%q] = "number" }'
-         report("T117", ("the field %q is a text, and is compared with a number; give the source "
-            .. form):format(name, name))
-      end
-   end
-end
-
 --- The functions of a node that get its records or pairs.
 ---@param node table
 ---@return function[]
 ---@return integer key the register of a pair's key; the value has the other one
-local function functions_of(node)
+function M.functions_of(node)
    if KEY_FIRST[node.kind] or node.gets_key_first then return { node.fn }, 0 end
    local list = {}
    if node.kind == "map_values" or node.gets_value_first or node.window and FOLDS[node.combine] then
@@ -180,21 +125,14 @@ local function functions_of(node)
 end
 
 ---@param node table
----@param types_of fun(options: table): table<string, string> those that a source gives its fields
 ---@param report tidemill.ReportMistake
-function M.check(node, types_of, report)
+function M.check(node, report)
    local input = node.input
-   if not input then return end
-   local source, functions, key = source_of_texts(input), functions_of(node)
+   if not (input and input.keyed) then return end
+   local functions, key = M.functions_of(node)
    for _, f in ipairs(functions) do
-      if input.keyed then
-         check_key_as_value(input, f, key, report)
-         check_list_key(input, f, key, report)
-      end
-      if source then
-         check_texts(source.options, types_of(source.options), f, input.keyed and 1 - key or 0,
-            report)
-      end
+      check_key_as_value(input, f, key, report)
+      check_list_key(input, f, key, report)
    end
 end
 

@@ -23,15 +23,3 @@ it("a key of several parts equals nothing", function()
    end
    v2.passes("keyed:filter(function(k) return k == 'a' end)")
 end)
-
-it("a column without a type is no number", function()
-   local job = "local most = 5 %s:filter(function(e) return %s end)"
-   for _, test in ipairs { "e.s == 500", "e.s >= 0.5", "most < e.s" } do
-      v2.refuses(job:format("rows", test), 'types = { s = "number" }')
-      v2.passes(job:format("events", test))
-   end
-   for _, test in ipairs { "e.n == 500", "e.s == '500'", "tonumber(e.s) > 5", "#e.s > 5" } do
-      v2.passes(job:format("rows", test))
-   end
-   v2.refuses("rows:key_by('k'):alert { when = function(e) return e.s > 5 end }", "is a text")
-end)
