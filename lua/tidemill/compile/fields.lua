@@ -2,6 +2,7 @@
 --- the line of a CSV file that has them, and reports which of them a file lacks.
 local bytecode = require "tidemill.compile.bytecode"
 local field_names = require "tidemill.api.field_names"
+local formats = require "tidemill.api.formats"
 local operators = require "tidemill.api.operators"
 
 local M = {}
@@ -40,6 +41,26 @@ function M.maker_of(node)
    local step = node.kind == "emitted" and node.stands_for or node
    local keeps = KEEP_VALUES[step.kind] or step.kind == "key_by" and not step.input.keyed
    return keeps and step.input and M.maker_of(step.input) or node
+end
+
+--- Whether the script shows that a node's records or values have a field, even if it is null: the
+--- options of their source name it, or the function that makes them sets it.
+---@param node table
+---@param name string
+---@return boolean
+function M.is_declared(node, name)
+   local maker = M.maker_of(node)
+   if maker.source then
+      local given = maker.options or {}
+      local listed = given.format and formats.field_names(given)
+      return (given.types or {})[name] ~= nil or listed and listed[name] or false
+   end
+   for _, f in ipairs(bytecode.reach(maker.fn)) do
+      for _, ins in ipairs(bytecode.instructions(f)) do
+         if ins.op == "TSETS" and ins.constant == name then return true end
+      end
+   end
+   return false
 end
 
 local function sorted(set)

@@ -14,6 +14,7 @@
 --- (description.lua).
 local cluster_check = require "tidemill.compile.cluster_check"
 local columns = require "tidemill.compile.columns"
+local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
 local joining = require "tidemill.api.joining"
@@ -281,6 +282,16 @@ local function review_stages(plan)
    end
 end
 
+--- Mark the aggregates whose field cannot be misspelt, so that nulls cause no warning.
+---@param job table
+local function mark_declared(job)
+   for _, node in ipairs(job.nodes) do
+      for _, part in ipairs(node.input and node.parts or {}) do
+         part.is_declared = part.field and fields.is_declared(node.input, part.field) or nil
+      end
+   end
+end
+
 --- Make the plan of a job.
 ---@param job table made by job.lua
 ---@return table plan
@@ -297,6 +308,7 @@ function M.make(job)
    end
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end
    mark_native(plan)
+   mark_declared(job)
    ledgers.plan(plan)
    check_targets(plan)
    review_stages(plan)

@@ -14,6 +14,7 @@ local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
 local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
+local records = require "tidemill.values.records"
 local results = require "tidemill.api.results"
 local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
@@ -147,8 +148,12 @@ local function read_of(node, aggregate)
    if node.is_single and kind.needs then
       return ("if not X then %s else %s end"):format(kind.needs, code)
    end
-   return aggregate.field and "if X == nil then lacks = true else S.has_read[I] = 1 end " .. code
-      or code
+   if not aggregate.field then return code end
+   if aggregate.is_declared then
+      return "S.has_read[I] = 1 if X == nil then lacks = true end " .. code
+   end
+   return "if X ~= nil then S.has_read[I] = 1 else lacks = true "
+      .. "if S.has_read[I] == 0 and has_null(v, I + 1) then S.has_read[I] = 1 end end " .. code
 end
 
 --- The text that makes the function which adds a record to slot q. f has the script's functions, by
@@ -200,6 +205,24 @@ local function make_bounds(aggregates)
    return bounds
 end
 
+local SEARCHES_MAX = 1024 -- LuaJIT cannot compile a search
+
+--- Make the function that tells whether a record has a null in the field of aggregate i.
+---@param aggregates table[]
+---@return fun(v: any, i: integer): boolean
+local function make_has_null(aggregates)
+   local searches = 0
+   return function(v, i)
+      if searches == SEARCHES_MAX then return false end
+      searches = searches + 1
+      local is_record, names = pcall(records.fields, v)
+      for _, name in ipairs(is_record and names or {}) do
+         if name == aggregates[i].field then return true end
+      end
+      return false
+   end
+end
+
 local KEY_MAX, VALUE_MAX = 64 * 1024, 16 * 2 ^ 20 -- LIMIT_KEY_BYTES_MAX, LIMIT_RECORD_BYTES_MAX
 
 --- Returns the values and functions that the generated code uses, by name.
@@ -213,7 +236,7 @@ local function make_tools(linker, node)
       C = C, S = summaries, T = linker:table(stage).pointer, BOXED = abi.BOXED, type = type,
       to_number = results.to_number, to_cell = numbers.to_kept_cell, add_to = numbers.add_to,
       unread = arithmetic.unread, say_unread = results.say_unread,
-      check_condition = conditions.check,
+      check_condition = conditions.check, has_null = make_has_null(node.parts),
       to_measure = results.to_measure, place = place, bounds = make_bounds(node.parts),
       encode = function(v, aggregate)
          write_key(keys[aggregate], v)

@@ -138,7 +138,7 @@ function M.gather(w, node, stage)
    local needs_time = node.keeps_time or not node.window.is_endless or parts.use_time(node)
    find_windows(w, node, stage)
    for i, part in ipairs(node.parts or {}) do
-      if part.field then -- else a row without it is a dead letter
+      if part.field and not part.is_declared then -- without `field`, such a row is a dead letter
          unseen_fields.write(w, node, part.fn, w.value, "part" .. i,
             "so none counts in its aggregate")
       end
