@@ -43,24 +43,16 @@ function M.maker_of(node)
    return keeps and step.input and M.maker_of(step.input) or node
 end
 
---- Whether the script shows that a node's records or values have a field, even if it is null: the
---- options of their source name it, or the function that makes them sets it.
+--- Whether the options of their source name a field of a node's records or values. A function that
+--- sets the field proves nothing: it may read a misspelt one.
 ---@param node table
 ---@param name string
 ---@return boolean
 function M.is_declared(node, name)
    local maker = M.maker_of(node)
-   if maker.source then
-      local given = maker.options or {}
-      local listed = given.format and formats.field_names(given)
-      return (given.types or {})[name] ~= nil or listed and listed[name] or false
-   end
-   for _, f in ipairs(bytecode.reach(maker.fn)) do
-      for _, ins in ipairs(bytecode.instructions(f)) do
-         if ins.op == "TSETS" and ins.constant == name then return true end
-      end
-   end
-   return false
+   local given = maker.source and maker.options or {}
+   local listed = given.format and formats.field_names(given)
+   return (given.types or {})[name] ~= nil or listed and listed[name] or false
 end
 
 local function sorted(set)
