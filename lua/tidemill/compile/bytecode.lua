@@ -19,7 +19,9 @@ local CONSTANT = { FNEW = true, GGET = true, GSET = true, KSTR = true }
 --- The instructions of a function, or of a prototype.
 ---@return table list of {op=, a=, b=, c=, d=, constant=, path=, line=, at = its number}
 function M.instructions(f)
-   local list, pc, path = {}, 1, jutil.funcinfo(f).source:sub(2)
+   local source = jutil.funcinfo(f).source
+   if not source then return {} end -- a function of C
+   local list, pc, path = {}, 1, source:sub(2)
    while true do
       local ins = jutil.funcbc(f, pc)
       if not ins then return list end

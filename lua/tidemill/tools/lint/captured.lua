@@ -179,6 +179,16 @@ local function input_of(list, ins)
    return base and base .. "." .. ins.constant or nil
 end
 
+--- Whether an instruction is a call whose result may have lost a part of its arguments.
+---@param list table[]
+---@param ins table
+---@return boolean
+local function may_lose(list, ins)
+   if not ins.op:find("^CALL") then return ins.op:find("^ITER") ~= nil end
+   local name = (origins(list, ins, ins.a)[1] or ins).constant
+   return name ~= "tostring" and name ~= "format"
+end
+
 --- Add to a set what the operands of an instruction are made of. The key `line:match(...)` is only
 --- a part of a parameter, so a call adds just the fields among its arguments.
 ---@param list table[]
@@ -193,8 +203,7 @@ local function add_key(list, ins, known, is_in_call)
          local name = input or origin.at .. ":" .. select(2, bytecode.origin(list, ins, register))
          if not known[name] and not (is_in_call and origin.op == "PARAM") then
             known[name] = true
-            local is_call = is_in_call or origin.op:find("^CALL") or origin.op:find("^ITER")
-            if not input then add_key(list, origin, known, is_call) end
+            if not input then add_key(list, origin, known, is_in_call or may_lose(list, origin)) end
          end
       end
    end
@@ -242,7 +251,9 @@ end
 local function gets_filled(list, write, made)
    for _, ins in ipairs(list) do
       if ins.how and ins.slot ~= write.slot and begins(ins.slot, write.slot)
-         or ins.op:find("^TSET[VSB]") and bytecode.origin(list, ins, ins.b) == made then
+         or ins.op:find("^TSET[VSB]") and bytecode.origin(list, ins, ins.b) == made
+         or ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant == "insert"
+         and bytecode.origin(list, ins, ins.a + 2) == made then
          return true
       end
    end

@@ -167,8 +167,8 @@ local function check_values(reader, report)
       local name, _, constant = compared_by(reader, ins)
       if name and constant == "" and reader.given.is_empty_null
          and not expects_nil(reader, name) then
-         report("T117", ins, ('an empty field is nil, but %q is compared with ""; write == nil or '
-            .. "~= nil, or give the source null = false"):format(name))
+         report("T117", ins, ('an empty field is nil, but %q is compared with ""; put the field in '
+            .. '(... or ""), or give the source null = false'):format(name))
       end
       for _, register in ipairs(COMPUTES[ins.op:sub(1, 3)] and bytecode.operands(ins) or {}) do
          local operand, kind = field_in(reader, ins, register)

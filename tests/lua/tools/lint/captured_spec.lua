@@ -38,6 +38,8 @@ it("caches, setup on first use, and scratch variables pass", function()
       "local v = t[e.k] if v then return v end v = f(e.k) t[e.k] = v",
       "local v = t[e.k] or f(e.k) t[e.k] = v", "if t[e.k] == nil then t[e.k] = f(e.k) == 1 end",
       "if t[e.k] then f(1) else t[e.k] = f(e.k) end",
+      "local k = tostring(e) t[k] = t[k] or f(e)", "local k = ('%s'):format(e) t[k] = t[k] or f(e)",
+      "if not t[e.k] then local a = {} table.insert(a, e.k) t[e.k] = a end",
       "if not t[e.k] then n = n + 1 if n > 99 then t, n = {}, 0 end t[e.k] = f(e.k) end",
       "x = x or f(1)", "if not x then x = true n = f(1) end",
       "if e.k ~= x then x, n = e.k, f(e.k) end", "t.a = e.v t.b = t.a f(t)", "x = e f(x)",

@@ -40,7 +40,7 @@ end)
 
 it("an empty field is not the empty text", function()
    for _, test in ipairs { "e.s ~= ''", "e.s == ''", "e.n ~= ''" } do
-      v2.refuses(filter("rows", test), "write == nil or ~= nil")
+      v2.refuses(filter("rows", test), 'put the field in (... or "")')
       v2.passes(filter("events", test))
    end
    for _, test in ipairs { "e.s ~= nil", "e.s and e.s ~= ''", "e.s == nil or e.s == ''",
