@@ -76,7 +76,9 @@ end
 local function shapes_of(node, shapes)
    local window = node.window
    if window then
-      shapes[shape_of(window) .. (window.kind == "session" and tostring(node.input) or "")] = true
+      local records = node.input
+      while records.kind == "map_values" do records = records.input end
+      shapes[shape_of(window) .. (window.kind == "session" and tostring(records) or "")] = true
       return shapes
    end
    if node.gets_batches then return nil end

@@ -95,18 +95,30 @@ function M.write(w, node, f, value, role, effect)
    end
 end
 
+---@param result any
+---@param length integer a list has at least so many parts
+---@return boolean
+local function has_nil(result, length)
+   local is_list = type(result) == "table" and not rawequal(result, null)
+   for i = 1, is_list and math.max(length, table.maxn(result)) or 0 do
+      if rawequal(result[i], nil) then return true end
+   end
+   return rawequal(result, nil)
+end
+
 --- Like make_watch. Its look gets each result of a function.
 ---@param host table
 ---@param text string the warning
+---@param length integer see has_nil
 ---@return table
-local function make_nil_watch(host, text)
+local function make_nil_watch(host, text, length)
    local watch, count = { is_open = true }, 0
    function watch.dismiss()
       close(watch, count)
       host.dismiss_doubt(text)
    end
    function watch.look(result)
-      if not rawequal(result, nil) then return watch.dismiss() end
+      if not has_nil(result, length) then return watch.dismiss() end
       count = count + 1
       if count == RECORDS_MAX then close(watch, count) end
       if count == 1 or not watch.is_open then host.suspect(text, text, not watch.is_open) end
@@ -116,18 +128,19 @@ end
 
 --- Like M.write, for a function of the script: a misspelt field makes it return only nil.
 ---@param w table
----@param node table with the function `fn`
+---@param node table with the function `fn`, and the `key_length` of its lists
 ---@param result string the variable with what it has returned
 ---@param effect string
 function M.write_result(w, node, result, effect)
    node.has_nil_watch = true
    if field_names.of(node.fn)[1] then return end
-   local text = ("%s at %s: its function has returned nil for each record so far, %s; check the "
-      .. 'names of its fields. If a value is rare, add "or mill.null" to end this warning')
+   local text = ("%s at %s: its function has returned a nil for each record so far, %s; check "
+      .. 'the names of its fields. If a value is rare, add "or mill.null" to end this warning')
       :format(step_names.of(node), node.line, effect)
    local watch = w:made("nils" .. node.id, node, function(linker)
       node.watches = node.watches or {}
-      node.watches.nils = node.watches.nils or make_nil_watch(linker.host, text)
+      node.watches.nils = node.watches.nils
+         or make_nil_watch(linker.host, text, node.key_length or 0)
       return node.watches
    end, "nils")
    w:add("if %s.is_open then %s.look(%s) end", watch, watch, result)

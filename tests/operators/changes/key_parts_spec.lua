@@ -21,6 +21,13 @@ it("branches, calls and constants give the fewest parts", function()
       if e.c then return { e.a, e.b, e.c } end
       return { e.a, e.b }
    end))
+   assert.same({ 1, false }, count(function(e) return e.b and { e.a, e.b } or { e.a } end))
+   assert.same({ 1, false }, count(function(e) return not e.b and { e.a } or { e.a, e.b } end))
+   assert.same({ 1, false }, count(function(e)
+      local k = { e.a }
+      if e.b then k[2] = e.b end
+      return k
+   end))
 end)
 
 it("other keys have no count", function()

@@ -7,6 +7,8 @@ local band, rshift = bit.band, bit.rshift
 
 local M = {}
 
+local JUMP = 13 -- the kind of an operand, of LuaJIT's lj_bc.h
+
 -- With one of these, a list may have more parts than its instructions show.
 local INEXACT = { JMP = true, FORI = true, TSETM = true, TDUP = true }
 
@@ -29,16 +31,35 @@ local function step(f, ins, lengths)
    return op, length
 end
 
+--- The lengths that hold on both ways to an instruction.
+---@param lengths table<integer, integer?>
+---@param other table<integer, integer?>? nil: there is no other way
+---@return table<integer, integer?> lengths a new table
+local function shortest(lengths, other)
+   local both = {}
+   for register, length in pairs(lengths) do
+      local own = (other or lengths)[register]
+      both[register] = own and math.min(own, length)
+   end
+   return both
+end
+
 --- Like M.count, by the lists `{a, b, ...}` that a function returns first.
 ---@param f function
 ---@return integer? count
 ---@return boolean? is_exact
 local function count_fewest(f)
-   local lengths, fewest, is_exact = {}, math.huge, true
+   local lengths, by_goal, fewest, is_exact = {}, {}, math.huge, true
    for pc = 1, jutil.funcinfo(f).bytecodes - 1 do
-      local op, length = step(f, jutil.funcbc(f, pc), lengths)
+      local ins, mode = jutil.funcbc(f, pc)
+      lengths = shortest(lengths, by_goal[pc])
+      local op, length = step(f, ins, lengths)
       if op:find "^CALLM?T" then return nil end
       if op:find "^RET" then fewest = math.min(fewest, length or 0) end
+      if band(rshift(mode, 7), 15) == JUMP then
+         local goal = pc + 1 + rshift(ins, 16) - 0x8000
+         by_goal[goal] = shortest(lengths, by_goal[goal])
+      end
       is_exact = is_exact and not INEXACT[op]
    end
    return fewest > 0 and fewest < math.huge and fewest or nil, is_exact

@@ -53,7 +53,8 @@ function M.join_key.write(w, node)
    if not mark then
       w:skip_if(node, is_null)
    elseif node.wraps then -- with the row's own key, so that nulls are no hot key
-      w:add("if %s then %s = {%s, %s} end", is_null, k, mark, w.key or w.time or "0")
+      local own = w.key or w.time or "0"
+      w:add("if %s then %s = {%s, has_null(%s, 0) and 0 or %s} end", is_null, k, mark, own, own)
    else
       w:add("if %s then %s = %s(%s, %d, %s) end", is_null, k, w:constant("marked", nulls.marked), k,
          node.key_length or 0, mark)
@@ -99,7 +100,10 @@ end
 ---@return boolean
 local function may_be_null(node)
    if not node or node.stage then return false end
-   return node.kind == "join_nulls" or may_be_null(keys_from(node))
+   for _, input in ipairs(node.inputs or {}) do
+      if may_be_null(input) then return true end
+   end
+   return node.kind == "join_nulls" or not node.inputs and may_be_null(keys_from(node))
 end
 
 --- Give the left rows of a join the key that `on` names.
