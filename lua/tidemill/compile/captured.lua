@@ -10,6 +10,7 @@ local lists = require "tidemill.values.lists"
 local M = {}
 
 ---@class tidemill.Access an instruction of bytecode.lua, with more fields
+---@field line integer
 ---@field slot string? that it loads or writes
 ---@field name string? of the slot's variable
 ---@field is_global boolean?
@@ -80,7 +81,7 @@ end
 
 ---@param ins table
 ---@param base tidemill.Access?
----@param keys string
+---@param keys string? only needed with a base
 ---@param how string?
 local function extend(ins, base, keys, how)
    if not base then return end

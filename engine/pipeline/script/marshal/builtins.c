@@ -87,7 +87,7 @@ static void spell_fixed(lua_State *L, int index, SFormat format)
     int size = (int)(strlen(sign) + strlen(digits + is_negative) + strlen(point)) + places;
     int zeros = (int)STRFMT_WIDTH(format) - size;
     zeros = zeros > 0 && (format & (STRFMT_F_ZERO | STRFMT_F_LEFT)) == STRFMT_F_ZERO ? zeros : 0;
-    char text[2 * UINT8_MAX + sizeof digits + 2]; /* a format has a byte for each count */
+    char text[sizeof digits + UINT8_MAX + UINT8_MAX + 2]; /* a format has a byte for each count */
     snprintf(text, sizeof text, "%s%.*d%s%s%.*d", sign, zeros, 0, digits + is_negative, point,
              places, 0);
     lua_pushstring(L, text);

@@ -51,7 +51,7 @@ end
 local function count_fewest(f)
    local lengths, by_goal, fewest, is_exact = {}, {}, math.huge, true
    for pc = 1, jutil.funcinfo(f).bytecodes - 1 do
-      local ins, mode = jutil.funcbc(f, pc)
+      local ins, mode = assert(jutil.funcbc(f, pc))
       lengths = shortest(lengths, by_goal[pc])
       local op, length = step(f, ins, lengths)
       if op:find "^CALLM?T" then return nil end

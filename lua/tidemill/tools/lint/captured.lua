@@ -132,7 +132,7 @@ local function find_old_read(lists, list, write, first, open)
    local found, may_keep = nil, false
    local function goes_on(ins)
       if replaces(ins, write) then return false end
-      local helper, reads, has_replaced = lists[ins.value], nil, false
+      local helper, reads, has_replaced = lists[ins.value], nil, nil
       if helper and not open[helper] then
          reads, has_replaced = find_old_read(lists, helper, write, 1, open)
       end
