@@ -147,8 +147,8 @@ WRONG_SCRIPTS = {
     "no function": (HEAD + "local s = mill.job('a'):text_file_stream('in'):map(5)\n",
                     r"job\.lua:2: .*map.*function"),
     "unknown source option": (
-        HEAD + "local s = mill.job('a'):text_file_stream('in', {patern = '*'})\n",
-        r"job\.lua:2: .*patern.*pattern"),
+        HEAD + "local s = mill.job('a'):text_file_stream('in', {recursiv = true})\n",
+        r"job\.lua:2: .*recursiv\b.*recursive"),
     "roll of nothing": (HEAD + "local s = mill.job('a'):text_file_stream('in')"
                         ":to_files('out', {roll = 'often'})\n", r"job\.lua:2: .*roll.*often"),
     "reduce_by_key of no pairs": (
