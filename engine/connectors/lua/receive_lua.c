@@ -24,7 +24,50 @@ struct receive_lua {
     int64_t moved_us;   /* when `read` gave or slept, or after a failure */
     int64_t stall_us;
     atomic_bool polls; /* it sleeps when it has caught up, and does not wait on a connection */
+
+    enum receiver_peer peer;
+    uint64_t page_max; /* records of the largest page */
+    bool awaits_page;  /* its last page was full, and it has asked for the next one */
+    bool is_page_full;
 };
+
+static void set_peer(struct receive_lua *s, enum receiver_peer peer)
+{
+    s->peer = peer;
+    receiver_source_set_peer(s->thread.base.source, peer);
+}
+
+/* The connector has given all that its server had. */
+static void end_look(struct receive_lua *s, enum receiver_peer peer)
+{
+    s->is_page_full = s->awaits_page = false;
+    receiver_source_count_look(s->thread.base.source);
+    set_peer(s, peer);
+}
+
+/* A connector that always finds a few new records never sleeps. So a page also shows that it has
+ * caught up, unless the page is as large as any before. */
+static void note_page(struct receive_lua *s, uint64_t records)
+{
+    s->awaits_page = false;
+    s->is_page_full = records > 1 && records >= s->page_max;
+    if (s->is_page_full) {
+        s->page_max = records;
+        set_peer(s, PEER_HAS_MORE);
+    } else if (records > 0) {
+        end_look(s, s->polls ? PEER_IS_UNSEEN : PEER_IS_HEARD);
+    }
+}
+
+/* A connector that reads from a connection without having asked for a page hears all that comes. */
+static void note_call(struct receive_lua *s, const char *name)
+{
+    if (strcmp(name, "write") == 0) {
+        s->awaits_page = s->is_page_full;
+    } else if (strcmp(name, "receive") == 0 && !s->awaits_page && s->peer != PEER_IS_CURRENT) {
+        set_peer(s, PEER_IS_HEARD);
+    }
+}
 
 static void note_progress(struct receive_lua *s)
 {
@@ -52,14 +95,25 @@ static void notice_stall(const struct receive_lua *s)
     }
 }
 
+/* @return how many strings were given; or an error */
 static int cut_frames(const char *frame, struct slice given, struct buffer *into)
 {
     struct framing framing = framing_of(frame);
     int rc = 0;
-    while (rc == 0 && given.size > 0) {
+    int count = 0;
+    for (; rc == 0 && given.size > 0; count++) {
         rc = received_frames_add(into, &framing, tuple_take(&given));
     }
-    return rc;
+    return rc == 0 ? count : rc;
+}
+
+static uint64_t count_lines(struct slice text)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        count += text.data[i] == '\n';
+    }
+    return count;
 }
 
 static int append_page(struct receive_lua *s, struct received_record *record, struct slice bytes)
@@ -103,9 +157,9 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
                                      .note = tuple_take(&given)};
     record.is_bookmark = record.note.size > 0;
     OWNED_BUFFER frames = {.max = LIMIT_RECORD_BYTES_MAX};
-    int rc = frame != NULL ? cut_frames(frame, given, &frames) : 0;
+    int strings = frame != NULL ? cut_frames(frame, given, &frames) : 0;
     struct slice bytes = frame != NULL ? buffer_slice(&frames) : tuple_take(&given);
-    if (rc != 0 || bytes.size > LIMIT_RECORD_BYTES_MAX) {
+    if (strings < 0 || bytes.size > LIMIT_RECORD_BYTES_MAX) {
         return error_set(e, MILL_ELIMIT, "one call takes at most 16 MiB; ask for smaller pages");
     }
     struct slice last = receiver_log_bookmark(s->thread.base.log);
@@ -113,7 +167,11 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
         note_progress(s);
     }
     outage_end(&s->thread.base.source->outage);
-    return append_page(s, &record, bytes);
+    int rc = append_page(s, &record, bytes);
+    if (rc == 0) {
+        note_page(s, frame != NULL ? (uint64_t)strings : count_lines(bytes));
+    }
+    return rc;
 }
 
 /* A rest is no stall. @return false: stop */
@@ -138,6 +196,7 @@ static int sleep_on_thread(struct receive_lua *s, struct slice given)
     }
     note_progress(s);
     s->polls = ms > 0;
+    end_look(s, s->polls ? PEER_IS_UNSEEN : PEER_IS_CURRENT);
     s->has_caught_up = s->is_once;
     return rest_source(s, s->is_once ? 0 : ms) && !s->has_caught_up ? 0 : MILL_ESTOPPED;
 }
@@ -160,6 +219,7 @@ static int answer_source(void *context, const char *name, struct slice given, st
     if (strcmp(name, "sync") == 0) {
         return sync_pages(s, e);
     }
+    note_call(s, name);
     return net_call(&s->connector.net, name, given, into, e);
 }
 
@@ -169,6 +229,7 @@ static bool bear_failure(struct receive_lua *s, struct error *e)
     struct receiver *x = &s->thread.base;
     receive_thread_end_attempt(&s->thread);
     outage_note(&x->source->outage, "%s", e->message);
+    set_peer(s, PEER_HAS_MORE);
     if (s->is_once && s->connector.is_hopeless) {
         error_prefix(e, "%s: ", x->name);
         receive_thread_end_input(&s->thread, e);
@@ -231,6 +292,7 @@ static int start_source(struct receiver *x, struct error *e)
     s->must_reread = receiver_source_rereads(x->source)->count > 0;
     texts_clear(receiver_source_rereads(x->source));
     connector_init(&s->connector, &script);
+    set_peer(s, PEER_HAS_MORE);
     outage_expect(&x->source->outage);
     return receive_thread_start(x, read_on_thread, e);
 }

@@ -54,6 +54,7 @@ struct s3_source {
     int64_t idle_ms;  /* as in source_options */
     int64_t asked_us; /* when the last listing was asked for, by wait_clock_us */
     bool is_current;  /* the last listing is recent enough for the running epoch */
+    bool has_listing; /* one was taken since the mark */
     bool has_moved;   /* a partition has moved since the partitions were noted */
 };
 
@@ -183,7 +184,7 @@ static int take_listing(struct s3_source *s, struct error *e)
     int rc = known_objects_list(&s->known, &list, &when, e);
     file_list_deinit(&list);
     s->next = s->fetched = s->asked = 0;
-    s->is_current = s->has_moved = true;
+    s->is_current = s->has_listing = s->has_moved = true;
     note_lockout(s);
     downloader_set_witness(s->downloader, s->known.witness == NULL ? NULL : s->known.witness->name);
     ask_for_copies(s);
@@ -265,6 +266,21 @@ static bool is_drained(const struct source *base)
     const struct file_range *last = s->plan.count == 0 ? NULL : &s->plan.ranges[s->plan.count - 1];
     bool is_whole = last == NULL || last->end >= (last->is_packed ? UINT64_MAX : last->limit);
     return is_whole && !has_unplanned(s);
+}
+
+static void mark(struct source *base)
+{
+    of(base)->has_listing = false;
+}
+
+/* The next listing is asked for only when the last one is read. */
+static enum source_progress progress(struct source *base)
+{
+    const struct s3_source *s = of_const(base);
+    if (!is_drained(base) || !file_plan_is_through(&s->plan)) {
+        return SOURCE_HAS_MORE;
+    }
+    return s->has_listing ? SOURCE_PAST_MARK : SOURCE_UNSEEN;
 }
 
 /* @return false: no other object joins the plan now */
@@ -588,6 +604,8 @@ static const struct source_epoch_ops epoch_ops = {
     .set_clock = set_clock,
     .leave_out = leave_out,
     .wants_commit = wants_commit,
+    .mark = mark,
+    .progress = progress,
 };
 
 static const struct source_report_ops report_ops = {

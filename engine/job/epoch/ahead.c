@@ -45,7 +45,7 @@ bool ahead_is_possible(const struct ahead *a, const struct epoch *epoch)
     return a->input->handed_blocks > 0 && !epoch_is_last(epoch) && epoch->run == EPOCH_FIRST_RUN &&
            !c->ratio.on_probation && !c->job->options.capture && c->exchange == NULL &&
            !c->job->options.manual_clock && !hears_batches_begin(c->job->graph) &&
-           times_can_foresee(&c->times);
+           a->input->loading == 0 && times_can_foresee(&c->times);
 }
 
 /* The share of a source depends on what earlier sources take, which is known only if no new input

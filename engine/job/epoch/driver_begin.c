@@ -44,7 +44,18 @@ static void set_times(struct driver *d)
     d->clock.fixed_ms = clock->now_ms;
     d->timing.doubted_ms = clock->doubted_ms;
     d->timing.early_ms = d->epoch.early_ms;
-    input_set_clock(&d->input, clock);
+    if (!pace.is_virtual && !pace.once) {
+        bool has_read = d->epochs_run > 0 && d->sources == DRIVER_SOURCES_READ;
+        timing_watch(&d->timing, has_read ? d->epoch.elapsed_ms : 0, pace.interval_ms);
+    }
+    input_set_clock(&d->input, clock, d->timing.frozen_ms);
+}
+
+/* A manual clock stands still while the sources are held. */
+int64_t driver_watched_ms(const struct driver *d)
+{
+    bool was_held = d->sources == DRIVER_SOURCES_HELD && !d->job->options.manual_clock;
+    return d->epochs_run == 0 || was_held || d->timing.was_frozen ? 0 : d->epoch.elapsed_ms;
 }
 
 void driver_fill_ahead(struct driver *d)
@@ -99,9 +110,10 @@ int driver_needs_empty_epoch(const struct driver *d, struct error *e)
         input_wants_commit(&d->input)) {
         return 1;
     }
-    /* The clock of --once stands still, so only the first epoch checks for expired state. A virtual
-     * clock moves only with batches. */
-    if (d->epochs_run == 0 && !job_has_own_time(&d->job->options) &&
+    /* The clock of --once stands still, so state expires in the first epoch, or after the input
+     * that was waiting. A virtual clock moves only with batches. */
+    bool may_expire = d->epochs_run == 0 || lags_have_put_off(&d->commit.times.lags);
+    if (may_expire && !job_has_own_time(&d->job->options) &&
         stages_have_expired(&d->stages, d->epoch.clock_ms)) {
         return 1;
     }
@@ -135,6 +147,8 @@ static int begin(struct driver *d, struct error *e)
     if (rc != 0) {
         return rc;
     }
+    d->input.has_end = driver_ends_with_input(d);
+    lags_mark(&d->commit.times.lags, &d->input, d->epoch.clock_ms, driver_watched_ms(d));
     if (driver_ends_with_input(d) && d->input.planned_bytes == 0) {
         rc = driver_needs_empty_epoch(d, e);
         if (rc <= 0) {

@@ -20,3 +20,6 @@ bool driver_cuts_by_time(const struct driver *d);
 /** Whether an epoch without input still has rows to show, something to store, or windows to close.
  *  @return 1, 0, or an error of the store */
 int driver_needs_empty_epoch(const struct driver *d, struct error *e);
+/** Returns the time from the previous epoch to this one; 0 if the job was down, frozen or held in
+ *  that time, so that silence means nothing. */
+int64_t driver_watched_ms(const struct driver *d);

@@ -19,7 +19,8 @@ static bool end_handing_out(struct driver *d)
 {
     check(d->status == DRIVER_RUNNING && d->goal == DRIVER_GOAL_CONTINUE);
     bool is_drained = driver_ends_with_input(d) && input_is_drained(&d->input);
-    if (input_is_waiting(&d->input) || (driver_cuts_by_time(d) && !is_drained)) {
+    bool may_rest = driver_cuts_by_time(d) && !is_drained && !input_has_backlog(&d->input);
+    if (input_is_waiting(&d->input) || may_rest) {
         return false;
     }
     bool is_empty =

@@ -119,17 +119,14 @@ static bool end_input(struct driver *d)
     check(d->status == DRIVER_RUNNING && epoch_is_quiet(&d->epoch));
     const struct job_options *o = &d->job->options;
     struct commit *c = &d->commit;
-    /* Time in which the engine was down or held its sources back does not count. A manual clock
-     * has stood still meanwhile. */
-    bool was_at_work = d->epochs_run > 0 && (d->sources == DRIVER_SOURCES_READ || o->manual_clock);
-    int64_t elapsed_ms = was_at_work ? d->epoch.elapsed_ms : 0;
+    int64_t elapsed_ms = driver_watched_ms(d);
     bool closes_all = driver_ends_with_input(d) && !o->keep_open &&
                       d->epoch.kind == EPOCH_END_OF_INPUT && d->goal == DRIVER_GOAL_CONTINUE;
     if (c->recorded.batch != NULL) {
         elapsed_ms = c->recorded.batch->elapsed_ms;
         closes_all = c->recorded.batch->closes_all;
     }
-    struct outages_epoch ended = {&d->input.read, c->recorded.batch, d->epoch.clock_ms, elapsed_ms};
+    struct outages_epoch ended = {&d->input, c->recorded.batch, d->epoch.clock_ms, elapsed_ms};
     times_advance(&c->times, &d->pool, ended, closes_all);
     recording_end_input(&c->recording, elapsed_ms, closes_all);
     if (c->recorded.batch == NULL) {

@@ -34,6 +34,16 @@ void ranges_add(struct range_list *l, uint16_t source, uint64_t partition, uint6
     l->items[l->count++] = (struct epoch_range){source, partition, from, to};
 }
 
+bool ranges_have_input(const struct range_list *l, uint16_t source)
+{
+    for (uint32_t i = 0; i < l->count; i++) {
+        if (l->items[i].source == source && l->items[i].to > l->items[i].from) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The sources share batch_bytes equally, in order. A source with less input leaves the rest of its
  * share to the following sources. No source gives more than its own limit. */
 uint64_t input_share(const struct graph *g, uint32_t source, uint64_t left)
@@ -48,11 +58,13 @@ static int plan(struct input *in, struct error *e)
 {
     const struct graph *g = in->job->graph;
     uint64_t left = g->options.batch_bytes;
-    in->planned_bytes = 0;
+    in->planned_bytes = in->dry = 0;
     for (uint32_t i = 0; i < g->source_count; i++) {
         struct source *s = in->job->sources[i];
         uint64_t bytes = 0;
-        int rc = s->ops->plan(s, input_share(g, i, left), &bytes, e);
+        uint64_t share = input_share(g, i, left);
+        in->room[i] = share == g->sources[i].bytes_max ? UINT64_MAX : share;
+        int rc = s->ops->plan(s, share, &bytes, e);
         if (rc != 0) {
             return rc;
         }
@@ -72,10 +84,10 @@ static void set_wakeups(const struct input *in, struct source_wakeup wakeup)
     }
 }
 
-void input_set_clock(struct input *in, const struct job_clock *clock)
+void input_set_clock(struct input *in, const struct job_clock *clock, int64_t frozen_ms)
 {
     struct source_clock told = {clock->kept.offset_ms, clock->doubted_ms,
-                                in->job->options.manual_clock};
+                                in->job->options.manual_clock, frozen_ms};
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
         source_set_clock(in->job->sources[i], told);
     }
@@ -122,7 +134,9 @@ int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct so
 {
     struct source *s = in->job->sources[source];
     int rc = s->ops->next_block(s, block, e);
+    in->dry = (in->dry & ~((uint64_t)1 << source)) | (uint64_t)(rc == 0) << source;
     if (rc == 1) {
+        in->room[source] -= least_offset(in->room[source], block->bytes);
         in->next_source = source + 1;
         in->handed_bytes += block->bytes;
         in->handed_blocks++;
@@ -138,14 +152,42 @@ void input_post(struct pool *pool, const struct source_block *block)
     pool_post(pool, t);
 }
 
-/* Take the next block from the sources in turn. @return 1; 0: no block is ready; or an error */
+/* If the job ends with its input, nobody waits for what cannot be read now. */
+enum source_progress input_progress(const struct input *in, uint32_t source)
+{
+    struct source *s = in->job->sources[source];
+    enum source_progress progress = source_progress(s);
+    bool is_dry = (in->dry >> source & 1) != 0;
+    return in->has_end && is_dry && s->ops->is_drained(s) && !source_is_waiting(s) ? SOURCE_AT_END
+                                                                                   : progress;
+}
+
+/* Returns the sources of the tables that a source still waits for. */
+static uint64_t awaited_by(const struct input *in, uint32_t source)
+{
+    uint64_t awaited = in->job->graph->sources[source].awaits & in->loading;
+    for (uint32_t i = 0; i < LIMIT_SOURCES_MAX && awaited >> i != 0; i++) {
+        uint64_t bit = (uint64_t)1 << i;
+        if ((awaited & bit & ~in->unfinished) != 0 && input_progress(in, i) >= SOURCE_PAST_MARK) {
+            awaited &= ~bit;
+        }
+    }
+    return awaited;
+}
+
+/* Take the next block from the sources in turn. Events may have their turn before the last block of
+ * their table, so they get a second one. A replay takes what the first run took.
+ * @return 1; 0: no block is ready; or an error */
 static int take_next(struct input *in, struct epoch *epoch, struct source_block *block,
                      struct error *e)
 {
     uint32_t count = in->job->graph->source_count;
+    uint32_t turns = in->loading != 0 ? 2 * count : count;
     int rc = 0;
-    for (uint32_t tried = 0; tried < count && rc == 0; tried++) {
-        rc = input_take(in, (in->next_source + tried) % count, epoch, block, e);
+    in->loading = epoch->run == EPOCH_REPLAY ? 0 : in->loading;
+    for (uint32_t turn = 0; turn < turns && rc == 0; turn++) {
+        uint32_t source = (in->next_source + turn) % count;
+        rc = awaited_by(in, source) == 0 ? input_take(in, source, epoch, block, e) : 0;
     }
     return rc;
 }
@@ -200,11 +242,21 @@ bool input_confirm(struct input *in)
     return has_answers;
 }
 
+bool input_has_backlog(const struct input *in)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
+        has = has || in->room[i] == 0 || source_is_full(in->job->sources[i]);
+    }
+    return has;
+}
+
 bool input_is_drained(const struct input *in)
 {
     bool is_drained = true;
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
-        is_drained = is_drained && in->job->sources[i]->ops->is_drained(in->job->sources[i]);
+        const struct source *s = in->job->sources[i];
+        is_drained = is_drained && s->ops->is_drained(s) && awaited_by(in, i) == 0;
     }
     return is_drained;
 }
@@ -213,7 +265,8 @@ bool input_is_waiting(const struct input *in)
 {
     bool is_waiting = false;
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
-        is_waiting = is_waiting || source_is_waiting(in->job->sources[i]);
+        is_waiting =
+            is_waiting || (source_is_waiting(in->job->sources[i]) && awaited_by(in, i) == 0);
     }
     return is_waiting;
 }

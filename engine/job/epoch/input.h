@@ -23,6 +23,9 @@ struct range_list {
 void ranges_add(struct range_list *l, uint16_t source, uint64_t partition, uint64_t from,
                 uint64_t to);
 
+/** Whether something of a source was read. @param source  its number in the store */
+bool ranges_have_input(const struct range_list *l, uint16_t source);
+
 /** Why input_hand_out has returned. */
 enum input_state {
     INPUT_IS_OUT,    /**< the workers have enough to do */
@@ -39,10 +42,19 @@ struct input {
     uint32_t next_source;        /**< the source that gives the next block; round robin */
     struct range_list read;      /**< by partition */
     uint64_t bytes_done; /**< read by workers since the start, also in runs that did not count */
+    bool has_end;        /**< the job ends with the input that there is */
+
+    /* Sets of sources, in the running epoch. */
+    uint64_t loading;    /**< tables whose first rows the events of joins wait for (lags.h)... */
+    uint64_t unfinished; /**< ...and those of them that cannot become complete now */
+    uint64_t dry;        /**< had no block when they were last asked */
+
+    /** By source: what is left of its share of batch_bytes. UINT64_MAX: the script limits it. */
+    uint64_t room[LIMIT_SOURCES_MAX];
 };
 
-/** Tell the sources what the machine's clock has done. */
-void input_set_clock(struct input *in, const struct job_clock *clock);
+/** Tell the sources what the machine's clock has done. @param frozen_ms  as in struct timing */
+void input_set_clock(struct input *in, const struct job_clock *clock, int64_t frozen_ms);
 /**
  * Look for new input, and plan how much of it belongs to the next epoch.
  * @param must_reach  false: a source that cannot be reached counts as having no new input, and is
@@ -86,6 +98,10 @@ void input_abandon(struct input *in);
  */
 bool input_confirm(struct input *in);
 
+/** Returns what a source has left. */
+enum source_progress input_progress(const struct input *in, uint32_t source);
+/** Whether a source has input that only the next epoch can take, and no limit of its own. */
+bool input_has_backlog(const struct input *in);
 /** Whether the plan covers all input that the sources know of. */
 bool input_is_drained(const struct input *in);
 /** Whether planned input remains that cannot be handed out yet. */

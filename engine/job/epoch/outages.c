@@ -1,6 +1,5 @@
 #include "job/epoch/outages.h"
 
-#include "base/memory.h"
 #include "pipeline/state/keys.h"
 
 #define OUTAGES_KEY "outages"
@@ -23,7 +22,7 @@ void outages_begin(struct outages *o)
 
 /* With --once no clock runs, and a source that cannot be reached fails the job. A manual clock must
  * not depend on how quickly a server answers. */
-static enum presence ask(const struct job *job, const struct source *s)
+enum presence outages_ask(const struct job *job, const struct source *s)
 {
     struct outage found;
     if (job->options.once || source_has_ended(s)) {
@@ -44,16 +43,6 @@ static enum presence recall(const struct past_batch *b, const struct source *s)
                                               : PRESENCE_NONE;
 }
 
-static bool has_input(const struct range_list *read, uint16_t source)
-{
-    for (uint32_t i = 0; i < read->count; i++) {
-        if (read->items[i].source == source && read->items[i].to > read->items[i].from) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static int64_t longest_idle(const struct graph *g)
 {
     int64_t longest_ms = 0;
@@ -72,8 +61,8 @@ void outages_advance(struct outages *o, const struct job *job, struct outages_ep
         const struct source *s = job->sources[i];
         news[i] = (struct absence_news){
             .source = s->store_id,
-            .presence = epoch.recorded != NULL ? recall(epoch.recorded, s) : ask(job, s),
-            .has_input = o->now.count > 0 && has_input(epoch.read, s->store_id),
+            .presence = epoch.recorded != NULL ? recall(epoch.recorded, s) : outages_ask(job, s),
+            .has_input = o->now.count > 0 && ranges_have_input(&epoch.input->read, s->store_id),
         };
     }
     struct absence_times times = {epoch.clock_ms, epoch.elapsed_ms, longest_idle(job->graph)};
@@ -89,23 +78,12 @@ bool outages_is_passing(const struct outages *o, uint16_t source, int64_t max_ou
 }
 
 struct absences_of outages_before(const struct outages *o, const struct job *job,
-                                  uint32_t operator_id)
+                                  const struct graph_stage *stage)
 {
-    const struct graph *g = job->graph;
     struct absences_of found = {&o->next, 0};
-    if (o->next.count == 0) {
-        return found;
-    }
-    OWNED bool *reaches = memory_zero(g->operator_count + 1, sizeof *reaches);
-    reaches[operator_id] = true;
-    for (uint32_t id = operator_id; id > 0; id--) { /* inputs have smaller ids */
-        for (uint32_t i = 0; i < g->operators[id].input_count && reaches[id]; i++) {
-            reaches[g->operators[id].inputs[i]] = true;
-        }
-    }
-    for (uint32_t i = 0; i < g->source_count; i++) {
+    for (uint32_t i = 0; i < job->graph->source_count && o->next.count > 0; i++) {
         const struct absence *a = absences_find(&o->next, job->sources[i]->store_id);
-        if (a != NULL && reaches[g->sources[i].operator_id]) {
+        if (a != NULL && (stage->sources >> i & 1) != 0) {
             found.chosen |= (uint64_t)1 << (a - o->next.items);
         }
     }

@@ -22,7 +22,7 @@ struct outages {
 
 /** An epoch whose input has ended. */
 struct outages_epoch {
-    const struct range_list *read;
+    const struct input *input;
     const struct past_batch *recorded; /**< in a fork; else NULL */
     int64_t clock_ms;
     int64_t elapsed_ms; /**< since the previous epoch, while the job could read */
@@ -30,14 +30,16 @@ struct outages_epoch {
 
 /** @return 0, MILL_ECORRUPT, MILL_EIO */
 int outages_load(struct outages *o, struct store *store, struct error *e);
+/** Whether a source can be reached now. */
+enum presence outages_ask(const struct job *job, const struct source *s);
 /** A run of an epoch begins. */
 void outages_begin(struct outages *o);
 void outages_advance(struct outages *o, const struct job *job, struct outages_epoch epoch);
 /** Whether the running epoch takes a source's outage beyond `max_outage_ms`. */
 bool outages_is_passing(const struct outages *o, uint16_t source, int64_t max_outage_ms);
-/** Returns the sources whose records can reach an operator. Borrowed until the next epoch. */
+/** Returns the sources whose records can reach a stage. Borrowed until the next epoch. */
 struct absences_of outages_before(const struct outages *o, const struct job *job,
-                                  uint32_t operator_id);
+                                  const struct graph_stage *stage);
 
 void outages_record(const struct outages *o, struct past_batch *b);
 void outages_commit_into(const struct outages *o, struct store_batch *batch);

@@ -217,6 +217,7 @@ static void add_sections(struct recording *r, struct past_batch *b)
     skips_record(r->skips, b);
     add_times(r->times, b);
     outages_record(&r->times->outages, b);
+    lags_record(&r->times->lags, b);
     if (r->times->count > 0) {
         silence_record(r->silence, b);
     }

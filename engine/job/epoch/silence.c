@@ -3,7 +3,7 @@
 #include "pipeline/stage/shard.h"
 
 #define GAP_SHARE      8
-#define GAP_MS_MIN     1000
+#define GAP_MS_MIN     900 /* each batch of a second, also one that comes early */
 #define GAP_MS_USUAL   10000
 #define GAP_MS_MAX     600000
 #define RECORD_SAVES   1

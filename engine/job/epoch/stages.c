@@ -402,6 +402,7 @@ bool stages_have_expired(const struct stages *s, int64_t clock_ms)
     for (uint32_t i = 0; i < s->job->graph->stage_count && !has_expired; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, clock_ms);
+        t.lag = (struct lag){0}; /* no input is left */
         has_expired = stage_ops_of(g)->has_expired != NULL && stage_ops_of(g)->has_expired(g, &t);
         has_expired = has_expired || ledgers_want_refresh(s->job->graph, &t);
     }

@@ -280,8 +280,9 @@ void times_fill_task(const struct times *t, uint32_t stage, struct stage_task *t
     const struct graph_stage *s = &t->job->graph->stages[stage];
     const struct stage_task *of = &(struct stage_task){.stage = stage, .shard = task->shard};
     task->batch = t->batch;
+    task->lag = lags_of_stage(&t->lags, t->job, s);
     if (s->event_count == 0) {
-        task->absences = outages_before(&t->outages, t->job, s->operator_id);
+        task->absences = outages_before(&t->outages, t->job, s);
     }
     task->earned_before_ms = least_earned(t, of, STAGE_WATERMARK_BEFORE);
     task->earned_ms = least_earned(t, of, STAGE_WATERMARK_NEXT);
@@ -320,6 +321,7 @@ static void report(const struct times *t)
     if (t->is_reset) {
         report_resets(t);
     }
+    lags_warn(&t->lags, t->job);
     for (uint32_t i = 0; i < t->count; i++) {
         times_warn_of_held(t->job, i, &t->marks[i]);
         times_warn_of_outages(t->job, i, &t->outages);
@@ -336,6 +338,7 @@ void times_committed(struct times *t, bool is_stored)
     }
     t->is_reset = false;
     outages_committed(&t->outages, is_stored);
+    lags_committed(&t->lags, is_stored);
     for (uint32_t i = 0; i < t->count; i++) {
         watermark_committed(&t->marks[i], is_stored);
     }

@@ -20,6 +20,7 @@
 #include "job/epoch/epoch.h"
 #include "job/epoch/exchange.h"
 #include "job/epoch/input.h"
+#include "job/epoch/lags.h"
 #include "job/epoch/outages.h"
 #include "job/epoch/pool.h"
 #include "job/start/job.h"
@@ -40,6 +41,7 @@ struct times {
     uint16_t numbers[LIMIT_EVENT_TIMES_MAX]; /**< of the event times, in the store */
     uint32_t count;
     struct outages outages;
+    struct lags lags;
     int64_t before_ms[LIMIT_STAGES_MAX]; /**< by stage: older records are late */
     int64_t earned_ms[LIMIT_STAGES_MAX]; /**< by stage: the watermark that records alone earned */
     /** By stage: up to this watermark, an earlier release has forgotten its keys; or 0. */

@@ -13,11 +13,13 @@ struct found {
     struct watermark *mark;
     uint16_t source;
     bool is_live_test; /* a test adds batches one by one, and an empty batch means silence */
+    bool is_copying;   /* as in struct catch_up */
 };
 
 static void on_partition(void *context, uint64_t partition, enum watermark_progress place)
 {
     const struct found *f = context;
+    place = f->is_copying ? PARTITION_WAITS : place;
     watermark_found(f->mark, f->source, partition, f->is_live_test ? PARTITION_ENDED : place);
 }
 
@@ -39,7 +41,8 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
     bool is_live_test = t->job->options.queues_only && !t->job->options.once;
     for (uint32_t i = 0; i < g->source_count; i++) {
         struct source *s = t->job->sources[g->sources[i]];
-        struct found f = {&t->marks[event], s->store_id, is_live_test};
+        struct found f = {&t->marks[event], s->store_id, is_live_test,
+                          t->lags.next[s->index].is_copying};
         for (uint32_t k = 0; k < ranges->count && !is_live_test; k++) {
             const struct epoch_range *range = &ranges->items[k];
             if (range->source == s->store_id && range->to > range->from) {
@@ -162,9 +165,10 @@ void times_advance(struct times *t, const struct pool *pool, struct outages_epoc
         return;
     }
     outages_advance(&t->outages, t->job, epoch);
+    lags_advance(&t->lags, t->job, epoch);
     take_all_seen(t, pool);
     for (uint32_t i = 0; i < t->count; i++) {
-        find_partitions(t, i, epoch.read);
+        find_partitions(t, i, &epoch.input->read);
         watermark_advance(&t->marks[i], epoch.elapsed_ms);
         if (t->given[i].is_given) {
             move_to(&t->marks[i], &t->given[i]);
@@ -172,7 +176,7 @@ void times_advance(struct times *t, const struct pool *pool, struct outages_epoc
     }
     pass_quiet_streams(t);
     if (t->exchange != NULL) {
-        t->exchange->ops->announce(t->exchange, t->marks, epoch.read->count > 0);
+        t->exchange->ops->announce(t->exchange, t->marks, epoch.input->read.count > 0);
     }
     t->is_advanced = true;
     t->closes_all = closes_all;

@@ -108,6 +108,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
     const struct graph *g = job->graph;
     *t = (struct times){.job = job, .gone_ms = WATERMARK_NONE};
     int rc = outages_load(&t->outages, job->data->store, e);
+    rc = rc == 0 ? lags_load(&t->lags, job, e) : rc;
     for (uint32_t i = 0; i < g->event_count && rc == 0; i++) {
         const struct graph_event *event = &g->events[i];
         struct watermark_options options = {event->max_delay_ms, event->idle_ms, job->options.once,
@@ -130,6 +131,7 @@ void times_follow(struct times *t, const struct times *before)
 {
     t->is_reloaded = true;
     t->outages = before->outages;
+    lags_follow(&t->lags, &before->lags);
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = 0; k < before->count; k++) {
             if (t->numbers[i] == before->numbers[k]) {
@@ -254,5 +256,6 @@ int times_commit_into(struct times *t, struct store_batch *batch)
         put_forgotten(t, batch);
     }
     outages_commit_into(&t->outages, batch);
+    lags_commit_into(&t->lags, batch);
     return rc;
 }

@@ -3,6 +3,20 @@
 /* A new tail has a weight of 1/NEW_SHARE in the average, so one slow epoch is soon forgotten. */
 #define NEW_SHARE 4
 
+/* A busy machine may delay an epoch by so much. */
+#define SLACK_MS 500
+
+/* The pace rises with each late epoch, so a job that is always slow does not count as frozen. */
+void timing_watch(struct timing *t, int64_t elapsed_ms, int64_t interval_ms)
+{
+    int64_t most_ms = 2 * (t->pace_ms > interval_ms ? t->pace_ms : interval_ms) + SLACK_MS;
+    t->was_frozen = elapsed_ms > most_ms;
+    t->frozen_ms += t->was_frozen ? elapsed_ms : 0;
+    int64_t seen_ms = t->was_frozen ? most_ms : elapsed_ms;
+    int64_t kept_ms = t->pace_ms - t->pace_ms / (2 * NEW_SHARE);
+    t->pace_ms = seen_ms > kept_ms ? seen_ms : kept_ms;
+}
+
 void timing_begin(struct timing *t, const struct clock *clock)
 {
     t->begun_us = clock_elapsed(clock);

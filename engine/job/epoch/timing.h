@@ -35,7 +35,18 @@ struct timing {
     int64_t scheduling_us; /**< how much later than due the epoch began */
     int64_t doubted_ms;    /**< a jump of the machine's clock that the pace does not follow */
     int64_t early_ms;      /**< the epoch began this long before its batch time */
+
+    int64_t pace_ms;   /**< the longest time between two epochs, lately */
+    int64_t frozen_ms; /**< for how long the process has stood still, in all */
+    bool was_frozen;   /**< it has stood still since the previous epoch began */
 };
+
+/**
+ * Find out whether the process has stood still, as with SIGSTOP or a paused virtual machine: an
+ * epoch then begins much later than usual. The senders may have stood still too.
+ * @param elapsed_ms  since the previous epoch began
+ */
+void timing_watch(struct timing *t, int64_t elapsed_ms, int64_t interval_ms);
 
 /** An epoch begins. */
 void timing_begin(struct timing *t, const struct clock *clock);

@@ -39,7 +39,8 @@ enum past_section_kind {
     PAST_REBUILD = 16,     /**< no bytes: the PAST_REPAIR of this note was a rebuild (rebuilt.h) */
     PAST_CORRECTIONS = 17, /**< u64: the blob of the rows that this rebuild gave an output */
     PAST_LISTED = 18,      /**< likewise, of the rows that it listed as extra */
-    PAST_PRESENCE = 19     /**< of a source, by its number: u8, enum presence (epoch/outages.h) */
+    PAST_PRESENCE = 19,    /**< of a source, by its number: u8, enum presence (epoch/outages.h) */
+    PAST_LAGS = 20         /**< the sources that were behind the clock (epoch/lags.h) */
 };
 
 struct past_batch {

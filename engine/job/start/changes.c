@@ -177,6 +177,8 @@ static void describe_options(const struct graph_options *b, const struct graph_o
     describe_number("workers", b->workers, o->workers, into);
     describe_number("batch_bytes", b->batch_bytes, o->batch_bytes, into);
     describe_number("deadline (ms)", (uint64_t)b->deadline_ms, (uint64_t)o->deadline_ms, into);
+    describe_number("max_outage (ms)", (uint64_t)b->max_outage_ms, (uint64_t)o->max_outage_ms,
+                    into);
     describe_number("max_strikes", b->max_strikes, o->max_strikes, into);
     describe_number("memory_max", b->memory_max, o->memory_max, into);
     describe_number("shuffle_memory", b->shuffle_memory, o->shuffle_memory, into);

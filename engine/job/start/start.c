@@ -28,6 +28,19 @@ static int64_t least_idle_ms(const struct graph *g, uint32_t source)
     return least;
 }
 
+static int64_t longest_outage_ms(const struct graph *g, uint32_t source)
+{
+    int64_t longest = -1;
+    for (const struct graph_event *event = g->events; event < g->events + g->event_count; event++) {
+        for (uint32_t i = 0; i < event->source_count; i++) {
+            if (event->sources[i] == source && event->max_outage_ms > longest) {
+                longest = event->max_outage_ms;
+            }
+        }
+    }
+    return longest < 0 ? g->options.max_outage_ms : longest;
+}
+
 static struct source_options source_options_of(struct job *job, uint32_t index)
 {
     const struct graph_source *g = &job->graph->sources[index];
@@ -52,6 +65,7 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .key = job->data->store_id,
         .batch_ms = job->graph->options.batch_ms,
         .idle_ms = least_idle_ms(job->graph, index),
+        .max_outage_ms = longest_outage_ms(job->graph, index),
         .recorded = job->options.recorded,
         .rejects = job_reports(&job->options) ? &job->unread : NULL,
         .batches = queue == NULL ? NULL : queue->batches,

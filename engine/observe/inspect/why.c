@@ -3,13 +3,17 @@
 #include "job/epoch/times_text.h"
 #include "observe/inspect/troubles.h"
 #include "pipeline/data/pack.h"
+#include "pipeline/source/source_report.h"
 #include "runtime/run/status.h"
 
 static void pack_holder(const struct job *job, const struct watermark_partition *p,
                         struct buffer *into)
 {
-    static const char *const places[] = {
-        [PARTITION_WAITS] = "waits", [PARTITION_IS_OPEN] = "is open", [PARTITION_ENDED] = "ended"};
+    static const char *const places[] = {[PARTITION_WAITS] = "waits",
+                                         [PARTITION_IS_OPEN] = "is open",
+                                         [PARTITION_ENDED] = "ended",
+                                         [PARTITION_NOT_READY] = "not ready",
+                                         [PARTITION_UNSEEN] = "not looked at"};
     OWNED char *name = times_name_partition(job, p->source, p->partition);
     pack_map(into, 4);
     pack_text(into, "name", name);
@@ -61,6 +65,48 @@ static void pack_event(const struct runner *r, uint32_t index, const struct wate
     }
 }
 
+static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into)
+{
+    const struct graph *g = d->job->graph;
+    const struct graph_source *source = &g->sources[index];
+    const struct catch_up *c = &d->commit.times.lags.now[index];
+    uint64_t awaited = source->awaits & lags_loading(&d->commit.times.lags, d->job);
+    struct source_count left = {0};
+    source_count(d->job->sources[index], &left);
+    pack_map(into, 9);
+    pack_text(into, "source", g->operators[source->operator_id].label);
+    pack_number(into, "behind_ms", (double)c->lag.after_ms);
+    pack_number(into, "bytes", (double)(left.bytes + left.received_bytes));
+    pack_number(into, "messages", (double)left.lag);
+    pack_number(into, "has_backlog", c->lag.has_backlog);
+    pack_number(into, "is_limited", source->bytes_max > 0 || source->records_max > 0);
+    pack_number(into, "is_loading", c->lag.is_loading);
+    pack_number(into, "holds_clock", lags_hold_clock(&d->commit.times.lags, d->job, index));
+    pack_text(into, "awaits",
+              awaited == 0 ? ""
+                           : g->operators[g->sources[__builtin_ctzll(awaited)].operator_id].label);
+}
+
+static bool is_behind(const struct catch_up *c)
+{
+    return c->lag.has_backlog || c->lag.after_ms > 0;
+}
+
+static void pack_lags(const struct driver *d, struct buffer *into)
+{
+    const struct lags *l = &d->commit.times.lags;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < l->count; i++) {
+        count += is_behind(&l->now[i]);
+    }
+    pack_array(into, count);
+    for (uint32_t i = 0; i < l->count; i++) {
+        if (is_behind(&l->now[i])) {
+            pack_lag(d, i, into);
+        }
+    }
+}
+
 void inspect_why(struct runner *r, struct buffer *into)
 {
     const struct job *job = &r->now->job;
@@ -70,7 +116,7 @@ void inspect_why(struct runner *r, struct buffer *into)
     uint64_t waiting = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    pack_map(into, 7u + (r->cluster != NULL));
+    pack_map(into, 8u + (r->cluster != NULL));
     if (r->cluster != NULL) {
         pack_text(into, "instance", job->options.share->instance);
     }
@@ -81,6 +127,8 @@ void inspect_why(struct runner *r, struct buffer *into)
     pack_number(into, "scheduling_delay", (double)last->scheduling_us / 1e3);
     pack_number(into, "processing_delay", (double)last->processing_us / 1e3);
     pack_number(into, "unpublished", (double)waiting);
+    pack_name(into, "behind");
+    pack_lags(&r->now->driver, into);
     pack_name(into, "event_times");
     pack_array(into, times->count);
     for (uint32_t i = 0; i < times->count; i++) {

@@ -49,7 +49,7 @@ static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uin
     } else if (k->latest.verdict != VERDICT_BAD && k->latest.verdict != VERDICT_FAILED) {
         k->status = ALERT_WELL;
     }
-    if (k->status == ALERT_PENDING && r->hold_ms == 0) {
+    if (k->status == ALERT_PENDING && r->hold_ms == 0 && !r->is_withheld) {
         fire(k, time_ms, rows);
     } else if (k->status == ALERT_WELL && r->silent_ms == 0) {
         k->status = ALERT_UNKNOWN;
@@ -58,20 +58,22 @@ static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uin
 
 /* --- time --- */
 
-/* The time from which the key's silence counts. */
-static uint64_t quiet_from(const struct alert_key *k, const struct alert_rules *r)
+/* When the key has been quiet for so long. */
+static uint64_t quiet_due(const struct alert_key *k, const struct alert_rules *r, uint64_t for_ms)
 {
-    return k->last_ms + absence_pause_after(&r->pause, k->last_ms);
+    uint64_t due_ms = k->last_ms + absence_pause_after(&r->pause, k->last_ms) + for_ms;
+    bool is_unheard = due_ms >= r->unheard_from_ms && due_ms < r->unheard_until_ms;
+    return is_unheard ? r->unheard_until_ms : due_ms;
 }
 
 static uint64_t forget_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->forget_ms > 0 && !k->is_listed ? quiet_from(k, r) + r->forget_ms : ALERT_NEVER;
+    return r->forget_ms > 0 && !k->is_listed ? quiet_due(k, r, r->forget_ms) : ALERT_NEVER;
 }
 
 static uint64_t silence_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->silent_ms > 0 && k->status != ALERT_SILENT ? quiet_from(k, r) + r->silent_ms
+    return r->silent_ms > 0 && k->status != ALERT_SILENT ? quiet_due(k, r, r->silent_ms)
                                                          : ALERT_NEVER;
 }
 

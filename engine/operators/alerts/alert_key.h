@@ -59,6 +59,11 @@ struct alert_rules {
     uint64_t forget_ms;
     uint64_t slide_ms;          /**< of the windows before, if one without a result stands for 0 */
     struct absence_pause pause; /**< by the clock: time in which a source was down */
+    /** By the clock: a silence that would be long enough in this span is not sure before its end.
+     */
+    uint64_t unheard_from_ms;
+    uint64_t unheard_until_ms;
+    bool is_withheld; /**< the values may be of half a snapshot, so only a deadline fires a key */
 };
 
 /** A value of a key. */

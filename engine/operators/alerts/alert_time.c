@@ -10,31 +10,49 @@ static uint64_t smaller(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static struct alert_moment moment_by_clock(const struct graph_stage *stage,
+                                           const struct stage_task *t)
+{
+    int64_t max_outage_ms = (int64_t)settings_count_or_zero(&stage->settings, "max_outage_ms");
+    struct absence_pause pause = {0};
+    if (max_outage_ms > 0) {
+        pause = absences_pause(t->absences, max_outage_ms);
+    }
+    return (struct alert_moment){.is_by_clock = true,
+                                 .held_ms = UINT64_MAX,
+                                 .due_ms = pause.is_unsure ? 0 : (uint64_t)stage_timers_ms(t) + 1,
+                                 .heard_ms = (uint64_t)stage_expiry_ms(t) + 1,
+                                 .pause = pause,
+                                 .now_ms = alert_not_negative(t->clock_ms),
+                                 .offset_ms = t->clock_offset_ms};
+}
+
 /*
  * The end of the input may move the watermark far beyond the latest record, to the end of a window.
  * That must not make any key silent.
  */
-struct alert_moment alert_moment_of(const struct graph_stage *stage, const struct stage_task *t)
+static struct alert_moment moment_by_events(const struct stage_task *t)
 {
-    if (stage->event_count == 0) {
-        uint64_t now_ms = alert_not_negative(t->clock_ms);
-        int64_t max_outage_ms = (int64_t)settings_count_or_zero(&stage->settings, "max_outage_ms");
-        struct absence_pause pause = {0};
-        if (max_outage_ms > 0) {
-            pause = absences_pause(t->absences, max_outage_ms);
-        }
-        return (struct alert_moment){.is_by_clock = true,
-                                     .held_ms = UINT64_MAX,
-                                     .due_ms = pause.is_unsure ? 0 : now_ms + 1,
-                                     .pause = pause,
-                                     .now_ms = now_ms,
-                                     .offset_ms = t->clock_offset_ms};
-    }
     bool is_end = t->watermark_ms == WATERMARK_END;
     struct alert_moment at = {.held_ms = is_end ? UINT64_MAX : alert_not_negative(t->watermark_ms),
                               .earliest_ms = alert_not_negative(t->before_ms)};
     at.due_ms = smaller(at.held_ms, alert_not_negative(t->last_record_ms));
     at.now_ms = smaller(at.earliest_ms, at.due_ms);
+    return at;
+}
+
+/* During a snapshot, and in its last epoch, no value is held: its key would be judged by a value
+ * that is already replaced. */
+struct alert_moment alert_moment_of(const struct graph_stage *stage, const struct stage_task *t)
+{
+    struct alert_moment at =
+        stage->event_count == 0 ? moment_by_clock(stage, t) : moment_by_events(t);
+    bool is_partial = t->lag.is_loading || t->lag.was_loading;
+    if (is_partial && settings_flag(&stage->settings, "awaits_snapshots")) {
+        at.is_withheld = true;
+        at.held_ms = UINT64_MAX;
+        at.due_ms = t->lag.is_loading ? 0 : at.due_ms;
+    }
     return at;
 }
 

@@ -19,6 +19,8 @@ struct alert_moment {
     uint64_t earliest_ms; /**< a row with an earlier event time would be late */
     int64_t offset_ms;    /**< the times in rows minus the stored times */
     struct absence_pause pause;
+    uint64_t heard_ms; /**< by the clock: silences before this time are sure */
+    bool is_withheld;  /**< as in struct alert_rules */
 };
 
 static inline uint64_t alert_not_negative(int64_t time_ms)

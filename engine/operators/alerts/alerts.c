@@ -333,7 +333,7 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
         if (r->sample.verdict == VERDICT_FAILED && !is_withdrawal(r)) {
             continue;
         }
-        rc = a->at.is_by_clock ? 0 : pass_time(a, w, r->time_ms, 0, e);
+        rc = a->at.is_by_clock || a->at.is_withheld ? 0 : pass_time(a, w, r->time_ms, 0, e);
         if (is_withdrawal(r)) {
             bool is_listed = w->state.key.is_listed;
             alert_forget(&w->state.key, CAUSE_WITHDRAWN, r->time_ms, &rows);
@@ -661,6 +661,9 @@ static int run(struct stage_chunk *c, struct error *e)
         .carried_state.max = ALERT_STATE_BYTES_MAX,
     };
     a.rules.pause = a.at.pause;
+    a.rules.is_withheld = a.at.is_withheld;
+    a.rules.unheard_from_ms = a.at.heard_ms;
+    a.rules.unheard_until_ms = a.at.is_by_clock ? a.at.due_ms : 0;
     arena_init(&a.arena);
     state_lookup_init(&a.lookup, KEYS_MAX);
     shuffle_init(&a.own, c->h->options.spill_folder, OWN_BYTES_MAX);

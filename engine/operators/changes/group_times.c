@@ -79,7 +79,7 @@ int group_times_read(struct group_times *times, const struct graph_stage *stage,
     struct group_note *n = &times->note;
     *n = times->stored;
     n->shape = settings_count_or_zero(&stage->settings, "shape");
-    times->now_ms = stage->event_count > 0 ? times->closed_ms : t->clock_ms;
+    times->now_ms = stage->event_count > 0 ? times->closed_ms : stage_expiry_ms(t);
     if (times->closed_before_ms < n->gone_ms) { /* the watermark was taken back */
         n->gone_ms = times->closed_before_ms;
     }

@@ -118,9 +118,9 @@ static uint64_t due_of(const struct graph_stage *stage, const struct stage_task 
         return not_negative(is_end ? t->largest_ms : t->watermark_ms);
     }
     if (!settings_flag(&stage->settings, "has_timers")) {
-        return (uint64_t)t->clock_ms;
+        return (uint64_t)stage_expiry_ms(t);
     }
-    int64_t now_ms = stage->event_count > 0 ? t->watermark_ms : t->clock_ms;
+    int64_t now_ms = stage->event_count > 0 ? t->watermark_ms : stage_timers_ms(t);
     return now_ms < 0 ? 0 : (uint64_t)now_ms + 1;
 }
 

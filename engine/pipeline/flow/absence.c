@@ -1,10 +1,10 @@
 #include "pipeline/flow/absence.h"
 
 #include "base/check.h"
+#include "pipeline/flow/catch_up.h"
 
 #define OVER_MS     60000   /* after so long, and `idle`, a source begins a new outage */
 #define KEPT_MS_MIN 3600000 /* an outage is remembered for so long after its end */
-#define BACKLOG_MS  5000    /* what a sender has kept is taken to arrive within this time */
 
 _Static_assert(LIMIT_SOURCES_MAX <= 64, "absences_of has a bit for each source");
 
@@ -90,9 +90,9 @@ struct absence_pause absences_pause(struct absences_of sources, int64_t max_outa
         p.is_unsure =
             p.is_unsure || (a->presence == PRESENCE_UNSURE && !is_passed(a, max_outage_ms));
         int64_t over_ms = a->absent_ms - smaller(a->absent_ms, max_outage_ms);
-        int64_t until_ms = a->ended_ms - over_ms + BACKLOG_MS;
+        int64_t until_ms = a->ended_ms - over_ms + CATCH_UP_DOUBT_MS;
         if (a->lost_ms > 0 && until_ms > 0) {
-            uint64_t length_ms = (uint64_t)smaller(a->lost_ms, max_outage_ms) + BACKLOG_MS;
+            uint64_t length_ms = (uint64_t)smaller(a->lost_ms, max_outage_ms) + CATCH_UP_DOUBT_MS;
             p.until_ms = (uint64_t)until_ms > p.until_ms ? (uint64_t)until_ms : p.until_ms;
             p.length_ms = length_ms > p.length_ms ? length_ms : p.length_ms;
         }

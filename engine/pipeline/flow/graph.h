@@ -106,6 +106,8 @@ struct graph_source {
     const char *record_begins; /**< validated already (format/lines/record_start.h); or NULL */
     int64_t record_wait_ms;    /**< of joined lines: after so long a pause, a record is complete */
     struct settings settings;  /**< options of this kind of source */
+    bool is_table;             /**< the script keeps its records as the rows of a table */
+    uint64_t awaits; /**< a bit for each source of a table that its events are joined with */
 };
 
 /** Whether a source's records may have several lines (source/joined_reader.h). */
@@ -182,6 +184,8 @@ struct graph_stage {
     int64_t input_every_ms; /**< the same interval for the stage's input */
     uint32_t *events;       /**< indexes of the event times that drive it and its timers */
     uint32_t event_count;
+    uint64_t sources;     /**< a bit for each source whose records can reach it */
+    bool goes_by_clock;   /**< the machine's clock expires its keys, or fires its timers */
     int64_t behind_ms;    /**< watermark delay caused by upstream outer joins */
     bool ignores_clock;   /**< its window ends emit no row, so only records close its windows */
     bool ends_with_input; /**< its timers are due when the input ends with --once */
@@ -300,6 +304,7 @@ struct graph_options {
     enum on_change on_change;
     double max_error_ratio;
     int64_t deadline_ms;
+    int64_t max_outage_ms; /**< or WATERMARK_NEVER */
     uint32_t max_strikes;
     uint64_t memory_max;
     uint64_t shuffle_memory;

@@ -320,7 +320,7 @@ void watermark_abandon(struct watermark *w)
     w->on_trial = WATERMARK_NO_RECORD;
     w->newest_punctual_ms = w->newest_ahead_ms = WATERMARK_NONE;
     w->ahead_count = 0;
-    w->is_quiet = false;
+    w->is_quiet = w->is_unseen = false;
 }
 
 void watermark_committed(struct watermark *w, bool is_stored)

@@ -5,10 +5,11 @@
  *     each partition that counts: largest time believed - max_delay  ──min──►  earned, never back
  *     earned, and the ends that the clock or the end of the input reached ──max──►  watermark
  *
- * A partition (a file, a queue, a log) is in one of three states:
- *   - It *waits* until its first read, and holds the watermark back meanwhile.
- *   - It is *open* while it has more to read. It counts for the minimum, and holds the watermark
- *     back until its first time is read.
+ * A source says which of four things is true of each partition (a file, a queue, a log):
+ *   - It *has more*. It counts for the minimum, and holds the watermark back until its first time
+ *     is read.
+ *   - It *cannot be read yet*, and counts in the same way.
+ *   - It *was not looked at*. It counts as it did at the last look, and the clock closes nothing.
  *   - At its *end*, it counts until it has been silent for `idle`. With --once it does not count.
  * If no partition counts, the earned watermark is the largest believed time minus max_delay.
  * Without --once, the clock then runs on from that time.
@@ -58,7 +59,19 @@ struct watermark_options {
     bool keep_open;      /**< with once: the next run goes on with the same input */
 };
 
-enum watermark_progress { PARTITION_WAITS, PARTITION_IS_OPEN, PARTITION_ENDED };
+/** The past stores these numbers. */
+enum watermark_progress {
+    PARTITION_WAITS = 0,   /**< it has more, and nothing tells how early its times may be */
+    PARTITION_IS_OPEN = 1, /**< it has more */
+    PARTITION_ENDED = 2,
+    PARTITION_NOT_READY = 3, /**< it has more, which cannot be read yet */
+    PARTITION_UNSEEN = 4     /**< it was at its end, and was not looked at since */
+};
+
+static inline bool partition_has_more(enum watermark_progress progress)
+{
+    return progress != PARTITION_ENDED && progress != PARTITION_UNSEEN;
+}
 
 /** In a cluster, each shard of another instance counts as a partition of this source. */
 #define WATERMARK_OTHER_SHARD UINT16_MAX
@@ -168,6 +181,7 @@ struct watermark {
     int64_t newest_ahead_ms;
     uint64_t ahead_count;
     bool is_quiet;    /**< its input has brought nothing for `idle`, and has no more */
+    bool is_unseen;   /**< a partition was not looked at, so the clock's time may be no silence */
     bool is_resuming; /**< after a start: unheard partitions keep their idle times */
 };
 
@@ -185,7 +199,7 @@ struct watermark_cause {
 /** Whether a partition has neither brought input nor been at its end in the running epoch. */
 static inline bool watermark_is_unheard(const struct watermark_partition *p)
 {
-    return p->was_found && p->progress != PARTITION_ENDED && !p->was_read;
+    return p->was_found && partition_has_more(p->progress) && !p->was_read;
 }
 
 void watermark_init(struct watermark *w, const struct watermark_options *options);

@@ -50,7 +50,7 @@ static bool counts(const struct watermark *w, const struct watermark_partition *
     if (!p->was_found || (is_only_ahead(w, p) && p->next.idle_ms >= timeout_ms)) {
         return false;
     }
-    if (p->progress != PARTITION_ENDED) {
+    if (partition_has_more(p->progress)) {
         return true;
     }
     return waits_for_ended(&w->options) && has_time(w, &p->next) &&
@@ -59,16 +59,21 @@ static bool counts(const struct watermark *w, const struct watermark_partition *
 
 static void note_idle(struct watermark *w, struct watermark_partition *p, int64_t elapsed_ms)
 {
-    bool is_quiet = p->was_found && p->progress == PARTITION_ENDED && !p->was_read;
+    bool is_quiet = p->was_found && !partition_has_more(p->progress) && !p->was_read;
+    bool was_idle = p->now.idle_ms >= w->options.idle_ms;
     if (is_quiet || is_only_ahead(w, p)) {
         p->next.idle_ms += p->is_away ? 0 : elapsed_ms;
     } else if (!w->is_resuming || !watermark_is_unheard(p)) {
         p->next.idle_ms = 0;
     }
-    if (p->is_succeeded && p->progress == PARTITION_ENDED) {
+    if (p->was_found && p->progress == PARTITION_UNSEEN) { /* only a look can make it idle */
+        w->is_unseen = true;
+        p->next.idle_ms =
+            was_idle ? p->next.idle_ms : smaller(p->next.idle_ms, w->options.idle_ms - 1);
+    }
+    if (p->is_succeeded && !partition_has_more(p->progress)) {
         p->next.idle_ms = WATERMARK_NEVER;
     }
-    bool was_idle = p->now.idle_ms >= w->options.idle_ms;
     bool is_idle = p->next.idle_ms >= w->options.idle_ms;
     p->is_dirty = p->is_dirty || was_idle != is_idle || p->next.idle_ms < p->now.idle_ms ||
                   p->next.seen_ms != p->now.seen_ms || p->next.ahead_ms != p->now.ahead_ms;
@@ -77,7 +82,7 @@ static void note_idle(struct watermark *w, struct watermark_partition *p, int64_
 static struct watermark_record time_of(const struct watermark *w,
                                        const struct watermark_partition *p)
 {
-    bool may_begin_anew = p->progress == PARTITION_IS_OPEN && w->options.max_jump_ms > 0 &&
+    bool may_begin_anew = partition_has_more(p->progress) && w->options.max_jump_ms > 0 &&
                           p->next.jump.own > 0 && p->next.jump.own < JUMP_FIRST;
     if (p->was_found && (p->progress == PARTITION_WAITS || may_begin_anew)) {
         return WATERMARK_NO_RECORD;
@@ -196,7 +201,8 @@ static void run_clock(struct watermark *w, bool some_count, int64_t elapsed_ms)
     } else if (is_free) {
         b->empty_ms = smaller(b->empty_ms + elapsed_ms, w->options.idle_ms);
     }
-    w->is_quiet = b->runs_alone || (is_free && b->empty_ms >= w->options.idle_ms);
+    w->is_quiet =
+        !w->is_unseen && (b->runs_alone || (is_free && b->empty_ms >= w->options.idle_ms));
     if (b->runs_alone) {
         bool has_run = w->basis.runs_alone && b->clock_ms != WATERMARK_NONE;
         b->clock_ms = larger(from_ms, has_run ? b->clock_ms + elapsed_ms : b->clock_ms);
@@ -249,7 +255,7 @@ int64_t watermark_of_shard(const struct watermark *w, uint32_t shard)
 int64_t watermark_reach(const struct watermark *w)
 {
     int64_t reach_ms = larger(w->next_ms, behind(w, w->on_trial.time_ms));
-    return w->next.runs_alone ? larger(reach_ms, w->next.clock_ms) : reach_ms;
+    return w->next.runs_alone && !w->is_unseen ? larger(reach_ms, w->next.clock_ms) : reach_ms;
 }
 
 static void end_trial(struct watermark *w)
@@ -293,7 +299,7 @@ void watermark_close(struct watermark *w, int64_t end_ms)
 
 static bool has_counted(const struct watermark *w, const struct watermark_partition *p)
 {
-    return p->progress != PARTITION_ENDED ||
+    return partition_has_more(p->progress) ||
            (waits_for_ended(&w->options) && p->now.idle_ms < w->options.idle_ms &&
             p->now.seen_ms != WATERMARK_NONE);
 }

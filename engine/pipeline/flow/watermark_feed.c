@@ -45,7 +45,7 @@ static bool turns_ahead(const struct watermark *w)
                  w->machine_ms >= w->next.punctual_until_ms;
     for (uint32_t i = 0; i < w->count && turns; i++) {
         const struct watermark_partition *p = &w->partitions[i];
-        bool has_more = p->was_found && p->progress != PARTITION_ENDED;
+        bool has_more = p->was_found && partition_has_more(p->progress);
         turns = !has_more || p->next.ahead_ms != WATERMARK_NONE;
     }
     return turns;
@@ -58,7 +58,7 @@ static bool has_only_stale_times(const struct watermark *w)
     bool is_stale = w->newest_punctual_ms < w->machine_ms - STALE_MS &&
                     (w->newest_ahead_ms != WATERMARK_NONE || w->next.alone_epochs > 0);
     for (uint32_t i = 0; i < w->count && is_stale; i++) {
-        is_stale = !w->partitions[i].was_punctual || w->partitions[i].progress == PARTITION_ENDED;
+        is_stale = !w->partitions[i].was_punctual || !partition_has_more(w->partitions[i].progress);
     }
     return is_stale;
 }

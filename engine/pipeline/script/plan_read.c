@@ -326,6 +326,27 @@ static void read_side(lua_State *L, struct arena *arena, void *element)
     read_format(L, arena, &s->format);
 }
 
+/* Lists of the plan count from 1. */
+static uint32_t *read_indexes(lua_State *L, const char *field, struct arena *arena, uint32_t *count)
+{
+    uint32_t *numbers = read_numbers(L, field, arena, count);
+    for (uint32_t i = 0; i < *count; i++) {
+        numbers[i]--;
+    }
+    return numbers;
+}
+
+static uint64_t read_source_set(lua_State *L, const char *field, struct arena *arena)
+{
+    uint32_t count = 0;
+    const uint32_t *indexes = read_indexes(L, field, arena, &count);
+    uint64_t set = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        set |= (uint64_t)1 << indexes[i];
+    }
+    return set;
+}
+
 static void read_source(lua_State *L, struct arena *arena, void *element)
 {
     struct graph_source *s = element;
@@ -340,18 +361,10 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->skips_nulls = values_flag(L, -1, "skips_nulls");
     s->bytes_max = (uint64_t)get_number(L, "bytes_max");
     s->records_max = (uint64_t)get_number(L, "records_max");
+    s->is_table = values_flag(L, -1, "is_table");
+    s->awaits = read_source_set(L, "awaits", arena);
     s->settings = plan_read_settings(L, arena);
     read_format(L, arena, s);
-}
-
-/* Lists of the plan count from 1. */
-static uint32_t *read_indexes(lua_State *L, const char *field, struct arena *arena, uint32_t *count)
-{
-    uint32_t *numbers = read_numbers(L, field, arena, count);
-    for (uint32_t i = 0; i < *count; i++) {
-        numbers[i]--;
-    }
-    return numbers;
 }
 
 static void read_event(lua_State *L, struct arena *arena, void *element)
@@ -383,6 +396,8 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
     }
     lua_pop(L, 1);
     s->events = read_indexes(L, "events", arena, &s->event_count);
+    s->sources = read_source_set(L, "sources", arena);
+    s->goes_by_clock = values_flag(L, -1, "goes_by_clock");
     s->behind_ms = (int64_t)get_number(L, "behind");
     s->correct_ms = (int64_t)get_number(L, "correct_for");
     s->ends_with_input = values_flag(L, -1, "ends_with_input");
@@ -523,6 +538,7 @@ static void read_options(lua_State *L, struct graph_options *o)
     o->on_change = (enum on_change)get_enum(L, "on_change", change_words);
     o->max_error_ratio = get_number(L, "max_error_ratio");
     o->deadline_ms = (int64_t)get_number(L, "deadline");
+    o->max_outage_ms = (int64_t)get_number(L, "max_outage");
     o->max_strikes = get_u32(L, "max_strikes");
     o->memory_max = (uint64_t)get_number(L, "memory_max");
     o->shuffle_memory = (uint64_t)get_number(L, "shuffle_memory");

@@ -44,6 +44,28 @@ int source_poll(struct source *s, int64_t now_ms, struct error *e)
     return rc;
 }
 
+void source_mark(struct source *s)
+{
+    if (epoch_ops(s)->mark != NULL) {
+        epoch_ops(s)->mark(s);
+    }
+}
+
+enum source_progress source_progress(struct source *s)
+{
+    return epoch_ops(s)->progress == NULL ? SOURCE_AT_END : epoch_ops(s)->progress(s);
+}
+
+bool source_only_listens(const struct source *s)
+{
+    return epoch_ops(s)->only_listens != NULL && epoch_ops(s)->only_listens(s);
+}
+
+bool source_is_full(const struct source *s)
+{
+    return epoch_ops(s)->is_full != NULL && epoch_ops(s)->is_full(s);
+}
+
 bool source_find_outage(const struct source *s, struct outage *found)
 {
     return outage_read(&s->outage, found) ||

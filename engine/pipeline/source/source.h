@@ -23,6 +23,7 @@
 #include "base/bytes.h"
 #include "base/disk.h"
 #include "base/error.h"
+#include "pipeline/flow/catch_up.h"
 #include "pipeline/flow/figures.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/reasons.h"
@@ -95,6 +96,7 @@ struct source_options {
     uint64_t key;                /**< the store's id, for checksums */
     int64_t batch_ms;            /**< the interval */
     int64_t idle_ms;             /**< the least `idle` of its event times; 0: no event time */
+    int64_t max_outage_ms;       /**< the longest of its event times; without one, the job's */
     struct reasons *rejects;     /**< counts files that cannot be read; NULL: they are logged */
     const struct slice *batches; /**< of a queue, or of a test */
     uint32_t batch_count;
@@ -120,6 +122,7 @@ struct source_clock {
     int64_t offset_ms;  /**< the time of a poll minus this never jumps */
     int64_t doubted_ms; /**< how far the machine's clock is ahead of the time of a poll */
     bool is_manual;     /**< only the times of polls tell how long something has waited */
+    int64_t frozen_ms;  /**< of the elapsed time, so much is no silence: the process stood still */
 };
 
 struct source;
@@ -185,6 +188,10 @@ struct source_epoch_ops {
     bool (*is_idle)(const struct source *s);                        /* always */
     void (*set_clock)(struct source *s, struct source_clock clock); /* it measures no time */
     bool (*confirm)(struct source *s, int64_t age_ms_max); /* its polls find every partition */
+    void (*mark)(struct source *s);                        /* no input waits for long */
+    enum source_progress (*progress)(struct source *s);    /* likewise */
+    bool (*only_listens)(const struct source *s);          /* never */
+    bool (*is_full)(const struct source *s);               /* never */
 };
 
 /** First member of every source. */
@@ -229,6 +236,15 @@ bool source_confirm(struct source *s, int64_t age_ms_max);
 /** Look for new input. @param now_ms the machine's time. @return 0; MILL_ENOENT and the like when
  *  the source cannot be reached (the message says what to do) */
 int source_poll(struct source *s, int64_t now_ms, struct error *e);
+
+/** After a poll: remember the input that waits now, in place of the last mark. */
+void source_mark(struct source *s);
+/** Returns what is left after the blocks that were handed out. */
+enum source_progress source_progress(struct source *s);
+/** Whether the source cannot tell if its peer has kept more input for it. */
+bool source_only_listens(const struct source *s);
+/** Whether it has handed out input, and has no room for more before the commit. */
+bool source_is_full(const struct source *s);
 
 /** Whether the source's input cannot be reached now. Only then is `found` set. */
 bool source_find_outage(const struct source *s, struct outage *found);

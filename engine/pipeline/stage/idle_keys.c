@@ -28,7 +28,8 @@ static int64_t ttl_of(const struct graph_stage *stage)
 static uint64_t since_of(const struct graph_stage *stage, const struct stage_task *t)
 {
     int64_t ttl_ms = ttl_of(stage);
-    return ttl_ms > 0 && t->idle_ms > ttl_ms ? (uint64_t)(t->idle_ms - ttl_ms) : 0;
+    int64_t now_ms = t->idle_ms - (stage->event_count > 0 ? 0 : t->lag.before_ms);
+    return ttl_ms > 0 && now_ms > ttl_ms ? (uint64_t)(now_ms - ttl_ms) : 0;
 }
 
 static int damaged(struct error *e)

@@ -25,6 +25,7 @@
 #include "base/error.h"
 #include "pipeline/flow/absence.h"
 #include "pipeline/flow/batch_window.h"
+#include "pipeline/flow/catch_up.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/share.h"
 #include "pipeline/state/delta.h"
@@ -80,6 +81,8 @@ struct stage_task {
     uint32_t initial_count;
     uint16_t initial_version; /**< of their format, if it is not the script's; else 0 */
 
+    struct lag lag; /**< of its sources behind clock_ms */
+
     /* Of stages without event time. */
     struct absences_of absences; /**< of the sources before the stage */
 
@@ -105,6 +108,19 @@ struct stage_task {
     uint64_t script_hash; /**< of its text, its arguments, and what its functions have captured */
     uint64_t tables_hash; /**< of the rows of all side tables */
 };
+
+/** Returns the time by which keys expire after the epoch's records: the clock's, as far as the
+ *  input is read. */
+static inline int64_t stage_expiry_ms(const struct stage_task *t)
+{
+    return t->clock_ms > t->lag.after_ms ? t->clock_ms - t->lag.after_ms : 0;
+}
+
+/** The same for timers. They wait for a backlog, but not for input that is out of reach. */
+static inline int64_t stage_timers_ms(const struct stage_task *t)
+{
+    return t->lag.has_backlog ? stage_expiry_ms(t) : t->clock_ms;
+}
 
 /** mill_group.changed of a row that the option fill has made. */
 #define GROUP_FILLED 65536u

@@ -97,6 +97,22 @@ function M.node_of(name, stream, other)
    return other.node
 end
 
+--- The nodes with a field, among a node and those that lead to it.
+---@param node table
+---@param field string
+---@return table[] nodes
+function M.find(node, field)
+   local list, seen, found = { node }, { [node] = true }, {}
+   for _, one in ipairs(list) do
+      found[#found + 1] = one[field] and one or nil
+      for _, input in ipairs(one.inputs or { one.input }) do
+         list[#list + 1] = not seen[input] and input or nil
+         seen[input] = true
+      end
+   end
+   return found
+end
+
 --- The event times of several nodes, each once; nil if a node has none.
 function M.unite_events(nodes)
    local events, seen = {}, {}

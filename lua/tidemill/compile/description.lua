@@ -12,6 +12,7 @@ local operators = require "tidemill.api.operators"
 local presence = require "tidemill.compile.presence"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
+local table_sources = require "tidemill.compile.table_sources"
 local tables = require "tidemill.api.tables"
 local timing = require "tidemill.api.timing"
 local tombstones = require "tidemill.compile.tombstones"
@@ -104,6 +105,12 @@ local function describe_versions(described, node)
    described.migrates_back = migration.reach_of(of.migrate_back)
 end
 
+--- Whether the machine's clock expires a stage's keys, or fires its timers.
+local function goes_by_clock(node, events)
+   if node.timeout then return not node.is_by_time end
+   return not events[1] and (node.goes_by_clock or node.ttl or node.has_timers) and true or false
+end
+
 local function describe_times(described, plan, node)
    described.every, described.input_every = every_of(node), every_of(graph.inputs_of(node)[1])
    described.correct_for = (node.window or node).correct_for or 0
@@ -111,6 +118,8 @@ local function describe_times(described, plan, node)
    described.behind = described.behind + (not node.is_by_time and node.takes_late or 0)
    described.ends_with_input = node.ends_with_input or false
    described.ignores_clock = only_frees(node)
+   described.sources = graph.sources_of(plan.source_of, node)
+   described.goes_by_clock = goes_by_clock(node, described.events)
 end
 
 --- `hashed` of a stage or source names settings that are hashes of the script's functions.
@@ -217,6 +226,7 @@ end
 
 local function describe_sources(plan, spelled)
    local list = {}
+   local is_table, awaits = table_sources.find(plan)
    for i, source in ipairs(plan.sources) do
       local node = source.node
       add_hashes(node)
@@ -225,6 +235,7 @@ local function describe_sources(plan, spelled)
          received = node.is_received or false, values = node.gives_values or false,
          messages = node.messages and true, keyed = node.keyed,
          skips_nulls = tombstones.are_skipped(plan.job, node),
+         is_table = is_table[i], awaits = awaits[i],
          bytes_max = node.options.max_bytes_per_batch or 0,
          records_max = node.options.max_records_per_batch or 0, settings = node.settings or {},
       }, names_of(plan, node, spelled))

@@ -17,6 +17,12 @@ local function describe_holder(holder, limit_ms)
    local seen = holder.seen == 0 and "it has no event time yet"
       or "its newest time is " .. printing.time(holder.seen)
    if holder.place == "is open" then return seen .. ", and there is more to read" end
+   if holder.place == "not ready" then
+      return seen .. ", and its rest cannot be read yet; it is awaited for at most max_outage"
+   end
+   if holder.place == "not looked at" then
+      return seen .. ", and it has not been looked at since it was last at its end"
+   end
    if limit_ms >= NEVER then return seen .. '; idle = "forever" waits for it' end
    return ("%s; it holds the watermark until it has been idle for %s (now %s)"):format(seen,
       duration(limit_ms), duration(holder.idle_ms))
@@ -123,6 +129,38 @@ local function is_held_up(troubles)
    return false
 end
 
+--- @param source table an item of `behind`
+--- @return string
+local function describe_lag(source)
+   if source.awaits ~= "" then
+      return ("waits for the first rows of %s, for at most max_outage"):format(source.awaits)
+   end
+   if source.has_backlog == 0 then
+      return ("was last read to its end %s ago"):format(duration(source.behind_ms))
+   end
+   local left = source.messages > 0 and count(source.messages) .. " messages"
+      or source.bytes > 0 and printing.size(source.bytes)
+   return ("is behind by %s%s%s"):format(duration(source.behind_ms),
+      left and (", with %s left to read"):format(left) or "",
+      source.is_limited == 1 and "; the script limits its batches" or "")
+end
+
+--- Print the sources that have not caught up. @return boolean whether one has a backlog
+local function print_lags(sources)
+   local has_backlog = false
+   for _, source in ipairs(sources) do
+      has_backlog = has_backlog or source.has_backlog == 1
+      if source.has_backlog == 1 or source.holds_clock == 1 then
+         printing.line(source.source .. " " .. describe_lag(source))
+      end
+      if source.is_loading == 1 then printing.line("   its table is not complete yet") end
+      if source.holds_clock == 1 then
+         printing.line("   no key expires or falls silent in that time, for at most max_outage")
+      end
+   end
+   return has_backlog
+end
+
 --- @param stats table what `stats` answers
 --- @param who string "the job", or an instance
 local function print_batches(answer, stats, who)
@@ -134,6 +172,7 @@ local function print_batches(answer, stats, who)
          .. (answer.unpublished == 1 and " batch waits" or " batches wait")
          .. " to be published, counted for each output")
    end
+   local is_held = print_lags(answer.behind or {}) or is_held_up(troubles)
    if answer.processing_delay > answer.interval then
       printing.line(("batches take %s, longer than the interval of %s: %s is behind by %s")
          :format(duration(answer.processing_delay), duration(answer.interval), who,
@@ -141,7 +180,7 @@ local function print_batches(answer, stats, who)
       if answer.instance then print_transaction(stats) else print_slowest(stats) end
    elseif answer.paused == "" then
       printing.line(("%sbatches take %s of %s"):format(
-         is_held_up(troubles) and "" or who .. " keeps up: ",
+         is_held and "" or who .. " keeps up: ",
          duration(answer.processing_delay), duration(answer.interval)))
    end
 end

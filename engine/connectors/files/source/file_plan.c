@@ -321,8 +321,10 @@ void file_plan_rewind(struct file_plan *p)
 static enum watermark_progress place_of(const struct known_file *known)
 {
     struct known_file f = known_file_as_next(known);
-    bool holds_record = f.has_open_record && !f.is_blocked && known_file_left(&f) > 0;
-    if (known_file_unread(&f) == 0 && !holds_record) {
+    if (known_file_is_unready(&f)) {
+        return PARTITION_NOT_READY;
+    }
+    if (known_file_unread(&f) == 0 && !f.wait.is_behind && !f.wait.has_grown) {
         return PARTITION_ENDED;
     }
     return f.offset == 0 && f.packed_size == 0 ? PARTITION_WAITS : PARTITION_IS_OPEN;
@@ -333,15 +335,25 @@ static bool is_read(const struct known_file *f)
     return (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0;
 }
 
-static const struct known_file *last_begun(const struct file_registry *r)
+/* The last file that was begun stands for the files after it. */
+static void tell_by_name(const struct file_registry *r, source_partition_fn fn, void *context)
 {
+    const struct known_file *next = NULL;
+    enum watermark_progress later = PARTITION_ENDED;
     for (uint32_t i = r->count; i > 0; i--) {
         const struct known_file *f = &r->files[i - 1];
+        enum watermark_progress own = is_read(f) ? place_of(f) : PARTITION_ENDED;
         if (is_read(f) && f->next_offset > 0) {
-            return f;
+            later = later == PARTITION_WAITS ? PARTITION_IS_OPEN : later;
+            fn(context, f->serial, own == PARTITION_ENDED ? later : own);
+            return;
         }
+        next = own == PARTITION_ENDED ? next : f;
+        later = own == PARTITION_ENDED ? later : own;
     }
-    return NULL;
+    if (next != NULL) {
+        fn(context, next->serial, later);
+    }
 }
 
 void file_partition_tell(const struct known_file *f, source_partition_fn fn, void *context)
@@ -355,10 +367,7 @@ void file_partitions_each(const struct file_registry *r, bool by_name, source_pa
                           void *context)
 {
     if (by_name) {
-        const struct known_file *last = last_begun(r);
-        if (last != NULL) {
-            fn(context, last->serial, place_of(last));
-        }
+        tell_by_name(r, fn, context);
         return;
     }
     for (uint32_t i = 0; i < r->count; i++) {

@@ -121,8 +121,7 @@ void file_plan_rewind(struct file_plan *p);
 /**
  * Call a function with each file as a partition of event time, where it stands once the running
  * epoch is committed. A file waits while nothing of it was read, and is open while it has more to
- * read. So is one whose last record of several lines waits. It has ended when it was read to its
- * end, or cannot be read.
+ * read. It has ended when it was read to its end, or nobody waits for its rest.
  * @param by_name  the files are in order of time: only the last one that was begun counts
  */
 void file_partitions_each(const struct file_registry *r, bool by_name, source_partition_fn fn,

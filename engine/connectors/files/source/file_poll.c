@@ -11,6 +11,7 @@
 #include "connectors/files/source/file_recognize.h"
 #include "connectors/files/source/folder_events.h"
 #include "connectors/files/source/last_line.h"
+#include "connectors/files/source/unready_files.h"
 
 #define LARGE_US       1000 /* a folder is large if listing it takes longer */
 #define LISTINGS_APART 100  /* listing a quiet folder takes at most 1% of the time */
@@ -180,8 +181,13 @@ struct file_moment file_poll_moment(const struct file_watch *w, int64_t now_ms)
     int64_t behind_ms = w->doubted_ms < 0 ? -w->doubted_ms : 0;
     bool waits_longer = !w->once && w->record_wait_ms > w->still_ms;
     return (struct file_moment){
-        now_ms - behind_ms, w->is_manual ? now_ms * 1000 : clock_elapsed_us(),
-        waits_longer ? w->record_wait_ms : w->still_ms, w->offset_ms - behind_ms, w->is_manual};
+        .now_ms = now_ms - behind_ms,
+        .elapsed_us = w->is_manual ? now_ms * 1000 : clock_elapsed_us() - w->frozen_ms * 1000,
+        .still_ms = waits_longer ? w->record_wait_ms : w->still_ms,
+        .offset_ms = w->offset_ms - behind_ms,
+        .is_manual = w->is_manual,
+        .frozen_ms = w->frozen_ms,
+    };
 }
 
 static void say_closed_link(struct file_watch *w)
@@ -217,6 +223,9 @@ int file_poll_take(struct file_watch *w, const struct file_moment *when, struct 
     }
     if (rc == 0 && w->once && w->record_wait_ms > 0) {
         keep_last_records(w, when->now_ms);
+    }
+    if (rc == 0) {
+        unready_files_find(w);
     }
     file_backlog_fill(&r->backlog, r->files, r->count);
     w->was_listed = rc == 0;

@@ -41,12 +41,23 @@ struct file_moment {
     int64_t still_ms;   /**< for how long a file must not change to stand still */
     int64_t offset_ms;  /**< now_ms minus this never jumps: for forgetting */
     bool is_manual;     /**< these are of a manual clock, which the times of files do not follow */
+    int64_t frozen_ms;  /**< as in struct source_clock; elapsed_us lacks this time */
 };
 
 /** How long ago a file was changed; 0 if the clock cannot tell. */
 static inline int64_t file_moment_age_ms(const struct file_moment *when, int64_t mtime_ns)
 {
-    return when->is_manual ? 0 : when->now_ms - mtime_ns / 1000000;
+    return when->is_manual ? 0 : when->now_ms - when->frozen_ms - mtime_ns / 1000000;
+}
+
+/** For how long a file has not changed. Its own time counts too, so that a restart does not begin a
+ *  wait again. */
+static inline int64_t file_moment_unchanged_ms(const struct file_moment *when,
+                                               const struct known_file *f)
+{
+    int64_t seen_ms = (when->elapsed_us - f->changed_us) / 1000;
+    int64_t age_ms = file_moment_age_ms(when, f->mtime_ns) - FILE_CLOCKS_APART_MS;
+    return seen_ms > age_ms ? seen_ms : age_ms;
 }
 
 struct file_registry {

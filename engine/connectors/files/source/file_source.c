@@ -6,7 +6,8 @@
  * files. Each file is a partition. Its offset is the first byte that no committed epoch has read.
  *
  * The folder is listed again only after all input of the last listing was read, so a file that
- * grows fast does not delay the others.
+ * grows fast does not delay the others. Meanwhile, event time looks at the sizes of the files that
+ * are at their ends.
  *
  * A single file stops a job only if it became smaller than what was read of it (MILL_EREFUSED from
  * plan or next_block). A file that cannot be opened or unpacked gets one warning, and stays known.
@@ -14,6 +15,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "connectors/files/source/again/file_earlier.h"
@@ -26,6 +28,7 @@
 #include "connectors/files/source/last_line.h"
 #include "connectors/files/source/line_number.h"
 #include "connectors/files/source/packed_file.h"
+#include "connectors/files/source/unready_files.h"
 #include "pipeline/source/files/input_file.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/source.h"
@@ -38,6 +41,8 @@
 
 /* A file stands still if it did not change for an interval, or for this long. */
 #define STILL_MS_MAX 1000
+
+#define LOOKS_APART 100 /* looking at the ends of files takes at most 1% of the time */
 
 extern const struct source_ops source_files;
 
@@ -52,6 +57,12 @@ struct file_source {
     bool is_by_name; /* the files' names are in order of time */
     bool has_read;   /* anything, since it was opened */
     struct line_numbers lines;
+
+    bool may_turn_idle; /* event time gives up on its quiet files */
+    bool is_current;    /* the running epoch has polled the folder */
+    bool is_unseen;     /* it has not even looked at the files that are at their ends */
+    int64_t look_us;    /* elapsed time from which a look is affordable */
+    int64_t marked_us;  /* the moment of the listing that was marked */
 
     /* Since the partitions were noted, only these files and those of the plan have moved... */
     struct file_numbers moved;
@@ -73,13 +84,51 @@ static void set_clock(struct source *base, struct source_clock clock)
     of(base)->watch.offset_ms = clock.offset_ms;
     of(base)->watch.doubted_ms = clock.doubted_ms;
     of(base)->watch.is_manual = clock.is_manual;
+    of(base)->watch.frozen_ms = clock.frozen_ms;
+}
+
+static void each_file(const struct file_source *s, source_partition_fn fn, void *context)
+{
+    if (s->tree != NULL) {
+        file_tree_each_partition(s->tree, fn, context);
+    } else {
+        file_partitions_each(&s->watch.registry, s->is_by_name, fn, context);
+    }
+}
+
+/* After a rotation, another file has the name. */
+static void look_at_end(void *context, uint64_t serial, enum watermark_progress place)
+{
+    struct file_watch *w = context;
+    struct known_file *f = file_registry_find(&w->registry, (uint32_t)serial);
+    struct listed_file now;
+    if (place != PARTITION_ENDED || !f->is_listed || f->copy_of != 0 || known_file_left(f) > 0) {
+        return;
+    }
+    OWNED char *path = file_watch_path(w, f);
+    f->wait.has_grown = file_stat(path, &now) == 0 &&
+                        (now.size != f->size || !file_identity_equal(&now.identity, &f->identity));
+}
+
+/* @return false: a look would cost too much now */
+static bool look_at_ends(struct file_source *s)
+{
+    int64_t begun_us = clock_elapsed_us();
+    if (begun_us < s->look_us) {
+        return false;
+    }
+    each_file(s, look_at_end, &s->watch);
+    s->look_us = begun_us + (clock_elapsed_us() - begun_us) * LOOKS_APART;
+    return true;
 }
 
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct file_source *s = of(base);
     bool has_enough = s->watch.registry.backlog.bytes > 0 && !s->watch.is_manual;
-    if (s->plan.is_rerun || s->plan.sequence > 0 || has_enough) {
+    s->is_current = !s->plan.is_rerun && s->plan.sequence == 0 && !has_enough;
+    s->is_unseen = !s->is_current && s->may_turn_idle && !look_at_ends(s);
+    if (!s->is_current) {
         return 0;
     }
     return s->tree != NULL ? file_tree_poll(s->tree, now_ms, e) : file_poll(&s->watch, now_ms, e);
@@ -107,6 +156,21 @@ static bool is_drained(const struct source *base)
     const struct file_source *s = of_const(base);
     bool is_counted = s->limit.max == 0 || s->plan.is_rerun || file_plan_is_through(&s->plan);
     return is_counted && s->watch.registry.backlog.bytes <= s->plan.bytes;
+}
+
+static void mark(struct source *base)
+{
+    of(base)->marked_us = of(base)->watch.registry.when.elapsed_us;
+}
+
+static enum source_progress progress(struct source *base)
+{
+    const struct file_source *s = of(base);
+    if (s->watch.registry.backlog.bytes > s->plan.bytes || !file_plan_is_through(&s->plan)) {
+        return SOURCE_HAS_MORE;
+    }
+    enum source_progress rest = unready_files_progress(&s->watch, s->marked_us);
+    return rest == SOURCE_AT_END && !s->is_current ? SOURCE_PAST_MARK : rest;
 }
 
 /* --- blocks --- */
@@ -386,13 +450,24 @@ static struct source_preview *open_preview(const struct source *base, uint64_t b
     return s->limit.max > 0 ? NULL : file_preview_open(base, &s->watch, &s->plan, bytes_max);
 }
 
+struct unseen {
+    source_partition_fn fn;
+    void *context;
+};
+
+static void tell_unseen(void *context, uint64_t serial, enum watermark_progress place)
+{
+    const struct unseen *u = context;
+    u->fn(u->context, serial, place == PARTITION_ENDED ? PARTITION_UNSEEN : place);
+}
+
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
 {
     const struct file_source *s = of_const(base);
-    if (s->tree != NULL) {
-        file_tree_each_partition(s->tree, fn, context);
+    if (s->is_unseen) {
+        each_file(s, tell_unseen, &(struct unseen){fn, context});
     } else {
-        file_partitions_each(&s->watch.registry, s->is_by_name, fn, context);
+        each_file(s, fn, context);
     }
 }
 
@@ -424,6 +499,8 @@ static void set_options(struct file_source *s, const struct source_options *o)
         s->kept->reading = s->watch.reading;
     }
     s->noted_us = -1;
+    s->may_turn_idle = o->idle_ms != 0 && o->idle_ms != WATERMARK_NEVER && !o->once;
+    s->watch.max_outage_ms = o->max_outage_ms;
     s->watch.ignores_folders = settings_flag(&o->graph->settings, "ignores_folders");
     s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
@@ -583,6 +660,8 @@ static const struct source_epoch_ops epoch_ops = {
     .leave_out = leave_out,
     .wants_commit = wants_commit,
     .is_idle = is_idle,
+    .mark = mark,
+    .progress = progress,
 };
 
 static const struct source_report_ops report_ops = {

@@ -118,7 +118,7 @@ static bool needs_listing(const struct known_file *f)
 {
     bool is_given_up = f->was_warned && (f->is_blocked || (f->is_stuck && f->is_still));
     bool is_open = known_file_left(f) > 0 || f->is_blocked || (f->copy_of != 0 && f->must_compare);
-    return f->is_listed && (f->is_another || (is_open && !is_given_up));
+    return f->is_listed && (f->is_another || (is_open && !is_given_up) || known_file_is_unready(f));
 }
 
 static void note_recent(struct file_tree *t, const struct known_file *f)

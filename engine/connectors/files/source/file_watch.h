@@ -35,7 +35,9 @@ struct file_watch {
                                  or the end of the input ends them */
     int64_t offset_ms;      /**< as in struct source_clock */
     int64_t doubted_ms;
-    bool is_manual; /**< as in struct source_clock; if set, each poll lists the folder */
+    int64_t frozen_ms;
+    int64_t max_outage_ms; /**< as in struct source_options */
+    bool is_manual;        /**< as in struct source_clock; if set, each poll lists the folder */
     struct file_list list;
     struct file_registry registry;
     struct reasons

@@ -90,14 +90,6 @@ static enum line_form find_form(const struct input_file *file, const struct grap
     return format->judge_line((struct slice){newline + 1, (size_t)(text + size - newline - 1)});
 }
 
-/* The file's own time counts too, so that a restart does not begin the wait again. */
-static int64_t unchanged_ms(const struct file_moment *when, const struct known_file *f)
-{
-    int64_t seen_ms = (when->elapsed_us - f->changed_us) / 1000;
-    int64_t age_ms = file_moment_age_ms(when, f->mtime_ns) - FILE_CLOCKS_APART_MS;
-    return seen_ms > age_ms ? seen_ms : age_ms;
-}
-
 static bool may_wait(const struct file_watch *w, const struct known_file *f)
 {
     bool is_unpacked = (f->flags & FILE_PACKED) != 0 && !f->is_live;
@@ -113,7 +105,7 @@ static void say_wait(const struct file_watch *w, struct known_file *f, const str
              "or %s; let the writer flush after each line",
              path, why,
              has_end ? "10 minutes after the file's last change" : "when the file is closed");
-    f->was_wait_said = true;
+    f->wait.was_said = true;
 }
 
 void last_line_hold(const struct file_watch *w, struct known_file *f, const struct input_file *file)
@@ -133,12 +125,12 @@ void last_line_hold(const struct file_watch *w, struct known_file *f, const stru
         .is_at_block = f->size % FILE_BUFFER_BYTES == 0 || f->grew_by_buffers,
         .holds_watermark = is_joined,
         .once = w->once,
-        .unchanged_ms = unchanged_ms(&w->registry.when, f),
+        .unchanged_ms = file_moment_unchanged_ms(&w->registry.when, f),
     };
     line.writer = line.form == LINE_WHOLE ? WRITER_UNKNOWN : find_writer(file->fd);
     const char *why = last_line_why_wait(&line);
     f->is_still = why == NULL;
-    if (why != NULL && f->is_stuck && !f->was_wait_said && line.unchanged_ms >= LAST_LINE_SAID_MS) {
+    if (why != NULL && f->is_stuck && !f->wait.was_said && line.unchanged_ms >= LAST_LINE_SAID_MS) {
         say_wait(w, f, &line, why);
     }
 }

@@ -24,6 +24,7 @@ bool packed_file_begin(struct file_watch *w, struct file_plan *p, struct known_f
 {
     struct file_range *range = file_plan_current(p);
     struct input_file *file = range->file;
+    known->wait.is_no_text = file->format.kind == FILE_OTHER;
     if (file->is_open && !known->is_still) {
         return give_up(known);
     }
@@ -69,6 +70,7 @@ bool packed_file_done(struct file_watch *w, const struct file_range *range,
                       const struct packed_text *text, uint64_t next, struct known_file *known)
 {
     if (text->is_unreadable) {
+        known->wait.is_no_text = text->format.kind == FILE_OTHER;
         say_unreadable(w, range->path, text, known);
         return give_up(known);
     }

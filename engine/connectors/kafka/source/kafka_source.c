@@ -89,6 +89,7 @@ static struct kafka_partition *add_partition(struct kafka_source *s,
     if (is_new) {
         log_info("%s: %s is new, and is read from its beginning", s->label, p->name);
     }
+    p->awaited = OFFSET_UNKNOWN;
     p->may_skip = is_new || from->starts_at_oldest;
     s->unstored |= 1u << p->shard;
     return p;
@@ -218,6 +219,31 @@ static void block_done(struct source *base, const struct source_block *block,
 static bool has_ended(const struct kafka_partition *p)
 {
     return p->is_at_end && p->handed.next >= p->end;
+}
+
+static void mark_ends(struct source *base)
+{
+    struct kafka_source *s = of(base);
+    for (uint32_t i = 0; i < s->positions.count; i++) {
+        s->positions.items[i].awaited =
+            s->is_discovered ? s->positions.items[i].end : OFFSET_UNKNOWN;
+    }
+}
+
+/* An end that was not known at the mark is marked as soon as it is. */
+static enum source_progress progress(struct source *base)
+{
+    struct kafka_source *s = of(base);
+    enum source_progress least = s->is_discovered ? SOURCE_AT_END : SOURCE_HAS_MORE;
+    for (uint32_t i = 0; i < s->positions.count && s->is_discovered; i++) {
+        struct kafka_partition *p = &s->positions.items[i];
+        p->awaited = p->awaited == OFFSET_UNKNOWN ? p->end : p->awaited;
+        if (p->is_assigned && !has_ended(p)) {
+            bool is_past = p->awaited != OFFSET_UNKNOWN && p->handed.next >= p->awaited;
+            least = is_past && least != SOURCE_HAS_MORE ? SOURCE_PAST_MARK : SOURCE_HAS_MORE;
+        }
+    }
+    return least;
 }
 
 /* Lists the empty partitions for the brokers to confirm. A partition that has never had a message
@@ -527,6 +553,8 @@ static const struct source_epoch_ops epoch_ops = {
     .is_waiting = is_waiting,
     .confirm = confirm,
     .wants_commit = wants_commit,
+    .mark = mark_ends,
+    .progress = progress,
 };
 
 static const struct source_report_ops report_ops = {

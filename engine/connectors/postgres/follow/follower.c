@@ -4,6 +4,7 @@
 #include "base/hash.h"
 #include "base/lock.h"
 #include "base/log.h"
+#include "pipeline/source/received/receiver_source.h"
 
 #define OFFER_MS 1000
 #define NO_STANDBY                                                                                 \
@@ -189,6 +190,12 @@ void pg_follower_truncate(struct pg_follower *f, uint32_t table)
     pg_follower_begin(f, table);
     struct pg_heading heading = pg_follower_heading(f, table, NULL);
     pg_write_bound(&f->writer, &heading, "end");
+}
+
+void pg_follower_fall_behind(struct pg_follower *f)
+{
+    receiver_source_set_peer(pg_source(f),
+                             pg_follower_needs_snapshot(f) ? PEER_COPIES : PEER_HAS_MORE);
 }
 
 void pg_follower_recover(struct pg_follower *f)

@@ -85,5 +85,7 @@ void pg_follower_begin(struct pg_follower *f, uint32_t table);
 /** Write the lines that withdraw all rows of a table. */
 void pg_follower_truncate(struct pg_follower *f, uint32_t table);
 
+/** Tell the source that the server has more: a snapshot, or the changes since the position. */
+void pg_follower_fall_behind(struct pg_follower *f);
 /** The server sends what the job needs: an outage is over. */
 void pg_follower_recover(struct pg_follower *f);

@@ -86,6 +86,7 @@ static int run_sender(struct pg_follower *f, struct error *e)
     struct pg_sender sender = {0};
     int rc = pg_sender_open(&sender, &f->catalog, &x->settings, &f->thread.stop_wanted, e);
     rc = rc == 0 ? prepare_server(f, &sender, e) : rc;
+    pg_follower_fall_behind(f);
     if (rc == 0 && pg_follower_needs_snapshot(f)) {
         rc = pg_take_snapshot(f, &sender, e);
     } else if (rc == 0 && x->all->options.once_ms > 0) {
@@ -105,6 +106,7 @@ static int attempt(struct pg_follower *f, struct error *e)
         pg_follower_take_news(f);
         rc = pg_follower_store(f);
     }
+    pg_follower_fall_behind(f);
     outage_expect(&pg_source(f)->outage);
     rc = rc == 0 ? pg_catalog_open(&f->catalog, &f->thread.base.settings, &f->thread.stop_wanted, e)
                  : rc;
@@ -215,6 +217,11 @@ static int start(struct receiver *x, struct error *e)
     buffer_init(&f->bookmark, RECEIVED_NOTE_BYTES_MAX);
     tell_commit(x);
     tell_rereads(x);
+    bool lacks_rows = false;
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        lacks_rows = lacks_rows || f->news.generations[i] == 0;
+    }
+    receiver_source_set_peer(x->source, lacks_rows ? PEER_COPIES : PEER_HAS_MORE);
     outage_end(&x->source->outage); /* of a receiver with other settings */
     return receive_thread_start(x, follow, e);
 }

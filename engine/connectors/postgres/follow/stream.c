@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/lock.h"
 #include "connectors/postgres/follow/row_changes.h"
+#include "pipeline/source/received/receiver_source.h"
 
 #define TICK_MS       20   /* lines wait this long for others, so that they share a record */
 #define IDLE_TICK_MS  100  /* a stop is heard this soon */
@@ -20,6 +21,7 @@ struct streaming {
     struct timeout timeout;
     enum pg_until until;
     uint64_t end_lsn;
+    uint64_t present_lsn; /* the server's, when the connection was made */
     bool is_at_end;
     bool is_in_transaction;
     bool awaits_last; /* the position's last transaction has not been sent again yet */
@@ -238,6 +240,9 @@ static int tick(struct streaming *s, struct error *e)
     if (rc == 0 && watches && s->received >= f->position.lsn) {
         pg_follower_recover(f);
     }
+    if (rc == 0 && watches && !is_done && f->position.lsn >= s->present_lsn) {
+        receiver_source_set_peer(pg_source(f), PEER_IS_CURRENT);
+    }
     if (rc == 0 && s->is_at_end && !is_done) {
         f->has_ended = true;
         receive_thread_end_input(&f->thread, &(struct error){0});
@@ -296,6 +301,7 @@ int pg_stream(struct pg_follower *f, const struct pg_sender *sender, enum pg_unt
     s->timeout.timeout_ms = (int64_t)settings_count(&f->thread.base.settings, "timeout");
     s->until = until;
     s->end_lsn = lsn;
+    s->present_lsn = sender->lsn;
     s->confirmed = slot.confirmed;
     s->awaits_last = f->position.last.lsn >= slot.confirmed;
     s->catalog_us = clock_elapsed_us();

@@ -144,12 +144,25 @@ uint64_t known_file_left(const struct known_file *f)
 
 /* A packed file cannot be unpacked while it is being written, so it waits until it stands still. So
  * does an unfinished line. An unfinished binary record waits until the file grows. */
-uint64_t known_file_unread(const struct known_file *f)
+static bool is_unreadable(const struct known_file *f)
 {
     bool is_packed = (f->flags & FILE_PACKED) != 0 && !f->is_live;
     bool is_incomplete = !f->is_still || f->awaited == f->size;
-    bool waits = is_packed ? f->is_stuck || !f->is_still : f->is_stuck && is_incomplete;
-    return waits || f->is_blocked ? 0 : known_file_left(f);
+    return is_packed ? f->is_stuck || !f->is_still : f->is_stuck && is_incomplete;
+}
+
+uint64_t known_file_unread(const struct known_file *f)
+{
+    return is_unreadable(f) || f->is_blocked || f->wait.is_behind ? 0 : known_file_left(f);
+}
+
+/* An object of S3 is complete. */
+bool known_file_is_unready(const struct known_file *f)
+{
+    bool is_damaged = f->is_stuck && f->is_still && f->awaited != f->size && !f->wait.is_recent;
+    bool is_given_up = is_damaged || f->wait.is_no_text || f->wait.is_over || f->is_blocked ||
+                       (f->flags & FILE_OBJECT) != 0;
+    return !is_given_up && is_unreadable(f) && known_file_left(f) > 0;
 }
 
 bool known_file_is_done(const struct known_file *f)

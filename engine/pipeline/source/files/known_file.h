@@ -63,6 +63,19 @@ struct file_text {
 #define FILE_OBJECT     0x20 /* of S3: its name is a key, and a copy of it is read */
 #define FILE_FLAGS_KEPT 0x3f
 
+/** Whether the rest of a file is waited for. Times are elapsed times of listings. */
+struct file_wait {
+    int64_t found_us;   /**< when the file was first listed in this run */
+    int64_t since_us;   /**< since when its rest has not been ready; 0: it is */
+    bool is_unfinished; /**< it is new, and its last record may go on */
+    bool is_recent;     /**< it has changed lately, so a copy that seems damaged may be stalled */
+    bool is_no_text;    /**< it will never be read */
+    bool is_over;       /**< max_outage has passed */
+    bool is_behind;     /**< it is not read before an earlier file that is not ready */
+    bool has_grown;     /**< since the last listing */
+    bool was_said;      /**< it was reported that its last line waits */
+};
+
 struct known_file {
     uint32_t serial; /**< its place in the order of files, and its partition */
     uint8_t flags;   /**< FILE_... */
@@ -111,8 +124,8 @@ struct known_file {
     bool is_cut;          /**< the last listing found it shorter than what was read of it */
     bool is_dirty;        /**< to be written with the next commit */
     bool was_warned;      /**< it was reported that it cannot be read */
-    bool was_wait_said;   /**< it was reported that its last line waits */
     bool grew_by_buffers; /**< its last growth was a multiple of FILE_BUFFER_BYTES */
+    struct file_wait wait;
 };
 
 enum file_verdict { FILE_SAME, FILE_ANOTHER, FILE_SMALLER };
@@ -186,6 +199,9 @@ uint64_t known_file_unread(const struct known_file *f);
 
 /** Bytes that were not read, even if they cannot be taken now. */
 uint64_t known_file_left(const struct known_file *f);
+
+/** Whether the file has bytes that cannot be taken now, and are worth waiting for. */
+bool known_file_is_unready(const struct known_file *f);
 
 /** Whether the file counts, and was read to its end. */
 bool known_file_is_done(const struct known_file *f);

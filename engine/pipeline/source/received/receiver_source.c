@@ -23,12 +23,21 @@ struct joining {
     bool has_paused;              /* no text has arrived for record_wait */
 };
 
+/* Of a receiver that asks its peer now and then. */
+struct looks {
+    _Atomic uint64_t count;
+    uint64_t seen;   /* of them, by the last poll */
+    uint64_t end;    /* bytes of the text at the poll that saw the last one */
+    int64_t seen_ms; /* the time of that poll, on the steady clock */
+    bool is_news;    /* no committed epoch has read up to `end` */
+    bool is_overdue; /* the last one is older than max_outage */
+};
+
 struct receiver_source {
     struct source base;
     struct receiver_log *log;
     char *name; /* for messages */
     bool once;
-    bool is_manual;   /* the job's clock is manual */
     bool has_ended;   /* nothing more will be received */
     bool is_blocked;  /* there is no room for more before a commit */
     uint64_t escaped; /* records, since the source was opened */
@@ -38,6 +47,12 @@ struct receiver_source {
     _Atomic uint64_t refused_filters;
     _Atomic uint64_t doubtful_payloads;
     _Atomic int64_t idle_ms;
+    int64_t max_outage_ms;
+    struct source_clock clock;
+    _Atomic enum receiver_peer peer;
+    struct looks looks;
+    _Atomic uint64_t copied; /* bytes of the text at the end of the last snapshot */
+    uint64_t marked; /* bytes of the text at the mark; UINT64_MAX: the peer still had more */
 
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
@@ -68,18 +83,35 @@ static const struct receiver_source *of_const(const struct source *s)
 
 static void set_clock(struct source *base, struct source_clock clock)
 {
-    of(base)->is_manual = clock.is_manual;
+    of(base)->clock = clock;
+}
+
+/* The receiver writes the log first, so the count is read first. */
+static void take_looks(struct receiver_source *s, int64_t steady_ms)
+{
+    struct looks *l = &s->looks;
+    uint64_t count = l->count;
+    if (count != l->seen && !l->is_news) {
+        l->is_news = true;
+        l->seen = count;
+        l->seen_ms = steady_ms;
+        l->end = receiver_log_text_end(s->log);
+    }
+    l->is_overdue = steady_ms - l->seen_ms > s->max_outage_ms;
 }
 
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct receiver_source *s = of(base);
     struct joining *j = &s->joining;
+    take_looks(s, now_ms - s->clock.offset_ms);
     s->polled = receiver_log_text_end(s->log);
     if (graph_joins_lines(s->graph)) {
         uint64_t end = s->polled;
-        int64_t now_us = s->is_manual ? now_ms * 1000 : clock_elapsed_us();
-        j->seen_us = end != j->seen || j->seen_us == 0 ? now_us : j->seen_us;
+        int64_t now_us =
+            s->clock.is_manual ? now_ms * 1000 : clock_elapsed_us() - s->clock.frozen_ms * 1000;
+        bool may_go_on = end != j->seen || (s->peer == PEER_HAS_MORE && !s->is_blocked);
+        j->seen_us = may_go_on || j->seen_us == 0 ? now_us : j->seen_us;
         j->seen = end;
         j->has_paused = !s->once && now_us - j->seen_us >= s->graph->record_wait_ms * 1000;
         j->look_at = 0;
@@ -254,6 +286,7 @@ static void committed(struct source *base)
     struct receiver_source *s = of(base);
     s->committed = s->next;
     s->is_reloading = false;
+    s->looks.is_news = s->looks.is_news && s->at < s->looks.end;
     for (uint32_t i = 0; i < s->asked.count; i++) {
         receiver_source_reread(base, s->asked.items[i]);
     }
@@ -289,12 +322,55 @@ static bool is_waiting(const struct source *base)
     return may_come && !(s->is_blocked && has_some);
 }
 
+static enum receiver_peer peer_of(const struct receiver_source *s)
+{
+    enum receiver_peer peer = s->peer;
+    bool has_looked = s->looks.is_news && s->at >= s->looks.end && peer != PEER_COPIES;
+    return s->has_ended || has_looked ? PEER_IS_CURRENT : peer;
+}
+
 /* With --once more may come from standard input. */
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
 {
     const struct receiver_source *s = of_const(base);
-    bool is_open = receiver_log_text_end(s->log) > s->next.text || (s->once && !s->has_ended);
-    fn(context, 0, is_open ? PARTITION_IS_OPEN : PARTITION_ENDED);
+    enum receiver_peer peer = peer_of(s);
+    bool is_open = peer == PEER_HAS_MORE || peer == PEER_COPIES ||
+                   receiver_log_text_end(s->log) > s->next.text || (s->once && !s->has_ended);
+    bool is_unseen = peer == PEER_IS_UNSEEN && !s->looks.is_overdue;
+    fn(context, 0, is_open ? PARTITION_IS_OPEN : is_unseen ? PARTITION_UNSEEN : PARTITION_ENDED);
+}
+
+static void mark(struct source *base)
+{
+    of(base)->marked = receiver_log_text_end(of(base)->log);
+}
+
+static enum source_progress progress(struct source *base)
+{
+    struct receiver_source *s = of(base);
+    enum receiver_peer peer = peer_of(s);
+    uint64_t end = receiver_log_text_end(s->log);
+    if (peer == PEER_COPIES || peer == PEER_HAS_MORE || (s->once && !s->has_ended)) {
+        s->marked = UINT64_MAX;
+        return peer == PEER_COPIES ? SOURCE_COPIES : SOURCE_HAS_MORE;
+    }
+    s->marked = least_offset(s->marked, end);
+    if (s->at < s->marked || s->at < s->copied || (peer == PEER_IS_UNSEEN && s->at < end)) {
+        return s->at < s->copied ? SOURCE_COPIES : SOURCE_HAS_MORE;
+    }
+    return peer == PEER_IS_UNSEEN ? SOURCE_UNSEEN : s->at < end ? SOURCE_PAST_MARK : SOURCE_AT_END;
+}
+
+static bool only_listens(const struct source *base)
+{
+    return peer_of(of_const(base)) == PEER_IS_HEARD;
+}
+
+static bool is_full(const struct source *base)
+{
+    const struct receiver_source *s = of_const(base);
+    bool is_limited = s->graph->bytes_max > 0 || s->graph->records_max > 0;
+    return s->is_blocked && s->at > s->committed.text && !is_limited;
 }
 
 static bool keep(struct source *base, const struct source_options *o)
@@ -305,6 +381,7 @@ static bool keep(struct source *base, const struct source_options *o)
     receiver_log_limit(s->log, o->received_max);
     s->graph = o->graph;
     s->idle_ms = o->idle_ms;
+    s->max_outage_ms = o->max_outage_ms;
     s->is_reloading = true;
     texts_clear(&s->asked);
     begin(s);
@@ -365,6 +442,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->name = memory_text(graph_source_name(o->graph));
     s->once = o->once;
     s->idle_ms = o->idle_ms;
+    s->max_outage_ms = o->max_outage_ms;
     s->graph = o->graph;
     line_limit_init(&s->limit, o->graph->records_max);
     int rc = load_committed(o->store, o->store_id, &s->committed, e);
@@ -394,6 +472,20 @@ int receiver_source_release(struct source *s, struct error *e)
 void receiver_source_begin_input(struct source *s)
 {
     of(s)->has_ended = of(s)->is_blocked = false;
+    of(s)->peer = PEER_IS_HEARD;
+}
+
+void receiver_source_set_peer(struct source *s, enum receiver_peer peer)
+{
+    if (of(s)->peer == PEER_COPIES && peer != PEER_COPIES) {
+        of(s)->copied = receiver_log_text_end(of(s)->log);
+    }
+    of(s)->peer = peer;
+}
+
+void receiver_source_count_look(struct source *s)
+{
+    of(s)->looks.count++;
 }
 
 void receiver_source_end_input(struct source *s)
@@ -551,6 +643,10 @@ static const struct source_epoch_ops epoch_ops = {
     .has_ended = has_ended,
     .is_idle = is_idle,
     .set_clock = set_clock,
+    .mark = mark,
+    .progress = progress,
+    .only_listens = only_listens,
+    .is_full = is_full,
 };
 
 static const struct source_report_ops report_ops = {

@@ -46,6 +46,20 @@ void receiver_source_end_input(struct source *s);
 /** The log or the disk is full: nothing can be received before a commit. */
 void receiver_source_block_input(struct source *s, bool is_blocked);
 
+/** What a receiver knows of the input that its peer still has. */
+enum receiver_peer {
+    PEER_IS_HEARD,   /**< all that it sends arrives, but it may have kept some. At first */
+    PEER_IS_CURRENT, /**< it has said that it has no more, and sends what comes */
+    PEER_HAS_MORE,
+    PEER_COPIES,   /**< it sends a snapshot of tables */
+    PEER_IS_UNSEEN /**< it sends only when it is asked */
+};
+
+/** Call this when all that came before is in the log. @thread any */
+void receiver_source_set_peer(struct source *s, enum receiver_peer peer);
+/** The peer was asked, and all that it had is in the log. @thread any */
+void receiver_source_count_look(struct source *s);
+
 /** Counts records that were not UTF-8, and went into the log with escapes. */
 void receiver_source_count_escaped(struct source *s, uint64_t records);
 

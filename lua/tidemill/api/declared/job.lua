@@ -24,6 +24,9 @@ local JOB_OPTIONS = {
          .. "failed, provided that at least 100 failed. 1 disables the check. The count "
          .. "restarts when the script changes. For changing rows, the fraction is of the rows "
          .. "that changed." },
+   max_outage = { type = "duration", default = "1h", min = 1, forever = true,
+      help = "How long the job [waits for input](sources.md#input-that-waits) that it cannot read, "
+         .. "or has not read yet. It is the default of `event_time` and `alert`." },
    deadline = { type = "duration", default = "5s", min = 10,
       help = "The time limit for processing one record. Only CPU time counts, so a busy machine "
          .. 'does not trigger it. A function that blocks (`allow = {"io"}`) may wait 20 times '

@@ -79,7 +79,8 @@ return {
                   help = "Stops waiting for a partition that has delivered no records for this "
                      .. "long, and [lets the clock close windows](event-time.md#silence)." },
                max_outage = { type = "duration", forever = true, takes_never = true,
-                  takes_false = true, otherwise = '`"1h"`; with `idle = "forever"`, `"forever"`',
+                  takes_false = true,
+                  otherwise = 'the job\'s; with `idle = "forever"`, `"forever"`',
                   help = "How long event time [waits for a source that is "
                      .. "down](event-time.md#a-source-that-is-down)." },
                max_jump = { type = "duration", default = "forever", forever = true,

@@ -18,7 +18,6 @@ local type, error = type, error
 local time_of_number, doubt_early = times.of_number, times.doubt_early
 
 local TIME_MAX = 253370764799999 -- TIMESTAMP_MS_MAX
-local OUTAGE_MS = 3600 * 1000
 
 local OPTIONS = rooms.options("Stream", "event_time")
 
@@ -41,8 +40,8 @@ local function form_of(checked, before, field)
    return times.form("event_time", checked)
 end
 
-local function check_waiting(checked)
-   local usual = checked.idle == options.FOREVER and options.FOREVER or OUTAGE_MS
+local function check_waiting(checked, job)
+   local usual = checked.idle == options.FOREVER and options.FOREVER or job.options.max_outage
    checked.max_outage = checked.max_outage or usual
    if checked.idle == options.FOREVER and checked.max_outage ~= options.FOREVER then
       options.fail('event_time: idle = "forever" also waits for a source that is down; '
@@ -96,7 +95,7 @@ local function method(stream, field, given)
       fn = not is_name and field or nil, field = is_name and field or nil,
       options = options.check("event_time", OPTIONS, given),
    }
-   check_waiting(node.options)
+   check_waiting(node.options, before.job)
    node.form = form_of(node.options, before, node.field)
    node.event = { node }
    return node

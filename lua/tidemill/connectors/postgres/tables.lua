@@ -130,6 +130,7 @@ local function add_copy(followed, state, node, timed)
    local own = filter(followed, function(line) return line.table == name end)
    node.name, node.followed = state_name(own.job, state), followed
    node.keyed, node.changes, node.only_frees = true, { for_ms = math.huge }, true
+   node.is_table, node.has_snapshot = true, true
    node.title, node.released_as = "table", "postgres_table"
    node.inputs = timed and { own.node, timed }
    return stages.add(own, "postgres_table", "postgres_table", function() return node end)

@@ -45,7 +45,7 @@ return {
                },
                max_outage = {
                   type = "duration", forever = true, takes_never = true, takes_false = true,
-                  otherwise = '`"1h"`',
+                  otherwise = "the job's",
                   help = "Without event time: the longest time by which [a source "
                      .. "outage](operators/alerts.md#without-event-time) postpones `silent_after` "
                      .. "and `forget_after`.",

@@ -25,7 +25,6 @@ local C = abi.C
 local band, rshift, error = bit.band, bit.rshift, error
 
 local OPTIONS = rooms.options("Stream", "alert")
-local OUTAGE_MS = 3600 * 1000
 
 --- The enums of alert_key.h.
 local GOOD, BETWEEN, BAD = 1, 2, 3
@@ -74,7 +73,7 @@ local function check_outage(checked, before)
       options.fail("alert: with event time, give max_outage to event_time at %s",
          before.event[1].line)
    end
-   local ms = checked.max_outage or OUTAGE_MS
+   local ms = checked.max_outage or before.job.options.max_outage
    return not before.event and (checked.silent_after or checked.forget_after) and ms or nil
 end
 
@@ -160,7 +159,8 @@ local function alert(stream, given)
    checked.forget_after = options.finite(checked.forget_after)
    checked.max_outage = check_outage(checked, before)
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1,
-      judges_rows = true,
+      judges_rows = true, goes_by_clock = not before.event,
+      awaits_snapshots = before.changes and inputs.find(before, "has_snapshot")[1] and true,
       slide = checked.slide, needs_output = true, gets_value_first = true }
    local rows = follow_changes(stream, before)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
@@ -284,6 +284,7 @@ return {
             silent_ms = given.silent_after, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
             may_begin_late = true, max_outage_ms = given.max_outage,
+            awaits_snapshots = node.awaits_snapshots,
             may_get_nothing = given.keys and node.event
                and empty_windows.may_give_nothing(node.input, {}) or nil,
          }),

@@ -185,7 +185,7 @@ function M.method(stream, given)
    pairs_of.node.ignores_nulls = true
    return stages.add(pairs_of, "latest", "debezium", function()
       local node = latest.node(pairs_of.node)
-      node.skips_repeats, node.reads_envelopes = true, true
+      node.skips_repeats, node.reads_envelopes, node.has_snapshot = true, true, true
       node.key_columns, node.only_table = table.concat(names, ", "), checked.table
       return node
    end)

@@ -28,7 +28,7 @@ function M.node(input, ttl)
       keyed = true, event = input.event, windowed = input.windowed, ttl = ttl,
       may_be_filled = input.may_be_filled, keeps_time = input.event ~= nil,
       orders_by_time = input.event ~= nil and not input.windowed, only_frees = not ttl,
-      changes = { for_ms = input.windowed and 0 or math.huge },
+      changes = { for_ms = input.windowed and 0 or math.huge }, is_table = not input.windowed,
    }
    node.changes.never_go = not ttl and has_whole_records(input) or nil
    if input.windowed then rows.expire_windows(node, 0) end

@@ -1,0 +1,217 @@
+#include "job/epoch/lags.h"
+
+#include "base/log.h"
+#include "pipeline/state/keys.h"
+
+#define LAGS_KEY       "lags"
+#define LAGS_BYTES_MAX ((size_t)CATCH_UP_BYTES * LIMIT_SOURCES_MAX)
+
+int lags_load(struct lags *l, const struct job *job, struct error *e)
+{
+    OWNED_BUFFER value = {.max = LAGS_BYTES_MAX};
+    int rc = meta_find(job->data->store, store_key_text(LAGS_KEY), &value, e);
+    l->is_stored = rc == 1;
+    l->count = job->graph->source_count;
+    for (uint32_t i = 0; i < l->count && rc >= 0; i++) {
+        const struct identity *source = identity_find(&job->identities, IDENTITY_SOURCE, i);
+        struct catch_up *c = &l->now[i];
+        *c = (struct catch_up){.source = source->number,
+                               .lag.is_loading = source->is_new && job->graph->sources[i].is_table,
+                               .clock_ms = job->data->last.clock_ms,
+                               .is_new = source->is_new};
+        if (!catch_up_find(c, buffer_slice(&value))) {
+            return error_set(e, MILL_ECORRUPT, "the record of the sources' lags is damaged");
+        }
+        l->next[i] = *c;
+    }
+    return rc < 0 ? rc : 0;
+}
+
+/* A source that was opened again has no mark. */
+void lags_follow(struct lags *l, const struct lags *before)
+{
+    for (uint32_t i = 0; i < l->count; i++) {
+        for (uint32_t k = 0; k < before->count; k++) {
+            if (l->now[i].source == before->now[k].source) {
+                l->now[i] = before->now[k];
+                l->now[i].marked_ms = 0;
+            }
+        }
+        l->next[i] = l->now[i];
+    }
+}
+
+/* --- an epoch --- */
+
+static bool is_overdue(const struct catch_up *c, const struct job *job)
+{
+    return c->waited_ms > job->graph->options.max_outage_ms;
+}
+
+/* Only the machine's clock can measure how long a peer takes. */
+static struct catch_up_news ask_source(const struct job *job, const struct source *s,
+                                       int64_t clock_ms, int64_t elapsed_ms)
+{
+    const struct job_options *o = &job->options;
+    return (struct catch_up_news){
+        .clock_ms = clock_ms,
+        .elapsed_ms = elapsed_ms,
+        .is_down = outages_ask(job, s) == PRESENCE_NONE,
+        .only_listens =
+            !o->once && !job_has_own_time(o) && !source_has_ended(s) && source_only_listens(s),
+    };
+}
+
+void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elapsed_ms)
+{
+    const struct job *job = in->job;
+    in->loading = in->unfinished = 0;
+    for (uint32_t i = 0; i < l->count && !job->options.capture; i++) {
+        struct source *s = job->sources[i];
+        struct catch_up *c = &l->now[i];
+        if (c->marked_ms == 0) {
+            c->marked_ms = clock_ms;
+            source_mark(s);
+        }
+        if (!job->graph->sources[i].is_table || is_overdue(c, job) ||
+            !(c->lag.is_loading || source_progress(s) == SOURCE_COPIES)) {
+            continue;
+        }
+        struct catch_up_news news = ask_source(job, s, clock_ms, elapsed_ms);
+        in->loading |= (uint64_t)1 << i;
+        in->unfinished |= (uint64_t)(news.is_down || catch_up_is_in_doubt(c, &news)) << i;
+    }
+}
+
+static void advance(struct catch_up *c, uint32_t source, struct outages_epoch epoch)
+{
+    const struct job *job = epoch.input->job;
+    struct catch_up_news news =
+        ask_source(job, job->sources[source], epoch.clock_ms, epoch.elapsed_ms);
+    news.progress = input_progress(epoch.input, source);
+    news.has_input = ranges_have_input(&epoch.input->read, c->source);
+    catch_up_advance(c, &news);
+    if (job->options.virtual_clock) { /* it stands while input waits */
+        c->lag = (struct lag){.is_loading = c->lag.is_loading, .was_loading = c->lag.was_loading};
+    }
+}
+
+void lags_advance(struct lags *l, const struct job *job, struct outages_epoch epoch)
+{
+    for (uint32_t i = 0; i < l->count; i++) {
+        struct catch_up *c = &l->next[i];
+        if (epoch.recorded == NULL && !job->options.capture) {
+            *c = l->now[i];
+            advance(c, i, epoch);
+            continue;
+        }
+        *c = (struct catch_up){.source = c->source, .clock_ms = epoch.clock_ms};
+        if (epoch.recorded != NULL) { /* the journal has checksums */
+            (void)catch_up_find(c, past_find(epoch.recorded, PAST_LAGS, 0));
+        }
+    }
+}
+
+struct lag lags_of_stage(const struct lags *l, const struct job *job, const struct graph_stage *s)
+{
+    int64_t own_ms = (int64_t)settings_count_or_zero(&s->settings, "max_outage_ms");
+    struct lag sum = {0};
+    for (uint32_t i = 0; i < l->count; i++) {
+        if ((s->sources >> i & 1) != 0) {
+            catch_up_add(&l->next[i], own_ms > 0 ? own_ms : job->graph->options.max_outage_ms,
+                         &sum);
+        }
+    }
+    return sum;
+}
+
+uint64_t lags_loading(const struct lags *l, const struct job *job)
+{
+    uint64_t loading = 0;
+    for (uint32_t i = 0; i < l->count; i++) {
+        loading |= (uint64_t)(l->now[i].lag.is_loading && !is_overdue(&l->now[i], job)) << i;
+    }
+    return loading;
+}
+
+bool lags_hold_clock(const struct lags *l, const struct job *job, uint32_t source)
+{
+    const struct graph *g = job->graph;
+    bool holds = false;
+    for (const struct graph_stage *s = g->stages; s < g->stages + g->stage_count; s++) {
+        holds = holds || (s->goes_by_clock && (s->sources >> source & 1) != 0);
+    }
+    return holds && !is_overdue(&l->now[source], job);
+}
+
+bool lags_have_put_off(const struct lags *l)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < l->count; i++) {
+        has = has || l->now[i].lag.before_ms > l->now[i].lag.after_ms;
+    }
+    return has;
+}
+
+/* --- the commit --- */
+
+static struct slice encode(const struct lags *l, char bytes[LAGS_BYTES_MAX])
+{
+    size_t size = 0;
+    for (uint32_t i = 0; i < l->count; i++) {
+        if (!catch_up_is_done(&l->next[i])) {
+            catch_up_encode(&l->next[i], bytes + size);
+            size += CATCH_UP_BYTES;
+        }
+    }
+    return (struct slice){bytes, size};
+}
+
+void lags_record(const struct lags *l, struct past_batch *b)
+{
+    char bytes[LAGS_BYTES_MAX];
+    struct slice list = encode(l, bytes);
+    if (list.size > 0) {
+        past_add(b, PAST_LAGS, 0, list);
+    }
+}
+
+void lags_commit_into(const struct lags *l, struct store_batch *batch)
+{
+    char bytes[LAGS_BYTES_MAX];
+    struct slice list = encode(l, bytes);
+    if (list.size > 0) {
+        meta_put(batch, store_key_text(LAGS_KEY), list);
+    } else if (l->is_stored) {
+        meta_remove(batch, store_key_text(LAGS_KEY));
+    }
+}
+
+void lags_warn(const struct lags *l, const struct job *job)
+{
+    const struct graph *g = job->graph;
+    for (uint32_t i = 0; i < l->count; i++) {
+        if (is_overdue(&l->now[i], job) || !is_overdue(&l->next[i], job)) {
+            continue;
+        }
+        const char *label = g->operators[g->sources[i].operator_id].label;
+        if (l->next[i].lag.is_loading) {
+            log_warn("%s: its table is not complete after the job's max_outage, so joins and "
+                     "alerts go on with the rows that it has; max_outage = \"forever\" waits",
+                     label);
+        } else if (lags_hold_clock(l, job, i)) {
+            log_warn("%s: it has not caught up within the job's max_outage, so keys may expire or "
+                     "fall silent while their records wait; max_outage = \"forever\" waits",
+                     label);
+        }
+    }
+}
+
+void lags_committed(struct lags *l, bool is_stored)
+{
+    char bytes[LAGS_BYTES_MAX];
+    l->is_stored = is_stored ? encode(l, bytes).size > 0 : l->is_stored;
+    for (uint32_t i = 0; i < l->count; i++) {
+        l->now[i] = l->next[i];
+    }
+}

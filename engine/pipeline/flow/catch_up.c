@@ -1,0 +1,109 @@
+#include "pipeline/flow/catch_up.h"
+
+#include "base/check.h"
+
+/* A shorter time without reading is part of the usual delay of a batch. */
+#define GAP_MS 1000
+
+#define HAS_BACKLOG 1
+#define IS_LOADING  2
+#define WAS_LOADING 4
+#define IS_COPYING  8
+
+static int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* The time since the previous epoch in which the job was down, frozen or held. */
+static int64_t gap_of(const struct catch_up *c, const struct catch_up_news *news)
+{
+    return c->is_new ? 0 : news->clock_ms - c->clock_ms - news->elapsed_ms;
+}
+
+static int64_t doubt_of(const struct catch_up *c, const struct catch_up_news *news)
+{
+    bool begins = c->is_new && c->lag.is_loading;
+    if (begins || news->is_down || gap_of(c, news) > CATCH_UP_DOUBT_MS) {
+        return CATCH_UP_DOUBT_MS;
+    }
+    return larger(0, c->doubt_ms - news->elapsed_ms);
+}
+
+bool catch_up_is_in_doubt(const struct catch_up *c, const struct catch_up_news *news)
+{
+    return news->only_listens && doubt_of(c, news) > 0;
+}
+
+void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
+{
+    check(c->marked_ms <= news->clock_ms && news->elapsed_ms >= 0);
+    int64_t now_ms = news->clock_ms;
+    bool is_in_doubt = catch_up_is_in_doubt(c, news);
+    bool has_reached = !news->is_down && !is_in_doubt && news->progress >= SOURCE_PAST_MARK;
+    bool was_current = c->lag.after_ms == 0 && gap_of(c, news) <= GAP_MS;
+
+    int64_t before_ms = c->is_new ? 0 : larger(0, now_ms - c->clock_ms) + c->lag.after_ms;
+    int64_t after_ms = before_ms;
+    if (has_reached && news->progress == SOURCE_AT_END) {
+        after_ms = 0;
+    } else if (has_reached && now_ms - c->marked_ms < before_ms) {
+        after_ms = now_ms - c->marked_ms;
+    }
+    c->lag = (struct lag){
+        .before_ms = !news->has_input || (was_current && after_ms == 0) ? after_ms : before_ms,
+        .after_ms = after_ms,
+        .has_backlog =
+            !news->is_down && news->progress != SOURCE_UNSEEN && (after_ms > 0 || !has_reached),
+        .is_loading = news->progress == SOURCE_COPIES || (c->lag.is_loading && !has_reached),
+        .was_loading = c->lag.is_loading && !c->is_new,
+    };
+    c->is_copying = news->progress == SOURCE_COPIES || (c->is_copying && !has_reached);
+    c->waited_ms = has_reached ? 0 : c->waited_ms + news->elapsed_ms;
+    c->marked_ms = has_reached || is_in_doubt || news->is_down ? 0 : c->marked_ms;
+    c->doubt_ms = doubt_of(c, news);
+    c->clock_ms = now_ms;
+    c->is_new = false;
+}
+
+void catch_up_add(const struct catch_up *c, int64_t max_outage_ms, struct lag *sum)
+{
+    sum->was_loading = sum->was_loading || c->lag.was_loading;
+    if (c->waited_ms > max_outage_ms) {
+        return;
+    }
+    sum->before_ms = larger(sum->before_ms, c->lag.before_ms);
+    sum->after_ms = larger(sum->after_ms, c->lag.after_ms);
+    sum->has_backlog = sum->has_backlog || c->lag.has_backlog;
+    sum->is_loading = sum->is_loading || c->lag.is_loading;
+}
+
+void catch_up_encode(const struct catch_up *c, char bytes[CATCH_UP_BYTES])
+{
+    bytes_put_u16(bytes, c->source);
+    bytes_put_u64(bytes + 2, (uint64_t)c->lag.before_ms);
+    bytes_put_u64(bytes + 10, (uint64_t)c->lag.after_ms);
+    bytes_put_u64(bytes + 18, (uint64_t)c->waited_ms);
+    bytes[26] =
+        (char)((c->lag.has_backlog ? HAS_BACKLOG : 0) | (c->lag.is_loading ? IS_LOADING : 0) |
+               (c->lag.was_loading ? WAS_LOADING : 0) | (c->is_copying ? IS_COPYING : 0));
+}
+
+bool catch_up_find(struct catch_up *c, struct slice list)
+{
+    if (list.size % CATCH_UP_BYTES != 0) {
+        return false;
+    }
+    for (size_t at = 0; at < list.size; at += CATCH_UP_BYTES) {
+        const char *bytes = list.data + at;
+        if (bytes_get_u16(bytes) == c->source) {
+            c->lag =
+                (struct lag){(int64_t)bytes_get_u64(bytes + 2), (int64_t)bytes_get_u64(bytes + 10),
+                             (bytes[26] & HAS_BACKLOG) != 0, (bytes[26] & IS_LOADING) != 0,
+                             (bytes[26] & WAS_LOADING) != 0};
+            c->waited_ms = (int64_t)bytes_get_u64(bytes + 18);
+            c->is_copying = (bytes[26] & IS_COPYING) != 0;
+        }
+    }
+    return c->lag.after_ms >= 0 && c->lag.before_ms >= c->lag.after_ms && c->waited_ms >= 0;
+}
