@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "connectors/files/source/file_index.h"
 #include "connectors/files/source/file_sample.h"
+#include "pipeline/source/files/file_name.h"
 
 #define NS_PER_S 1000000000
 #define STEP_S   2 /* file systems keep a folder's time in steps of at most this */
@@ -200,6 +201,22 @@ static void recognize(struct recognizer *c, uint32_t i)
     memory_free(path);
 }
 
+/* A log that is still unread shows no sign that it was copied and truncated. It is retired, and so
+ * gets a new place in the order of reading: after its copy, which has the older lines. */
+static void put_before_its_log(struct recognizer *c, uint32_t i)
+{
+    struct file_relative found[FILE_RELATIVES_MAX];
+    const char *name = c->w->list.files[i].name;
+    uint32_t count = file_name_has_mark(name) ? file_index_logs(&c->index, name, found) : 0;
+    for (uint32_t k = 0; k < count; k++) {
+        struct known_file *f = &c->registry->files[found[k].file];
+        bool is_unread = f->head.size == 0 && f->offset == 0 && f->flags == 0;
+        if (f->is_listed && is_unread && !file_name_has_mark(f->name)) {
+            file_registry_retire(c->registry, f);
+        }
+    }
+}
+
 /* --- all unfamiliar files --- */
 
 static void say_what_was_assumed(const struct recognizer *c)
@@ -249,6 +266,11 @@ static void recognize_all(struct file_watch *w, bool searches)
     for (uint32_t i = 0; misses_any(&c) && i < w->list.count; i++) {
         if (file_registry_is_unfamiliar(r, i)) {
             recognize(&c, i);
+        }
+    }
+    for (uint32_t i = 0; i < w->list.count; i++) {
+        if (file_registry_listed(r, i) == NULL && file_registry_is_unfamiliar(r, i)) {
+            put_before_its_log(&c, i);
         }
     }
     say_what_was_assumed(&c);

@@ -59,6 +59,7 @@ struct file_source {
     struct line_numbers lines;
 
     bool may_turn_idle; /* event time gives up on its quiet files */
+    bool must_list;     /* a file was not where the last listing had it */
     bool is_current;    /* the running epoch has polled the folder */
     bool is_unseen;     /* it has not even looked at the files that are at their ends */
     int64_t look_us;    /* elapsed time from which a look is affordable */
@@ -125,8 +126,9 @@ static bool look_at_ends(struct file_source *s)
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct file_source *s = of(base);
-    bool has_enough = s->watch.registry.backlog.bytes > 0 && !s->watch.is_manual;
+    bool has_enough = s->watch.registry.backlog.bytes > 0 && !s->watch.is_manual && !s->must_list;
     s->is_current = !s->plan.is_rerun && s->plan.sequence == 0 && !has_enough;
+    s->must_list = s->must_list && !s->is_current;
     s->is_unseen = !s->is_current && s->may_turn_idle && !look_at_ends(s);
     if (!s->is_current) {
         return 0;
@@ -166,7 +168,8 @@ static void mark(struct source *base)
 static enum source_progress progress(struct source *base)
 {
     const struct file_source *s = of(base);
-    if (s->watch.registry.backlog.bytes > s->plan.bytes || !file_plan_is_through(&s->plan)) {
+    bool has_more = s->must_list || s->watch.registry.backlog.bytes > s->plan.bytes;
+    if (has_more || !file_plan_is_through(&s->plan)) {
         return SOURCE_HAS_MORE;
     }
     enum source_progress rest = unready_files_progress(&s->watch, s->marked_us);
@@ -211,11 +214,19 @@ static void note_opened(struct file_source *s, struct file_range *range, struct 
     range->takes_unfinished &= known->is_still && !file_watch_awaits_records(&s->watch, known);
 }
 
+/* The file has moved, or its content has. The rest of it comes before the files after it, so the
+ * next epoch lists the folder. */
+static void await_listing(struct file_source *s, struct known_file *known)
+{
+    s->must_list = known->wait.has_grown = !s->watch.once;
+}
+
 /* Nothing is lost if a log is truncated: the next listing finds where its content went, or refuses
  * the log. With --once, the next listing is in the next run. */
 static void leave_to_next_listing(struct file_source *s, struct known_file *known, const char *path)
 {
     known->is_blocked = true;
+    await_listing(s, known);
     if (s->watch.once) {
         file_watch_say(
             &s->watch, path,
@@ -240,7 +251,11 @@ static void drop(struct file_source *s, struct file_range *range)
 {
     input_file_close(range->file);
     range->file = NULL;
-    file_plan_drop(&s->plan);
+    if (s->must_list && !s->plan.is_rerun) {
+        file_plan_end(&s->plan, range->start);
+    } else {
+        file_plan_drop(&s->plan);
+    }
 }
 
 /* @return 0, even if the range was dropped; or MILL_EREFUSED */
@@ -274,8 +289,11 @@ static int open_range(struct file_source *s, struct file_range *range, struct er
     }
     known->is_another = opening == INPUT_REWRITTEN;
     s->watch.refused_count += opening == INPUT_UNREADABLE;
+    if (opening != INPUT_UNREADABLE && !known->was_warned) {
+        await_listing(s, known);
+    }
     file_watch_block(&s->watch, known, &why);
-    file_plan_drop(&s->plan);
+    drop(s, range);
     return 0;
 }
 
