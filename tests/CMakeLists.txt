@@ -68,13 +68,5 @@ set_target_properties(fuzz_marshal PROPERTIES ENABLE_EXPORTS ON)
 add_executable(s3_client units/s3_client.c)
 target_link_libraries(s3_client PRIVATE engine)
 
-# The simulation: little jobs by chance, on a disk and a store that lose power, fill up and fail.
-file(GLOB SIM CONFIGURE_DEPENDS sim/*.c)
-add_executable(sim)
-add_grouped_sources(sim ${SIM})
-target_include_directories(sim PRIVATE sim)
-target_link_libraries(sim PRIVATE testing)
-
 add_subdirectory(fake_kafka)
-
-add_subdirectory(cluster_sim)
+add_subdirectory(sim)

@@ -1,204 +1,290 @@
 /*
- * sim SEED [COUNT]: simulates COUNT seeds from SEED on (sim.h). Prints the seeds that fail, each
- * with what is wrong and a trace of its operations, and how many passed. `sim -v SEED` traces.
+ * The simulation (docs/internals/simulation.md).
+ *
+ *     sim [-v | -vv] [-m MUTANT] KIND SEED [COUNT]     KIND: job, cluster, changes or copies
+ *     sim [-v] [-m MUTANT] job FILE                    a case that a failure has left
+ *     sim -M KIND                                      each mutant of the kind must be found
  */
+#include <ctype.h>
 #include <inttypes.h>
-#include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/hash.h"
-#include "base/log.h"
-#include "base/memory.h"
-#include "sim.h"
+#include "base/disk.h"
+#include "base/text.h"
+#include "kinds.h"
+#include "mutants.h"
+#include "pipeline/client/kafka.h"
+#include "pipeline/script/watchdog.h"
+#include "system/fibers.h"
+#include "system/lua_stock.h"
+#include "testing.h"
 
-#define LIVES_MAX  12
-#define TRACES_MAX 3 /* that are printed: they are long */
+#define MUTANT_SEEDS 1000
+#define ENOUGH_SEEDS 200 /* for all that is counted to happen */
+#define REPEAT_EVERY 25  /* such a seed runs twice, and must do the same */
+#define SEED_CPU_S   120 /* ends a loop that never waits */
+#define SHRUNK_MAX   3   /* failures of a run: shrinking takes some seconds */
 
-/* For whoever ends the process in the middle of a seed: check(), a sanitizer. */
-static uint64_t running_seed;
+static const struct kind {
+    const char *name;
+    void (*run)(void);
+    enum counter counters[2]; /* the first, and the one after the last */
+    enum mutant mutants[2];
+} kinds[] = {
+    {"job", alone_run, {COUNT_rows, COUNTER_COUNT}, {MUTANT_FRESH_IS_ENDED, MUTANT_COUNT}},
+    {"cluster",
+     cluster_run_events,
+     {0, COUNT_power_cuts},
+     {MUTANT_NO_GENERATION, MUTANT_FRESH_IS_ENDED}},
+    {"changes", cluster_run_changes, {0, COUNT_power_cuts}, {0, 0}},
+    {"copies", copies_run, {0, 0}, {0, 0}},
+};
 
-void sim_fail(struct sim *s, const char *format, ...)
+static const struct kind *kind;
+static enum trace_level level;
+static enum mutant mutant;
+
+static bool has_cases(void)
 {
-    va_list args;
-    va_start(args, format);
-    vsnprintf(s->why, sizeof s->why, format, args);
-    va_end(args);
-    longjmp(s->failed, 1);
+    return kind->run == alone_run;
 }
 
-void sim_note(struct sim *s, const char *format, ...)
+/* --- one seed --- */
+
+static void *run_kind(void *unused)
 {
-    char line[512];
-    va_list args;
-    va_start(args, format);
-    int size = vsnprintf(line, sizeof line, format, args);
-    va_end(args);
-    size = size < (int)sizeof line ? size : (int)sizeof line - 1;
-    uint64_t parts[2] = {s->fingerprint, hash_bytes(line, (size_t)size)};
-    s->fingerprint = hash_bytes(parts, sizeof parts);
-    if (s->is_traced) {
-        printf("   %4" PRIu64 " %s\n", s->operations, line);
-    }
+    kind->run();
+    return unused;
 }
 
-uint32_t sim_below(struct sim *s, uint32_t n)
+/* Functions take no time here, so its thread never runs. */
+static void start_watchdog(void)
 {
-    return chance_below(&s->chance, n);
+    static struct process idle = {.state = PROCESS_DEAD};
+    struct process *own = fiber_self()->process;
+    fiber_self()->process = &idle;
+    watchdog_start(NULL, NULL);
+    fiber_self()->process = own;
 }
 
-bool sim_maybe(struct sim *s, uint32_t percent)
+static void run_child(uint64_t seed, const char *folder)
 {
-    return sim_below(s, 100) < percent;
-}
-
-static struct sim *create(uint64_t seed, bool is_traced)
-{
-    struct sim *s = memory_zero(1, sizeof *s);
-    s->seed = seed;
-    s->chance.state = seed;
-    s->is_traced = is_traced;
-    s->fake = fake_disk_create(seed + 1);
-    s->memory = store_create_memory();
-    s->store_id = chance_next(&s->chance);
-    s->clock_ms = 1700000000000 + sim_below(s, 100000);
-    s->epochs = memory_zero(SIM_EPOCHS_MAX, sizeof *s->epochs);
-    buffer_init(&s->given, 16 * MIB);
-    sim_faults_open(s);
-    sim_job_make(s);
-    /* The data directory is where the store is: as safe as that. */
-    int rc = disk_make_folder(&s->fake_disk, "data", NULL);
-    rc = rc == 0 ? disk_sync_folder(&s->fake_disk, "/", NULL) : rc;
+    (void)setrlimit(RLIMIT_CPU, &(struct rlimit){SEED_CPU_S, SEED_CPU_S});
+    int rc = chdir(folder);
     check(rc == 0);
-    return s;
+    fibers_open(seed);
+    trace_open(level);
+    cluster_open_brokers(seed, level);
+    mutant_use(mutant);
+    start_watchdog();
+    fibers_run(fiber_start(fiber_self()->process, run_kind, NULL));
+    _Exit(0);
 }
 
-static void destroy(struct sim *s)
+/* Killed instances free nothing, so each seed has its own process. @return whether all is right */
+static bool run_apart_from(uint64_t seed)
 {
-    sim_misuse_end(s);
-    fake_disk_destroy(s->fake);
-    store_close(s->memory);
-    buffer_deinit(&s->given);
-    memory_free(s->epochs);
-    memory_free(s->deliveries);
-    memory_free(s);
+    char *folder = folder_create();
+    *outcome = (struct outcome){0};
+    pid_t child = fork();
+    check(child >= 0);
+    if (child == 0) {
+        run_child(seed, folder);
+    }
+    int status = 0;
+    (void)waitpid(child, &status, 0);
+    folder_remove(folder);
+    if (status != 0 && outcome->failure[0] == '\0') {
+        snprintf(outcome->failure, sizeof outcome->failure, "crash: wait status %d", status);
+    }
+    return status == 0;
 }
 
-static void live(struct sim *s, bool is_last)
+static bool case_fails(const char *text)
 {
-    sim_faults_choose(s, is_last);
-    s->calm_lives = is_last ? s->calm_lives + 1 : 0;
-    sim_process_run(s, is_last);
-    sim_note(s, "%s",
-             s->end == SIM_CRASHED  ? "crashed"
-             : s->end == SIM_FAILED ? "failed"
-                                    : "stopped");
-    if (is_last && s->end != SIM_STOPPED) {
-        sim_fail(s, "without faults it did not come to its end");
-    }
-    if (!is_last) {
-        sim_faults_crash(s);
-    }
+    return !run_apart_from(alone_use_case(text));
 }
 
-/* Lives that end somehow, then one without faults, to the end, and one that finds nothing to do. */
-static void run_lives(struct sim *s)
-{
-    uint32_t lives = 1 + sim_below(s, LIVES_MAX);
-    for (uint32_t i = 0; i < lives; i++) {
-        live(s, false);
-        sim_misuse(s);
-        if (sim_maybe(s, 25)) {
-            sim_job_change(s);
-        }
-    }
-    live(s, true);
-    uint32_t deliveries = s->delivery_count;
-    uint64_t epochs = s->epoch_count;
-    live(s, true);
-    if (deliveries != s->delivery_count || epochs != s->epoch_count) {
-        sim_fail(s, "a start without new input did something");
-    }
-}
-
-/* @return whether all held; the fingerprint of what happened */
-static bool run_seed(uint64_t seed, bool is_traced, uint64_t *fingerprint)
-{
-    struct sim *volatile s = create(seed, is_traced);
-    running_seed = seed;
-    if (setjmp(s->failed) != 0) {
-        *fingerprint = s->fingerprint;
-        printf("%s%s\n", is_traced ? "   failed: " : "   ", s->why);
-        return false; /* what it had is not given back: it may be in any state */
-    }
-    run_lives(s);
-    sim_copies(s);
-    *fingerprint = s->fingerprint;
-    destroy(s);
-    return true;
-}
-
-static void on_abort(int number)
-{
-    char text[64];
-    int size =
-        snprintf(text, sizeof text, "not ok seed %" PRIu64 ": signal %d\n", running_seed, number);
-    (void)!write(STDOUT_FILENO, text, (size_t)size);
-    signal(number, SIG_DFL);
-    raise(number);
-}
-
-/* Every seed once; now and then twice, to see that it goes the same way. */
 static bool try_seed(uint64_t seed)
 {
-    static uint32_t traces;
-    uint64_t first = 0;
-    uint64_t second = 0;
-    bool passed = run_seed(seed, false, &first);
-    if (!passed) {
-        printf("not ok seed %" PRIu64 "\n", seed);
+    if (!has_cases()) {
+        return run_apart_from(seed);
     }
-    if (!passed && traces++ < TRACES_MAX) {
-        (void)run_seed(seed, true, &second);
-    } else if (seed % 64 == 0) {
-        (void)run_seed(seed, false, &second);
-    }
-    if (second != 0 && second != first) {
-        printf("not ok seed %" PRIu64 ": it went another way the second time\n", seed);
-        passed = false;
-    }
-    return passed;
+    OWNED char *text = alone_make_case(seed);
+    return !case_fails(text);
 }
 
-static void drop_line(void *context, enum log_level level, const char *line)
+static bool repeats(uint64_t seed)
 {
-    (void)context;
-    (void)level;
-    (void)line;
+    uint64_t fingerprint = outcome->fingerprint;
+    if (try_seed(seed) && outcome->fingerprint == fingerprint) {
+        return true;
+    }
+    snprintf(outcome->failure, sizeof outcome->failure, "a second run differs");
+    return false;
+}
+
+static void leave_small_case(uint64_t seed)
+{
+    OWNED char *text = alone_make_case(seed);
+    OWNED char *small = alone_shrink_case(text, case_fails);
+    OWNED char *path = text_format("%s/seed-%" PRIu64 ".lua", SIM_CASES, seed);
+    FILE *file = fopen(path, "we");
+    check(file != NULL && fputs(small, file) >= 0 && fclose(file) == 0);
+    (void)case_fails(small);
+    printf("   shrunk: %s\n   to repeat: tests/sim/run %s -v -m %s job %s\n", outcome->failure,
+           SIM_BUILD, mutant_names[mutant], path);
+}
+
+/* --- many seeds --- */
+
+static int report(uint64_t count, uint64_t failed)
+{
+    printf("# %" PRIu64 " passed, %" PRIu64 " failed\n", count - failed, failed);
+    return failed > 0;
+}
+
+/* @return how many of them are 0, though they should not be */
+static uint64_t print_counts(const struct outcome *all, bool are_enough)
+{
+    uint64_t missing = 0;
+    for (enum counter i = kind->counters[0]; i < kind->counters[1]; i++) {
+        printf("%s=%" PRIu64 " ", counter_names[i], all->counts[i]);
+    }
+    printf("longest_recovery=%" PRId64 "s\n", all->recovery_us / SECOND);
+    for (enum counter i = kind->counters[0]; i < kind->counters[1] && are_enough; i++) {
+        if (all->counts[i] == 0) {
+            printf("not ok: there were no %s\n", counter_names[i]);
+            missing++;
+        }
+    }
+    return missing;
+}
+
+static int try_seeds(uint64_t first, uint64_t count)
+{
+    struct outcome all = {0};
+    uint64_t failed = 0;
+    for (uint64_t seed = first; seed < first + count; seed++) {
+        bool is_repeated = seed % REPEAT_EVERY == 0 && level == TRACE_NONE;
+        bool is_right = try_seed(seed) && (!is_repeated || repeats(seed));
+        for (int i = 0; i < COUNTER_COUNT; i++) {
+            all.counts[i] += outcome->counts[i];
+        }
+        if (outcome->recovery_us > all.recovery_us) {
+            all.recovery_us = outcome->recovery_us;
+        }
+        if (!is_right) {
+            printf("not ok seed %" PRIu64 ": %s\n", seed, outcome->failure);
+        }
+        if (!is_right && ++failed <= SHRUNK_MAX && has_cases() && level == TRACE_NONE) {
+            leave_small_case(seed);
+        }
+    }
+    return report(count, failed + print_counts(&all, count >= ENOUGH_SEEDS && failed == 0));
+}
+
+static int try_file(const char *path)
+{
+    OWNED_BUFFER text = {.max = SIZE_MAX / 2};
+    struct error e;
+    if (disk_read(&disk_real, path, &text, &e) != 0 || buffer_append_byte(&text, '\0') != 0) {
+        fprintf(stderr, "%s\n", e.message);
+        return 2;
+    }
+    bool has_failed = case_fails(text.data);
+    if (has_failed) {
+        printf("not ok: %s\n", outcome->failure);
+    }
+    return report(1, has_failed);
+}
+
+static int try_mutants(void)
+{
+    uint64_t failed = 0;
+    for (enum mutant m = kind->mutants[0]; m < kind->mutants[1]; m++) {
+        uint64_t seed = 1;
+        for (mutant = m; seed <= MUTANT_SEEDS && try_seed(seed);) {
+            seed++;
+        }
+        struct outcome found = *outcome;
+        mutant = MUTANT_NONE;
+        bool is_found = seed <= MUTANT_SEEDS && try_seed(seed);
+        printf("%s %s, seed %" PRIu64 ": %s\n", is_found ? "ok" : "not ok", mutant_names[m], seed,
+               found.failure);
+        failed += !is_found;
+    }
+    return report(kind->mutants[1] - kind->mutants[0], failed);
+}
+
+/* --- the command line --- */
+
+static enum mutant find_mutant(const char *name)
+{
+    enum mutant m = MUTANT_NONE;
+    while (m < MUTANT_COUNT && strcmp(mutant_names[m], name) != 0) {
+        m++;
+    }
+    return m;
+}
+
+static const struct kind *find_kind(const char *name)
+{
+    for (const struct kind *k = kinds; k < kinds + sizeof kinds / sizeof *kinds; k++) {
+        if (name != NULL && strcmp(k->name, name) == 0) {
+            return k;
+        }
+    }
+    return NULL;
+}
+
+static void open_parent(void)
+{
+    setenv("PWD", "/", 1); /* without it, the engine takes another path */
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    outcome =
+        mmap(NULL, sizeof *outcome, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    check(outcome != MAP_FAILED);
+    (void)kafka_load(NULL); /* once for all seeds, which report a failure */
+    if (has_cases()) {
+        alone_open();
+    }
+    if (kind->run != copies_run) {
+        lua_stock_fill();
+    }
 }
 
 int main(int argc, char **argv)
 {
-    bool is_traced = argc > 1 && strcmp(argv[1], "-v") == 0;
-    if (argc < 2 + is_traced) {
-        fprintf(stderr, "sim [-v] SEED [COUNT]\n");
+    bool tries_mutants = false;
+    for (int option = 0; (option = getopt(argc, argv, "vm:M")) != -1;) {
+        tries_mutants = tries_mutants || option == 'M';
+        level += option == 'v' && level < TRACE_REQUESTS;
+        mutant = option == 'm' ? find_mutant(optarg) : option == '?' ? MUTANT_COUNT : mutant;
+    }
+    kind = find_kind(argv[optind]);
+    const char *first = kind == NULL ? NULL : argv[optind + 1];
+    if (kind == NULL || (first == NULL) != tries_mutants || mutant == MUTANT_COUNT) {
+        fputs("usage: sim [-v | -vv] [-m MUTANT] job|cluster|changes|copies SEED [COUNT]\n"
+              "       sim [-v] [-m MUTANT] job FILE\n"
+              "       sim -M job|cluster\n",
+              stderr);
         return 2;
     }
-    setvbuf(stdout, NULL, _IOLBF, 0);
-    log_to(drop_line, NULL, LOG_ERROR); /* servers are down all the time */
-    signal(SIGABRT, on_abort);
-    signal(SIGSEGV, on_abort);
-    uint64_t seed = strtoull(argv[1 + is_traced], NULL, 10);
-    uint64_t count = argc > 2 + is_traced ? strtoull(argv[2 + is_traced], NULL, 10) : 1;
-    uint64_t failed = 0;
-    for (uint64_t i = 0; i < count; i++) {
-        uint64_t fingerprint = 0;
-        failed += is_traced ? !run_seed(seed + i, true, &fingerprint) : !try_seed(seed + i);
+    open_parent();
+    if (tries_mutants) {
+        return try_mutants();
     }
-    printf("# %" PRIu64 " passed, %" PRIu64 " failed\n", count - failed, failed);
-    return failed == 0 ? 0 : 1;
+    if (has_cases() && !isdigit((unsigned char)*first)) {
+        return try_file(first);
+    }
+    uint64_t count = optind + 2 < argc ? strtoull(argv[optind + 2], NULL, 10) : 1;
+    return try_seeds(strtoull(first, NULL, 10), count);
 }

@@ -1,14 +1,45 @@
-"""Simulated jobs (sim.h). `build/debug/tests/sim -v SEED` shows the operations of a seed."""
+"""The simulation: docs/internals/simulation.md."""
 import pytest
 
 from choosing import FRESH_SEED
 from programs import folder_of
 
+pytestmark = [pytest.mark.long, pytest.mark.needs("debug", "sim")]
+SIMULATE = ("tests/sim/run", folder_of("debug"))
 
-@pytest.mark.long
-@pytest.mark.needs("debug", "sim")
+
+def slow(first, end, step):
+    return [pytest.param(at, min(step, end - at), marks=pytest.mark.slow)
+            for at in range(first, end, step)]
+
+
+@pytest.mark.parametrize("first, count", [
+    pytest.param(1, 50, marks=pytest.mark.quick), pytest.param(51, 250, marks=pytest.mark.gate),
+    (301, 500), (FRESH_SEED, 100), *slow(801, 20_001, 1600)])
+def test_jobs_give_the_same_rows_in_any_history(run_tests, first, count):
+    run_tests(*SIMULATE, "job", first, count)
+
+
+@pytest.mark.parametrize("first, count", [
+    pytest.param(1, 10, marks=pytest.mark.quick), pytest.param(11, 40, marks=pytest.mark.gate),
+    (51, 200), (FRESH_SEED, 25), *slow(251, 10_001, 975)])
+def test_simulated_clusters_are_right(run_tests, first, count):
+    run_tests(*SIMULATE, "cluster", first, count)
+
+
+@pytest.mark.parametrize("first, count", [
+    pytest.param(1, 10, marks=pytest.mark.gate), (11, 25), (FRESH_SEED, 5), *slow(36, 1001, 965)])
+def test_simulated_clusters_of_changing_rows_are_right(run_tests, first, count):
+    run_tests(*SIMULATE, "changes", first, count)
+
+
 @pytest.mark.parametrize("first, count", [
     pytest.param(1, 300, marks=pytest.mark.quick), (301, 700), (FRESH_SEED, 300),
-    *(pytest.param(first, 9900, marks=pytest.mark.slow) for first in range(1001, 100_000, 9900))])
-def test_simulated_jobs_are_right(run_tests, first, count):
-    run_tests(folder_of("debug") / "tests/sim", first, count)
+    *slow(1001, 20_001, 9500)])
+def test_copies_of_a_data_directory_lose_no_row_silently(run_tests, first, count):
+    run_tests(*SIMULATE, "copies", first, count)
+
+
+@pytest.mark.parametrize("kind", [pytest.param("cluster", marks=pytest.mark.gate), "job"])
+def test_each_mutant_is_found(run_tests, kind):
+    run_tests(*SIMULATE, "-M", kind)

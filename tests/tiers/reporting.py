@@ -18,7 +18,7 @@ BUDGETS = {
     "linters and the tree": (3, "lint|tidy|tiers|build$"),
     "units, specs and corpora": (5, "units|specs|fuzz"),
     "golden cases and pairs": (6, "cases|pairs|scripts"),
-    "simulations and models": (4, "sim|cluster_sim|fake_kafka|model|luajit|nexmark"),
+    "simulations and models": (4, "sim|fake_kafka|model|luajit|nexmark"),
     "real servers": (3, "kafka|databases|outages|connectors/|shared servers"),
     "processes": (5, ""),
 }

@@ -16,6 +16,7 @@
 ---     classes   objects that scripts get, by name: { summary =, page =, fields =, call = its
 ---               type as a function }. Several rooms may add fields to one class
 ---     differences  what v2 does differently, by a name that is unique among all rooms: see below
+---     depends_on  that of its methods, unless they have their own
 ---     methods   by the name of a class, and then by method name: { Stream = { to_x = {...} } }.
 ---               Functions are those of "mill", or of a table such as "mill.json" or "utf8"
 ---
@@ -39,6 +40,9 @@
 ---                 (api/sources.lua, outputs.lua, operators.lua)
 ---     kind        what the engine calls it, if that is not its name
 ---     can         its capabilities: see CAPABILITIES
+---     depends_on  what an operator's rows depend on by design: "batches", or "arrival" unless it
+---                 runs in the order of time. Any other must give the same rows in each history of
+---                 the simulation (tests/sim)
 ---
 --- An option has what api/options.lua checks (type, default, min, max, the choices as a list), and:
 ---

@@ -105,6 +105,7 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
 return {
    summary = "Per batch: counts, reduces, groups and ranks records. Across batches, use "
       .. "`running()` or a window.",
+   depends_on = "batches",
    stages = { lists = "lists", tables = "tables", top = "top" },
    code = { streams = "per_batch", stream_methods = "lists" },
    differences = {

@@ -69,6 +69,7 @@ local stream = {
 
 return {
    summary = "Groups batches into windows, as Spark Streaming does.",
+   depends_on = "batches",
    needs = { "operators/aggregates", "operators/windows" },
    stages = { inverse = "inverse" },
    code = { streams = "methods" },

@@ -35,13 +35,13 @@ local stream = {
       summary = "Turns changing rows into events: each new version of a row. Withdrawals are left "
          .. "out.",
       parameters = {}, result = STREAM, example = "amounts:running():sum():updates()",
-      page = PAGE .. "#back-to-events", is = "operator", code = "updates",
+      page = PAGE .. "#back-to-events", is = "operator", code = "updates", depends_on = "batches",
    },
    changes = {
       summary = "Turns changing rows into events: a record `{key =, old =, new =}` for each row "
          .. "that is inserted, updated or withdrawn.",
       parameters = {}, result = STREAM, example = "amounts:running():sum():changes()",
-      page = PAGE .. "#back-to-events",
+      page = PAGE .. "#back-to-events", depends_on = "batches",
    },
 }
 

@@ -71,6 +71,7 @@ amounts:update_state_by_key(function(values, count)
    return (count or 0) + #values
 end)]],
             page = "operators/state.md#update_state_by_key",
+            depends_on = "batches",
             can = {
                packs_values = true,
                if_slow = "it reads every key in each batch; map_with_state and running() read only "
@@ -98,6 +99,7 @@ end)]],
             result = STREAM,
             example = COUNTS,
             page = "operators/state.md#map_with_state",
+            depends_on = "arrival",
             can = { packs_values = true },
             groups = { "migration" },
             options = {
@@ -125,6 +127,7 @@ end)]],
             result = STREAM,
             example = COUNTS .. ":state_snapshots()",
             page = "operators/state.md#all-states",
+            depends_on = "batches",
             can = { packs_values = true },
          },
          in_time_order = {
@@ -145,6 +148,7 @@ end)]],
             result = STREAM,
             example = 'events:drop_duplicates("url", { within = "1h" })',
             page = "operators/state.md#duplicates",
+            depends_on = "arrival",
             options = {
                within = {
                   type = "duration", min = 0, default = "forever", forever = true,

@@ -57,7 +57,7 @@ end)]],
       summary = "Per batch: spreads the elements evenly over `n` partitions, for `map_partitions` "
          .. "and `glom`. Across batches, use `key_by(f)` and a window to group records.",
       parameters = { { "n", "integer", "How many partitions, up to 4096." } },
-      result = STREAM, example = "lines:repartition(4)", page = PARTITIONS,
+      result = STREAM, example = "lines:repartition(4)", page = PARTITIONS, depends_on = false,
    },
 }
 
@@ -79,6 +79,7 @@ mill.transform({ amounts, others }, function(list) return list[1]:join(list[2]) 
 return {
    summary = "Per batch: passes all rows, or those of a partition, to one function call. Across "
       .. "batches, use a window or `map_with_state(f)`.",
+   depends_on = "batches",
    stages = { batches = "batches", partitions = "partitions" },
    code = { mill = "functions" },
    groups = {

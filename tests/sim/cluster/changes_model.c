@@ -1,0 +1,119 @@
+/*
+ * The model of changing rows. changes.lua makes the graph and the input, and asks SQLite.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include <lauxlib.h>
+#include <lualib.h>
+
+#include "base/memory.h"
+#include "fake_kafka.h"
+#include "model.h"
+#include "system/fibers.h"
+#include "trace.h"
+
+#define PARTITIONS_MAX 7
+#define END_STEPS      600 /* from the last change to a time that closes windows of windows */
+
+static lua_State *L; /* the module is at index 1 */
+static uint32_t partition_count;
+static uint32_t change_count;
+static int64_t offset; /* in the topic of rows */
+
+static void check_call(int rc)
+{
+    if (rc != 0) {
+        trace_fail("test: %s", lua_tostring(L, -1));
+    }
+}
+
+static void begin_call(const char *name)
+{
+    lua_settop(L, 1);
+    lua_getfield(L, 1, name);
+}
+
+/* @return the first of two results, until the next call */
+static const char *call(const char *name, uint32_t argument)
+{
+    begin_call(name);
+    lua_pushnumber(L, argument);
+    check_call(lua_pcall(L, 1, 2, 0));
+    return lua_tostring(L, -2);
+}
+
+static void append(uint32_t partition, const char *text)
+{
+    fake_kafka_append("in", (int32_t)partition,
+                      &(struct fake_message){.value = text, .value_size = strlen(text)});
+}
+
+static void tick(uint32_t step)
+{
+    for (uint32_t partition = 0; partition < partition_count; partition++) {
+        append(partition, call("tick", step));
+    }
+}
+
+static char *open_model(const struct script *first)
+{
+    (void)first;
+    partition_count = 1 + random_below(PARTITIONS_MAX);
+    fake_kafka_create_topic("in", (int32_t)partition_count, false);
+    fake_kafka_create_topic("out", 1, false);
+    if (one_in(2)) { /* groups of changes are split */
+        setenv("TIDEMILL_TEST_MESSAGE_BYTES", one_in(2) ? "10" : "40", 1);
+    }
+    L = luaL_newstate();
+    luaL_openlibs(L);
+    check_call(luaL_dostring(L, "jit.off()"));
+    check_call(luaL_loadfile(L, SIM_FOLDER "/cluster/changes.lua"));
+    lua_pushnumber(L, random_below(UINT32_MAX));
+    lua_pushnumber(L, partition_count);
+    lua_pushstring(L, SIM_FOLDER "/cluster");
+    check_call(lua_pcall(L, 3, 1, 0));
+    trace("the graph:\n%s", call("describe", 0));
+    tick(0); /* an empty partition holds no watermark back */
+    return memory_text(call("script", 0));
+}
+
+static void feed(void)
+{
+    const char *text = call("change", ++change_count);
+    append((uint32_t)lua_tonumber(L, -1), text);
+}
+
+static void end_input(void)
+{
+    tick(change_count + END_STEPS);
+}
+
+static uint32_t count_events(void)
+{
+    return change_count;
+}
+
+static void read_rows(void)
+{
+    struct fake_message m;
+    while (fake_kafka_read("out", 0, &offset, &m)) {
+        begin_call("take");
+        lua_pushlstring(L, m.key, m.key_size);
+        if (m.value != NULL) {
+            lua_pushlstring(L, m.value, m.value_size);
+        }
+        check_call(lua_pcall(L, m.value != NULL ? 2 : 1, 0, 0));
+        outcome->counts[COUNT_rows]++;
+    }
+}
+
+static char *find_missing(const struct script *running)
+{
+    const char *difference = call("compare", running->form);
+    return difference == NULL ? NULL : memory_text(difference);
+}
+
+const struct model changes_model = {
+    open_model, feed, end_input, count_events, read_rows, find_missing, .must_rest = true,
+};

@@ -1,0 +1,196 @@
+--- Chains of operators, from the examples of their declarations. So a new room takes part as soon
+--- as it is declared. The engine's planner says what fits together, and what shape a stream has.
+local declared = require "tidemill.tools.declared"
+local editions = require "tidemill.api.editions"
+local planner = require "tidemill.compile.script"
+local script = require "script"
+
+local M = {}
+
+local random = math.random
+
+local function pick(list) return list[random(#list)] end
+
+--- What the examples leave out: other options, and functions that show the order of their calls.
+local MORE = {
+   { "drop_duplicates", 'events:drop_duplicates("id", { within = "1h" })' },
+   { "drop_duplicates", 'events:drop_duplicates("id", { within = "5m", order = "time" })' },
+   { "latest", "amounts:latest()" },
+   { "latest", 'events:key_by("id"):latest()' },
+   { "join", "amounts:join(others:latest())" },
+   { "left_outer_join", "amounts:left_outer_join(others:latest())" },
+   { "full_outer_join", "amounts:latest():full_outer_join(others:latest())" },
+   { "join", 'amounts:tumbling("1m"):sum():join(others:tumbling("1m"):max())' },
+   { "alert", 'amounts:alert { silent_after = "10m" }:map(function(a) return a.status end)' },
+   { "fill", 'amounts:tumbling("1m", { fill = 0, fill_for = "5m" }):sum()' },
+   { "map_with_state", [[
+amounts:map_with_state(function(user, amount, state)
+   if state.timing_out then return { user, "gone" } end
+   state:update(((state:get() or 0) * 7 + (amount or 0)) % 1009)
+   return { user, state:get() }
+end, { timeout = "10m" })]] },
+   { "map_with_state", [[
+amounts:map_with_state(function(user, amount, state)
+   if state.woke_at then return { user, state:get() } end
+   state:update(((state:get() or 0) * 7 + (amount or 0)) % 1009)
+   state:wake_at(state.time + 20000)
+end, { order = "time" })]] },
+}
+
+local WINDOWS = {
+   'tumbling("1m")', 'tumbling("10s")', 'sliding("1m", "20s")', 'session("20s")', "running()",
+   'running { ttl = "1h" }', 'tumbling("1m", { emit = "update" })',
+   'tumbling("1m", { correct_for = "10m" })',
+}
+
+--- How an example gets its stream from the source, and from any other stream.
+local FROM_SOURCE = {
+   events = "s",
+   amounts = "s:map_to_pair(function(e) return e.user, e.amount or mill.null end)",
+   lines = 's:map(function(e) return e.id .. " " .. e.url .. "=" .. e.temperature end)',
+}
+local FROM_ANY = {
+   events = "s:map(function($) return event(mix($)) end)",
+   amounts = "s:map_to_pair(function($) local e = event(mix($)) return e.user, e.amount end)",
+   lines = 's:map(function($) local e = event(mix($)) return e.url .. " u=" .. e.id end)',
+}
+
+local function depends_on(method)
+   if method.depends_on ~= nil then return method.depends_on end
+   return method.room and method.room.depends_on
+end
+
+local RESULTS = { ["tidemill.Stream"] = true, ["tidemill.Windows"] = true,
+   ["tidemill.Trailing"] = true }
+
+local steps, depending, batch_stages = {}, {}, {}
+for _, method in ipairs(declared.methods()) do
+   for name in pairs(depends_on(method) == "batches" and method.room.stages or {}) do
+      batch_stages[name] = method.room.depends_on == "batches"
+   end
+   local is_operator = RESULTS[method.result] and method.is ~= "source" and method.is ~= "output"
+   if method.class == "Stream" then depending[method.name] = depends_on(method) end
+   if is_operator and not (method.can or {}).needs_server and depends_on(method) ~= "batches" then
+      steps[#steps + 1] = { method.name, method.example }
+   end
+end
+for _, step in ipairs(MORE) do
+   for _ = 1, 3 do steps[#steps + 1] = step end
+end
+
+--- @return table? the plan; nil: the script is refused
+local function plan(case, body)
+   local text = script.text(setmetatable({ body = body }, { __index = case }),
+      { machine = "m", job = "", a = "", b = "" })
+   local spec = { path = "job.lua", text = text, modules = {}, args = {}, overrides = {} }
+   local ok, made = coroutine.resume(coroutine.create(planner.plan), spec)
+   local meta = debug.getmetatable("") -- a script leaves its mark on it
+   meta.__index, meta.__metatable = string, nil
+   return ok and pcall(editions.check, made.job.edition) and made or nil
+end
+
+local function leads_to(node, test)
+   if test(node) then return true end
+   for _, input in ipairs(node.inputs or { node.input }) do
+      if leads_to(input, test) then return true end
+   end
+   return false
+end
+
+local function is_of_source(name)
+   return function(node) return node.source and node.name == name end
+end
+
+local function goes_by_arrival(node)
+   if node.reads_changes and not node.is_table then return false end
+   return not (node.is_by_time or node.event) or depending[node.kind] == "arrival"
+      and not node.is_by_time
+end
+
+--- Whether the rows before a node come as the records of one source do.
+local function has_input_order(node)
+   return not leads_to(node.input or node, function(before)
+      return before.inputs or before.stage and (before.changes or not goes_by_arrival(before))
+   end)
+end
+
+--- Rows that the laws do not promise, though no method of theirs depends on batches.
+local EXEMPT = {
+   function(node) -- the first edition joins the windows that close in one batch
+      return batch_stages[node.stage or ""]
+   end,
+   function(node) -- a row has one version in each batch, and an alert judges versions
+      return node.alert and (node.input.changes or node.input.stage == "shown")
+   end,
+   function(node) -- without event time, its rows tell when it has seen a record
+      return node.alert and node.alert.when and not node.is_by_time
+   end,
+   function(node) -- events meet the rows of their batch, unless those are complete before
+      local rows = node.awaited_side and node.inputs[node.awaited_side]
+      return rows and leads_to(rows, is_of_source "a")
+   end,
+   function(node) -- what has no order of its own
+      return goes_by_arrival(node) and not has_input_order(node)
+   end,
+}
+
+--- @return table? needs what a history must keep to; nil: there is no such history
+local function judge(made, is_first)
+   local needs = {}
+   for _, stage in ipairs(made.stages) do
+      local node = stage.node
+      for _, is_exempt in ipairs(EXEMPT) do
+         if is_exempt(node) then return nil end
+      end
+      local is_of_a = leads_to(node, is_of_source "a")
+      needs.one_lane = needs.one_lane or goes_by_arrival(node)
+      needs.fixed_table = needs.fixed_table or node.awaited_side ~= nil
+      local expires = node.ttl or node.timeout or node.alert
+      needs.short_downtime = needs.short_downtime or node.within and true
+         or expires and (not is_first or not is_of_a)
+   end
+   needs.reads_b = #made.sources > 1
+   return needs
+end
+
+--- @return table? chain with one more step; nil: it does not fit
+local function extend(case, chain, step)
+   local receiver = step:match("^(%l+):") or "amounts"
+   local names = chain.shape and script.parameters(chain.shape)
+   local before = names and FROM_ANY[receiver]:gsub("%$", names) or FROM_SOURCE[receiver]
+   local body = ("%sdo\nlocal %s = %s\ns = %s\nend\n"):format(chain.body, receiver, before, step)
+   local made = plan(case, body .. "s:to_stdout()")
+   local needs = made and judge(made, not names)
+   if not needs then return nil end
+   local last = made.outputs[1].node.input
+   while last.stage == "shown" and not last.is_producer do last = last.input end
+   return { body = body, needs = needs, shape = last }
+end
+
+--- Make the script's body of a case's steps. @return table? needs
+function M.finish(case)
+   local chain = { body = "" }
+   for _, step in ipairs(case.steps) do chain = chain and extend(case, chain, step) end
+   case.body = chain and chain.body .. script.output(chain.shape, case.edition)
+   return case.body and plan(case, case.body) and chain.needs or nil
+end
+
+--- Give a case up to five steps. @return table needs
+function M.make(case)
+   local chain, count = { body = "" }, random(5)
+   case.steps = {}
+   for _ = 1, 20 * count do
+      local step = pick(steps)[2]:gsub("^windows:", function()
+         return "amounts:" .. pick(WINDOWS) .. ":"
+      end)
+      local longer = extend(case, chain, step)
+      local body = longer and longer.body .. script.output(longer.shape, case.edition)
+      if body and plan(case, body) then
+         chain, case.body, case.steps[#case.steps + 1] = longer, body, step
+      end
+      if #case.steps == count then break end
+   end
+   return chain.needs or M.make(case)
+end
+
+return M

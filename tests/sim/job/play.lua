@@ -1,0 +1,169 @@
+--- Runs a case twice: in one batch with --once, and live in its history. The rows must be the same.
+local histories = require "histories"
+local script = require "script"
+local world = require "world"
+local writers = require "writers"
+
+local LONG_MS = 2 * 3600 * 1000
+local USERS = 3
+
+--- The script filters this out. It keeps a lane from turning idle, and moves no time.
+local function heartbeat(lane)
+   lane.beats = (lane.beats or 0) + 1
+   return ('{"id":-1,"t":%d,"beat":"%s %d"}'):format(lane.t or histories.BEGIN_MS, lane.name,
+      lane.beats)
+end
+
+--- After a long downtime each user has a record, so no key has been silent.
+local function add_roll_call(lines, number)
+   for user = 0, USERS - 1 do
+      lines[#lines + 1] = ('{"id":%d,"user":"u%d","device":"d0","url":"/0","amount":7,'
+         .. '"temperature":7}'):format(1000 * number + user, user)
+   end
+end
+
+--- @return string[] lines that a lane writes in a round
+local function lines_of(case, lane, number)
+   local lines, has_later = {}, false
+   if number == 0 and not lane.begins_late then lines[1] = heartbeat(lane) end
+   for _, record in ipairs(case.records) do
+      if record.lane == lane.number and record.round == number then
+         lines[#lines + 1], lane.t = record.text, math.max(lane.t or 0, record.t)
+      end
+      has_later = has_later or record.lane == lane.number and record.round > number
+   end
+   if lane.number == 1 and (case.rounds[number] or {}).is_long then add_roll_call(lines, number) end
+   local must_beat = case.idle_ms and (has_later or not lane.ends_early)
+   if #lines == 0 and number > 0 and must_beat then lines[1] = heartbeat(lane) end
+   return lines
+end
+
+local function open_machine(case, name, has_rocksdb)
+   world.machine(name, has_rocksdb, case.is_slow)
+   world.make_folder(name .. "/a")
+   world.make_folder(name .. "/b")
+   local lanes = {}
+   for i, lane in ipairs(case.lanes) do
+      lanes[i] = setmetatable({ number = i, name = "w" .. i, folder = name .. "/" .. lane.source },
+         { __index = lane })
+   end
+   return lanes
+end
+
+local function deploy(case, machine, options)
+   local file = assert(io.open(machine .. "/job.lua", "w"))
+   assert(file:write(script.text(case, setmetatable({ machine = machine }, { __index = options }))))
+   assert(file:close())
+end
+
+--- @return table counts of the rows, by their text
+local function read_rows(case)
+   local parts, names, rows = world.parts(), {}, {}
+   for name in pairs(parts) do names[#names + 1] = name end
+   table.sort(names)
+   for _, name in ipairs(names) do
+      for line in parts[name]:gmatch("[^\n]+") do
+         if case.body:find('named("all")', 1, true) then
+            local row, count = line:match('^%[(".*"),(%w+)%]$')
+            rows[assert(row, line)] = tonumber(count) ~= 0 and tonumber(count) or nil
+         else
+            rows[line] = (rows[line] or 0) + 1
+         end
+      end
+   end
+   return rows
+end
+
+local function run_in_one_batch(case)
+   for _, lane in ipairs(open_machine(case, "once", false)) do
+      local all = {}
+      for number = 0, #case.rounds do
+         for _, line in ipairs(lines_of(case, lane, number)) do all[#all + 1] = line end
+      end
+      lane.age_ms = 3600000
+      if all[1] then writers.append(lane, all) end
+   end
+   deploy(case, "once", { job = "keep = false, workers = 1", a = "", b = "" })
+   world.start(true)
+   return read_rows(case)
+end
+
+local function write_round(case, lanes, number)
+   for _, lane in ipairs(lanes) do
+      local lines = lines_of(case, lane, number)
+      if lines[1] then
+         world.trace(("%s writes %d lines"):format(lane.name, #lines))
+         writers[lane.way](lane, lines)
+      end
+   end
+end
+
+local COUNTERS = {
+   kill = "kills", power = "power_cuts", stop = "stops", freeze = "freezes", full = "disk_faults",
+   error = "disk_faults", sync = "disk_faults",
+}
+
+--- The writers stand still while the job is frozen or down, unless it stays down for a round.
+local function strike(case, round)
+   if round.options then deploy(case, "live", round.options) end
+   if round.fault == "reload" then
+      return world.count("reloads", world.send("reload") and 1 or 0)
+   end
+   world.count(COUNTERS[round.fault])
+   if round.fault == "stop" then
+      world.send("stop")
+   else
+      world.strike(round.fault, round.after_writes)
+   end
+   if round.fault == "freeze" or not world.is_up() then
+      world.count("long_downtimes", round.is_long and 1 or 0)
+      world.sleep(round.is_long and LONG_MS or round.for_ms)
+   end
+end
+
+local function play_round(case, lanes, number)
+   local round = case.rounds[number]
+   if not round.is_long then write_round(case, lanes, number) end
+   if round.fault and not world.is_up() then world.start(false) end
+   if round.fault then strike(case, round) end
+   if round.is_long then write_round(case, lanes, number) end
+   if round.fault == "freeze" then world.thaw() end
+   if not world.is_up() and not round.stays_down then world.start(false) end
+   world.sleep(round.wait_ms)
+end
+
+local function run_live(case)
+   local lanes = open_machine(case, "live", case.has_rocksdb)
+   world.count("rocksdb_jobs", case.has_rocksdb and 1 or 0)
+   deploy(case, "live", case.options)
+   write_round(case, lanes, 0)
+   world.start(false)
+   world.sleep(case.seed % 3 * 1000)
+   for number in ipairs(case.rounds) do play_round(case, lanes, number) end
+   world.sleep(case.last_wait_ms)
+   world.send("stop")
+   world.start(true) -- it reads the rest, and closes all windows
+   return read_rows(case)
+end
+
+--- @return string? a row that `rows` has more often than `others`
+local function find_surplus(rows, others)
+   local first
+   for row, count in pairs(rows) do
+      if count > (others[row] or 0) and (not first or row < first) then first = row end
+   end
+   return first
+end
+
+return function(case)
+   math.randomseed(case.seed)
+   world.trace("the job:\n" .. case.body)
+   local wanted = run_in_one_batch(case)
+   local found = run_live(case)
+   local lost, extra = find_surplus(wanted, found), find_surplus(found, wanted)
+   if lost or extra then
+      error(("wrong: only in one batch: %s; only live: %s"):format(lost or "none", extra or "none"),
+         0)
+   end
+   for _, count in pairs(wanted) do world.count("rows", count) end
+end
