@@ -16,6 +16,7 @@
  *     "epoch"                       newest epoch record
  *     "clock"                       what the machine's clock has done (epoch/stored_clock.h)
  *     "outages"                     of the sources (epoch/outages.h)
+ *     "lags"                        how far the sources are behind (epoch/lags.h)
  *     "clock_in_silence", "forgotten"  more of event times (epoch/times_store.c)
  *     "last_repair"                 the batches of the newest repair (past/repaired.h)
  *     "input_gone"                  empty: a receiver log was removed (start/removed.h)
