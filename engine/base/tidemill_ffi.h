@@ -456,7 +456,7 @@ void mill_join_begin(struct buffer *value, double time_ms, double until_ms);
 const struct buffer *mill_element_place(struct mill_table *shared, const struct mill_shuffle *s,
                                         double pane_ms, const struct buffer *key, double time_ms,
                                         uint32_t i);
-/* Where record i of the running chunk stands among all records: epoch, block, place in it. */
+/* Where record i of the running chunk stands among all records of its time, in three numbers. */
 void mill_place(const struct mill_shuffle *s, uint32_t i, double place[3]);
 
 /* --- all records of a batch, for functions that get them at once: script/batch_reader.h --- */
@@ -503,6 +503,8 @@ int mill_row_end(struct mill_rows *r, const struct buffer *key);
 
 /* --- the n largest: @return whether a record of this score would be among them now --- */
 bool mill_top_wants(const struct mill_top *t, double score);
+/* The next record that is put is record i of the running chunk. @param s  of the same stage */
+void mill_top_locate(struct mill_top *t, struct mill_shuffle *s, uint32_t i);
 int mill_top_put(struct mill_top *t, double score, const struct buffer *key,
                  const struct buffer *value);
 

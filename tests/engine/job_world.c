@@ -221,12 +221,13 @@ static int run_values(struct job_world *j, uint32_t host, const char *kind, stru
         .source = source,
         .order = SOURCE_ORDER(source, j->sequence),
         .partition_name = "lines/a.txt",
-        .start = j->sequence,
-        .end = j->sequence + 1,
+        .start = j->offset,
+        .end = j->offset + 1,
         .reader = &queue_reader,
         .input = &batch,
     };
     j->sequence++;
+    j->offset++;
     return job_block(j, host, &block);
 }
 

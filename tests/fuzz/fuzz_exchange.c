@@ -11,7 +11,7 @@ static void read_run(struct packed_run run)
     while (packed_run_next(&run, &entry, NULL) == 1) {
         struct shuffle_entry again;
         OWNED_BUFFER b = {.max = SIZE_MAX};
-        packed_run_add(&b, &entry, true);
+        packed_run_add(&b, &entry, PACKED_TIMES | PACKED_POSITION);
         check(packed_run_next(&(struct packed_run){0, buffer_slice(&b)}, &again, NULL) == 1);
         check(shuffle_compare(&entry, &again) == 0);
     }

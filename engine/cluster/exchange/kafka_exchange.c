@@ -404,15 +404,21 @@ static int send_message(struct sender *s, struct error *e)
     return kafka_producer_send(s->producer, &m, e);
 }
 
+/* Without event time, nothing is ordered by position. */
+static unsigned position_of(const struct sender *s)
+{
+    return s->x->job->graph->event_count > 0 ? PACKED_POSITION : 0;
+}
+
 static int send_events(struct sender *s, uint32_t stage, struct merge *m, struct error *e)
 {
-    bool has_times = s->x->job->graph->stages[stage].has_windows;
+    unsigned extras = s->x->job->graph->stages[stage].has_windows ? PACKED_TIMES : position_of(s);
     const struct shuffle_entry *entry = NULL;
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
         begin_message(s, VERSION_EVENTS, s->x->addresses[stage]);
         do {
-            packed_run_add(&s->message, entry, has_times);
+            packed_run_add(&s->message, entry, extras);
             s->count++;
             rc = merge_next(m, &entry, e);
         } while (rc == 1 && s->message.size < s->full_bytes);
@@ -431,7 +437,7 @@ static int add_group(struct sender *s, struct merge *m, const struct shuffle_ent
     int rc = 0;
     do {
         size_t tail = (*entry)->key_size + (*entry)->cell.len; /* a packed entry ends with these */
-        packed_run_add(&s->message, *entry, false);
+        packed_run_add(&s->message, *entry, position_of(s));
         s->count++;
         rc = merge_next(m, entry, e);
         *is_split = rc == 1 && (*entry)->key_size >= size &&

@@ -132,6 +132,7 @@ static int queue_change(struct group *g, struct error *e)
     struct slice key = hold(q, q->entry->key, q->entry->key_size);
     struct row_change *c = &item->change;
     c->suffix = (struct slice){key.data + q->last.size, key.size - q->last.size};
+    c->from = (struct carried){q->entry->order, q->entry->position};
     rc = add_entry(q, c, true, e);
     while (rc == 0 && c->suffix.size > 0 && q->entry != NULL &&
            slice_equal(key, (struct slice){q->entry->key, q->entry->key_size})) {
@@ -373,6 +374,9 @@ int group_give(struct group *g, const struct group_row *row, struct error *e)
     struct mill_group *to = stage_chunk_add_group(c, key.data, (uint32_t)key.size);
     for (uint32_t i = 0; i < row->cell_count; i++) {
         stage_chunk_add_cell(c, &row->cells[i], true);
+    }
+    if (row->from != NULL) {
+        stage_chunk_carry(c, row->from);
     }
     to->count = row->cell_count;
     to->left = row->left;

@@ -74,6 +74,7 @@ struct group_row {
     bool is_first; /**< its id had no row before this epoch */
     bool is_last;  /**< it is forgotten after this version */
     bool is_filled;
+    const struct carried *from; /**< of the event that it passes on; else NULL */
 };
 
 int group_give(struct group *g, const struct group_row *row, struct error *e);

@@ -36,7 +36,8 @@ struct side_row {
     struct change_version was; /* value empty: it was not there */
     struct change_version is;
     bool is_changed;
-    bool is_forgotten; /* after `is`, if it has that version */
+    bool is_forgotten;          /* after `is`, if it has that version */
+    const struct carried *from; /* of an event; else NULL */
 };
 
 struct side_rows {
@@ -146,6 +147,7 @@ static int give(struct join *j, const struct side_row *left, const struct side_r
         .is_again = was && !left->is_changed && !right->is_changed,
         .is_first = !was && !j->may_come_again,
         .is_last = left->is_forgotten || right->is_forgotten,
+        .from = left->from,
     };
     return group_give(j->g, &row, e);
 }
@@ -321,6 +323,7 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
 {
     struct side_row event;
     int rc = read_change(c, &event, e);
+    event.from = &c->from;
     rc = rc == 0 ? load_right(j, e) : rc;
     for (uint32_t i = 0; i < j->all.count && rc == 0; i++) {
         struct side_row right = j->all.items[i];

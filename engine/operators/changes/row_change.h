@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "pipeline/flow/position.h"
 
 struct row_change {
     struct slice suffix;
@@ -17,6 +18,7 @@ struct row_change {
     bool is_settled;  /**< it will never change again; without `new`, it has not changed either */
     bool is_event;    /**< it is settled because it is an event */
     bool has_later;   /**< the row is in a later window too */
+    struct carried from; /**< of an event */
 };
 
 struct change_reader {

@@ -117,6 +117,7 @@ static int detach(const struct state_subject *s, const struct key_state *k, stru
     rc = rc == 0 ? join_header_add(&value, &h) : rc;
     while (rc == 0 && (rc = join_record_next(buffer_slice(&records), &at, &r, e)) == 1) {
         bool is_open = r.until_ms > h.closed_ms && r.until_ms > (double)s->watermark_ms;
+        r.position = (struct input_position){0}; /* it means nothing in another job */
         rc = is_open ? join_record_add(&value, &r) : 0;
     }
     struct key_item item = key_state_item(k, AREA_VALUE, 0, buffer_slice(&value));

@@ -16,6 +16,7 @@
 #define PART_BYTES          57
 #define IS_RIGHT            1
 #define IS_MATCHED          2
+#define HAS_POSITION        4
 
 static int damaged(struct error *e)
 {
@@ -59,9 +60,14 @@ void mill_join_begin(struct buffer *value, double time_ms, double until_ms)
     value->size = JOIN_TIMES_BYTES;
 }
 
+static size_t head_size(bool has_position)
+{
+    return RECORD_HEADER_BYTES + (has_position ? POSITION_BYTES : 0);
+}
+
 size_t join_record_size(const struct join_record *r)
 {
-    return RECORD_HEADER_BYTES + r->value.size;
+    return head_size(r->position.partition != 0) + r->value.size;
 }
 
 int join_record_add(struct buffer *b, const struct join_record *r)
@@ -70,10 +76,15 @@ int join_record_add(struct buffer *b, const struct join_record *r)
         return MILL_ELIMIT;
     }
     char *at = b->data + b->size;
-    at[0] = (char)((r->side == 1 ? IS_RIGHT : 0) | (r->is_matched ? IS_MATCHED : 0));
+    bool has_position = r->position.partition != 0;
+    at[0] = (char)((r->side == 1 ? IS_RIGHT : 0) | (r->is_matched ? IS_MATCHED : 0) |
+                   (has_position ? HAS_POSITION : 0));
     bytes_put_u32(at + 1, (uint32_t)r->value.size);
     put_times(at + 5, r->time_ms, r->until_ms);
-    memcpy(at + RECORD_HEADER_BYTES, r->value.data, r->value.size);
+    if (has_position) {
+        position_put(at + RECORD_HEADER_BYTES, &r->position);
+    }
+    memcpy(at + head_size(has_position), r->value.data, r->value.size);
     b->size += join_record_size(r);
     return 0;
 }
@@ -85,18 +96,23 @@ int join_record_next(struct slice records, size_t *at, struct join_record *r, st
     }
     const char *from = records.data + *at;
     size_t left = records.size - *at;
-    if (left < RECORD_HEADER_BYTES || left - RECORD_HEADER_BYTES < bytes_get_u32(from + 1)) {
+    bool has_position = (from[0] & HAS_POSITION) != 0;
+    size_t head = head_size(has_position);
+    if (left < head || left - head < bytes_get_u32(from + 1)) {
         return damaged(e);
     }
     *r = (struct join_record){
         .time_ms = get_double(from + 5),
         .until_ms = get_double(from + 13),
-        .value = {from + RECORD_HEADER_BYTES, bytes_get_u32(from + 1)},
+        .value = {from + head, bytes_get_u32(from + 1)},
         .part = JOIN_LOOSE,
         .side = (from[0] & IS_RIGHT) != 0,
         .is_matched = (from[0] & IS_MATCHED) != 0,
     };
-    *at += RECORD_HEADER_BYTES + r->value.size;
+    if (has_position) {
+        r->position = position_get(from + RECORD_HEADER_BYTES);
+    }
+    *at += head + r->value.size;
     return 1;
 }
 

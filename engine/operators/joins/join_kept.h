@@ -8,7 +8,8 @@
  *             several: an epoch writes its new records together with those of a smaller, older
  *             part. So a record is written a few times, however many its key has
  *
- * A record is: flags u8 (side, matched), size u32, time f64, until f64, msgpack.
+ * A record is: flags u8 (side, matched, has a position), size u32, time f64, until f64, [position],
+ * msgpack.
  */
 #pragma once
 
@@ -18,6 +19,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "pipeline/flow/position.h"
 
 #define JOIN_PARTS_MAX 64
 
@@ -29,12 +31,14 @@
 
 struct join_record {
     double time_ms;
-    double until_ms;    /**< at this watermark the record expires */
-    struct slice value; /**< msgpack; borrowed */
-    uint64_t part;      /**< number, or JOIN_LOOSE */
-    uint8_t side;       /**< 0: left, 1: right */
-    bool is_matched;    /**< the record has met a record of the other side */
-    bool is_new;        /**< it came in this epoch */
+    double until_ms;     /**< at this watermark the record expires */
+    struct slice value;  /**< msgpack; borrowed */
+    uint64_t part;       /**< number, or JOIN_LOOSE */
+    uint8_t side;        /**< 0: left, 1: right */
+    bool is_matched;     /**< the record has met a record of the other side */
+    bool is_new;         /**< it came in this epoch */
+    uint32_t pair_count; /**< pairs with earlier records of its partition; not stored */
+    struct input_position position;
 };
 
 struct join_part {

@@ -108,8 +108,31 @@ static void add_side(struct joins *w, const struct join_record *r)
     stage_chunk_add_cell(w->c, &cell, false);
 }
 
+static struct input_position position_of(const struct join_record *r)
+{
+    return r->position.partition != 0 ? r->position : position_unknown(0);
+}
+
+/* A pair has the position of the record that completes it, which numbers its pairs. Which of two
+ * partitions is read first depends on batches, so between them the later time decides. */
+static struct input_position position_of_pair(struct join_record *a, struct join_record *b)
+{
+    int order = position_compare(&a->position, &b->position);
+    bool is_a_later = order != 0 ? order > 0 : a->side > b->side;
+    if (a->position.partition != b->position.partition) {
+        return position_of((a->time_ms != b->time_ms ? a->time_ms > b->time_ms : is_a_later) ? a
+                                                                                             : b);
+    }
+    struct join_record *later = is_a_later ? a : b;
+    struct input_position p = position_of(later);
+    position_descend(&p, later->pair_count++);
+    return p;
+}
+
+/* @param due_ms  0 for a pair. Unmatched records follow the pairs, as they would in smaller batches
+ */
 static int give(struct joins *w, struct slice key, const struct join_record *const sides[2],
-                struct error *e)
+                uint64_t due_ms, struct input_position position, struct error *e)
 {
     if (stage_chunk_is_full(w->c)) {
         int rc = stage_chunk_flush(w->c, e);
@@ -123,6 +146,7 @@ static int give(struct joins *w, struct slice key, const struct join_record *con
         add_side(w, r);
         g->start_ms = r != NULL && r->time_ms > g->start_ms ? r->time_ms : g->start_ms;
     }
+    stage_chunk_carry_at(w->c, due_ms, &position);
     g->count = 2;
     g->left = 1;
     return 0;
@@ -146,7 +170,7 @@ static int match(struct joins *w, struct slice key, struct join_record *r, bool 
         if (meet(w, sides[0], sides[1])) {
             join_keep_match(&w->keep, other);
             r->is_matched = true;
-            rc = give(w, key, sides, e);
+            rc = give(w, key, sides, 0, position_of_pair(r, other), e);
         }
     }
     return rc;
@@ -162,7 +186,8 @@ static int give_lonely(struct joins *w, struct slice key, double until_ms, struc
             const struct join_record *r = &all->records[i];
             const struct join_record *sides[] = {side == 0 ? r : NULL, side == 0 ? NULL : r};
             if (!r->is_matched && r->until_ms <= until_ms) {
-                rc = give(w, key, sides, e);
+                uint64_t due_ms = (uint64_t)fmin(fmax(r->until_ms, 1), 0x1p52);
+                rc = give(w, key, sides, due_ms, position_of(r), e);
             }
         }
     }
@@ -386,7 +411,10 @@ static int add_record(struct joins *w, const struct shuffle_entry *entry, bool i
                       struct error *e)
 {
     struct join_key *k = &w->keys[w->key_count - 1];
-    struct join_record r = {.side = entry->input == 0 ? 0 : 1, .part = JOIN_LOOSE, .is_new = true};
+    struct join_record r = {.side = entry->input == 0 ? 0 : 1,
+                            .part = JOIN_LOOSE,
+                            .is_new = true,
+                            .position = entry->position};
     struct slice cell = {entry->cell.ptr, entry->cell.len};
     r.value = join_times_take(cell, &r.time_ms, &r.until_ms);
     if (w->large.count > 0 || k->bytes + join_record_size(&r) > LIMIT_STATE_VALUE_BYTES_MAX) {

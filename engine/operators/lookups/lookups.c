@@ -53,6 +53,7 @@ struct listed_record {
     /* The key's number among the known keys; 0: the record has no key. Until a key that was not
      * found is collected: the lower half of its hash. */
     uint32_t key;
+    struct carried from;
 };
 
 struct lookup {
@@ -156,6 +157,11 @@ static struct slice bytes_of(const struct walk *records)
     return (struct slice){records->entry->cell.ptr, records->entry->cell.len};
 }
 
+static struct carried carried_by(const struct walk *records)
+{
+    return (struct carried){records->entry->order, records->entry->position};
+}
+
 /* next_key and next_time run several times for each record, so common forms have a fast path. */
 static struct slice next_key(struct slice bytes, size_t *at)
 {
@@ -201,7 +207,8 @@ static int list_records(struct lookup *l, struct error *e)
         uint32_t i = (uint32_t)l->count;
         struct slice bytes = bytes_of(&records);
         l->records = memory_room(l->records, i, &l->record_capacity, sizeof *l->records);
-        l->records[i] = (struct listed_record){.bytes = bytes.data, .size = bytes.size & INT32_MAX};
+        l->records[i] = (struct listed_record){
+            .bytes = bytes.data, .size = bytes.size & INT32_MAX, .from = carried_by(&records)};
     }
     return rc;
 }
@@ -446,7 +453,7 @@ static void begin_portion(struct giving *to)
     if (to->l->portion_size < to->l->count) {
         host_set_order(to->c->h,
                        STAGE_ORDER(t->stage, SHARD_COUNT + to->number / to->l->portion_size));
-        host_set_partition(to->c->h, t->shard);
+        host_set_partition(to->c->h, t->shard, to->c->h->epoch.number);
         to->c->groups_run = to->number;
         for (uint32_t i = 0; i < to->c->h->graph->stage_count; i++) {
             /* repartition continues from where the previous portion ends */
@@ -455,7 +462,8 @@ static void begin_portion(struct giving *to)
     }
 }
 
-static int give(struct giving *to, struct slice bytes, struct outcome outcome, struct error *e)
+static int give(struct giving *to, struct slice bytes, struct carried from, struct outcome outcome,
+                struct error *e)
 {
     if (to->number >= to->portion_end) {
         begin_portion(to);
@@ -464,6 +472,7 @@ static int give(struct giving *to, struct slice bytes, struct outcome outcome, s
         leave_out(to->l, to->c);
     } else {
         add_record(to, bytes, outcome);
+        stage_chunk_carry(to->c, &from);
     }
     bool is_last = ++to->number == to->portion_end;
     return is_last || stage_chunk_is_full(to->c) ? stage_chunk_flush(to->c, e) : 0;
@@ -481,7 +490,7 @@ static int give_listed(struct giving *to, uint64_t end, struct error *e)
             __builtin_prefetch(r[AHEAD].bytes + r[AHEAD].size - 1);
             known_keys_expect_outcome(&to->l->known, r[2 * AHEAD].key, r[AHEAD].key);
         }
-        rc = give(to, (struct slice){r->bytes, r->size},
+        rc = give(to, (struct slice){r->bytes, r->size}, r->from,
                   r->key == 0 ? no_outcome : known_keys_outcome(&to->l->known, r->key), e);
     }
     return rc;
@@ -514,7 +523,7 @@ static int give_unread(struct lookup *l, struct giving *to, uint64_t end, struct
         struct slice bytes;
         struct outcome outcome;
         rc = read_next(l, &bytes, &outcome, e);
-        rc = rc == 0 ? give(to, bytes, outcome, e) : rc;
+        rc = rc == 0 ? give(to, bytes, carried_by(&l->unread), outcome, e) : rc;
     }
     return rc;
 }
@@ -524,6 +533,7 @@ struct taken {
     struct taken_record {
         struct slice bytes;
         struct outcome outcome;
+        struct carried from;
     } * items;
     uint32_t count;
     uint32_t capacity;
@@ -538,6 +548,7 @@ static int take_unread(struct lookup *l, uint64_t end, struct taken *t, struct e
         if (rc != 0) {
             return rc;
         }
+        r.from = carried_by(&l->unread);
         r.bytes.data = arena_copy(&t->arena, r.bytes.data, r.bytes.size);
         if (!l->fits) {
             r.outcome.bytes.data =
@@ -553,7 +564,7 @@ static int give_taken(struct giving *to, struct taken *t, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
-        rc = give(to, t->items[i].bytes, t->items[i].outcome, e);
+        rc = give(to, t->items[i].bytes, t->items[i].from, t->items[i].outcome, e);
     }
     t->count = 0;
     arena_reset(&t->arena);

@@ -51,14 +51,16 @@ static int add_bundle(struct mill_shuffle *s, struct slice key, const double *nu
 
 /* Each new bundle of a key takes the key's place in `recent`. So an entry of the key that is found
  * there is its latest, also after the shuffle was emptied. The rows of a bundle are of one block,
- * which keeps their order whichever worker had the blocks between. */
+ * which keeps their order whichever worker had the blocks between. A record that a stage has passed
+ * on needs its own position. */
 int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffer *key,
                     const double *numbers, uint32_t width, uint32_t origin)
 {
     uint32_t *at = &recent[hash_key(key->data, key->size) % RECENT_COUNT];
     const struct shuffle_entry *latest = *at < s->count ? &s->entries[*at] : NULL;
     uint32_t capacity = 1;
-    if (latest != NULL && slice_equal(key_of_entry(latest), buffer_slice(key))) {
+    if (latest != NULL && s->origin.carried == NULL &&
+        slice_equal(key_of_entry(latest), buffer_slice(key))) {
         char *bytes = NULL; /* they are the shuffle's own copy */
         struct bundle_head head;
         memcpy((void *)&bytes, (const void *)&latest->cell.ptr, sizeof bytes);
@@ -221,8 +223,10 @@ static uint32_t column_of(const struct shuffle_entry *bundle, uint32_t width, ui
     return i;
 }
 
-static void load_bundle(struct bundles *b, struct bundle_head head)
+static void load_bundle(struct bundles *b, struct bundle_head head, uint32_t number)
 {
+    b->positions = memory_room(b->positions, number, &b->position_capacity, sizeof *b->positions);
+    b->positions[number] = b->next->position;
     uint32_t count = b->meter->count;
     uint32_t columns[METER_SERIES_MAX];
     for (uint32_t i = 0; i < count; i++) {
@@ -241,7 +245,7 @@ static void load_bundle(struct bundles *b, struct bundle_head head)
         for (uint32_t i = 0; i < count; i++) {
             values[i] = columns[i] < head.width ? double_at(row, 1 + columns[i]) : (double)NAN;
         }
-        b->rows[b->row_count] = (struct bundle_row){(uint64_t)time_ms, b->row_count};
+        b->rows[b->row_count] = (struct bundle_row){(uint64_t)time_ms, b->row_count, number};
         b->row_count++;
     }
 }
@@ -259,12 +263,13 @@ static int compare_rows(const void *left, const void *right)
 int bundles_load(struct bundles *b, struct slice key, struct error *e)
 {
     int rc = 0;
+    uint32_t number = 0;
     b->row_count = 0;
     while (rc == 0 && b->next != NULL && slice_equal(key_of_entry(b->next), key)) {
         struct bundle_head head;
         rc = read_head(b->next, &head, e);
         if (rc == 0) {
-            load_bundle(b, head);
+            load_bundle(b, head, number++);
             rc = find_next(b, e);
         }
     }
@@ -284,4 +289,5 @@ void bundles_deinit(struct bundles *b)
     }
     memory_free(b->rows);
     memory_free(b->values);
+    memory_free(b->positions);
 }

@@ -30,7 +30,8 @@ int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffe
 
 struct bundle_row {
     uint64_t time_ms;
-    uint32_t index; /**< in the order of arrival */
+    uint32_t index;  /**< in the order of arrival */
+    uint32_t bundle; /**< index in `positions` */
 };
 
 /** The due readings in the bundles of a shard. The caller sets the first three fields. */
@@ -49,6 +50,8 @@ struct bundles {
     uint32_t row_capacity;
     double *values; /**< by index, and then by the meter's series; NaN for none */
     uint32_t value_capacity;
+    struct input_position *positions; /**< of its bundles */
+    uint32_t position_capacity;
 };
 
 /**

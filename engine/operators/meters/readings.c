@@ -115,7 +115,7 @@ static void read_rules(const struct stage_chunk *c, struct meter *m)
 /* --- what a key gives --- */
 
 static void give_group(struct readings *r, uint32_t what, const struct mill_cell *cell,
-                       uint64_t time_ms, uint64_t known_ms)
+                       uint64_t time_ms, uint64_t known_ms, const struct input_position *position)
 {
     if (r->rc != 0) {
         return;
@@ -125,6 +125,9 @@ static void give_group(struct readings *r, uint32_t what, const struct mill_cell
     g->count = 1;
     g->ordinal = r->given++;
     g->left = what;
+    if (position != NULL) {
+        stage_chunk_carry_at(r->c, time_ms, position);
+    }
     g->start_ms = (double)time_ms;
     g->end_ms = (double)known_ms;
     r->rc = stage_chunk_is_full(r->c) ? stage_chunk_flush(r->c, r->error) : 0;
@@ -152,11 +155,11 @@ static void take_event(void *context, const struct meter_event *event)
     struct mill_cell amount = cell_number(event->amount);
     switch (event->kind) {
     case METER_PIECE:
-        give_group(r, GIVEN_PIECE + event->series, &amount, event->time_ms, event->known_ms);
+        give_group(r, GIVEN_PIECE + event->series, &amount, event->time_ms, event->known_ms, NULL);
         break;
     case METER_COMPLETE:
         if (r->tells_complete) {
-            give_group(r, GIVEN_COMPLETE, &amount, event->time_ms, 0);
+            give_group(r, GIVEN_COMPLETE, &amount, event->time_ms, 0, NULL);
         }
         break;
     case METER_GAP:
@@ -196,10 +199,20 @@ static int begin_key(struct readings *r, struct slice key, struct error *e)
     return rc == 0 || rc == MILL_ENOENT ? bundles_load(&r->bundles, buffer_slice(&r->key), e) : rc;
 }
 
-static void take_rows(struct readings *r, uint64_t until_ms)
+static bool comes_before(const struct bundles *b, uint32_t row, const struct shuffle_entry *held)
+{
+    uint64_t time_ms = b->rows[row].time_ms;
+    return time_ms != held->order
+               ? time_ms < held->order
+               : position_compare(&b->positions[b->rows[row].bundle], &held->position) < 0;
+}
+
+/* @param until  a record that was held; NULL: take all rows */
+static void take_rows(struct readings *r, const struct shuffle_entry *until)
 {
     const struct bundles *b = &r->bundles;
-    for (; r->taken < b->row_count && b->rows[r->taken].time_ms < until_ms; r->taken++) {
+    for (; r->taken < b->row_count && (until == NULL || comes_before(b, r->taken, until));
+         r->taken++) {
         const double *values = b->values + (size_t)b->rows[r->taken].index * r->meter.count;
         meter_begin_record(&r->meter, &r->state, b->rows[r->taken].time_ms);
         for (uint32_t i = 0; i < r->meter.count; i++) {
@@ -251,7 +264,7 @@ static int end_key(struct readings *r, struct error *e)
     if (r->key.size == 0) {
         return 0;
     }
-    take_rows(r, METER_NEVER);
+    take_rows(r, NULL);
     bool is_end = r->at.due_ms == METER_NEVER;
     meter_advance(&r->meter, &r->state, is_end ? from_1970(r->c->task->earned_ms) : r->at.due_ms);
     if (is_end) {
@@ -278,7 +291,7 @@ static int take_record(struct readings *r, const struct shuffle_entry *entry, st
     uint32_t count = 0;
     size_t at = all.size == 0 ? 0 : msgpack_array_header(all.data, all.size, &count);
     bool is_sound = at > 0;
-    take_rows(r, entry->order); /* a record that was held came before those of its time */
+    take_rows(r, entry);
     meter_begin_record(&r->meter, &r->state, entry->order);
     for (; is_sound && count >= 2; count -= 2) {
         double id = 0;
@@ -295,7 +308,7 @@ static int take_record(struct readings *r, const struct shuffle_entry *entry, st
     }
     if (count == 1 && r->passes_records) {
         struct mill_cell record = cell_of_msgpack((struct slice){all.data + at, all.size - at});
-        give_group(r, GIVEN_RECORD, &record, entry->order, 0);
+        give_group(r, GIVEN_RECORD, &record, entry->order, 0, &entry->position);
     }
     return r->rc;
 }

@@ -158,8 +158,59 @@ static int show_latest(const struct state_subject *s, const struct key_state *k,
     return is_sound ? 0 : state_form_damaged(s, e);
 }
 
-static const struct state_form form_of_latest = {
-    .areas = AREAS, .has_values = true, .show = show_latest, .follow = call_forms_follow};
+/* Copy the header of a list. @return the number of its elements */
+static uint32_t copy_header(struct slice all, size_t *at, struct buffer *into)
+{
+    uint32_t count = 0;
+    *at += msgpack_array_header(all.data + *at, all.size - *at, &count);
+    mill_pack_array(into, count);
+    return count;
+}
+
+/* Positions mean nothing in another job. Entries without one stay in their order. */
+static void add_without_positions(struct slice state, struct buffer *into)
+{
+    size_t at = 0;
+    for (uint32_t sides = copy_header(state, &at, into); sides > 0; sides--) {
+        for (uint32_t entries = copy_header(state, &at, into); entries > 0; entries--) {
+            uint32_t count = copy_header(state, &at, into);
+            for (uint32_t i = 0; i < count; i++) {
+                struct slice field = msgpack_next(state, &at);
+                if (i == 2) {
+                    mill_pack_boolean(into, false);
+                } else {
+                    (void)!buffer_append(into, field.data, field.size);
+                }
+            }
+        }
+    }
+}
+
+/* The key was shown first, which validates its value. */
+static int detach_latest(const struct state_subject *s, const struct key_state *k,
+                         struct key_items *into, struct error *e)
+{
+    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
+    int rc = 0;
+    (void)s;
+    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
+        struct key_item p = k->items[i];
+        struct state_value v;
+        if (p.area == AREA_VALUE && (rc = state_value_read(p.value, &v, e)) == 0) {
+            (void)!buffer_append(&value, p.value.data, (size_t)(v.state.data - p.value.data));
+            add_without_positions(v.state, &value);
+            p.value = buffer_slice(&value);
+        }
+        key_items_add(into, &p);
+    }
+    return rc;
+}
+
+static const struct state_form form_of_latest = {.areas = AREAS,
+                                                 .has_values = true,
+                                                 .show = show_latest,
+                                                 .detach = detach_latest,
+                                                 .follow = call_forms_follow};
 
 /* --- which form --- */
 

@@ -24,6 +24,7 @@ void calls_init(struct calls *c, struct stage_chunk *chunk, const struct call_ru
         .before = memory_alloc(STAGE_CHUNK_GROUPS_MAX * sizeof *c->before),
     };
     *c->shared = (struct mill_call){.calls = c};
+    chunk->carries = true; /* its groups are added while the chunk runs */
     timers_init(&c->timers);
     buffer_init(&c->named, TIMERS_NAMED_BYTES_MAX);
 }
@@ -260,6 +261,18 @@ static inline void show_timers(struct calls *c, const struct call_key *k)
     c->shared->has_next = next_record(c, k) != NULL || next_timer(c, k) != TIMER_NONE;
 }
 
+/* A timer's rows come after the records of its time. But a record may set a timer that is due at
+ * once, and the key's next record must not overtake that timer's rows. */
+static struct carried carried_by_timer(const struct calls *c, const struct call_key *k)
+{
+    const struct call_record *next = next_record(c, k);
+    if (next != NULL && next->time_ms == c->cursor.time_ms) {
+        return next->from;
+    }
+    uint64_t time_ms = c->rules.is_by_time ? c->cursor.time_ms : (uint64_t)TIMER_MS_MAX;
+    return (struct carried){.order = stage_chunk_order_at(c->chunk, time_ms)};
+}
+
 static void add_group(struct calls *c, struct call_key *k, const struct call_record *record)
 {
     struct host_chunk *chunk = &c->chunk->h->chunk;
@@ -280,6 +293,7 @@ static void add_group(struct calls *c, struct call_key *k, const struct call_rec
         chunk->groups[i].changed = k->old_version > 0 ? GROUP_OLD : 0;
     }
     chunk->cells[i] = record != NULL ? record->value : (struct mill_cell){.kind = MILL_EMPTY};
+    chunk->carried[i] = record != NULL ? record->from : carried_by_timer(c, k);
 }
 
 /* @return false: the key has no further call among these records */

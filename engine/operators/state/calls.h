@@ -43,6 +43,7 @@ struct call_record {
     struct mill_cell value;
     uint64_t time_ms;
     uint16_t input;
+    struct carried from;
 };
 
 /** A key that has records or is due. */

@@ -37,6 +37,7 @@ static int give(struct duplicates *d, struct call_key *k, const struct call_reco
     if (rc == 0) {
         struct mill_group *g = stage_chunk_add_group(d->c, k->key.data, (uint32_t)k->key.size);
         stage_chunk_add_cell(d->c, &r->value, false);
+        stage_chunk_carry(d->c, &r->from);
         g->count = 1;
         g->start_ms = shown_ms;
         g->end_ms = shown_ms + 1;

@@ -16,13 +16,14 @@
 #define ENTRY_BYTES_MAX (LIMIT_RECORD_BYTES_MAX + KIB)
 #define KEPT_BYTES_MAX  (LIMIT_STATE_VALUE_BYTES_MAX - 16) /* the rest is for the lists' headers */
 #define DUE_BYTES_MAX   (4 * MIB)                          /* in memory; more goes to disk */
-/* A bit of `origin`: sorts a left after the rights of its time. */
+/* A bit of a position's partition: sorts a left after the rights of its time. */
 #define IS_LEFT ((uint64_t)1 << 63)
 
 struct entry {
     uint64_t time_ms;
     struct mill_cell value;
     struct slice bytes; /* the whole entry; empty: the entry is damaged */
+    struct input_position position;
 };
 
 void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_rules *rules)
@@ -90,9 +91,12 @@ static struct entry read_entry(struct slice bytes, size_t *at)
     }
     struct mill_cell time = cell_of_msgpack(msgpack_next(bytes, at));
     struct slice last = msgpack_next(bytes, at);
-    struct entry entry = {.value = cell_of_msgpack(last)};
+    struct entry entry = {.value = cell_of_msgpack(last), .position = position_unknown(0)};
     for (uint32_t i = 2; i < count; i++) {
         last = msgpack_next(bytes, at);
+        if (i == 2 && last.size == 1 + POSITION_BYTES) { /* a short string */
+            entry.position = position_get(last.data + 1);
+        }
     }
     if (time.kind != MILL_NUMBER || !(time.num >= 0 && time.num < 0x1p63) || last.size == 0) {
         return (struct entry){.time_ms = 0};
@@ -117,10 +121,14 @@ static struct entry write_entry(struct buffer *into, const struct call_record *r
     } else if (!cell_add_msgpack(&r->value, into)) {
         mill_pack_nil(into);
     }
-    mill_pack_boolean(into, false);
+    struct input_position p =
+        r->from.position.partition != 0 ? r->from.position : position_unknown(0);
+    char position[POSITION_BYTES];
+    position_put(position, &p);
+    mill_pack_string(into, position, sizeof position);
     mill_pack_boolean(into, is_text);
     check(!into->failed);
-    return (struct entry){r->time_ms, r->value, buffer_slice(into)};
+    return (struct entry){r->time_ms, r->value, buffer_slice(into), p};
 }
 
 /* --- groups --- */
@@ -138,6 +146,7 @@ static int add_group(struct latest *l, struct slice key, const struct entry *lef
     g->left = 1;
     g->ordinal = l->ordinal++;
     g->start_ms = (double)left->time_ms;
+    stage_chunk_carry_at(l->chunk, left->time_ms, &left->position);
     stage_chunk_add_cell(l->chunk, &left->value, true);
     if (right != NULL) {
         stage_chunk_add_cell(l->chunk, right, true);
@@ -169,13 +178,24 @@ static void add_waiting(struct latest *l, const struct entry *left)
     l->next_ms = l->next_ms == 0 || left->time_ms < l->next_ms ? left->time_ms + 1 : l->next_ms;
 }
 
+static int compare_rights(const void *first, const void *second)
+{
+    const struct latest_right *a = first;
+    const struct latest_right *b = second;
+    if (a->time_ms != b->time_ms) {
+        return a->time_ms < b->time_ms ? -1 : 1;
+    }
+    int order = position_compare(&a->position, &b->position);
+    return order != 0 ? order : a->at < b->at ? -1 : a->at > b->at;
+}
+
 static void add_right(struct latest *l, const struct entry *right)
 {
     uint32_t n = l->right_count++;
     l->rights = memory_room(l->rights, n, &l->right_capacity, sizeof *l->rights);
     l->rights[n] = (struct latest_right){right->time_ms, (uint32_t)l->right_bytes.size,
-                                         (uint32_t)right->bytes.size};
-    l->is_sorted = l->is_sorted && (n == 0 || l->rights[n - 1].time_ms <= right->time_ms);
+                                         (uint32_t)right->bytes.size, right->position};
+    l->is_sorted = l->is_sorted && (n == 0 || compare_rights(&l->rights[n - 1], &l->rights[n]) < 0);
     append(&l->right_bytes, right->bytes);
 }
 
@@ -186,9 +206,11 @@ static int add_sorted(struct latest *l, const struct entry *entry, bool is_left,
         .key_size = sizeof GLOBAL_KEY - 1,
         .key_group = first_group_of_shard(l->chunk->task->shard),
         .order = entry->time_ms,
-        .origin = l->sorted_count++ | (is_left ? IS_LEFT : 0),
+        .origin = l->sorted_count++,
         .cell = cell_bytes(MILL_PACKED, entry->bytes),
+        .position = entry->position,
     };
+    sorted.position.partition |= is_left ? IS_LEFT : 0;
     int rc = shuffle_add_entry(&l->sorted, &sorted);
     if (rc != 0) {
         *e = l->sorted.error;
@@ -207,10 +229,13 @@ static int sort_passed(struct latest *l, struct error *e)
         struct latest_right r = l->rights[i];
         struct slice bytes = {l->right_bytes.data + r.at, r.size};
         if (r.time_ms < l->oldest_ms) {
-            rc = add_sorted(l, &(struct entry){.time_ms = r.time_ms, .bytes = bytes}, false, e);
+            rc = add_sorted(
+                l, &(struct entry){.time_ms = r.time_ms, .bytes = bytes, .position = r.position},
+                false, e);
         } else {
             memmove(l->right_bytes.data + size, bytes.data, bytes.size);
-            l->rights[l->right_count++] = (struct latest_right){r.time_ms, (uint32_t)size, r.size};
+            r.at = (uint32_t)size;
+            l->rights[l->right_count++] = r;
             size += r.size;
         }
     }
@@ -281,16 +306,6 @@ static int open_key(struct latest *l, const struct call_key *k, struct error *e)
 }
 
 /* --- giving pairs --- */
-
-static int compare_rights(const void *first, const void *second)
-{
-    const struct latest_right *a = first;
-    const struct latest_right *b = second;
-    if (a->time_ms != b->time_ms) {
-        return a->time_ms < b->time_ms ? -1 : 1;
-    }
-    return a->at < b->at ? -1 : a->at > b->at;
-}
 
 /* Count the rights at or before `time_ms`. The last of them is the newest. */
 static uint32_t count_until(const struct latest *l, uint64_t time_ms)
@@ -381,8 +396,9 @@ static int give_sorted(void *context, struct merge *m, struct error *e)
     int rc = 0;
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
         struct slice bytes = {entry->cell.ptr, entry->cell.len};
-        rc = (entry->origin & IS_LEFT) != 0 ? give(g->l, g->key, bytes, e) : 0;
-        if ((entry->origin & IS_LEFT) == 0) {
+        bool is_left = (entry->position.partition & IS_LEFT) != 0;
+        rc = is_left ? give(g->l, g->key, bytes, e) : 0;
+        if (!is_left) {
             buffer_clear(&g->l->newest);
             append(&g->l->newest, bytes);
         }

@@ -7,8 +7,8 @@
  *     stored and new rights ─► sorted by time ──────────────────┴─► state       │
  *                                     └─────────────────────────────────────────┘
  *
- *     state   msgpack: [lefts, rights], each a list of [time, value, false, is_text]. A record is
- *             the string of its JSON text, with is_text
+ *     state   msgpack: [lefts, rights], each a list of [time, value, position, is_text]. A record
+ *             is the string of its JSON text, with is_text. Earlier versions have no position
  *
  * A group has the two sides as its cells, and the left record's time. A record for which the state
  * has no room is a group with one cell; the loop makes a dead letter of it.
@@ -33,6 +33,7 @@ struct latest_right {
     uint64_t time_ms;
     uint32_t at; /**< of its entry in `right_bytes`; so it is also the order of arrival */
     uint32_t size;
+    struct input_position position;
 };
 
 struct latest {

@@ -479,9 +479,11 @@ static void add_record(struct with_state *w, const struct shuffle_entry *entry)
 {
     const struct call_rules *rules = &w->calls.rules;
     struct call_record *r = &w->records[w->record_count++];
-    *r = (struct call_record){entry->cell, rules->now_ms, entry->input};
+    *r = (struct call_record){
+        entry->cell, rules->now_ms, entry->input, {entry->order, entry->position}};
     if (w->is_sorted) {
         r->time_ms = entry->order;
+        r->from.order = stage_chunk_order_at(w->c, r->time_ms);
     } else if (rules->has_event_time) {
         r->value = held_take_time(entry, rules->earliest_ms, &r->time_ms);
     }

@@ -31,6 +31,7 @@ struct arrival {
     bool is_first;    /* of its key in the epoch */
     uint32_t ordinal; /* among the key's records in the epoch */
     uint64_t time_ms;
+    struct input_position position;
     struct mill_cell record; /* MILL_EMPTY: a mark */
     struct slice values;     /* as trail_add takes them; empty: a mark, or a function has failed */
 };
@@ -49,7 +50,7 @@ struct trailing {
 
     struct trail trail;
     bool is_open;        /* the trail has a key */
-    struct buffer peers; /* records without a row yet, as msgpack */
+    struct buffer peers; /* records without a row yet: each a position and msgpack */
     uint32_t row_count;  /* of the key in the epoch */
     uint64_t reached_ms; /* the least watermark at which the records so far are due; or 0 */
     uint64_t restarts;   /* records before the latest one of their key */
@@ -67,6 +68,8 @@ static int give_peers(struct trailing *t, struct error *e)
         results[i] = trail_part_result(&t->trail.parts[i]);
     }
     for (size_t at = 0; at < t->peers.size && rc == 0;) {
+        struct input_position position = position_get(t->peers.data + at);
+        at += POSITION_BYTES;
         struct mill_cell record = cell_of_msgpack(msgpack_next(buffer_slice(&t->peers), &at));
         struct mill_group *g =
             stage_chunk_add_group(c, t->trail.key.data, (uint32_t)t->trail.key.size);
@@ -74,6 +77,7 @@ static int give_peers(struct trailing *t, struct error *e)
         g->count = 1;
         g->ordinal = t->row_count++;
         g->start_ms = (double)t->trail.step.time_ms;
+        stage_chunk_carry_at(c, t->trail.step.time_ms, &position);
         stage_chunk_add_cell(c, &record, true);
         for (uint32_t i = 0; i < count; i++) {
             stage_chunk_add_cell(c, &results[i], true);
@@ -102,7 +106,10 @@ static int add_to_trail(struct trailing *t, const struct arrival *a, struct erro
     if (rc != 0) {
         return rc;
     }
-    bool is_kept = cell_add_msgpack(&a->record, &t->peers) && !t->peers.failed;
+    char position[POSITION_BYTES];
+    position_put(position, &a->position);
+    bool is_kept = buffer_append(&t->peers, position, sizeof position) == 0 &&
+                   cell_add_msgpack(&a->record, &t->peers) && !t->peers.failed;
     return explain_limit(t, is_kept ? trail_add(trail, a->values, e) : MILL_ELIMIT, e);
 }
 
@@ -207,6 +214,7 @@ static int collect(void *context, const struct shuffle_entry *entry, struct erro
     if (!shard_is_mark(entry)) {
         a->ordinal = t->record_count++;
         a->time_ms = entry->order;
+        a->position = entry->position;
         a->record = entry->cell;
         a->values = t->reads_values ? a->values : MSGPACK_TRUE_VALUE;
         if (cell_has_bytes(&a->record)) {

@@ -16,7 +16,7 @@ static int run(struct stage_chunk *c, struct error *e)
     b->shuffle_count = c->task->worker_count;
     host_seed(c->h, (uint64_t)c->task->stage << 32, 0);
     int rc = whole_batch_call(c->h, c->task->stage, e);
-    return rc == 0 ? stage_chunk_run_rows(c, &b->results, e) : rc;
+    return rc == 0 ? stage_chunk_run_rows(c, &b->results, NULL, e) : rc;
 }
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)

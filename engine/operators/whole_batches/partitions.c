@@ -24,14 +24,16 @@ static uint64_t number_of(const struct batch_partition *p)
     return above << NUMBER_BITS | (partition & (((uint64_t)1 << NUMBER_BITS) - 1));
 }
 
-static int run_partition(struct stage_chunk *c, struct batch_partition *p, struct error *e)
+static int run_partition(struct stage_chunk *c, struct batch_partition *p, struct merge *passed,
+                         struct error *e)
 {
     struct host *h = c->h;
     uint64_t number = number_of(p);
     host_set_order(h, STAGE_ORDER(c->task->stage, number));
+    host_set_partition(h, number, h->epoch.number);
     host_seed(h, (uint64_t)c->task->stage << 32, number);
     int rc = whole_batch_call(h, c->task->stage, e);
-    rc = rc == 0 ? stage_chunk_run_rows(c, &h->batch.results, e) : rc;
+    rc = rc == 0 ? stage_chunk_run_rows(c, &h->batch.results, passed, e) : rc;
     /* Skip the records that the function has not read. */
     while (rc == 0 && batch_partition_has_next(p)) {
         batch_partition_skip(p, e);
@@ -43,14 +45,22 @@ static int run_records(void *context, struct merge *m, struct error *e)
 {
     struct stage_chunk *c = context;
     struct batch_partition p;
-    int rc = 0;
+    /* repartition gives a row for each record. A second merge has their positions. */
+    const struct stage_task *t = c->task;
+    bool passes_on = c->stage->spread == SPREAD_EVENLY;
+    struct merge again = {0};
+    int rc = passes_on ? merge_open(&again, t->shuffles, t->worker_count, t->shard, e) : 0;
+    if (rc != 0) {
+        return rc;
+    }
     batch_partition_begin(&p, m, e);
     c->h->batch.part = &p;
     while (rc == 0 && p.rc == 1) {
-        rc = run_partition(c, &p, e);
+        rc = run_partition(c, &p, passes_on ? &again : NULL, e);
         batch_partition_begin_next(&p);
     }
     c->h->batch.part = NULL;
+    merge_close(&again);
     return rc == 0 ? p.rc : rc;
 }
 

@@ -106,7 +106,8 @@ bool change_read_version(struct slice bytes, struct change_version *v);
 struct change {
     enum change_sign sign;
     struct slice id;
-    uint64_t origin; /**< of CHANGE_EVENT: its place in the running block */
+    uint64_t origin; /**< of CHANGE_EVENT, like the next: as shuffle_locate gives them */
+    struct carried from;
 };
 
 /**

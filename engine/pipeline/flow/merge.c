@@ -23,7 +23,8 @@ static bool comes_before(const struct merge *m, uint32_t a, uint32_t b)
 {
     const struct merge_cursor *left = &m->cursors[a];
     const struct merge_cursor *right = &m->cursors[b];
-    int order = shuffle_compare(&left->entry, &right->entry);
+    int order = m->is_received ? shuffle_compare_received(&left->entry, &right->entry)
+                               : shuffle_compare(&left->entry, &right->entry);
     return order != 0 ? order < 0 : left->rank < right->rank;
 }
 
@@ -75,6 +76,7 @@ static void add_packed_cursors(struct merge *m, const struct mill_shuffle *s, ui
             m->cursors[m->cursor_count] =
                 (struct merge_cursor){.packed = s->packed[i], .rank = m->cursor_count};
             m->cursor_count++;
+            m->is_received = true;
         }
     }
 }

@@ -30,6 +30,7 @@ struct merge {
     uint32_t *heap; /**< indexes of cursors that have an entry */
     uint32_t heap_size;
     bool started;
+    bool is_received; /**< it reads runs of a cluster's instances */
 };
 
 /** @param shuffles  sealed; borrowed until merge_close

@@ -6,32 +6,38 @@
 #include "pipeline/data/varint.h"
 #include "pipeline/state/table.h"
 
-#define HEADER_BYTES_MAX 64
+#define HEADER_BYTES_MAX 96
 #define KIND_MASK        0x0f
 #define HAS_TIMES        0x10
 #define INPUT_SHIFT      5
+#define HAS_POSITION     KEY_GROUP_COUNT
 
 static size_t value_size(const struct mill_cell *cell)
 {
     return kind_is_number(cell->kind) ? sizeof cell->num : cell->len;
 }
 
-static char *put_header(char *at, const struct shuffle_entry *entry, bool has_times)
+static char *put_header(char *at, const struct shuffle_entry *entry, unsigned extras)
 {
+    const struct input_position *p = &entry->position;
+    bool has_times = (extras & PACKED_TIMES) != 0;
+    bool has_position = (extras & PACKED_POSITION) != 0 && p->partition != 0;
     uint64_t tag = (uint64_t)entry->input << INPUT_SHIFT | entry->cell.kind;
     at = varint_put(at, has_times ? tag | HAS_TIMES : tag);
-    at = varint_put(at, entry->key_group);
+    at = varint_put(at, entry->key_group + (has_position ? HAS_POSITION : 0u));
     at = varint_put(at, entry->key_size);
     at = varint_put(at, entry->cell.len);
-    return has_times ? varint_put(varint_put(at, entry->order), entry->origin) : at;
+    at = has_times ? varint_put(varint_put(at, entry->order), entry->origin) : at;
+    return has_position ? varint_put(varint_put(varint_put(at, p->partition), p->block), p->offset)
+                        : at;
 }
 
-void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool has_times)
+void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, unsigned extras)
 {
     size_t size = value_size(&entry->cell);
     int rc = buffer_reserve(into, HEADER_BYTES_MAX + entry->key_size + size);
     check(rc == 0);
-    char *key = put_header(into->data + into->size, entry, has_times);
+    char *key = put_header(into->data + into->size, entry, extras);
     char *value = key + entry->key_size;
     memcpy(key, entry->key, entry->key_size);
     if (kind_is_number(entry->cell.kind)) {
@@ -46,11 +52,18 @@ static void take_header(struct reader *r, struct shuffle_entry *entry)
 {
     uint64_t tag = varint_read(r);
     entry->input = (uint16_t)(tag >> INPUT_SHIFT);
-    entry->key_group = (uint16_t)varint_read(r);
+    uint64_t group = varint_read(r);
+    entry->key_group = (uint16_t)(group & ~(uint64_t)HAS_POSITION);
     entry->key_size = (uint32_t)varint_read(r);
     entry->cell = (struct mill_cell){.kind = tag & KIND_MASK, .len = (uint32_t)varint_read(r)};
     entry->order = (tag & HAS_TIMES) != 0 ? varint_read(r) : 0;
     entry->origin = (tag & HAS_TIMES) != 0 ? varint_read(r) : 0;
+    entry->position = (struct input_position){0};
+    if ((group & HAS_POSITION) != 0) {
+        entry->position.partition = varint_read(r);
+        entry->position.block = varint_read(r);
+        entry->position.offset = varint_read(r);
+    }
 }
 
 static bool is_valid(const struct shuffle_entry *entry, uint32_t shard)

@@ -2,12 +2,14 @@
  * Sorted entries of a shuffle, packed for another instance of a cluster. merge.h reads them where
  * they are, so the receiver neither copies nor sorts them.
  *
- *     varints: input << 5 | has_times << 4 | kind, key group, key size, len, [order, origin]
+ *     varints: input << 5 | has_times << 4 | kind, has_position << 12 | key group, key size, len,
+ *              [order, origin], [position: 3 numbers]
  *     key
  *     f64, or `len` bytes
  *
- * Order and origin travel only where they are times. As positions they mean nothing to the
- * receiver, which keeps equal keys in the order in which they came.
+ * Order and origin travel only where they are times. Otherwise they mean nothing to the
+ * receiver, which keeps equal keys in the order in which they came. A record's position travels for
+ * the stages that order ties by it.
  *
  * Pure. @thread any
  */
@@ -21,8 +23,11 @@ struct packed_run {
     struct slice entries;
 };
 
-/** @param into  its maximum size must leave room for the entry */
-void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, bool has_times);
+/** What travels with an entry, beside its key and value. */
+enum { PACKED_TIMES = 1, PACKED_POSITION = 2 };
+
+/** @param into  its maximum size must leave room for the entry  @param extras  PACKED_ bits */
+void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, unsigned extras);
 
 /** Take the first entry off a run. It borrows the run's bytes.
  *  @return 1, 0 at the end, or MILL_ECORRUPT */

@@ -12,6 +12,7 @@
 
 struct frame {
     uint64_t order;
+    struct input_position position;
     uint64_t origin;
     uint32_t key_size;
     uint16_t key_group;
@@ -32,6 +33,7 @@ static void append_entry(struct buffer *b, const struct shuffle_entry *entry)
 {
     struct frame frame = {
         .order = entry->order,
+        .position = entry->position,
         .key_size = entry->key_size,
         .key_group = entry->key_group,
         .input = entry->input,
@@ -132,6 +134,7 @@ int run_reader_next(struct run_reader *r, struct shuffle_entry *entry, struct er
         .key_group = frame.key_group,
         .input = frame.input,
         .order = frame.order,
+        .position = frame.position,
         .origin = frame.origin,
         .cell = {.kind = frame.kind, .known = frame.known, .len = frame.len, .u64 = frame.number},
     };

@@ -1,8 +1,8 @@
 /*
  * Sorted runs in a spill file: writing one, and reading one shard of it entry by entry.
  *
- *     u64 order  u64 origin  u32 key_size  u16 key_group  u16 input  u32 kind  u32 len  f64 num
- *     key  [bytes of the value]
+ *     u64 order  position  u64 origin  u32 key_size  u16 key_group  u16 input  u32 kind  u32 len
+ *     f64 num  key  [bytes of the value]
  *
  * Native byte order: a spill file does not outlive the process.
  */
@@ -16,16 +16,18 @@
 #include "base/limits.h"
 #include "base/spill.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/flow/position.h"
 
 /** A record, or a value of a table, on its way to a stage. */
 struct shuffle_entry {
-    const char *key;       /**< encoded; in the arena or in a table */
-    uint32_t key_size;     /**< bytes */
-    uint16_t key_group;    /**< of KEY_GROUP_COUNT */
-    uint16_t input;        /**< of the stage, from 0 */
-    uint64_t order;        /**< position of the block it came from */
-    uint64_t origin;       /**< place in the block: a record's offset, or its number */
-    struct mill_cell cell; /**< NUMBER (len: values in it), STRING, PACKED or RECORD */
+    const char *key;                /**< encoded; in the arena or in a table */
+    uint32_t key_size;              /**< bytes */
+    uint16_t key_group;             /**< of KEY_GROUP_COUNT */
+    uint16_t input;                 /**< of the stage, from 0 */
+    uint64_t order;                 /**< position of the block it came from */
+    uint64_t origin;                /**< place in the block: a record's offset, or its number */
+    struct mill_cell cell;          /**< NUMBER (len: values in it), STRING, PACKED or RECORD */
+    struct input_position position; /**< of a record; sorts before `origin` */
 };
 
 /**

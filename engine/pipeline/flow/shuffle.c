@@ -64,6 +64,57 @@ static uint64_t origin_of(const struct shuffle_origin *o, uint32_t index)
     return o->words != NULL ? o->base + o->words[index].offset : o->base + index;
 }
 
+static uint64_t low_bits(uint64_t number, uint32_t count)
+{
+    return number & (((uint64_t)1 << count) - 1);
+}
+
+static inline uint64_t carried_order(const struct mill_shuffle *s, uint32_t index, uint64_t origin)
+{
+    uint64_t order = s->origin.carried[index].order;
+    if (order == CARRIES_NO_ORDER) {
+        return s->order;
+    }
+    if (s->is_in_cluster && (order & ORDER_IS_TIME) == 0) {
+        /* The stage got its records in the order of the topic, which its results must keep. */
+        return s->order >> 56 << 56 | low_bits(s->order, 5) << 39 | low_bits(origin, 39);
+    }
+    return order;
+}
+
+/* Find the position of a record of the running chunk. @return its order */
+static inline uint64_t locate(const struct mill_shuffle *s, uint32_t index, uint64_t origin,
+                              struct input_position *p)
+{
+    const struct shuffle_origin *o = &s->origin;
+    if (o->carried != NULL && o->carried[index].position.partition != 0) {
+        *p = o->carried[index].position;
+        p->offset = (p->offset & ~POSITION_SHARD_MASK) | (s->order & POSITION_SHARD_MASK);
+    } else {
+        uint64_t offset = origin > o->first.offset ? origin - o->first.offset : 0;
+        *p = (struct input_position){o->first.partition, o->first.block,
+                                     offset << POSITION_LOW_BITS | POSITION_EMPTY_PATH};
+    }
+    if (s->feeder != NULL && s->feeder->branch > 0) {
+        position_descend(p, s->feeder->branch - 1);
+    }
+    return o->carried != NULL ? carried_order(s, index, origin) : s->order;
+}
+
+void shuffle_locate(struct mill_shuffle *s, uint32_t index, struct shuffle_entry *entry)
+{
+    struct shuffle_feeder *f = s->feeder;
+    entry->origin = origin_of(&s->origin, index);
+    if (f == NULL) {
+        entry->order = s->order;
+        return;
+    }
+    entry->order = locate(s, index, entry->origin, &entry->position);
+    f->repeats = f->previous == entry->origin + 1 ? f->repeats + 1 : 0;
+    f->previous = entry->origin + 1;
+    position_descend(&entry->position, f->repeats);
+}
+
 /*
  * Windows sort a shard by time, not by key group, so all its entries get the shard's first group.
  */
@@ -126,17 +177,44 @@ int shuffle_add(struct mill_shuffle *s, struct slice key, const struct mill_cell
     entry.key_group = s->spread == SPREAD_INPUTS
                           ? first_group_of_shard(s->input)
                           : key_group_of(hash_key(entry.key, entry.key_size));
-    entry.order = s->order;
-    entry.origin = origin_of(&s->origin, index);
+    shuffle_locate(s, index, &entry);
     return shuffle_add_entry(s, &entry);
 }
 
-/* A double holds 53 bits: the source or stage above 44, the block's number below. */
+/*
+ * Cut a record's position into three numbers that doubles hold exactly. The first is above all
+ * epochs, which earlier versions have stored in its place.
+ *
+ * Without event time all records are ties, and `last` must be the last to arrive. So the numbers
+ * are the epoch, the order, and the offset with the beginning of its path.
+ */
+static inline void find_place(const struct mill_shuffle *s, uint32_t i, uint64_t place[3])
+{
+    struct input_position p;
+    uint64_t origin = origin_of(&s->origin, i);
+    uint64_t order = locate(s, i, origin, &p);
+    if (s->has_event_time) {
+        place[0] = p.partition << 12 | p.block >> 40;
+        place[1] = low_bits(p.block, 40) << 12 | p.offset >> 52;
+        place[2] = low_bits(p.offset, 52);
+        return;
+    }
+    place[0] = s->epoch;
+    place[2] = p.offset >> 15 << POSITION_SHARD_BITS | (p.offset & POSITION_SHARD_MASK);
+    if ((order & ORDER_IS_TIME) != 0) { /* there is no room for both a time and a position */
+        order = s->order;
+        place[2] = origin;
+    }
+    place[1] = (order >> 56) << 44 | low_bits(order, 44);
+}
+
 void mill_place(const struct mill_shuffle *s, uint32_t i, double place[3])
 {
-    place[0] = (double)s->epoch;
-    place[1] = (double)((s->order >> 56) << 44 | (s->order & (((uint64_t)1 << 44) - 1)));
-    place[2] = (double)origin_of(&s->origin, i);
+    uint64_t numbers[3];
+    find_place(s, i, numbers);
+    for (int n = 0; n < 3; n++) {
+        place[n] = (double)(int64_t)numbers[n];
+    }
 }
 
 const struct buffer *mill_element_place(struct mill_table *shared, const struct mill_shuffle *s,
@@ -144,7 +222,8 @@ const struct buffer *mill_element_place(struct mill_table *shared, const struct 
                                         uint32_t i)
 {
     struct table *t = (struct table *)shared;
-    const uint64_t place[] = {(uint64_t)time_ms, s->epoch, s->order, origin_of(&s->origin, i)};
+    uint64_t place[4] = {(uint64_t)time_ms};
+    find_place(s, i, place + 1);
     char bytes[ELEMENT_PLACE_BYTES];
     for (size_t n = 0; n < sizeof place / sizeof *place; n++) {
         bytes_put_u64(bytes + n * sizeof *place, place[n]);

@@ -5,12 +5,13 @@
  * of the worker's table. Records that exceed the budget before that are sorted and written to a
  * spill file as a *run*. merge.h reads all workers' runs of a shard as one sorted sequence.
  *
- *     entries in memory ──sort──► sorted[]         by (key group, key, input, order, origin)
- *                        └spill─► run 0, run 1...  the same, in a file, with each shard's offset
+ *     entries in memory ──sort──► sorted[]         by key group, key, input, order, position,
+ * origin └spill─► run 0, run 1...  the same, in a file, with each shard's offset
  *
  * `input` is the stage's input by which the record came. `order` is the position of the block (or
- * shard) that it came from, and `origin` its place there. Equal entries stay in the order in which
- * they were appended.
+ * shard) that it came from, and `origin` its place there. A record that a stage has passed on keeps
+ * its `order` and its position (position.h). Equal entries stay in the order in which they were
+ * appended.
  *
  * For windows, the keys are pane, key group and key, so a shard is in order of time. For sessions,
  * `order` is the time of the first record, and `origin` that of the last; running() with a ttl uses
@@ -40,7 +41,7 @@
  */
 #define SHUFFLE_PARTITION_KEY_BYTES 9
 
-/** The place of a value of list(), which also sorts them: time, epoch, block, place in it. */
+/** The place of a value of list(), which also sorts them: its time, and mill_place. */
 #define ELEMENT_PLACE_BYTES 32
 
 /** How the number of a record in its chunk becomes an origin. */
@@ -50,6 +51,15 @@ struct shuffle_origin {
     const char *text;               /**< that the lines or words are in */
     uint64_t
         base; /**< offset of the text in the block; without text, the number of records before */
+    const struct carried *carried; /**< by group, if a stage passes records on; else NULL */
+    struct input_position first;   /**< of the block or shard; its offset is the first `base` */
+};
+
+/** A segment that ends at a shuffle. */
+struct shuffle_feeder {
+    uint32_t branch;   /**< from 1, if several segments feed the same input; else 0 */
+    uint32_t repeats;  /**< records that the last one's origin has given before it */
+    uint64_t previous; /**< that origin + 1; 0 when a block or shard begins */
 };
 
 /** Sorting moves these instead of entries. 64 bits of the key decide nearly every comparison. */
@@ -71,13 +81,17 @@ struct mill_shuffle {
     uint64_t epoch;               /**< in the places of records; the host sets it */
     uint16_t input;               /**< that the running segment feeds; segment.c sets it */
     struct shuffle_origin origin; /**< of the chunk that runs; the host sets it */
-    bool has_elements;            /**< keys are those of elements: state/table.h */
-    enum spread spread;           /**< unless it has elements */
-    uint32_t part_count;          /**< of SPREAD_EVENLY */
-    uint64_t next_partition;      /**< for SPREAD_EVENLY: the next partition, modulo part_count */
-    uint64_t partition;           /**< of the running block; the host sets it */
-    size_t bytes_max;             /**< in memory; then a run is written */
-    uint32_t *sorted;             /**< indexes of entries in order; valid after seal */
+    struct shuffle_feeder
+        *feeder;         /**< that runs; segment.c sets it. NULL: records get no position */
+    bool has_event_time; /**< ties go by position; else all records go by arrival */
+    bool is_in_cluster;
+    bool has_elements;       /**< keys are those of elements: state/table.h */
+    enum spread spread;      /**< unless it has elements */
+    uint32_t part_count;     /**< of SPREAD_EVENLY */
+    uint64_t next_partition; /**< for SPREAD_EVENLY: the next partition, modulo part_count */
+    uint64_t partition;      /**< of the running block; the host sets it */
+    size_t bytes_max;        /**< in memory; then a run is written */
+    uint32_t *sorted;        /**< indexes of entries in order; valid after seal */
     uint32_t shard_start[SHARD_COUNT + 1]; /**< in sorted[] */
     struct shuffle_key *sort_keys;
     uint32_t sort_capacity;
@@ -106,6 +120,10 @@ void shuffle_deinit(struct mill_shuffle *s);
 int shuffle_add(struct mill_shuffle *s, struct slice key, const struct mill_cell *cell,
                 uint32_t index);
 
+/** Give an entry the order, position and origin of a record of the running chunk. Call it once for
+ * each record that is added, as shuffle_add does. */
+void shuffle_locate(struct mill_shuffle *s, uint32_t index, struct shuffle_entry *entry);
+
 /** Append an entry as it is, with its group, input, order and origin; key and value are copied.
  * Fails like shuffle_add. */
 int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given);
@@ -131,5 +149,7 @@ size_t shuffle_memory(const struct mill_shuffle *s);
 
 /** Sets `sorted` and `shard_start`, for shuffle_seal and shuffle_spill. Needs an entry. */
 void shuffle_sort(struct mill_shuffle *s);
-/** Compares two entries by key group, key, input, order and origin. */
+/** Compares two entries by key group, key, input, order, position and origin. */
 int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b);
+/** The same without positions, for records that keep the order of a cluster's topic. */
+int shuffle_compare_received(const struct shuffle_entry *a, const struct shuffle_entry *b);

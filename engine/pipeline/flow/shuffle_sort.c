@@ -24,7 +24,7 @@ struct sort_plan {
 #define DISCOVERED_BYTES   40 /* leading bytes of the keys that differences_of compares */
 #define DISCOVERED_INPUTS  2
 
-int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b)
+static inline int compare_to_order(const struct shuffle_entry *a, const struct shuffle_entry *b)
 {
     if (a->key_group != b->key_group) {
         return a->key_group < b->key_group ? -1 : 1;
@@ -36,15 +36,34 @@ int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b
     if (a->input != b->input) {
         return a->input < b->input ? -1 : 1;
     }
-    if (a->order != b->order) {
-        return a->order < b->order ? -1 : 1;
-    }
+    return a->order < b->order ? -1 : a->order > b->order;
+}
+
+static int compare_origins(const struct shuffle_entry *a, const struct shuffle_entry *b)
+{
     return a->origin < b->origin ? -1 : a->origin > b->origin;
+}
+
+int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b)
+{
+    int order = compare_to_order(a, b);
+    order = order != 0 ? order : position_compare(&a->position, &b->position);
+    return order != 0 ? order : compare_origins(a, b);
+}
+
+int shuffle_compare_received(const struct shuffle_entry *a, const struct shuffle_entry *b)
+{
+    int order = compare_to_order(a, b);
+    return order != 0 ? order : compare_origins(a, b);
 }
 
 static bool comes_later(const struct shuffle_entry *a, const struct shuffle_entry *b)
 {
-    return a->order != b->order ? a->order > b->order : a->origin > b->origin;
+    if (a->order != b->order) {
+        return a->order > b->order;
+    }
+    int order = position_compare(&a->position, &b->position);
+    return order != 0 ? order > 0 : a->origin > b->origin;
 }
 
 /* A worker gets its blocks in order, so the records of an input mostly are in order already. */

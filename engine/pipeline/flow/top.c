@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/data/key.h"
+#include "pipeline/flow/shuffle.h"
 
 uint32_t top_count_of(const struct settings *stage)
 {
@@ -50,6 +51,10 @@ static int compare(const struct top_entry *a, const struct top_entry *b)
     }
     if (a->order != b->order) {
         return a->order < b->order ? -1 : 1;
+    }
+    order = position_compare(&a->position, &b->position);
+    if (order != 0) {
+        return order;
     }
     return a->ordinal < b->ordinal ? -1 : a->ordinal > b->ordinal;
 }
@@ -94,6 +99,14 @@ bool mill_top_wants(const struct mill_top *t, double score)
     return t->count < t->max || score >= t->entries[0].score;
 }
 
+void mill_top_locate(struct mill_top *t, struct mill_shuffle *s, uint32_t i)
+{
+    struct shuffle_entry entry = {0};
+    shuffle_locate(s, i, &entry);
+    t->order = entry.order;
+    t->position = entry.position;
+}
+
 /* Takes ownership of the entry's bytes, and frees them if the entry is not among the n largest. */
 static void put(struct mill_top *t, const struct top_entry *entry)
 {
@@ -122,6 +135,7 @@ int mill_top_put_split(struct mill_top *t, double score, double rest, const stru
         .score = score,
         .rest = rest,
         .order = t->order,
+        .position = t->position,
         .ordinal = t->ordinal++,
         .key_size = (uint32_t)key->size,
         .size = (uint32_t)(key->size + value->size),

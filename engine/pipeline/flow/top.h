@@ -11,13 +11,15 @@
 #include <stdint.h>
 
 #include "base/ffi.h"
+#include "pipeline/flow/position.h"
 #include "pipeline/flow/settings.h"
 
 struct top_entry {
     double score;
-    double rest;      /**< of a score that is a 64-bit integer: data/numbers.h */
-    uint64_t order;   /**< position: block... */
-    uint64_t ordinal; /**< ...and place in it */
+    double rest;    /**< of a score that is a 64-bit integer: data/numbers.h */
+    uint64_t order; /**< this and the position are as in a shuffle's entry */
+    struct input_position position;
+    uint64_t ordinal; /**< among the records that were put */
     char *bytes;      /**< key, then the value as msgpack; owned */
     uint32_t key_size;
     uint32_t size;
@@ -27,8 +29,9 @@ struct mill_top {
     struct top_entry *entries; /**< a heap with the smallest on top */
     uint32_t count;
     uint32_t capacity;
-    uint32_t max;     /**< n */
-    uint64_t order;   /**< of the block that runs; the host sets it */
+    uint32_t max;   /**< n */
+    uint64_t order; /**< of the next record, like the position */
+    struct input_position position;
     uint64_t ordinal; /**< records put since the epoch began */
 };
 

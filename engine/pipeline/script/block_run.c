@@ -640,7 +640,7 @@ int block_run(struct host *h, const struct source_block *block, struct source_do
                 h->graph->operators[h->graph->sources[block->source].operator_id].label);
     struct source_reader *reader = source_reader_get(&h->readers, block->reader, &h->is_unwanted);
     host_set_order(h, block->order);
-    host_set_partition(h, block->partition);
+    host_set_partition(h, block->partition, block->start);
     h->position.source = block->source;
     h->position.partition = block->partition;
     h->position.partition_name = block->partition_name;

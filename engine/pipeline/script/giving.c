@@ -28,16 +28,16 @@ void giving_fail(struct host *h, uint32_t segment, uint32_t origin)
     }
 }
 
-/* An event's id is its position, so events sort in the order in which they came. Its first byte is
- * above those of the ids that ledgers make. */
+/* An event's id is its place in the running block or shard, which is unique, and sorts events in
+ * the order in which they came. Its first byte is above those of the ids that ledgers make. */
 static void give_event(struct host *h, const struct graph_segment *s, uint32_t origin,
                        struct slice row)
 {
     struct given_rows *g = &h->given;
     struct mill_shuffle *to = &h->stages[s->to].shuffle;
-    double place[3];
-    mill_place(to, origin, place);
-    const uint64_t at[3] = {to->order, (uint64_t)place[2], h->position.segment};
+    struct shuffle_entry found = {0};
+    shuffle_locate(to, origin, &found);
+    const uint64_t at[3] = {to->order, found.origin, h->position.segment};
     g->event_number = memcmp(at, g->last_event, sizeof at) == 0 ? g->event_number + 1 : 0;
     memcpy(g->last_event, at, sizeof at);
     char id[31] = {(char)UINT8_MAX};
@@ -46,7 +46,7 @@ static void give_event(struct host *h, const struct graph_segment *s, uint32_t o
     bytes_put_u64(id + 17, at[1]);
     bytes_put_u16(id + 25, (uint16_t)at[2]);
     bytes_put_u32(id + 27, g->event_number);
-    struct change change = {CHANGE_EVENT, {id, sizeof id}, at[1]};
+    struct change change = {CHANGE_EVENT, {id, sizeof id}, at[1], {found.order, found.position}};
     struct error e = {0};
     g->scratch.max = SIZE_MAX / 2;
     int rc = change_send(to, row, &change, &g->scratch, &e); /* the shuffle keeps its error */

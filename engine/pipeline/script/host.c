@@ -32,6 +32,27 @@ static enum table_panes panes_of(const struct graph_stage *s)
     return s->is_endless && s->event_count > 0 ? TABLE_TIMES : TABLE_PANES;
 }
 
+static bool has_event_time(const struct graph_stage *s)
+{
+    return !s->is_by_batch && (s->event_count > 0 || settings_flag(&s->settings, "has_row_times"));
+}
+
+/* Number the segments that feed the same input of a stage. */
+static void number_branches(struct host *h)
+{
+    const struct graph_segment *all = h->graph->segments;
+    for (uint32_t i = 0; i < h->graph->segment_count; i++) {
+        for (uint32_t k = 0; k < i && all[i].terminal == TERMINAL_STAGE; k++) {
+            if (all[k].terminal == TERMINAL_STAGE && all[k].to == all[i].to &&
+                all[k].to_input == all[i].to_input) {
+                struct shuffle_feeder *before = &h->segments[k].feeder;
+                before->branch = before->branch > 0 ? before->branch : 1;
+                h->segments[i].feeder.branch = before->branch + 1;
+            }
+        }
+    }
+}
+
 static void create_stages(struct host *h)
 {
     const struct graph *g = h->graph;
@@ -49,6 +70,8 @@ static void create_stages(struct host *h)
         stage->table.best_count = ranks_count_of(&g->stages[i].settings);
         shuffle_init(&stage->shuffle, h->options.spill_folder, share);
         shuffle_set_spread(&stage->shuffle, g->stages[i].spread, &g->stages[i].settings);
+        stage->shuffle.is_in_cluster = g->cluster.count > 0;
+        stage->shuffle.has_event_time = has_event_time(&g->stages[i]);
         shuffle_init(&stage->second_pass.shuffle, h->options.spill_folder, share);
         top_init(&stage->top, top_count_of(&g->stages[i].settings));
     }
@@ -60,6 +83,7 @@ static void create_chunk(struct host *h)
     struct host_chunk *c = &h->chunk;
     c->lines = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *c->lines);
     c->groups = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *c->groups);
+    c->carried = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *c->carried);
     c->cell_capacity = LIMIT_CHUNK_RECORDS_MAX;
     c->cells = memory_alloc(c->cell_capacity * sizeof *c->cells);
     c->records = memory_zero(g->source_count + 1, sizeof(struct mill_records *));
@@ -121,6 +145,7 @@ struct host *host_alloc(const struct host_options *options)
         splitter_init(&h->splitters[i], g->splitters[i].data, g->splitters[i].size);
     }
     create_segments(h);
+    number_branches(h);
     create_stages(h);
     create_chunk(h);
     create_outputs(h);
@@ -174,6 +199,7 @@ void host_free(struct host *h)
         memory_free(h->times.events[i].times);
     }
     memory_free(h->times.each);
+    memory_free(h->chunk.carried);
     void *const blocks[] = {
         h->splitters,     h->tees,         h->segments,        h->stages,
         h->rows,          h->chunk.lines,  h->chunk.groups,    h->chunk.cells,
@@ -191,8 +217,16 @@ void host_stop(struct host *h)
     watchdog_hurry(&h->watch);
 }
 
-void host_set_partition(struct host *h, uint64_t partition)
+#define SHARD_BITS 20 /* of a block of a stage; a retry has the number of its letter there */
+#define NO_BASE    UINT64_MAX /* no chunk of the block or shard has run yet */
+
+void host_set_partition(struct host *h, uint64_t partition, uint64_t start)
 {
+    struct input_position *first = &h->position.first;
+    /* A partition of map_partitions has its source above bit 36. */
+    uint32_t folded = (uint32_t)(partition ^ partition >> 36 << 24);
+    first->partition = first->partition >> 32 << 32 | folded;
+    first->block = start & POSITION_BLOCK_MASK;
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         h->stages[i].shuffle.partition = partition;
     }
@@ -201,13 +235,17 @@ void host_set_partition(struct host *h, uint64_t partition)
 void host_set_order(struct host *h, uint64_t order)
 {
     uint64_t number = order & (((uint64_t)1 << 56) - 1);
-    host_set_partition(h, number);
+    h->position.first.offset = NO_BASE;
+    host_set_partition(h, number, h->epoch.number << SHARD_BITS | number % (1 << SHARD_BITS));
+    h->position.first.partition = ((order >> 56) + 1) << 32;
+    for (uint32_t i = 0; i < h->graph->segment_count; i++) {
+        h->segments[i].feeder.previous = 0;
+    }
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         h->stages[i].shuffle.order = order;
         h->stages[i].shuffle.next_partition =
             number; /* so that small blocks are dealt evenly, too */
         h->stages[i].shuffle.origin = (struct shuffle_origin){0};
-        h->stages[i].top.order = order;
     }
     for (uint32_t i = 0; i < h->graph->output_count; i++) {
         h->rows[i].order = order;
@@ -216,8 +254,11 @@ void host_set_order(struct host *h, uint64_t order)
 
 void host_set_origin(struct host *h, const struct shuffle_origin *origin)
 {
+    struct input_position *first = &h->position.first;
+    first->offset = first->offset == NO_BASE ? origin->base : first->offset;
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         h->stages[i].shuffle.origin = *origin;
+        h->stages[i].shuffle.origin.first = *first;
     }
 }
 

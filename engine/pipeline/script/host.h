@@ -113,6 +113,7 @@ struct host_segment {
     int function; /**< LUA_NOREF: the segment runs in C */
     int checked;  /**< its variant that can skip an element; LUA_NOREF until first needed */
     uint32_t *known_slots; /**< if it counts words in C: the slot of each word number; else NULL */
+    struct shuffle_feeder feeder; /**< if it ends at a stage */
 };
 
 /** What the shards of a stage hand on to its second pass, when the input ends. */
@@ -189,6 +190,7 @@ struct host_chunk {
     struct mill_records **records; /**< by source; NULL if its records have no fields */
     struct mill_slice *lines;      /**< LIMIT_CHUNK_RECORDS_MAX, like groups */
     struct mill_group *groups;
+    struct carried *carried; /**< by group */
     struct mill_cell *cells;
     uint32_t cell_capacity;
 };
@@ -208,6 +210,7 @@ struct host_position {
     const struct messages *messages;      /**< if the piece is their text; else NULL */
     const struct mill_splitter *splitter; /**< of words */
     uint32_t cells_before;                /**< values of the block before this chunk */
+    struct input_position first;          /**< as in struct shuffle_origin */
     int64_t inner_us;                     /**< time of segments inside the running segment */
 };
 
@@ -280,8 +283,8 @@ static inline bool host_is_stopped(const struct host *h)
 /** Set the order of the block or shard that runs now, for everything that is written. The number in
  * the order's low 56 bits becomes the partition. */
 void host_set_order(struct host *h, uint64_t order);
-/** Set the block's partition, in place of the default that host_set_order has set. */
-void host_set_partition(struct host *h, uint64_t partition);
+/** Set the block's partition and its start there, in place of the defaults of host_set_order. */
+void host_set_partition(struct host *h, uint64_t partition, uint64_t start);
 
 /** Set where the records of the running chunk came from, for everything that is shuffled. */
 void host_set_origin(struct host *h, const struct shuffle_origin *origin);

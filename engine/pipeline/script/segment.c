@@ -277,6 +277,7 @@ static int run_whole(struct host *h, uint32_t segment, uint32_t from, uint32_t t
     h->trial = (struct mill_trial){0};
     if (s->terminal == TERMINAL_STAGE) {
         h->stages[s->to].shuffle.input = s->to_input;
+        h->stages[s->to].shuffle.feeder = &h->segments[segment].feeder;
     }
     uint32_t outer = h->position.segment; /* the segment whose tee is being flushed, if any */
     h->position.segment = segment;

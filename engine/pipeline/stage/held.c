@@ -1,6 +1,7 @@
 #include "pipeline/stage/held.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/hash.h"
@@ -14,7 +15,7 @@
 #define BLOCK_BYTES      (4 * KIB) /* an epoch writes a shard's first block again */
 #define BLOCK_BYTES_MAX  (BLOCK_BYTES + LIMIT_KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX + KIB)
 #define LATER_BYTES_MAX  (8 * MIB) /* in memory; more goes to disk */
-#define POSITION_BYTES   16        /* time, number */
+#define HEAD_BYTES       16        /* time, number */
 #define FEW_RECORDS      16        /* insertion sort gives way to qsort at this distance */
 #define USUAL_HEAD_BYTES 11        /* of a record with its time */
 
@@ -23,7 +24,7 @@ struct sorting {
     const struct held_release *release;
     struct held_note note;
     bool takes_new;
-    struct mill_shuffle later;            /* a key is the position, then the record's key */
+    struct mill_shuffle later;            /* a key is the time and number, then the record's key */
     struct buffer bytes;                  /* a key of `later`; a block */
     struct merge own;                     /* of release->own */
     const struct shuffle_entry *next_own; /* NULL: there are no more */
@@ -118,7 +119,7 @@ static int add_record(struct sorting *s, struct shuffle_entry entry, struct erro
     if (to == &s->later) {
         buffer_clear(&s->bytes);
         int added = bytes_add_u64(&s->bytes, entry.order);
-        added = added == 0 ? bytes_add_u64(&s->bytes, entry.origin) : added;
+        added = added == 0 ? bytes_add_u64(&s->bytes, entry.origin | HELD_HAS_POSITION) : added;
         added = added == 0 ? buffer_append(&s->bytes, entry.key, entry.key_size) : added;
         check(added == 0);
         entry.key = s->bytes.data;
@@ -138,6 +139,9 @@ static struct shuffle_entry take_new(struct sorting *s, const struct shuffle_ent
     struct shuffle_entry record = *entry;
     record.order = s->release->untimed_ms;
     record.origin = s->note.next++;
+    if (record.position.partition == 0) { /* an earlier version sent it through a cluster's topic */
+        record.position = position_unknown(record.origin);
+    }
     if (s->release->has_times) {
         record.cell = held_take_time(entry, s->release->untimed_ms, &record.order);
     }
@@ -160,18 +164,17 @@ static int add_block(struct sorting *s, struct slice block, struct error *e)
     int rc = 0;
     reader_init(&in, block.data, block.size);
     s->note.held.bytes -= block.size;
-    while (rc == 0 && reader_left(&in) > 0) {
-        struct shuffle_entry record = {.order = reader_u64(&in)};
-        record.origin = reader_u64(&in);
-        struct slice key = reader_string(&in);
-        struct slice value = reader_string(&in);
-        if (key.size == 0 || key.size > LIMIT_KEY_BYTES_MAX || value.size == 0) {
-            return held_damaged(e);
-        }
-        record.key = key.data;
-        record.key_size = (uint32_t)key.size;
-        record.key_group = key_group_of(hash_key(key.data, key.size));
-        record.cell = cell_of_msgpack(value);
+    struct held_record r;
+    while (rc == 0 && (rc = held_next_record(&in, &r, e)) == 1) {
+        struct shuffle_entry record = {
+            .key = r.key.data,
+            .key_size = (uint32_t)r.key.size,
+            .key_group = key_group_of(hash_key(r.key.data, r.key.size)),
+            .order = r.time_ms,
+            .origin = r.number,
+            .cell = cell_of_msgpack(r.value),
+            .position = r.position,
+        };
         s->note.held.records--;
         rc = add_record(s, record, e);
     }
@@ -242,22 +245,26 @@ static int give_own(struct sorting *s, const struct shuffle_entry *until, struct
     return rc;
 }
 
-static int compare_of_key(const void *left, const void *right)
+static inline int compare_of_key(const void *left, const void *right)
 {
     const struct shuffle_entry *a = left;
     const struct shuffle_entry *b = right;
     if (a->order != b->order) {
         return a->order < b->order ? -1 : 1;
     }
-    return (a->origin > b->origin) - (a->origin < b->origin);
+    int order = position_compare(&a->position, &b->position);
+    return order != 0 ? order : (a->origin > b->origin) - (a->origin < b->origin);
 }
 
 static void sort_of_key(struct shuffle_entry *all, uint32_t count)
 {
     for (uint32_t i = 1; i < count; i++) {
+        if (compare_of_key(&all[i - 1], &all[i]) < 0) {
+            continue;
+        }
         struct shuffle_entry moved = all[i];
         uint32_t at = i;
-        for (; at > 0 && i - at < FEW_RECORDS && all[at - 1].order > moved.order; at--) {
+        for (; at > 0 && i - at < FEW_RECORDS && compare_of_key(&all[at - 1], &moved) > 0; at--) {
             all[at] = all[at - 1];
         }
         all[at] = moved;
@@ -334,9 +341,11 @@ static int write_block(struct sorting *s, struct error *e)
 
 static void add_to_block(struct buffer *block, const struct shuffle_entry *entry)
 {
-    int rc = buffer_append(block, entry->key, POSITION_BYTES);
-    rc = rc == 0 ? bytes_add_string(block, entry->key + POSITION_BYTES,
-                                    entry->key_size - POSITION_BYTES)
+    char head[HEAD_BYTES + POSITION_BYTES];
+    memcpy(head, entry->key, HEAD_BYTES);
+    position_put(head + HEAD_BYTES, &entry->position);
+    int rc = buffer_append(block, head, sizeof head);
+    rc = rc == 0 ? bytes_add_string(block, entry->key + HEAD_BYTES, entry->key_size - HEAD_BYTES)
                  : rc;
     rc = rc == 0 ? bytes_add_u32(block, 0) : rc;
     size_t begin = block->size;
@@ -353,7 +362,8 @@ static int write_blocks(void *context, struct merge *m, struct error *e)
     buffer_clear(&s->bytes);
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
         /* A large record gets a block of its own, so that it is not written again with others. */
-        size_t size = entry->key_size + (cell_has_bytes(&entry->cell) ? entry->cell.len : 0);
+        size_t size =
+            POSITION_BYTES + entry->key_size + (cell_has_bytes(&entry->cell) ? entry->cell.len : 0);
         rc = s->bytes.size > 0 && s->bytes.size + size > BLOCK_BYTES ? write_block(s, e) : 0;
         add_to_block(&s->bytes, entry);
         s->note.held.records++;

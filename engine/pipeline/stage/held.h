@@ -1,7 +1,7 @@
 /*
  * Records that wait until the watermark has passed them, for operators in the order of time.
  *
- *     new records ───────────┐             ┌─ before the watermark ─► due: by key, time, number
+ *     new records ───────────┐             ┌─ before the watermark ─► due: by key, time, position
  *     blocks that have begun ┴─by their time┴─ the others ─► sorted by time ─► blocks
  *
  * The store has the records of a shard in *blocks* of about 4 KiB, each under the time of its first
@@ -11,12 +11,13 @@
  * key already: if they are all in memory, the due records are not copied, and are sorted only
  * within each key.
  *
- *     block   for each record: time u64, number u64, key and msgpack, each as a string
+ *     block   for each record: time u64, number u64, position if the number's highest bit is set,
+ *             key and msgpack, each as a string
  *     note    the next number u64; how many records are held u64, their bytes u64; and the time of
  *             the first record u64, where reading begins: removed keys make reads slow
  *
- * Numbers ascend with the position of records. A shard has a note from its first record until the
- * input ends.
+ * Numbers ascend as records arrive, and order those with equal positions
+ * (pipeline/flow/position.h). A shard has a note from its first record until the input ends.
  *
  * @thread the host's worker; functions without a chunk: the coordinator too
  */
@@ -25,6 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "pipeline/stage/held_store.h"
 #include "pipeline/stage/stage_chunk.h"
 
 /**
@@ -65,14 +67,6 @@ struct stage_held held_count(struct store *store, uint16_t operator_number);
 
 /* --- for inspecting or editing a state between two epochs. @thread any --- */
 
-/** All fields are borrowed. */
-struct held_record {
-    struct slice key;
-    uint64_t time_ms;
-    uint64_t number;
-    struct slice value; /**< msgpack */
-};
-
 /** @return 0 to go on */
 typedef int (*held_record_fn)(void *context, const struct held_record *record, struct error *e);
 /** Visit a shard's records, in no order. @return 0, what `fn` gave, MILL_ECORRUPT, MILL_EIO */
@@ -83,7 +77,7 @@ struct held_edit {
     /** Whether the stored records of a key are to be removed. */
     bool (*removes)(const void *context, struct slice key);
     const void *context;
-    const struct held_record *added; /**< they get new numbers, in this order */
+    const struct held_record *added; /**< they get new numbers and positions, in this order */
     uint32_t added_count;
     bool wants_note; /**< the shard counts as having had records */
 };

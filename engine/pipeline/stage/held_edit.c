@@ -2,19 +2,6 @@
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/held_store.h"
 
-/* @return 1, 0 at the end of the block */
-static int next_record(struct reader *in, struct held_record *r, struct error *e)
-{
-    if (reader_left(in) == 0) {
-        return 0;
-    }
-    r->time_ms = reader_u64(in);
-    r->number = reader_u64(in);
-    r->key = reader_string(in);
-    r->value = reader_string(in);
-    return r->key.size == 0 || r->value.size == 0 ? held_damaged(e) : 1;
-}
-
 int held_each(struct store *store, uint16_t operator_number, uint32_t shard, held_record_fn fn,
               void *context, struct error *e)
 {
@@ -30,7 +17,7 @@ int held_each(struct store *store, uint16_t operator_number, uint32_t shard, hel
         struct reader in;
         struct held_record r;
         reader_init(&in, block.data, block.size);
-        for (rc = 0; rc == 0 && (rc = next_record(&in, &r, e)) == 1;) {
+        for (rc = 0; rc == 0 && (rc = held_next_record(&in, &r, e)) == 1;) {
             rc = fn(context, &r, e);
         }
     }
@@ -63,8 +50,11 @@ static void put_block(struct editing *x)
 
 static void append_record(struct buffer *block, const struct held_record *r)
 {
+    char position[POSITION_BYTES];
+    position_put(position, &r->position);
     (void)!bytes_add_u64(block, r->time_ms);
-    (void)!bytes_add_u64(block, r->number);
+    (void)!bytes_add_u64(block, r->number | HELD_HAS_POSITION);
+    (void)!buffer_append(block, position, sizeof position);
     (void)!bytes_add_string(block, r->key.data, r->key.size);
     (void)!bytes_add_string(block, r->value.data, r->value.size);
 }
@@ -75,15 +65,16 @@ static int edit_block(struct editing *x, const struct held_edit *edit, struct sl
     struct reader in;
     struct held_record r;
     int rc = 0;
+    uint64_t records = x->note.held.records;
     reader_init(&in, block.data, block.size);
-    while ((rc = next_record(&in, &r, e)) == 1) {
+    while ((rc = held_next_record(&in, &r, e)) == 1) {
         if (edit->removes(edit->context, r.key)) {
             x->note.held.records--;
         } else {
             append_record(&x->block, &r);
         }
     }
-    if (x->block.size == block.size) {
+    if (x->note.held.records == records) {
         uint64_t time_ms = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES);
         x->note.first_ms = time_ms < x->note.first_ms ? time_ms : x->note.first_ms;
         buffer_clear(&x->block);
@@ -114,6 +105,7 @@ int held_edit(struct store *store, uint16_t operator_number, uint32_t shard,
     for (uint32_t k = 0; k < edit->added_count; k++) {
         struct held_record r = edit->added[k];
         r.number = x.note.next++;
+        r.position = position_unknown(r.number);
         x.note.held.records++;
         append_record(&x.block, &r);
         put_block(&x);

@@ -342,8 +342,9 @@ static int read_changing_groups(struct key_reader *r, struct error *e)
 
 static int add_held(void *context, const struct held_record *record, struct error *e)
 {
-    char number[sizeof record->number];
-    bytes_put_u64(number, record->number);
+    char number[POSITION_BYTES + sizeof record->number];
+    position_put(number, &record->position);
+    bytes_put_u64(number + POSITION_BYTES, record->number);
     struct key_item p = {record->key,  0, AREA_HELD, record->time_ms, {number, sizeof number},
                          record->value};
     return add_item(context, &p, e);

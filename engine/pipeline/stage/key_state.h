@@ -21,7 +21,7 @@ enum key_area {
     AREA_GROWING, /**< a part of a session; `rest` has its time and number */
     AREA_FILLED,  /**< the latest result, of fill */
     AREA_EARLIER, /**< an earlier result, by time */
-    AREA_HELD,    /**< a record that waits, by time; `rest` is its number */
+    AREA_HELD,    /**< a record that waits, by time; `rest` is its position and number */
     /** A group of changing rows, by the end of its window; `rest` has the start. The rows that are
      *  stored after it are not items. An operator with this area has no other. */
     AREA_GROUP,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
@@ -45,6 +46,8 @@ struct mill_group *stage_chunk_add_group(struct stage_chunk *c, const char *key,
         .first = c->cell_count,
         .head = index,
     };
+    c->h->chunk.carried[index].order = CARRIES_NO_ORDER;
+    c->h->chunk.carried[index].position.partition = 0;
     return g;
 }
 
@@ -202,7 +205,8 @@ static void begin_run(const struct stage_chunk *c)
     if (host_observer != NULL) {
         host_observer->next_chunk();
     }
-    host_set_origin(h, &(struct shuffle_origin){.base = c->groups_run});
+    host_set_origin(h, &(struct shuffle_origin){.base = c->groups_run,
+                                                .carried = c->carries ? h->chunk.carried : NULL});
     host_seed(h, (uint64_t)c->task->stage << 32 | c->task->shard, c->groups_run);
 }
 
@@ -320,7 +324,19 @@ static void add_row(struct stage_chunk *c, struct slice key, struct slice value,
     g->ordinal = c->task->shard << 28 | ((uint32_t)c->groups_run + c->group_count - 1);
 }
 
-int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct error *e)
+static int carry_next(struct stage_chunk *c, struct merge *m, struct error *e)
+{
+    const struct shuffle_entry *entry = NULL;
+    int rc = merge_next(m, &entry, e);
+    check(rc != 0);
+    if (rc == 1) {
+        stage_chunk_carry(c, &(struct carried){entry->order, entry->position});
+    }
+    return rc == 1 ? 0 : rc;
+}
+
+int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct merge *passed,
+                         struct error *e)
 {
     struct rows_reader reader;
     struct rows_cursor cursor;
@@ -332,7 +348,8 @@ int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct e
     int rc = rows_cursor_next(&cursor, ROWS_KEYED, &key, &value, e);
     while (rc == 1) {
         add_row(c, key, value, has_times);
-        rc = stage_chunk_is_full(c) ? stage_chunk_flush(c, e) : 0;
+        rc = passed != NULL ? carry_next(c, passed, e) : 0;
+        rc = rc == 0 && stage_chunk_is_full(c) ? stage_chunk_flush(c, e) : rc;
         rc = rc == 0 ? rows_cursor_next(&cursor, ROWS_KEYED, &key, &value, e) : rc;
     }
     rows_cursor_deinit(&cursor);

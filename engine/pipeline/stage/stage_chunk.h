@@ -29,6 +29,7 @@ struct stage_chunk {
     uint32_t group_count;
     uint32_t cell_count;
     bool has_lost;       /**< some groups have a cell that is MILL_BAD */
+    bool carries;        /**< it passes records on, so host.chunk.carried is valid */
     uint64_t groups_run; /**< in this shard, before this chunk */
     struct summary_space space;
     struct ledgers *ledgers; /**< NULL: no stage reads its changing rows (changes/ledger.h) */
@@ -44,6 +45,23 @@ static inline struct slice stage_group_key(const struct mill_group *g)
 
 /** Add a group without values; the cells that are added next are its values. The key is copied. */
 struct mill_group *stage_chunk_add_group(struct stage_chunk *c, const char *key, uint32_t key_size);
+/** The last group passes a record on, which keeps its place in the order of arrival. */
+static inline void stage_chunk_carry(struct stage_chunk *c, const struct carried *from)
+{
+    c->h->chunk.carried[c->group_count - 1] = *from;
+    c->carries = true;
+}
+/** The order of what is due at a time. Later stages get such groups by time, then by position. */
+static inline uint64_t stage_chunk_order_at(const struct stage_chunk *c, uint64_t time_ms)
+{
+    return STAGE_ORDER(c->task->stage, ORDER_IS_TIME | time_ms);
+}
+/** The last group passes on a record that was held until a time. */
+static inline void stage_chunk_carry_at(struct stage_chunk *c, uint64_t time_ms,
+                                        const struct input_position *position)
+{
+    stage_chunk_carry(c, &(struct carried){stage_chunk_order_at(c, time_ms), *position});
+}
 /**
  * Add the group of records without a key, with the value 0: the result of a count of no records.
  */
@@ -122,8 +140,10 @@ int stage_chunk_run_merged(struct stage_chunk *c, struct merge *m, stage_chunk_r
                            void *context, struct error *e);
 
 /** Run rows with encoded keys (ROWS_KEYED), each as a group with one value. With the stage's
- * setting `has_times`, a double follows the key: the group's start_ms. */
-int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct error *e);
+ * setting `has_times`, a double follows the key: the group's start_ms.
+ * @param passed  if the rows are records that are passed on, it has an entry for each; else NULL */
+int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct merge *passed,
+                         struct error *e);
 
 /** A key with more than LIMIT_GROUP_BYTES_MAX of values in one batch ends the job. The message
  * tells the user how to continue. @return MILL_ELIMIT */

@@ -16,5 +16,5 @@ end)
 it("a record is packed if it is among the largest now", function()
    local text = half.loop("values:top(3, print):print()")
    assert.truthy(text:find(
-      "if C.mill_top_wants(top1, score) then top1_put(score, rest, r, nil) end", 1, true))
+      "if C.mill_top_wants(top1, score) then top1_put(score, rest, r, nil, i) end", 1, true))
 end)

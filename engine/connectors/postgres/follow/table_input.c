@@ -48,13 +48,13 @@ const char *mill_postgres_give(const struct mill_control *c, uint32_t index, con
     }
     add_entry_value(bytes, &line, time_ms);
 
-    double place[3];
-    mill_place(to, index, place);
+    struct shuffle_entry found = {0};
+    shuffle_locate(to, index, &found);
     struct shuffle_entry entry = {
         .key = bytes->data,
         .key_size = (uint32_t)key_size,
         .order = to->order,
-        .origin = (uint64_t)place[2] + (time_ms >= 0), /* the next line begins much later */
+        .origin = found.origin + (time_ms >= 0), /* the next line begins much later */
         .cell = {.kind = MILL_PACKED,
                  .len = (uint32_t)(bytes->size - key_size),
                  .ptr = bytes->data + key_size},

@@ -187,7 +187,7 @@ static int change_held(struct changing *c, bool wants_note, struct error *e)
     OWNED struct held_record *added = memory_zero((size_t)c->held.count + 1, sizeof *added);
     for (uint32_t i = 0; i < c->held.count; i++) {
         const struct key_item *p = &c->held.items[i];
-        added[i] = (struct held_record){p->key, p->time_ms, 0, p->value};
+        added[i] = (struct held_record){p->key, p->time_ms, .value = p->value};
     }
     struct held_edit edit = {is_changed, &c->changed, added, c->held.count, wants_note};
     return held_edit(s->store, s->number, c->change.shard, &edit, c->lines->batch, e);

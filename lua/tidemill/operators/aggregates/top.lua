@@ -15,11 +15,13 @@ local ffi, C = abi.ffi, abi.C
 local function make_list(linker, node)
    local t = ffi.cast("struct mill_top *", linker.host.tops[linker.plan.stage_of[node]])
    local key_buffer, value, write_key, pack = linker.key, linker.value, values.key, values.pack
-   local function put(score, rest, v, k)
+   local shuffle = linker:shuffle_of(node)
+   local function put(score, rest, v, k, origin)
       C.mill_buffer_clear(key_buffer)
       if node.keyed then write_key(key_buffer, k) end
       C.mill_buffer_clear(value)
       pack(value, v, 1)
+      C.mill_top_locate(t, shuffle, origin)
       local rc = rest == 0 and C.mill_top_put(t, score, key_buffer, value)
          or C.mill_top_put_split(t, score, rest, key_buffer, value)
       if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
@@ -69,8 +71,8 @@ return {
       w:add("if type(score) ~= 'number' or score ~= score then score, rest = to_score(score) end")
       local list = w:made(("top%d"):format(stage), node, make_list, "pointer")
       local put = w:made(list .. "_put", node, make_list, "put")
-      w:add("if C.mill_top_wants(%s, score) then %s(score, rest, %s, %s) end", list, put,
-         w.value, w.key or "nil")
+      w:add("if C.mill_top_wants(%s, score) then %s(score, rest, %s, %s, %s) end", list, put,
+         w.value, w.key or "nil", w.origin)
    end,
 
    head = function() return HEAD end,

@@ -19,6 +19,11 @@ static struct shuffle_entry random_entry(struct chance *c)
         .cell = cell_bytes(MILL_PACKED, (struct slice){bytes, chance_below(c, 300)}),
     };
     if (chance_below(c, 2) == 0) {
+        entry.position.partition = chance_next(c) | 1;
+        entry.position.block = chance_next(c);
+        entry.position.offset = chance_next(c);
+    }
+    if (chance_below(c, 2) == 0) {
         entry.cell = cell_number((double)chance_next(c) / 7);
         entry.cell.len = (uint32_t)chance_next(c);
         entry.cell.kind = (uint16_t[]){MILL_NUMBER, MILL_INT64, MILL_UINT64}[chance_below(c, 3)];
@@ -35,7 +40,7 @@ static void entries_come_back(void **state)
     struct shuffle_entry entry;
     for (uint32_t i = 0; i < 1000; i++) {
         entry = random_entry(&writing);
-        packed_run_add(&b, &entry, true);
+        packed_run_add(&b, &entry, PACKED_TIMES | PACKED_POSITION);
     }
     struct packed_run run = {9, buffer_slice(&b)};
     for (uint32_t i = 0; i < 1000; i++) {
@@ -52,7 +57,7 @@ static void a_cut_entry_or_one_of_another_shard_is_damage(void **state)
     (void)state;
     OWNED_BUFFER b = {.max = SIZE_MAX};
     struct shuffle_entry entry = random_entry(&(struct chance){2});
-    packed_run_add(&b, &entry, true);
+    packed_run_add(&b, &entry, PACKED_TIMES | PACKED_POSITION);
     for (size_t size = 1; size <= b.size; size++) {
         OWNED char *copy = exact_copy(b.data, size);
         struct packed_run run = {size < b.size ? 9 : 8, {copy, size}};
@@ -69,10 +74,10 @@ static void equal_keys_merge_in_the_order_of_arrival(void **state)
     for (uint32_t i = 0; i < 5; i++) {
         buffer_init(&runs[i], KIB);
         packed_run_add(&runs[i],
-                       &(struct shuffle_entry){"a", 1, .order = 9 - i, .cell = cell_number(i)},
-                       false);
-        packed_run_add(&runs[i], &(struct shuffle_entry){"b", 1, .cell = cell_number(5 + i)},
-                       false);
+                       &(struct shuffle_entry){"a", 1, .order = 9 - i, .cell = cell_number(i),
+                                               .position = {9 - i}},
+                       PACKED_POSITION);
+        packed_run_add(&runs[i], &(struct shuffle_entry){"b", 1, .cell = cell_number(5 + i)}, 0);
         shuffle_add_packed(&s, (struct packed_run){0, buffer_slice(&runs[i])});
     }
     struct merge m;

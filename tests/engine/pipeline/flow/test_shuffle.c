@@ -479,8 +479,19 @@ static void a_place_tells_records_apart(void **state)
     s.order = (uint64_t)70 << 56 | 12345;
     s.origin.base = 100;
     double place[3];
+    double next[3];
     mill_place(&s, 5, place);
-    assert_true(place[0] == 7 && place[1] == 70.0 * 17592186044416.0 + 12345 && place[2] == 105);
+    mill_place(&s, 6, next);
+    assert_true(place[0] == 7 && place[1] == 70.0 * 17592186044416.0 + 12345);
+    assert_true(next[0] == place[0] && next[1] == place[1] && next[2] > place[2]);
+
+    s.has_event_time = true;
+    s.origin.first = (struct input_position){.partition = (uint64_t)1 << 32, .block = 3};
+    mill_place(&s, 5, place);
+    s.epoch++;
+    mill_place(&s, 5, next);
+    assert_memory_equal(place, next, sizeof place);
+    assert_true(place[0] >= 0x1p44); /* after the epochs that earlier versions have stored */
     shuffle_deinit(&s);
 }
 

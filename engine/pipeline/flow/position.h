@@ -1,0 +1,104 @@
+/*
+ * A record's position in the input. It orders records of equal time, and stays with the record
+ * through shuffles, stages and the store. The order of positions does not depend on batches or
+ * workers.
+ *
+ *     partition   source + 1: 8 bits, partition: 32
+ *     block       where the block starts in its partition: 52 bits
+ *     offset      in the block: 36 bits, path: 24, shard: 4
+ *
+ * A row that a stage makes itself, such as a window's result, has the stage as its source, the
+ * epoch and the shard as its block, and its number as its offset.
+ *
+ * The *path* orders the records that come from one record, by flat_map or through the branches of a
+ * union. Each step appends a code, and the lowest bit that is set marks the end.
+ *
+ * Some positions are still equal: those whose path is full, and the pairs that a record has in a
+ * join with another partition. So a position also has the shard that passed it on. Then one worker
+ * has all records with that position, and keeps their order.
+ *
+ * Stored in data directories and sent within clusters. Pure. @thread any
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+#define POSITION_BYTES      24
+#define POSITION_SHARD_BITS 4
+#define POSITION_LOW_BITS   28 /* path and shard */
+#define POSITION_SHARD_MASK (((uint64_t)1 << POSITION_SHARD_BITS) - 1)
+#define POSITION_EMPTY_PATH ((uint64_t)1 << (POSITION_LOW_BITS - 1))
+#define POSITION_BLOCK_MASK (((uint64_t)1 << 52) - 1)
+
+struct input_position {
+    uint64_t partition; /**< 0: there is no position */
+    uint64_t block;
+    uint64_t offset;
+};
+
+/** What a stage's group keeps of the record that it passes on. */
+struct carried {
+    uint64_t order; /**< as in a shuffle's entry; or CARRIES_NO_ORDER */
+    struct input_position position;
+};
+
+#define CARRIES_NO_ORDER UINT64_MAX
+
+/** A bit of an order: its record was held, and the bits below are the record's time. */
+#define ORDER_IS_TIME ((uint64_t)1 << 55)
+
+/** For a record that an earlier version has stored, or that was imported. It comes before all
+ * records with a real position. */
+static inline struct input_position position_unknown(uint64_t number)
+{
+    return (struct input_position){1, number & POSITION_BLOCK_MASK, POSITION_EMPTY_PATH};
+}
+
+static inline int position_compare(const struct input_position *a, const struct input_position *b)
+{
+    if (a->partition != b->partition) {
+        return a->partition < b->partition ? -1 : 1;
+    }
+    if (a->block != b->block) {
+        return a->block < b->block ? -1 : 1;
+    }
+    return a->offset < b->offset ? -1 : a->offset > b->offset;
+}
+
+/** Append a number to the path. Small numbers have short codes; a code is cut if it does not fit.
+ */
+static inline void position_descend(struct input_position *p, uint32_t number)
+{
+    uint64_t end = p->offset & ~POSITION_SHARD_MASK;
+    end &= ~end + 1;
+    if (number == 0) {
+        p->offset -= end / 2 & ~POSITION_SHARD_MASK;
+        return;
+    }
+    enum { SMALL = 1 << 4, MEDIUM = 1 << 10, LARGE = 1 << 20 };
+    uint32_t bits = number < SMALL ? 6 : number < MEDIUM ? 13 : 23;
+    uint64_t code = number < SMALL    ? 2 * SMALL + number
+                    : number < MEDIUM ? 6 * MEDIUM + number
+                                      : 7 * LARGE + (number < LARGE ? number : LARGE - 1);
+    for (; bits > 0 && end >> bits >> POSITION_SHARD_BITS == 0; bits--) {
+        code >>= 1;
+    }
+    p->offset += (2 * code + 1) * (end >> bits) - end;
+}
+
+/** The bytes sort as the positions do. */
+static inline void position_put(char to[POSITION_BYTES], const struct input_position *p)
+{
+    bytes_put_u64(to, p->partition);
+    bytes_put_u64(to + sizeof(uint64_t), p->block);
+    bytes_put_u64(to + 2 * sizeof(uint64_t), p->offset);
+}
+
+static inline struct input_position position_get(const char from[POSITION_BYTES])
+{
+    return (struct input_position){bytes_get_u64(from), bytes_get_u64(from + sizeof(uint64_t)),
+                                   bytes_get_u64(from + 2 * sizeof(uint64_t))};
+}

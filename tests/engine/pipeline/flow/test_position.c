@@ -1,0 +1,49 @@
+/* Goal: the path of a position orders the records that come from one record, and changes nothing
+ * else. Method: all numbers around the borders of the codes, on paths of each length. */
+#include "pipeline/flow/position.h"
+#include "testing.h"
+
+static const uint32_t numbers[] = {0, 1, 2, 15, 16, 17, 1023, 1024, 1025, (1 << 20) - 1};
+static const struct input_position root = {1, 2,
+                                           3ull << POSITION_LOW_BITS | POSITION_EMPTY_PATH | 5};
+
+static struct input_position child_of(struct input_position p, uint32_t number)
+{
+    position_descend(&p, number);
+    assert_int_equal(p.offset >> POSITION_LOW_BITS, 3);
+    assert_int_equal(p.offset & POSITION_SHARD_MASK, 5);
+    return p;
+}
+
+static void all_that_comes_from_an_element_is_before_the_next_element(void **state)
+{
+    (void)state;
+    for (size_t i = 1; i < sizeof numbers / sizeof *numbers; i++) {
+        struct input_position last = child_of(child_of(root, numbers[i - 1]), UINT32_MAX);
+        struct input_position first = child_of(child_of(root, numbers[i]), 0);
+        assert_true(position_compare(&last, &first) < 0);
+    }
+}
+
+static void a_path_that_fills_up_never_turns_the_order_round(void **state)
+{
+    (void)state;
+    struct input_position p = root;
+    for (uint32_t depth = 0; depth < POSITION_LOW_BITS; depth++) {
+        for (size_t i = 1; i < sizeof numbers / sizeof *numbers; i++) {
+            struct input_position a = child_of(p, numbers[i - 1]);
+            struct input_position b = child_of(p, numbers[i]);
+            assert_true(position_compare(&a, &b) <= 0);
+        }
+        p = child_of(p, 0);
+    }
+}
+
+TEST_SUITE()
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_that_comes_from_an_element_is_before_the_next_element),
+        cmocka_unit_test(a_path_that_fills_up_never_turns_the_order_round),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
