@@ -120,6 +120,7 @@ local function describe_times(described, plan, node)
    described.ignores_clock = only_frees(node)
    described.sources = graph.sources_of(plan.source_of, node)
    described.goes_by_clock = goes_by_clock(node, described.events)
+   described.settings.has_row_times = node.has_row_times
 end
 
 --- `hashed` of a stage or source names settings that are hashes of the script's functions.

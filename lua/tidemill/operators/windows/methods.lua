@@ -9,6 +9,7 @@ local field_names = require "tidemill.api.field_names"
 local fill = require "tidemill.operators.windows.fill"
 local ignored_arguments = require "tidemill.api.ignored_arguments"
 local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -114,6 +115,26 @@ local function open_ways(window, input)
    end
 end
 
+--- Whether an aggregate takes its values in the order of their times.
+---@param node table
+---@return boolean
+local function is_ordered(node)
+   for _, part in ipairs(node.parts or {}) do
+      if part.kind == "first" or part.kind == "last" then return true end
+   end
+   return node.elements == "list" or node.built_in == "top"
+end
+
+--- running() needs the times of its records only for such an aggregate.
+---@param node table
+---@param input table
+local function order_by_time(node, input)
+   if node.window.is_endless and input.event and is_ordered(node) then
+      node.has_row_times = true
+      inputs.keep_times(input)
+   end
+end
+
 --- Say how the results of events change (operators/changes/inference.lua).
 local function describe_changes(node, input)
    local window = node.window
@@ -156,6 +177,7 @@ local function aggregate(self, name, node)
       changing.adapt(node, input, self.window.is_new)
    else
       describe_changes(node, input)
+      order_by_time(node, input)
    end
    local stream = M.add(before, node)
    if not self.window.is_endless then node.event, node.windowed = inference.time_of(input), true end
