@@ -6,6 +6,7 @@
 #include "connectors/files/source/unready_files.h"
 #include "job/epoch/lags.h"
 #include "job/epoch/timing.h"
+#include "pipeline/script/host.h"
 #include "system/fibers.h"
 #include "system/wrap.h"
 
@@ -21,6 +22,7 @@ const char *const mutant_names[MUTANT_COUNT] = {
     [MUTANT_FRESH_IS_PASSED] = "fresh-is-passed",
     [MUTANT_UNSEEN_IS_QUIET] = "unseen-is-quiet",
     [MUTANT_FROZEN_IS_QUIET] = "frozen-is-quiet",
+    [MUTANT_TIES_GO_BY_KEY] = "ties-go-by-key",
     [MUTANT_EVENTS_DO_NOT_WAIT] = "events-do-not-wait",
     [MUTANT_EXPIRES_AT_ONCE] = "expires-at-once",
 };
@@ -105,6 +107,13 @@ WRAP(int, source_open, const struct source_options *o, struct source **result, s
 WRAP(void, timing_watch, struct timing *t, int64_t elapsed_ms, int64_t interval_ms)
 {
     REAL(timing_watch)(t, mutant == MUTANT_FROZEN_IS_QUIET ? 0 : elapsed_ms, interval_ms);
+}
+
+WRAP(void, host_set_origin, struct host *h, const struct shuffle_origin *origin)
+{
+    struct shuffle_origin own = *origin;
+    own.carried = mutant == MUTANT_TIES_GO_BY_KEY ? NULL : origin->carried;
+    REAL(host_set_origin)(h, &own);
 }
 
 WRAP(void, lags_mark, struct lags *l, struct input *in, int64_t clock_ms, int64_t elapsed_ms)

@@ -20,6 +20,7 @@ enum mutant {
     MUTANT_FRESH_IS_PASSED,    /**< later files overtake it */
     MUTANT_UNSEEN_IS_QUIET,    /**< files turn idle during a backlog, without a look */
     MUTANT_FROZEN_IS_QUIET,    /**< they turn idle while the process is frozen */
+    MUTANT_TIES_GO_BY_KEY,     /**< a stage does not pass on the positions of its records */
     MUTANT_EVENTS_DO_NOT_WAIT, /**< events meet a table that is not loaded */
     MUTANT_EXPIRES_AT_ONCE,    /**< keys expire while their records wait */
     MUTANT_COUNT,

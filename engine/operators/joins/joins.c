@@ -120,8 +120,11 @@ static struct input_position position_of_pair(struct join_record *a, struct join
     int order = position_compare(&a->position, &b->position);
     bool is_a_later = order != 0 ? order > 0 : a->side > b->side;
     if (a->position.partition != b->position.partition) {
-        return position_of((a->time_ms != b->time_ms ? a->time_ms > b->time_ms : is_a_later) ? a
-                                                                                             : b);
+        is_a_later = a->time_ms != b->time_ms ? a->time_ms > b->time_ms : is_a_later;
+        struct input_position p = position_of(is_a_later ? a : b);
+        position_pair(&p, is_a_later ? &b->position : &a->position,
+                      (uint64_t)fabs(a->time_ms - b->time_ms));
+        return p;
     }
     struct join_record *later = is_a_later ? a : b;
     struct input_position p = position_of(later);

@@ -4,17 +4,17 @@
  * workers.
  *
  *     partition   source + 1: 8 bits, partition: 32
- *     block       where the block starts in its partition: 52 bits
- *     offset      in the block: 36 bits, path: 24, shard: 4
+ *     block       where the block starts in its partition: 40 bits, MiB of the offset: 12
+ *     offset      in the block, the rest: 20 bits, path: 40, shard: 4
  *
  * A row that a stage makes itself, such as a window's result, has the stage as its source, the
  * epoch and the shard as its block, and its number as its offset.
  *
- * The *path* orders the records that come from one record, by flat_map or through the branches of a
+ * The *path* orders the records that come from one record, by flat_map, a join or the branches of a
  * union. Each step appends a code, and the lowest bit that is set marks the end.
  *
- * Some positions are still equal: those whose path is full, and the pairs that a record has in a
- * join with another partition. So a position also has the shard that passed it on. Then one worker
+ * Some positions are still equal: those whose path is full, and the pairs that a record has with
+ * ties of another partition. So a position also has the shard that passed it on. Then one worker
  * has all records with that position, and keeps their order.
  *
  * Stored in data directories and sent within clusters. Pure. @thread any
@@ -28,9 +28,10 @@
 
 #define POSITION_BYTES      24
 #define POSITION_SHARD_BITS 4
-#define POSITION_LOW_BITS   28 /* path and shard */
+#define POSITION_LOW_BITS   44 /* path and shard */
 #define POSITION_SHARD_MASK (((uint64_t)1 << POSITION_SHARD_BITS) - 1)
 #define POSITION_EMPTY_PATH ((uint64_t)1 << (POSITION_LOW_BITS - 1))
+#define POSITION_MIB_BITS   12
 #define POSITION_BLOCK_MASK (((uint64_t)1 << 52) - 1)
 
 struct input_position {
@@ -57,6 +58,21 @@ static inline struct input_position position_unknown(uint64_t number)
     return (struct input_position){1, number & POSITION_BLOCK_MASK, POSITION_EMPTY_PATH};
 }
 
+/** Returns `block` for the first record of a block. */
+static inline uint64_t position_block_at(uint64_t start)
+{
+    return start << POSITION_MIB_BITS & POSITION_BLOCK_MASK;
+}
+
+/** Returns the position of a record in the block that `first` begins. */
+static inline struct input_position position_in_block(const struct input_position *first,
+                                                      uint64_t offset)
+{
+    return (struct input_position){first->partition,
+                                   first->block + (offset >> (64 - POSITION_LOW_BITS)),
+                                   offset << POSITION_LOW_BITS | POSITION_EMPTY_PATH};
+}
+
 static inline int position_compare(const struct input_position *a, const struct input_position *b)
 {
     if (a->partition != b->partition) {
@@ -68,25 +84,52 @@ static inline int position_compare(const struct input_position *a, const struct 
     return a->offset < b->offset ? -1 : a->offset > b->offset;
 }
 
-/** Append a number to the path. Small numbers have short codes; a code is cut if it does not fit.
- */
-static inline void position_descend(struct input_position *p, uint32_t number)
+static inline uint64_t position_end_of_path(const struct input_position *p)
 {
-    uint64_t end = p->offset & ~POSITION_SHARD_MASK;
-    end &= ~end + 1;
-    if (number == 0) {
-        p->offset -= end / 2 & ~POSITION_SHARD_MASK;
-        return;
-    }
-    enum { SMALL = 1 << 4, MEDIUM = 1 << 10, LARGE = 1 << 20 };
-    uint32_t bits = number < SMALL ? 6 : number < MEDIUM ? 13 : 23;
-    uint64_t code = number < SMALL    ? 2 * SMALL + number
-                    : number < MEDIUM ? 6 * MEDIUM + number
-                                      : 7 * LARGE + (number < LARGE ? number : LARGE - 1);
+    uint64_t path = p->offset & ~POSITION_SHARD_MASK;
+    return path & (~path + 1);
+}
+
+/** Append a code to the path. It is cut if it does not fit. */
+static inline void position_append(struct input_position *p, uint64_t code, uint32_t bits)
+{
+    uint64_t end = position_end_of_path(p);
     for (; bits > 0 && end >> bits >> POSITION_SHARD_BITS == 0; bits--) {
         code >>= 1;
     }
     p->offset += (2 * code + 1) * (end >> bits) - end;
+}
+
+/** Append a number. Small numbers have short codes. */
+static inline void position_descend(struct input_position *p, uint32_t number)
+{
+    enum { SMALL = 1 << 4, MEDIUM = 1 << 10, LARGE = 1 << 20 };
+    if (number == 0) {
+        p->offset -= position_end_of_path(p) / 2 & ~POSITION_SHARD_MASK;
+    } else if (number < SMALL) {
+        position_append(p, 2 * SMALL + number, 6);
+    } else if (number < MEDIUM) {
+        position_append(p, 6 * MEDIUM + number, 13);
+    } else {
+        position_append(p, 7 * LARGE + (number < LARGE ? number : LARGE - 1), 23);
+    }
+}
+
+/**
+ * Append what orders a record's pairs with records of other partitions, whichever came first: the
+ * partner's time, its source, and its partition. The code of the time is the number of its digits,
+ * and the digits after the first, both inverted.
+ * @param before_ms  by how much the partner is the earlier one
+ */
+static inline void position_pair(struct input_position *p, const struct input_position *partner,
+                                 uint64_t before_ms)
+{
+    uint64_t number = before_ms < UINT32_MAX ? before_ms + 1 : UINT32_MAX;
+    uint32_t digits = 63 - (uint32_t)__builtin_clzll(number);
+    position_append(p, 31 - digits, 5);
+    position_append(p, ~number & (((uint64_t)1 << digits) - 1), digits);
+    position_append(p, partner->partition >> 32 & 7, 3);
+    position_append(p, partner->partition & 0xff, 8);
 }
 
 /** The bytes sort as the positions do. */

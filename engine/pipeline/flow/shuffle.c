@@ -91,9 +91,7 @@ static inline uint64_t locate(const struct mill_shuffle *s, uint32_t index, uint
         *p = o->carried[index].position;
         p->offset = (p->offset & ~POSITION_SHARD_MASK) | (s->order & POSITION_SHARD_MASK);
     } else {
-        uint64_t offset = origin > o->first.offset ? origin - o->first.offset : 0;
-        *p = (struct input_position){o->first.partition, o->first.block,
-                                     offset << POSITION_LOW_BITS | POSITION_EMPTY_PATH};
+        *p = position_in_block(&o->first, origin > o->first.offset ? origin - o->first.offset : 0);
     }
     if (s->feeder != NULL && s->feeder->branch > 0) {
         position_descend(p, s->feeder->branch - 1);
@@ -200,7 +198,8 @@ static inline void find_place(const struct mill_shuffle *s, uint32_t i, uint64_t
         return;
     }
     place[0] = s->epoch;
-    place[2] = p.offset >> 15 << POSITION_SHARD_BITS | (p.offset & POSITION_SHARD_MASK);
+    uint64_t offset = low_bits(p.block, 16) << 33 | p.offset >> 31;
+    place[2] = offset << POSITION_SHARD_BITS | (p.offset & POSITION_SHARD_MASK);
     if ((order & ORDER_IS_TIME) != 0) { /* there is no room for both a time and a position */
         order = s->order;
         place[2] = origin;

@@ -226,7 +226,7 @@ void host_set_partition(struct host *h, uint64_t partition, uint64_t start)
     /* A partition of map_partitions has its source above bit 36. */
     uint32_t folded = (uint32_t)(partition ^ partition >> 36 << 24);
     first->partition = first->partition >> 32 << 32 | folded;
-    first->block = start & POSITION_BLOCK_MASK;
+    first->block = position_block_at(start);
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         h->stages[i].shuffle.partition = partition;
     }

@@ -145,10 +145,13 @@ local function describe_lag(source)
       source.is_limited == 1 and "; the script limits its batches" or "")
 end
 
---- Print the sources that have not caught up. @return boolean whether one has a backlog
-local function print_lags(sources)
+--- Print the sources that have not caught up.
+--- @param answer table
+--- @param troubles table[]
+--- @return boolean is_held by a backlog, or by a trouble
+local function print_lags(answer, troubles)
    local has_backlog = false
-   for _, source in ipairs(sources) do
+   for _, source in ipairs(answer.behind or {}) do
       has_backlog = has_backlog or source.has_backlog == 1
       if source.has_backlog == 1 or source.holds_clock == 1 then
          printing.line(source.source .. " " .. describe_lag(source))
@@ -158,7 +161,7 @@ local function print_lags(sources)
          printing.line("   no key expires or falls silent in that time, for at most max_outage")
       end
    end
-   return has_backlog
+   return has_backlog or is_held_up(troubles)
 end
 
 --- @param stats table what `stats` answers
@@ -172,7 +175,7 @@ local function print_batches(answer, stats, who)
          .. (answer.unpublished == 1 and " batch waits" or " batches wait")
          .. " to be published, counted for each output")
    end
-   local is_held = print_lags(answer.behind or {}) or is_held_up(troubles)
+   local is_held = print_lags(answer, troubles)
    if answer.processing_delay > answer.interval then
       printing.line(("batches take %s, longer than the interval of %s: %s is behind by %s")
          :format(duration(answer.processing_delay), duration(answer.interval), who,

@@ -64,16 +64,18 @@ local RESULTS = { ["tidemill.Stream"] = true, ["tidemill.Windows"] = true,
    ["tidemill.Trailing"] = true }
 
 local steps, depending, batch_stages = {}, {}, {}
-for _, method in ipairs(declared.methods()) do
-   for name in pairs(depends_on(method) == "batches" and method.room.stages or {}) do
-      batch_stages[name] = method.room.depends_on == "batches"
-   end
+
+local function add_method(method)
+   local room = method.room or {}
+   for name in pairs(room.stages or {}) do batch_stages[name] = room.depends_on == "batches" end
    local is_operator = RESULTS[method.result] and method.is ~= "source" and method.is ~= "output"
    if method.class == "Stream" then depending[method.name] = depends_on(method) end
    if is_operator and not (method.can or {}).needs_server and depends_on(method) ~= "batches" then
       steps[#steps + 1] = { method.name, method.example }
    end
 end
+
+for _, method in ipairs(declared.methods()) do add_method(method) end
 for _, step in ipairs(MORE) do
    for _ = 1, 3 do steps[#steps + 1] = step end
 end
@@ -127,12 +129,25 @@ local EXEMPT = {
    end,
    function(node) -- events meet the rows of their batch, unless those are complete before
       local rows = node.awaited_side and node.inputs[node.awaited_side]
-      return rows and leads_to(rows, is_of_source "a")
+      return rows and (leads_to(rows, is_of_source "a")
+         or leads_to(node.inputs[node.events_side], is_of_source "b"))
+   end,
+   function(node) -- the first edition keeps the row of a key that has changed last
+      return node.kind == "latest" and node.input.changes and node.input.changes.shares_keys
+   end,
+   function(node) -- a row may change when its window is no longer corrected
+      return node.reads_changes and node.window and node.window.correct_for
    end,
    function(node) -- what has no order of its own
       return goes_by_arrival(node) and not has_input_order(node)
    end,
 }
+
+--- After a long downtime, the input has a record of each key only for the first stage on "a".
+local function minds_downtime(node, is_first)
+   local expires = node.ttl or node.timeout or node.alert
+   return node.within ~= nil or expires and not (is_first and leads_to(node, is_of_source "a"))
+end
 
 --- @return table? needs what a history must keep to; nil: there is no such history
 local function judge(made, is_first)
@@ -142,12 +157,9 @@ local function judge(made, is_first)
       for _, is_exempt in ipairs(EXEMPT) do
          if is_exempt(node) then return nil end
       end
-      local is_of_a = leads_to(node, is_of_source "a")
       needs.one_lane = needs.one_lane or goes_by_arrival(node)
       needs.fixed_table = needs.fixed_table or node.awaited_side ~= nil
-      local expires = node.ttl or node.timeout or node.alert
-      needs.short_downtime = needs.short_downtime or node.within and true
-         or expires and (not is_first or not is_of_a)
+      needs.short_downtime = needs.short_downtime or minds_downtime(node, is_first)
    end
    needs.reads_b = #made.sources > 1
    return needs
@@ -158,6 +170,7 @@ local function extend(case, chain, step)
    local receiver = step:match("^(%l+):") or "amounts"
    local names = chain.shape and script.parameters(chain.shape)
    local before = names and FROM_ANY[receiver]:gsub("%$", names) or FROM_SOURCE[receiver]
+   if step:find(":reduce(", 1, true) then before = before:gsub("mill%.null", "0") end
    local body = ("%sdo\nlocal %s = %s\ns = %s\nend\n"):format(chain.body, receiver, before, step)
    local made = plan(case, body .. "s:to_stdout()")
    local needs = made and judge(made, not names)

@@ -35,20 +35,26 @@ local function make_record(id, t)
       one_in(40) and "" or ('"amount":%s,'):format(one_in(40) and "null" or amount), random(0, 46))
 end
 
+local function make_step_ms(step_ms)
+   return one_in(3) and 0 or LANES_MAX * random(one_in(10) and 10 * step_ms or step_ms)
+end
+
+--- @param part number of the input that comes before a record
+local function round_of(case, lane, part)
+   return lane.pace == 0 and 0 or math.floor((#case.rounds + 0.999) * part ^ (1 / lane.pace))
+end
+
 --- Lanes of a source have no time in common, since a new file changes the order of their ties.
 local function add_records(case, first, count, step_ms)
    local size, newest, last = random(5, 80), BEGIN_MS + case.delay_ms, nil
    for i = 1, size do
-      local most_ms = one_in(10) and 10 * step_ms or step_ms
-      newest = newest + (one_in(3) and 0 or LANES_MAX * random(most_ms))
+      newest = newest + make_step_ms(step_ms)
       local place = random(count) - 1
       local t = newest - (one_in(2) and 0 or LANES_MAX * random(0, case.delay_ms / LANES_MAX))
       local lane = first + place
-      local round = case.lanes[lane].pace == 0 and 0
-         or math.floor((#case.rounds + 0.999) * (i / size) ^ (1 / case.lanes[lane].pace))
       local is_repeat = last and last.t + case.delay_ms >= newest + LANES_MAX and one_in(8)
       last = is_repeat and last or {
-         lane = lane, round = round, t = t + place,
+         lane = lane, round = round_of(case, case.lanes[lane], i / size), t = t + place,
          text = make_record(one_in(6) and random(i) or i, t + place),
       }
       table.insert(case.records, last)
@@ -87,6 +93,12 @@ local function make_round(case, needs)
    return round
 end
 
+--- The options of a source that no reload changes.
+local function make_fixed(first_lane, count)
+   if count == 1 and first_lane.way == "files" and one_in(2) then return 'order = "name"' end
+   return one_in(5) and "recursive = true" or ""
+end
+
 local function add_source(case, name, needs, step_ms)
    local count = (needs.one_lane or one_in(2)) and 1 or random(2, LANES_MAX)
    local first = #case.lanes + 1
@@ -96,8 +108,7 @@ local function add_source(case, name, needs, step_ms)
       if name == "b" and needs.fixed_table then lane.pace, lane.begins_late = 0, false end
       case.lanes[first + i] = lane
    end
-   local is_sorted = count == 1 and case.lanes[first].way == "files" and one_in(2)
-   case.fixed[name] = is_sorted and 'order = "name"' or one_in(5) and "recursive = true" or ""
+   case.fixed[name] = make_fixed(case.lanes[first], count)
    add_records(case, first, count, step_ms)
 end
 

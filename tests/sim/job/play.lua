@@ -22,16 +22,23 @@ local function add_roll_call(lines, number)
    end
 end
 
---- @return string[] lines that a lane writes in a round
-local function lines_of(case, lane, number)
-   local lines, has_later = {}, false
-   if number == 0 and not lane.begins_late then lines[1] = heartbeat(lane) end
+--- @return boolean whether the lane has records in later rounds
+local function add_records(lines, case, lane, number)
+   local has_later = false
    for _, record in ipairs(case.records) do
       if record.lane == lane.number and record.round == number then
          lines[#lines + 1], lane.t = record.text, math.max(lane.t or 0, record.t)
       end
       has_later = has_later or record.lane == lane.number and record.round > number
    end
+   return has_later
+end
+
+--- @return string[] lines that a lane writes in a round
+local function lines_of(case, lane, number)
+   local lines = {}
+   if number == 0 and not lane.begins_late then lines[1] = heartbeat(lane) end
+   local has_later = add_records(lines, case, lane, number)
    if lane.number == 1 and (case.rounds[number] or {}).is_long then add_roll_call(lines, number) end
    local must_beat = case.idle_ms and (has_later or not lane.ends_early)
    if #lines == 0 and number > 0 and must_beat then lines[1] = heartbeat(lane) end

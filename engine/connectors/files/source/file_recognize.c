@@ -210,9 +210,10 @@ static void put_before_its_log(struct recognizer *c, uint32_t i)
     uint32_t count = file_name_has_mark(name) ? file_index_logs(&c->index, name, found) : 0;
     for (uint32_t k = 0; k < count; k++) {
         struct known_file *f = &c->registry->files[found[k].file];
-        bool is_unread = f->head.size == 0 && f->offset == 0 && f->flags == 0;
+        bool is_unread = f->offset == 0 && f->flags == 0;
         if (f->is_listed && is_unread && !file_name_has_mark(f->name)) {
             file_registry_retire(c->registry, f);
+            file_registry_reread(c->registry, f);
         }
     }
 }

@@ -267,10 +267,13 @@ static int open_range(struct file_source *s, struct file_range *range, struct er
         range->path = file_watch_path(&s->watch, known);
     }
     bool is_kept = s->kept != NULL && s->kept_serial == range->serial;
+    bool is_unknown = known->head.size == 0 && !s->is_current && !s->plan.is_rerun;
     enum input_opening opening =
         is_kept ? open_kept(s, range, known, &why)
                 : input_file_open(range->path, known, &s->watch.reading, &range->file, &why);
-    if (opening == INPUT_OPENED && !range->file->is_shorter) {
+    /* Only a listing shows whether a log was rotated before its first bytes were known. */
+    bool is_in_doubt = opening == INPUT_OPENED && is_unknown && range->file->has_changed;
+    if (opening == INPUT_OPENED && !range->file->is_shorter && (!is_in_doubt || s->watch.once)) {
         note_opened(s, range, known);
         if (packed_file_begin(&s->watch, &s->plan, known)) {
             range->is_stream = input_file_is_stream(range->file, range->limit, s->plan.graph);

@@ -39,11 +39,39 @@ static void a_path_that_fills_up_never_turns_the_order_round(void **state)
     }
 }
 
+static void pairs_go_by_the_time_of_the_partner_and_then_by_its_partition(void **state)
+{
+    (void)state;
+    const struct input_position first = {.partition = 1}, second = {.partition = 2};
+    for (size_t i = 1; i < sizeof numbers / sizeof *numbers; i++) {
+        struct input_position older = root, newer = root, tie = root;
+        position_pair(&older, &second, numbers[i]);
+        position_pair(&newer, &first, numbers[i - 1]);
+        position_pair(&tie, &second, numbers[i - 1]);
+        assert_true(position_compare(&older, &newer) < 0);
+        assert_true(position_compare(&newer, &tie) < 0);
+    }
+}
+
+static void offsets_ascend_in_a_block_of_any_size(void **state)
+{
+    (void)state;
+    const struct input_position first = {1, position_block_at(7), 0};
+    for (uint64_t offset = 1; offset < 1ull << 38; offset *= 2) {
+        struct input_position before = position_in_block(&first, offset - 1);
+        struct input_position at = position_in_block(&first, offset);
+        struct input_position next_block = {1, position_block_at(7 + offset + 1), 0};
+        assert_true(position_compare(&before, &at) < 0 && position_compare(&at, &next_block) < 0);
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_that_comes_from_an_element_is_before_the_next_element),
         cmocka_unit_test(a_path_that_fills_up_never_turns_the_order_round),
+        cmocka_unit_test(pairs_go_by_the_time_of_the_partner_and_then_by_its_partition),
+        cmocka_unit_test(offsets_ascend_in_a_block_of_any_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
