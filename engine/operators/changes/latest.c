@@ -7,6 +7,9 @@
  * until the watermark has passed it. The shard's note has the latest null that was then removed:
  * an earlier record of an unknown key might be one that it had withdrawn, and is late.
  *
+ * Of equal times the later position wins, so a version keeps its position. Once the watermark has
+ * passed that time, the last to arrive wins.
+ *
  * A version from a database's snapshot is marked as filled. Its time is when it was read, which may
  * be after that of the next change. So it gives way to any record.
  *
@@ -45,20 +48,53 @@ static bool is_null(const struct change_version *v)
     return slice_equal(v->value, MSGPACK_NIL_VALUE);
 }
 
-static void keep(struct group *g, uint64_t seen_ms, struct slice version)
+/* What a record must reach to replace the key's version. */
+struct rank {
+    uint64_t time_ms;
+    struct input_position position;
+};
+
+static struct rank rank_of(const struct change_version *v)
 {
+    struct rank rank = {.time_ms = v->is_filled ? 0 : v->time_ms};
+    if (v->position != NULL && !v->is_filled) {
+        rank.position = position_get(v->position);
+    }
+    return rank;
+}
+
+static bool may_be_tied(const struct latest *l, const struct group *g,
+                        const struct change_version *v)
+{
+    return l->is_by_time && !v->is_filled && (int64_t)v->time_ms >= g->times.closed_before_ms &&
+           g->changes.at->from.position.partition != 0;
+}
+
+static bool replaces(const struct latest *l, const struct group *g, const struct change_version *v,
+                     const struct rank *rank)
+{
+    if (v->time_ms == rank->time_ms && may_be_tied(l, g, v)) {
+        return position_compare(&g->changes.at->from.position, &rank->position) >= 0;
+    }
+    return !l->is_by_time || v->time_ms >= rank->time_ms;
+}
+
+static struct rank keep(const struct latest *l, struct group *g, const struct change_version *v)
+{
+    const struct row_change *c = g->changes.at;
+    uint64_t seen_ms = l->is_by_time ? v->time_ms : (uint64_t)g->c->task->clock_ms;
     buffer_clear(&g->next);
-    (void)!bytes_add_u64(&g->next, seen_ms);
-    (void)!buffer_append(&g->next, version.data, version.size);
+    (void)!bytes_add_u64(&g->next, l->ttl_ms > 0 ? seen_ms : 0);
+    if (!may_be_tied(l, g, v)) {
+        (void)!buffer_append(&g->next, c->new.data, c->new.size);
+        return rank_of(v);
+    }
+    change_add_placed(&g->next, c->new, &c->from.position);
+    return (struct rank){v->time_ms, c->from.position};
 }
 
-static uint64_t replaced_from(const struct change_version *v)
-{
-    return v->is_filled ? 0 : v->time_ms;
-}
-
-/* Leave the newest record in g->next. @param time_ms  from which one replaces the key's version */
-static int take_records(const struct latest *l, struct group *g, uint64_t time_ms, struct error *e)
+/* Leave the newest record in g->next. */
+static int take_records(const struct latest *l, struct group *g, struct rank rank, struct error *e)
 {
     bool is_known = g->stored.size > 0;
     int64_t bound_ms = g->times.stored.bound_ms;
@@ -71,10 +107,8 @@ static int take_records(const struct latest *l, struct group *g, uint64_t time_m
         }
         if (l->is_by_time && !is_known && (int64_t)v.time_ms < bound_ms && !is_null(&v)) {
             rc = group_refuse_late(g, 1, "late: the watermark had passed its time", e);
-        } else if (!l->is_by_time || v.time_ms >= time_ms) {
-            uint64_t seen_ms = l->is_by_time ? v.time_ms : (uint64_t)g->c->task->clock_ms;
-            keep(g, l->ttl_ms > 0 ? seen_ms : 0, g->changes.at->new);
-            time_ms = replaced_from(&v);
+        } else if (replaces(l, g, &v, &rank)) {
+            rank = keep(l, g, &v);
         } else {
             g->c->h->counts.operators[g->c->stage->operator_id].out_of_order++;
         }
@@ -125,7 +159,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     if (g->stored.size > 0 && !read_kept(g->stored, &old)) {
         return row_set_damaged(e);
     }
-    int rc = take_records(l, g, replaced_from(&old), e);
+    int rc = take_records(l, g, rank_of(&old), e);
     bool has_record = g->next.size > 0;
     if (!has_record) {
         (void)!buffer_append(&g->next, g->stored.data, g->stored.size);

@@ -70,6 +70,7 @@ struct joins {
     struct state_lookup lookup;
     struct join_index index; /* of the side that the current records meet */
     struct large_key large;
+    bool follows_join; /* some of its records are the pairs of another join in time */
 };
 
 /* --- pairs --- */
@@ -113,22 +114,32 @@ static struct input_position position_of(const struct join_record *r)
     return r->position.partition != 0 ? r->position : position_unknown(0);
 }
 
-/* A pair has the position of the record that completes it, which numbers its pairs. Which of two
- * partitions is read first depends on batches, so between them the later time decides. */
-static struct input_position position_of_pair(struct join_record *a, struct join_record *b)
+/*
+ * A pair has the position of the record that completes it, which numbers its pairs. Which of two
+ * partitions is read first depends on batches, so between them the later time decides.
+ *
+ * So does the order in which the pairs of an earlier join arrive, and their paths have no room for
+ * another partner. A hash of the partner orders those.
+ */
+static struct input_position position_of_pair(const struct joins *w, struct join_record *a,
+                                              struct join_record *b)
 {
     int order = position_compare(&a->position, &b->position);
-    bool is_a_later = order != 0 ? order > 0 : a->side > b->side;
-    if (a->position.partition != b->position.partition) {
-        is_a_later = a->time_ms != b->time_ms ? a->time_ms > b->time_ms : is_a_later;
-        struct input_position p = position_of(is_a_later ? a : b);
-        position_pair(&p, is_a_later ? &b->position : &a->position,
-                      (uint64_t)fabs(a->time_ms - b->time_ms));
-        return p;
-    }
+    bool is_in_order = a->position.partition == b->position.partition && !w->follows_join;
+    bool is_a_later = !is_in_order && a->time_ms != b->time_ms ? a->time_ms > b->time_ms
+                      : order != 0                             ? order > 0
+                                                               : a->side > b->side;
     struct join_record *later = is_a_later ? a : b;
+    const struct join_record *partner = is_a_later ? b : a;
+    uint64_t before_ms = (uint64_t)fabs(a->time_ms - b->time_ms);
     struct input_position p = position_of(later);
-    position_descend(&p, later->pair_count++);
+    if (is_in_order) {
+        position_descend(&p, later->pair_count++);
+    } else if (w->follows_join) {
+        position_mix(&p, hash_bytes(partner->value.data, partner->value.size) + before_ms);
+    } else {
+        position_pair(&p, &partner->position, before_ms);
+    }
     return p;
 }
 
@@ -173,7 +184,7 @@ static int match(struct joins *w, struct slice key, struct join_record *r, bool 
         if (meet(w, sides[0], sides[1])) {
             join_keep_match(&w->keep, other);
             r->is_matched = true;
-            rc = give(w, key, sides, 0, position_of_pair(r, other), e);
+            rc = give(w, key, sides, 0, position_of_pair(w, r, other), e);
         }
     }
     return rc;
@@ -517,6 +528,7 @@ static int run(struct stage_chunk *c, struct error *e)
     join_watch_run(c, &(struct join_layout){.read_entry = join_watch_read_pair});
     struct joins w = {
         .c = c,
+        .follows_join = settings_flag(&c->stage->settings, "follows_join"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };
     state_lookup_init(&w.lookup, KEYS_MAX);

@@ -250,14 +250,16 @@ static void load_bundle(struct bundles *b, struct bundle_head head, uint32_t num
     }
 }
 
-static int compare_rows(const void *left, const void *right)
+static int compare_rows(const void *left, const void *right, void *context)
 {
+    const struct input_position *positions = context;
     const struct bundle_row *a = left;
     const struct bundle_row *b = right;
     if (a->time_ms != b->time_ms) {
         return a->time_ms < b->time_ms ? -1 : 1;
     }
-    return (a->index > b->index) - (a->index < b->index);
+    int order = position_compare(&positions[a->bundle], &positions[b->bundle]);
+    return order != 0 ? order : (a->index > b->index) - (a->index < b->index);
 }
 
 int bundles_load(struct bundles *b, struct slice key, struct error *e)
@@ -274,8 +276,8 @@ int bundles_load(struct bundles *b, struct slice key, struct error *e)
         }
     }
     for (uint32_t i = 1; i < b->row_count; i++) {
-        if (b->rows[i].time_ms < b->rows[i - 1].time_ms) {
-            qsort(b->rows, b->row_count, sizeof *b->rows, compare_rows);
+        if (compare_rows(&b->rows[i], &b->rows[i - 1], b->positions) < 0) {
+            qsort_r(b->rows, b->row_count, sizeof *b->rows, compare_rows, b->positions);
             break;
         }
     }

@@ -8,7 +8,8 @@
 #include "pipeline/data/numbers.h"
 #include "pipeline/state/keys.h"
 
-enum { HAS_TIME = 1, HAS_WINDOW = 2, IS_FILLED = 4, HAS_KEY = 8 }; /* flags of a version */
+/* The flags of a version. */
+enum { HAS_TIME = 1, HAS_WINDOW = 2, IS_FILLED = 4, HAS_KEY = 8, HAS_POSITION = 16 };
 
 static void invert(struct buffer *b, size_t from)
 {
@@ -180,6 +181,7 @@ bool change_read_version(struct slice bytes, struct change_version *v)
     reader_init(&in, bytes.data, bytes.size);
     uint8_t flags = reader_u8(&in);
     *v = (struct change_version){.is_filled = (flags & IS_FILLED) != 0};
+    v->position = (flags & HAS_POSITION) != 0 ? reader_bytes(&in, POSITION_BYTES).data : NULL;
     v->time_ms = (flags & HAS_TIME) != 0 ? reader_u64(&in) : 0;
     if ((flags & HAS_WINDOW) != 0) {
         v->window.start_ms = reader_u64(&in);
@@ -188,6 +190,15 @@ bool change_read_version(struct slice bytes, struct change_version *v)
     v->key = (flags & HAS_KEY) != 0 ? change_read_string(&in) : (struct slice){"", 0};
     v->value = reader_bytes(&in, reader_left(&in));
     return v->value.size > 0;
+}
+
+void change_add_placed(struct buffer *into, struct slice version, const struct input_position *p)
+{
+    check(version.size > 0 && (version.data[0] & HAS_POSITION) == 0);
+    char head[1 + POSITION_BYTES] = {(char)(version.data[0] | HAS_POSITION)};
+    position_put(head + 1, p);
+    (void)!buffer_append(into, head, sizeof head);
+    (void)!buffer_append(into, version.data + 1, version.size - 1);
 }
 
 bool change_next_item(struct reader *in, struct change_item *item)

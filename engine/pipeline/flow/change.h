@@ -10,7 +10,7 @@
  *               [end u64 if there is one], [step u64 if there are several], items
  *     item      enum mill_item_id u8, suffix and value as strings
  *     entry     key: address, suffix, id     value: sign u8, the item's value
- *     version   flags u8, [time u64], [start u64, end u64], [key as a string], msgpack
+ *     version   flags u8, [position], [time u64], [start u64, end u64], [key as a string], msgpack
  *
  * A size is a u8, or 255 and a u32. A string is its size and its bytes.
  *
@@ -97,10 +97,13 @@ struct change_version {
     bool is_filled;
     struct slice key; /**< empty: it has none of its own */
     struct slice value;
+    const char *position; /**< of its record, as position_put writes it; NULL: none is kept */
 };
 
 /** @return false: the bytes are damaged */
 bool change_read_version(struct slice bytes, struct change_version *v);
+/** Append a version that has no position, with one. */
+void change_add_placed(struct buffer *into, struct slice version, const struct input_position *p);
 
 /** What is sent with a row. */
 struct change {

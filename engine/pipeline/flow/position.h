@@ -132,6 +132,13 @@ static inline void position_pair(struct input_position *p, const struct input_po
     position_append(p, partner->partition & 0xff, 8);
 }
 
+/** Fill the path, and put a hash into its end: an order that is fixed, but means nothing. */
+static inline void position_mix(struct input_position *p, uint64_t hash)
+{
+    const uint64_t end = (uint64_t)1 << POSITION_SHARD_BITS;
+    p->offset = (p->offset ^ (hash & 0xfffff) * 2 * end) | end;
+}
+
 /** The bytes sort as the positions do. */
 static inline void position_put(char to[POSITION_BYTES], const struct input_position *p)
 {

@@ -132,6 +132,9 @@ local EXEMPT = {
       return rows and (leads_to(rows, is_of_source "a")
          or leads_to(node.inputs[node.events_side], is_of_source "b"))
    end,
+   function(node) -- the first edition takes each version of a row for an event
+      return node.pairs_in_time and (node.inputs[1].changes or node.inputs[2].changes)
+   end,
    function(node) -- the first edition keeps the row of a key that has changed last
       return node.kind == "latest" and node.input.changes and node.input.changes.shares_keys
    end,

@@ -3,6 +3,7 @@
 --- record can match.
 local abi = require "tidemill.abi"
 local field_names = require "tidemill.api.field_names"
+local inputs = require "tidemill.api.inputs"
 local joined = require "tidemill.values.joined"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
@@ -31,7 +32,7 @@ local function join_in_time(stream, other, checked, name, keeps_left, keeps_righ
          .. "up to which the left record is kept", name)
    end
    local node = timed_joins.node(name, stream, other)
-   node.keyed, node.within = true, within
+   node.keyed, node.within, node.pairs_in_time = true, within, true
    node.fn = field_names.check_optional(name, checked.until_time)
    node.keeps_left, node.keeps_right = keeps_left, keeps_right
    node.joins_sides, node.drops_unmatched = true, not (keeps_left or keeps_right)
@@ -118,6 +119,7 @@ return {
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
+            follows_join = inputs.find(node, "pairs_in_time")[2] and true,
             memory_ms = node.within and node.within + 1,
             is_symmetric = node.within and not node.keeps_left == not node.keeps_right or nil,
          },
