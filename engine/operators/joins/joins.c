@@ -114,12 +114,17 @@ static struct input_position position_of(const struct join_record *r)
     return r->position.partition != 0 ? r->position : position_unknown(0);
 }
 
+static uint64_t hash_of(const struct join_record *r)
+{
+    return hash_bytes(r->value.data, r->value.size) + ((uint64_t)fabs(r->time_ms) << 5);
+}
+
 /*
  * A pair has the position of the record that completes it, which numbers its pairs. Which of two
  * partitions is read first depends on batches, so between them the later time decides.
  *
  * So does the order in which the pairs of an earlier join arrive, and their paths have no room for
- * another partner. A hash of the partner orders those.
+ * another partner. A hash of the pair orders those.
  */
 static struct input_position position_of_pair(const struct joins *w, struct join_record *a,
                                               struct join_record *b)
@@ -131,14 +136,13 @@ static struct input_position position_of_pair(const struct joins *w, struct join
                                                                : a->side > b->side;
     struct join_record *later = is_a_later ? a : b;
     const struct join_record *partner = is_a_later ? b : a;
-    uint64_t before_ms = (uint64_t)fabs(a->time_ms - b->time_ms);
     struct input_position p = position_of(later);
     if (is_in_order) {
         position_descend(&p, later->pair_count++);
     } else if (w->follows_join) {
-        position_mix(&p, hash_bytes(partner->value.data, partner->value.size) + before_ms);
+        position_mix(&p, hash_of(later) * 31 + hash_of(partner));
     } else {
-        position_pair(&p, &partner->position, before_ms);
+        position_pair(&p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms));
     }
     return p;
 }

@@ -136,7 +136,8 @@ static inline void position_pair(struct input_position *p, const struct input_po
 static inline void position_mix(struct input_position *p, uint64_t hash)
 {
     const uint64_t end = (uint64_t)1 << POSITION_SHARD_BITS;
-    p->offset = (p->offset ^ (hash & 0xfffff) * 2 * end) | end;
+    const uint64_t last_bits = (uint64_t)0xfffff * 2 * end;
+    p->offset = (p->offset & ~last_bits) | (hash & last_bits) | end;
 }
 
 /** The bytes sort as the positions do. */

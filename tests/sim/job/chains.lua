@@ -133,7 +133,9 @@ local EXEMPT = {
          or leads_to(node.inputs[node.events_side], is_of_source "b"))
    end,
    function(node) -- the first edition takes each version of a row for an event
-      return node.pairs_in_time and (node.inputs[1].changes or node.inputs[2].changes)
+      local inputs = node.inputs or { node.input }
+      local gets_changes = inputs[1].changes or inputs[#inputs].changes
+      return gets_changes and not (node.reads_changes or node.changes)
    end,
    function(node) -- the first edition keeps the row of a key that has changed last
       return node.kind == "latest" and node.input.changes and node.input.changes.shares_keys
@@ -161,6 +163,9 @@ local function judge(made, is_first)
          if is_exempt(node) then return nil end
       end
       needs.one_lane = needs.one_lane or goes_by_arrival(node)
+      needs.one_file = needs.one_file or leads_to(node, function(before)
+         return before ~= node and before.pairs_in_time
+      end)
       needs.fixed_table = needs.fixed_table or node.awaited_side ~= nil
       needs.short_downtime = needs.short_downtime or minds_downtime(node, is_first)
    end

@@ -149,6 +149,9 @@ local function run_live(case)
    for number in ipairs(case.rounds) do play_round(case, lanes, number) end
    world.sleep(case.last_wait_ms)
    world.send("stop")
+   if case.body:find("ttl") then -- without input or windows, --once leaves the watermark alone
+      writers[lanes[1].way](lanes[1], { heartbeat(lanes[1]) })
+   end
    world.start(true) -- it reads the rest, and closes all windows
    return read_rows(case)
 end
