@@ -46,7 +46,8 @@ end
 
 --- Lanes of a source have no time in common, since a new file changes the order of their ties.
 local function add_records(case, first, count, step_ms)
-   local size, newest, last = random(5, 80), BEGIN_MS + case.delay_ms, nil
+   local size = random(case.is_throttled and 50 or 5, 80)
+   local newest, last = BEGIN_MS + case.delay_ms, nil
    for i = 1, size do
       newest = newest + make_step_ms(step_ms)
       local place = random(count) - 1
@@ -100,7 +101,8 @@ local function make_fixed(first_lane, count)
 end
 
 local function add_source(case, name, needs, step_ms)
-   local count = (needs.one_lane or one_in(2)) and 1 or random(2, LANES_MAX)
+   local is_alone = needs.one_lane or not case.is_throttled and one_in(2)
+   local count = is_alone and 1 or random(2, LANES_MAX)
    local first = #case.lanes + 1
    for i = 0, count - 1 do
       local lane = make_lane(case, name, count == 1, needs)
@@ -112,16 +114,31 @@ local function add_source(case, name, needs, step_ms)
    add_records(case, first, count, step_ms)
 end
 
+--- Give the last lane of "a" all its records at the start, and read one in each batch.
+local function throttle(case)
+   local last
+   for i, lane in ipairs(case.lanes) do last = lane.source == "a" and i or last end
+   for _, record in ipairs(case.records) do
+      record.round = record.lane == last and 0 or record.round
+   end
+   for _, round in ipairs(case.rounds) do round.wait_ms = 2000 end
+   case.options.a = "max_records_per_batch = 1, " .. case.fixed.a
+   case.options.job = case.options.job:gsub("%d+ms", "1000ms")
+end
+
 --- Give a case its input and its history. @param needs table what its operators ask of those
 function M.add(case, needs)
    case.lanes, case.records, case.rounds, case.fixed = {}, {}, {}, { b = "" }
    case.has_rocksdb, case.is_slow, case.calm = one_in(8), one_in(3), pick { 2, 4, 100 }
-   for i = 1, random(12) do case.rounds[i] = {} end
+   case.is_throttled = case.idle_ms and one_in(5) -- a backlog then lasts for longer than `idle`
+   for i = 1, case.is_throttled and 12 or random(12) do case.rounds[i] = {} end
    local step_ms = pick { 500, 3000, 30000 }
    add_source(case, "a", needs, step_ms)
    if needs.reads_b then add_source(case, "b", needs, step_ms) end
    for i in ipairs(case.rounds) do case.rounds[i] = make_round(case, needs) end
-   case.options, case.calm, case.fixed = make_options(case), nil, nil
+   case.options = make_options(case)
+   if case.is_throttled then throttle(case) end
+   case.calm, case.fixed, case.is_throttled = nil, nil, nil
    case.last_wait_ms = random(case.idle_ms and case.idle_ms / 2 or 40000)
    for _, lane in ipairs(case.lanes) do lane.pace = nil end
 end
