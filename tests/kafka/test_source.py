@@ -219,3 +219,13 @@ def test_a_reload_is_tried_on_messages_and_may_add_a_topic(place):
     kafka.send(topic, [{"key": "k", "value": "200"}])
     job.wait_for_rows([*rows, "k200", "o0"])
     job.stop()
+
+
+def test_events_wait_for_a_table_in_a_topic(place):
+    kafka, topic = filled(numbers(200), partitions=2)
+    place.write("in/1.txt", "".join(f"{n}\n" for n in range(200)))
+    job = Job(place, kafka, topic, "max_records_per_batch = 50", """
+        :map_to_pair(function(id) return id, 1 end):latest()
+        :join(job:text_file_stream("in"):key_by(function(id) return id end)):keys()""")
+    job.start()
+    job.wait_for_rows(numbers(200))

@@ -1,4 +1,6 @@
 """The simulation: docs/internals/simulation.md."""
+import pathlib
+
 import pytest
 
 from choosing import FRESH_SEED
@@ -6,6 +8,7 @@ from programs import folder_of
 
 pytestmark = [pytest.mark.long, pytest.mark.needs("debug", "sim")]
 SIMULATE = ("tests/sim/run", folder_of("debug"))
+FOUND = pathlib.Path(__file__).parent / "job/found"
 
 
 def slow(first, end, step):
@@ -18,6 +21,12 @@ def slow(first, end, step):
     (301, 500), (FRESH_SEED, 100), *slow(801, 20_001, 1600)])
 def test_jobs_give_the_same_rows_in_any_history(run_tests, first, count):
     run_tests(*SIMULATE, "job", first, count)
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("case", sorted(FOUND.iterdir()), ids=lambda path: path.stem)
+def test_a_case_that_has_failed_before(run_tests, case):
+    run_tests(*SIMULATE, "job", case)
 
 
 @pytest.mark.parametrize("first, count", [

@@ -4,7 +4,7 @@ import random
 import pytest
 
 from followed import LARGE, Database, Follower, mirror
-from harness import check, check_equal
+from harness import check, check_equal, wait_until
 
 VALUES = {
     "boolean": ["t", "f"],
@@ -288,3 +288,20 @@ def test_too_many_failed_rows_lead_to_retry_and_reread(place):
     job.run().exits(0)
     place.run("retry", "job").exits(0)
     check_equal(len(job.lines("t")), 200, "rows")
+
+
+MANY = """CREATE TABLE t (id int PRIMARY KEY, n int);
+    INSERT INTO t SELECT i, 1 FROM generate_series(1, 100000) i"""
+
+
+def test_events_and_alerts_wait_for_the_snapshot(place):
+    job = Follower(place, Database(MANY), """local t = db:table("t")
+        job:file_stream("in", { format = "json" }):key_by("id"):join(t):keys():to_files("joined")
+        t:map_keys(|| -> "all"):running():count():alert { when = |n| -> n < 100000 }
+           :to_files("alerts")""", 'batch = "10ms", batch_bytes = "256KiB"')
+    job.write([{"id": i} for i in range(1000, 100_001, 1000)])
+    job.start()
+    wait_until(lambda: job.status()["records"] >= 100_100, "all is read")
+    job.stop()
+    check_equal(len(job.lines("joined")), 100, "joined events")
+    check_equal(job.lines("alerts"), [], "alerts")

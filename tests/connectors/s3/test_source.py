@@ -289,3 +289,16 @@ job:test("t", function(t) t:input("x") t:advance("50ms") t:expect { "x" } end)''
     job.command("repl", "-e", f'mill.file("{bucket.url}/in")').says("write job:file_stream")
     job.command("explain", "job.lua").exits(0)
     place.run("test", "job.lua", program=DEBUG).exits(0)  # without keys
+
+
+def test_events_wait_for_a_table_in_a_bucket(place):
+    place.write("events/1.txt", lines(*range(8)))
+    _, job = reader(place, {str(i): lines(i) for i in range(8)},
+                    'format = "text", max_records_per_batch = 1')
+    job.place.write("job.lua", (place / "job.lua").read_text().replace(
+        "job:file_stream", "local rows = job:file_stream").replace(':to_files("out")', """
+        :map_to_pair(function(id) return id, 1 end):latest()
+        job:text_file_stream("events"):key_by(|id| -> id):join(rows):keys():to_files("out")"""))
+    job.start()
+    job.wait_for_rows(8)
+    check_equal(sorted(job.rows()), list("01234567"), "the rows")

@@ -165,6 +165,19 @@ static void a_tail_of_just_under_an_interval_leaves_no_sliver(void **state)
     assert_true(input_share(2990, &longest) >= 0.25);
 }
 
+static void a_sudden_gap_is_a_freeze_but_a_slow_pace_is_none(void **state)
+{
+    struct timing t = {0};
+    (void)state;
+    timing_watch(&t, 1400, 1000);
+    timing_watch(&t, 60000, 1000);
+    assert_true(t.was_frozen && t.frozen_ms == 60000);
+    for (int i = 0; i < 5; i++) {
+        timing_watch(&t, 60000, 1000);
+    }
+    assert_false(t.was_frozen);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +190,7 @@ TEST_SUITE()
         cmocka_unit_test(the_average_follows_and_forgets),
         cmocka_unit_test(tails_never_take_most_of_the_time_while_they_fit),
         cmocka_unit_test(a_tail_of_just_under_an_interval_leaves_no_sliver),
+        cmocka_unit_test(a_sudden_gap_is_a_freeze_but_a_slow_pace_is_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

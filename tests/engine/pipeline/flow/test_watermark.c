@@ -87,6 +87,25 @@ static void a_partition_at_its_end_counts_until_it_is_idle(void **state)
     watermark_deinit(&w);
 }
 
+static void only_a_partition_that_has_nothing_turns_idle(void **state)
+{
+    (void)state;
+    const enum watermark_progress places[] = {PARTITION_NOT_READY, PARTITION_UNSEEN,
+                                              PARTITION_ENDED};
+    for (int k = 0; k < 3; k++) {
+        struct watermark w = make(0, 30, false);
+        saw(&w, 1, 2, 50);
+        for (int i = 0; i < 10; i++) {
+            saw(&w, 1, 1, 100);
+            watermark_found(&w, 1, 1, PARTITION_IS_OPEN);
+            watermark_found(&w, 1, 2, places[k]);
+            (void)end_epoch(&w, 10);
+        }
+        assert_int_equal(w.now_ms, places[k] == PARTITION_ENDED ? 100 : 50);
+        watermark_deinit(&w);
+    }
+}
+
 static void what_it_brings_ends_its_idleness(void **state)
 {
     (void)state;
@@ -525,6 +544,7 @@ TEST_SUITE()
         cmocka_unit_test(it_never_goes_back),
         cmocka_unit_test(a_file_that_is_not_begun_holds_it),
         cmocka_unit_test(a_partition_at_its_end_counts_until_it_is_idle),
+        cmocka_unit_test(only_a_partition_that_has_nothing_turns_idle),
         cmocka_unit_test(what_it_brings_ends_its_idleness),
         cmocka_unit_test(when_none_counts_it_steps_after_the_clock),
         cmocka_unit_test(with_once_the_clock_says_nothing),

@@ -1,0 +1,96 @@
+"""What waits for input that is not read yet, and what `why` says of it. tests/sim has the files."""
+import json
+import os
+import time
+
+import pytest
+
+import control
+import oracle
+from harness import check, check_equal, wait_until
+from past_jobs import Job, SteppedJob, lines_of
+
+JOIN = 'events:key_by("id"):join(%s:key_by("id"):latest()):keys():to_files("out")'
+FILES = 'job:file_stream("rows", {format = "json", max_records_per_batch = 2}):named("rows")'
+PAGES = """job:from(mill.connector { name = "pages", read = function(o, last, net, give)
+    if %s then error("the server is down") end
+    if last == 6 then return net.sleep("1h") end
+    net.pause("200ms")
+    give({ { id = (last or 0) + 1 }, { id = (last or 0) + 2 } }, (last or 0) + 2)
+end })"""
+NET = 'batch = "20ms", allow = { "net" }'
+IDS = [{"id": i} for i in range(1, 7)]
+
+
+def rows(place):
+    return [json.loads(line) for line in oracle.part_bytes(place / "out").splitlines()]
+
+
+def why(job):
+    return job.ask("why").exits(0).out.decode()
+
+
+@pytest.mark.gate
+def test_events_wait_for_a_table_over_a_kill_and_the_past_repeats_it(place):
+    os.utime(place.write("rows/1.json", lines_of(IDS)), (1, 1))
+    job = SteppedJob(place, JOIN % FILES, 'batch = "1s"')
+    job.write(IDS)
+    job.start()
+    check("waits for the first rows of" in why(job), "{}", why(job))
+    check("keeps up" not in why(job), "{}", why(job))
+    job.kill()
+    job.start().wait_for_batches(3)
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+    check_equal(job.check()["rows"], 6, "rows of the past")
+
+
+def test_events_wait_for_the_pages_of_a_connector(place):
+    job = Job(place, JOIN % (PAGES % "false"), NET)
+    job.write(IDS)
+    job.start()
+    wait_until(lambda: job.status()["records"] == 12, "all is read")
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+
+
+def test_max_outage_ends_the_wait_for_a_table(place):
+    body = (JOIN % (PAGES % "true")).replace(":join", ":left_outer_join")
+    job = Job(place, body, NET + ', max_outage = "1s"')
+    job.write(IDS)
+    job.start().running.wait_for_text("its table is not complete after the job's max_outage")
+    wait_until(lambda: len(rows(place)) == 6, "the events go on")
+
+
+def test_after_downtime_only_keys_without_a_waiting_record_expire(place):
+    job = Job(place, """job:file_stream("log", {format = "json", max_records_per_batch = 1})
+        :key_by("k"):running { ttl = "2s" }:count():updates():to_files("out")""")
+    place.write("log/1.json", lines_of({"k": k} for k in ("waits", "gone")))
+    place.run("run", "--once", "job.lua").exits(0)
+    time.sleep(2.1)
+    place.append("log/1.json", lines_of([{"k": "other"}] * 20 + [{"k": "waits"}]))
+    job.start()
+    wait_until(lambda: len(rows(place)) >= 23, "the backlog is read")
+    job.wait_for_batches(2)
+    place.append("log/1.json", lines_of([{"k": "gone"}]))
+    wait_until(lambda: len(rows(place)) >= 24, "the last record is read")
+    check_equal(rows(place)[-2:], [["waits", 2], ["gone", 1]], "the last rows")
+
+
+def test_a_quiet_source_does_not_make_a_backlog_wait_for_the_interval(place):
+    job = Job(place, 'events:filter(|| -> false):to_stdout() '
+              'job:text_file_stream("quiet"):to_stdout()', 'batch = "1h", batch_bytes = "64KiB"')
+    place.write("quiet/1.txt", "")
+    job.write([{"text": "x" * 90}] * 10_000)
+    place.start("run", "job.lua")
+    control.wait_for_job(job.data)
+    wait_until(lambda: job.status()["records"] > 9000, "the backlog is read")
+
+
+def test_why_says_how_far_a_limited_source_is_behind(place):
+    job = Job(place, """job:file_stream("log", {format = "json", max_records_per_batch = 1})
+        :named("log"):key_by("k"):running { ttl = "1h" }:count():to_stdout()""")
+    place.write("log/1.json", lines_of([{"k": "a"}] * 100_000))
+    job.start()
+    wait_until(lambda: "left to read; the script limits its batches" in why(job), "why says it")
+    check("no key expires" in why(job) and "keeps up" not in why(job), "{}", why(job))

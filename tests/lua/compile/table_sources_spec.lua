@@ -1,0 +1,32 @@
+-- Goal: events wait for the sources of the tables that they are joined with, and no sources wait
+-- for each other. Method: plans of bare nodes.
+require "half"
+local table_sources = require "tidemill.compile.table_sources"
+
+local a, b, c = { source = true }, { source = true }, { source = true }
+
+local function table_of(input) return { input = input, is_table = true } end
+local function join(events, rows) return { inputs = { events, rows }, awaited_side = 2 } end
+
+local function find(...)
+   local plan = { sources = { a, b, c }, source_of = { [a] = 1, [b] = 2, [c] = 3 }, stages = {} }
+   for i, node in ipairs { ... } do plan.stages[i] = { node = node } end
+   return table_sources.find(plan)
+end
+
+it("events wait for each table behind their join", function()
+   local first, second = table_of(b), table_of(c)
+   local is_table, awaits = find(first, second, join(a, { inputs = { first, second } }))
+   assert.same({ [2] = true, [3] = true }, is_table)
+   assert.same({ { 2, 3 }, {}, {} }, awaits)
+end)
+
+it("nothing waits for rows that are no table, or for its own source", function()
+   local own = table_of(a)
+   assert.same({ {}, {}, {} }, select(2, find(join(a, { input = b }), own, join(a, own))))
+end)
+
+it("the last join of a circle does not wait", function()
+   local _, awaits = find(join(a, table_of(b)), join(b, table_of(c)), join(c, table_of(a)))
+   assert.same({ { 2 }, { 3 }, {} }, awaits)
+end)
