@@ -220,10 +220,17 @@ void watermark_read(struct watermark *w, uint16_t source, uint64_t partition)
     watermark_find(w, source, partition)->was_read = true;
 }
 
+/* A new partition that cannot be read yet holds back only the times that are read from now on.
+ * Otherwise a folder that always has such a file would never have a watermark. */
 void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
                      enum watermark_progress progress)
 {
     struct watermark_partition *p = watermark_find(w, source, partition);
+    if (p->is_new && progress == PARTITION_NOT_READY && p->next.seen_ms == WATERMARK_NONE &&
+        w->basis.believed.time_ms >= 0) {
+        p->next.floor_ms = (uint64_t)w->basis.believed.time_ms;
+        p->is_dirty = true;
+    }
     p->progress = progress;
     p->was_found = true;
 }

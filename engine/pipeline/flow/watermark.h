@@ -96,7 +96,10 @@ static inline void watermark_keep_later(struct watermark_record *kept,
 /** The times that were read from a partition. A time that is not known yet is WATERMARK_NONE. */
 struct watermark_times {
     int64_t seen_ms; /**< the largest that is believed */
-    uint64_t seen_offset;
+    union {
+        uint64_t seen_offset;
+        uint64_t floor_ms; /**< until it has a time: see watermark_found; or WATERMARK_NO_OFFSET */
+    };
     int64_t ahead_ms; /**< the largest that was well ahead of the clock */
     uint64_t ahead_offset;
     int64_t idle_ms; /**< how long the partition has been at its end without new input */

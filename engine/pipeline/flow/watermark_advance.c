@@ -87,6 +87,11 @@ static struct watermark_record time_of(const struct watermark *w,
     if (p->was_found && (p->progress == PARTITION_WAITS || may_begin_anew)) {
         return WATERMARK_NO_RECORD;
     }
+    if (p->was_found && p->progress == PARTITION_NOT_READY && !has_time(w, &p->next) &&
+        p->next.floor_ms != WATERMARK_NO_OFFSET) {
+        return (struct watermark_record){(int64_t)p->next.floor_ms, p->source, p->partition,
+                                         WATERMARK_NO_OFFSET};
+    }
     bool takes_ahead = w->next.feed != FEED_PUNCTUAL && p->next.ahead_ms > p->next.seen_ms;
     struct watermark_record r = takes_ahead ? ahead_of(p) : seen_of(p);
     /* The backlog of a fast device also has times that are only a little ahead. */
@@ -304,17 +309,24 @@ static bool has_counted(const struct watermark *w, const struct watermark_partit
             p->now.seen_ms != WATERMARK_NONE);
 }
 
+static int64_t held_at(const struct watermark_partition *p)
+{
+    bool has_floor = p->now.seen_ms == WATERMARK_NONE && p->progress == PARTITION_NOT_READY &&
+                     p->now.floor_ms != WATERMARK_NO_OFFSET;
+    return has_floor ? (int64_t)p->now.floor_ms : p->now.seen_ms;
+}
+
 uint32_t watermark_slowest(const struct watermark *w, uint32_t max,
                            const struct watermark_partition **list)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < w->count; i++) {
         const struct watermark_partition *p = &w->partitions[i];
-        if (!has_counted(w, p) || (count == max && p->now.seen_ms >= list[max - 1]->now.seen_ms)) {
+        if (!has_counted(w, p) || (count == max && held_at(p) >= held_at(list[max - 1]))) {
             continue;
         }
         uint32_t at = count < max ? count++ : max - 1;
-        for (; at > 0 && p->now.seen_ms < list[at - 1]->now.seen_ms; at--) {
+        for (; at > 0 && held_at(p) < held_at(list[at - 1]); at--) {
             list[at] = list[at - 1];
         }
         list[at] = p;

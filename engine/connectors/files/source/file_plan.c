@@ -321,10 +321,10 @@ void file_plan_rewind(struct file_plan *p)
 static enum watermark_progress place_of(const struct known_file *known)
 {
     struct known_file f = known_file_as_next(known);
-    if (known_file_is_unready(&f)) {
+    if (known_file_is_unready(&f) || f.wait.is_behind) {
         return PARTITION_NOT_READY;
     }
-    if (known_file_unread(&f) == 0 && !f.wait.is_behind && !f.wait.has_grown) {
+    if (known_file_unread(&f) == 0 && !f.wait.has_grown) {
         return PARTITION_ENDED;
     }
     return f.offset == 0 && f.packed_size == 0 ? PARTITION_WAITS : PARTITION_IS_OPEN;

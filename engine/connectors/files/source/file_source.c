@@ -160,16 +160,34 @@ static bool is_drained(const struct source *base)
     return is_counted && s->watch.registry.backlog.bytes <= s->plan.bytes;
 }
 
+/* A mark that is made during a backlog is of the next listing. */
 static void mark(struct source *base)
 {
-    of(base)->marked_us = of(base)->watch.registry.when.elapsed_us;
+    struct file_source *s = of(base);
+    s->marked_us = s->is_current ? s->watch.registry.when.elapsed_us : INT64_MAX;
+}
+
+/* Only unpacking shows whether a new packed file is complete. */
+static bool tries_marked_file(struct file_source *s)
+{
+    for (const struct file_range *r = s->plan.ranges; r < s->plan.ranges + s->plan.count; r++) {
+        const struct known_file *f = file_registry_find(&s->watch.registry, r->serial);
+        if (r->is_packed && !f->is_live && f->wait.is_recent && f->wait.found_us <= s->marked_us) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static enum source_progress progress(struct source *base)
 {
-    const struct file_source *s = of(base);
-    bool has_more = s->must_list || s->watch.registry.backlog.bytes > s->plan.bytes;
-    if (has_more || !file_plan_is_through(&s->plan)) {
+    struct file_source *s = of(base);
+    if (s->marked_us == INT64_MAX && s->is_current) {
+        mark(base);
+    }
+    bool has_more = s->must_list || s->marked_us == INT64_MAX ||
+                    s->watch.registry.backlog.bytes > s->plan.bytes;
+    if (has_more || !file_plan_is_through(&s->plan) || tries_marked_file(s)) {
         return SOURCE_HAS_MORE;
     }
     enum source_progress rest = unready_files_progress(&s->watch, s->marked_us);

@@ -4,6 +4,7 @@
 #include "base/memory.h"
 
 #define RECENT_MS 60000 /* a copy may stall for so long */
+#define LINE_MS   5000  /* the end of a line is awaited for so long: its writer may have crashed */
 
 static bool is_unpacked(const struct known_file *f)
 {
@@ -38,6 +39,10 @@ static void note_wait(const struct file_watch *w, struct known_file *f)
     }
     if (!wait->is_unfinished && !known_file_is_unready(f)) {
         wait->since_us = 0;
+        return;
+    }
+    if (!is_unpacked(f) && unchanged_ms > LINE_MS + w->still_ms + w->record_wait_ms) {
+        wait->is_over = true;
         return;
     }
     bool has_more = wait->is_unfinished && !is_unpacked(f) && f->changed_us == when->elapsed_us;
@@ -96,7 +101,8 @@ enum source_progress unready_files_progress(const struct file_watch *w, int64_t 
         if (!waits && !f->wait.is_behind) {
             continue;
         }
-        int64_t since_us = f->wait.is_behind ? f->wait.found_us : f->wait.since_us;
+        bool is_whole = f->wait.is_behind || (is_unpacked(f) && f->offset == 0);
+        int64_t since_us = is_whole ? f->wait.found_us : f->wait.since_us;
         enum source_progress own = since_us > marked_us                     ? SOURCE_PAST_MARK
                                    : f->wait.is_recent || f->wait.is_behind ? SOURCE_HAS_MORE
                                                                             : SOURCE_UNSEEN;

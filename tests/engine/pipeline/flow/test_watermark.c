@@ -106,6 +106,19 @@ static void only_a_partition_that_has_nothing_turns_idle(void **state)
     }
 }
 
+static void a_file_that_is_not_ready_holds_back_only_what_is_read_after_it_came(void **state)
+{
+    (void)state;
+    struct watermark w = make(0, 1000, false);
+    for (int64_t file = 1; file < 6; file++) {
+        saw(&w, 1, 0, 100 * file);
+        watermark_found(&w, 1, 0, PARTITION_ENDED);
+        watermark_found(&w, 1, (uint64_t)file, PARTITION_NOT_READY);
+        assert_true(end_epoch(&w, 10) == (file == 1 ? NONE : 100 * (file - 1)));
+    }
+    watermark_deinit(&w);
+}
+
 static void what_it_brings_ends_its_idleness(void **state)
 {
     (void)state;
@@ -545,6 +558,7 @@ TEST_SUITE()
         cmocka_unit_test(a_file_that_is_not_begun_holds_it),
         cmocka_unit_test(a_partition_at_its_end_counts_until_it_is_idle),
         cmocka_unit_test(only_a_partition_that_has_nothing_turns_idle),
+        cmocka_unit_test(a_file_that_is_not_ready_holds_back_only_what_is_read_after_it_came),
         cmocka_unit_test(what_it_brings_ends_its_idleness),
         cmocka_unit_test(when_none_counts_it_steps_after_the_clock),
         cmocka_unit_test(with_once_the_clock_says_nothing),
