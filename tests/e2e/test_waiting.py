@@ -1,4 +1,5 @@
 """What waits for input that is not read yet, and what `why` says of it. tests/sim has the files."""
+import gzip
 import json
 import os
 import time
@@ -16,7 +17,8 @@ PAGES = """job:from(mill.connector { name = "pages", read = function(o, last, ne
     if %s then error("the server is down") end
     if last == 6 then return net.sleep("1h") end
     net.pause("200ms")
-    give({ { id = (last or 0) + 1 }, { id = (last or 0) + 2 } }, (last or 0) + 2)
+    if not last then return give({ { id = 1 }, { id = 2 }, { id = 3 }, { id = 4 } }, 4) end
+    give({ { id = last + 1 } }, last + 1)
 end })"""
 NET = 'batch = "20ms", allow = { "net" }'
 IDS = [{"id": i} for i in range(1, 7)]
@@ -45,7 +47,7 @@ def test_events_wait_for_a_table_over_a_kill_and_the_past_repeats_it(place):
     check_equal(job.check()["rows"], 6, "rows of the past")
 
 
-def test_events_wait_for_the_pages_of_a_connector(place):
+def test_events_wait_for_the_pages_of_a_connector_of_any_size(place):
     job = Job(place, JOIN % (PAGES % "false"), NET)
     job.write(IDS)
     job.start()
@@ -93,4 +95,81 @@ def test_why_says_how_far_a_limited_source_is_behind(place):
     place.write("log/1.json", lines_of([{"k": "a"}] * 100_000))
     job.start()
     wait_until(lambda: "left to read; the script limits its batches" in why(job), "why says it")
-    check("no key expires" in why(job) and "keeps up" not in why(job), "{}", why(job))
+    check("that much later" in why(job) and "keeps up" not in why(job), "{}", why(job))
+
+
+@pytest.mark.gate
+def test_after_a_start_events_wait_for_the_backlog_of_their_table(place):
+    job = SteppedJob(place, JOIN % FILES, 'batch = "1s"')
+    place.write("rows/0.json", "")
+    job.start().stop()
+    os.utime(place.write("rows/1.json", lines_of(IDS)), (1, 1))
+    job.write(IDS)
+    job.start().wait_for_batches(3)
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+
+
+@pytest.mark.gate
+def test_no_alert_fires_on_a_count_of_half_a_table(place):
+    os.utime(place.write("rows/1.json", lines_of(IDS)), (1, 1))
+    job = SteppedJob(place, FILES + """:key_by("id"):latest():map_keys(|| -> "all"):running()
+        :count():alert { when = |n| -> n < 7 }:map("value"):to_files("out")""", 'batch = "1s"')
+    job.start().wait_for_batches(4)
+    job.stop()
+    check_equal(rows(place), [6], "the values of alerts")
+
+
+@pytest.mark.gate
+def test_ties_keep_their_order_when_a_source_is_removed(place):
+    body = 'job:file_stream("pay", {format = "json"}):named("pay"):event_time("t"):key_by("id")' \
+           ':latest():named("last"):updates():map(|_, e| -> e.is):to_files("out")'
+    job = Job(place, 'events:named("other"):filter(|| -> false):to_stdout() ' + body)
+    for status in "created", "paid":
+        place.write("pay/.keep", "")
+        place.append("pay/1.json", lines_of([{"id": 1, "t": 1_700_000_000_000, "is": status}]))
+        place.run("run", "--once", "--keep-open", "job.lua").exits(0)
+        job.save(body)
+    check_equal(rows(place), ["created", "paid"], "the rows")
+
+
+def test_events_wait_for_a_compressed_table_whose_copy_stalls(place):
+    packed = gzip.compress(lines_of(IDS).encode())
+    place.write("rows/1.gz", packed[:30])
+    job = Job(place, JOIN % FILES)
+    job.write(IDS)
+    job.start().running.wait_for_text("is not a valid .gz file")
+    job.wait_for_batches(5)
+    place.append("rows/1.gz", packed[30:])
+    wait_until(lambda: len(rows(place)) == 6, "all events are joined")
+
+
+def test_a_steady_feed_of_compressed_files_closes_windows(place):
+    job = Job(place, """events:event_time("t", {idle = "300ms"}):key_by("k"):tumbling("1s"):count()
+        :to_files("out")""", 'batch = "200ms"').start()
+    seconds = iter(range(1_700_000_000, 1_800_000_000))
+
+    def add_file():
+        second = next(seconds)
+        line = lines_of([{"k": 1, "t": second * 1000}])
+        place.write(".new", gzip.compress(line.encode())).rename(place / f"in/{second}.gz")
+        return len(rows(place)) >= 10
+    wait_until(add_file, "windows close", pause_s=0.05)
+    check("late" not in job.running.err(), "{}", job.running.err())
+
+
+def test_half_a_line_does_not_put_off_a_silence_for_long(place):
+    place.write("in/1.json", '{"k":"a"}\n{"k":')
+    Job(place, 'events:key_by("k"):alert {silent_after = "1s"}:map("key"):to_files("out")').start()
+    wait_until(lambda: rows(place) == ["a"], "the key falls silent")
+
+
+def test_another_backlog_does_not_lift_a_limit(place):
+    job = Job(place, 'events:filter(|| -> false):to_stdout() ' + FILES + ':to_files("out")',
+              'batch = "1h", batch_bytes = "64KiB"')
+    os.utime(place.write("rows/1.json", lines_of(IDS)), (1, 1))
+    job.write([{"text": "x" * 90}] * 10_000)
+    place.start("run", "job.lua")
+    control.wait_for_job(job.data)
+    wait_until(lambda: job.status()["records"] > 9000, "the backlog is read")
+    check_equal(rows(place), IDS[:2], "the rows of the limited source")

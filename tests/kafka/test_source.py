@@ -1,5 +1,6 @@
 """job:kafka: what becomes of messages, where a job starts, and what it tells."""
 import json
+import time
 
 import pytest
 from confluent_kafka import TopicPartition
@@ -229,3 +230,17 @@ def test_events_wait_for_a_table_in_a_topic(place):
         :join(job:text_file_stream("in"):key_by(function(id) return id end)):keys()""")
     job.start()
     job.wait_for_rows(numbers(200))
+
+
+def test_after_a_pause_no_key_expires_while_its_message_waits(place):
+    kafka, topic = filled(["pump"])
+    job = Job(place, kafka, topic, "max_records_per_batch = 10", """
+        :key_by(function(k) return k end):running { ttl = "3s" }:count()
+        :filter(function(k) return k == "pump" end)""")
+    job.start()
+    job.wait_for_rows([["pump", 1]])
+    job.ask("pause").exits(0)
+    kafka.send(topic, [*numbers(50), "pump"])
+    time.sleep(3.5)
+    job.ask("resume").exits(0)
+    job.wait_for_rows([["pump", 1], ["pump", 2]])

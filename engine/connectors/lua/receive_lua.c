@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "connectors/lua/connector.h"
+#include "connectors/lua/pages.h"
 #include "pipeline/receive/receive_thread.h"
 #include "pipeline/source/received/received_message.h"
 #include "pipeline/source/received/receiver_source.h"
@@ -25,49 +26,8 @@ struct receive_lua {
     int64_t stall_us;
     atomic_bool polls; /* it sleeps when it has caught up, and does not wait on a connection */
 
-    enum receiver_peer peer;
-    uint64_t page_max; /* records of the largest page */
-    bool awaits_page;  /* its last page was full, and it has asked for the next one */
-    bool is_page_full;
+    struct pages pages;
 };
-
-static void set_peer(struct receive_lua *s, enum receiver_peer peer)
-{
-    s->peer = peer;
-    receiver_source_set_peer(s->thread.base.source, peer);
-}
-
-/* The connector has given all that its server had. */
-static void end_look(struct receive_lua *s, enum receiver_peer peer)
-{
-    s->is_page_full = s->awaits_page = false;
-    receiver_source_count_look(s->thread.base.source);
-    set_peer(s, peer);
-}
-
-/* A connector that always finds a few new records never sleeps. So a page also shows that it has
- * caught up, unless the page is as large as any before. */
-static void note_page(struct receive_lua *s, uint64_t records)
-{
-    s->awaits_page = false;
-    s->is_page_full = records > 1 && records >= s->page_max;
-    if (s->is_page_full) {
-        s->page_max = records;
-        set_peer(s, PEER_HAS_MORE);
-    } else if (records > 0) {
-        end_look(s, s->polls ? PEER_IS_UNSEEN : PEER_IS_HEARD);
-    }
-}
-
-/* A connector that reads from a connection without having asked for a page hears all that comes. */
-static void note_call(struct receive_lua *s, const char *name)
-{
-    if (strcmp(name, "write") == 0) {
-        s->awaits_page = s->is_page_full;
-    } else if (strcmp(name, "receive") == 0 && !s->awaits_page && s->peer != PEER_IS_CURRENT) {
-        set_peer(s, PEER_IS_HEARD);
-    }
-}
 
 static void note_progress(struct receive_lua *s)
 {
@@ -169,7 +129,8 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
     outage_end(&s->thread.base.source->outage);
     int rc = append_page(s, &record, bytes);
     if (rc == 0) {
-        note_page(s, frame != NULL ? (uint64_t)strings : count_lines(bytes));
+        pages_note(&s->pages, frame != NULL ? (uint64_t)strings : count_lines(bytes),
+                   record.is_bookmark);
     }
     return rc;
 }
@@ -192,11 +153,12 @@ static int sleep_on_thread(struct receive_lua *s, struct slice given)
 {
     int64_t ms = (int64_t)tuple_take_number(&given);
     if (!tuple_take_flag(&given)) { /* net.pause */
+        pages_pause(&s->pages, ms);
         return !s->has_caught_up && receive_thread_sleep(&s->thread, ms) ? 0 : MILL_ESTOPPED;
     }
     note_progress(s);
     s->polls = ms > 0;
-    end_look(s, s->polls ? PEER_IS_UNSEEN : PEER_IS_CURRENT);
+    pages_sleep(&s->pages, ms);
     s->has_caught_up = s->is_once;
     return rest_source(s, s->is_once ? 0 : ms) && !s->has_caught_up ? 0 : MILL_ESTOPPED;
 }
@@ -219,7 +181,7 @@ static int answer_source(void *context, const char *name, struct slice given, st
     if (strcmp(name, "sync") == 0) {
         return sync_pages(s, e);
     }
-    note_call(s, name);
+    pages_call(&s->pages, name);
     return net_call(&s->connector.net, name, given, into, e);
 }
 
@@ -229,7 +191,7 @@ static bool bear_failure(struct receive_lua *s, struct error *e)
     struct receiver *x = &s->thread.base;
     receive_thread_end_attempt(&s->thread);
     outage_note(&x->source->outage, "%s", e->message);
-    set_peer(s, PEER_HAS_MORE);
+    pages_begin(&s->pages);
     if (s->is_once && s->connector.is_hopeless) {
         error_prefix(e, "%s: ", x->name);
         receive_thread_end_input(&s->thread, e);
@@ -263,6 +225,7 @@ static void *read_on_thread(void *context)
         int rc = connector_run(&s->connector, &outcome, &e);
         if (rc == 0) {
             note_progress(s);
+            pages_return(&s->pages);
         }
         goes_on = rc == 0 || (rc != MILL_ESTOPPED && bear_failure(s, &e));
     }
@@ -292,7 +255,8 @@ static int start_source(struct receiver *x, struct error *e)
     s->must_reread = receiver_source_rereads(x->source)->count > 0;
     texts_clear(receiver_source_rereads(x->source));
     connector_init(&s->connector, &script);
-    set_peer(s, PEER_HAS_MORE);
+    s->pages.source = x->source;
+    pages_begin(&s->pages);
     outage_expect(&x->source->outage);
     return receive_thread_start(x, read_on_thread, e);
 }

@@ -55,6 +55,8 @@ struct rate_source {
     uint64_t position; /* committed epochs have read the values before this */
     uint64_t at;       /* handed out up to here */
     uint64_t plan_end;
+    uint64_t due;    /* the values before this were due when the epoch was planned... */
+    uint64_t marked; /* ...or at the mark */
     uint64_t sequence;
     uint64_t in_flight;
     bool is_stored; /* the store has the current `position` and rate */
@@ -180,6 +182,7 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
         uint64_t end = s->takes_all ? s->rows : least_offset(s->rows, due_end(&s->rate, s->now_ms));
         end = end > s->position ? end : s->position;
         s->plan_end = s->position + least_offset(share, end - s->position);
+        s->due = end;
         s->is_idle = end == s->position && (s->never_ends || s->position < s->rows);
     }
     *bytes = (s->plan_end - s->position) * RECORD_BYTES;
@@ -261,6 +264,26 @@ static bool is_drained(const struct source *base)
 {
     const struct rate_source *s = (const struct rate_source *)base;
     return s->plan_end >= s->rows;
+}
+
+static void mark(struct source *base)
+{
+    of(base)->marked = of(base)->due;
+}
+
+static enum source_progress progress(struct source *base)
+{
+    const struct rate_source *s = of(base);
+    return s->at >= s->due      ? SOURCE_AT_END
+           : s->at >= s->marked ? SOURCE_PAST_MARK
+                                : SOURCE_HAS_MORE;
+}
+
+static bool is_full(const struct source *base)
+{
+    const struct rate_source *s = (const struct rate_source *)base;
+    return s->at == s->plan_end && s->plan_end < s->due &&
+           s->plan_end - s->position < s->records_max;
 }
 
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
@@ -440,6 +463,9 @@ static const struct source_past_ops past_ops = {
 static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
     .set_clock = set_clock,
+    .mark = mark,
+    .progress = progress,
+    .is_full = is_full,
 };
 
 static const struct source_report_ops report_ops = {

@@ -45,7 +45,7 @@ bool ahead_is_possible(const struct ahead *a, const struct epoch *epoch)
     return a->input->handed_blocks > 0 && !epoch_is_last(epoch) && epoch->run == EPOCH_FIRST_RUN &&
            !c->ratio.on_probation && !c->job->options.capture && c->exchange == NULL &&
            !c->job->options.manual_clock && !hears_batches_begin(c->job->graph) &&
-           a->input->loading == 0 && times_can_foresee(&c->times);
+           a->input->loading == 0 && !input_may_rest(a->input) && times_can_foresee(&c->times);
 }
 
 /* The share of a source depends on what earlier sources take, which is known only if no new input
@@ -83,6 +83,7 @@ static void guess_blocks(struct ahead *a)
         struct source_block *block = &a->blocks[a->block_count];
         bool is_sure =
             p != NULL && sure[i] > 0 && p->ops->next_block(p, block) && block->bytes < sure[i];
+        block->store_id = a->commit->job->sources[i]->store_id;
         sure[i] = is_sure ? sure[i] - block->bytes : 0;
         idle = is_sure ? 0 : idle + 1;
         a->block_count += is_sure;

@@ -338,7 +338,7 @@ static bool may_be_unstored(const struct commit *c, const struct epoch *epoch)
     }
     return !o->once && !o->capture && !o->virtual_clock && !epoch_is_last(epoch) &&
            epoch->run == EPOCH_FIRST_RUN && !c->times.is_reset && !c->silence.must_store &&
-           (!o->manual_clock || c->has_sequel);
+           !lags_must_store(&c->times.lags) && (!o->manual_clock || c->has_sequel);
 }
 
 /* Whether the rows are for standard output, and are in the manifest itself. */

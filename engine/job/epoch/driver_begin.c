@@ -148,6 +148,7 @@ static int begin(struct driver *d, struct error *e)
         return rc;
     }
     d->input.has_end = driver_ends_with_input(d);
+    input_keep_rates(&d->input, d->epoch.clock_ms);
     lags_mark(&d->commit.times.lags, &d->input, d->epoch.clock_ms, driver_watched_ms(d));
     if (driver_ends_with_input(d) && d->input.planned_bytes == 0) {
         rc = driver_needs_empty_epoch(d, e);

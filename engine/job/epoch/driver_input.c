@@ -29,6 +29,7 @@ static bool end_handing_out(struct driver *d)
         driver_end_epoch(d, DRIVER_FINISHED); /* the planned input never arrived */
         return false;
     }
+    d->input.was_hurried = driver_cuts_by_time(d) && !is_drained;
     if (is_drained) {
         d->epoch.kind = EPOCH_END_OF_INPUT;
     }

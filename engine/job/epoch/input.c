@@ -136,6 +136,7 @@ int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct so
     int rc = s->ops->next_block(s, block, e);
     in->dry = (in->dry & ~((uint64_t)1 << source)) | (uint64_t)(rc == 0) << source;
     if (rc == 1) {
+        block->store_id = s->store_id;
         in->room[source] -= least_offset(in->room[source], block->bytes);
         in->next_source = source + 1;
         in->handed_bytes += block->bytes;
@@ -150,6 +151,37 @@ void input_post(struct pool *pool, const struct source_block *block)
     struct task *t = pool_task(TASK_BLOCK);
     t->block = *block;
     pool_post(pool, t);
+}
+
+static bool is_limited(const struct graph_source *s)
+{
+    return s->bytes_max > 0 || s->records_max > 0;
+}
+
+void input_keep_rates(struct input *in, int64_t clock_ms)
+{
+    const struct graph *g = in->job->graph;
+    bool may_rest = input_may_rest(in) && !in->has_end;
+    in->resting = 0;
+    in->was_hurried = false;
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        if (may_rest && is_limited(&g->sources[i]) &&
+            clock_ms - in->turn_ms[i] < g->options.batch_ms) {
+            in->resting |= (uint64_t)1 << i;
+        } else {
+            in->turn_ms[i] = clock_ms;
+        }
+    }
+}
+
+bool input_may_rest(const struct input *in)
+{
+    const struct graph *g = in->job->graph;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->source_count; i++) {
+        count += is_limited(&g->sources[i]);
+    }
+    return in->was_hurried && count > 0 && count < g->source_count;
 }
 
 /* If the job ends with its input, nobody waits for what cannot be read now. */
@@ -187,7 +219,8 @@ static int take_next(struct input *in, struct epoch *epoch, struct source_block 
     in->loading = epoch->run == EPOCH_REPLAY ? 0 : in->loading;
     for (uint32_t turn = 0; turn < turns && rc == 0; turn++) {
         uint32_t source = (in->next_source + turn) % count;
-        rc = awaited_by(in, source) == 0 ? input_take(in, source, epoch, block, e) : 0;
+        bool may_read = awaited_by(in, source) == 0 && (in->resting >> source & 1) == 0;
+        rc = may_read ? input_take(in, source, epoch, block, e) : 0;
     }
     return rc;
 }
@@ -246,7 +279,8 @@ bool input_has_backlog(const struct input *in)
 {
     bool has = false;
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
-        has = has || in->room[i] == 0 || source_is_full(in->job->sources[i]);
+        has = has || in->room[i] == 0 ||
+              (in->job->graph->sources[i].bytes_max == 0 && source_is_full(in->job->sources[i]));
     }
     return has;
 }

@@ -47,7 +47,11 @@ struct input {
     /* Sets of sources, in the running epoch. */
     uint64_t loading;    /**< tables whose first rows the events of joins wait for (lags.h)... */
     uint64_t unfinished; /**< ...and those of them that cannot become complete now */
+    uint64_t resting;    /**< have had what their limits allow in this interval */
     uint64_t dry;        /**< had no block when they were last asked */
+
+    bool was_hurried;                   /**< a backlog has ended the last epoch early */
+    int64_t turn_ms[LIMIT_SOURCES_MAX]; /**< by source: the last epoch in which it did not rest */
 
     /** By source: what is left of its share of batch_bytes. UINT64_MAX: the script limits it. */
     uint64_t room[LIMIT_SOURCES_MAX];
@@ -98,6 +102,10 @@ void input_abandon(struct input *in);
  */
 bool input_confirm(struct input *in);
 
+/** After the plan: let no source exceed its limits because another one has a backlog. */
+void input_keep_rates(struct input *in, int64_t clock_ms);
+/** Whether that may happen in the next epoch. */
+bool input_may_rest(const struct input *in);
 /** Returns what a source has left. */
 enum source_progress input_progress(const struct input *in, uint32_t source);
 /** Whether a source has input that only the next epoch can take, and no limit of its own. */

@@ -4,6 +4,7 @@
 #include "pipeline/state/keys.h"
 
 #define LAGS_KEY       "lags"
+#define SAY_AFTER_MS   10000
 #define LAGS_BYTES_MAX ((size_t)CATCH_UP_BYTES * LIMIT_SOURCES_MAX)
 
 int lags_load(struct lags *l, const struct job *job, struct error *e)
@@ -18,7 +19,9 @@ int lags_load(struct lags *l, const struct job *job, struct error *e)
         *c = (struct catch_up){.source = source->number,
                                .lag.is_loading = source->is_new && job->graph->sources[i].is_table,
                                .clock_ms = job->data->last.clock_ms,
-                               .is_new = source->is_new};
+                               .is_new = source->is_new,
+                               .is_starting = true,
+                               .is_resuming = true};
         if (!catch_up_find(c, buffer_slice(&value))) {
             return error_set(e, MILL_ECORRUPT, "the record of the sources' lags is damaged");
         }
@@ -57,8 +60,8 @@ static struct catch_up_news ask_source(const struct job *job, const struct sourc
         .clock_ms = clock_ms,
         .elapsed_ms = elapsed_ms,
         .is_down = outages_ask(job, s) == PRESENCE_NONE,
-        .only_listens =
-            !o->once && !job_has_own_time(o) && !source_has_ended(s) && source_only_listens(s),
+        .hearing = o->once || job_has_own_time(o) || source_has_ended(s) ? SOURCE_LOOKS
+                                                                         : source_hearing(s),
     };
 }
 
@@ -73,13 +76,14 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
             c->marked_ms = clock_ms;
             source_mark(s);
         }
-        if (!job->graph->sources[i].is_table || is_overdue(c, job) ||
-            !(c->lag.is_loading || source_progress(s) == SOURCE_COPIES)) {
+        if (!job->graph->sources[i].is_table || is_overdue(c, job)) {
             continue;
         }
         struct catch_up_news news = ask_source(job, s, clock_ms, elapsed_ms);
-        in->loading |= (uint64_t)1 << i;
-        in->unfinished |= (uint64_t)(news.is_down || catch_up_is_in_doubt(c, &news)) << i;
+        bool is_loading = c->lag.is_loading || source_progress(s) == SOURCE_COPIES;
+        bool is_unfinished = news.is_down || catch_up_is_in_doubt(c, &news);
+        in->loading |= (uint64_t)(is_loading || (c->is_resuming && !news.is_down)) << i;
+        in->unfinished |= (uint64_t)(is_loading && is_unfinished) << i;
     }
 }
 
@@ -129,9 +133,20 @@ uint64_t lags_loading(const struct lags *l, const struct job *job)
 {
     uint64_t loading = 0;
     for (uint32_t i = 0; i < l->count; i++) {
-        loading |= (uint64_t)(l->now[i].lag.is_loading && !is_overdue(&l->now[i], job)) << i;
+        const struct catch_up *c = &l->now[i];
+        bool is_behind = c->lag.is_loading || (c->is_resuming && job->graph->sources[i].is_table);
+        loading |= (uint64_t)(is_behind && !is_overdue(c, job)) << i;
     }
     return loading;
+}
+
+bool lags_must_store(const struct lags *l)
+{
+    bool has_loaded = false;
+    for (uint32_t i = 0; i < l->count; i++) {
+        has_loaded = has_loaded || (l->now[i].lag.is_loading && !l->next[i].lag.is_loading);
+    }
+    return has_loaded;
 }
 
 bool lags_hold_clock(const struct lags *l, const struct job *job, uint32_t source)
@@ -187,10 +202,26 @@ void lags_commit_into(const struct lags *l, struct store_batch *batch)
     }
 }
 
+static void say_who_waits(const struct lags *l, const struct job *job, uint32_t table)
+{
+    const struct graph *g = job->graph;
+    bool is_long =
+        l->now[table].waited_ms < SAY_AFTER_MS && l->next[table].waited_ms >= SAY_AFTER_MS;
+    for (uint32_t i = 0; i < l->count && is_long; i++) {
+        if (((g->sources[i].awaits & lags_loading(l, job)) >> table & 1) != 0) {
+            log_info("%s is not read until %s has caught up, whose rows its events are joined "
+                     "with; the job's max_outage ends the wait",
+                     g->operators[g->sources[i].operator_id].label,
+                     g->operators[g->sources[table].operator_id].label);
+        }
+    }
+}
+
 void lags_warn(const struct lags *l, const struct job *job)
 {
     const struct graph *g = job->graph;
     for (uint32_t i = 0; i < l->count; i++) {
+        say_who_waits(l, job, i);
         if (is_overdue(&l->now[i], job) || !is_overdue(&l->next[i], job)) {
             continue;
         }

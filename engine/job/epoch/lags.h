@@ -33,6 +33,8 @@ void lags_advance(struct lags *l, const struct job *job, struct outages_epoch ep
 struct lag lags_of_stage(const struct lags *l, const struct job *job, const struct graph_stage *s);
 /** Returns the sources of the tables that the job still waits for, a bit for each. */
 uint64_t lags_loading(const struct lags *l, const struct job *job);
+/** Whether the running epoch has completed a table, which a restart must know. */
+bool lags_must_store(const struct lags *l);
 /** Whether a stage that goes by the clock still waits for a source. */
 bool lags_hold_clock(const struct lags *l, const struct job *job, uint32_t source);
 /** Whether the last epoch has put off an expiry until its own records were counted. */

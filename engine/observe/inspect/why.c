@@ -76,7 +76,7 @@ static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into
     pack_map(into, 9);
     pack_text(into, "source", g->operators[source->operator_id].label);
     pack_number(into, "behind_ms", (double)c->lag.after_ms);
-    pack_number(into, "bytes", (double)(left.bytes + left.received_bytes));
+    pack_number(into, "bytes", (double)left.bytes);
     pack_number(into, "messages", (double)left.lag);
     pack_number(into, "has_backlog", c->lag.has_backlog);
     pack_number(into, "is_limited", source->bytes_max > 0 || source->records_max > 0);

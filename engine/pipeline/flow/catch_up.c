@@ -24,15 +24,22 @@ static int64_t gap_of(const struct catch_up *c, const struct catch_up_news *news
 static int64_t doubt_of(const struct catch_up *c, const struct catch_up_news *news)
 {
     bool begins = c->is_new && c->lag.is_loading;
-    if (begins || news->is_down || gap_of(c, news) > CATCH_UP_DOUBT_MS) {
+    int64_t gap_ms = gap_of(c, news);
+    if (begins || news->is_down || gap_ms > CATCH_UP_DOUBT_MS) {
         return CATCH_UP_DOUBT_MS;
     }
-    return larger(0, c->doubt_ms - news->elapsed_ms);
+    return larger(gap_ms > GAP_MS ? gap_ms : 0, c->doubt_ms - news->elapsed_ms);
+}
+
+static bool has_stalled(const struct catch_up *c, const struct catch_up_news *news)
+{
+    return (!c->is_starting && gap_of(c, news) > GAP_MS) || (c->has_stalled && c->doubt_ms > 0);
 }
 
 bool catch_up_is_in_doubt(const struct catch_up *c, const struct catch_up_news *news)
 {
-    return news->only_listens && doubt_of(c, news) > 0;
+    bool may_be_stale = news->hearing == SOURCE_IS_TOLD && has_stalled(c, news);
+    return (news->hearing == SOURCE_LISTENS || may_be_stale) && doubt_of(c, news) > 0;
 }
 
 void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
@@ -61,9 +68,11 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
     c->is_copying = news->progress == SOURCE_COPIES || (c->is_copying && !has_reached);
     c->waited_ms = has_reached ? 0 : c->waited_ms + news->elapsed_ms;
     c->marked_ms = has_reached || is_in_doubt || news->is_down ? 0 : c->marked_ms;
+    c->is_resuming = c->is_resuming && !news->is_down && news->progress < SOURCE_PAST_MARK;
+    c->has_stalled = has_stalled(c, news);
     c->doubt_ms = doubt_of(c, news);
     c->clock_ms = now_ms;
-    c->is_new = false;
+    c->is_new = c->is_starting = false;
 }
 
 void catch_up_add(const struct catch_up *c, int64_t max_outage_ms, struct lag *sum)

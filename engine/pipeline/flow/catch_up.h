@@ -31,6 +31,13 @@ enum source_progress {
     SOURCE_AT_END
 };
 
+/** How a source learns of its input. */
+enum source_hearing {
+    SOURCE_LOOKS,   /**< it finds all that waits */
+    SOURCE_IS_TOLD, /**< a peer says what it has, but that is out of date after a stall */
+    SOURCE_LISTENS  /**< it cannot tell whether its peer has more */
+};
+
 /** What a stage knows of the input before it. All zero: nothing waits. */
 struct lag {
     int64_t before_ms; /**< without the records of the running epoch */
@@ -43,7 +50,7 @@ struct lag {
 struct catch_up {
     uint16_t source; /**< its number in the store */
     struct lag lag;
-    int64_t waited_ms; /**< in which the job has run, since the lag last shrank */
+    int64_t waited_ms; /**< in which the job has run, since it last reached a mark */
     bool is_copying;   /**< it is loading a snapshot, whose rows are in no order of time */
 
     /* Not stored. */
@@ -51,6 +58,9 @@ struct catch_up {
     int64_t marked_ms; /**< 0: there is no mark */
     int64_t doubt_ms;  /**< for so long, a peer may still bring what it has kept */
     bool is_new;       /**< no epoch has read the source yet */
+    bool is_starting;  /**< none of this run has */
+    bool has_stalled;  /**< the doubt is of a freeze or a pause */
+    bool is_resuming;  /**< it is reading what came while the job was down */
 };
 
 /** What an epoch has found of a source. */
@@ -60,13 +70,13 @@ struct catch_up_news {
     enum source_progress progress;
     bool has_input;
     bool is_down;
-    bool only_listens; /**< it cannot tell whether its peer has more */
+    enum source_hearing hearing;
 };
 
 /** What a sender has kept is taken to arrive within this time. */
 #define CATCH_UP_DOUBT_MS 5000
 
-/** Whether the epoch of `news` is too early to trust a source that only listens. */
+/** Whether the epoch of `news` is too early to trust what the source has heard. */
 bool catch_up_is_in_doubt(const struct catch_up *c, const struct catch_up_news *news);
 /** The epoch's input has ended. */
 void catch_up_advance(struct catch_up *c, const struct catch_up_news *news);

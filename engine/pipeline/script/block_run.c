@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/hash.h"
 #include "base/log.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/cell.h"
@@ -633,6 +634,18 @@ static int run_pieces(struct host *h, struct source_reader *reader, uint64_t sta
     return rc;
 }
 
+/* Positions outlive scripts, and move between the instances of a cluster. Those share only names.
+ */
+static uint64_t rank_of_partition(const struct host *h, const struct source_block *block)
+{
+    if (h->graph->cluster.count > 0 && block->partition_name != NULL) {
+        const char *name = block->partition_name;
+        return (uint64_t)1 << 32 | (uint32_t)hash_bytes(name, strlen(name));
+    }
+    uint64_t source = block->store_id % LIMIT_SOURCES_MAX;
+    return (source + 1) << 32 | (uint32_t)h->position.first.partition;
+}
+
 int block_run(struct host *h, const struct source_block *block, struct source_done *done,
               struct error *e)
 {
@@ -641,6 +654,7 @@ int block_run(struct host *h, const struct source_block *block, struct source_do
     struct source_reader *reader = source_reader_get(&h->readers, block->reader, &h->is_unwanted);
     host_set_order(h, block->order);
     host_set_partition(h, block->partition, block->start);
+    h->position.first.partition = rank_of_partition(h, block);
     h->position.source = block->source;
     h->position.partition = block->partition;
     h->position.partition_name = block->partition_name;

@@ -56,9 +56,9 @@ enum source_progress source_progress(struct source *s)
     return epoch_ops(s)->progress == NULL ? SOURCE_AT_END : epoch_ops(s)->progress(s);
 }
 
-bool source_only_listens(const struct source *s)
+enum source_hearing source_hearing(const struct source *s)
 {
-    return epoch_ops(s)->only_listens != NULL && epoch_ops(s)->only_listens(s);
+    return epoch_ops(s)->hearing == NULL ? SOURCE_LOOKS : epoch_ops(s)->hearing(s);
 }
 
 bool source_is_full(const struct source *s)

@@ -46,6 +46,7 @@ struct source_recorded;   /* source/source_past.h */
 
 struct source_block {
     uint32_t source;            /**< index of the source in the job */
+    uint16_t store_id;          /**< its number in the store, which orders ties; input.h sets it */
     uint64_t order;             /**< SOURCE_ORDER(source, number of the block in this epoch) */
     uint64_t partition;         /**< e.g. the file's serial number */
     const char *partition_name; /**< for messages, e.g. the file's path; lives as long as the
@@ -187,11 +188,11 @@ struct source_epoch_ops {
     bool (*wants_commit)(const struct source *s);                   /* never */
     bool (*is_idle)(const struct source *s);                        /* always */
     void (*set_clock)(struct source *s, struct source_clock clock); /* it measures no time */
-    bool (*confirm)(struct source *s, int64_t age_ms_max); /* its polls find every partition */
-    void (*mark)(struct source *s);                        /* no input waits for long */
-    enum source_progress (*progress)(struct source *s);    /* likewise */
-    bool (*only_listens)(const struct source *s);          /* never */
-    bool (*is_full)(const struct source *s);               /* never */
+    bool (*confirm)(struct source *s, int64_t age_ms_max);  /* its polls find every partition */
+    void (*mark)(struct source *s);                         /* no input waits for long */
+    enum source_progress (*progress)(struct source *s);     /* likewise */
+    enum source_hearing (*hearing)(const struct source *s); /* it looks */
+    bool (*is_full)(const struct source *s);                /* never */
 };
 
 /** First member of every source. */
@@ -241,8 +242,7 @@ int source_poll(struct source *s, int64_t now_ms, struct error *e);
 void source_mark(struct source *s);
 /** Returns what is left after the blocks that were handed out. */
 enum source_progress source_progress(struct source *s);
-/** Whether the source cannot tell if its peer has kept more input for it. */
-bool source_only_listens(const struct source *s);
+enum source_hearing source_hearing(const struct source *s);
 /** Whether it has handed out input, and has no room for more before the commit. */
 bool source_is_full(const struct source *s);
 

@@ -118,7 +118,7 @@ local function describe_times(described, plan, node)
    described.behind = described.behind + (not node.is_by_time and node.takes_late or 0)
    described.ends_with_input = node.ends_with_input or false
    described.ignores_clock = only_frees(node)
-   described.sources = graph.sources_of(plan.source_of, node)
+   described.sources = table_sources.driving(plan, node)
    described.goes_by_clock = goes_by_clock(node, described.events)
    described.settings.has_row_times = node.has_row_times
 end

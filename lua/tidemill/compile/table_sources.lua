@@ -2,17 +2,22 @@
 --- first rows (engine/job/epoch/lags.h).
 ---
 --- The node of a table has `is_table`. That of a join of events with rows has `awaited_side`: the
---- input with the rows.
+--- input with the rows. Any stage there that gives rows without windows counts as a table, and is
+--- passed to its function `when_awaited`, if it has one.
 local graph = require "tidemill.compile.graph"
 local inputs = require "tidemill.api.inputs"
 
 local M = {}
 
----@param plan table
----@param node table
----@return integer[] sources of the tables that lead to the node
-local function table_sources_of(plan, node)
-   return graph.sources_of(plan.source_of, { inputs = inputs.find(node, "is_table") })
+---@param side table the input of a join that has the rows
+---@return table[] nodes
+local function tables_of(side)
+   local found = {}
+   for _, node in ipairs(inputs.find(side, "changes")) do
+      local is_producer = node.stage and not (node.windowed or node.reads_changes)
+      if node.is_table or is_producer then found[#found + 1] = node end
+   end
+   return found
 end
 
 ---@param awaits integer[][]
@@ -34,12 +39,44 @@ end
 ---@param awaits integer[][]
 ---@param events integer[]
 ---@param tables integer[]
+---@return boolean has_circle
 local function add_waits(awaits, events, tables)
+   local has_circle = false
    for _, source in ipairs(events) do
       for _, awaited in ipairs(tables) do
-         if not leads_to(awaits, awaited, source) then table.insert(awaits[source], awaited) end
+         if not leads_to(awaits, awaited, source) then
+            table.insert(awaits[source], awaited)
+         else
+            has_circle = has_circle or awaited ~= source
+         end
       end
    end
+   return has_circle
+end
+
+local CIRCLE = "%s: its events cannot wait for the first rows of its table, whose source waits for "
+   .. "theirs; they may find no match. Read the events and the rows with sources of their own"
+local CLUSTER = "%s: in a cluster, an instance's events wait only for its own partitions of the "
+   .. "table, so they may find no match while a new cluster reads the table's first rows"
+
+---@param plan table
+---@param node table a join of events with rows
+---@param is_table table<integer, boolean>
+---@param awaits integer[][]
+local function add_join(plan, node, is_table, awaits)
+   local side = node.awaited_side
+   local tables = tables_of(node.inputs[side])
+   for _, one in ipairs(tables) do
+      if one.when_awaited then one.when_awaited(one) end
+   end
+   local sources = graph.sources_of(plan.source_of, { inputs = tables })
+   local events = graph.sources_of(plan.source_of, node.inputs[3 - side])
+   local doubt = add_waits(awaits, events, sources) and CIRCLE
+   for _, source in ipairs(events) do
+      for _, awaited in ipairs(awaits[source]) do is_table[awaited] = true end
+      if plan.cluster and awaits[source][1] then doubt = doubt or CLUSTER end
+   end
+   if doubt then table.insert(plan.notes, doubt:format(graph.label(node))) end
 end
 
 ---@param plan table
@@ -49,16 +86,31 @@ function M.find(plan)
    local is_table, awaits = {}, {}
    for i in ipairs(plan.sources) do awaits[i] = {} end
    for _, stage in ipairs(plan.stages) do
-      local node, side = stage.node, stage.node.awaited_side
+      local node = stage.node
       for _, source in ipairs(node.is_table and graph.sources_of(plan.source_of, node) or {}) do
          is_table[source] = true
       end
-      if side then
-         add_waits(awaits, graph.sources_of(plan.source_of, node.inputs[3 - side]),
-            table_sources_of(plan, node.inputs[side]))
-      end
+      if node.awaited_side then add_join(plan, node, is_table, awaits) end
    end
    return is_table, awaits
+end
+
+--- The sources that can make a record come to a node. The table of a join with events cannot.
+---@param plan table
+---@param node table
+---@return integer[]
+function M.driving(plan, node)
+   local list, seen, sources = { node }, { [node] = true }, {}
+   for _, one in ipairs(list) do
+      sources[#sources + 1] = plan.source_of[one]
+      for side, input in ipairs(one.inputs or { one.input }) do
+         if not seen[input] and side ~= one.awaited_side then
+            list[#list + 1], seen[input] = input, true
+         end
+      end
+   end
+   table.sort(sources)
+   return sources
 end
 
 return M

@@ -158,7 +158,7 @@ local function print_lags(answer, troubles)
       end
       if source.is_loading == 1 then printing.line("   its table is not complete yet") end
       if source.holds_clock == 1 then
-         printing.line("   no key expires or falls silent in that time, for at most max_outage")
+         printing.line("   keys expire or fall silent that much later, for at most max_outage")
       end
    end
    return has_backlog or is_held_up(troubles)

@@ -305,3 +305,14 @@ def test_events_and_alerts_wait_for_the_snapshot(place):
     job.stop()
     check_equal(len(job.lines("joined")), 100, "joined events")
     check_equal(job.lines("alerts"), [], "alerts")
+
+
+def test_the_table_of_a_join_is_copied_before_that_of_its_events(place):
+    db = Database(MANY + """; CREATE TABLE e (id int PRIMARY KEY);
+        INSERT INTO e SELECT generate_series(1000, 100000, 1000)""")
+    job = Follower(place, db, """db:table("e"):updates():values():key_by("id")
+        :join(db:table("t")):keys():to_files("joined")""", 'batch = "10ms", batch_bytes = "256KiB"')
+    job.start()
+    wait_until(lambda: job.status()["records"] >= 100_100, "all is read")
+    job.stop()
+    check_equal(len(job.lines("joined")), 100, "joined events")

@@ -82,8 +82,8 @@ describe("a job's options", function()
          half.failure(job_module.new, "a", "1s"))
       local known = "known are: allow, batch, batch_bytes, cluster, collect_max, "
          .. "dead_letters_max, deadline, "
-         .. "keep, keep_max, late, max_error_ratio, max_strikes, memory_max, nulls, on_change, "
-         .. "on_error, received_max, shuffle_memory, state_cache, workers"
+         .. "keep, keep_max, late, max_error_ratio, max_outage, max_strikes, memory_max, nulls, "
+         .. "on_change, on_error, received_max, shuffle_memory, state_cache, workers"
       assert.equal('mill.job: unknown option "bach"; ' .. known,
          half.failure(job_module.new, "a", { bach = "1s" }))
       assert.equal('--option: unknown option "bach"; ' .. known,

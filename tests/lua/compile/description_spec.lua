@@ -51,14 +51,14 @@ it("sources and outputs are described as they were told", function()
    assert.same({
       { kind = "queue", operator = 2, target = "", detail = "", received = false, values = true,
          bytes_max = 0, records_max = 0, settings = {}, format = "text", strict = false,
-         skips_nulls = false },
+         skips_nulls = false, awaits = {} },
       { kind = "files", operator = 3, target = "logs", detail = "pattern=*.log new_files_only",
          received = false, values = false, bytes_max = 4096, records_max = 5,
          settings = { pattern = "*.log", new_files_only = true, by_name = false },
-         format = "text", strict = false, skips_nulls = false },
+         format = "text", strict = false, skips_nulls = false, awaits = {} },
       { kind = "stdin", operator = 10, target = "", detail = "", received = true, values = false,
          bytes_max = 0, records_max = 0, settings = {}, format = "json", strict = true,
-         skips_nulls = false },
+         skips_nulls = false, awaits = {} },
    }, plan.sources)
    local outputs = {}
    for i, o in ipairs(plan.outputs) do

@@ -5,11 +5,16 @@ local table_sources = require "tidemill.compile.table_sources"
 
 local a, b, c = { source = true }, { source = true }, { source = true }
 
-local function table_of(input) return { input = input, is_table = true } end
-local function join(events, rows) return { inputs = { events, rows }, awaited_side = 2 } end
+local function table_of(input) return { input = input, is_table = true, changes = {} } end
+local function join(events, rows)
+   return { inputs = { events, rows }, awaited_side = 2, kind = "join", line = "job.lua:1" }
+end
+
+local plan
 
 local function find(...)
-   local plan = { sources = { a, b, c }, source_of = { [a] = 1, [b] = 2, [c] = 3 }, stages = {} }
+   plan = { sources = { a, b, c }, source_of = { [a] = 1, [b] = 2, [c] = 3 }, stages = {} }
+   plan.notes = {}
    for i, node in ipairs { ... } do plan.stages[i] = { node = node } end
    return table_sources.find(plan)
 end
@@ -29,4 +34,11 @@ end)
 it("the last join of a circle does not wait", function()
    local _, awaits = find(join(a, table_of(b)), join(b, table_of(c)), join(c, table_of(a)))
    assert.same({ { 2 }, { 3 }, {} }, awaits)
+   assert.matches("cannot wait for the first rows", plan.notes[1])
+end)
+
+it("running results are a table, which drives nothing after the join", function()
+   local joined = join(a, { input = b, stage = "windows", changes = {} })
+   assert.same({ { [2] = true }, { { 2 }, {}, {} } }, { find(joined) })
+   assert.same({ 1 }, table_sources.driving(plan, { input = joined }))
 end)

@@ -118,7 +118,10 @@ bool block_queue_next(struct block_queue *f, struct source_block *block)
     struct message_batch *p = NULL;
     while ((p = f->is_rerun ? take_again(f) : take_new(f)) != NULL) {
         positions_hand(&f->positions->items[p->partition], &p->messages, p->after);
-        f->positions->items[p->partition].is_at_end = p->is_at_end;
+        struct kafka_partition *partition = &f->positions->items[p->partition];
+        partition->is_at_end = p->is_at_end;
+        partition->awaited =
+            p->is_at_end && p->after.next >= partition->end ? 0 : partition->awaited;
         if (p->messages.count > 0) {
             *block = hand_out(f, p);
             return true;

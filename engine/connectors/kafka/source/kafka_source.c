@@ -115,6 +115,7 @@ static int note_entries(struct kafka_source *s, const struct partition_list *fou
                              s->label, LIMIT_KAFKA_PARTITIONS_MAX);
         }
         p->end = is_fixed ? p->end : entry->end;
+        p->awaited = p->awaited == OFFSET_UNKNOWN ? p->end : p->awaited;
         if (!p->is_assigned) { /* a mark must be checked first */
             p->is_at_end = p->handed.next == p->end && p->handed.mark_end == 0;
         }
@@ -221,29 +222,35 @@ static bool has_ended(const struct kafka_partition *p)
     return p->is_at_end && p->handed.next >= p->end;
 }
 
+/* The ends that are known may be old. So a partition is read up to the mark when it is at its end,
+ * or at the end that the brokers tell next. */
 static void mark_ends(struct source *base)
 {
     struct kafka_source *s = of(base);
     for (uint32_t i = 0; i < s->positions.count; i++) {
-        s->positions.items[i].awaited =
-            s->is_discovered ? s->positions.items[i].end : OFFSET_UNKNOWN;
+        s->positions.items[i].awaited = OFFSET_UNKNOWN;
     }
 }
 
-/* An end that was not known at the mark is marked as soon as it is. */
 static enum source_progress progress(struct source *base)
 {
     struct kafka_source *s = of(base);
     enum source_progress least = s->is_discovered ? SOURCE_AT_END : SOURCE_HAS_MORE;
     for (uint32_t i = 0; i < s->positions.count && s->is_discovered; i++) {
         struct kafka_partition *p = &s->positions.items[i];
-        p->awaited = p->awaited == OFFSET_UNKNOWN ? p->end : p->awaited;
+        p->awaited = has_ended(p) ? 0 : p->awaited;
         if (p->is_assigned && !has_ended(p)) {
-            bool is_past = p->awaited != OFFSET_UNKNOWN && p->handed.next >= p->awaited;
+            bool is_past = p->handed.next >= p->awaited;
             least = is_past && least != SOURCE_HAS_MORE ? SOURCE_PAST_MARK : SOURCE_HAS_MORE;
         }
     }
     return least;
+}
+
+static enum source_hearing hearing(const struct source *base)
+{
+    (void)base;
+    return SOURCE_IS_TOLD;
 }
 
 /* Lists the empty partitions for the brokers to confirm. A partition that has never had a message
@@ -555,6 +562,7 @@ static const struct source_epoch_ops epoch_ops = {
     .wants_commit = wants_commit,
     .mark = mark_ends,
     .progress = progress,
+    .hearing = hearing,
 };
 
 static const struct source_report_ops report_ops = {

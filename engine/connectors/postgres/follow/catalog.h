@@ -17,6 +17,7 @@ struct pg_table {
     const char *name;      /**< as the script has it; borrowed, like the next */
     const char *wanted;    /**< the option `columns`: each name between line ends; NULL: all */
     uint64_t times;        /**< a hash of its event times in the script */
+    bool is_awaited;       /**< events are joined with its rows */
     bool may_lose_columns; /**< that the script reads */
 
     /* Set by pg_table_read. */

@@ -40,7 +40,9 @@ struct pg_table pg_table_of(const struct settings *settings, uint32_t index)
     OWNED char *name = text_format("table.%u", index + 1);
     OWNED char *wanted = text_format("columns.%u", index + 1);
     OWNED char *times = text_format("times.%s", settings_text(settings, name));
+    OWNED char *awaited = text_format("awaited.%s", settings_text(settings, name));
     return (struct pg_table){.times = settings_count_or_zero(settings, times),
+                             .is_awaited = settings_flag(settings, awaited),
                              .name = settings_text(settings, name),
                              .wanted = settings_text(settings, wanted)};
 }
@@ -50,6 +52,7 @@ void pg_table_deinit(struct pg_table *t)
     memory_free(t->quoted);
     pg_layout_clear(&t->layout);
     *t = (struct pg_table){.name = t->name,
+                           .is_awaited = t->is_awaited,
                            .wanted = t->wanted,
                            .times = t->times,
                            .may_lose_columns = t->may_lose_columns};

@@ -6,6 +6,7 @@
 #include "pipeline/source/received/receiver_source.h"
 
 #define TICK_MS       20   /* lines wait this long for others, so that they share a record */
+#define STALL_MS      2000 /* without a tick, the server may have got far ahead */
 #define IDLE_TICK_MS  100  /* a stop is heard this soon */
 #define GATHER_MS     1    /* a pause after a read, so that the next one gets many messages */
 #define STATUS_MS     1000 /* between two answers to the server */
@@ -21,7 +22,9 @@ struct streaming {
     struct timeout timeout;
     enum pg_until until;
     uint64_t end_lsn;
-    uint64_t present_lsn; /* the server's, when the connection was made */
+    uint64_t present_lsn; /* the server's, when the connection was made or the thread went on */
+    int64_t awake_us;     /* of the last tick */
+    bool has_stalled;     /* it was frozen, or its log was full */
     bool is_at_end;
     bool is_in_transaction;
     bool awaits_last; /* the position's last transaction has not been sent again yet */
@@ -218,7 +221,21 @@ static int watch_catalog(struct streaming *s, struct error *e)
     int rc = pg_follower_read_catalog(s->follower, e);
     s->catalog_us = clock_elapsed_us();
     s->was_described = false;
-    return rc == 0 ? pg_follower_read_slot(s->follower, &slot, e) : rc;
+    rc = rc == 0 ? pg_follower_read_slot(s->follower, &slot, e) : rc;
+    if (rc == 0 && s->has_stalled) {
+        s->present_lsn = slot.server_lsn;
+        s->has_stalled = false;
+    }
+    return rc;
+}
+
+static void notice_stall(struct streaming *s)
+{
+    if (s->awake_us != 0 && has_passed(s->awake_us, STALL_MS) && s->until != PG_UNTIL_SNAPSHOT) {
+        s->has_stalled = true;
+        pg_follower_fall_behind(s->follower);
+    }
+    s->awake_us = clock_elapsed_us();
 }
 
 /* What is done between two transactions. A position without lines is stored each CATALOG_MS, so
@@ -227,7 +244,9 @@ static int tick(struct streaming *s, struct error *e)
 {
     struct pg_follower *f = s->follower;
     bool watches = s->until != PG_UNTIL_SNAPSHOT;
-    bool is_due = has_passed(s->catalog_us, s->was_described ? DESCRIBED_MS : CATALOG_MS);
+    notice_stall(s);
+    bool is_due =
+        s->has_stalled || has_passed(s->catalog_us, s->was_described ? DESCRIBED_MS : CATALOG_MS);
     int rc = watches && is_due ? watch_catalog(s, e) : 0;
     s->tick_us = clock_elapsed_us();
     if (rc == 0 && watches) {

@@ -51,7 +51,7 @@ struct kafka_partition {
     uint32_t shard;                      /**< the shard that reads it in a cluster */
     bool is_forgotten;                   /**< its position is void; positions_find skips it */
     bool is_assigned;                    /**< the source reads it */
-    uint64_t awaited;                    /**< `end` at source_mark, or OFFSET_UNKNOWN */
+    uint64_t awaited;                    /**< its end after source_mark, or OFFSET_UNKNOWN */
     bool is_at_end;                      /**< it had no more messages at `handed` */
     bool may_skip; /**< if `committed` is lost, go on with what the topic has */
 };

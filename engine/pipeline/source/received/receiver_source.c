@@ -47,9 +47,11 @@ struct receiver_source {
     _Atomic uint64_t refused_filters;
     _Atomic uint64_t doubtful_payloads;
     _Atomic int64_t idle_ms;
+    atomic_bool is_table;
     int64_t max_outage_ms;
     struct source_clock clock;
     _Atomic enum receiver_peer peer;
+    _Atomic int64_t more_until_us; /* of PEER_MAY_HAVE_MORE */
     struct looks looks;
     _Atomic uint64_t copied; /* bytes of the text at the end of the last snapshot */
     uint64_t marked; /* bytes of the text at the mark; UINT64_MAX: the peer still had more */
@@ -325,6 +327,9 @@ static bool is_waiting(const struct source *base)
 static enum receiver_peer peer_of(const struct receiver_source *s)
 {
     enum receiver_peer peer = s->peer;
+    if (peer == PEER_MAY_HAVE_MORE) {
+        peer = clock_elapsed_us() < s->more_until_us ? PEER_HAS_MORE : PEER_IS_HEARD;
+    }
     bool has_looked = s->looks.is_news && s->at >= s->looks.end && peer != PEER_COPIES;
     return s->has_ended || has_looked ? PEER_IS_CURRENT : peer;
 }
@@ -361,9 +366,12 @@ static enum source_progress progress(struct source *base)
     return peer == PEER_IS_UNSEEN ? SOURCE_UNSEEN : s->at < end ? SOURCE_PAST_MARK : SOURCE_AT_END;
 }
 
-static bool only_listens(const struct source *base)
+static enum source_hearing hearing(const struct source *base)
 {
-    return peer_of(of_const(base)) == PEER_IS_HEARD;
+    const struct receiver_source *s = of_const(base);
+    return peer_of(s) == PEER_IS_HEARD  ? SOURCE_LISTENS
+           : s->peer == PEER_IS_CURRENT ? SOURCE_IS_TOLD
+                                        : SOURCE_LOOKS;
 }
 
 static bool is_full(const struct source *base)
@@ -381,6 +389,7 @@ static bool keep(struct source *base, const struct source_options *o)
     receiver_log_limit(s->log, o->received_max);
     s->graph = o->graph;
     s->idle_ms = o->idle_ms;
+    s->is_table = o->graph->is_table;
     s->max_outage_ms = o->max_outage_ms;
     s->is_reloading = true;
     texts_clear(&s->asked);
@@ -442,6 +451,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->name = memory_text(graph_source_name(o->graph));
     s->once = o->once;
     s->idle_ms = o->idle_ms;
+    s->is_table = o->graph->is_table;
     s->max_outage_ms = o->max_outage_ms;
     s->graph = o->graph;
     line_limit_init(&s->limit, o->graph->records_max);
@@ -481,6 +491,17 @@ void receiver_source_set_peer(struct source *s, enum receiver_peer peer)
         of(s)->copied = receiver_log_text_end(of(s)->log);
     }
     of(s)->peer = peer;
+}
+
+void receiver_source_expect_more(struct source *s, int64_t within_ms)
+{
+    of(s)->more_until_us = clock_elapsed_us() + within_ms * 1000;
+    of(s)->peer = PEER_MAY_HAVE_MORE;
+}
+
+bool receiver_source_is_table(const struct source *s)
+{
+    return of_const(s)->is_table;
 }
 
 void receiver_source_count_look(struct source *s)
@@ -645,7 +666,7 @@ static const struct source_epoch_ops epoch_ops = {
     .set_clock = set_clock,
     .mark = mark,
     .progress = progress,
-    .only_listens = only_listens,
+    .hearing = hearing,
     .is_full = is_full,
 };
 

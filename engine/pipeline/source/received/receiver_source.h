@@ -51,12 +51,17 @@ enum receiver_peer {
     PEER_IS_HEARD,   /**< all that it sends arrives, but it may have kept some. At first */
     PEER_IS_CURRENT, /**< it has said that it has no more, and sends what comes */
     PEER_HAS_MORE,
-    PEER_COPIES,   /**< it sends a snapshot of tables */
-    PEER_IS_UNSEEN /**< it sends only when it is asked */
+    PEER_MAY_HAVE_MORE, /**< see receiver_source_expect_more */
+    PEER_COPIES,        /**< it sends a snapshot of tables */
+    PEER_IS_UNSEEN      /**< it sends only when it is asked */
 };
 
 /** Call this when all that came before is in the log. @thread any */
 void receiver_source_set_peer(struct source *s, enum receiver_peer peer);
+/** The peer has more, unless nothing comes for so long: then it is heard. @thread any */
+void receiver_source_expect_more(struct source *s, int64_t within_ms);
+/** Whether its records are the rows of a table. @thread any */
+bool receiver_source_is_table(const struct source *s);
 /** The peer was asked, and all that it had is in the log. @thread any */
 void receiver_source_count_look(struct source *s);
 

@@ -119,6 +119,11 @@ local function state_name(job, name)
    return options.is_name(name) and name or nil
 end
 
+---@param node table of a table that events are joined with
+local function copy_first(node)
+   node.followed.lines.node.settings["awaited." .. node.followed.name] = true
+end
+
 --- Add a stage that keeps the table's rows.
 ---@param followed table what all copies of a table share
 ---@param state string
@@ -130,7 +135,7 @@ local function add_copy(followed, state, node, timed)
    local own = filter(followed, function(line) return line.table == name end)
    node.name, node.followed = state_name(own.job, state), followed
    node.keyed, node.changes, node.only_frees = true, { for_ms = math.huge }, true
-   node.is_table, node.has_snapshot = true, true
+   node.is_table, node.has_snapshot, node.when_awaited = true, true, copy_first
    node.title, node.released_as = "table", "postgres_table"
    node.inputs = timed and { own.node, timed }
    return stages.add(own, "postgres_table", "postgres_table", function() return node end)

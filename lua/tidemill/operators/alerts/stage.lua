@@ -147,6 +147,18 @@ local function check_times(before, checked)
    end
 end
 
+--- Whether a part of a table's first rows would give wrong values: those of a snapshot; or, without
+--- event time, what a join or an aggregate makes of any table.
+---@param before table
+---@return true?
+local function awaits_snapshots(before)
+   if not before.changes then return nil end
+   if inputs.find(before, "has_snapshot")[1] then return true end
+   for _, node in ipairs(not before.event and inputs.find(before, "reads_changes") or {}) do
+      if not node.is_table and inputs.find(node, "is_table")[1] then return true end
+   end
+end
+
 local function alert(stream, given)
    local before = with_time(stream.node)
    inputs.check_pairs("alert", before)
@@ -160,7 +172,7 @@ local function alert(stream, given)
    checked.max_outage = check_outage(checked, before)
    local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1,
       judges_rows = true, goes_by_clock = not before.event,
-      awaits_snapshots = before.changes and inputs.find(before, "has_snapshot")[1] and true,
+      awaits_snapshots = awaits_snapshots(before),
       slide = checked.slide, needs_output = true, gets_value_first = true }
    local rows = follow_changes(stream, before)
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows

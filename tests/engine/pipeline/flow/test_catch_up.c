@@ -38,7 +38,7 @@ static void a_listener_is_doubted_for_a_while_after_downtime(void **state)
 {
     (void)state;
     struct catch_up c = {.clock_ms = HOUR_MS};
-    const struct catch_up_news quiet = {.progress = SOURCE_AT_END, .only_listens = true};
+    const struct catch_up_news quiet = {.progress = SOURCE_AT_END, .hearing = SOURCE_LISTENS};
     assert_int_equal(step(&c, 1000, quiet).after_ms, 0);
     assert_int_equal(step(&c, HOUR_MS, quiet).after_ms, HOUR_MS);
     assert_true(step(&c, 1000, quiet).after_ms > HOUR_MS);
@@ -46,6 +46,19 @@ static void a_listener_is_doubted_for_a_while_after_downtime(void **state)
         (void)step(&c, 1000, quiet);
     }
     assert_int_equal(c.lag.after_ms, 0);
+}
+
+static void what_a_peer_has_told_is_doubted_after_a_stall_but_not_after_a_start(void **state)
+{
+    (void)state;
+    struct catch_up c = {.clock_ms = HOUR_MS, .is_starting = true};
+    const struct catch_up_news told = {.progress = SOURCE_AT_END, .hearing = SOURCE_IS_TOLD};
+    for (int ms = 0; ms <= CATCH_UP_DOUBT_MS; ms += 1000) {
+        assert_int_equal(step(&c, ms == 0 ? HOUR_MS : 1000, told).after_ms, 0);
+    }
+    assert_int_equal(step(&c, 3000, told).after_ms, 3000);
+    assert_int_equal(step(&c, 1000, told).after_ms, 4000);
+    assert_int_equal(step(&c, 1000, told).after_ms, 0);
 }
 
 static void a_table_loads_over_a_restart_but_not_beyond_max_outage(void **state)
@@ -93,6 +106,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downtime_is_a_lag_until_its_input_is_read),
         cmocka_unit_test(a_listener_is_doubted_for_a_while_after_downtime),
+        cmocka_unit_test(what_a_peer_has_told_is_doubted_after_a_stall_but_not_after_a_start),
         cmocka_unit_test(a_table_loads_over_a_restart_but_not_beyond_max_outage),
         cmocka_unit_test(no_unread_record_is_older_than_the_lag),
     };
