@@ -226,12 +226,12 @@ void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
                      enum watermark_progress progress)
 {
     struct watermark_partition *p = watermark_find(w, source, partition);
-    if (p->is_new && progress == PARTITION_NOT_READY && p->next.seen_ms == WATERMARK_NONE &&
+    if (p->is_new && progress == PARTITION_HAS_COME && p->next.seen_ms == WATERMARK_NONE &&
         w->basis.believed.time_ms >= 0) {
         p->next.floor_ms = (uint64_t)w->basis.believed.time_ms;
         p->is_dirty = true;
     }
-    p->progress = progress;
+    p->progress = progress == PARTITION_HAS_COME ? PARTITION_NOT_READY : progress;
     p->was_found = true;
 }
 

@@ -65,7 +65,8 @@ enum watermark_progress {
     PARTITION_IS_OPEN = 1, /**< it has more */
     PARTITION_ENDED = 2,
     PARTITION_NOT_READY = 3, /**< it has more, which cannot be read yet */
-    PARTITION_UNSEEN = 4     /**< it was at its end, and was not looked at since */
+    PARTITION_UNSEEN = 4,    /**< it was at its end, and was not looked at since */
+    PARTITION_HAS_COME = 5   /**< it is not ready, and came after the input of all earlier epochs */
 };
 
 static inline bool partition_has_more(enum watermark_progress progress)

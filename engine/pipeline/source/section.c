@@ -236,7 +236,7 @@ int section_decode(struct section *s, struct slice bytes, struct error *e)
         struct partition_run run = {.first = reader_u64(&in)};
         run.count = reader_u32(&in);
         uint8_t place = reader_u8(&in);
-        in.failed = in.failed || place > PARTITION_UNSEEN;
+        in.failed = in.failed || place > PARTITION_HAS_COME;
         run.place = in.failed ? PARTITION_ENDED : (enum watermark_progress)place;
         insert_run(s, s->run_count, run);
     }

@@ -5,11 +5,12 @@ local M = {}
 
 local function put(lane, name, bytes, mode)
    local path = lane.folder .. "/" .. name
+   local known = io.open(path)
    local file = assert(io.open(path, mode))
    assert(file:write(bytes))
    assert(file:close())
    world.touch(path, lane.age_ms)
-   world.touch(lane.folder, lane.age_ms)
+   if known then known:close() else world.touch(lane.folder, 0) end
 end
 
 local function get(lane, name)

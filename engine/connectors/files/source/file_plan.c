@@ -322,7 +322,7 @@ static enum watermark_progress place_of(const struct known_file *known)
 {
     struct known_file f = known_file_as_next(known);
     if (known_file_is_unready(&f) || f.wait.is_behind) {
-        return PARTITION_NOT_READY;
+        return f.wait.is_news ? PARTITION_HAS_COME : PARTITION_NOT_READY;
     }
     if (known_file_unread(&f) == 0 && !f.wait.has_grown) {
         return PARTITION_ENDED;

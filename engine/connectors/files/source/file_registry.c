@@ -127,6 +127,7 @@ static void take_over(const struct file_registry *r, struct known_file *f,
                       const struct listed_file *listed)
 {
     bool changed = f->size != listed->size || f->mtime_ns != listed->mtime_ns;
+    f->wait.is_news = false;
     f->wait.found_us = f->wait.found_us == 0 ? r->when.elapsed_us : f->wait.found_us;
     if (changed || f->changed_us == 0) {
         f->changed_us = r->when.elapsed_us;
@@ -336,6 +337,7 @@ static int add_new(struct file_registry *r, const struct listed_file *listed, bo
     };
     set_packed(f);
     take_over(r, f, listed);
+    f->wait.is_news = true;
     add_to_index(r, r->count - 1);
     r->is_source_dirty = true;
     return 0;

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "connectors/files/source/again/file_earlier.h"
 #include "connectors/files/source/again/file_past.h"
 #include "connectors/files/source/file_plan.h"
@@ -42,7 +43,8 @@
 /* A file stands still if it did not change for an interval, or for this long. */
 #define STILL_MS_MAX 1000
 
-#define LOOKS_APART 100 /* looking at the ends of files takes at most 1% of the time */
+#define FOLDER_TICK_MS 10  /* the times of folders may lag by so much */
+#define LOOKS_APART    100 /* looking at the ends of files takes at most 1% of the time */
 
 extern const struct source_ops source_files;
 
@@ -97,10 +99,18 @@ static void each_file(const struct file_source *s, source_partition_fn fn, void 
     }
 }
 
+static bool may_have_new_files(const struct file_watch *w, const char *folder)
+{
+    int64_t changed_ns = 0;
+    return file_list_changed_at(folder, &changed_ns) != 0 ||
+           changed_ns / 1000000 + FOLDER_TICK_MS >= w->registry.when.now_ms;
+}
+
 /* After a rotation, another file has the name. */
 static void look_at_end(void *context, uint64_t serial, enum watermark_progress place)
 {
-    struct file_watch *w = context;
+    struct file_source *s = context;
+    struct file_watch *w = &s->watch;
     struct known_file *f = file_registry_find(&w->registry, (uint32_t)serial);
     struct listed_file now;
     if (place != PARTITION_ENDED || !f->is_listed || f->copy_of != 0 || known_file_left(f) > 0) {
@@ -109,18 +119,22 @@ static void look_at_end(void *context, uint64_t serial, enum watermark_progress 
     OWNED char *path = file_watch_path(w, f);
     f->wait.has_grown = file_stat(path, &now) == 0 &&
                         (now.size != f->size || !file_identity_equal(&now.identity, &f->identity));
+    if (s->tree != NULL && !s->is_unseen) {
+        OWNED char *folder = text_folder_of(path);
+        s->is_unseen = may_have_new_files(w, folder);
+    }
 }
 
-/* @return false: a look would cost too much now */
-static bool look_at_ends(struct file_source *s)
+/* The files stay unseen if a look would cost too much now, or if their writers may have gone on in
+ * new files. */
+static void look_at_ends(struct file_source *s)
 {
     int64_t begun_us = clock_elapsed_us();
-    if (begun_us < s->look_us) {
-        return false;
+    s->is_unseen = begun_us < s->look_us || may_have_new_files(&s->watch, s->watch.folder);
+    if (begun_us >= s->look_us) {
+        each_file(s, look_at_end, s);
+        s->look_us = begun_us + (clock_elapsed_us() - begun_us) * LOOKS_APART;
     }
-    each_file(s, look_at_end, &s->watch);
-    s->look_us = begun_us + (clock_elapsed_us() - begun_us) * LOOKS_APART;
-    return true;
 }
 
 static int poll(struct source *base, int64_t now_ms, struct error *e)
@@ -129,7 +143,10 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
     bool has_enough = s->watch.registry.backlog.bytes > 0 && !s->watch.is_manual && !s->must_list;
     s->is_current = !s->plan.is_rerun && s->plan.sequence == 0 && !has_enough;
     s->must_list = s->must_list && !s->is_current;
-    s->is_unseen = !s->is_current && s->may_turn_idle && !look_at_ends(s);
+    s->is_unseen = false;
+    if (!s->is_current && s->may_turn_idle) {
+        look_at_ends(s);
+    }
     if (!s->is_current) {
         return 0;
     }

@@ -67,6 +67,7 @@ struct file_text {
 struct file_wait {
     int64_t found_us;   /**< when the file was first listed in this run */
     int64_t since_us;   /**< since when its rest has not been ready; 0: it is */
+    bool is_news;       /**< the last listing has found it, and no earlier run */
     bool is_unfinished; /**< it is new, and its last record may go on */
     bool is_recent;     /**< it has changed lately, so a copy that seems damaged may be stalled */
     bool is_no_text;    /**< it will never be read */

@@ -113,7 +113,7 @@ static void a_file_that_is_not_ready_holds_back_only_what_is_read_after_it_came(
     for (int64_t file = 1; file < 6; file++) {
         saw(&w, 1, 0, 100 * file);
         watermark_found(&w, 1, 0, PARTITION_ENDED);
-        watermark_found(&w, 1, (uint64_t)file, PARTITION_NOT_READY);
+        watermark_found(&w, 1, (uint64_t)file, PARTITION_HAS_COME);
         assert_true(end_epoch(&w, 10) == (file == 1 ? NONE : 100 * (file - 1)));
     }
     watermark_deinit(&w);
