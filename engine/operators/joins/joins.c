@@ -70,6 +70,7 @@ struct joins {
     struct state_lookup lookup;
     struct join_index index; /* of the side that the current records meet */
     struct large_key large;
+    bool is_last;      /* no stage follows, so nothing needs the positions of its records */
     bool follows_join; /* some of its records are the pairs of another join in time */
 };
 
@@ -432,7 +433,7 @@ static int add_record(struct joins *w, const struct shuffle_entry *entry, bool i
     struct join_record r = {.side = entry->input == 0 ? 0 : 1,
                             .part = JOIN_LOOSE,
                             .is_new = true,
-                            .position = entry->position};
+                            .position = w->is_last ? (struct input_position){0} : entry->position};
     struct slice cell = {entry->cell.ptr, entry->cell.len};
     r.value = join_times_take(cell, &r.time_ms, &r.until_ms);
     if (w->large.count > 0 || k->bytes + join_record_size(&r) > LIMIT_STATE_VALUE_BYTES_MAX) {
@@ -532,6 +533,7 @@ static int run(struct stage_chunk *c, struct error *e)
     join_watch_run(c, &(struct join_layout){.read_entry = join_watch_read_pair});
     struct joins w = {
         .c = c,
+        .is_last = settings_flag(&c->stage->settings, "is_last"),
         .follows_join = settings_flag(&c->stage->settings, "follows_join"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };

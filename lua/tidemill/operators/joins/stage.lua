@@ -19,6 +19,19 @@ local C = abi.C
 local type, error = type, error
 local NUMBER, RECORD = abi.NUMBER, abi.RECORD
 
+--- Whether no stage gets the pairs of a join.
+---@param join table
+---@return true?
+local function is_last(join)
+   for _, node in ipairs(join.job.nodes) do
+      local is_other = node.stage and node ~= join
+      for _, before in ipairs(is_other and inputs.find(node, "pairs_in_time") or {}) do
+         if before == join then return nil end
+      end
+   end
+   return true
+end
+
 --- A join with {within =}. The operators join, left_outer_join and so on call this.
 local function join_in_time(stream, other, checked, name, keeps_left, keeps_right)
    local within = options.finite(checked.within)
@@ -119,6 +132,7 @@ return {
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
+            is_last = is_last(node),
             follows_join = inputs.find(node, "pairs_in_time")[2] and true,
             memory_ms = node.within and node.within + 1,
             is_symmetric = node.within and not node.keeps_left == not node.keeps_right or nil,
