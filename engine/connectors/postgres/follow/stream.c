@@ -235,7 +235,6 @@ static void notice_stall(struct streaming *s)
         s->has_stalled = true;
         pg_follower_fall_behind(s->follower);
     }
-    s->awake_us = clock_elapsed_us();
 }
 
 /* What is done between two transactions. A position without lines is stored each CATALOG_MS, so
@@ -248,7 +247,7 @@ static int tick(struct streaming *s, struct error *e)
     bool is_due =
         s->has_stalled || has_passed(s->catalog_us, s->was_described ? DESCRIBED_MS : CATALOG_MS);
     int rc = watches && is_due ? watch_catalog(s, e) : 0;
-    s->tick_us = clock_elapsed_us();
+    s->tick_us = s->awake_us = clock_elapsed_us();
     if (rc == 0 && watches) {
         pg_follower_take_news(f);
     }
