@@ -42,6 +42,7 @@ static void set_times(struct driver *d)
     }
     job_clock_begin(clock, &pace, &d->last, &d->epoch);
     d->clock.fixed_ms = clock->now_ms;
+    d->timing.clocked_us = clock_elapsed(&d->clock);
     d->timing.doubted_ms = clock->doubted_ms;
     d->timing.early_ms = d->epoch.early_ms;
     if (!pace.is_virtual && !pace.once) {

@@ -48,6 +48,10 @@ static int take_input(struct driver *d, struct error *e)
         driver_hold_sources(d);
         return rc == 0 ? INPUT_IS_THROUGH : rc == 1 ? INPUT_IS_FULL : rc;
     }
+    if (driver_cuts_by_time(d) && d->epochs_run > 0 && !driver_ends_with_input(d) &&
+        timing_is_stale(&d->timing, &d->clock, d->job->graph->options.batch_ms)) {
+        return INPUT_IS_FULL;
+    }
     uint64_t bytes_max = driver_cuts_by_time(d) ? d->job->graph->options.batch_bytes : UINT64_MAX;
     return input_hand_out(&d->input, &d->pool, &d->epoch, bytes_max, e);
 }

@@ -6,10 +6,23 @@
 /* A busy machine may delay an epoch by so much. */
 #define SLACK_MS 500
 
+/* So old a clock would make keys expire too early. */
+#define STALE_MS 10000
+
+static int64_t usual_ms(const struct timing *t, int64_t interval_ms)
+{
+    return 2 * (t->pace_ms > interval_ms ? t->pace_ms : interval_ms) + SLACK_MS;
+}
+
+bool timing_is_stale(const struct timing *t, const struct clock *clock, int64_t interval_ms)
+{
+    return (clock_elapsed(clock) - t->clocked_us) / 1000 > usual_ms(t, interval_ms) + STALE_MS;
+}
+
 /* The pace rises with each late epoch, so a job that is always slow does not count as frozen. */
 void timing_watch(struct timing *t, int64_t elapsed_ms, int64_t interval_ms)
 {
-    int64_t most_ms = 2 * (t->pace_ms > interval_ms ? t->pace_ms : interval_ms) + SLACK_MS;
+    int64_t most_ms = usual_ms(t, interval_ms);
     t->was_frozen = elapsed_ms > most_ms;
     t->frozen_ms += t->was_frozen ? elapsed_ms : 0;
     int64_t seen_ms = t->was_frozen ? most_ms : elapsed_ms;

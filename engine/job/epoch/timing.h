@@ -36,9 +36,10 @@ struct timing {
     int64_t doubted_ms;    /**< a jump of the machine's clock that the pace does not follow */
     int64_t early_ms;      /**< the epoch began this long before its batch time */
 
-    int64_t pace_ms;   /**< the longest time between two epochs, lately */
-    int64_t frozen_ms; /**< for how long the process has stood still, in all */
-    bool was_frozen;   /**< it has stood still since the previous epoch began */
+    int64_t clocked_us; /**< when the epoch got its times, before its poll */
+    int64_t pace_ms;    /**< the longest time between two epochs, lately */
+    int64_t frozen_ms;  /**< for how long the process has stood still, in all */
+    bool was_frozen;    /**< it has stood still since the previous epoch began */
 };
 
 /**
@@ -47,6 +48,9 @@ struct timing {
  * @param elapsed_ms  since the previous epoch began
  */
 void timing_watch(struct timing *t, int64_t elapsed_ms, int64_t interval_ms);
+
+/** Whether it has stood still since the epoch got its times, so that they are too old for input. */
+bool timing_is_stale(const struct timing *t, const struct clock *clock, int64_t interval_ms);
 
 /** An epoch begins. */
 void timing_begin(struct timing *t, const struct clock *clock);

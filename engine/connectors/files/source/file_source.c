@@ -62,6 +62,7 @@ struct file_source {
 
     bool may_turn_idle; /* event time gives up on its quiet files */
     bool must_list;     /* a file was not where the last listing had it */
+    bool was_current;   /* the previous epoch has polled the folder */
     bool is_current;    /* the running epoch has polled the folder */
     bool is_unseen;     /* it has not even looked at the files that are at their ends */
     int64_t look_us;    /* elapsed time from which a look is affordable */
@@ -141,6 +142,7 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct file_source *s = of(base);
     bool has_enough = s->watch.registry.backlog.bytes > 0 && !s->watch.is_manual && !s->must_list;
+    s->was_current = s->is_current;
     s->is_current = !s->plan.is_rerun && s->plan.sequence == 0 && !has_enough;
     s->must_list = s->must_list && !s->is_current;
     s->is_unseen = false;
@@ -506,25 +508,27 @@ static struct source_preview *open_preview(const struct source *base, uint64_t b
     return s->limit.max > 0 ? NULL : file_preview_open(base, &s->watch, &s->plan, bytes_max);
 }
 
-struct unseen {
+struct telling {
+    const struct file_source *s;
     source_partition_fn fn;
     void *context;
 };
 
-static void tell_unseen(void *context, uint64_t serial, enum watermark_progress place)
+/* A file that is found after a backlog or a start may have come long before. */
+static void tell(void *context, uint64_t serial, enum watermark_progress place)
 {
-    const struct unseen *u = context;
-    u->fn(u->context, serial, place == PARTITION_ENDED ? PARTITION_UNSEEN : place);
+    const struct telling *t = context;
+    if (place == PARTITION_ENDED && t->s->is_unseen) {
+        place = PARTITION_UNSEEN;
+    } else if (place == PARTITION_HAS_COME && !(t->s->was_current && t->s->is_current)) {
+        place = PARTITION_NOT_READY;
+    }
+    t->fn(t->context, serial, place);
 }
 
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
 {
-    const struct file_source *s = of_const(base);
-    if (s->is_unseen) {
-        each_file(s, tell_unseen, &(struct unseen){fn, context});
-    } else {
-        each_file(s, fn, context);
-    }
+    each_file(of_const(base), tell, &(struct telling){of_const(base), fn, context});
 }
 
 static bool find_outage(const struct source *base, struct outage *found)

@@ -68,7 +68,7 @@ static int64_t holds_from(const struct file_watch *w, const struct known_file *f
         return 0;
     }
     const struct file_moment *when = &w->registry.when;
-    bool is_fresh = !f->is_still && (when->elapsed_us - f->changed_us) / 1000 < when->still_ms;
+    bool is_fresh = !f->is_still && (when->elapsed_us - f->changed_us) / 1000 < w->still_ms;
     return is_fresh ? f->changed_us : INT64_MAX;
 }
 

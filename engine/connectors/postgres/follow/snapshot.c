@@ -228,7 +228,7 @@ int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, stru
     }
     /* The rows of the other tables may be events for those that are awaited. */
     for (uint32_t turn = 0; turn < 2 * f->table_count && rc == 0; turn++) {
-        uint32_t i = turn % f->table_count;
+        uint32_t i = turn < f->table_count ? turn : turn - f->table_count;
         bool is_its_turn = f->tables[i].is_awaited == (turn < f->table_count);
         if (is_its_turn && !f->position.tables[i].is_complete) {
             rc = lock_and_copy(f, sender->server, i, &before[i], e);
