@@ -157,9 +157,10 @@ def test_a_record_that_waits_in_a_converted_log_is_packed_with_it(place):
     check_rows(place, [first])
     os.rename(place / log, place / "in/app.log.1")
     subprocess.run(["gzip", place / "in/app.log.1"], check=True)
-    for count in (2, 3):  # the packed file is seen in one of these batches
-        job.feed(log, f"{C}\n" * (4 - count))
-        check(len(rows(place)) >= count, "only {} are out", rows(place))
+    for count in (2, 1):  # the new log waits a batch for the packed one
+        job.feed(log, f"{C}\n" * count)
+    job.advance(2)
+    check(len(rows(place)) >= 3, "only {} are out", rows(place))
     job.stop()
     jobs.run_once(place).exits(0)
     check_rows(place, [first, f"{B}\n one", C, C, C])

@@ -217,17 +217,17 @@ static int run_values(struct job_world *j, uint32_t host, const char *kind, stru
 {
     uint32_t source = source_of(j, kind);
     struct queue_batch batch = {.bytes = values, .is_text = !j->graph.sources[source].gives_values};
+    uint64_t before = (j->epoch.number - 1) << 16; /* offsets ascend, and repeat in a rerun */
     struct source_block block = {
         .source = source,
         .order = SOURCE_ORDER(source, j->sequence),
         .partition_name = "lines/a.txt",
-        .start = j->offset,
-        .end = j->offset + 1,
+        .start = before + j->sequence,
+        .end = before + j->sequence + 1,
         .reader = &queue_reader,
         .input = &batch,
     };
     j->sequence++;
-    j->offset++;
     return job_block(j, host, &block);
 }
 

@@ -45,7 +45,6 @@ struct job_world {
     struct host_epoch epoch;
     uint64_t attempts;    /* of all epochs */
     uint64_t sequence;    /* of blocks in the epoch */
-    uint64_t offset;      /* where the next block starts */
     int64_t before_ms;    /* the watermark of all windows: in force... */
     int64_t watermark_ms; /* ...and what the epoch closes by. job_commit puts it in force */
     int64_t watermarks[LIMIT_STAGES_MAX];

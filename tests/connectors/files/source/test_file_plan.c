@@ -419,7 +419,8 @@ static void note(void *context, uint64_t partition, enum watermark_progress plac
 {
     char *text = context;
     size_t size = strlen(text);
-    snprintf(text + size, 100 - size, "%s%d%c", size > 0 ? " " : "", (int)partition, "woe"[place]);
+    snprintf(text + size, 100 - size, "%s%d%c", size > 0 ? " " : "", (int)partition,
+             "woenuc"[place]);
 }
 
 static const char *places(struct known_file *files, uint32_t count, bool by_name)
@@ -445,7 +446,7 @@ static void what_was_read_says_where_a_file_stands(void **state)
     assert_string_equal(places(files, 4, false), "1e 2o 5w 6e");
 }
 
-static void files_that_cannot_be_read_hold_nothing(void **state)
+static void files_that_will_not_be_read_hold_nothing(void **state)
 {
     (void)state;
     struct known_file files[] = {file(1, 10, 0), file(2, 10, 0), file(3, 10, 0), file(4, 10, 0),
@@ -456,7 +457,7 @@ static void files_that_cannot_be_read_hold_nothing(void **state)
     files[3].is_listed = false;
     files[4].is_stuck = true; /* an unfinished line that is being written */
     files[4].is_still = false;
-    assert_string_equal(places(files, 5, false), "1e 4e 5e");
+    assert_string_equal(places(files, 5, false), "1e 4e 5n");
 }
 
 static void a_packed_file_ends_where_its_size_was_read(void **state)
@@ -475,7 +476,7 @@ static void in_order_of_names_the_last_that_was_begun_counts(void **state)
     assert_string_equal(places(files, 3, true), "2o");
     assert_string_equal(places(files, 1, true), "1e");
     files[0].next_offset = 0;
-    assert_string_equal(places(files, 1, true), "");
+    assert_string_equal(places(files, 1, true), "1w");
 }
 
 TEST_SUITE()
@@ -501,7 +502,7 @@ TEST_SUITE()
         CASE(a_file_stays_open_while_a_block_of_it_is_out),
         CASE(with_a_limit_of_lines_files_are_planned_as_they_are_needed),
         cmocka_unit_test(what_was_read_says_where_a_file_stands),
-        cmocka_unit_test(files_that_cannot_be_read_hold_nothing),
+        cmocka_unit_test(files_that_will_not_be_read_hold_nothing),
         cmocka_unit_test(a_packed_file_ends_where_its_size_was_read),
         cmocka_unit_test(in_order_of_names_the_last_that_was_begun_counts),
     };

@@ -387,10 +387,10 @@ static void a_file_removed_before_it_is_opened_is_skipped(void **state)
     plan(f, ALL);
     remove_file(f->folder, "a");
     take(f, 64);
-    assert_string_equal(f->text, "b\n");
     assert_true(was_logged("/a"));
     finish(f);
     commit(f);
+    assert_string_equal(epoch(f, ALL), "b\n"); /* after a listing, which might have found "a" */
 }
 
 static void a_file_removed_while_it_is_read_is_read_to_its_end(void **state)
@@ -569,9 +569,10 @@ static void packed_files_are_read_when_they_stand_still(void **state)
     struct fixture *f = *state;
     pack_file(f->folder, "a.gz", "one\ntwo", 7);
     write_file(f->folder, "b", "b\n");
-    assert_string_equal(epoch(f, ALL), "b\n");
+    assert_string_equal(epoch(f, ALL), "");
     let_stand_still();
     assert_string_equal(epoch(f, 1), "one\ntwo");
+    assert_string_equal(epoch(f, ALL), "b\n");
     restart(f);
     let_stand_still();
     assert_string_equal(epoch(f, ALL), "");

@@ -334,6 +334,7 @@ static void a_file_that_was_rewritten_is_read_again(void **state)
     struct timespec times[2] = {before.st_atim, before.st_mtim};
     assert_int_equal(utimensat(AT_FDCWD, run_path(x->run, "a/2.txt"), times, 0), 0);
     epochs_commit(x);
+    epochs_commit(x); /* after a listing */
     assert_string_equal(x->run->out, "\"first\"\n\"six\"\n\"ten\"\n");
 }
 

@@ -44,7 +44,7 @@ static void nothing_is_saved_for_state_that_the_clock_leaves_alone(void **state)
 static void the_gap_grows_with_the_run_and_the_silence(void **state)
 {
     (void)state;
-    assert_int_equal(silence_gap_ms(0, 0), 1000);
+    assert_int_equal(silence_gap_ms(0, 0), 900);
     assert_int_equal(silence_gap_ms(40000, 0), 5000);
     assert_int_equal(silence_gap_ms(600 * MINUTE_MS, 0), 10000);
     assert_int_equal(silence_gap_ms(600 * MINUTE_MS, 8 * MINUTE_MS), MINUTE_MS);
