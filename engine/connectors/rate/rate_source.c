@@ -70,6 +70,7 @@ static struct rate_source *of(struct source *s)
 
 static int64_t due_ms(const struct rate *rate, uint64_t value)
 {
+    check(rate->rows_per_second > 0);
     uint64_t n = value - rate->first;
     uint64_t seconds = n / rate->rows_per_second;
     uint64_t rest = n % rate->rows_per_second;

@@ -26,7 +26,7 @@ void timing_watch(struct timing *t, int64_t elapsed_ms, int64_t interval_ms)
     t->was_frozen = elapsed_ms > most_ms;
     t->frozen_ms += t->was_frozen ? elapsed_ms : 0;
     int64_t seen_ms = t->was_frozen ? most_ms : elapsed_ms;
-    int64_t kept_ms = t->pace_ms - t->pace_ms / (2 * NEW_SHARE);
+    int64_t kept_ms = t->pace_ms - t->pace_ms / NEW_SHARE / 2;
     t->pace_ms = seen_ms > kept_ms ? seen_ms : kept_ms;
 }
 
