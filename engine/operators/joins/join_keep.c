@@ -247,6 +247,13 @@ static bool may_meet(const struct join_part *p, const struct join_coming *coming
            p->from_ms <= reach->to_ms && p->last_ms >= reach->until_ms;
 }
 
+static bool may_tie(const struct join_part *p, const struct join_coming *coming)
+{
+    const struct join_reach *times = &coming->times[p->side];
+    return coming->needs_ties && coming->count[p->side] > 0 && p->to_ms >= times->from_ms &&
+           p->from_ms <= times->to_ms;
+}
+
 int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct error *e)
 {
     size_t loose = k->header.loose.size; /* an upper bound: some loose records may expire */
@@ -261,8 +268,8 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
         const struct join_part *p = &k->header.parts[i];
         bool frees_room = is_tight && !stays(k, p->least_ms) && stays(k, p->last_ms);
         bool may_end = k->is_end && is_later(k, p->last_ms) && !is_open(k, p->least_ms);
-        bool is_needed = may_meet(p, coming) || p->lonely_ms <= k->reach_ms || frees_room ||
-                         may_end || ((absorbed | k->is_stale) >> i & 1) != 0;
+        bool is_needed = may_meet(p, coming) || may_tie(p, coming) || p->lonely_ms <= k->reach_ms ||
+                         frees_room || may_end || ((absorbed | k->is_stale) >> i & 1) != 0;
         if (is_needed && is_open(k, p->last_ms)) {
             rc = read_part(k, i, e);
         } else if (!stays(k, p->last_ms)) {

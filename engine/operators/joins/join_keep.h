@@ -45,6 +45,8 @@ struct join_list_of_side {
 struct join_coming {
     uint32_t count[2];
     struct join_reach reach[2]; /**< the union of the reaches of a side's records */
+    struct join_reach times[2]; /**< of a side's records; without `until` */
+    bool needs_ties;            /**< the stored records of those times are needed too */
     size_t kept[2];             /**< bytes of the records that do not expire in this epoch */
 };
 

@@ -38,6 +38,7 @@ struct join_record {
     bool is_matched;     /**< the record has met a record of the other side */
     bool is_new;         /**< it came in this epoch */
     uint32_t pair_count; /**< pairs with earlier records of its partition; not stored */
+    uint32_t tie_rank;   /**< join_ties.h; not stored */
     struct input_position position;
 };
 

@@ -25,6 +25,7 @@
 #include "operators/joins/join_index.h"
 #include "operators/joins/join_keep.h"
 #include "operators/joins/join_kept.h"
+#include "operators/joins/join_ties.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/join_watch.h"
@@ -69,6 +70,7 @@ struct joins {
     struct arena arena; /* keys, and records that were on disk */
     struct state_lookup lookup;
     struct join_index index; /* of the side that the current records meet */
+    struct join_ties ties;
     struct large_key large;
     bool is_last;      /* no stage follows, so nothing needs the positions of its records */
     bool follows_join; /* some of its records are the pairs of another join in time */
@@ -143,7 +145,8 @@ static struct input_position position_of_pair(const struct joins *w, struct join
     } else if (w->follows_join) {
         position_mix(&p, hash_of(later) * 31 + hash_of(partner));
     } else {
-        position_pair(&p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms));
+        position_pair(&p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
+                      partner->tie_rank);
     }
     return p;
 }
@@ -235,10 +238,27 @@ static bool index_others(struct joins *w, const struct join_coming *coming, uint
     return true;
 }
 
+static bool ranks_ties(const struct joins *w)
+{
+    return !w->is_last && !w->follows_join;
+}
+
+static void rank_ties(struct joins *w, const struct join_key *k)
+{
+    const struct join_list_of_side *kept = w->keep.sides;
+    if (ranks_ties(w) && kept[0].count + kept[1].count + k->count > 1) {
+        join_ties_add(&w->ties, kept[0].records, kept[0].count);
+        join_ties_add(&w->ties, kept[1].records, kept[1].count);
+        join_ties_add(&w->ties, w->records + k->first, k->count);
+        join_ties_rank(&w->ties);
+    }
+}
+
 static int add_records(struct joins *w, const struct join_key *k, const struct join_coming *coming,
                        struct error *e)
 {
     int rc = 0;
+    rank_ties(w, k);
     for (uint8_t side = 0; side < 2 && rc == 0; side++) {
         bool is_indexed = index_others(w, coming, side);
         for (uint32_t i = 0; i < k->count && rc == 0; i++) {
@@ -259,9 +279,13 @@ static void add_coming(const struct joins *w, const struct join_record *r,
 {
     struct join_reach own = reach_of(w, r);
     struct join_reach *all = &coming->reach[r->side];
+    struct join_reach *times = &coming->times[r->side];
     if (coming->count[r->side]++ == 0) {
         *all = own;
+        times->from_ms = times->to_ms = r->time_ms;
     }
+    times->from_ms = r->time_ms < times->from_ms ? r->time_ms : times->from_ms;
+    times->to_ms = r->time_ms > times->to_ms ? r->time_ms : times->to_ms;
     all->from_ms = own.from_ms < all->from_ms ? own.from_ms : all->from_ms;
     all->to_ms = own.to_ms > all->to_ms ? own.to_ms : all->to_ms;
     all->until_ms = own.until_ms < all->until_ms ? own.until_ms : all->until_ms;
@@ -376,6 +400,7 @@ static int run_key(struct joins *w, uint32_t i, struct error *e)
     if (rc != 0 || (k->count == 0 && !is_large && !join_keep_is_due(&w->keep))) {
         return rc; /* the key was only in an outdated list */
     }
+    coming.needs_ties = ranks_ties(w);
     rc = join_keep_load(&w->keep, &coming, e);
     if (rc == 0) {
         rc = is_large ? shard_read_own(w->c->task, &w->large.sorted, run_slices, w, e)
@@ -546,6 +571,7 @@ static int run(struct stage_chunk *c, struct error *e)
     join_keep_deinit(&w.keep);
     state_lookup_deinit(&w.lookup);
     join_index_deinit(&w.index);
+    join_ties_deinit(&w.ties);
     arena_deinit(&w.arena);
     arena_deinit(&w.large.values);
     shuffle_deinit(&w.large.sorted);

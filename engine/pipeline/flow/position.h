@@ -3,9 +3,11 @@
  * through shuffles, stages and the store. The order of positions does not depend on batches or
  * workers.
  *
- *     partition   source + 1: 8 bits, partition: 32
- *     block       where the block starts in its partition: 40 bits, MiB of the offset: 12
- *     offset      in the block, the rest: 20 bits, path: 40, shard: 4
+ *     partition   source, from 1: 8 bits, partition: 25
+ *     block       where the block starts in its partition: 40 bits, KiB of the offset: 22
+ *     offset      in the block, the rest: 10 bits, path: 50, shard: 4
+ *
+ * These 159 bits are what three doubles hold (mill_place).
  *
  * A row that a stage makes itself, such as a window's result, has the stage as its source, the
  * epoch and the shard as its block, and its number as its offset.
@@ -13,9 +15,8 @@
  * The *path* orders the records that come from one record, by flat_map, a join or the branches of a
  * union. Each step appends a code, and the lowest bit that is set marks the end.
  *
- * Some positions are still equal: those whose path is full, and the pairs that a record has with
- * ties of another partition. So a position also has the shard that passed it on. Then one worker
- * has all records with that position, and keeps their order.
+ * Positions whose path is full may be equal. So a position also has the shard that passed it on.
+ * Then one worker has all records with that position, and keeps their order.
  *
  * Stored in data directories and sent within clusters. Pure. @thread any
  */
@@ -26,13 +27,14 @@
 
 #include "base/bytes.h"
 
-#define POSITION_BYTES      24
-#define POSITION_SHARD_BITS 4
-#define POSITION_LOW_BITS   44 /* path and shard */
-#define POSITION_SHARD_MASK (((uint64_t)1 << POSITION_SHARD_BITS) - 1)
-#define POSITION_EMPTY_PATH ((uint64_t)1 << (POSITION_LOW_BITS - 1))
-#define POSITION_MIB_BITS   12
-#define POSITION_BLOCK_MASK (((uint64_t)1 << 52) - 1)
+#define POSITION_BYTES          24
+#define POSITION_SHARD_BITS     4
+#define POSITION_LOW_BITS       54 /* path and shard */
+#define POSITION_SHARD_MASK     (((uint64_t)1 << POSITION_SHARD_BITS) - 1)
+#define POSITION_EMPTY_PATH     ((uint64_t)1 << (POSITION_LOW_BITS - 1))
+#define POSITION_KIB_BITS       22
+#define POSITION_BLOCK_MASK     (((uint64_t)1 << 62) - 1)
+#define POSITION_PARTITION_BITS 25
 
 struct input_position {
     uint64_t partition; /**< 0: there is no position */
@@ -58,10 +60,17 @@ static inline struct input_position position_unknown(uint64_t number)
     return (struct input_position){1, number & POSITION_BLOCK_MASK, POSITION_EMPTY_PATH};
 }
 
+/** Returns `partition`. Partitions that share one still keep the order of their own records. */
+static inline uint64_t position_partition(uint64_t source, uint64_t partition)
+{
+    return (source + 1) << POSITION_PARTITION_BITS |
+           (partition & (((uint64_t)1 << POSITION_PARTITION_BITS) - 1));
+}
+
 /** Returns `block` for the first record of a block. */
 static inline uint64_t position_block_at(uint64_t start)
 {
-    return start << POSITION_MIB_BITS & POSITION_BLOCK_MASK;
+    return start << POSITION_KIB_BITS & POSITION_BLOCK_MASK;
 }
 
 /** Returns the position of a record in the block that `first` begins. */
@@ -117,19 +126,21 @@ static inline void position_descend(struct input_position *p, uint32_t number)
 
 /**
  * Append what orders a record's pairs with records of other partitions, whichever came first: the
- * partner's time, its source, and its partition. The code of the time is the number of its digits,
- * and the digits after the first, both inverted.
+ * partner's time, its source, its partition, and its rank. The code of the time is the number of
+ * its digits, and the digits after the first, both inverted.
  * @param before_ms  by how much the partner is the earlier one
+ * @param rank       of the partner, among the records of its key, partition and time
  */
 static inline void position_pair(struct input_position *p, const struct input_position *partner,
-                                 uint64_t before_ms)
+                                 uint64_t before_ms, uint32_t rank)
 {
     uint64_t number = before_ms < UINT32_MAX ? before_ms + 1 : UINT32_MAX;
     uint32_t digits = 63 - (uint32_t)__builtin_clzll(number);
     position_append(p, 31 - digits, 5);
     position_append(p, ~number & (((uint64_t)1 << digits) - 1), digits);
-    position_append(p, partner->partition >> 32 & 7, 3);
+    position_append(p, partner->partition >> POSITION_PARTITION_BITS & 7, 3);
     position_append(p, partner->partition & 0xff, 8);
+    position_descend(p, rank);
 }
 
 /** Fill the path, and put a hash into its end: an order that is fixed, but means nothing. */

@@ -192,13 +192,13 @@ static inline void find_place(const struct mill_shuffle *s, uint32_t i, uint64_t
     uint64_t origin = origin_of(&s->origin, i);
     uint64_t order = locate(s, i, origin, &p);
     if (s->has_event_time) {
-        place[0] = p.partition << 12 | p.block >> 40;
-        place[1] = low_bits(p.block, 40) << 12 | p.offset >> 52;
-        place[2] = low_bits(p.offset, 52);
+        place[0] = p.partition << 20 | p.block >> 42;
+        place[1] = low_bits(p.block, 42) << 11 | p.offset >> 53;
+        place[2] = low_bits(p.offset, 53);
         return;
     }
     place[0] = s->epoch;
-    uint64_t offset = low_bits(p.block, 16) << 33 | p.offset >> 31;
+    uint64_t offset = low_bits(p.block, 26) << 23 | p.offset >> 41;
     place[2] = offset << POSITION_SHARD_BITS | (p.offset & POSITION_SHARD_MASK);
     if ((order & ORDER_IS_TIME) != 0) { /* there is no room for both a time and a position */
         order = s->order;

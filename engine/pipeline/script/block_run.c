@@ -640,10 +640,9 @@ static uint64_t rank_of_partition(const struct host *h, const struct source_bloc
 {
     if (h->graph->cluster.count > 0 && block->partition_name != NULL) {
         const char *name = block->partition_name;
-        return (uint64_t)1 << 32 | (uint32_t)hash_bytes(name, strlen(name));
+        return position_partition(0, hash_bytes(name, strlen(name)));
     }
-    uint64_t source = block->store_id % LIMIT_SOURCES_MAX;
-    return (source + 1) << 32 | (uint32_t)h->position.first.partition;
+    return position_partition(block->store_id % LIMIT_SOURCES_MAX, h->position.first.partition);
 }
 
 int block_run(struct host *h, const struct source_block *block, struct source_done *done,

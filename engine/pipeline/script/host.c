@@ -224,8 +224,9 @@ void host_set_partition(struct host *h, uint64_t partition, uint64_t start)
 {
     struct input_position *first = &h->position.first;
     /* A partition of map_partitions has its source above bit 36. */
-    uint32_t folded = (uint32_t)(partition ^ partition >> 36 << 24);
-    first->partition = first->partition >> 32 << 32 | folded;
+    uint64_t folded = partition ^ partition >> 36 << (POSITION_PARTITION_BITS - 8);
+    first->partition =
+        position_partition((first->partition >> POSITION_PARTITION_BITS) - 1, folded);
     first->block = position_block_at(start);
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         h->stages[i].shuffle.partition = partition;
@@ -237,7 +238,7 @@ void host_set_order(struct host *h, uint64_t order)
     uint64_t number = order & (((uint64_t)1 << 56) - 1);
     h->position.first.offset = NO_BASE;
     host_set_partition(h, number, h->epoch.number << SHARD_BITS | number % (1 << SHARD_BITS));
-    h->position.first.partition = ((order >> 56) + 1) << 32;
+    h->position.first.partition = position_partition(order >> 56, 0);
     for (uint32_t i = 0; i < h->graph->segment_count; i++) {
         h->segments[i].feeder.previous = 0;
     }

@@ -163,9 +163,6 @@ local function judge(made, is_first)
          if is_exempt(node) then return nil end
       end
       needs.one_lane = needs.one_lane or goes_by_arrival(node)
-      needs.one_file = needs.one_file or leads_to(node, function(before)
-         return before ~= node and before.pairs_in_time
-      end)
       needs.fixed_table = needs.fixed_table or node.awaited_side ~= nil
       needs.short_downtime = needs.short_downtime or minds_downtime(node, is_first)
    end
@@ -183,6 +180,8 @@ local function extend(case, chain, step)
    local made = plan(case, body .. "s:to_stdout()")
    local needs = made and judge(made, not names)
    if not needs then return nil end
+   -- Writers have no time in common, unless a step takes it from another field.
+   needs.one_lane = needs.one_lane or body:find(":event_time(", 1, true) ~= nil
    local last = made.outputs[1].node.input
    while last.stage == "shown" and not last.is_producer do last = last.input end
    return { body = body, needs = needs, shape = last }

@@ -39,15 +39,17 @@ static void a_path_that_fills_up_never_turns_the_order_round(void **state)
     }
 }
 
-static void pairs_go_by_the_time_of_the_partner_and_then_by_its_partition(void **state)
+static void pairs_go_by_the_time_of_the_partner_and_then_by_its_place(void **state)
 {
     (void)state;
     const struct input_position first = {.partition = 1}, second = {.partition = 2};
     for (size_t i = 1; i < sizeof numbers / sizeof *numbers; i++) {
-        struct input_position older = root, newer = root, tie = root;
-        position_pair(&older, &second, numbers[i]);
-        position_pair(&newer, &first, numbers[i - 1]);
-        position_pair(&tie, &second, numbers[i - 1]);
+        struct input_position older = root, newer = root, tie = root, next = root;
+        position_pair(&older, &second, numbers[i], 1023);
+        position_pair(&newer, &first, numbers[i - 1], 1023);
+        position_pair(&tie, &second, numbers[i - 1], 1022);
+        position_pair(&next, &second, numbers[i - 1], 1023);
+        assert_true(position_compare(&tie, &next) < 0);
         assert_true(position_compare(&older, &newer) < 0);
         assert_true(position_compare(&newer, &tie) < 0);
     }
@@ -70,7 +72,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_that_comes_from_an_element_is_before_the_next_element),
         cmocka_unit_test(a_path_that_fills_up_never_turns_the_order_round),
-        cmocka_unit_test(pairs_go_by_the_time_of_the_partner_and_then_by_its_partition),
+        cmocka_unit_test(pairs_go_by_the_time_of_the_partner_and_then_by_its_place),
         cmocka_unit_test(offsets_ascend_in_a_block_of_any_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
