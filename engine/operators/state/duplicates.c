@@ -5,7 +5,12 @@
 
 void duplicates_init(struct duplicates *d, struct stage_chunk *c, const struct call_rules *rules)
 {
-    *d = (struct duplicates){c, rules, settings_count_or_zero(&c->stage->settings, "within_ms"), 0};
+    *d = (struct duplicates){
+        .c = c,
+        .rules = rules,
+        .within_ms = settings_count_or_zero(&c->stage->settings, "within_ms"),
+        .waited_ms = rules->has_event_time ? 0 : c->task->lag.before_ms,
+    };
 }
 
 static void forget_before(const struct duplicates *d, struct call_key *k, uint64_t time_ms)
@@ -22,7 +27,7 @@ static bool is_duplicate(const struct duplicates *d, const struct call_key *k, d
     if (k->state.kind != MILL_NUMBER || !d->rules->has_timers) {
         return k->state.kind != MILL_EMPTY;
     }
-    return shown_ms <= k->state.num + (double)d->within_ms;
+    return shown_ms - (double)d->waited_ms <= k->state.num + (double)d->within_ms;
 }
 
 static int give(struct duplicates *d, struct call_key *k, const struct call_record *r,

@@ -120,7 +120,8 @@ static uint64_t due_of(const struct graph_stage *stage, const struct stage_task 
     if (!settings_flag(&stage->settings, "has_timers")) {
         return (uint64_t)stage_expiry_ms(t);
     }
-    int64_t now_ms = stage->event_count > 0 ? t->watermark_ms : stage_timers_ms(t);
+    int64_t clock_ms = drops_duplicates(stage) ? stage_expiry_ms(t) : stage_timers_ms(t);
+    int64_t now_ms = stage->event_count > 0 ? t->watermark_ms : clock_ms;
     return now_ms < 0 ? 0 : (uint64_t)now_ms + 1;
 }
 
