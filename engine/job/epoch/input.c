@@ -153,11 +153,6 @@ void input_post(struct pool *pool, const struct source_block *block)
     pool_post(pool, t);
 }
 
-static bool is_limited(const struct graph_source *s)
-{
-    return s->bytes_max > 0 || s->records_max > 0;
-}
-
 void input_keep_rates(struct input *in, int64_t clock_ms)
 {
     const struct graph *g = in->job->graph;
@@ -165,7 +160,7 @@ void input_keep_rates(struct input *in, int64_t clock_ms)
     in->resting = 0;
     in->was_hurried = false;
     for (uint32_t i = 0; i < g->source_count; i++) {
-        if (may_rest && is_limited(&g->sources[i]) &&
+        if (may_rest && graph_is_limited(&g->sources[i]) &&
             clock_ms - in->turn_ms[i] < g->options.batch_ms) {
             in->resting |= (uint64_t)1 << i;
         } else {
@@ -179,7 +174,7 @@ bool input_may_rest(const struct input *in)
     const struct graph *g = in->job->graph;
     uint32_t count = 0;
     for (uint32_t i = 0; i < g->source_count; i++) {
-        count += is_limited(&g->sources[i]);
+        count += graph_is_limited(&g->sources[i]);
     }
     return in->was_hurried && count > 0 && count < g->source_count;
 }

@@ -79,7 +79,7 @@ static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into
     pack_number(into, "bytes", (double)left.bytes);
     pack_number(into, "messages", (double)left.lag);
     pack_number(into, "has_backlog", c->lag.has_backlog);
-    pack_number(into, "is_limited", source->bytes_max > 0 || source->records_max > 0);
+    pack_number(into, "is_limited", graph_is_limited(source));
     pack_number(into, "is_loading", c->lag.is_loading);
     pack_number(into, "holds_clock", lags_hold_clock(&d->commit.times.lags, d->job, index));
     pack_text(into, "awaits",

@@ -116,6 +116,12 @@ static inline bool graph_joins_lines(const struct graph_source *s)
     return s->record_begins != NULL || s->format->read_container_line != NULL;
 }
 
+/** Whether the script limits what an epoch reads from a source. */
+static inline bool graph_is_limited(const struct graph_source *s)
+{
+    return s->bytes_max > 0 || s->records_max > 0;
+}
+
 /** Whether a source's records are the payloads of frames (format/framing.h). */
 static inline bool graph_has_frames(const struct graph_source *s)
 {

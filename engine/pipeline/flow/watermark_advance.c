@@ -79,6 +79,11 @@ static void note_idle(struct watermark *w, struct watermark_partition *p, int64_
                   p->next.seen_ms != p->now.seen_ms || p->next.ahead_ms != p->now.ahead_ms;
 }
 
+static bool has_floor(const struct watermark_partition *p, const struct watermark_times *t)
+{
+    return p->progress == PARTITION_NOT_READY && t->floor_ms != WATERMARK_NO_OFFSET;
+}
+
 static struct watermark_record time_of(const struct watermark *w,
                                        const struct watermark_partition *p)
 {
@@ -87,8 +92,7 @@ static struct watermark_record time_of(const struct watermark *w,
     if (p->was_found && (p->progress == PARTITION_WAITS || may_begin_anew)) {
         return WATERMARK_NO_RECORD;
     }
-    if (p->was_found && p->progress == PARTITION_NOT_READY && !has_time(w, &p->next) &&
-        p->next.floor_ms != WATERMARK_NO_OFFSET) {
+    if (p->was_found && !has_time(w, &p->next) && has_floor(p, &p->next)) {
         return (struct watermark_record){(int64_t)p->next.floor_ms, p->source, p->partition,
                                          WATERMARK_NO_OFFSET};
     }
@@ -311,9 +315,8 @@ static bool has_counted(const struct watermark *w, const struct watermark_partit
 
 static int64_t held_at(const struct watermark_partition *p)
 {
-    bool has_floor = p->now.seen_ms == WATERMARK_NONE && p->progress == PARTITION_NOT_READY &&
-                     p->now.floor_ms != WATERMARK_NO_OFFSET;
-    return has_floor ? (int64_t)p->now.floor_ms : p->now.seen_ms;
+    return p->now.seen_ms == WATERMARK_NONE && has_floor(p, &p->now) ? (int64_t)p->now.floor_ms
+                                                                     : p->now.seen_ms;
 }
 
 uint32_t watermark_slowest(const struct watermark *w, uint32_t max,

@@ -102,6 +102,16 @@ static void take_looks(struct receiver_source *s, int64_t steady_ms)
     l->is_overdue = steady_ms - l->seen_ms > s->max_outage_ms;
 }
 
+static enum receiver_peer peer_of(const struct receiver_source *s)
+{
+    enum receiver_peer peer = s->peer;
+    if (peer == PEER_MAY_HAVE_MORE) {
+        peer = clock_elapsed_us() < s->more_until_us ? PEER_HAS_MORE : PEER_IS_HEARD;
+    }
+    bool has_looked = s->looks.is_news && s->at >= s->looks.end && peer != PEER_COPIES;
+    return s->has_ended || has_looked ? PEER_IS_CURRENT : peer;
+}
+
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct receiver_source *s = of(base);
@@ -112,7 +122,7 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
         uint64_t end = s->polled;
         int64_t now_us =
             s->clock.is_manual ? now_ms * 1000 : clock_elapsed_us() - s->clock.frozen_ms * 1000;
-        bool may_go_on = end != j->seen || (s->peer == PEER_HAS_MORE && !s->is_blocked);
+        bool may_go_on = end != j->seen || (peer_of(s) == PEER_HAS_MORE && !s->is_blocked);
         j->seen_us = may_go_on || j->seen_us == 0 ? now_us : j->seen_us;
         j->seen = end;
         j->has_paused = !s->once && now_us - j->seen_us >= s->graph->record_wait_ms * 1000;
@@ -324,16 +334,6 @@ static bool is_waiting(const struct source *base)
     return may_come && !(s->is_blocked && has_some);
 }
 
-static enum receiver_peer peer_of(const struct receiver_source *s)
-{
-    enum receiver_peer peer = s->peer;
-    if (peer == PEER_MAY_HAVE_MORE) {
-        peer = clock_elapsed_us() < s->more_until_us ? PEER_HAS_MORE : PEER_IS_HEARD;
-    }
-    bool has_looked = s->looks.is_news && s->at >= s->looks.end && peer != PEER_COPIES;
-    return s->has_ended || has_looked ? PEER_IS_CURRENT : peer;
-}
-
 /* With --once more may come from standard input. */
 static void each_partition(const struct source *base, source_partition_fn fn, void *context)
 {
@@ -377,8 +377,7 @@ static enum source_hearing hearing(const struct source *base)
 static bool is_full(const struct source *base)
 {
     const struct receiver_source *s = of_const(base);
-    bool is_limited = s->graph->bytes_max > 0 || s->graph->records_max > 0;
-    return s->is_blocked && s->at > s->committed.text && !is_limited;
+    return s->is_blocked && s->at > s->committed.text && !graph_is_limited(s->graph);
 }
 
 static bool keep(struct source *base, const struct source_options *o)
