@@ -120,6 +120,7 @@ local function describe_times(described, plan, node)
    described.ignores_clock = only_frees(node)
    described.sources = table_sources.driving(plan, node)
    described.goes_by_clock = goes_by_clock(node, described.events)
+   table_sources.note_cluster(plan, node, described.goes_by_clock)
    described.settings.has_row_times = node.has_row_times
 end
 

@@ -55,13 +55,16 @@ end
 
 --- The sources whose records reach a node, by their numbers, ascending.
 ---@param source_of table source node -> its number
-function M.sources_of(source_of, node)
+---@param but string? the field in which a node names an input to leave out
+function M.sources_of(source_of, node, but)
    local seen, list = {}, {}
    local function visit(n)
       if seen[n] then return end
       seen[n] = true
       if source_of[n] then list[#list + 1] = source_of[n] end
-      for _, input in ipairs(inputs_of(n)) do visit(input) end
+      for side, input in ipairs(inputs_of(n)) do
+         if side ~= n[but] then visit(input) end
+      end
    end
    visit(node)
    table.sort(list)

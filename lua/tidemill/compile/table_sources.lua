@@ -58,6 +58,11 @@ local CIRCLE = "%s: its events cannot wait for the first rows of its table, whos
    .. "theirs; they may find no match. Read the events and the rows with sources of their own"
 local CLUSTER = "%s: in a cluster, an instance's events wait only for its own partitions of the "
    .. "table, so they may find no match while a new cluster reads the table's first rows"
+local CLUSTER_CLOCK = "%s: in a cluster, an instance waits only for its own partitions, so after "
+   .. "downtime the clock may end a key whose records are not read yet; event_time() before it "
+   .. "makes all instances wait"
+local CLUSTER_ALERT = "%s: in a cluster, an instance waits only for its own partitions, so the "
+   .. "alert may fire on a part of a table's first rows; a `hold` can outlast them"
 
 ---@param plan table
 ---@param node table a join of events with rows
@@ -95,22 +100,23 @@ function M.find(plan)
    return is_table, awaits
 end
 
+--- Warn of a stage that would have to wait for the input of other instances.
+---@param plan table
+---@param node table
+---@param goes_by_clock boolean
+function M.note_cluster(plan, node, goes_by_clock)
+   local has_hold = node.alert and (node.alert.hold or 0) ~= 0
+   local doubt = goes_by_clock and CLUSTER_CLOCK
+      or node.awaits_snapshots and not has_hold and CLUSTER_ALERT
+   if plan.cluster and doubt then table.insert(plan.notes, doubt:format(graph.label(node))) end
+end
+
 --- The sources that can make a record come to a node. The table of a join with events cannot.
 ---@param plan table
 ---@param node table
 ---@return integer[]
 function M.driving(plan, node)
-   local list, seen, sources = { node }, { [node] = true }, {}
-   for _, one in ipairs(list) do
-      sources[#sources + 1] = plan.source_of[one]
-      for side, input in ipairs(one.inputs or { one.input }) do
-         if not seen[input] and side ~= one.awaited_side then
-            list[#list + 1], seen[input] = input, true
-         end
-      end
-   end
-   table.sort(sources)
-   return sources
+   return graph.sources_of(plan.source_of, node, "awaited_side")
 end
 
 return M

@@ -42,3 +42,17 @@ it("running results are a table, which drives nothing after the join", function(
    assert.same({ { [2] = true }, { { 2 }, {}, {} } }, { find(joined) })
    assert.same({ 1 }, table_sources.driving(plan, { input = joined }))
 end)
+
+it("a cluster is told what cannot wait for other instances", function()
+   local node = { kind = "alert", line = "job.lua:1", alert = {}, awaits_snapshots = true }
+   find()
+   table_sources.note_cluster(plan, node, true)
+   assert.same({}, plan.notes)
+   plan.cluster = {}
+   table_sources.note_cluster(plan, node, true)
+   table_sources.note_cluster(plan, node, false)
+   table_sources.note_cluster(plan, { kind = "running", line = "job.lua:2" }, false)
+   assert.equal(2, #plan.notes)
+   assert.matches("event_time%(%) before it", plan.notes[1])
+   assert.matches("a part of a table", plan.notes[2])
+end)
