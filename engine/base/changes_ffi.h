@@ -44,3 +44,12 @@ void mill_change_version(struct buffer *value, double time_ms, double start_ms, 
  * @param origin  the index of the chunk's record from which it came
  * @return false: it is too large */
 bool mill_change_give(const struct mill_control *c, uint32_t origin, const struct buffer *row);
+
+/* How far the records of a table say that its first snapshot has come: job/epoch/table_marks.h.
+ * Stored. */
+enum mill_table_mark {
+    MILL_TABLE_UNSEEN = 0, /* it has had no record */
+    MILL_TABLE_BEGUN = 1,  /* more of its rows will come */
+    MILL_TABLE_ENDED = 2,  /* it is complete, but the snapshot goes on with other tables */
+    MILL_TABLE_SETTLED = 3 /* the whole snapshot is over, or nobody waits for it */
+};

@@ -79,6 +79,98 @@ def test_after_downtime_only_keys_without_a_waiting_record_expire(place):
     check_equal(rows(place)[-2:], [["waits", 2], ["gone", 1]], "the last rows")
 
 
+def test_a_duplicate_that_waits_in_downtime_is_dropped(place):
+    job = Job(place, """job:file_stream("log", {format = "json", max_records_per_batch = 1})
+        :drop_duplicates("k", { within = "2s" }):map("k"):to_files("out")""")
+    place.write("log/1.json", lines_of({"k": k} for k in ("waits", "gone")))
+    place.run("run", "--once", "job.lua").exits(0)
+    place.append("log/1.json", lines_of([{"k": "other"}] * 20 + [{"k": "waits"}, {"k": "end"}]))
+    time.sleep(2.1)
+    job.start()
+    wait_until(lambda: "end" in rows(place), "the backlog is read")
+    job.wait_for_batches(2)
+    place.append("log/1.json", lines_of([{"k": "gone"}]))
+    wait_until(lambda: rows(place)[-1] == "gone", "a key passes again")
+    check_equal(rows(place), ["waits", "gone", "other", "end", "gone"], "the rows")
+
+
+def test_a_slow_page_does_not_end_a_record_of_several_lines(place):
+    job = Job(place, r"""job:from(mill.connector { name = "log", format = "text",
+        read = function(o, last, net, give)
+            if last == 2 then return net.sleep("1h") end
+            if last then net.pause("600ms") end
+            give(last and " two\nB\n" or "A\n one\n", (last or 0) + 1)
+        end }, { record_begins = "^[A-Z]", record_wait = "100ms" })
+        :to_files("out", {format = "json"})""", NET)
+    job.start()
+    wait_until(lambda: "B" in rows(place), "the last record has waited")
+    check_equal(rows(place), ["A\n one\n two", "B"], "the records")
+
+
+def changes(*marks, first=1, op="r"):
+    return lines_of({"op": op, "after": {"id": first + i}, "source": {"snapshot": mark}}
+                    for i, mark in enumerate(marks))
+
+
+def add(job, path, text):
+    job.place.append(path, text)
+    job.wait_for_batches(3)
+
+
+DEBEZIUM = 'job:file_stream("%s", {format = "json"}):debezium { key = "id" }'
+FEW = ':map_keys(|| -> "all"):running():count():alert { when = |n| -> n < 7 }:map("value"):to_files("out")'
+
+
+@pytest.mark.gate("last-after")
+@pytest.mark.parametrize("begins", ("before", "after"))
+@pytest.mark.parametrize("end", ("last", "last_in_data_collection", "false"))
+def test_no_alert_fires_while_a_snapshot_of_debezium_pauses(place, begins, end):
+    half = changes("first", "true", "true")
+    place.write("rows/1.json", half if begins == "before" else "")
+    job = SteppedJob(place, DEBEZIUM % "rows" + FEW, 'batch = "1s"')
+    add(job.start(), "rows/1.json", "" if begins == "before" else half)
+    check("its table is not complete yet" in why(job), "{}", why(job))
+    job.kill()
+    job.start().wait_for_batches(3)
+    rest = changes("true", "true", first=4) + changes(end, first=6, op="c" if end == "false" else "r")
+    add(job, "rows/1.json", rest)
+    job.stop()
+    check_equal(rows(place), [6], "the values of alerts")
+    job.check()
+
+
+@pytest.mark.gate
+def test_events_wait_for_a_table_that_the_snapshot_has_not_reached(place):
+    place.write("first/1.json", changes("first", "last_in_data_collection"))
+    place.write("second/1.json", "")
+    join = f'events:key_by("id"):join({DEBEZIUM % "second"}):keys():to_files("out")'
+    job = SteppedJob(place, DEBEZIUM % "first" + ":to_stdout() " + join, 'batch = "1s"')
+    job.write(IDS)
+    job.start().wait_for_batches(3)
+    add(job, "second/1.json", changes("first_in_data_collection", "true", "true"))
+    add(job, "second/1.json", changes("true", "true", "last", first=4))
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+
+
+def test_max_outage_ends_the_wait_for_the_end_of_a_snapshot(place):
+    place.write("rows/1.json", changes("first", "true"))
+    job = Job(place, DEBEZIUM % "rows" + FEW, 'batch = "20ms", max_outage = "1s"').start()
+    wait_until(lambda: rows(place) == [2], "the alert fires")
+    job.wait_for_batches(5)
+    check("is not complete" not in why(job), "{}", why(job))
+    job.running.wait_for_text("its table is not complete after the job's max_outage")
+
+
+@pytest.mark.gate
+def test_a_run_that_ends_within_a_snapshot_warns(place):
+    Job(place, "events:to_stdout() " + DEBEZIUM % "rows" + ':to_files("out")')
+    place.write("rows/1.json", changes("first", "true"))
+    place.run("run", "--once", "job.lua").exits(0).says("ends within a snapshot")
+    place.append("rows/1.json", changes("last", first=3))
+    place.run("run", "--once", "job.lua").exits(0).says_not("warning")
+
+
 def test_a_quiet_source_does_not_make_a_backlog_wait_for_the_interval(place):
     job = Job(place, 'events:filter(|| -> false):to_stdout() '
               'job:text_file_stream("quiet"):to_stdout()', 'batch = "1h", batch_bytes = "64KiB"')

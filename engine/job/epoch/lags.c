@@ -1,6 +1,7 @@
 #include "job/epoch/lags.h"
 
 #include "base/log.h"
+#include "base/text.h"
 #include "pipeline/state/keys.h"
 
 #define LAGS_KEY       "lags"
@@ -27,7 +28,7 @@ int lags_load(struct lags *l, const struct job *job, struct error *e)
         }
         l->next[i] = *c;
     }
-    return rc < 0 ? rc : 0;
+    return rc < 0 ? rc : table_marks_load(&l->marks, job, e);
 }
 
 /* A source that was opened again has no mark. */
@@ -42,6 +43,7 @@ void lags_follow(struct lags *l, const struct lags *before)
         }
         l->next[i] = l->now[i];
     }
+    table_marks_follow(&l->marks, &before->marks);
 }
 
 /* --- an epoch --- */
@@ -68,6 +70,10 @@ static struct catch_up_news ask_source(const struct job *job, const struct sourc
 void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elapsed_ms)
 {
     const struct job *job = in->job;
+    /* The marks of an epoch's own records are known only when its input has ended. */
+    uint64_t unsure = in->has_end ? 0
+                                  : table_marks_sources(&l->marks, MILL_TABLE_UNSEEN) |
+                                        table_marks_awaited(&l->marks);
     in->loading = in->unfinished = 0;
     for (uint32_t i = 0; i < l->count && !job->options.capture; i++) {
         struct source *s = job->sources[i];
@@ -81,20 +87,38 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
         }
         struct catch_up_news news = ask_source(job, s, clock_ms, elapsed_ms);
         bool is_loading = c->lag.is_loading || source_progress(s) == SOURCE_COPIES;
-        bool is_unfinished = news.is_down || catch_up_is_in_doubt(c, &news);
+        bool is_unfinished =
+            news.is_down || catch_up_is_in_doubt(c, &news) || (unsure >> i & 1) != 0;
         in->loading |= (uint64_t)(is_loading || (c->is_resuming && !news.is_down)) << i;
         in->unfinished |= (uint64_t)(is_loading && is_unfinished) << i;
     }
 }
 
-static void advance(struct catch_up *c, uint32_t source, struct outages_epoch epoch)
+/* A source may be at its end while the sender of its snapshot pauses. */
+static enum source_progress progress_of(struct lags *l, uint32_t source, const struct input *in)
+{
+    uint64_t bit = (uint64_t)1 << source;
+    enum source_progress progress = input_progress(in, source);
+    if (in->has_end) {
+        uint64_t begun = table_marks_sources(&l->marks, MILL_TABLE_BEGUN);
+        l->cut_short |= progress == SOURCE_AT_END ? begun & bit : 0;
+        return progress;
+    }
+    return (table_marks_awaited(&l->marks) & bit) != 0 ? SOURCE_COPIES : progress;
+}
+
+static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
 {
     const struct job *job = epoch.input->job;
+    struct catch_up *c = &l->next[source];
     struct catch_up_news news =
         ask_source(job, job->sources[source], epoch.clock_ms, epoch.elapsed_ms);
-    news.progress = input_progress(epoch.input, source);
+    news.progress = progress_of(l, source, epoch.input);
     news.has_input = ranges_have_input(&epoch.input->read, c->source);
     catch_up_advance(c, &news);
+    if (is_overdue(c, job)) {
+        table_marks_give_up(&l->marks, source);
+    }
     if (job->options.virtual_clock) { /* it stands while input waits */
         c->lag = (struct lag){.is_loading = c->lag.is_loading, .was_loading = c->lag.was_loading};
     }
@@ -102,11 +126,12 @@ static void advance(struct catch_up *c, uint32_t source, struct outages_epoch ep
 
 void lags_advance(struct lags *l, const struct job *job, struct outages_epoch epoch)
 {
+    l->cut_short = 0;
     for (uint32_t i = 0; i < l->count; i++) {
         struct catch_up *c = &l->next[i];
         if (epoch.recorded == NULL && !job->options.capture) {
             *c = l->now[i];
-            advance(c, i, epoch);
+            advance(l, i, epoch);
             continue;
         }
         *c = (struct catch_up){.source = c->source, .clock_ms = epoch.clock_ms};
@@ -146,7 +171,7 @@ bool lags_must_store(const struct lags *l)
     for (uint32_t i = 0; i < l->count; i++) {
         has_loaded = has_loaded || (l->now[i].lag.is_loading && !l->next[i].lag.is_loading);
     }
-    return has_loaded;
+    return has_loaded || l->marks.is_changed;
 }
 
 bool lags_hold_clock(const struct lags *l, const struct job *job, uint32_t source)
@@ -200,6 +225,7 @@ void lags_commit_into(const struct lags *l, struct store_batch *batch)
     } else if (l->is_stored) {
         meta_remove(batch, store_key_text(LAGS_KEY));
     }
+    table_marks_commit_into(&l->marks, batch);
 }
 
 static void say_who_waits(const struct lags *l, const struct job *job, uint32_t table)
@@ -221,11 +247,18 @@ void lags_warn(const struct lags *l, const struct job *job)
 {
     const struct graph *g = job->graph;
     for (uint32_t i = 0; i < l->count; i++) {
+        const char *label = g->operators[g->sources[i].operator_id].label;
         say_who_waits(l, job, i);
+        if ((l->cut_short >> i & 1) != 0) {
+            OWNED char *topic = text_format("snapshot of %s", label);
+            log_warn_once(topic,
+                          "%s: its input ends within a snapshot, so joins and alerts have gone on "
+                          "with a part of its table; a job that keeps running waits for the rest",
+                          label);
+        }
         if (is_overdue(&l->now[i], job) || !is_overdue(&l->next[i], job)) {
             continue;
         }
-        const char *label = g->operators[g->sources[i].operator_id].label;
         if (l->next[i].lag.is_loading) {
             log_warn("%s: its table is not complete after the job's max_outage, so joins and "
                      "alerts go on with the rows that it has; max_outage = \"forever\" waits",
@@ -245,4 +278,5 @@ void lags_committed(struct lags *l, bool is_stored)
     for (uint32_t i = 0; i < l->count; i++) {
         l->now[i] = l->next[i];
     }
+    l->marks.is_changed = l->marks.is_changed && !is_stored;
 }

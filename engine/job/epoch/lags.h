@@ -11,6 +11,7 @@
 #pragma once
 
 #include "job/epoch/outages.h"
+#include "job/epoch/table_marks.h"
 #include "pipeline/flow/catch_up.h"
 
 struct lags {
@@ -18,6 +19,9 @@ struct lags {
     struct catch_up next[LIMIT_SOURCES_MAX]; /**< after the running one */
     uint32_t count;
     bool is_stored; /**< the store has a record of them */
+    struct table_marks marks;
+    uint64_t
+        cut_short; /**< sources whose input has ended within a snapshot, in the running epoch */
 };
 
 /** @return 0, MILL_ECORRUPT, MILL_EIO */

@@ -165,6 +165,7 @@ void times_advance(struct times *t, const struct pool *pool, struct outages_epoc
         return;
     }
     outages_advance(&t->outages, t->job, epoch);
+    table_marks_take(&t->lags.marks, pool);
     lags_advance(&t->lags, t->job, epoch);
     take_all_seen(t, pool);
     for (uint32_t i = 0; i < t->count; i++) {

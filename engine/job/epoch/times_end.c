@@ -153,4 +153,5 @@ void times_end_stages(struct times *t, const struct pool *pool)
         step_to_ends(t, pool);
     }
     explain_late(t, pool);
+    table_marks_take(&t->lags.marks, pool); /* a table may follow another stage */
 }

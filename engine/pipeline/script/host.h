@@ -134,6 +134,7 @@ struct host_stage {
     int seal;                   /**< function that writes Lua values into the table */
     int call;                   /**< function that gets a whole batch; or LUA_NOREF */
     int64_t window_end;         /**< of the last window that closed in this epoch */
+    uint32_t table_mark;        /**< the largest enum mill_table_mark of its records so far */
 };
 
 /** The time of a record, and its offset in its partition. */

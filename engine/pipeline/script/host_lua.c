@@ -99,6 +99,7 @@ static void set_stages(lua_State *L, const struct host *h)
     set_pointers(L, "tables", &first->table, sizeof *first, g->stage_count);
     set_pointers(L, "summaries", &first->summaries, sizeof *first, g->stage_count);
     set_pointers(L, "shuffles", &first->shuffle, sizeof *first, g->stage_count);
+    set_pointers(L, "table_marks", &first->table_mark, sizeof *first, g->stage_count);
     set_pointers(L, "tops", &first->top, sizeof *first, g->stage_count);
     lua_createtable(L, (int)g->stage_count, 0);
     for (uint32_t i = 0; i < g->stage_count; i++) {
