@@ -189,15 +189,22 @@ static struct slice part_key(const struct join_keep *k, uint64_t number, struct 
     return buffer_slice(into);
 }
 
-static int read_part(struct join_keep *k, uint32_t i, struct error *e)
+/* Read a part into k->value. */
+static int get_part(struct join_keep *k, const struct join_part *p, struct error *e)
 {
-    const struct join_part *p = &k->header.parts[i];
     OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
     buffer_clear(&k->value);
     int rc = store_get(k->c->task->store, STORE_PARTS, part_key(k, p->number, &key), &k->value, e);
     if (rc == MILL_ENOENT) {
         return error_set(e, MILL_ECORRUPT, "records that a join keeps are missing");
     }
+    return rc;
+}
+
+static int read_part(struct join_keep *k, uint32_t i, struct error *e)
+{
+    const struct join_part *p = &k->header.parts[i];
+    int rc = get_part(k, p, e);
     if (rc != 0) {
         return rc;
     }
@@ -247,13 +254,6 @@ static bool may_meet(const struct join_part *p, const struct join_coming *coming
            p->from_ms <= reach->to_ms && p->last_ms >= reach->until_ms;
 }
 
-static bool may_tie(const struct join_part *p, const struct join_coming *coming)
-{
-    const struct join_reach *times = &coming->times[p->side];
-    return coming->needs_ties && coming->count[p->side] > 0 && p->to_ms >= times->from_ms &&
-           p->from_ms <= times->to_ms;
-}
-
 int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct error *e)
 {
     size_t loose = k->header.loose.size; /* an upper bound: some loose records may expire */
@@ -268,8 +268,8 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
         const struct join_part *p = &k->header.parts[i];
         bool frees_room = is_tight && !stays(k, p->least_ms) && stays(k, p->last_ms);
         bool may_end = k->is_end && is_later(k, p->last_ms) && !is_open(k, p->least_ms);
-        bool is_needed = may_meet(p, coming) || may_tie(p, coming) || p->lonely_ms <= k->reach_ms ||
-                         frees_room || may_end || ((absorbed | k->is_stale) >> i & 1) != 0;
+        bool is_needed = may_meet(p, coming) || p->lonely_ms <= k->reach_ms || frees_room ||
+                         may_end || ((absorbed | k->is_stale) >> i & 1) != 0;
         if (is_needed && is_open(k, p->last_ms)) {
             rc = read_part(k, i, e);
         } else if (!stays(k, p->last_ms)) {
@@ -277,6 +277,38 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
         }
     }
     return rc == 0 ? add_stored(k, k->header.loose, JOIN_LOOSE, e) : rc;
+}
+
+static int add_unread(const struct join_keep *k, const struct join_reach *times,
+                      struct join_list_of_side *into, struct error *e)
+{
+    size_t at = 0;
+    struct join_record r;
+    int rc = 0;
+    while ((rc = join_record_next(buffer_slice(&k->value), &at, &r, e)) == 1) {
+        if (r.time_ms >= times->from_ms && r.time_ms <= times->to_ms &&
+            is_open(k, r.until_ms + k->longer_ms)) {
+            r.value = (struct slice){NULL, 0};
+            into->records = memory_room(into->records, into->count, &into->capacity, sizeof r);
+            into->records[into->count++] = r;
+        }
+    }
+    return rc;
+}
+
+int join_keep_find_unread(struct join_keep *k, uint8_t side, const struct join_reach *times,
+                          struct join_list_of_side *into, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
+        const struct join_part *p = &k->header.parts[i];
+        if (p->side == side && (k->is_read >> i & 1) == 0 && is_open(k, p->last_ms) &&
+            p->to_ms >= times->from_ms && p->from_ms <= times->to_ms) {
+            rc = get_part(k, p, e);
+            rc = rc == 0 ? add_unread(k, times, into, e) : rc;
+        }
+    }
+    return rc;
 }
 
 bool join_keep_has_room(const struct join_keep *k, const struct join_record *r)

@@ -45,8 +45,6 @@ struct join_list_of_side {
 struct join_coming {
     uint32_t count[2];
     struct join_reach reach[2]; /**< the union of the reaches of a side's records */
-    struct join_reach times[2]; /**< of a side's records; without `until` */
-    bool needs_ties;            /**< the stored records of those times are needed too */
     size_t kept[2];             /**< bytes of the records that do not expire in this epoch */
 };
 
@@ -109,6 +107,10 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
 bool join_keep_is_due(const struct join_keep *k);
 /** Read the records that are needed. @return 0, MILL_ECORRUPT, MILL_EIO */
 int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct error *e);
+/** Append the records of a side and of some times that join_keep_load has not read, without their
+ *  values. @return as join_keep_load */
+int join_keep_find_unread(struct join_keep *k, uint8_t side, const struct join_reach *times,
+                          struct join_list_of_side *into, struct error *e);
 /** Whether a new record can be kept, too. */
 bool join_keep_has_room(const struct join_keep *k, const struct join_record *r);
 /** Keep a new record. */

@@ -1,19 +1,26 @@
 #include "operators/joins/join_ties.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 #include "base/memory.h"
 
 void join_ties_deinit(struct join_ties *t)
 {
-    memory_free(t->records);
+    memory_free(t->unread.records);
+    memory_free(t->sorted);
 }
 
-void join_ties_add(struct join_ties *t, struct join_record *records, uint32_t count)
+static void add(struct join_ties *t, struct join_record *r)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        t->records = memory_room(t->records, t->count, &t->capacity, sizeof(struct join_record *));
-        t->records[t->count++] = &records[i];
+    t->sorted = memory_room(t->sorted, t->count, &t->capacity, sizeof(struct join_record *));
+    t->sorted[t->count++] = r;
+}
+
+static void add_list(struct join_ties *t, const struct join_list_of_side *list)
+{
+    for (uint32_t i = 0; i < list->count; i++) {
+        add(t, &list->records[i]);
     }
 }
 
@@ -21,9 +28,6 @@ static int compare(const void *left, const void *right)
 {
     const struct join_record *a = *(struct join_record *const *)left;
     const struct join_record *b = *(struct join_record *const *)right;
-    if (a->side != b->side) {
-        return a->side < b->side ? -1 : 1;
-    }
     if (a->time_ms != b->time_ms) {
         return a->time_ms < b->time_ms ? -1 : 1;
     }
@@ -33,13 +37,12 @@ static int compare(const void *left, const void *right)
 
 static bool are_ties(const struct join_record *a, const struct join_record *b)
 {
-    return a->side == b->side && a->time_ms == b->time_ms &&
-           a->position.partition == b->position.partition;
+    return a->time_ms == b->time_ms && a->position.partition == b->position.partition;
 }
 
-void join_ties_rank(struct join_ties *t)
+static void rank_added(struct join_ties *t)
 {
-    struct join_record **all = t->records;
+    struct join_record **all = t->sorted;
     bool is_sorted = true;
     for (uint32_t i = 0; i < t->count; i++) {
         all[i]->tie_rank = i; /* equal positions stay as they came */
@@ -51,5 +54,40 @@ void join_ties_rank(struct join_ties *t)
     for (uint32_t i = 0; i < t->count; i++) {
         all[i]->tie_rank = i > 0 && are_ties(all[i - 1], all[i]) ? all[i - 1]->tie_rank + 1 : 0;
     }
-    t->count = 0;
+}
+
+static struct join_reach times_of_coming(const struct join_ties *t, uint8_t side)
+{
+    struct join_reach times = {.from_ms = (double)INFINITY, .to_ms = -(double)INFINITY};
+    for (const struct join_record *r = t->coming; r < t->coming + t->coming_count; r++) {
+        if (r->side == side) {
+            times.from_ms = fmin(times.from_ms, r->time_ms);
+            times.to_ms = fmax(times.to_ms, r->time_ms);
+        }
+    }
+    return times;
+}
+
+/* The partners of a new record are loaded. A stored one may have had others in earlier epochs. */
+int join_ties_rank(struct join_ties *t, struct join_keep *k, const struct join_record *later,
+                   struct error *e)
+{
+    uint8_t side = later->side == 0 ? 1 : 0;
+    enum join_ranked wanted = later->is_new ? RANKED_LOADED : RANKED_ALL;
+    if (t->ranked[side] >= wanted) {
+        return 0;
+    }
+    t->ranked[side] = wanted;
+    t->count = t->unread.count = 0;
+    struct join_reach times = times_of_coming(t, side);
+    int rc = wanted == RANKED_ALL ? join_keep_find_unread(k, side, &times, &t->unread, e) : 0;
+    add_list(t, &t->unread);
+    add_list(t, &k->sides[side]);
+    for (struct join_record *r = t->coming; r < t->coming + t->coming_count; r++) {
+        if (r->side == side && !r->is_kept) {
+            add(t, r);
+        }
+    }
+    rank_added(t);
+    return rc;
 }

@@ -129,8 +129,8 @@ static uint64_t hash_of(const struct join_record *r)
  * So does the order in which the pairs of an earlier join arrive, and their paths have no room for
  * another partner. A hash of the pair orders those.
  */
-static struct input_position position_of_pair(const struct joins *w, struct join_record *a,
-                                              struct join_record *b)
+static int position_of_pair(struct joins *w, struct join_record *a, struct join_record *b,
+                            struct input_position *p, struct error *e)
 {
     int order = position_compare(&a->position, &b->position);
     bool is_in_order = a->position.partition == b->position.partition && !w->follows_join;
@@ -139,16 +139,18 @@ static struct input_position position_of_pair(const struct joins *w, struct join
                                                                : a->side > b->side;
     struct join_record *later = is_a_later ? a : b;
     const struct join_record *partner = is_a_later ? b : a;
-    struct input_position p = position_of(later);
+    int rc = 0;
+    *p = position_of(later);
     if (is_in_order) {
-        position_descend(&p, later->pair_count++);
+        position_descend(p, later->pair_count++);
     } else if (w->follows_join) {
-        position_mix(&p, hash_of(later) * 31 + hash_of(partner));
+        position_mix(p, hash_of(later) * 31 + hash_of(partner));
     } else {
-        position_pair(&p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
+        rc = w->is_last ? 0 : join_ties_rank(&w->ties, &w->keep, later, e);
+        position_pair(p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
                       partner->tie_rank);
     }
-    return p;
+    return rc;
 }
 
 /* @param due_ms  0 for a pair. Unmatched records follow the pairs, as they would in smaller batches
@@ -192,7 +194,9 @@ static int match(struct joins *w, struct slice key, struct join_record *r, bool 
         if (meet(w, sides[0], sides[1])) {
             join_keep_match(&w->keep, other);
             r->is_matched = true;
-            rc = give(w, key, sides, 0, position_of_pair(w, r, other), e);
+            struct input_position position;
+            rc = position_of_pair(w, r, other, &position, e);
+            rc = rc == 0 ? give(w, key, sides, 0, position, e) : rc;
         }
     }
     return rc;
@@ -238,27 +242,11 @@ static bool index_others(struct joins *w, const struct join_coming *coming, uint
     return true;
 }
 
-static bool ranks_ties(const struct joins *w)
-{
-    return !w->is_last && !w->follows_join;
-}
-
-static void rank_ties(struct joins *w, const struct join_key *k)
-{
-    const struct join_list_of_side *kept = w->keep.sides;
-    if (ranks_ties(w) && kept[0].count + kept[1].count + k->count > 1) {
-        join_ties_add(&w->ties, kept[0].records, kept[0].count);
-        join_ties_add(&w->ties, kept[1].records, kept[1].count);
-        join_ties_add(&w->ties, w->records + k->first, k->count);
-        join_ties_rank(&w->ties);
-    }
-}
-
 static int add_records(struct joins *w, const struct join_key *k, const struct join_coming *coming,
                        struct error *e)
 {
     int rc = 0;
-    rank_ties(w, k);
+    join_ties_begin(&w->ties, w->records + k->first, k->count);
     for (uint8_t side = 0; side < 2 && rc == 0; side++) {
         bool is_indexed = index_others(w, coming, side);
         for (uint32_t i = 0; i < k->count && rc == 0; i++) {
@@ -268,6 +256,7 @@ static int add_records(struct joins *w, const struct join_key *k, const struct j
             } else if (r->side == side) {
                 rc = match(w, k->key, r, is_indexed, e);
                 join_keep_add(&w->keep, r);
+                r->is_kept = true;
             }
         }
     }
@@ -279,13 +268,9 @@ static void add_coming(const struct joins *w, const struct join_record *r,
 {
     struct join_reach own = reach_of(w, r);
     struct join_reach *all = &coming->reach[r->side];
-    struct join_reach *times = &coming->times[r->side];
     if (coming->count[r->side]++ == 0) {
         *all = own;
-        times->from_ms = times->to_ms = r->time_ms;
     }
-    times->from_ms = r->time_ms < times->from_ms ? r->time_ms : times->from_ms;
-    times->to_ms = r->time_ms > times->to_ms ? r->time_ms : times->to_ms;
     all->from_ms = own.from_ms < all->from_ms ? own.from_ms : all->from_ms;
     all->to_ms = own.to_ms > all->to_ms ? own.to_ms : all->to_ms;
     all->until_ms = own.until_ms < all->until_ms ? own.until_ms : all->until_ms;
@@ -400,7 +385,6 @@ static int run_key(struct joins *w, uint32_t i, struct error *e)
     if (rc != 0 || (k->count == 0 && !is_large && !join_keep_is_due(&w->keep))) {
         return rc; /* the key was only in an outdated list */
     }
-    coming.needs_ties = ranks_ties(w);
     rc = join_keep_load(&w->keep, &coming, e);
     if (rc == 0) {
         rc = is_large ? shard_read_own(w->c->task, &w->large.sorted, run_slices, w, e)
