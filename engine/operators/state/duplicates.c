@@ -9,7 +9,7 @@ void duplicates_init(struct duplicates *d, struct stage_chunk *c, const struct c
         .c = c,
         .rules = rules,
         .within_ms = settings_count_or_zero(&c->stage->settings, "within_ms"),
-        .waited_ms = rules->has_event_time ? 0 : c->task->lag.before_ms,
+        .missed_ms = rules->has_event_time ? 0 : c->task->lag.missed_ms,
     };
 }
 
@@ -27,7 +27,10 @@ static bool is_duplicate(const struct duplicates *d, const struct call_key *k, d
     if (k->state.kind != MILL_NUMBER || !d->rules->has_timers) {
         return k->state.kind != MILL_EMPTY;
     }
-    return shown_ms - (double)d->waited_ms <= k->state.num + (double)d->within_ms;
+    /* A record that has waited may have come just when the job stopped reading. */
+    double stopped_ms = shown_ms - (double)d->missed_ms;
+    return (k->state.num <= stopped_ms ? stopped_ms : shown_ms) <=
+           k->state.num + (double)d->within_ms;
 }
 
 static int give(struct duplicates *d, struct call_key *k, const struct call_record *r,

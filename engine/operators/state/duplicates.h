@@ -15,7 +15,7 @@ struct duplicates {
     struct stage_chunk *c;
     const struct call_rules *rules; /**< without timers, a key is kept for ever */
     uint64_t within_ms;
-    int64_t waited_ms;   /**< by the clock: the epoch's records may have come so long ago */
+    int64_t missed_ms;   /**< as in struct lag; 0 with event time */
     uint64_t reached_ms; /**< as that of struct calls */
 };
 

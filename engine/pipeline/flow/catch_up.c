@@ -9,6 +9,7 @@
 #define IS_LOADING  2
 #define WAS_LOADING 4
 #define IS_COPYING  8
+#define HAS_MISSED  16
 
 static int64_t larger(int64_t a, int64_t b)
 {
@@ -65,6 +66,9 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
         .is_loading = news->progress == SOURCE_COPIES || (c->lag.is_loading && !has_reached),
         .was_loading = c->lag.is_loading && !c->is_new,
     };
+    bool has_missed = !news->is_down && (c->has_missed || gap_of(c, news) > GAP_MS);
+    c->lag.missed_ms = has_missed ? c->lag.before_ms : 0;
+    c->has_missed = has_missed && !has_reached;
     c->is_copying = news->progress == SOURCE_COPIES || (c->is_copying && !has_reached);
     c->waited_ms = has_reached ? 0 : c->waited_ms + news->elapsed_ms;
     c->marked_ms = has_reached || is_in_doubt || news->is_down ? 0 : c->marked_ms;
@@ -82,6 +86,7 @@ void catch_up_add(const struct catch_up *c, int64_t max_outage_ms, struct lag *s
         return;
     }
     sum->before_ms = larger(sum->before_ms, c->lag.before_ms);
+    sum->missed_ms = larger(sum->missed_ms, c->lag.missed_ms);
     sum->after_ms = larger(sum->after_ms, c->lag.after_ms);
     sum->has_backlog = sum->has_backlog || c->lag.has_backlog;
     sum->is_loading = sum->is_loading || c->lag.is_loading;
@@ -95,7 +100,8 @@ void catch_up_encode(const struct catch_up *c, char bytes[CATCH_UP_BYTES])
     bytes_put_u64(bytes + 18, (uint64_t)c->waited_ms);
     bytes[26] =
         (char)((c->lag.has_backlog ? HAS_BACKLOG : 0) | (c->lag.is_loading ? IS_LOADING : 0) |
-               (c->lag.was_loading ? WAS_LOADING : 0) | (c->is_copying ? IS_COPYING : 0));
+               (c->lag.was_loading ? WAS_LOADING : 0) | (c->is_copying ? IS_COPYING : 0) |
+               (c->lag.missed_ms > 0 ? HAS_MISSED : 0));
 }
 
 bool catch_up_find(struct catch_up *c, struct slice list)
@@ -108,8 +114,9 @@ bool catch_up_find(struct catch_up *c, struct slice list)
         if (bytes_get_u16(bytes) == c->source) {
             c->lag =
                 (struct lag){(int64_t)bytes_get_u64(bytes + 2), (int64_t)bytes_get_u64(bytes + 10),
-                             (bytes[26] & HAS_BACKLOG) != 0, (bytes[26] & IS_LOADING) != 0,
-                             (bytes[26] & WAS_LOADING) != 0};
+                             (bytes[26] & HAS_BACKLOG) != 0,    (bytes[26] & IS_LOADING) != 0,
+                             (bytes[26] & WAS_LOADING) != 0,    0};
+            c->lag.missed_ms = (bytes[26] & HAS_MISSED) != 0 ? c->lag.before_ms : 0;
             c->waited_ms = (int64_t)bytes_get_u64(bytes + 18);
             c->is_copying = (bytes[26] & IS_COPYING) != 0;
         }

@@ -45,6 +45,8 @@ struct lag {
     bool has_backlog;  /**< the job is reading what waits; else it cannot get at it */
     bool is_loading;   /**< after the epoch */
     bool was_loading;  /**< after the previous epoch */
+    /** As before_ms, while the job reads what has come during its own downtime or stall; else 0. */
+    int64_t missed_ms;
 };
 
 struct catch_up {
@@ -60,6 +62,7 @@ struct catch_up {
     bool is_new;       /**< no epoch has read the source yet */
     bool is_starting;  /**< none of this run has */
     bool has_stalled;  /**< the doubt is of a freeze or a pause */
+    bool has_missed;   /**< it has not caught up since downtime or a stall */
     bool is_resuming;  /**< it is reading what came while the job was down */
 };
 

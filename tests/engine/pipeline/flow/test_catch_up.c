@@ -34,6 +34,17 @@ static void downtime_is_a_lag_until_its_input_is_read(void **state)
     assert_true(catch_up_is_done(&c));
 }
 
+static void only_its_own_downtime_counts_as_missed(void **state)
+{
+    (void)state;
+    struct catch_up c = {.clock_ms = HOUR_MS};
+    assert_int_equal(read_to(&c, HOUR_MS, SOURCE_HAS_MORE).missed_ms, HOUR_MS);
+    assert_int_equal(read_to(&c, 1000, SOURCE_AT_END).missed_ms, HOUR_MS + 1000);
+    assert_int_equal(read_to(&c, 1000, SOURCE_UNSEEN).missed_ms, 0);
+    assert_int_equal(read_to(&c, 1000, SOURCE_HAS_MORE).missed_ms, 0);
+    assert_int_equal(step(&c, HOUR_MS, (struct catch_up_news){.is_down = true}).missed_ms, 0);
+}
+
 static void a_listener_is_doubted_for_a_while_after_downtime(void **state)
 {
     (void)state;
@@ -105,6 +116,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downtime_is_a_lag_until_its_input_is_read),
+        cmocka_unit_test(only_its_own_downtime_counts_as_missed),
         cmocka_unit_test(a_listener_is_doubted_for_a_while_after_downtime),
         cmocka_unit_test(what_a_peer_has_told_is_doubted_after_a_stall_but_not_after_a_start),
         cmocka_unit_test(a_table_loads_over_a_restart_but_not_beyond_max_outage),
