@@ -48,8 +48,10 @@ bool mill_change_give(const struct mill_control *c, uint32_t origin, const struc
 /* How far the records of a table say that its first snapshot has come: job/epoch/table_marks.h.
  * Stored. */
 enum mill_table_mark {
-    MILL_TABLE_UNSEEN = 0, /* it has had no record */
-    MILL_TABLE_BEGUN = 1,  /* more of its rows will come */
-    MILL_TABLE_ENDED = 2,  /* it is complete, but the snapshot goes on with other tables */
-    MILL_TABLE_SETTLED = 3 /* the whole snapshot is over, or nobody waits for it */
+    MILL_TABLE_UNSEEN = 0,  /* nothing is known */
+    MILL_TABLE_OPEN = 1,    /* a snapshot goes on, and may have more of its rows */
+    MILL_TABLE_BEGUN = 2,   /* likewise, and its own last row will be marked */
+    MILL_TABLE_ENDED = 3,   /* it is complete, but the snapshot goes on with other tables */
+    MILL_TABLE_SETTLED = 4, /* changes have followed, or nobody waits for it */
+    MILL_TABLE_OVER = 5     /* the last row of the whole snapshot has come */
 };

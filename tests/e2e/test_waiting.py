@@ -94,6 +94,14 @@ def test_a_duplicate_that_waits_in_downtime_is_dropped(place):
     check_equal(rows(place), ["waits", "gone", "other", "end", "gone"], "the rows")
 
 
+def test_runs_that_are_further_apart_than_within_drop_nothing(place):
+    job = Job(place, 'events:drop_duplicates("k", { within = "200ms" }):map("n"):to_files("out")')
+    for n in range(3):
+        job.once([{"k": "a", "n": n}])
+        time.sleep(1.1)
+    check_equal(rows(place), [0, 1, 2], "the rows")
+
+
 def test_a_slow_page_does_not_end_a_record_of_several_lines(place):
     job = Job(place, r"""job:from(mill.connector { name = "log", format = "text",
         read = function(o, last, net, give)
@@ -151,6 +159,60 @@ def test_events_wait_for_a_table_that_the_snapshot_has_not_reached(place):
     add(job, "second/1.json", changes("true", "true", "last", first=4))
     job.stop()
     check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+
+
+@pytest.mark.gate("modern")
+@pytest.mark.parametrize("marks", ("modern", "old"))
+def test_the_rows_of_unread_tables_tell_how_far_a_snapshot_is(place, marks):
+    def of(name, *more):
+        return changes(*more).replace('"snapshot"', f'"table": "{name}", "snapshot"')
+    first, last = (f"{end}_in_data_collection" if marks == "modern" else "true" for end in ("first", "last"))
+    place.write("rows/1.json", of("before", first, last))
+    own = (DEBEZIUM % "rows").replace('"id"', '"id", table = "own"')
+    job = SteppedJob(place, f'events:key_by("id"):join({own}):keys():to_files("out")', 'batch = "1s"')
+    job.write(IDS)
+    job.start().wait_for_batches(3)
+    check("marks as the last" in why(job), "{}", why(job))
+    add(job, "rows/1.json", of("own", first, *["true"] * 4, last))
+    add(job, "rows/1.json", of("after", first, "last"))
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+
+
+@pytest.mark.gate
+def test_an_empty_table_is_complete_when_the_snapshot_is_over(place):
+    place.write("first/1.json", changes("first", "last_in_data_collection"))
+    place.write("second/1.json", changes("first_in_data_collection", "last"))
+    place.write("empty/1.json", "")
+    others = "".join(DEBEZIUM % name + ":to_stdout() " for name in ("first", "second"))
+    join = f'events:key_by("id"):left_outer_join({DEBEZIUM % "empty"}):keys():to_files("out")'
+    job = SteppedJob(place, others + join, 'batch = "1s"')
+    job.write(IDS)
+    job.start().wait_for_batches(2)
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
+
+
+@pytest.mark.gate
+def test_rows_of_another_partition_may_follow_the_last_row_of_a_snapshot(place):
+    place.write("rows/1.json", "")
+    rows_of = DEBEZIUM.replace('"json"', '"json", max_records_per_batch = 2') % "rows"
+    job = SteppedJob(place, rows_of + FEW, 'batch = "1s"').start()
+    add(job, "rows/1.json", changes("last") + changes("first", *["true"] * 4, first=2))
+    job.wait_for_batches(2)
+    job.stop()
+    check_equal(rows(place), [6], "the values of alerts")
+
+
+@pytest.mark.parametrize("how", ("--rebuild", "--since=all"))
+def test_a_rebuild_within_a_snapshot_goes_on_waiting(place, how):
+    place.write("rows/1.json", changes("first", "true", "true"))
+    job = Job(place, DEBEZIUM % "rows" + FEW).start()
+    job.reload(DEBEZIUM.replace('"id" }', '{ "id", "id" } }:named("again")') % "rows" + FEW, how, "--yes")
+    job.wait_for_batches(5)
+    place.append("rows/1.json", changes("true", "true", "last", first=4))
+    wait_until(lambda: rows(place), "the alert fires")
+    check_equal(rows(place), [6], "the values of alerts")
 
 
 def test_max_outage_ends_the_wait_for_the_end_of_a_snapshot(place):

@@ -71,9 +71,9 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
 {
     const struct job *job = in->job;
     /* The marks of an epoch's own records are known only when its input has ended. */
-    uint64_t unsure = in->has_end ? 0
-                                  : table_marks_sources(&l->marks, MILL_TABLE_UNSEEN) |
-                                        table_marks_awaited(&l->marks);
+    l->unseen = table_marks_sources(&l->marks, MILL_TABLE_UNSEEN);
+    l->awaited = table_marks_awaited(&l->marks);
+    uint64_t unsure = in->has_end ? 0 : l->unseen | l->awaited;
     in->loading = in->unfinished = 0;
     for (uint32_t i = 0; i < l->count && !job->options.capture; i++) {
         struct source *s = job->sources[i];
@@ -94,17 +94,13 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
     }
 }
 
-/* A source may be at its end while the sender of its snapshot pauses. */
-static enum source_progress progress_of(struct lags *l, uint32_t source, const struct input *in)
+/* A source may be at its end while the sender of its snapshot pauses. When the last row comes,
+ * other partitions may still have rows, so the source is marked once more. */
+static bool is_in_snapshot(const struct lags *l, uint32_t source, enum source_progress progress)
 {
-    uint64_t bit = (uint64_t)1 << source;
-    enum source_progress progress = input_progress(in, source);
-    if (in->has_end) {
-        uint64_t begun = table_marks_sources(&l->marks, MILL_TABLE_BEGUN);
-        l->cut_short |= progress == SOURCE_AT_END ? begun & bit : 0;
-        return progress;
-    }
-    return (table_marks_awaited(&l->marks) & bit) != 0 ? SOURCE_COPIES : progress;
+    uint64_t seen = l->unseen & ~table_marks_sources(&l->marks, MILL_TABLE_UNSEEN);
+    uint64_t sources = l->awaited | table_marks_awaited(&l->marks);
+    return ((sources | (progress == SOURCE_AT_END ? 0 : seen)) >> source & 1) != 0;
 }
 
 static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
@@ -113,9 +109,14 @@ static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
     struct catch_up *c = &l->next[source];
     struct catch_up_news news =
         ask_source(job, job->sources[source], epoch.clock_ms, epoch.elapsed_ms);
-    news.progress = progress_of(l, source, epoch.input);
+    news.progress = input_progress(epoch.input, source);
+    bool copies = !epoch.input->has_end && is_in_snapshot(l, source, news.progress);
+    l->has_ended = l->has_ended && news.progress == SOURCE_AT_END;
+    news.progress = copies ? SOURCE_COPIES : news.progress;
     news.has_input = ranges_have_input(&epoch.input->read, c->source);
     catch_up_advance(c, &news);
+    c->marked_ms = copies ? 0 : c->marked_ms;
+    c->lag.missed_ms = job->options.once ? 0 : c->lag.missed_ms; /* a run has its own clock */
     if (is_overdue(c, job)) {
         table_marks_give_up(&l->marks, source);
     }
@@ -126,7 +127,7 @@ static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
 
 void lags_advance(struct lags *l, const struct job *job, struct outages_epoch epoch)
 {
-    l->cut_short = 0;
+    l->has_ended = epoch.recorded == NULL && epoch.input->has_end;
     for (uint32_t i = 0; i < l->count; i++) {
         struct catch_up *c = &l->next[i];
         if (epoch.recorded == NULL && !job->options.capture) {
@@ -233,6 +234,12 @@ static void say_who_waits(const struct lags *l, const struct job *job, uint32_t 
     const struct graph *g = job->graph;
     bool is_long =
         l->now[table].waited_ms < SAY_AFTER_MS && l->next[table].waited_ms >= SAY_AFTER_MS;
+    if (is_long && (table_marks_awaited(&l->marks) >> table & 1) != 0) {
+        log_info(
+            "%s: alerts and joins wait for the row that is marked as the last of its snapshot; "
+            "the job's max_outage ends the wait",
+            g->operators[g->sources[table].operator_id].label);
+    }
     for (uint32_t i = 0; i < l->count && is_long; i++) {
         if (((g->sources[i].awaits & lags_loading(l, job)) >> table & 1) != 0) {
             log_info("%s is not read until %s has caught up, whose rows its events are joined "
@@ -246,10 +253,11 @@ static void say_who_waits(const struct lags *l, const struct job *job, uint32_t 
 void lags_warn(const struct lags *l, const struct job *job)
 {
     const struct graph *g = job->graph;
+    uint64_t cut_short = l->has_ended ? table_marks_awaited(&l->marks) : 0;
     for (uint32_t i = 0; i < l->count; i++) {
         const char *label = g->operators[g->sources[i].operator_id].label;
         say_who_waits(l, job, i);
-        if ((l->cut_short >> i & 1) != 0) {
+        if ((cut_short >> i & 1) != 0) {
             OWNED char *topic = text_format("snapshot of %s", label);
             log_warn_once(topic,
                           "%s: its input ends within a snapshot, so joins and alerts have gone on "

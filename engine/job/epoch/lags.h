@@ -20,8 +20,11 @@ struct lags {
     uint32_t count;
     bool is_stored; /**< the store has a record of them */
     struct table_marks marks;
-    uint64_t
-        cut_short; /**< sources whose input has ended within a snapshot, in the running epoch */
+
+    /* Of the running epoch. */
+    uint64_t unseen;  /**< sources with a table that had no record before it... */
+    uint64_t awaited; /**< ...and with one whose snapshot went on */
+    bool has_ended;   /**< all input is read, and the job ends */
 };
 
 /** @return 0, MILL_ECORRUPT, MILL_EIO */

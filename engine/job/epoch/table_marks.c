@@ -1,9 +1,12 @@
 #include "job/epoch/table_marks.h"
 
+#include <string.h>
+
+#include "base/hash.h"
 #include "pipeline/state/keys.h"
 
 #define MARKS_KEY       "table_marks"
-#define MARK_BYTES      3
+#define MARK_BYTES      5
 #define MARKS_BYTES_MAX ((size_t)MARK_BYTES * LIMIT_STAGES_MAX)
 
 static void raise_mark(struct table_marks *m, struct marked_table *t, uint32_t mark)
@@ -14,24 +17,45 @@ static void raise_mark(struct table_marks *m, struct marked_table *t, uint32_t m
     }
 }
 
-static bool has_new_source(const struct job *job, uint64_t sources)
+/* Two steps may read one table. */
+static enum mill_table_mark find_mark(struct slice stored, uint32_t id)
 {
-    bool has = false;
-    for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        has = has || ((sources >> i & 1) != 0 &&
-                      identity_find(&job->identities, IDENTITY_SOURCE, i)->is_new);
+    uint8_t lowest = UINT8_MAX;
+    for (size_t at = 0; at < stored.size; at += MARK_BYTES) {
+        uint8_t mark = (uint8_t)stored.data[at + sizeof id];
+        lowest = bytes_get_u32(stored.data + at) == id && mark < lowest ? mark : lowest;
     }
-    return has;
+    return lowest <= MILL_TABLE_OVER ? (enum mill_table_mark)lowest : MILL_TABLE_SETTLED;
 }
 
-static enum mill_table_mark find_mark(struct slice stored, uint16_t number)
+static bool has_mark(const struct table_marks *m, enum mill_table_mark mark)
 {
-    for (size_t at = 0; at < stored.size; at += MARK_BYTES) {
-        if (bytes_get_u16(stored.data + at) == number) {
-            return (enum mill_table_mark)(stored.data[at + 2] & MILL_TABLE_SETTLED);
+    return table_marks_sources(m, mark) != 0;
+}
+
+static bool are_complete(const struct table_marks *m)
+{
+    return !has_mark(m, MILL_TABLE_UNSEEN) && !has_mark(m, MILL_TABLE_OPEN) &&
+           !has_mark(m, MILL_TABLE_BEGUN);
+}
+
+static void add_table(struct table_marks *m, const struct job *job, uint32_t stage,
+                      const char *name, struct slice stored)
+{
+    struct marked_table t = {.stage = stage,
+                             .id = (uint32_t)hash_bytes(name, strlen(name)),
+                             .sources = job->graph->stages[stage].sources};
+    bool is_new = false;
+    for (uint32_t i = 0; i < job->graph->source_count; i++) {
+        const struct identity *source = identity_find(&job->identities, IDENTITY_SOURCE, i);
+        if ((t.sources >> i & 1) != 0) {
+            t.id += source->number;
+            is_new = is_new || source->is_new;
         }
     }
-    return MILL_TABLE_SETTLED;
+    t.mark = is_new ? MILL_TABLE_UNSEEN : find_mark(stored, t.id);
+    m->is_changed = m->is_changed || is_new;
+    m->tables[m->count++] = t;
 }
 
 int table_marks_load(struct table_marks *m, const struct job *job, struct error *e)
@@ -44,26 +68,22 @@ int table_marks_load(struct table_marks *m, const struct job *job, struct error 
     }
     *m = (struct table_marks){.count = 0};
     for (uint32_t i = 0; i < g->stage_count && rc >= 0 && g->cluster.count == 0; i++) {
-        const struct graph_stage *s = &g->stages[i];
-        if (!settings_flag(&s->settings, "has_table_marks")) {
-            continue;
+        const char *name = settings_text(&g->stages[i].settings, "marked_table");
+        if (name != NULL) {
+            add_table(m, job, i, name, buffer_slice(&value));
         }
-        const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
-        bool is_new = state->is_new && has_new_source(job, s->sources);
-        m->is_changed = m->is_changed || is_new;
-        m->tables[m->count++] = (struct marked_table){
-            i, state->number, s->sources,
-            is_new ? MILL_TABLE_UNSEEN : find_mark(buffer_slice(&value), state->number)};
     }
     return rc < 0 ? rc : 0;
 }
 
+/* A snapshot that has completed all tables says nothing of those that a later script adds. */
 void table_marks_follow(struct table_marks *m, const struct table_marks *before)
 {
     for (uint32_t i = 0; i < m->count; i++) {
-        for (uint32_t k = 0; k < before->count; k++) {
-            if (m->tables[i].number == before->tables[k].number) {
-                raise_mark(m, &m->tables[i], before->tables[k].mark);
+        for (const struct marked_table *t = before->tables; t < before->tables + before->count;
+             t++) {
+            if (m->tables[i].id == t->id) {
+                raise_mark(m, &m->tables[i], are_complete(before) ? MILL_TABLE_SETTLED : t->mark);
             }
         }
     }
@@ -100,9 +120,11 @@ uint64_t table_marks_sources(const struct table_marks *m, enum mill_table_mark m
 
 uint64_t table_marks_awaited(const struct table_marks *m)
 {
-    uint64_t begun = table_marks_sources(m, MILL_TABLE_BEGUN);
-    bool goes_on = begun != 0 || table_marks_sources(m, MILL_TABLE_ENDED) != 0;
-    return goes_on ? begun | table_marks_sources(m, MILL_TABLE_UNSEEN) : 0;
+    bool is_over = has_mark(m, MILL_TABLE_OVER);
+    uint64_t begun = table_marks_sources(m, MILL_TABLE_BEGUN) |
+                     (is_over ? 0 : table_marks_sources(m, MILL_TABLE_OPEN));
+    bool is_between = has_mark(m, MILL_TABLE_ENDED) && !has_mark(m, MILL_TABLE_SETTLED) && !is_over;
+    return begun != 0 || is_between ? begun | table_marks_sources(m, MILL_TABLE_UNSEEN) : 0;
 }
 
 void table_marks_commit_into(const struct table_marks *m, struct store_batch *batch)
@@ -110,18 +132,16 @@ void table_marks_commit_into(const struct table_marks *m, struct store_batch *ba
     if (!m->is_changed) {
         return;
     }
+    if (are_complete(m)) {
+        meta_remove(batch, store_key_text(MARKS_KEY));
+        return;
+    }
     char bytes[MARKS_BYTES_MAX];
     size_t size = 0;
     for (const struct marked_table *t = m->tables; t < m->tables + m->count; t++) {
-        if (t->mark != MILL_TABLE_SETTLED) {
-            bytes_put_u16(bytes + size, t->number);
-            bytes[size + 2] = (char)t->mark;
-            size += MARK_BYTES;
-        }
+        bytes_put_u32(bytes + size, t->id);
+        bytes[size + sizeof t->id] = (char)t->mark;
+        size += MARK_BYTES;
     }
-    if (size > 0) {
-        meta_put(batch, store_key_text(MARKS_KEY), (struct slice){bytes, size});
-    } else {
-        meta_remove(batch, store_key_text(MARKS_KEY));
-    }
+    meta_put(batch, store_key_text(MARKS_KEY), (struct slice){bytes, size});
 }

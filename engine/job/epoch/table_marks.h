@@ -2,13 +2,14 @@
  * What the records of a table say of its first snapshot. The sender may pause in it, so the end of
  * a source's input is not the end of the snapshot.
  *
- * A stage with the setting `has_table_marks` has the workers note the largest enum mill_table_mark
- * of its records. A mark only rises, so neither the order of partitions nor an epoch that runs
- * again matters. A snapshot reads one table after another, so a table without a record is also
- * awaited while another table's snapshot goes on.
+ * A stage has the name of such a table in its setting `marked_table`, and the workers note the
+ * largest enum mill_table_mark of its records. A mark only rises, so neither the order of
+ * partitions nor an epoch that runs again matters. A snapshot reads one table after another, so a
+ * table without a record is also awaited while another table's snapshot goes on.
  *
- * META "table_marks" has the tables that are not settled: the state's number u16, and its mark u8.
- * A cluster has no marks, since only one instance would see the last row.
+ * Until all tables are complete, META "table_marks" has each one's id u32 and its mark u8. The id
+ * is made of its sources and its name, so it outlasts a rebuild of the state. A cluster has no
+ * marks, since only one instance would see the last row.
  *
  * Owner: struct lags.
  */
@@ -19,7 +20,7 @@
 
 struct marked_table {
     uint32_t stage;
-    uint16_t number;  /**< of its state, in the store */
+    uint32_t id;
     uint64_t sources; /**< a bit for each */
     enum mill_table_mark mark;
 };

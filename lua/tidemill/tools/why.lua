@@ -157,8 +157,11 @@ local function print_lags(answer, troubles)
          printing.line(source.source .. " " .. describe_lag(source))
       end
       if source.is_loading == 1 then printing.line("   its table is not complete yet") end
+      if source.awaits_mark == 1 then
+         printing.line("   alerts and joins wait for the row that its snapshot marks as the last")
+      end
       if source.holds_clock == 1 then
-         printing.line("   keys expire or fall silent that much later, for at most max_outage")
+         printing.line("   expiry, timers and alerts come that much later, for at most max_outage")
       end
    end
    return has_backlog or is_held_up(troubles)

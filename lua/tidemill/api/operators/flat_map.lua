@@ -173,6 +173,7 @@ M.flat_map_to_pair = {
    method = function(stream, f) return take_function("flat_map_to_pair", stream, f) end,
 
    write = function(w, node)
+      if node.write_first then node.write_first(w) end -- of a step that is built from this one
       local list = open_list(w, node, true)
       local k, v = w:fresh("k"), w:fresh("v")
       if node.emits then

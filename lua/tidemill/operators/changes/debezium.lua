@@ -3,6 +3,7 @@ local latest = require "tidemill.operators.changes.latest"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
+local snapshot_marks = require "tidemill.operators.changes.snapshot_marks"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
@@ -187,6 +188,7 @@ function M.method(stream, given)
       local node = latest.node(pairs_of.node)
       node.skips_repeats, node.reads_envelopes, node.has_snapshot = true, true, true
       node.key_columns, node.only_table = table.concat(names, ", "), checked.table
+      snapshot_marks.watch(pairs_of.node, node)
       return node
    end)
 end

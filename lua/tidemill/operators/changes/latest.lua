@@ -7,7 +7,6 @@ local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local shown = require "tidemill.operators.changes.shown"
-local snapshot_marks = require "tidemill.operators.changes.snapshot_marks"
 
 local M = {}
 
@@ -75,7 +74,8 @@ function M.describe(node)
       settings = {
          ttl_ms = node.ttl, shape = node.ttl, is_by_time = node.orders_by_time,
          skips_repeats = node.skips_repeats, expires = node.expires,
-         has_deadlines = not node.windowed, has_table_marks = node.reads_envelopes,
+         has_deadlines = not node.windowed,
+         marked_table = node.reads_envelopes and (node.only_table or ""),
          has_no_times = not (node.ttl or node.event or node.windowed),
          repeats_end_at_ledgers = node.repeats_end_at_ledgers,
       },
@@ -92,7 +92,6 @@ function M.gather(w, node)
       row.key, row.value = ("{%s[1], %s[2], %s[3]}"):format(w.key, w.key, w.key), w:fresh("v")
       w:add("local %s if not %s[4] then %s = %s end", row.value, w.key, row.value, w.value)
    elseif node.reads_envelopes then
-      w:add("%s(%s)", w:made("marks" .. node.id, node, snapshot_marks.make, "note"), w.value)
       row.value = ("%s and %s.after"):format(w.value, w.value)
       row.is_filled = node.orders_by_time
          and ('%s ~= nil and %s.op == "r"'):format(w.value, w.value)

@@ -1,38 +1,59 @@
---- What Debezium's events say of the first snapshot of their table
---- (engine/job/epoch/table_marks.h).
+--- What Debezium's events say of the first snapshot of a table (engine/job/epoch/table_marks.h).
 local ffi = require "ffi"
 local views = require "tidemill.values.views"
 
 local M = {}
 
 -- enum mill_table_mark
-local BEGUN, ENDED, SETTLED = 1, 2, 3
+local UNSEEN, OPEN, BEGUN, ENDED, SETTLED, OVER = 0, 1, 2, 3, 4, 5
 
---- By `source.snapshot`. An incremental snapshot has no last row, so nothing can wait for it.
+--- By `source.snapshot`. Before 2.0, Debezium has only "true" and "last". An incremental snapshot
+--- has no last row, so nothing can wait for it.
 local MARKS = {
-   first = BEGUN, first_in_data_collection = BEGUN, ["true"] = BEGUN,
-   last_in_data_collection = ENDED,
+   ["true"] = OPEN, first = BEGUN, first_in_data_collection = BEGUN,
+   last_in_data_collection = ENDED, last = OVER,
 }
 
----@param event table? nil for a deletion
----@return integer mark
-function M.of(event)
-   local source = event ~= nil and event.op == "r" and event.source
-   local has_fields = views.is_view(source) or type(source) == "table"
-   return has_fields and MARKS[source.snapshot] or SETTLED
+---@param v any
+---@param name string
+---@return any
+local function field(v, name)
+   if views.is_view(v) or type(v) == "table" then return v[name] end
 end
 
---- Makes the function that tells the engine of an event.
+---@param message any
+---@param only string? the table
+---@return integer mark
+function M.of(message, only)
+   local event = field(message, "op") and message or field(message, "payload")
+   local op = field(event, "op")
+   if op ~= "r" then return type(op) == "string" and SETTLED or UNSEEN end
+   local source = event.source
+   local mark = MARKS[field(source, "snapshot")] or SETTLED
+   local is_of_other = only and field(source, "table") ~= only
+   return is_of_other and mark < SETTLED and OPEN or mark
+end
+
+--- Makes the function that tells the engine of a message.
 ---@param linker table
----@param node table
+---@param node table of the table
 ---@return table made
 function M.make(linker, node)
    local noted = ffi.cast("uint32_t *", linker.host.table_marks[linker.plan.stage_of[node]])
    local made = {}
-   function made.note(event)
-      if noted[0] < SETTLED then noted[0] = math.max(noted[0], M.of(event)) end
+   function made.note(message)
+      if noted[0] < SETTLED then noted[0] = math.max(noted[0], M.of(message, node.only_table)) end
    end
    return made
+end
+
+--- Have the reader of a table note each message, also those that it leaves out.
+---@param reader table its node
+---@param node table of the table
+function M.watch(reader, node)
+   function reader.write_first(w)
+      w:add("%s(%s)", w:made("marks" .. node.id, node, M.make, "note"), w.value)
+   end
 end
 
 return M
