@@ -189,8 +189,9 @@ local function extend(case, chain, step)
    local made = plan(case, body .. "s:to_stdout()")
    local needs = made and judge(made, not names)
    if not needs then return nil end
-   -- Writers have no time in common, unless a step takes it from another field.
-   needs.one_lane = needs.one_lane or body:find(":event_time(", 1, true) ~= nil
+   if body:find(":event_time(", 1, true) then -- a history keeps only the field t within the laws
+      needs.one_lane, needs.short_downtime = true, true
+   end
    local last = made.outputs[1].node.input
    while last.stage == "shown" and not last.is_producer do last = last.input end
    return { body = body, needs = needs, shape = last }
