@@ -1,6 +1,7 @@
 #include "pipeline/script/block_run.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -634,15 +635,21 @@ static int run_pieces(struct host *h, struct source_reader *reader, uint64_t sta
     return rc;
 }
 
-/* Positions outlive scripts, and move between the instances of a cluster. Those share only names.
- */
+/* Positions outlive scripts. Those of a topic also move into a cluster, between its instances, and
+ * back, and these share only the partition's name: "clicks-3". */
 static uint64_t rank_of_partition(const struct host *h, const struct source_block *block)
 {
-    if (h->graph->cluster.count > 0 && block->partition_name != NULL) {
-        const char *name = block->partition_name;
-        return position_partition(0, hash_bytes(name, strlen(name)));
+    enum { NUMBER_BITS = 12 };
+    const char *name = block->partition_name;
+    bool is_shared = settings_flag(&h->graph->sources[block->source].settings, "is_shared");
+    const char *dash = is_shared && name != NULL ? strrchr(name, '-') : NULL;
+    if (dash == NULL) {
+        return position_partition(block->store_id % LIMIT_SOURCES_MAX, h->position.first.partition);
     }
-    return position_partition(block->store_id % LIMIT_SOURCES_MAX, h->position.first.partition);
+    uint64_t topic = hash_bytes(name, (size_t)(dash - name));
+    uint64_t number = strtoull(dash + 1, NULL, 10) % (1 << NUMBER_BITS);
+    return position_partition(topic % LIMIT_SOURCES_MAX,
+                              topic / LIMIT_SOURCES_MAX << NUMBER_BITS | number);
 }
 
 int block_run(struct host *h, const struct source_block *block, struct source_done *done,
