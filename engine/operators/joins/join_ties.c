@@ -79,8 +79,11 @@ int join_ties_rank(struct join_ties *t, struct join_keep *k, const struct join_r
     }
     t->ranked[side] = wanted;
     t->count = t->unread.count = 0;
-    struct join_reach times = times_of_coming(t, side);
-    int rc = wanted == RANKED_ALL ? join_keep_find_unread(k, side, &times, &t->unread, e) : 0;
+    int rc = 0;
+    if (wanted == RANKED_ALL) {
+        struct join_reach times = times_of_coming(t, side);
+        rc = join_keep_find_unread(k, side, &times, &t->unread, e);
+    }
     add_list(t, &t->unread);
     add_list(t, &k->sides[side]);
     for (struct join_record *r = t->coming; r < t->coming + t->coming_count; r++) {

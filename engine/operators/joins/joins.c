@@ -72,8 +72,9 @@ struct joins {
     struct join_index index; /* of the side that the current records meet */
     struct join_ties ties;
     struct large_key large;
-    bool is_last;      /* no stage follows, so nothing needs the positions of its records */
-    bool follows_join; /* some of its records are the pairs of another join in time */
+    bool is_last;       /* no stage follows, so nothing needs the positions of its records */
+    bool feeds_arrival; /* a later stage goes by arrival */
+    bool follows_join;  /* some of its records are the pairs of another join in time */
 };
 
 /* --- pairs --- */
@@ -123,8 +124,9 @@ static uint64_t hash_of(const struct join_record *r)
 }
 
 /*
- * A pair has the position of the record that completes it, which numbers its pairs. Which of two
- * partitions is read first depends on batches, so between them the later time decides.
+ * A pair has the position of its later record in time, however the input is split into partitions.
+ * Only a stage that goes by arrival needs that of the record that completes the pair, which numbers
+ * its pairs. Between partitions there is no such record: which is read first depends on batches.
  *
  * So does the order in which the pairs of an earlier join arrive, and their paths have no room for
  * another partner. A hash of the pair orders those.
@@ -133,7 +135,8 @@ static int position_of_pair(struct joins *w, struct join_record *a, struct join_
                             struct input_position *p, struct error *e)
 {
     int order = position_compare(&a->position, &b->position);
-    bool is_in_order = a->position.partition == b->position.partition && !w->follows_join;
+    bool is_in_order =
+        w->feeds_arrival && a->position.partition == b->position.partition && !w->follows_join;
     bool is_a_later = !is_in_order && a->time_ms != b->time_ms ? a->time_ms > b->time_ms
                       : order != 0                             ? order > 0
                                                                : a->side > b->side;
@@ -141,12 +144,15 @@ static int position_of_pair(struct joins *w, struct join_record *a, struct join_
     const struct join_record *partner = is_a_later ? b : a;
     int rc = 0;
     *p = position_of(later);
+    if (w->is_last) {
+        return 0;
+    }
     if (is_in_order) {
         position_descend(p, later->pair_count++);
     } else if (w->follows_join) {
         position_mix(p, hash_of(later) * 31 + hash_of(partner));
     } else {
-        rc = w->is_last ? 0 : join_ties_rank(&w->ties, &w->keep, later, e);
+        rc = join_ties_rank(&w->ties, &w->keep, later, e);
         position_pair(p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
                       partner->tie_rank);
     }
@@ -543,6 +549,7 @@ static int run(struct stage_chunk *c, struct error *e)
     struct joins w = {
         .c = c,
         .is_last = settings_flag(&c->stage->settings, "is_last"),
+        .feeds_arrival = settings_flag(&c->stage->settings, "feeds_arrival"),
         .follows_join = settings_flag(&c->stage->settings, "follows_join"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };

@@ -154,12 +154,6 @@ local function minds_downtime(node, is_first)
    return node.within ~= nil or expires and not (is_first and leads_to(node, is_of_source "a"))
 end
 
-local function joins_source_with_itself(node)
-   local function reads(side, name) return leads_to(node.inputs[side], is_of_source(name)) end
-   local function shares(name) return reads(1, name) and reads(2, name) end
-   return node.pairs_in_time and (shares "a" or shares "b")
-end
-
 --- @return table? needs what a history must keep to; nil: there is no such history
 local function judge(made, is_first)
    local needs = {}
@@ -169,9 +163,6 @@ local function judge(made, is_first)
          if is_exempt(node) then return nil end
       end
       needs.one_lane = needs.one_lane or goes_by_arrival(node)
-      needs.one_file = needs.one_file or leads_to(node, function(before)
-         return before ~= node and joins_source_with_itself(before)
-      end)
       needs.fixed_table = needs.fixed_table or node.awaited_side ~= nil
       needs.short_downtime = needs.short_downtime or minds_downtime(node, is_first)
    end

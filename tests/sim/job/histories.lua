@@ -14,9 +14,9 @@ local LANES_MAX = 3
 local function pick(list) return list[random(#list)] end
 local function one_in(n) return random(n) == 1 end
 
-local function make_lane(case, source, is_alone, needs)
+local function make_lane(case, source, is_alone)
    local ways = { "append", "files", "files", "rotate", "truncate" }
-   local way = (is_alone or case.idle_ms) and not needs.one_file and pick(ways) or "append"
+   local way = (is_alone or case.idle_ms) and pick(ways) or "append"
    return {
       source = source, way = way,
       packs = (way == "files" or way == "rotate") and pick { 0, 0.5, 1 } or 0,
@@ -105,7 +105,7 @@ local function add_source(case, name, needs, step_ms)
    local count = is_alone and 1 or random(2, LANES_MAX)
    local first = #case.lanes + 1
    for i = 0, count - 1 do
-      local lane = make_lane(case, name, count == 1, needs)
+      local lane = make_lane(case, name, count == 1)
       lane.ends_early = lane.ends_early and i > 0
       if name == "b" and needs.fixed_table then lane.pace, lane.begins_late = 0, false end
       case.lanes[first + i] = lane

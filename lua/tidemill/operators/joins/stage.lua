@@ -9,6 +9,7 @@ local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local reading = require "tidemill.operators.state.reading"
 local records = require "tidemill.values.records"
+local rooms = require "tidemill.api.rooms"
 local sides = require "tidemill.operators.joins.sides"
 local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
@@ -19,17 +20,30 @@ local C = abi.C
 local type, error = type, error
 local NUMBER, RECORD = abi.NUMBER, abi.RECORD
 
---- Whether no stage gets the pairs of a join.
+--- The stages that get the pairs of a join, or what is made of them.
 ---@param join table
----@return true?
-local function is_last(join)
+---@return table[] nodes
+local function stages_after(join)
+   local found = {}
    for _, node in ipairs(join.job.nodes) do
       local is_other = node.stage and node ~= join
       for _, before in ipairs(is_other and inputs.find(node, "pairs_in_time") or {}) do
-         if before == join then return nil end
+         found[#found + 1] = before == join and node or nil
       end
    end
-   return true
+   return found
+end
+
+---@param nodes table[] of stages
+---@return true?
+local function any_goes_by_arrival(nodes)
+   for _, node in ipairs(nodes) do
+      local has_own_order = node.is_by_time or node.reads_changes and not node.is_table
+      local method = rooms.METHODS.Stream[node.kind] or {}
+      if not has_own_order and (not node.event or method.depends_on == "arrival") then
+         return true
+      end
+   end
 end
 
 --- A join with {within =}. The operators join, left_outer_join and so on call this.
@@ -127,12 +141,13 @@ return {
    lineage = traced.of_join,
 
    describe = function(node)
+      local after = stages_after(node)
       return {
          has_state = true,
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
-            is_last = is_last(node),
+            is_last = not after[1] or nil, feeds_arrival = any_goes_by_arrival(after),
             follows_join = inputs.find(node, "pairs_in_time")[2] and true,
             memory_ms = node.within and node.within + 1,
             is_symmetric = node.within and not node.keeps_left == not node.keeps_right or nil,
