@@ -13,7 +13,7 @@ import broker
 import control
 from harness import DEBUG, check, check_equal
 from instances import WORDS, Counting
-from test_cluster_exchange import EVERY_KIND, Timed
+from test_cluster_exchange import BEGINNING, EVERY_KIND, Timed
 
 
 def command(job, *words, **env):
@@ -129,6 +129,38 @@ def test_cluster_move_keeps_the_order_of_records_with_one_time(place):
     write_single(job).start("single")
     job.wait_until(lambda: any('"k0"' in row for row in job.rows()), "the last window ends")
     check_equal([json.loads(row)[2] for row in job.rows() if '"k0"' in row], [[0, 1, 2]], "values")
+
+
+def test_ties_go_by_the_order_in_which_sources_were_added_also_after_a_move(place):
+    topics = [broker.shared().topic(1) for _ in range(4)]
+
+    def steps(order):
+        sources = [f'job:kafka {{ brokers = brokers, topics = "{topics[n]}", format = "json" }}'
+                   f':named("s{n}"):event_time("t", {{ max_delay = "50ms" }}):named("t{n}")' for n in order]
+        united = sources[0] + "".join(f":union({source})" for source in sources[1:])
+        return f'show("list", numbers({united}):tumbling("1s"):list():named("w"))'
+
+    def send(at):
+        for n, topic in enumerate(topics):
+            job.kafka.send(topic, [{"value": json.dumps({"key": "k", "t": BEGINNING + at, "n": n})}])
+
+    job = write_single(Timed(place, steps([0, 1, 2, 3])))
+    send(0)
+    send(1500)
+    job.start("a")
+    job.wait_until(lambda: len(job.rows()) == 1, "the first window ends")
+    job.stop("a")
+    write_single(job, steps=steps([3, 2, 1, 0])).start("a")
+    send(2500)
+    job.wait_until(lambda: len(job.rows()) == 2, "the second window ends")
+    job.stop("a")
+    job.write()
+    adopt(job, "a").exits(0)
+    send(3500)
+    send(9000)
+    job.start("b")
+    job.wait_until(lambda: len(job.rows()) == 4, "the cluster ends two windows")
+    check_equal([json.loads(row)[2] for row in job.rows()], [[0, 1, 2, 3]] * 4, "values")
 
 
 def test_cluster_move_that_is_killed_lets_only_one_side_run(place):

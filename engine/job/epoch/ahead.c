@@ -83,7 +83,9 @@ static void guess_blocks(struct ahead *a)
         struct source_block *block = &a->blocks[a->block_count];
         bool is_sure =
             p != NULL && sure[i] > 0 && p->ops->next_block(p, block) && block->bytes < sure[i];
-        block->store_id = a->commit->job->sources[i]->store_id;
+        if (is_sure) {
+            input_rank(a->commit->job, i, block);
+        }
         sure[i] = is_sure ? sure[i] - block->bytes : 0;
         idle = is_sure ? 0 : idle + 1;
         a->block_count += is_sure;

@@ -129,6 +129,14 @@ void input_close(struct input *in)
     in->read = (struct range_list){.items = NULL};
 }
 
+void input_rank(const struct job *job, uint32_t source, struct source_block *block)
+{
+    const struct source_ops *ops = job->sources[source]->ops;
+    block->source_rank = identity_find(&job->identities, IDENTITY_SOURCE, source)->rank - 1u;
+    block->partition_rank =
+        ops->rank_partition == NULL ? 0 : ops->rank_partition(block->partition_name);
+}
+
 int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct source_block *block,
                struct error *e)
 {
@@ -136,7 +144,7 @@ int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct so
     int rc = s->ops->next_block(s, block, e);
     in->dry = (in->dry & ~((uint64_t)1 << source)) | (uint64_t)(rc == 0) << source;
     if (rc == 1) {
-        block->store_id = s->store_id;
+        input_rank(in->job, source, block);
         in->room[source] -= least_offset(in->room[source], block->bytes);
         in->next_source = source + 1;
         in->handed_bytes += block->bytes;

@@ -89,6 +89,8 @@ int input_hand_out(struct input *in, struct pool *pool, struct epoch *epoch, uin
 int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct source_block *block,
                struct error *e);
 void input_post(struct pool *pool, const struct source_block *block);
+/** Set the ranks of a block that a source has made. input_take does that. */
+void input_rank(const struct job *job, uint32_t source, struct source_block *block);
 /** A worker has read a block. */
 void input_block_done(struct input *in, const struct source_block *block,
                       const struct source_done *done);

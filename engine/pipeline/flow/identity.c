@@ -252,6 +252,7 @@ int identity_set_of_graph(const struct graph *g, struct identity_set *set, struc
         const char *stored_as = settings_text(&s->settings, "stored_as");
         add(set, &g->operators[s->operator_id], IDENTITY_SOURCE, i,
             stored_as != NULL ? stored_as : s->target, s->detail);
+        set->items[i].rank = (uint16_t)(i + 1);
     }
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (g->stages[i].has_state) {
@@ -356,7 +357,8 @@ static int encode_member(const struct identity *i, bool has_origins, struct buff
     for (size_t t = 0; t < sizeof texts / sizeof *texts && rc == 0; t++) {
         rc = bytes_add_string(into, texts[t], strlen(texts[t]));
     }
-    const uint16_t numbers[] = {i->version, i->version_before, i->operator_id, i->back_operator};
+    uint16_t id_or_rank = i->category == IDENTITY_SOURCE ? i->rank : i->operator_id;
+    const uint16_t numbers[] = {i->version, i->version_before, id_or_rank, i->back_operator};
     for (size_t n = 0; n < sizeof numbers / sizeof *numbers && rc == 0; n++) {
         rc = bytes_add_u16(into, numbers[n]);
     }
@@ -480,7 +482,7 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
     if (version > 2) {
         i->version = reader_u16(in);
         i->version_before = reader_u16(in);
-        i->operator_id = reader_u16(in);
+        *(i->category == IDENTITY_SOURCE ? &i->rank : &i->operator_id) = reader_u16(in);
         i->back_operator = reader_u16(in);
     }
     i->aggregates = version > 3 ? read_text(in) : NULL;
@@ -512,8 +514,12 @@ int identity_members_decode(struct slice bytes, struct identity_set *set, struct
     version = has_lineages ? reader_u8(&in) : version;
     set->next_number = reader_u16(&in);
     uint32_t count = reader_u32(&in);
-    for (uint32_t k = 0; k < count && !in.failed; k++) {
-        read_identity(&in, version, identity_set_add(set));
+    for (uint32_t k = 0, sources = 0; k < count && !in.failed; k++) {
+        struct identity *i = identity_set_add(set);
+        read_identity(&in, version, i);
+        if (i->category == IDENTITY_SOURCE && i->rank == 0) { /* up to 0.4.0 */
+            i->rank = (uint16_t)(sources++ % LIMIT_SOURCES_MAX + 1);
+        }
     }
     if (has_lineages) {
         identity_lineages_read(&in, set);

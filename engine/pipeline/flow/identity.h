@@ -50,6 +50,8 @@ struct identity {
     enum identity_category category;
     uint16_t number; /**< in the store's keys; 0: not given yet */
     uint32_t index;  /**< of the graph's source, stage, output or event time */
+    /** Of a source, from 1: orders ties. Unlike `number`, it is the same all over a cluster. */
+    uint16_t rank;
     bool is_named;
     bool is_present;              /**< in the running script; a removed member keeps its number */
     bool is_new;                  /**< not in the store yet */

@@ -442,6 +442,38 @@ static int give_numbers(const struct identity_set *old, struct identity_set *set
     return rc;
 }
 
+static uint64_t rank_bit(uint16_t rank)
+{
+    return (uint64_t)1 << (rank + LIMIT_SOURCES_MAX - 1) % LIMIT_SOURCES_MAX;
+}
+
+/* A source keeps its rank, and a new one follows all others. After the last rank, those of removed
+ * sources are given again. */
+static void give_ranks(const struct identity_set *old, struct identity_set *set)
+{
+    uint64_t taken = 0;
+    uint16_t last = 0;
+    for (const struct identity *o = old->items; o != NULL && o < old->items + old->count; o++) {
+        last = o->rank > last ? o->rank : last;
+    }
+    for (uint32_t k = 0; k < set->count; k++) {
+        struct identity *i = &set->items[k];
+        if (i->category == IDENTITY_SOURCE && i->is_present) {
+            const struct identity *o = identity_numbered(old, i->category, i->number);
+            i->rank = o == NULL || (taken & rank_bit(o->rank)) != 0 ? 0 : o->rank;
+            taken |= i->rank == 0 ? 0 : rank_bit(i->rank);
+        }
+    }
+    for (uint32_t k = 0; k < set->count; k++) {
+        struct identity *i = &set->items[k];
+        while (i->category == IDENTITY_SOURCE && i->is_present && i->rank == 0) {
+            last = last % LIMIT_SOURCES_MAX + 1;
+            i->rank = (taken & rank_bit(last)) == 0 ? last : 0;
+            taken |= rank_bit(last);
+        }
+    }
+}
+
 int identity_renew(const struct identity_set *old, struct identity_set *set, struct identity *i,
                    struct error *e)
 {
@@ -473,5 +505,6 @@ int identity_match(const struct identity_set *old, struct identity_set *set, str
     }
     match_derived(old, set);
     keep_removed(old, set);
+    give_ranks(old, set);
     return give_numbers(old, set, e);
 }

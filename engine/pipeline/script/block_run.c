@@ -1,7 +1,6 @@
 #include "pipeline/script/block_run.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -635,32 +634,13 @@ static int run_pieces(struct host *h, struct source_reader *reader, uint64_t sta
     return rc;
 }
 
-/* Positions outlive scripts. Those of a topic also move into a cluster, between its instances, and
- * back, and these share only the partition's name: "clicks-3". */
-static uint64_t rank_of_partition(const struct host *h, const struct source_block *block)
-{
-    enum { NUMBER_BITS = 12 };
-    const char *name = block->partition_name;
-    bool is_shared = settings_flag(&h->graph->sources[block->source].settings, "is_shared");
-    const char *dash = is_shared && name != NULL ? strrchr(name, '-') : NULL;
-    if (dash == NULL) {
-        return position_partition(block->store_id % LIMIT_SOURCES_MAX, h->position.first.partition);
-    }
-    uint64_t topic = hash_bytes(name, (size_t)(dash - name));
-    uint64_t number = strtoull(dash + 1, NULL, 10) % (1 << NUMBER_BITS);
-    return position_partition(topic % LIMIT_SOURCES_MAX,
-                              topic / LIMIT_SOURCES_MAX << NUMBER_BITS | number);
-}
-
 int block_run(struct host *h, const struct source_block *block, struct source_done *done,
               struct error *e)
 {
     WORKING_FOR(WORK_INPUT,
                 h->graph->operators[h->graph->sources[block->source].operator_id].label);
     struct source_reader *reader = source_reader_get(&h->readers, block->reader, &h->is_unwanted);
-    host_set_order(h, block->order);
-    host_set_partition(h, block->partition, block->start);
-    h->position.first.partition = rank_of_partition(h, block);
+    host_set_block(h, block);
     h->position.source = block->source;
     h->position.partition = block->partition;
     h->position.partition_name = block->partition_name;

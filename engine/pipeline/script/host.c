@@ -220,6 +220,14 @@ void host_stop(struct host *h)
 #define SHARD_BITS 20 /* of a block of a stage; a retry has the number of its letter there */
 #define NO_BASE    UINT64_MAX /* no chunk of the block or shard has run yet */
 
+static void set_start(struct host *h, uint64_t partition, uint64_t start)
+{
+    h->position.first.block = position_block_at(start);
+    for (uint32_t i = 0; i < h->graph->stage_count; i++) {
+        h->stages[i].shuffle.partition = partition;
+    }
+}
+
 void host_set_partition(struct host *h, uint64_t partition, uint64_t start)
 {
     struct input_position *first = &h->position.first;
@@ -227,17 +235,22 @@ void host_set_partition(struct host *h, uint64_t partition, uint64_t start)
     uint64_t folded = partition ^ partition >> 36 << (POSITION_PARTITION_BITS - 8);
     first->partition =
         position_partition((first->partition >> POSITION_PARTITION_BITS) - 1, folded);
-    first->block = position_block_at(start);
-    for (uint32_t i = 0; i < h->graph->stage_count; i++) {
-        h->stages[i].shuffle.partition = partition;
-    }
+    set_start(h, partition, start);
+}
+
+void host_set_block(struct host *h, const struct source_block *block)
+{
+    uint64_t rank = block->partition_rank != 0 ? block->partition_rank : block->partition;
+    host_set_order(h, block->order);
+    h->position.first.partition = position_partition(block->source_rank, rank);
+    set_start(h, block->partition, block->start);
 }
 
 void host_set_order(struct host *h, uint64_t order)
 {
     uint64_t number = order & (((uint64_t)1 << 56) - 1);
     h->position.first.offset = NO_BASE;
-    host_set_partition(h, number, h->epoch.number << SHARD_BITS | number % (1 << SHARD_BITS));
+    set_start(h, number, h->epoch.number << SHARD_BITS | number % (1 << SHARD_BITS));
     h->position.first.partition = position_partition(order >> 56, 0);
     for (uint32_t i = 0; i < h->graph->segment_count; i++) {
         h->segments[i].feeder.previous = 0;

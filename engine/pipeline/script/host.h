@@ -284,8 +284,10 @@ static inline bool host_is_stopped(const struct host *h)
 /** Set the order of the block or shard that runs now, for everything that is written. The number in
  * the order's low 56 bits becomes the partition. */
 void host_set_order(struct host *h, uint64_t order);
-/** Set the block's partition and its start there, in place of the defaults of host_set_order. */
+/** Set a stage's partition and its start there, in place of the defaults of host_set_order. */
 void host_set_partition(struct host *h, uint64_t partition, uint64_t start);
+/** As host_set_order, for a block of a source. */
+void host_set_block(struct host *h, const struct source_block *block);
 
 /** Set where the records of the running chunk came from, for everything that is shuffled. */
 void host_set_origin(struct host *h, const struct shuffle_origin *origin);

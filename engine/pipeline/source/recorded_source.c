@@ -304,6 +304,7 @@ int recorded_source_open(const struct source_ops *kind, const struct source_opti
     s->kind = kind->past;
     s->label = o->label;
     s->ops = recorded_ops;
+    s->ops.rank_partition = kind->rank_partition;
     s->ops.report = &s->report;
     s->report = (struct source_report_ops){
         .find_line = s->kind->find_line == NULL ? NULL : find_line,

@@ -46,7 +46,8 @@ struct source_recorded;   /* source/source_past.h */
 
 struct source_block {
     uint32_t source;            /**< index of the source in the job */
-    uint16_t store_id;          /**< its number in the store, which orders ties; input.h sets it */
+    uint32_t source_rank;       /**< orders ties (flow/position.h); input.h sets it... */
+    uint32_t partition_rank;    /**< ...and this, from source_ops.rank_partition; else 0 */
     uint64_t order;             /**< SOURCE_ORDER(source, number of the block in this epoch) */
     uint64_t partition;         /**< e.g. the file's serial number */
     const char *partition_name; /**< for messages, e.g. the file's path; lives as long as the
@@ -166,7 +167,9 @@ struct source_ops {
 
     /* Optional operations. Each may be NULL. */
     bool (*find_outage)(const struct source *s, struct outage *found); /**< of its own threads */
-    const struct source_epoch_ops *epoch;                              /**< below */
+    /** Orders the ties of partitions that have other numbers in another store. Not 0. */
+    uint32_t (*rank_partition)(const char *name);
+    const struct source_epoch_ops *epoch;        /**< below */
     const struct source_report_ops *report;      /**< source/source_report.h */
     const struct source_override_ops *overrides; /**< source/source_overrides.h */
     const struct source_reload_ops *reload;      /**< source/source_reload.h */

@@ -612,6 +612,7 @@ const struct source_ops source_kafka = {
     .close = close_source,
     .epoch = &epoch_ops,
     .find_outage = find_outage,
+    .rank_partition = positions_rank,
     .report = &report_ops,
     .overrides = &override_ops,
     .reload = &reload_ops,

@@ -4,7 +4,7 @@
  * A job that runs alone finds all this in its store, but an instance's store may be old or empty.
  *
  * Members that are gone stay in it, so that no origin is given twice. The members' numbers have no
- * meaning in a catalog.
+ * meaning in a catalog, but the ranks of sources have.
  *
  *     string members (identity_members_encode); u8 can_halt;
  *     for each member: u8 migrates, u8 is_revived, string back (source_text_encode; or empty);

@@ -29,7 +29,9 @@ static void keep_or_drop(struct job *job, const struct identity *stored)
         catalog_entry_of(job->options.basis.catalog, stored) == NULL) {
         identity_set_add_copy(&changes->before, stored)->is_present = true;
     } else if (stored->category != IDENTITY_STATE) {
-        identity_set_add_copy(&changes->before, stored)->is_present = false;
+        struct identity *kept = identity_set_add_copy(&changes->before, stored);
+        kept->is_present = false;
+        kept->rank = 0; /* the other instances do not know it */
     } else if (changes->dropped_count < LIMIT_STAGES_MAX) {
         changes->dropped[changes->dropped_count++] = stored->number;
         changes->is_decided = true;

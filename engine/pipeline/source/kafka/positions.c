@@ -1,9 +1,13 @@
 #include "pipeline/source/kafka/positions.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/flow/position.h"
 #include "pipeline/state/keys.h"
 
 /* The hash covers only what is kept of a message that is too large. */
@@ -18,6 +22,17 @@ struct kafka_position position_after(const struct message *m)
 bool position_equals(const struct kafka_position *a, const struct kafka_position *b)
 {
     return a->next == b->next && a->mark_end == b->mark_end && a->mark_hash == b->mark_hash;
+}
+
+uint32_t positions_rank(const char *name)
+{
+    enum { NUMBERS = 1 << 12, TOPICS = (1 << POSITION_PARTITION_BITS) / NUMBERS - 1 };
+    const char *dash = strrchr(name, '-');
+    if (dash == NULL) { /* a damaged record of the past */
+        return 1;
+    }
+    uint64_t topic = hash_bytes(name, (size_t)(dash - name)) % TOPICS + 1;
+    return (uint32_t)(topic * NUMBERS + strtoull(dash + 1, NULL, 10) % NUMBERS);
 }
 
 void positions_deinit(struct positions *all)

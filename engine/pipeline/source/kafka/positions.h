@@ -68,6 +68,9 @@ struct positions {
 struct kafka_position position_after(const struct message *m);
 bool position_equals(const struct kafka_position *a, const struct kafka_position *b);
 
+/** As source_ops.rank_partition: topics in a fixed order, and their partitions by number. */
+uint32_t positions_rank(const char *name);
+
 void positions_deinit(struct positions *all);
 /** @return valid until the next positions_add; NULL: it is not known */
 struct kafka_partition *positions_find(struct positions *all, struct slice topic, int32_t number);

@@ -97,7 +97,7 @@ return function(_, given)
    codecs.set_up_source("kafka", settings, checked)
    add_topics(settings, checked)
    add_start(settings, checked.start)
-   settings.discover_ms, settings.is_shared = checked.discover_every, true
+   settings.discover_ms = checked.discover_every
    local key = checked.key
    checked.key = nil -- formats know a table's option of this name
    return {

@@ -52,6 +52,36 @@ static void two_with_one_identity_are_a_script_error(void **state)
                                              "have the same identity, \"update\"; name them"));
 }
 
+/* Starts a script with a source for each letter, and returns their ranks in the same way. */
+static const char *ranks_of(struct world *w, const char *letters)
+{
+    static char targets[8][2];
+    static char ranks[8];
+    struct script s;
+    begin(&s);
+    for (size_t i = 0; letters[i] != '\0'; i++) {
+        targets[i][0] = letters[i];
+        source_of(&s, "text_file_stream", targets[i]);
+    }
+    assert_int_equal(start(w, &s), 0);
+    memset(ranks, 0, sizeof ranks);
+    for (uint32_t i = 0; letters[i] != '\0'; i++) {
+        ranks[i] = (char)('0' + identity_find(&w->set, IDENTITY_SOURCE, i)->rank);
+    }
+    return ranks;
+}
+
+static void sources_are_ranked_in_the_order_in_which_they_were_added(void **state)
+{
+    struct world *w = *state;
+    assert_string_equal(ranks_of(w, "ab"), "12");
+    assert_string_equal(ranks_of(w, "cba"), "321");
+    assert_string_equal(ranks_of(w, "b"), "2");
+    assert_string_equal(ranks_of(w, "dba"), "421");
+    w->store.items[0].rank = LIMIT_SOURCES_MAX;
+    assert_string_equal(ranks_of(w, "ebad"), "321p");
+}
+
 /* --- storing --- */
 
 static void a_damaged_record_is_told(void **state)
@@ -200,6 +230,7 @@ TEST_SUITE()
         TEST(tables_keep_nothing_and_have_none),
         TEST(two_with_one_identity_are_a_script_error),
         TEST(a_forgotten_one_is_gone_and_its_number_is_not_given_again),
+        TEST(sources_are_ranked_in_the_order_in_which_they_were_added),
         TEST(a_damaged_record_is_told),
         TEST(lineages_and_histories_are_read_back),
         TEST(the_members_alone_are_a_record_of_an_earlier_version),
