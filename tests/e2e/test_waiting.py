@@ -2,6 +2,7 @@
 import gzip
 import json
 import os
+import re
 import time
 
 import pytest
@@ -32,6 +33,18 @@ def why(job):
     return job.ask("why").exits(0).out.decode()
 
 
+def untimely(job):
+    return sum(o.get("untimely", 0) for o in json.loads(job.ask("stats", "--json").exits(0).out)["operators"])
+
+
+def in_edition(edition, job):
+    text = (job.place / "job.lua").read_text()
+    if edition == "2":
+        text = text if "events:" in text else re.sub("local events = .*", "", text)
+        job.place.write("job.lua", text.replace('"tidemill"', '"tidemill.v2"'))
+    return job
+
+
 @pytest.mark.gate
 def test_events_wait_for_a_table_over_a_kill_and_the_past_repeats_it(place):
     os.utime(place.write("rows/1.json", lines_of(IDS)), (1, 1))
@@ -45,6 +58,44 @@ def test_events_wait_for_a_table_over_a_kill_and_the_past_repeats_it(place):
     job.stop()
     check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
     check_equal(job.check()["rows"], 6, "rows of the past")
+
+
+@pytest.mark.gate("nothing")
+@pytest.mark.parametrize("has", ("nothing", "an empty file", "a header"))
+def test_events_wait_for_the_first_row_of_an_empty_table(place, has):
+    table = 'job:file_stream("rows", {format = "csv", types = {id = "number"}})'
+    job = in_edition("2", SteppedJob(place, JOIN % table, 'batch = "1s"'))
+    (place / "rows").mkdir()
+    if has != "nothing":
+        place.write("rows/1.csv", "id\n" if has == "a header" else "")
+    job.write(IDS)
+    job.start().wait_for_batches(2)
+    check("has had no record yet" in why(job) and "waits for the first rows" in why(job), "{}", why(job))
+    job.kill()
+    job.start().wait_for_batches(2)
+    place.append("rows/1.csv", ("" if has == "a header" else "id\n") + "1\n2\n")
+    job.wait_for_batches(2)
+    check_equal(untimely(job), 0, "the count")
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2], "the rows")
+
+
+@pytest.mark.gate("outer")
+@pytest.mark.parametrize("case", ("outer", "other output", "first edition", "max_outage"))
+def test_events_that_meet_an_empty_table_are_counted(place, case):
+    body = (JOIN % FILES).replace(":join", ":left_outer_join" if case == "outer" else ":join")
+    body += ' events:to_files("raw")' if case == "other output" else ""
+    job = SteppedJob(place, body, 'batch = "1s"' + (', max_outage = "2s"' if case == "max_outage" else ""))
+    (place / "rows").mkdir()
+    in_edition("1" if case == "first edition" else "2", job).write(IDS)
+    job.start().wait_for_batches(5 if case == "max_outage" else 1)
+    check("depends on when they were read: 6" in job.ask("stats").out.decode(), "stats has no count")
+    place.write("rows/1.json", lines_of(IDS[:1]))
+    job.feed(IDS)
+    check_equal(untimely(job), 6, "the count")
+    check("its table is still empty" in job.running.running.err(), "no warning")
+    job.stop()
+    check_equal(len(rows(place)), 12 if case == "outer" else 1, "rows")
 
 
 def test_events_wait_for_the_pages_of_a_connector_of_any_size(place):
@@ -79,9 +130,11 @@ def test_after_downtime_only_keys_without_a_waiting_record_expire(place):
     check_equal(rows(place)[-2:], [["waits", 2], ["gone", 1]], "the last rows")
 
 
-def test_a_duplicate_that_waits_in_downtime_is_dropped(place):
+@pytest.mark.parametrize("edition", ("1", "2"))
+def test_a_duplicate_that_waits_in_downtime_is_counted_and_v2_drops_it(place, edition):
     job = Job(place, """job:file_stream("log", {format = "json", max_records_per_batch = 1})
         :drop_duplicates("k", { within = "2s" }):map("k"):to_files("out")""")
+    in_edition(edition, job)
     place.write("log/1.json", lines_of({"k": k} for k in ("waits", "gone")))
     place.run("run", "--once", "job.lua").exits(0)
     place.append("log/1.json", lines_of([{"k": "other"}] * 20 + [{"k": "waits"}, {"k": "end"}]))
@@ -91,7 +144,10 @@ def test_a_duplicate_that_waits_in_downtime_is_dropped(place):
     job.wait_for_batches(2)
     place.append("log/1.json", lines_of([{"k": "gone"}]))
     wait_until(lambda: rows(place)[-1] == "gone", "a key passes again")
-    check_equal(rows(place), ["waits", "gone", "other", "end", "gone"], "the rows")
+    again = ["waits"] if edition == "1" else []
+    check_equal(rows(place), ["waits", "gone", "other", *again, "end", "gone"], "the rows")
+    check_equal(untimely(job), 1, "the count")
+    job.running.wait_for_text('key "waits": it ' + ("went on" if again else "was dropped"))
 
 
 def test_runs_that_are_further_apart_than_within_drop_nothing(place):

@@ -118,6 +118,7 @@ void input_begin(struct input *in)
     in->handed_bytes = 0;
     in->handed_blocks = 0;
     in->read.count = 0;
+    in->fed = in->empty_blocks = 0;
 }
 
 void input_close(struct input *in)
@@ -145,6 +146,7 @@ int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct so
     in->dry = (in->dry & ~((uint64_t)1 << source)) | (uint64_t)(rc == 0) << source;
     if (rc == 1) {
         input_rank(in->job, source, block);
+        in->empty_blocks += in->empty >> source & 1;
         in->room[source] -= least_offset(in->room[source], block->bytes);
         in->next_source = source + 1;
         in->handed_bytes += block->bytes;
@@ -201,9 +203,10 @@ enum source_progress input_progress(const struct input *in, uint32_t source)
 static uint64_t awaited_by(const struct input *in, uint32_t source)
 {
     uint64_t awaited = in->job->graph->sources[source].awaits & in->loading;
+    uint64_t unfinished = in->unfinished | (in->empty & ~in->fed);
     for (uint32_t i = 0; i < LIMIT_SOURCES_MAX && awaited >> i != 0; i++) {
         uint64_t bit = (uint64_t)1 << i;
-        if ((awaited & bit & ~in->unfinished) != 0 && input_progress(in, i) >= SOURCE_PAST_MARK) {
+        if ((awaited & bit & ~unfinished) != 0 && input_progress(in, i) >= SOURCE_PAST_MARK) {
             awaited &= ~bit;
         }
     }
@@ -250,6 +253,8 @@ void input_block_done(struct input *in, const struct source_block *block,
 {
     struct source *s = in->job->sources[block->source];
     in->bytes_done += done->bytes;
+    in->fed |= (uint64_t)done->has_records << block->source;
+    in->empty_blocks -= in->empty >> block->source & 1;
     source_block_done(s, block, done);
     ranges_add(&in->read, s->store_id, block->partition, block->start, done->next);
 }
@@ -300,7 +305,7 @@ bool input_is_drained(const struct input *in)
 
 bool input_is_waiting(const struct input *in)
 {
-    bool is_waiting = false;
+    bool is_waiting = in->empty_blocks > 0 && (in->empty & ~in->fed) != 0; /* they may have rows */
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
         is_waiting =
             is_waiting || (source_is_waiting(in->job->sources[i]) && awaited_by(in, i) == 0);

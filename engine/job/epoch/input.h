@@ -39,6 +39,7 @@ struct input {
     uint64_t planned_bytes;      /**< of the running epoch */
     uint64_t handed_bytes;       /**< of planned_bytes, handed to workers */
     uint64_t handed_blocks;      /**< handed to workers */
+    uint64_t empty_blocks;       /**< of those, the ones of `empty` sources that are not done */
     uint32_t next_source;        /**< the source that gives the next block; round robin */
     struct range_list read;      /**< by partition */
     uint64_t bytes_done; /**< read by workers since the start, also in runs that did not count */
@@ -46,7 +47,9 @@ struct input {
 
     /* Sets of sources, in the running epoch. */
     uint64_t loading;    /**< tables whose first rows the events of joins wait for (lags.h)... */
-    uint64_t unfinished; /**< ...and those of them that cannot become complete now */
+    uint64_t unfinished; /**< ...those of them that cannot become complete now... */
+    uint64_t empty;      /**< ...or only once they are fed */
+    uint64_t fed;        /**< have had a record */
     uint64_t resting;    /**< have had what their limits allow in this interval */
     uint64_t dry;        /**< had no block when they were last asked */
 

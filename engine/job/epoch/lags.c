@@ -17,8 +17,10 @@ int lags_load(struct lags *l, const struct job *job, struct error *e)
     for (uint32_t i = 0; i < l->count && rc >= 0; i++) {
         const struct identity *source = identity_find(&job->identities, IDENTITY_SOURCE, i);
         struct catch_up *c = &l->now[i];
+        bool is_new_table = source->is_new && job->graph->sources[i].is_table;
         *c = (struct catch_up){.source = source->number,
-                               .lag.is_loading = source->is_new && job->graph->sources[i].is_table,
+                               .lag.is_loading = is_new_table,
+                               .lag.is_empty = is_new_table && job->graph->cluster.count == 0,
                                .clock_ms = job->data->last.clock_ms,
                                .is_new = source->is_new,
                                .is_starting = true,
@@ -64,7 +66,17 @@ static struct catch_up_news ask_source(const struct job *job, const struct sourc
         .is_down = outages_ask(job, s) == PRESENCE_NONE,
         .hearing = o->once || job_has_own_time(o) || source_has_ended(s) ? SOURCE_LOOKS
                                                                          : source_hearing(s),
+        .has_own_clock = o->once,
     };
+}
+
+/* Whether a table is incomplete for as long as its source has had no record. */
+static bool needs_first_row(const struct catch_up *c, const struct input *in, uint32_t source)
+{
+    const struct job *job = in->job;
+    return job->graph->sources[source].needs_rows && c->lag.is_empty && c->lag.is_loading &&
+           !is_overdue(c, job) && !in->has_end && !job->options.virtual_clock &&
+           !source_has_ended(job->sources[source]);
 }
 
 void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elapsed_ms)
@@ -74,7 +86,7 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
     l->unseen = table_marks_sources(&l->marks, MILL_TABLE_UNSEEN);
     l->awaited = table_marks_awaited(&l->marks);
     uint64_t unsure = in->has_end ? 0 : l->unseen | l->awaited;
-    in->loading = in->unfinished = 0;
+    in->loading = in->unfinished = in->empty = 0;
     for (uint32_t i = 0; i < l->count && !job->options.capture; i++) {
         struct source *s = job->sources[i];
         struct catch_up *c = &l->now[i];
@@ -91,6 +103,7 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
             news.is_down || catch_up_is_in_doubt(c, &news) || (unsure >> i & 1) != 0;
         in->loading |= (uint64_t)(is_loading || (c->is_resuming && !news.is_down)) << i;
         in->unfinished |= (uint64_t)(is_loading && is_unfinished) << i;
+        in->empty |= (uint64_t)needs_first_row(c, in, i) << i;
     }
 }
 
@@ -110,13 +123,12 @@ static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
     struct catch_up_news news =
         ask_source(job, job->sources[source], epoch.clock_ms, epoch.elapsed_ms);
     news.progress = input_progress(epoch.input, source);
-    bool copies = !epoch.input->has_end && is_in_snapshot(l, source, news.progress);
-    l->has_ended = l->has_ended && news.progress == SOURCE_AT_END;
-    news.progress = copies ? SOURCE_COPIES : news.progress;
     news.has_input = ranges_have_input(&epoch.input->read, c->source);
+    news.has_records = (epoch.input->fed >> source & 1) != 0;
+    news.is_in_snapshot = (!epoch.input->has_end && is_in_snapshot(l, source, news.progress)) ||
+                          (!news.has_records && needs_first_row(c, epoch.input, source));
+    l->has_ended = l->has_ended && news.progress == SOURCE_AT_END;
     catch_up_advance(c, &news);
-    c->marked_ms = copies ? 0 : c->marked_ms;
-    c->lag.missed_ms = job->options.once ? 0 : c->lag.missed_ms; /* a run has its own clock */
     if (is_overdue(c, job)) {
         table_marks_give_up(&l->marks, source);
     }
@@ -151,6 +163,7 @@ struct lag lags_of_stage(const struct lags *l, const struct job *job, const stru
             catch_up_add(&l->next[i], own_ms > 0 ? own_ms : job->graph->options.max_outage_ms,
                          &sum);
         }
+        sum.is_empty = sum.is_empty || ((s->awaited >> i & 1) != 0 && l->next[i].lag.is_empty);
     }
     return sum;
 }
@@ -242,10 +255,11 @@ static void say_who_waits(const struct lags *l, const struct job *job, uint32_t 
     }
     for (uint32_t i = 0; i < l->count && is_long; i++) {
         if (((g->sources[i].awaits & lags_loading(l, job)) >> table & 1) != 0) {
-            log_info("%s is not read until %s has caught up, whose rows its events are joined "
+            log_info("%s is not read until %s has %s, whose rows its events are joined "
                      "with; the job's max_outage ends the wait",
                      g->operators[g->sources[i].operator_id].label,
-                     g->operators[g->sources[table].operator_id].label);
+                     g->operators[g->sources[table].operator_id].label,
+                     l->next[table].lag.is_empty ? "a record" : "caught up");
         }
     }
 }

@@ -98,6 +98,10 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
     case REASON_NON_FINITE:
         (void)!buffer_printf(b, "%s a number that is not finite", is_one ? "has" : "have");
         break;
+    case REASON_UNTIMELY:
+        (void)!buffer_printf(b, "%s a result that depends on when %s read", is_one ? "has" : "have",
+                             is_one ? "it was" : "they were");
+        break;
     case REASON_FILE:
     case REASON_SOURCE:
         break;
@@ -146,9 +150,9 @@ void rejects_add_text(const struct job *job, const struct reason *reason, uint64
 
 /* --- for programs --- */
 
-static const char *const kind_names[] = {"dead_letter",   "skipped", "late",  "bytes",
-                                         "encoding",      "stray",   "time",  "non_finite",
-                                         "unknown_field", "file",    "source"};
+static const char *const kind_names[] = {"dead_letter",   "skipped",  "late", "bytes",
+                                         "encoding",      "stray",    "time", "non_finite",
+                                         "unknown_field", "untimely", "file", "source"};
 
 static const char *kept_in(const struct job *job, const struct reason *reason)
 {

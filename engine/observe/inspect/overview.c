@@ -210,7 +210,7 @@ static void pack_totals(const struct overview *o, struct buffer *into)
     pack_number(into, "lag", lag);
     pack_sums(&reports, "operators", NAMES("operator", "name"),
               NAMES("in", "out", "filtered", "dead", "skipped", "late", "lacking", "filled",
-                    "cut_gaps", "corrections", "out_of_order", "dropped_matches"),
+                    "cut_gaps", "corrections", "out_of_order", "dropped_matches", "untimely"),
               into);
     pack_sums(&reports, "states", NAMES(NULL), NAMES("keys", "bytes", "estimates", "lower_bounds"),
               into);

@@ -73,7 +73,7 @@ static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into
     uint64_t awaited = source->awaits & lags_loading(&d->commit.times.lags, d->job);
     struct source_count left = {0};
     source_count(d->job->sources[index], &left);
-    pack_map(into, 10);
+    pack_map(into, 11);
     pack_text(into, "source", g->operators[source->operator_id].label);
     pack_number(into, "behind_ms", (double)c->lag.after_ms);
     pack_number(into, "bytes", (double)left.bytes);
@@ -81,6 +81,7 @@ static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into
     pack_number(into, "has_backlog", c->lag.has_backlog);
     pack_number(into, "is_limited", graph_is_limited(source));
     pack_number(into, "is_loading", c->lag.is_loading);
+    pack_number(into, "is_empty", c->lag.is_empty && source->needs_rows);
     pack_number(into, "awaits_mark",
                 (double)(table_marks_awaited(&d->commit.times.lags.marks) >> index & 1));
     pack_number(into, "holds_clock", lags_hold_clock(&d->commit.times.lags, d->job, index));

@@ -81,6 +81,8 @@ static const struct metric of_operator[] = {
      "Records that arrived after a newer record with the same key.", AS_IS},
     {"tidemill_operator_dropped_matches_total", "dropped_matches",
      "Open matches that were dropped at a limit.", AS_IS},
+    {"tidemill_operator_untimely_records_total", "untimely",
+     "Records whose result depends on when they were read.", AS_IS},
     {0},
 };
 

@@ -19,6 +19,7 @@
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/script/record_location.h"
 #include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/join_watch.h"
 
@@ -332,6 +333,12 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
         rc = is_there(&right) ? give(j, &event, &right, false, e) : 0;
     }
     group_note_fan_out(j->g, j->all.count);
+    const struct stage_task *task = j->g->c->task;
+    if (task->lag.is_empty && j->right.size == 0) {
+        record_location_count_untimely(j->g->c->h, task->stage, j->g->key,
+                                       "its table is still empty. If rows are to come, start the "
+                                       "job after them");
+    }
     return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &no_row, false, e) : rc;
 }
 

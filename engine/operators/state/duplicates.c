@@ -2,6 +2,11 @@
 
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack_short.h"
+#include "pipeline/script/record_location.h"
+
+#define MISSED(fate)                                                                               \
+    "it " fate ", but it came while the job was down, and the clock cannot tell whether that was " \
+    "in the time of `within`. event_time() before this step can tell"
 
 void duplicates_init(struct duplicates *d, struct stage_chunk *c, const struct call_rules *rules)
 {
@@ -10,6 +15,7 @@ void duplicates_init(struct duplicates *d, struct stage_chunk *c, const struct c
         .rules = rules,
         .within_ms = settings_count_or_zero(&c->stage->settings, "within_ms"),
         .missed_ms = rules->has_event_time ? 0 : c->task->lag.missed_ms,
+        .drops_missed = settings_flag(&c->stage->settings, "drops_missed"),
     };
 }
 
@@ -27,10 +33,15 @@ static bool is_duplicate(const struct duplicates *d, const struct call_key *k, d
     if (k->state.kind != MILL_NUMBER || !d->rules->has_timers) {
         return k->state.kind != MILL_EMPTY;
     }
+    double until_ms = k->state.num + (double)d->within_ms;
     /* A record that has waited may have come just when the job stopped reading. */
     double stopped_ms = shown_ms - (double)d->missed_ms;
-    return (k->state.num <= stopped_ms ? stopped_ms : shown_ms) <=
-           k->state.num + (double)d->within_ms;
+    if (shown_ms <= until_ms || stopped_ms < k->state.num || stopped_ms > until_ms) {
+        return shown_ms <= until_ms;
+    }
+    record_location_count_untimely(d->c->h, d->c->task->stage, k->key,
+                                   d->drops_missed ? MISSED("was dropped") : MISSED("went on"));
+    return d->drops_missed;
 }
 
 static int give(struct duplicates *d, struct call_key *k, const struct call_record *r,

@@ -16,6 +16,7 @@ struct duplicates {
     const struct call_rules *rules; /**< without timers, a key is kept for ever */
     uint64_t within_ms;
     int64_t missed_ms;   /**< as in struct lag; 0 with event time */
+    bool drops_missed;   /**< a record that may have come within the time is a duplicate */
     uint64_t reached_ms; /**< as that of struct calls */
 };
 

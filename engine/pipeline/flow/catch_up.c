@@ -10,6 +10,7 @@
 #define WAS_LOADING 4
 #define IS_COPYING  8
 #define HAS_MISSED  16
+#define IS_EMPTY    32
 
 static int64_t larger(int64_t a, int64_t b)
 {
@@ -47,13 +48,14 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
 {
     check(c->marked_ms <= news->clock_ms && news->elapsed_ms >= 0);
     int64_t now_ms = news->clock_ms;
+    enum source_progress progress = news->is_in_snapshot ? SOURCE_COPIES : news->progress;
     bool is_in_doubt = catch_up_is_in_doubt(c, news);
-    bool has_reached = !news->is_down && !is_in_doubt && news->progress >= SOURCE_PAST_MARK;
+    bool has_reached = !news->is_down && !is_in_doubt && progress >= SOURCE_PAST_MARK;
     bool was_current = c->lag.after_ms == 0 && gap_of(c, news) <= GAP_MS;
 
     int64_t before_ms = c->is_new ? 0 : larger(0, now_ms - c->clock_ms) + c->lag.after_ms;
     int64_t after_ms = before_ms;
-    if (has_reached && news->progress == SOURCE_AT_END) {
+    if (has_reached && progress == SOURCE_AT_END) {
         after_ms = 0;
     } else if (has_reached && now_ms - c->marked_ms < before_ms) {
         after_ms = now_ms - c->marked_ms;
@@ -62,17 +64,19 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
         .before_ms = !news->has_input || (was_current && after_ms == 0) ? after_ms : before_ms,
         .after_ms = after_ms,
         .has_backlog =
-            !news->is_down && news->progress != SOURCE_UNSEEN && (after_ms > 0 || !has_reached),
-        .is_loading = news->progress == SOURCE_COPIES || (c->lag.is_loading && !has_reached),
+            !news->is_down && progress != SOURCE_UNSEEN && (after_ms > 0 || !has_reached),
+        .is_loading = progress == SOURCE_COPIES || (c->lag.is_loading && !has_reached),
         .was_loading = c->lag.is_loading && !c->is_new,
+        .is_empty = c->lag.is_empty && !news->has_records,
     };
     bool has_missed = !news->is_down && (c->has_missed || gap_of(c, news) > GAP_MS);
-    c->lag.missed_ms = has_missed ? c->lag.before_ms : 0;
+    c->lag.missed_ms = has_missed && !news->has_own_clock ? c->lag.before_ms : 0;
     c->has_missed = has_missed && !has_reached;
-    c->is_copying = news->progress == SOURCE_COPIES || (c->is_copying && !has_reached);
+    c->is_copying = progress == SOURCE_COPIES || (c->is_copying && !has_reached);
     c->waited_ms = has_reached ? 0 : c->waited_ms + news->elapsed_ms;
-    c->marked_ms = has_reached || is_in_doubt || news->is_down ? 0 : c->marked_ms;
-    c->is_resuming = c->is_resuming && !news->is_down && news->progress < SOURCE_PAST_MARK;
+    bool needs_mark = has_reached || is_in_doubt || news->is_down || news->is_in_snapshot;
+    c->marked_ms = needs_mark ? 0 : c->marked_ms;
+    c->is_resuming = c->is_resuming && !news->is_down && progress < SOURCE_PAST_MARK;
     c->has_stalled = has_stalled(c, news);
     c->doubt_ms = doubt_of(c, news);
     c->clock_ms = now_ms;
@@ -101,7 +105,7 @@ void catch_up_encode(const struct catch_up *c, char bytes[CATCH_UP_BYTES])
     bytes[26] =
         (char)((c->lag.has_backlog ? HAS_BACKLOG : 0) | (c->lag.is_loading ? IS_LOADING : 0) |
                (c->lag.was_loading ? WAS_LOADING : 0) | (c->is_copying ? IS_COPYING : 0) |
-               (c->lag.missed_ms > 0 ? HAS_MISSED : 0));
+               (c->lag.missed_ms > 0 ? HAS_MISSED : 0) | (c->lag.is_empty ? IS_EMPTY : 0));
 }
 
 bool catch_up_find(struct catch_up *c, struct slice list)
@@ -112,10 +116,14 @@ bool catch_up_find(struct catch_up *c, struct slice list)
     for (size_t at = 0; at < list.size; at += CATCH_UP_BYTES) {
         const char *bytes = list.data + at;
         if (bytes_get_u16(bytes) == c->source) {
-            c->lag =
-                (struct lag){(int64_t)bytes_get_u64(bytes + 2), (int64_t)bytes_get_u64(bytes + 10),
-                             (bytes[26] & HAS_BACKLOG) != 0,    (bytes[26] & IS_LOADING) != 0,
-                             (bytes[26] & WAS_LOADING) != 0,    0};
+            c->lag = (struct lag){
+                .before_ms = (int64_t)bytes_get_u64(bytes + 2),
+                .after_ms = (int64_t)bytes_get_u64(bytes + 10),
+                .has_backlog = (bytes[26] & HAS_BACKLOG) != 0,
+                .is_loading = (bytes[26] & IS_LOADING) != 0,
+                .was_loading = (bytes[26] & WAS_LOADING) != 0,
+                .is_empty = (bytes[26] & IS_EMPTY) != 0,
+            };
             c->lag.missed_ms = (bytes[26] & HAS_MISSED) != 0 ? c->lag.before_ms : 0;
             c->waited_ms = (int64_t)bytes_get_u64(bytes + 18);
             c->is_copying = (bytes[26] & IS_COPYING) != 0;

@@ -47,6 +47,7 @@ struct lag {
     bool was_loading;  /**< after the previous epoch */
     /** As before_ms, while the job reads what has come during its own downtime or stall; else 0. */
     int64_t missed_ms;
+    bool is_empty; /**< the source of a table has had no record yet, after the epoch */
 };
 
 struct catch_up {
@@ -72,7 +73,10 @@ struct catch_up_news {
     int64_t elapsed_ms; /**< since the previous epoch, while the job could read */
     enum source_progress progress;
     bool has_input;
+    bool has_records; /**< in that input */
     bool is_down;
+    bool is_in_snapshot; /**< whatever `progress` says: its records tell of more to come */
+    bool has_own_clock;  /**< each run has, so the time between two runs is no downtime */
     enum source_hearing hearing;
 };
 
@@ -89,7 +93,7 @@ void catch_up_add(const struct catch_up *c, int64_t max_outage_ms, struct lag *s
 static inline bool catch_up_is_done(const struct catch_up *c)
 {
     return c->lag.before_ms == 0 && !c->lag.has_backlog && !c->lag.is_loading &&
-           !c->lag.was_loading;
+           !c->lag.was_loading && !c->lag.is_empty;
 }
 
 /* --- the stored form: source u16; before, after and waited u64; flags u8 --- */

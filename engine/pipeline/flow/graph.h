@@ -107,6 +107,7 @@ struct graph_source {
     int64_t record_wait_ms;    /**< of joined lines: after so long a pause, a record is complete */
     struct settings settings;  /**< options of this kind of source */
     bool is_table;             /**< the script keeps its records as the rows of a table */
+    bool needs_rows;           /**< a new table is not complete while it is empty */
     uint64_t awaits; /**< a bit for each source of a table that its events are joined with */
 };
 
@@ -190,7 +191,8 @@ struct graph_stage {
     int64_t input_every_ms; /**< the same interval for the stage's input */
     uint32_t *events;       /**< indexes of the event times that drive it and its timers */
     uint32_t event_count;
-    uint64_t sources;     /**< a bit for each source whose records can reach it */
+    uint64_t sources;     /**< a bit for each source whose records can reach it... */
+    uint64_t awaited;     /**< ...and for each source of a table that it joins events with */
     bool goes_by_clock;   /**< the machine's clock expires its keys, or fires its timers */
     int64_t behind_ms;    /**< watermark delay caused by upstream outer joins */
     bool ignores_clock;   /**< its window ends emit no row, so only records close its windows */

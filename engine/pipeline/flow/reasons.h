@@ -32,6 +32,7 @@ enum reason_kind {
     REASON_TIME,          /**< they went on, with a time that was guessed and may be wrong */
     REASON_NON_FINITE,    /**< they went on, with no value in place of NaN or an infinity */
     REASON_UNKNOWN_FIELD, /**< they went on, without a field that their schema lacks */
+    REASON_UNTIMELY,      /**< their result may be wrong, because of when they were read */
     REASON_FILE,          /**< a file was not read, or not to its end */
     REASON_SOURCE         /**< a source could not be asked whether it has anything new */
 };

@@ -362,6 +362,7 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->bytes_max = (uint64_t)get_number(L, "bytes_max");
     s->records_max = (uint64_t)get_number(L, "records_max");
     s->is_table = values_flag(L, -1, "is_table");
+    s->needs_rows = values_flag(L, -1, "needs_rows");
     s->awaits = read_source_set(L, "awaits", arena);
     s->settings = plan_read_settings(L, arena);
     read_format(L, arena, s);
@@ -397,6 +398,7 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
     lua_pop(L, 1);
     s->events = read_indexes(L, "events", arena, &s->event_count);
     s->sources = read_source_set(L, "sources", arena);
+    s->awaited = read_source_set(L, "awaited", arena);
     s->goes_by_clock = values_flag(L, -1, "goes_by_clock");
     s->behind_ms = (int64_t)get_number(L, "behind");
     s->correct_ms = (int64_t)get_number(L, "correct_for");

@@ -238,6 +238,13 @@ void record_location_count(struct host *h, enum reason_kind kind, uint32_t opera
     }
 }
 
+void record_location_count_untimely(struct host *h, uint32_t stage, struct slice key,
+                                    const char *message)
+{
+    record_location_count(h, REASON_UNTIMELY, h->graph->stages[stage].operator_id, message,
+                          &(struct record_location){.key = key});
+}
+
 /* JSON that is not UTF-8 is a dead letter already, so it needs no second look, only advice. */
 static void advise_dead_letters(struct host *h, struct slice text)
 {

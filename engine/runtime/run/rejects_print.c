@@ -70,12 +70,12 @@ static void print_all(struct rejects *l, const struct reason **list, uint32_t co
     }
 }
 
-/* A wrong encoding, NaN and unknown fields are reported once. Keys that are not UTF-8 are not
- * reported if a source's text is not UTF-8 either. */
+/* A wrong encoding, NaN, unknown fields and untimely records are reported once. Keys that are not
+ * UTF-8 are not reported if a source's text is not UTF-8 either. */
 static bool is_known(const struct rejects *l, const struct reason *whole)
 {
     bool known = (reason_is_of_encoding(whole) || whole->kind == REASON_NON_FINITE ||
-                  whole->kind == REASON_UNKNOWN_FIELD) &&
+                  whole->kind == REASON_UNKNOWN_FIELD || whole->kind == REASON_UNTIMELY) &&
                  whole->printed > 0;
     bool is_of_keys = whole->kind == REASON_BYTES && whole->first.source == REASON_NO_SOURCE;
     for (uint32_t i = 0; i < l->run.count && is_of_keys; i++) {

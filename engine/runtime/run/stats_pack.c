@@ -105,9 +105,20 @@ static uint64_t count_filled(const struct graph *g, const struct accounting *c, 
     return c->heads[graph_stage_of(g, id)].out - taken;
 }
 
-static void pack_operator(struct stats *s, const struct job *job, const struct accounting *c,
+static uint64_t count_untimely(const struct reasons *all, uint32_t id)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < all->count; i++) {
+        const struct reason *r = &all->items[i];
+        count += r->kind == REASON_UNTIMELY && r->operator_id == id ? r->count : 0;
+    }
+    return count;
+}
+
+static void pack_operator(struct stats *s, const struct driver *d, const struct accounting *c,
                           uint32_t id, struct buffer *b)
 {
+    const struct job *job = d->job;
     const struct graph *g = job->graph;
     const struct graph_operator *o = &g->operators[id];
     const struct identity *state = find_state(job, id);
@@ -125,8 +136,10 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
     bool has_cuts = fill != NULL && lost.beyond_limit > 0;
-    pack_map(b, 11u + (state != NULL) + (fill != NULL) + corrects + (lost.lacking > 0) + holds +
-                    has_order + has_steps + has_figures + has_cuts + (o->json_label != NULL));
+    uint64_t untimely = count_untimely(&d->commit.rejects.run, id);
+    pack_map(b, 11u + (untimely > 0) + (state != NULL) + (fill != NULL) + corrects +
+                    (lost.lacking > 0) + holds + has_order + has_steps + has_figures + has_cuts +
+                    (o->json_label != NULL));
     pack_text(b, "operator", graph_json_label(o));
     if (o->json_label != NULL) {
         pack_text(b, "step", o->label);
@@ -141,6 +154,9 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     pack_number(b, "late", (double)lost.late);
     if (lost.lacking > 0) {
         pack_number(b, "lacking", (double)lost.lacking);
+    }
+    if (untimely > 0) {
+        pack_number(b, "untimely", (double)untimely);
     }
     if (fill != NULL) {
         pack_number(b, "filled", (double)count_filled(g, c, id));
@@ -170,9 +186,9 @@ static void pack_operator(struct stats *s, const struct job *job, const struct a
     }
 }
 
-static void pack_operators(struct stats *s, const struct job *job, struct buffer *into)
+static void pack_operators(struct stats *s, const struct driver *d, struct buffer *into)
 {
-    const struct graph *g = job->graph;
+    const struct graph *g = d->job->graph;
     struct accounting c = {.counters = s->operators, .heads = s->heads};
     uint32_t count = 0;
     for (uint32_t id = 1; id <= g->operator_count && s->operators != NULL; id++) {
@@ -185,7 +201,7 @@ static void pack_operators(struct stats *s, const struct job *job, struct buffer
     accounting_follow(g, &c);
     for (uint32_t id = 1; id <= g->operator_count; id++) {
         if (g->operators[id].role != ROLE_UNUSED) {
-            pack_operator(s, job, &c, id, into);
+            pack_operator(s, d, &c, id, into);
         }
     }
 }
@@ -444,7 +460,7 @@ void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more, 
     pack_name(into, "past");
     pack_past(d->job->data->past, into);
     pack_name(into, "operators");
-    pack_operators(s, d->job, into);
+    pack_operators(s, d, into);
     pack_name(into, "loops");
     pack_loops(s, g, into);
     pack_name(into, "sources");

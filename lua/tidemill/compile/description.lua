@@ -119,6 +119,7 @@ local function describe_times(described, plan, node)
    described.ends_with_input = node.ends_with_input or false
    described.ignores_clock = only_frees(node)
    described.sources = table_sources.driving(plan, node)
+   described.awaited = table_sources.awaited(plan, node)
    described.goes_by_clock = goes_by_clock(node, described.events)
    table_sources.note_cluster(plan, node, described.goes_by_clock)
    described.settings.has_row_times = node.has_row_times
@@ -238,6 +239,7 @@ local function describe_sources(plan, spelled)
          messages = node.messages and true, keyed = node.keyed,
          skips_nulls = tombstones.are_skipped(plan.job, node),
          is_table = is_table[i], awaits = awaits[i],
+         needs_rows = is_table[i] and table_sources.needs_rows(plan, awaits, i),
          bytes_max = node.options.max_bytes_per_batch or 0,
          records_max = node.options.max_records_per_batch or 0, settings = node.settings or {},
       }, names_of(plan, node, spelled))

@@ -3,7 +3,9 @@
 ---
 --- The node of a table has `is_table`. That of a join of events with rows has `awaited_side`: the
 --- input with the rows. Any stage there that gives rows without windows counts as a table, and is
---- passed to its function `when_awaited`, if it has one.
+--- passed to its function `when_awaited`, if it has one. A join has `is_inner` if an event without
+--- a match gives nothing.
+local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
 local inputs = require "tidemill.api.inputs"
 
@@ -62,7 +64,7 @@ local CLUSTER_CLOCK = "%s: in a cluster, an instance waits only for its own part
    .. "downtime the clock may end a key whose records are not read yet; event_time() before it "
    .. "makes all instances wait"
 local CLUSTER_ALERT = "%s: in a cluster, an instance waits only for its own partitions, so the "
-   .. "alert may fire on a part of a table's first rows; a `hold` can outlast them"
+   .. "alert may fire on a part of a table's first rows; a `hold` by the clock can outlast them"
 
 ---@param plan table
 ---@param node table a join of events with rows
@@ -70,18 +72,66 @@ local CLUSTER_ALERT = "%s: in a cluster, an instance waits only for its own part
 ---@param awaits integer[][]
 local function add_join(plan, node, is_table, awaits)
    local side = node.awaited_side
-   local tables = tables_of(node.inputs[side])
-   for _, one in ipairs(tables) do
+   for _, one in ipairs(tables_of(node.inputs[side])) do
       if one.when_awaited then one.when_awaited(one) end
    end
-   local sources = graph.sources_of(plan.source_of, { inputs = tables })
    local events = graph.sources_of(plan.source_of, node.inputs[3 - side])
-   local doubt = add_waits(awaits, events, sources) and CIRCLE
+   local doubt = add_waits(awaits, events, M.awaited(plan, node) or {}) and CIRCLE
    for _, source in ipairs(events) do
       for _, awaited in ipairs(awaits[source]) do is_table[awaited] = true end
       if plan.cluster and awaits[source][1] then doubt = doubt or CLUSTER end
    end
    if doubt then table.insert(plan.notes, doubt:format(graph.label(node))) end
+end
+
+--- The sources of the rows that a node joins events with.
+---@param plan table
+---@param node table
+---@return integer[]?
+function M.awaited(plan, node)
+   local side = node.awaited_side
+   return side and graph.sources_of(plan.source_of, { inputs = tables_of(node.inputs[side]) })
+end
+
+--- Find the sources whose records can come to an output while a table's source has had none.
+---@param plan table
+---@param empty integer the table's source
+---@return table<integer, boolean> has_use
+---@return table? join one that stops others
+local function find_uses(plan, empty)
+   local has_use, seen, join = {}, {}, nil
+   local function visit(node)
+      if seen[node] then return end
+      seen[node] = true
+      local side = node.is_inner and node.inputs[node.awaited_side]
+      local rows = side and graph.sources_of(plan.source_of, side)
+      if rows and rows[1] == empty and not rows[2] then
+         join = join or node
+         return
+      end
+      if plan.source_of[node] then has_use[plan.source_of[node]] = true end
+      for _, input in ipairs(node.inputs or { node.input }) do visit(input) end
+   end
+   for _, output in ipairs(plan.outputs) do visit(output.node) end
+   return has_use, join
+end
+
+--- Whether events wait for the first row of a table. It may stay empty, so they do only if that
+--- delays no result.
+---@param plan table
+---@param awaits integer[][]
+---@param source integer of the table
+---@return true?
+function M.needs_rows(plan, awaits, source)
+   local has_use, join = find_uses(plan, source)
+   local is_awaited = false
+   for events, list in ipairs(awaits) do
+      for _, awaited in ipairs(list) do
+         if awaited == source and has_use[events] then return nil end
+         is_awaited = is_awaited or awaited == source
+      end
+   end
+   return is_awaited and join and not plan.cluster and editions.follows("first_rows", join) or nil
 end
 
 ---@param plan table
@@ -105,7 +155,7 @@ end
 ---@param node table
 ---@param goes_by_clock boolean
 function M.note_cluster(plan, node, goes_by_clock)
-   local has_hold = node.alert and (node.alert.hold or 0) ~= 0
+   local has_hold = node.alert and (node.alert.hold or 0) ~= 0 and not node.is_by_time
    local doubt = goes_by_clock and CLUSTER_CLOCK
       or node.awaits_snapshots and not has_hold and CLUSTER_ALERT
    if plan.cluster and doubt then table.insert(plan.notes, doubt:format(graph.label(node))) end

@@ -83,6 +83,16 @@ local function print_dropped_matches(operators)
    end
 end
 
+---@param operators table[]
+local function print_untimely(operators)
+   for _, o in ipairs(operators) do
+      if (o.untimely or 0) > 0 then
+         printing.line(("%s: records whose result depends on when they were read: %s")
+            :format(printing.step(o), count(o.untimely)))
+      end
+   end
+end
+
 local function print_corrections(operators)
    for _, o in ipairs(operators) do
       if o.filled then
@@ -326,6 +336,7 @@ local function print_stats(answer)
    end
    for _, room in ipairs(rooms.code "stats") do room.print_stats(printing, answer.operators) end
    print_dropped_matches(answer.operators)
+   print_untimely(answer.operators)
    print_corrections(answer.operators)
    print_lookups(answer.lookups or {})
    print_retries(answer)

@@ -135,6 +135,7 @@ local function describe_lag(source)
    if source.awaits ~= "" then
       return ("waits for the first rows of %s, for at most max_outage"):format(source.awaits)
    end
+   if source.is_empty == 1 then return "has had no record yet" end
    if source.has_backlog == 0 then
       return ("was last read to its end %s ago"):format(duration(source.behind_ms))
    end

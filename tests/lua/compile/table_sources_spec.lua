@@ -43,6 +43,24 @@ it("running results are a table, which drives nothing after the join", function(
    assert.same({ 1 }, table_sources.driving(plan, { input = joined }))
 end)
 
+it("an empty table is awaited only if that delays no result", function()
+   local function needs_rows(joined, ...)
+      joined.job = { edition = require("tidemill.api.editions").new(2) }
+      local _, awaits = find(joined)
+      plan.outputs = { { node = { inputs = { joined, ... } } } }
+      return table_sources.needs_rows(plan, awaits, 2)
+   end
+   local function inner(rows)
+      local node = join(a, rows)
+      node.is_inner = true
+      return node
+   end
+   assert.is_true(needs_rows(inner(table_of(b)), b, c))
+   assert.is_nil(needs_rows(inner(table_of(b)), a))
+   assert.is_nil(needs_rows(inner(table_of { inputs = { b, c } })))
+   assert.is_nil(needs_rows(join(a, table_of(b))))
+end)
+
 it("a cluster is told what cannot wait for other instances", function()
    local node = { kind = "alert", line = "job.lua:1", alert = {}, awaits_snapshots = true }
    find()
@@ -55,4 +73,10 @@ it("a cluster is told what cannot wait for other instances", function()
    assert.equal(2, #plan.notes)
    assert.matches("event_time%(%) before it", plan.notes[1])
    assert.matches("a part of a table", plan.notes[2])
+   node.alert.hold = 1000
+   table_sources.note_cluster(plan, node, false)
+   assert.equal(2, #plan.notes)
+   node.is_by_time = true
+   table_sources.note_cluster(plan, node, false)
+   assert.equal(3, #plan.notes)
 end)

@@ -54,6 +54,12 @@ return {
    derived = { "current_rows" },
    code = { streams = "streams" },
    differences = {
+      first_rows = {
+         of = "events that go only into an inner join with a table",
+         v1 = "while a new table is empty, they find no match.",
+         v2 = "they wait for the first row of a new table.",
+         write = "To end the wait sooner, set the job's `max_outage`.",
+      },
       running_versions = {
          of = 'a step that cannot undo a row, after `running()` or `emit = "update"`',
          v1 = "it takes each new version for one more event.", v2 = "it is refused.",

@@ -28,6 +28,7 @@ function M.describe(node)
       settings = {
          drops_duplicates = true, within_ms = node.within, has_timers = node.has_timers,
          is_by_time = node.is_by_time, only_frees = true, takes_values = true,
+         drops_missed = node.drops_missed,
          takes_late_ms = node.is_by_time and node.takes_late or nil,
          forgets_keys = node.within and node.refuses_late,
          memory_ms = node.within and 2 * node.within + 1,

@@ -21,6 +21,13 @@ return {
          v2 = "a null equals a null.",
          write = "To leave such records out, put a `filter` before it.",
       },
+      missed_duplicates = {
+         of = "`drop_duplicates` with `within`, without event time",
+         v1 = "a record that came during downtime goes on if it is read after `within`.",
+         v2 = "a record that came during downtime is dropped if its key was known when the job "
+            .. "stopped.",
+         write = "To decide by the record's own time, put `event_time()` before it.",
+      },
       state_in_time_order = {
          of = "`map_with_state` after `event_time`, without `order`",
          v1 = "records are processed as they arrive, and `timeout` goes by the clock.",

@@ -40,6 +40,14 @@ function M.METHODS.join_latest(stream, other)
    return node
 end
 
+--- Whether a record that came during downtime is taken to have come when the job stopped.
+---@param input table
+---@param within number?
+---@return true?
+local function drops_missed(input, within)
+   return within and not input.event and editions.follows("missed_duplicates") or nil
+end
+
 --- Records that are equal by f, each once.
 function M.METHODS.drop_duplicates(stream, f, given)
    if stream.node.keyed then
@@ -63,6 +71,7 @@ function M.METHODS.drop_duplicates(stream, f, given)
       variant = duplicates, within = within, has_timers = within ~= nil, version = 1,
       refuses_late = within and stream.node.event and true, only_frees = true,
       takes_late = checked.take_late, keeps_time = stream.node.event ~= nil,
+      drops_missed = drops_missed(stream.node, within),
    }
    time_order.add_order("drop_duplicates", node, before.node, checked.order)
    --- A window after it takes records that are `ms` behind the watermark; nil: all.
