@@ -60,20 +60,28 @@ def test_events_wait_for_a_table_over_a_kill_and_the_past_repeats_it(place):
     check_equal(job.check()["rows"], 6, "rows of the past")
 
 
+EMPTY = {
+    "nothing": (None, 'join(%s, { on = "id", as = "row" })'), "empty_file": ("", "where_in(%s)"),
+    "header": ("id\n", "join(%s)"), "fault": ("id\nno number\n", "join(%s)"),
+}
+
+
 @pytest.mark.gate("nothing")
-@pytest.mark.parametrize("has", ("nothing", "an empty file", "a header"))
+@pytest.mark.parametrize("has", EMPTY)
 def test_events_wait_for_the_first_row_of_an_empty_table(place, has):
-    table = 'job:file_stream("rows", {format = "csv", types = {id = "number"}})'
-    job = in_edition("2", SteppedJob(place, JOIN % table, 'batch = "1s"'))
+    text, step = EMPTY[has]
+    table = 'job:file_stream("rows", {format = "csv", types = {id = "number"}}):key_by("id"):latest()'
+    body = f'events:key_by("id"):{step % table}:keys():to_files("out")'
+    job = in_edition("2", SteppedJob(place, body, 'batch = "1s"'))
     (place / "rows").mkdir()
-    if has != "nothing":
-        place.write("rows/1.csv", "id\n" if has == "a header" else "")
+    if text is not None:
+        place.write("rows/1.csv", text)
     job.write(IDS)
     job.start().wait_for_batches(2)
     check("has had no record yet" in why(job) and "waits for the first rows" in why(job), "{}", why(job))
     job.kill()
     job.start().wait_for_batches(2)
-    place.append("rows/1.csv", ("" if has == "a header" else "id\n") + "1\n2\n")
+    place.append("rows/1.csv", ("" if text else "id\n") + "1\n2\n")
     job.wait_for_batches(2)
     check_equal(untimely(job), 0, "the count")
     job.stop()
@@ -81,10 +89,11 @@ def test_events_wait_for_the_first_row_of_an_empty_table(place, has):
 
 
 @pytest.mark.gate("outer")
-@pytest.mark.parametrize("case", ("outer", "other output", "first edition", "max_outage"))
+@pytest.mark.parametrize("case", ("outer", "other output", "union", "first edition", "max_outage"))
 def test_events_that_meet_an_empty_table_are_counted(place, case):
     body = (JOIN % FILES).replace(":join", ":left_outer_join" if case == "outer" else ":join")
     body += ' events:to_files("raw")' if case == "other output" else ""
+    body = body.replace(":keys()", ':keys():union(job:queue_stream {})') if case == "union" else body
     job = SteppedJob(place, body, 'batch = "1s"' + (', max_outage = "2s"' if case == "max_outage" else ""))
     (place / "rows").mkdir()
     in_edition("1" if case == "first edition" else "2", job).write(IDS)
@@ -93,9 +102,22 @@ def test_events_that_meet_an_empty_table_are_counted(place, case):
     place.write("rows/1.json", lines_of(IDS[:1]))
     job.feed(IDS)
     check_equal(untimely(job), 6, "the count")
-    check("its table is still empty" in job.running.running.err(), "no warning")
+    check("has had no record yet" in job.running.running.err(), "no warning")
     job.stop()
     check_equal(len(rows(place)), 12 if case == "outer" else 1, "rows")
+
+
+def test_a_table_that_keeps_its_rows_is_not_empty_with_a_new_source(place):
+    place.write("rows/1.json", lines_of(IDS))
+    (place / "next").mkdir()
+    body = JOIN.replace("latest()", 'latest():named("t")') % 'job:file_stream("%s", {format = "json"})'
+    job = in_edition("2", SteppedJob(place, body % "rows", 'batch = "1s"')).start()
+    job.stop()
+    job.save(body % "next")
+    in_edition("2", job).write(IDS)
+    job.start().wait_for_batches(1)
+    job.stop()
+    check_equal(sorted(rows(place)), [1, 2, 3, 4, 5, 6], "the rows")
 
 
 def test_events_wait_for_the_pages_of_a_connector_of_any_size(place):

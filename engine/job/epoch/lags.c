@@ -8,6 +8,18 @@
 #define SAY_AFTER_MS   10000
 #define LAGS_BYTES_MAX ((size_t)CATCH_UP_BYTES * LIMIT_SOURCES_MAX)
 
+/* A new source may take the place of another one before a table. */
+static bool feeds_earlier_state(const struct job *job, uint32_t source)
+{
+    bool feeds = false;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        const struct graph_stage *s = &job->graph->stages[i];
+        feeds = feeds || (s->has_state && (s->sources >> source & 1) != 0 &&
+                          !identity_find(&job->identities, IDENTITY_STATE, i)->is_new);
+    }
+    return feeds;
+}
+
 int lags_load(struct lags *l, const struct job *job, struct error *e)
 {
     OWNED_BUFFER value = {.max = LAGS_BYTES_MAX};
@@ -20,7 +32,8 @@ int lags_load(struct lags *l, const struct job *job, struct error *e)
         bool is_new_table = source->is_new && job->graph->sources[i].is_table;
         *c = (struct catch_up){.source = source->number,
                                .lag.is_loading = is_new_table,
-                               .lag.is_empty = is_new_table && job->graph->cluster.count == 0,
+                               .lag.is_empty = is_new_table && job->graph->cluster.count == 0 &&
+                                               !feeds_earlier_state(job, i),
                                .clock_ms = job->data->last.clock_ms,
                                .is_new = source->is_new,
                                .is_starting = true,
@@ -133,7 +146,9 @@ static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
         table_marks_give_up(&l->marks, source);
     }
     if (job->options.virtual_clock) { /* it stands while input waits */
-        c->lag = (struct lag){.is_loading = c->lag.is_loading, .was_loading = c->lag.was_loading};
+        c->lag = (struct lag){.is_loading = c->lag.is_loading,
+                              .was_loading = c->lag.was_loading,
+                              .is_empty = c->lag.is_empty && !job->options.queues_only};
     }
 }
 

@@ -336,8 +336,8 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
     const struct stage_task *task = j->g->c->task;
     if (task->lag.is_empty && j->right.size == 0) {
         record_location_count_untimely(j->g->c->h, task->stage, j->g->key,
-                                       "its table is still empty. If rows are to come, start the "
-                                       "job after them");
+                                       "a source of its table has had no record yet. If rows are "
+                                       "to come, start the job after them");
     }
     return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &no_row, false, e) : rc;
 }

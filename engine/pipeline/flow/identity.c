@@ -499,6 +499,21 @@ static void read_identity(struct reader *in, uint8_t version, struct identity *i
     }
 }
 
+/* Up to 0.4.0, no source has a rank. The sources of the script come first, in its order. */
+static void rank_as_released(struct identity_set *set)
+{
+    for (uint32_t k = 0; k < set->count; k++) {
+        if (set->items[k].rank != 0) {
+            return;
+        }
+    }
+    for (uint32_t k = 0, sources = 0; k < set->count; k++) {
+        if (set->items[k].category == IDENTITY_SOURCE && sources < LIMIT_SOURCES_MAX) {
+            set->items[k].rank = (uint16_t)++sources;
+        }
+    }
+}
+
 int identity_members_decode(struct slice bytes, struct identity_set *set, struct error *e)
 {
     *set = (struct identity_set){0};
@@ -514,13 +529,10 @@ int identity_members_decode(struct slice bytes, struct identity_set *set, struct
     version = has_lineages ? reader_u8(&in) : version;
     set->next_number = reader_u16(&in);
     uint32_t count = reader_u32(&in);
-    for (uint32_t k = 0, sources = 0; k < count && !in.failed; k++) {
-        struct identity *i = identity_set_add(set);
-        read_identity(&in, version, i);
-        if (i->category == IDENTITY_SOURCE && i->rank == 0) { /* up to 0.4.0 */
-            i->rank = (uint16_t)(sources++ % LIMIT_SOURCES_MAX + 1);
-        }
+    for (uint32_t k = 0; k < count && !in.failed; k++) {
+        read_identity(&in, version, identity_set_add(set));
     }
+    rank_as_released(set);
     if (has_lineages) {
         identity_lineages_read(&in, set);
     }

@@ -35,6 +35,7 @@
 #define POSITION_KIB_BITS       22
 #define POSITION_BLOCK_MASK     (((uint64_t)1 << 62) - 1)
 #define POSITION_PARTITION_BITS 25
+#define POSITION_GROUP_SHIFT    12 /* a partition's bits from here on may tell its topic */
 
 struct input_position {
     uint64_t partition; /**< 0: there is no position */
@@ -139,7 +140,8 @@ static inline void position_pair(struct input_position *p, const struct input_po
     position_append(p, 31 - digits, 5);
     position_append(p, ~number & (((uint64_t)1 << digits) - 1), digits);
     position_append(p, partner->partition >> POSITION_PARTITION_BITS & 7, 3);
-    position_append(p, partner->partition & 0xff, 8);
+    position_append(
+        p, (partner->partition + (partner->partition >> POSITION_GROUP_SHIFT << 4)) & 0xff, 8);
     position_descend(p, rank);
 }
 

@@ -652,9 +652,10 @@ int block_run(struct host *h, const struct source_block *block, struct source_do
     reader->ops->begin(reader, block);
     host_context_begin(h, block);
     uint64_t records = h->counts.records;
+    uint64_t errors = h->counts.errors;
     int rc = host_context_end(h, run_pieces(h, reader, block->start, e), e);
     *done = reader->ops->done(reader);
-    done->has_records = h->counts.records > records;
+    done->has_records = h->counts.records - records > h->counts.errors - errors;
     h->position.messages = NULL;
     h->counts.bytes += done->bytes;
     return rc;

@@ -76,7 +76,7 @@ struct source_done {
     uint64_t bytes;      /**< of the records, with their line ends */
     uint64_t lines_left; /**< of joined lines: how many lines were read from `next` on */
     uint64_t sum;        /**< a checksum of what was read, if the block asks for it */
-    bool has_records;    /**< and not only a header, say; block_run sets it */
+    bool has_records;    /**< and not only a header or faults; block_run sets it */
 };
 
 /** What a source may need when it is opened, whatever its kind. All pointers are borrowed until it

@@ -3,8 +3,8 @@
 ---
 --- The node of a table has `is_table`. That of a join of events with rows has `awaited_side`: the
 --- input with the rows. Any stage there that gives rows without windows counts as a table, and is
---- passed to its function `when_awaited`, if it has one. A join has `is_inner` if an event without
---- a match gives nothing.
+--- passed to its function `when_awaited`, if it has one. A join has `needs_match` if an event
+--- without a match gives nothing.
 local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
 local inputs = require "tidemill.api.inputs"
@@ -93,45 +93,64 @@ function M.awaited(plan, node)
    return side and graph.sources_of(plan.source_of, { inputs = tables_of(node.inputs[side]) })
 end
 
---- Find the sources whose records can come to an output while a table's source has had none.
+--- Whether a node gives nothing while a table's source has had no record.
 ---@param plan table
+---@param node table
 ---@param empty integer the table's source
----@return table<integer, boolean> has_use
----@return table? join one that stops others
-local function find_uses(plan, empty)
-   local has_use, seen, join = {}, {}, nil
-   local function visit(node)
-      if seen[node] then return end
-      seen[node] = true
-      local side = node.is_inner and node.inputs[node.awaited_side]
-      local rows = side and graph.sources_of(plan.source_of, side)
-      if rows and rows[1] == empty and not rows[2] then
-         join = join or node
-         return
+---@return boolean
+local function is_stopped(plan, node, empty)
+   if not node.needs_match then return false end
+   local sources = graph.sources_of(plan.source_of, node.inputs[node.awaited_side])
+   return #sources == 1 and sources[1] == empty
+end
+
+--- Find a join that is stopped, and keeps all records from an output.
+---@param plan table
+---@param output table
+---@param empty integer
+---@return table? join nil: some records come all the same
+local function find_stop(plan, output, empty)
+   local list, seen, join = { output }, { [output] = true }, nil
+   for _, node in ipairs(list) do
+      if plan.source_of[node] then return nil end
+      local before = node.inputs or { node.input }
+      if is_stopped(plan, node, empty) then join, before = node, {} end
+      for side, input in ipairs(before) do
+         if not seen[input] and side ~= node.awaited_side then
+            list[#list + 1], seen[input] = input, true
+         end
       end
-      if plan.source_of[node] then has_use[plan.source_of[node]] = true end
-      for _, input in ipairs(node.inputs or { node.input }) do visit(input) end
    end
-   for _, output in ipairs(plan.outputs) do visit(output.node) end
-   return has_use, join
+   return join
+end
+
+---@param list integer[]
+---@param wanted integer
+---@return boolean
+local function has(list, wanted)
+   for _, item in ipairs(list) do
+      if item == wanted then return true end
+   end
+   return false
 end
 
 --- Whether events wait for the first row of a table. It may stay empty, so they do only if that
---- delays no result.
+--- delays no result: a source that is not read also holds the time of all that it flows into.
 ---@param plan table
 ---@param awaits integer[][]
 ---@param source integer of the table
 ---@return true?
 function M.needs_rows(plan, awaits, source)
-   local has_use, join = find_uses(plan, source)
-   local is_awaited = false
-   for events, list in ipairs(awaits) do
-      for _, awaited in ipairs(list) do
-         if awaited == source and has_use[events] then return nil end
-         is_awaited = is_awaited or awaited == source
+   local join
+   for _, output in ipairs(plan.cluster and {} or plan.outputs) do
+      for _, events in ipairs(graph.sources_of(plan.source_of, output.node)) do
+         if has(awaits[events], source) then
+            join = find_stop(plan, output.node, source)
+            if not join then return nil end
+         end
       end
    end
-   return is_awaited and join and not plan.cluster and editions.follows("first_rows", join) or nil
+   return join and editions.follows("first_rows", join) or nil
 end
 
 ---@param plan table

@@ -307,6 +307,16 @@ def test_events_and_alerts_wait_for_the_snapshot(place):
     check_equal(job.lines("alerts"), [], "alerts")
 
 
+def test_events_do_not_wait_for_a_table_whose_snapshot_is_empty(place):
+    job = Follower(place, Database("CREATE TABLE t (id int PRIMARY KEY)"), """
+        job:file_stream("in", { format = "json" }):key_by("id"):join(db:table("t")):to_files("joined")""")
+    place.write("job.lua", (place / "job.lua").read_text().replace('"tidemill"', '"tidemill.v2"'))
+    job.write([{"id": i} for i in range(100)])
+    job.start()
+    wait_until(lambda: job.status()["records"] >= 100, "the events are read")
+    job.stop()
+
+
 def test_the_table_of_a_join_is_copied_before_that_of_its_events(place):
     db = Database(MANY + """; CREATE TABLE e (id int PRIMARY KEY);
         INSERT INTO e SELECT generate_series(1000, 100000, 1000)""")

@@ -47,16 +47,20 @@ it("an empty table is awaited only if that delays no result", function()
    local function needs_rows(joined, ...)
       joined.job = { edition = require("tidemill.api.editions").new(2) }
       local _, awaits = find(joined)
-      plan.outputs = { { node = { inputs = { joined, ... } } } }
+      plan.outputs = { { node = { input = joined } } }
+      for i, node in ipairs { ... } do plan.outputs[i + 1] = { node = node } end
       return table_sources.needs_rows(plan, awaits, 2)
    end
    local function inner(rows)
       local node = join(a, rows)
-      node.is_inner = true
+      node.needs_match = true
       return node
    end
    assert.is_true(needs_rows(inner(table_of(b)), b, c))
    assert.is_nil(needs_rows(inner(table_of(b)), a))
+   local joined = inner(table_of(b))
+   assert.is_true(needs_rows(joined, join(joined, table_of(c))))
+   assert.is_nil(needs_rows(joined, { inputs = { joined, c } }))
    assert.is_nil(needs_rows(inner(table_of { inputs = { b, c } })))
    assert.is_nil(needs_rows(join(a, table_of(b))))
 end)

@@ -26,7 +26,10 @@ bool position_equals(const struct kafka_position *a, const struct kafka_position
 
 uint32_t positions_rank(const char *name)
 {
-    enum { NUMBERS = 1 << 12, TOPICS = (1 << POSITION_PARTITION_BITS) / NUMBERS - 1 };
+    enum {
+        NUMBERS = 1 << POSITION_GROUP_SHIFT,
+        TOPICS = (1 << POSITION_PARTITION_BITS) / NUMBERS - 1
+    };
     const char *dash = strrchr(name, '-');
     if (dash == NULL) { /* a damaged record of the past */
         return 1;

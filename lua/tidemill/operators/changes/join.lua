@@ -160,7 +160,7 @@ function M.node(name, left, right, keeps, spans_batches)
       stage = "changing_join", reads_changes = true, inputs = sides, keyed = true, keeps = keeps,
       events_side = events, by_window = left.windowed and right.windowed, only_frees = true,
       awaited_side = events and 3 - events, event = times_of(sides),
-      windowed = left.windowed or right.windowed, is_inner = events and not keeps[events],
+      windowed = left.windowed or right.windowed, needs_match = events and not keeps[events],
    }
    local both = inference.unite(sides)
    local for_ms = node.by_window and both.for_ms or math.huge
