@@ -25,7 +25,7 @@ static int64_t gap_of(const struct catch_up *c, const struct catch_up_news *news
 
 static int64_t doubt_of(const struct catch_up *c, const struct catch_up_news *news)
 {
-    bool begins = c->is_new && c->lag.is_loading;
+    bool begins = c->lag.is_loading && (c->is_new || (c->lag.is_empty && news->is_in_snapshot));
     int64_t gap_ms = gap_of(c, news);
     if (begins || news->is_down || gap_ms > CATCH_UP_DOUBT_MS) {
         return CATCH_UP_DOUBT_MS;

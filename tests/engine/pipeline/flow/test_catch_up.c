@@ -45,6 +45,24 @@ static void only_its_own_downtime_counts_as_missed(void **state)
     assert_int_equal(step(&c, HOUR_MS, (struct catch_up_news){.is_down = true}).missed_ms, 0);
 }
 
+static void a_listener_that_was_empty_is_doubted_from_its_first_record_on(void **state)
+{
+    (void)state;
+    struct catch_up c = {.lag = {.is_loading = true, .is_empty = true}, .is_new = true};
+    struct catch_up_news news = {
+        .progress = SOURCE_AT_END, .hearing = SOURCE_LISTENS, .is_in_snapshot = true};
+    for (int i = 0; i < 10; i++) {
+        assert_true(step(&c, 1000, news).is_empty);
+    }
+    news.is_in_snapshot = false;
+    news.has_input = news.has_records = true;
+    for (int ms = 1000; ms < CATCH_UP_DOUBT_MS; ms += 1000) {
+        assert_true(step(&c, 1000, news).is_loading);
+        assert_false(c.lag.is_empty);
+    }
+    assert_false(step(&c, 1000, news).is_loading);
+}
+
 static void a_listener_is_doubted_for_a_while_after_downtime(void **state)
 {
     (void)state;
@@ -117,6 +135,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downtime_is_a_lag_until_its_input_is_read),
         cmocka_unit_test(only_its_own_downtime_counts_as_missed),
+        cmocka_unit_test(a_listener_that_was_empty_is_doubted_from_its_first_record_on),
         cmocka_unit_test(a_listener_is_doubted_for_a_while_after_downtime),
         cmocka_unit_test(what_a_peer_has_told_is_doubted_after_a_stall_but_not_after_a_start),
         cmocka_unit_test(a_table_loads_over_a_restart_but_not_beyond_max_outage),
