@@ -66,6 +66,7 @@ void rejects_add_first(const struct job *job, const struct reason *reason, uint6
 static void add_fate(const struct job *job, const struct reason *reason, struct buffer *b)
 {
     bool is_one = reason->count == 1;
+    const char *has = is_one ? "has" : "have";
     switch (reason->kind) {
     case REASON_DEAD_LETTER:
         (void)!buffer_printf(b, "failed, and %s kept in %s", is_one ? "is" : "are",
@@ -90,16 +91,16 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
         (void)!buffer_printf(b, "%s of lines without a beginning", is_one ? "consists" : "consist");
         break;
     case REASON_TIME:
-        (void)!buffer_printf(b, "%s a time that was guessed", is_one ? "has" : "have");
+        (void)!buffer_printf(b, "%s a time that was guessed", has);
         break;
     case REASON_UNKNOWN_FIELD:
-        (void)!buffer_printf(b, "%s a field that the schema lacks", is_one ? "has" : "have");
+        (void)!buffer_printf(b, "%s a field that the schema lacks", has);
         break;
     case REASON_NON_FINITE:
-        (void)!buffer_printf(b, "%s a number that is not finite", is_one ? "has" : "have");
+        (void)!buffer_printf(b, "%s a number that is not finite", has);
         break;
     case REASON_UNTIMELY:
-        (void)!buffer_printf(b, "%s a result that depends on when %s read", is_one ? "has" : "have",
+        (void)!buffer_printf(b, "%s a result that depends on when %s read", has,
                              is_one ? "it was" : "they were");
         break;
     case REASON_FILE:
