@@ -112,8 +112,7 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
         }
         struct catch_up_news news = ask_source(job, s, clock_ms, elapsed_ms);
         bool is_loading = c->lag.is_loading || source_progress(s) == SOURCE_COPIES;
-        bool is_unfinished =
-            news.is_down || catch_up_is_in_doubt(c, &news) || (unsure >> i & 1) != 0;
+        bool is_unfinished = catch_up_may_lack_rows(c, &news) || (unsure >> i & 1) != 0;
         in->loading |= (uint64_t)(is_loading || (c->is_resuming && !news.is_down)) << i;
         in->unfinished |= (uint64_t)(is_loading && is_unfinished) << i;
         in->empty |= (uint64_t)needs_first_row(c, in, i) << i;

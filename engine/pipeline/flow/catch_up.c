@@ -38,10 +38,16 @@ static bool has_stalled(const struct catch_up *c, const struct catch_up_news *ne
     return (!c->is_starting && gap_of(c, news) > GAP_MS) || (c->has_stalled && c->doubt_ms > 0);
 }
 
-bool catch_up_is_in_doubt(const struct catch_up *c, const struct catch_up_news *news)
+static bool is_in_doubt(const struct catch_up *c, const struct catch_up_news *news)
 {
     bool may_be_stale = news->hearing == SOURCE_IS_TOLD && has_stalled(c, news);
     return (news->hearing == SOURCE_LISTENS || may_be_stale) && doubt_of(c, news) > 0;
+}
+
+/* What a peer has told before a stall still covers the first rows of a table. */
+bool catch_up_may_lack_rows(const struct catch_up *c, const struct catch_up_news *news)
+{
+    return news->is_down || (news->hearing == SOURCE_LISTENS && is_in_doubt(c, news));
 }
 
 void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
@@ -49,8 +55,9 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
     check(c->marked_ms <= news->clock_ms && news->elapsed_ms >= 0);
     int64_t now_ms = news->clock_ms;
     enum source_progress progress = news->is_in_snapshot ? SOURCE_COPIES : news->progress;
-    bool is_in_doubt = catch_up_is_in_doubt(c, news);
-    bool has_reached = !news->is_down && !is_in_doubt && progress >= SOURCE_PAST_MARK;
+    bool is_sure = !news->is_down && !is_in_doubt(c, news);
+    bool has_reached = is_sure && progress >= SOURCE_PAST_MARK;
+    bool has_loaded = !catch_up_may_lack_rows(c, news) && progress >= SOURCE_PAST_MARK;
     bool was_current = c->lag.after_ms == 0 && gap_of(c, news) <= GAP_MS;
 
     int64_t before_ms = c->is_new ? 0 : larger(0, now_ms - c->clock_ms) + c->lag.after_ms;
@@ -65,7 +72,7 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
         .after_ms = after_ms,
         .has_backlog =
             !news->is_down && progress != SOURCE_UNSEEN && (after_ms > 0 || !has_reached),
-        .is_loading = progress == SOURCE_COPIES || (c->lag.is_loading && !has_reached),
+        .is_loading = progress == SOURCE_COPIES || (c->lag.is_loading && !has_loaded),
         .was_loading = c->lag.is_loading && !c->is_new,
         .is_empty = c->lag.is_empty && !news->has_records,
     };
@@ -74,8 +81,7 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
     c->has_missed = has_missed && !has_reached;
     c->is_copying = progress == SOURCE_COPIES || (c->is_copying && !has_reached);
     c->waited_ms = has_reached ? 0 : c->waited_ms + news->elapsed_ms;
-    bool needs_mark = has_reached || is_in_doubt || news->is_down || news->is_in_snapshot;
-    c->marked_ms = needs_mark ? 0 : c->marked_ms;
+    c->marked_ms = has_reached || !is_sure || news->is_in_snapshot ? 0 : c->marked_ms;
     c->is_resuming = c->is_resuming && !news->is_down && progress < SOURCE_PAST_MARK;
     c->has_stalled = has_stalled(c, news);
     c->doubt_ms = doubt_of(c, news);

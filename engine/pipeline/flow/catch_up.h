@@ -83,8 +83,8 @@ struct catch_up_news {
 /** What a sender has kept is taken to arrive within this time. */
 #define CATCH_UP_DOUBT_MS 5000
 
-/** Whether the epoch of `news` is too early to trust what the source has heard. */
-bool catch_up_is_in_doubt(const struct catch_up *c, const struct catch_up_news *news);
+/** Whether a table cannot become complete in the epoch of `news`, however far it is read. */
+bool catch_up_may_lack_rows(const struct catch_up *c, const struct catch_up_news *news);
 /** The epoch's input has ended. */
 void catch_up_advance(struct catch_up *c, const struct catch_up_news *news);
 /** Add a source's lag to that of a stage, unless the job has waited for too long. */

@@ -45,6 +45,17 @@ static void only_its_own_downtime_counts_as_missed(void **state)
     assert_int_equal(step(&c, HOUR_MS, (struct catch_up_news){.is_down = true}).missed_ms, 0);
 }
 
+static void a_long_epoch_does_not_keep_a_table_loading(void **state)
+{
+    (void)state;
+    struct catch_up c = {.lag.is_loading = true, .clock_ms = HOUR_MS};
+    struct catch_up_news news = {.progress = SOURCE_COPIES, .hearing = SOURCE_IS_TOLD};
+    assert_true(step(&c, 3000, news).is_loading);
+    news.progress = SOURCE_AT_END;
+    assert_false(step(&c, 10, news).is_loading);
+    assert_true(c.lag.after_ms > 0);
+}
+
 static void a_listener_that_was_empty_is_doubted_from_its_first_record_on(void **state)
 {
     (void)state;
@@ -135,6 +146,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(downtime_is_a_lag_until_its_input_is_read),
         cmocka_unit_test(only_its_own_downtime_counts_as_missed),
+        cmocka_unit_test(a_long_epoch_does_not_keep_a_table_loading),
         cmocka_unit_test(a_listener_that_was_empty_is_doubted_from_its_first_record_on),
         cmocka_unit_test(a_listener_is_doubted_for_a_while_after_downtime),
         cmocka_unit_test(what_a_peer_has_told_is_doubted_after_a_stall_but_not_after_a_start),
