@@ -137,8 +137,8 @@ static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
     news.progress = input_progress(epoch.input, source);
     news.has_input = ranges_have_input(&epoch.input->read, c->source);
     news.has_records = (epoch.input->fed >> source & 1) != 0;
-    news.is_in_snapshot = (!epoch.input->has_end && is_in_snapshot(l, source, news.progress)) ||
-                          (!news.has_records && needs_first_row(c, epoch.input, source));
+    news.expects_rows = (!epoch.input->has_end && is_in_snapshot(l, source, news.progress)) ||
+                        (!news.has_records && needs_first_row(c, epoch.input, source));
     l->has_ended = l->has_ended && news.progress == SOURCE_AT_END;
     catch_up_advance(c, &news);
     if (is_overdue(c, job)) {

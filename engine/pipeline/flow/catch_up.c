@@ -25,7 +25,7 @@ static int64_t gap_of(const struct catch_up *c, const struct catch_up_news *news
 
 static int64_t doubt_of(const struct catch_up *c, const struct catch_up_news *news)
 {
-    bool begins = c->lag.is_loading && (c->is_new || (c->lag.is_empty && news->is_in_snapshot));
+    bool begins = c->lag.is_loading && (c->is_new || (c->lag.is_empty && news->expects_rows));
     int64_t gap_ms = gap_of(c, news);
     if (begins || news->is_down || gap_ms > CATCH_UP_DOUBT_MS) {
         return CATCH_UP_DOUBT_MS;
@@ -54,7 +54,7 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
 {
     check(c->marked_ms <= news->clock_ms && news->elapsed_ms >= 0);
     int64_t now_ms = news->clock_ms;
-    enum source_progress progress = news->is_in_snapshot ? SOURCE_COPIES : news->progress;
+    enum source_progress progress = news->expects_rows ? SOURCE_COPIES : news->progress;
     bool is_sure = !news->is_down && !is_in_doubt(c, news);
     bool has_reached = is_sure && progress >= SOURCE_PAST_MARK;
     bool has_loaded = !catch_up_may_lack_rows(c, news) && progress >= SOURCE_PAST_MARK;
@@ -81,7 +81,7 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
     c->has_missed = has_missed && !has_reached;
     c->is_copying = progress == SOURCE_COPIES || (c->is_copying && !has_reached);
     c->waited_ms = has_reached ? 0 : c->waited_ms + news->elapsed_ms;
-    c->marked_ms = has_reached || !is_sure || news->is_in_snapshot ? 0 : c->marked_ms;
+    c->marked_ms = has_reached || !is_sure || news->expects_rows ? 0 : c->marked_ms;
     c->is_resuming = c->is_resuming && !news->is_down && progress < SOURCE_PAST_MARK;
     c->has_stalled = has_stalled(c, news);
     c->doubt_ms = doubt_of(c, news);

@@ -75,8 +75,8 @@ struct catch_up_news {
     bool has_input;
     bool has_records; /**< in that input */
     bool is_down;
-    bool is_in_snapshot; /**< whatever `progress` says: its records tell of more to come */
-    bool has_own_clock;  /**< each run has, so the time between two runs is no downtime */
+    bool expects_rows;  /**< whatever `progress` says: a snapshot goes on, or the table is empty */
+    bool has_own_clock; /**< each run has, so the time between two runs is no downtime */
     enum source_hearing hearing;
 };
 

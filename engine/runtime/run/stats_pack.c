@@ -105,12 +105,16 @@ static uint64_t count_filled(const struct graph *g, const struct accounting *c, 
     return c->heads[graph_stage_of(g, id)].out - taken;
 }
 
-static uint64_t count_untimely(const struct reasons *all, uint32_t id)
+/* Counts the records that were processed although something is wrong with them.
+ * @param of  an operator for REASON_UNTIMELY; else the index of a source */
+static uint64_t count_doubted(const struct driver *d, uint32_t of, enum reason_kind kind)
 {
+    const struct reasons *all = &d->commit.rejects.run;
     uint64_t count = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct reason *r = &all->items[i];
-        count += r->kind == REASON_UNTIMELY && r->operator_id == id ? r->count : 0;
+        uint32_t owner = kind == REASON_UNTIMELY ? r->operator_id : r->first.source;
+        count += r->kind == kind && owner == of ? r->count : 0;
     }
     return count;
 }
@@ -136,7 +140,7 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
     bool has_cuts = fill != NULL && lost.beyond_limit > 0;
-    uint64_t untimely = count_untimely(&d->commit.rejects.run, id);
+    uint64_t untimely = count_doubted(d, id, REASON_UNTIMELY);
     pack_map(b, 11u + (untimely > 0) + (state != NULL) + (fill != NULL) + corrects +
                     (lost.lacking > 0) + holds + has_order + has_steps + has_figures + has_cuts +
                     (o->json_label != NULL));
@@ -270,18 +274,6 @@ static void pack_unread(struct source *source, const struct source_count *left, 
         pack_number(b, "offset", (double)p->offset);
         pack_number(b, p->lag > 0 ? "lag" : "bytes", (double)(p->lag > 0 ? p->lag : p->bytes));
     }
-}
-
-/* Counts a source's records that were processed although something is wrong with them. */
-static uint64_t count_doubted(const struct driver *d, uint32_t source, enum reason_kind kind)
-{
-    const struct reasons *all = &d->commit.rejects.run;
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct reason *r = &all->items[i];
-        count += r->kind == kind && r->first.source == source ? r->count : 0;
-    }
-    return count;
 }
 
 static void pack_source(struct stats *s, const struct driver *d, uint32_t index, struct buffer *b)

@@ -61,11 +61,11 @@ static void a_listener_that_was_empty_is_doubted_from_its_first_record_on(void *
     (void)state;
     struct catch_up c = {.lag = {.is_loading = true, .is_empty = true}, .is_new = true};
     struct catch_up_news news = {
-        .progress = SOURCE_AT_END, .hearing = SOURCE_LISTENS, .is_in_snapshot = true};
+        .progress = SOURCE_AT_END, .hearing = SOURCE_LISTENS, .expects_rows = true};
     for (int i = 0; i < 10; i++) {
         assert_true(step(&c, 1000, news).is_empty);
     }
-    news.is_in_snapshot = false;
+    news.expects_rows = false;
     news.has_input = news.has_records = true;
     for (int ms = 1000; ms < CATCH_UP_DOUBT_MS; ms += 1000) {
         assert_true(step(&c, 1000, news).is_loading);

@@ -84,6 +84,22 @@ static void sources_are_ranked_in_the_order_in_which_they_were_added(void **stat
 
 /* --- storing --- */
 
+static void sources_are_ranked_on_reading_only_if_none_has_a_rank(void **state)
+{
+    struct world *w = *state;
+    assert_string_equal(ranks_of(w, "ab"), "12");
+    for (uint32_t unranked = 1; unranked <= 2; unranked++) {
+        OWNED_BUFFER b = {.max = 100000};
+        struct identity_set read;
+        w->set.items[unranked - 1].rank = 0;
+        assert_int_equal(identity_set_encode(&w->set, &b), 0);
+        assert_int_equal(identity_set_decode(buffer_slice(&b), &read, NULL), 0);
+        assert_int_equal(read.items[0].rank, unranked == 1 ? 0 : 1);
+        assert_int_equal(read.items[1].rank, 2);
+        identity_set_deinit(&read);
+    }
+}
+
 static void a_damaged_record_is_told(void **state)
 {
     struct world *w = *state;
@@ -231,6 +247,7 @@ TEST_SUITE()
         TEST(two_with_one_identity_are_a_script_error),
         TEST(a_forgotten_one_is_gone_and_its_number_is_not_given_again),
         TEST(sources_are_ranked_in_the_order_in_which_they_were_added),
+        TEST(sources_are_ranked_on_reading_only_if_none_has_a_rank),
         TEST(a_damaged_record_is_told),
         TEST(lineages_and_histories_are_read_back),
         TEST(the_members_alone_are_a_record_of_an_earlier_version),
