@@ -166,6 +166,22 @@ local function add_options(schema, declared)
    return schema
 end
 
+--- What the rows of a method depend on by design: "batches", "arrival", or nothing.
+---@param method table
+---@return string|false|nil
+function M.depends_on(method)
+   if method.depends_on ~= nil then return method.depends_on end
+   return method.room and method.room.depends_on
+end
+
+--- Whether the rows of a stage depend on the order in which its records arrive.
+---@param node table
+---@return boolean
+function M.goes_by_arrival(node)
+   if node.is_by_time or node.reads_changes and not node.is_table then return false end
+   return not node.event or M.depends_on(methods.Stream[node.kind] or {}) == "arrival"
+end
+
 --- All options of a group, as a new table. It is empty if the group's room is absent.
 ---@param name string
 ---@return table<string, table> schema

@@ -3,7 +3,10 @@
 local declared = require "tidemill.tools.declared"
 local editions = require "tidemill.api.editions"
 local planner = require "tidemill.compile.script"
+local rooms = require "tidemill.api.rooms"
 local script = require "script"
+
+local depends_on, goes_by_arrival = rooms.depends_on, rooms.goes_by_arrival
 
 local M = {}
 
@@ -55,21 +58,15 @@ local FROM_ANY = {
    lines = 's:map(function($) local e = event(mix($)) return e.url .. " u=" .. e.id end)',
 }
 
-local function depends_on(method)
-   if method.depends_on ~= nil then return method.depends_on end
-   return method.room and method.room.depends_on
-end
-
 local RESULTS = { ["tidemill.Stream"] = true, ["tidemill.Windows"] = true,
    ["tidemill.Trailing"] = true }
 
-local steps, depending, batch_stages = {}, {}, {}
+local steps, batch_stages = {}, {}
 
 local function add_method(method)
    local room = method.room or {}
    for name in pairs(room.stages or {}) do batch_stages[name] = room.depends_on == "batches" end
    local is_operator = RESULTS[method.result] and method.is ~= "source" and method.is ~= "output"
-   if method.class == "Stream" then depending[method.name] = depends_on(method) end
    if is_operator and not (method.can or {}).needs_server and depends_on(method) ~= "batches" then
       steps[#steps + 1] = { method.name, method.example }
    end
@@ -101,12 +98,6 @@ end
 
 local function is_of_source(name)
    return function(node) return node.source and node.name == name end
-end
-
-local function goes_by_arrival(node)
-   if node.reads_changes and not node.is_table then return false end
-   return not (node.is_by_time or node.event) or depending[node.kind] == "arrival"
-      and not node.is_by_time
 end
 
 --- Whether the rows before a node come as the records of one source do.

@@ -6,10 +6,10 @@ local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local joined = require "tidemill.values.joined"
 local options = require "tidemill.api.options"
+local pair_order = require "tidemill.operators.joins.pair_order"
 local panes = require "tidemill.api.stages.panes"
 local reading = require "tidemill.operators.state.reading"
 local records = require "tidemill.values.records"
-local rooms = require "tidemill.api.rooms"
 local sides = require "tidemill.operators.joins.sides"
 local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
@@ -19,32 +19,6 @@ local views = require "tidemill.values.views"
 local C = abi.C
 local type, error = type, error
 local NUMBER, RECORD = abi.NUMBER, abi.RECORD
-
---- The stages that get the pairs of a join, or what is made of them.
----@param join table
----@return table[] nodes
-local function stages_after(join)
-   local found = {}
-   for _, node in ipairs(join.job.nodes) do
-      local is_other = node.stage and node ~= join
-      for _, before in ipairs(is_other and inputs.find(node, "pairs_in_time") or {}) do
-         found[#found + 1] = before == join and node or nil
-      end
-   end
-   return found
-end
-
----@param nodes table[] of stages
----@return true?
-local function any_goes_by_arrival(nodes)
-   for _, node in ipairs(nodes) do
-      local has_own_order = node.is_by_time or node.reads_changes and not node.is_table
-      local method = rooms.METHODS.Stream[node.kind] or {}
-      if not has_own_order and (not node.event or method.depends_on == "arrival") then
-         return true
-      end
-   end
-end
 
 --- A join with {within =}. The operators join, left_outer_join and so on call this.
 local function join_in_time(stream, other, checked, name, keeps_left, keeps_right)
@@ -64,6 +38,7 @@ local function join_in_time(stream, other, checked, name, keeps_left, keeps_righ
    node.keeps_left, node.keeps_right = keeps_left, keeps_right
    node.joins_sides, node.drops_unmatched = true, not (keeps_left or keeps_right)
    node.holds = (keeps_left or keeps_right) and within or 0
+   node.review = pair_order.review
    node.place_after = ">emitted" -- stores know the operators after a join by such a place
    return node
 end
@@ -141,13 +116,13 @@ return {
    lineage = traced.of_join,
 
    describe = function(node)
-      local after = stages_after(node)
+      local readers = pair_order.readers(node)
       return {
          has_state = true,
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
-            is_last = not after[1] or nil, feeds_arrival = any_goes_by_arrival(after),
+            is_last = not next(readers) or nil, feeds_arrival = readers.arrival and true,
             follows_join = inputs.find(node, "pairs_in_time")[2] and true,
             memory_ms = node.within and node.within + 1,
             is_symmetric = node.within and not node.keeps_left == not node.keeps_right or nil,
