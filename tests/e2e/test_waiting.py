@@ -107,6 +107,35 @@ def test_events_that_meet_an_empty_table_are_counted(place, case):
     check_equal(len(rows(place)), 12 if case == "outer" else 1, "rows")
 
 
+@pytest.mark.gate("join")
+@pytest.mark.parametrize("step", ("join", "left_outer_join", "where_in"))
+def test_events_whose_row_comes_just_after_them_are_counted(place, step):
+    place.write("rows/1.json", lines_of(IDS[:1]))
+    job = in_edition("2", SteppedJob(place, (JOIN % FILES).replace(":join", ":" + step), 'batch = "1s"'))
+    job.start().feed(IDS + IDS)
+    check_equal(untimely(job), 0, "the count without their rows")
+    place.write("rows/2.json", lines_of(IDS[:3]))
+    job.wait_for_batches(3)
+    check_equal(untimely(job), 4, "the count")
+    check("its row came just after it" in job.running.running.err(), "no warning")
+    job.wait_for_batches(61)
+    place.write("rows/3.json", lines_of(IDS))
+    job.wait_for_batches(4)
+    check_equal(untimely(job), 4, "the count after rows that are new")
+
+
+@pytest.mark.parametrize("files", (256, 257))
+def test_pairs_whose_ties_cannot_be_ordered_are_warned_of(place, files):
+    job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "1s" }):key_by("k")
+        timed:filter(function(_, e) return e.t == 5 end)
+           :join(timed:filter(function(_, e) return e.t == 9 end), { within = "1s" })
+           :tumbling("1m"):list():to_files("out")""")
+    for _ in range(files):
+        job.write([{"k": 1, "t": 5}])
+    err = job.once([{"k": 1, "t": 9}]).err
+    check_equal("the order of their pairs may vary" in err, files > 256, err)
+
+
 def test_a_table_that_keeps_its_rows_is_not_empty_with_a_new_source(place):
     place.write("rows/1.json", lines_of(IDS))
     (place / "next").mkdir()

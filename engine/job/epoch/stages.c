@@ -50,8 +50,8 @@ int stages_open(struct stages *s, struct error *e)
     const struct graph *g = s->job->graph;
     int rc = 0;
     s->values_hash = source_text_hash_values(s->job->options.source);
-    s->expiring_count = g->stage_count * SHARD_COUNT;
-    s->expiring = memory_zero(s->expiring_count + 1, sizeof *s->expiring);
+    s->shard_count = g->stage_count * SHARD_COUNT;
+    s->shards = memory_zero(s->shard_count + 1, sizeof *s->shards);
     for (uint32_t i = 0; i < g->stage_count && rc == 0; i++) {
         const struct stage_ops *ops = stage_ops_of(&g->stages[i]);
         if (g->stages[i].has_state) {
@@ -76,11 +76,13 @@ void stages_close(struct stages *s)
             s->servers[i] = NULL;
         }
     }
-    while (s->expiring_count > 0) {
-        expiring_cache_deinit(&s->expiring[--s->expiring_count]);
+    while (s->shard_count > 0) {
+        struct stage_memory *shard = &s->shards[--s->shard_count];
+        expiring_cache_deinit(&shard->expiring);
+        memory_free(shard->notes);
     }
-    memory_free(s->expiring);
-    s->expiring = NULL;
+    memory_free(s->shards);
+    s->shards = NULL;
 }
 
 static uint32_t stage_count(const struct stages *s)
@@ -222,7 +224,8 @@ static struct stage_task task_of_shard(const struct stages *s, const struct stag
 {
     struct stage_task t = *common;
     t.shard = shard;
-    t.expiring = &s->expiring[t.stage * SHARD_COUNT + shard];
+    t.memory = &s->shards[t.stage * SHARD_COUNT + shard];
+    t.memory->takes_notes = !s->job->options.queues_only;
     if (s->exchange == NULL && shards_have(s->job->options.basis.stale_shards, shard)) {
         t.operator_number = s->job->identities.next_number; /* so a trial finds no state */
     }

@@ -32,8 +32,8 @@ struct stages {
     struct exchange *exchange;                      /**< borrowed; NULL: the job runs alone */
     const struct job_clock *clock;                  /**< borrowed */
     struct stage_server *servers[LIMIT_STAGES_MAX]; /**< by stage; NULL: the stage asks no server */
-    struct expiring_cache *expiring;                /**< by stage and shard */
-    uint32_t expiring_count;
+    struct stage_memory *shards;                    /**< by stage and shard */
+    uint32_t shard_count;
     uint16_t operator_numbers[LIMIT_STAGES_MAX]; /**< in the store, of the stages with state */
     bool skips_readers;   /**< of ledgers: a trial has found that these need a refresh */
     uint64_t values_hash; /**< of the script's plan, and its values from --set */

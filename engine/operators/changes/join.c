@@ -16,8 +16,10 @@
  * A row that running() has forgotten comes as CHANGE_SETTLED. It leaves its set, and its pairs are
  * forgotten in turn. In a cluster, its last version may come in the same epoch.
  */
+#include "base/hash.h"
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
+#include "operators/changes/misses.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/record_location.h"
 #include "pipeline/stage/changes/ledger.h"
@@ -333,13 +335,60 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
         rc = is_there(&right) ? give(j, &event, &right, false, e) : 0;
     }
     group_note_fan_out(j->g, j->all.count);
-    const struct stage_task *task = j->g->c->task;
-    if (task->lag.is_empty && j->right.size == 0) {
-        record_location_count_untimely(j->g->c->h, task->stage, j->g->key,
+    return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &no_row, false, e) : rc;
+}
+
+/* --- events that come before their row --- */
+
+static uint64_t hash_of_group(const struct group *g)
+{
+    return hash_bytes(g->key.data, g->key.size) + (uint64_t)g->window.end_ms;
+}
+
+static void note_misses(const struct group *g, uint64_t count)
+{
+    const struct stage_task *t = g->c->task;
+    struct stage_memory *m = t->memory;
+    if (t->lag.is_empty) {
+        record_location_count_untimely(g->c->h, t->stage, g->key, count,
                                        "a source of its table has had no record yet. If rows are "
                                        "to come, start the job after them");
+    } else if (m != NULL && m->takes_notes) {
+        m->notes = m->notes != NULL ? m->notes : memory_zero(1, sizeof(struct misses));
+        misses_add(m->notes, hash_of_group(g), count, t->clock_ms);
     }
-    return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &no_row, false, e) : rc;
+}
+
+static void note_first_row(const struct group *g)
+{
+    const struct stage_task *t = g->c->task;
+    struct misses *misses = t->memory != NULL ? t->memory->notes : NULL;
+    uint64_t count = misses != NULL ? misses_take(misses, hash_of_group(g), t->clock_ms) : 0;
+    if (count > 0) {
+        record_location_count_untimely(g->c->h, t->stage, g->key, count,
+                                       "its row came just after it, and is no match. Send rows "
+                                       "before their events, or join by event time with within");
+    }
+}
+
+/* --- the stage --- */
+
+static int take_events(struct join *j, struct error *e)
+{
+    struct group *g = j->g;
+    uint64_t count = 0;
+    int rc = 0;
+    for (; rc == 0 && change_reader_is_at(&g->changes, events_tag);
+         rc = rc == 0 ? group_step(g, e) : rc) {
+        rc = take_event(j, g->changes.at, e);
+        count++;
+    }
+    if (j->right.size == 0 && count > 0) {
+        note_misses(g, count);
+    } else if (j->right.size > 0 && j->old_right.size == 0) {
+        note_first_row(g);
+    }
+    return rc;
 }
 
 static int run_group(void *context, struct group *g, struct error *e)
@@ -363,10 +412,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     }
     rc =
         rc == 0 && j->keeps_right ? follow_lone_rights(j, old_left.size > 0, left.size > 0, e) : rc;
-    for (; rc == 0 && change_reader_is_at(&g->changes, events_tag);
-         rc = rc == 0 ? group_step(g, e) : rc) {
-        rc = take_event(j, g->changes.at, e);
-    }
+    rc = rc == 0 ? take_events(j, e) : rc;
     g->next.size = j->right.size + left.size > 0 ? g->next.size : 0;
     return rc == 0 && g->changes.at != NULL ? row_set_damaged(e) : rc;
 }

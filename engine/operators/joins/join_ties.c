@@ -40,6 +40,19 @@ static bool are_ties(const struct join_record *a, const struct join_record *b)
     return a->time_ms == b->time_ms && a->position.partition == b->position.partition;
 }
 
+/* Whether an earlier partition with ties of `sorted[at]` has the same short form. */
+static bool has_twin(struct join_record *const *sorted, uint32_t at)
+{
+    const struct join_record *r = sorted[at];
+    uint64_t own = position_short_partition(&r->position);
+    for (; at > 0 && sorted[at - 1]->time_ms == r->time_ms; at -= sorted[at - 1]->tie_rank + 1) {
+        if (position_short_partition(&sorted[at - 1]->position) == own) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void rank_added(struct join_ties *t)
 {
     struct join_record **all = t->sorted;
@@ -53,6 +66,7 @@ static void rank_added(struct join_ties *t)
     }
     for (uint32_t i = 0; i < t->count; i++) {
         all[i]->tie_rank = i > 0 && are_ties(all[i - 1], all[i]) ? all[i - 1]->tie_rank + 1 : 0;
+        t->has_twins = t->has_twins || (all[i]->tie_rank == 0 && has_twin(all, i));
     }
 }
 

@@ -22,6 +22,7 @@ struct join_ties {
     struct join_record **sorted;
     uint32_t count;
     uint32_t capacity;
+    bool has_twins; /**< the key has ties in partitions that position_pair cannot tell apart */
 };
 
 void join_ties_deinit(struct join_ties *t);
@@ -32,6 +33,7 @@ static inline void join_ties_begin(struct join_ties *t, struct join_record *comi
     t->coming = coming;
     t->coming_count = count;
     t->ranked[0] = t->ranked[1] = RANKED_NONE;
+    t->has_twins = false;
 }
 
 /** Set tie_rank of all records that are on the other side than `later`.

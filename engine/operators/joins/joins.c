@@ -28,6 +28,7 @@
 #include "operators/joins/join_ties.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
+#include "pipeline/script/record_location.h"
 #include "pipeline/stage/join_watch.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
@@ -265,6 +266,12 @@ static int add_records(struct joins *w, const struct join_key *k, const struct j
                 r->is_kept = true;
             }
         }
+    }
+    if (w->ties.has_twins) {
+        record_location_count_untimely(
+            w->c->h, w->c->task->stage, k->key, 1,
+            "two partitions have records of one time, and the order of "
+            "their pairs may vary. If these are topics, give each a source");
     }
     return rc;
 }

@@ -39,7 +39,7 @@ static bool is_duplicate(const struct duplicates *d, const struct call_key *k, d
     if (shown_ms <= until_ms || stopped_ms < k->state.num || stopped_ms > until_ms) {
         return shown_ms <= until_ms;
     }
-    record_location_count_untimely(d->c->h, d->c->task->stage, k->key,
+    record_location_count_untimely(d->c->h, d->c->task->stage, k->key, 1,
                                    d->drops_missed ? MISSED("was dropped") : MISSED("went on"));
     return d->drops_missed;
 }

@@ -125,6 +125,14 @@ static inline void position_descend(struct input_position *p, uint32_t number)
     }
 }
 
+/** Returns 11 bits that stand for a source and its partition in a path. Partitions may share them.
+ */
+static inline uint64_t position_short_partition(const struct input_position *p)
+{
+    uint64_t in_source = p->partition + (p->partition >> POSITION_GROUP_SHIFT << 4);
+    return (p->partition >> POSITION_PARTITION_BITS & 7) << 8 | (in_source & 0xff);
+}
+
 /**
  * Append what orders a record's pairs with records of other partitions, whichever came first: the
  * partner's time, its source, its partition, and its rank. The code of the time is the number of
@@ -139,9 +147,7 @@ static inline void position_pair(struct input_position *p, const struct input_po
     uint32_t digits = 63 - (uint32_t)__builtin_clzll(number);
     position_append(p, 31 - digits, 5);
     position_append(p, ~number & (((uint64_t)1 << digits) - 1), digits);
-    position_append(p, partner->partition >> POSITION_PARTITION_BITS & 7, 3);
-    position_append(
-        p, (partner->partition + (partner->partition >> POSITION_GROUP_SHIFT << 4)) & 0xff, 8);
+    position_append(p, position_short_partition(partner), 11);
     position_descend(p, rank);
 }
 

@@ -207,17 +207,17 @@ static char *copy_text(const char *message)
     return text_format("%.*s...", (int)size, message);
 }
 
-struct reason *reasons_count(struct reasons *r, enum reason_kind kind, uint32_t operator_id,
-                             const char *message, const char *value)
+struct reason *reasons_count_many(struct reasons *r, enum reason_kind kind, uint32_t operator_id,
+                                  const char *message, const char *value, uint64_t count)
 {
     struct reason like = {
         .kind = kind, .operator_id = operator_id, .identity = identify(message, value)};
     struct reason *reason = find_or_full(r, &like);
     if (reason != NULL) {
-        reason->count++;
+        reason->count += count;
         return NULL;
     }
-    like.count = 1;
+    like.count = count;
     like.text = copy_text(message);
     like.first.source = REASON_NO_SOURCE;
     return append(r, &like);

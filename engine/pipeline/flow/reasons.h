@@ -82,13 +82,20 @@ void reasons_deinit(struct reasons *r);
 void reasons_clear(struct reasons *r);
 
 /**
- * Count one failure.
+ * Count failures that have one reason.
  * @param message  the reason, perhaps with a traceback ("\n\tat job.lua:3 in f")
  * @param value    text in the message that is ignored in comparisons, e.g. a file's path; or NULL
  * @return the reason when it is new, so that the caller fills in `first`; else NULL
  */
-struct reason *reasons_count(struct reasons *r, enum reason_kind kind, uint32_t operator_id,
-                             const char *message, const char *value);
+struct reason *reasons_count_many(struct reasons *r, enum reason_kind kind, uint32_t operator_id,
+                                  const char *message, const char *value, uint64_t count);
+
+static inline struct reason *reasons_count(struct reasons *r, enum reason_kind kind,
+                                           uint32_t operator_id, const char *message,
+                                           const char *value)
+{
+    return reasons_count_many(r, kind, operator_id, message, value, 1);
+}
 
 /** Adds the counts of `from` to `into`. Each reason keeps the earlier of its two locations. */
 void reasons_add(struct reasons *into, const struct reasons *from);

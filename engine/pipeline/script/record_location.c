@@ -239,10 +239,14 @@ void record_location_count(struct host *h, enum reason_kind kind, uint32_t opera
 }
 
 void record_location_count_untimely(struct host *h, uint32_t stage, struct slice key,
-                                    const char *message)
+                                    uint64_t count, const char *message)
 {
-    record_location_count(h, REASON_UNTIMELY, h->graph->stages[stage].operator_id, message,
-                          &(struct record_location){.key = key});
+    struct reason *reason =
+        reasons_count_many(&h->counts.reasons, REASON_UNTIMELY, h->graph->stages[stage].operator_id,
+                           message, NULL, count);
+    if (reason != NULL) {
+        fill_in(h, &(struct record_location){.key = key}, &reason->first);
+    }
 }
 
 /* JSON that is not UTF-8 is a dead letter already, so it needs no second look, only advice. */

@@ -42,9 +42,9 @@ void record_location_keep(struct host *h, const struct record_location *place);
 void record_location_count(struct host *h, enum reason_kind kind, uint32_t operator_id,
                            const char *message, const struct record_location *place);
 
-/** Count a record of the running stage as REASON_UNTIMELY. @param key  encoded */
+/** Count records of the running stage as REASON_UNTIMELY. @param key  encoded */
 void record_location_count_untimely(struct host *h, uint32_t stage, struct slice key,
-                                    const char *message);
+                                    uint64_t count, const char *message);
 
 /** A piece was run: count its records that are not UTF-8, or do not fit the source's encoding.
  *  @param text  whole records; it lies in h->position.text */

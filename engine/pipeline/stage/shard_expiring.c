@@ -19,7 +19,7 @@ int shard_expiring_begin(struct shard_expiring *x, const struct stage_chunk *c,
     *x = (struct shard_expiring){.times = memory_alloc((l->keys_max + 1) * sizeof *x->times)};
     struct expiring_options options = {
         .place = shard_expiring_place(t),
-        .cache = t->expiring != NULL ? t->expiring : &x->own,
+        .cache = t->memory != NULL ? &t->memory->expiring : &x->own,
         .cache_bytes_max =
             (cache_bytes > 0 ? cache_bytes : LIMIT_BLOCK_CACHE_BYTES) / SHARD_COUNT * INDEX_CACHES,
         .epoch = c->h->epoch.number,

@@ -29,6 +29,7 @@
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/share.h"
 #include "pipeline/state/delta.h"
+#include "pipeline/state/expiring/expiring.h"
 #include "pipeline/state/store.h"
 
 /** A value that an operator starts with; key order within the list. */
@@ -46,7 +47,13 @@ struct stage_migration {
     uint64_t script; /**< hash of the script's text */
 };
 
-struct expiring_cache;
+/** What a shard of a stage has in memory between epochs. A start or a reload drops it. */
+struct stage_memory {
+    struct expiring_cache expiring;
+    bool takes_notes; /**< false in tests, whose input comes as the test chooses */
+    void *notes;      /**< for the stage's warnings: one block of memory_alloc, or NULL */
+};
+
 struct stage_server;
 struct stage_server_options;
 
@@ -76,7 +83,7 @@ struct stage_task {
     struct stage_migration migration;
     struct store *store;
     struct delta *delta;
-    struct expiring_cache *expiring;     /**< the shard's, kept between epochs; or NULL */
+    struct stage_memory *memory;         /**< the shard's; or NULL */
     const struct stage_initial *initial; /**< of an operator that is new, by key group and key */
     uint32_t initial_count;
     uint16_t initial_version; /**< of their format, if it is not the script's; else 0 */

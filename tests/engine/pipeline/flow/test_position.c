@@ -55,6 +55,17 @@ static void pairs_go_by_the_time_of_the_partner_and_then_by_its_place(void **sta
     }
 }
 
+static void pairs_with_partners_of_two_topics_are_not_equal(void **state)
+{
+    (void)state;
+    const struct input_position first = {.partition = 1 << POSITION_GROUP_SHIFT | 3};
+    const struct input_position second = {.partition = 2 << POSITION_GROUP_SHIFT | 3};
+    struct input_position a = root, b = root;
+    position_pair(&a, &first, 5, 0);
+    position_pair(&b, &second, 5, 0);
+    assert_true(position_compare(&a, &b) < 0);
+}
+
 static void offsets_ascend_in_a_block_of_any_size(void **state)
 {
     (void)state;
@@ -73,6 +84,7 @@ TEST_SUITE()
         cmocka_unit_test(all_that_comes_from_an_element_is_before_the_next_element),
         cmocka_unit_test(a_path_that_fills_up_never_turns_the_order_round),
         cmocka_unit_test(pairs_go_by_the_time_of_the_partner_and_then_by_its_place),
+        cmocka_unit_test(pairs_with_partners_of_two_topics_are_not_equal),
         cmocka_unit_test(offsets_ascend_in_a_block_of_any_size),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
