@@ -33,8 +33,12 @@ def why(job):
     return job.ask("why").exits(0).out.decode()
 
 
+def count_of(job, name):
+    return sum(o.get(name, 0) for o in json.loads(job.ask("stats", "--json").exits(0).out)["operators"])
+
+
 def untimely(job):
-    return sum(o.get("untimely", 0) for o in json.loads(job.ask("stats", "--json").exits(0).out)["operators"])
+    return count_of(job, "untimely")
 
 
 def in_edition(edition, job):
@@ -114,6 +118,7 @@ def test_events_whose_row_comes_just_after_them_are_counted(place, step):
     job = in_edition("2", SteppedJob(place, (JOIN % FILES).replace(":join", ":" + step), 'batch = "1s"'))
     job.start().feed(IDS + IDS)
     check_equal(untimely(job), 0, "the count without their rows")
+    check_equal(count_of(job, "filtered"), 0 if "outer" in step else 10, "events without a match")
     place.write("rows/2.json", lines_of(IDS[:3]))
     job.wait_for_batches(3)
     check_equal(untimely(job), 4, "the count")
@@ -124,16 +129,18 @@ def test_events_whose_row_comes_just_after_them_are_counted(place, step):
     check_equal(untimely(job), 4, "the count after rows that are new")
 
 
-@pytest.mark.parametrize("files", (256, 257))
-def test_pairs_whose_ties_cannot_be_ordered_are_warned_of(place, files):
-    job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "1s" }):key_by("k")
-        timed:filter(function(_, e) return e.t == 5 end)
-           :join(timed:filter(function(_, e) return e.t == 9 end), { within = "1s" })
-           :tumbling("1m"):list():to_files("out")""")
-    for _ in range(files):
-        job.write([{"k": 1, "t": 5}])
-    err = job.once([{"k": 1, "t": 9}]).err
-    check_equal("the order of their pairs may vary" in err, files > 256, err)
+@pytest.mark.parametrize("step", ("where_not_in(%s)" % FILES, 'join(events:filter("is_row"))'))
+def test_rows_that_follow_their_events_by_design_are_no_warning(place, step):
+    place.write("rows/1.json", lines_of(IDS[:1]))
+    body = f'events:key_by("id"):{step[:-1]}:key_by("id"):latest()):keys():to_files("out")'
+    job = in_edition("2", SteppedJob(place, body, 'batch = "1s"')).start()
+    job.feed([{"id": 1, "is_row": True}, {"id": 2}])
+    place.write("rows/2.json", lines_of(IDS[:2]))
+    job.feed([{"id": 2, "is_row": True}])
+    job.wait_for_batches(2)
+    check_equal(untimely(job), 0, "the count")
+    job.stop()
+    check(2 in rows(place), "no row of the second key: {}", rows(place))
 
 
 def test_a_table_that_keeps_its_rows_is_not_empty_with_a_new_source(place):

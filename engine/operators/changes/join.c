@@ -55,6 +55,7 @@ struct join {
     bool keeps_right;
     bool has_left_time;  /* a pair has the time of its left row, and not the later one */
     bool may_come_again; /* a row that comes as new may have the id of one that is kept */
+    bool expects_rows;   /* an event whose row comes just after it is worth a warning */
     struct row_writer writer;
     struct buffer id;
     struct buffer right;
@@ -342,18 +343,24 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
 
 static uint64_t hash_of_group(const struct group *g)
 {
-    return hash_bytes(g->key.data, g->key.size) + (uint64_t)g->window.end_ms;
+    return hash_bytes_seeded(g->key.data, g->key.size, (uint64_t)g->window.end_ms);
 }
 
-static void note_misses(const struct group *g, uint64_t count)
+static void note_misses(const struct join *j, uint64_t count)
 {
+    const struct group *g = j->g;
     const struct stage_task *t = g->c->task;
     struct stage_memory *m = t->memory;
+    if (!j->keeps_left) {
+        struct mill_counter *counts = &g->c->h->counts.heads[t->stage];
+        counts->out += count;
+        counts->filtered += count;
+    }
     if (t->lag.is_empty) {
         record_location_count_untimely(g->c->h, t->stage, g->key, count,
                                        "a source of its table has had no record yet. If rows are "
                                        "to come, start the job after them");
-    } else if (m != NULL && m->takes_notes) {
+    } else if (j->expects_rows && m != NULL && m->takes_notes) {
         m->notes = m->notes != NULL ? m->notes : memory_zero(1, sizeof(struct misses));
         misses_add(m->notes, hash_of_group(g), count, t->clock_ms);
     }
@@ -365,9 +372,10 @@ static void note_first_row(const struct group *g)
     struct misses *misses = t->memory != NULL ? t->memory->notes : NULL;
     uint64_t count = misses != NULL ? misses_take(misses, hash_of_group(g), t->clock_ms) : 0;
     if (count > 0) {
-        record_location_count_untimely(g->c->h, t->stage, g->key, count,
-                                       "its row came just after it, and is no match. Send rows "
-                                       "before their events, or join by event time with within");
+        record_location_count_untimely(
+            g->c->h, t->stage, g->key, count,
+            "it found no match, because its row came just after it. To let "
+            "events wait for their rows, put key_by(ID):latest() after them");
     }
 }
 
@@ -384,7 +392,7 @@ static int take_events(struct join *j, struct error *e)
         count++;
     }
     if (j->right.size == 0 && count > 0) {
-        note_misses(g, count);
+        note_misses(j, count);
     } else if (j->right.size > 0 && j->old_right.size == 0) {
         note_first_row(g);
     }
@@ -479,6 +487,7 @@ static int run(struct stage_chunk *c, struct error *e)
         .keeps_left = settings_flag(&c->stage->settings, "keeps_left"),
         .keeps_right = settings_flag(&c->stage->settings, "keeps_right"),
         .has_left_time = settings_flag(&c->stage->settings, "has_left_time"),
+        .expects_rows = settings_flag(&c->stage->settings, "expects_rows"),
         .may_come_again = reads_windows(c),
         .id.max = SIZE_MAX / 2,
         .right.max = SIZE_MAX / 2,

@@ -2,10 +2,9 @@
 
 #include "base/check.h"
 
-/* The low bits of a key's hash may be the same all over a shard. */
 static struct miss *slot_of(struct misses *m, uint64_t key)
 {
-    return &m->slots[(key >> 24) % MISSES_SLOTS];
+    return &m->slots[key % MISSES_SLOTS];
 }
 
 void misses_add(struct misses *m, uint64_t key, uint64_t count, int64_t clock_ms)

@@ -2,8 +2,8 @@
  * The keys whose events have lately found no row in a join, so that the join can tell when a row
  * comes just too late. Only a warning and a count depend on it.
  *
- * It has a fixed size and is not stored. A key may push another one out, so counts are lower
- * bounds.
+ * It has a fixed size and is not stored. A key may push another one out, and its events expire
+ * together, so counts are approximate.
  *
  * Pure. Owner: the worker that runs the shard.
  */

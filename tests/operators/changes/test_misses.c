@@ -8,7 +8,7 @@ static void a_row_gets_the_recent_misses_of_its_key_once(void **state)
     static struct misses m;
     misses_add(&m, 7, 2, 1000);
     misses_add(&m, 7, 3, 2000);
-    assert_int_equal(misses_take(&m, 8, 2000), 0);
+    assert_int_equal(misses_take(&m, 7 + MISSES_SLOTS, 2000), 0);
     assert_int_equal(misses_take(&m, 7, 2000 + MISSES_KEPT_MS), 5);
     assert_int_equal(misses_take(&m, 7, 2000 + MISSES_KEPT_MS), 0);
 }
@@ -23,8 +23,8 @@ static void old_misses_and_those_of_other_keys_are_not_counted(void **state)
     misses_add(&m, 7, 1, 1001 + MISSES_KEPT_MS);
     assert_int_equal(misses_take(&m, 7, 1001 + MISSES_KEPT_MS), 1);
     misses_add(&m, 7, 2, 1000);
-    misses_add(&m, 8, 1, 1000);
-    assert_int_equal(misses_take(&m, 8, 1000), 1);
+    misses_add(&m, 7 + MISSES_SLOTS, 1, 1000);
+    assert_int_equal(misses_take(&m, 7 + MISSES_SLOTS, 1000), 1);
 }
 
 TEST_SUITE()

@@ -145,6 +145,21 @@ local function pairs_stay(both, keeps)
    return both.never_go and not may_go or nil
 end
 
+--- Whether events should come after their rows. A list of keys to leave out grows in answer to
+--- events, and rows from the events' own source come in the order of that source.
+---@param name string
+---@param left table
+---@param right table
+---@return true?
+local function expects_rows(name, left, right)
+   local is_left = {}
+   for _, source in ipairs(inputs.find(left, "source")) do is_left[source] = true end
+   for _, source in ipairs(inputs.find(right, "source")) do
+      if is_left[source] then return nil end
+   end
+   return name ~= "where_not_in" or nil
+end
+
 --- The fields of the node of such a join.
 ---@param name string
 ---@param left table
@@ -161,6 +176,7 @@ function M.node(name, left, right, keeps, spans_batches)
       events_side = events, by_window = left.windowed and right.windowed, only_frees = true,
       awaited_side = events and 3 - events, event = times_of(sides),
       windowed = left.windowed or right.windowed, needs_match = events and not keeps[events],
+      expects_rows = expects_rows(name, left, right),
    }
    local both = inference.unite(sides)
    local for_ms = node.by_window and both.for_ms or math.huge
@@ -189,6 +205,7 @@ function M.describe(node)
          keeps_left = node.keeps[events or 1], keeps_right = not events and node.keeps[2],
          expires = node.expires, has_right_events = events == 2 or nil,
          shifts_windows = node.shifts_windows, has_left_time = node.has_left_time,
+         expects_rows = events and node.expects_rows,
       },
    }
 end
