@@ -37,8 +37,9 @@ struct join_record {
     uint8_t side;        /**< 0: left, 1: right */
     bool is_matched;     /**< the record has met a record of the other side */
     bool is_new;         /**< it came in this epoch */
-    bool is_kept;        /**< of a collected record: join_keep_add has copied it */
-    uint32_t pair_count; /**< pairs with earlier records of its partition; not stored */
+    bool is_kept : 1;    /**< of a collected record: join_keep_add has copied it */
+    bool has_twin : 1;   /**< join_ties.h; not stored */
+    uint32_t pair_count; /**< pairs with earlier records of its source; not stored */
     uint32_t tie_rank;   /**< join_ties.h; not stored */
     struct input_position position;
 };

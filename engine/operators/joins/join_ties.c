@@ -40,17 +40,36 @@ static bool are_ties(const struct join_record *a, const struct join_record *b)
     return a->time_ms == b->time_ms && a->position.partition == b->position.partition;
 }
 
-/* Whether an earlier partition with ties of `sorted[at]` has the same short form. */
-static bool has_twin(struct join_record *const *sorted, uint32_t at)
+/* The short forms of the partitions that have records of one time. */
+struct short_forms {
+    bool is_used;
+    uint8_t bits[(1 << POSITION_SHORT_BITS) / 8];
+};
+
+/* @return whether the record's form was there already */
+static bool add_form(struct short_forms *seen, const struct join_record *r)
 {
-    const struct join_record *r = sorted[at];
-    uint64_t own = position_short_partition(&r->position);
-    for (; at > 0 && sorted[at - 1]->time_ms == r->time_ms; at -= sorted[at - 1]->tie_rank + 1) {
-        if (position_short_partition(&sorted[at - 1]->position) == own) {
-            return true;
+    uint64_t form = position_short_partition(&r->position);
+    bool was_there = (seen->bits[form / 8] >> form % 8 & 1) != 0;
+    seen->bits[form / 8] |= (uint8_t)(1 << form % 8);
+    return was_there;
+}
+
+static void rank_next(const struct join_record *before, struct join_record *r,
+                      struct short_forms *seen)
+{
+    bool is_tie = before != NULL && are_ties(before, r);
+    r->tie_rank = is_tie ? before->tie_rank + 1 : 0;
+    r->has_twin = is_tie && before->has_twin;
+    if (before == NULL || before->time_ms != r->time_ms) {
+        seen->is_used = false;
+    } else if (!is_tie) {
+        if (!seen->is_used) {
+            *seen = (struct short_forms){.is_used = true};
+            add_form(seen, before);
         }
+        r->has_twin = add_form(seen, r);
     }
-    return false;
 }
 
 static void rank_added(struct join_ties *t)
@@ -64,9 +83,9 @@ static void rank_added(struct join_ties *t)
     if (!is_sorted) {
         qsort(all, t->count, sizeof(struct join_record *), compare);
     }
+    struct short_forms seen; /* rank_next clears it when it is needed */
     for (uint32_t i = 0; i < t->count; i++) {
-        all[i]->tie_rank = i > 0 && are_ties(all[i - 1], all[i]) ? all[i - 1]->tie_rank + 1 : 0;
-        t->has_twins = t->has_twins || (all[i]->tie_rank == 0 && has_twin(all, i));
+        rank_next(i > 0 ? all[i - 1] : NULL, all[i], &seen);
     }
 }
 

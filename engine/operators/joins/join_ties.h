@@ -5,6 +5,9 @@
  * A rank is not stored. Ties stay in a join for as long as another one may come, so counting them
  * again gives the same ranks. A side is ranked only when a pair needs it.
  *
+ * A record *has a twin* if an earlier partition with the same short form has a record of its time.
+ * Their pairs may get equal positions.
+ *
  * @thread as stage_ops.run
  */
 #pragma once
@@ -22,7 +25,6 @@ struct join_ties {
     struct join_record **sorted;
     uint32_t count;
     uint32_t capacity;
-    bool has_twins; /**< the key has ties in partitions that position_pair cannot tell apart */
 };
 
 void join_ties_deinit(struct join_ties *t);
@@ -33,10 +35,9 @@ static inline void join_ties_begin(struct join_ties *t, struct join_record *comi
     t->coming = coming;
     t->coming_count = count;
     t->ranked[0] = t->ranked[1] = RANKED_NONE;
-    t->has_twins = false;
 }
 
-/** Set tie_rank of all records that are on the other side than `later`.
+/** Set tie_rank and has_twin of all records that are on the other side than `later`.
  *  @return as join_keep_load */
 int join_ties_rank(struct join_ties *t, struct join_keep *k, const struct join_record *later,
                    struct error *e);

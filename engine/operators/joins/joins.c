@@ -73,8 +73,10 @@ struct joins {
     struct join_index index; /* of the side that the current records meet */
     struct join_ties ties;
     struct large_key large;
+    uint64_t unordered; /* pairs of the running key whose place among ties depends on batches */
     bool is_last;       /* no stage follows, so nothing needs the positions of its records */
-    bool feeds_arrival; /* a later stage goes by arrival */
+    bool feeds_arrival; /* a stage takes its pairs as they arrive */
+    bool feeds_time;    /* a stage orders them by time */
     bool follows_join;  /* some of its records are the pairs of another join in time */
 };
 
@@ -127,17 +129,19 @@ static uint64_t hash_of(const struct join_record *r)
 /*
  * A pair has the position of its later record in time, however the input is split into partitions.
  * Only a stage that goes by arrival needs that of the record that completes the pair, which numbers
- * its pairs. Between partitions there is no such record: which is read first depends on batches.
+ * its pairs. Between sources there is no such record: which is read first depends on batches.
+ * Within a source there is, as long as its partitions follow each other, as the files of one log
+ * do.
  *
- * So does the order in which the pairs of an earlier join arrive, and their paths have no room for
- * another partner. A hash of the pair orders those.
+ * The order in which the pairs of an earlier join arrive depends on batches too, and their paths
+ * have no room for another partner. A hash of the pair orders those.
  */
 static int position_of_pair(struct joins *w, struct join_record *a, struct join_record *b,
                             struct input_position *p, struct error *e)
 {
     int order = position_compare(&a->position, &b->position);
-    bool is_in_order =
-        w->feeds_arrival && a->position.partition == b->position.partition && !w->follows_join;
+    bool is_in_order = w->feeds_arrival && position_has_same_source(&a->position, &b->position) &&
+                       !w->follows_join;
     bool is_a_later = !is_in_order && a->time_ms != b->time_ms ? a->time_ms > b->time_ms
                       : order != 0                             ? order > 0
                                                                : a->side > b->side;
@@ -150,12 +154,14 @@ static int position_of_pair(struct joins *w, struct join_record *a, struct join_
     }
     if (is_in_order) {
         position_descend(p, later->pair_count++);
+        w->unordered += w->feeds_time && !later->is_new;
     } else if (w->follows_join) {
         position_mix(p, hash_of(later) * 31 + hash_of(partner));
     } else {
         rc = join_ties_rank(&w->ties, &w->keep, later, e);
         position_pair(p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
                       partner->tie_rank);
+        w->unordered += partner->has_twin;
     }
     return rc;
 }
@@ -249,6 +255,21 @@ static bool index_others(struct joins *w, const struct join_coming *coming, uint
     return true;
 }
 
+static void report_unordered(struct joins *w, struct slice key)
+{
+    if (w->unordered == 0) {
+        return;
+    }
+    record_location_count_untimely(
+        w->c->h, w->c->task->stage, key, w->unordered,
+        w->feeds_arrival
+            ? "a later step takes the pairs as they arrive, so for all steps the order of pairs "
+              "with equal times may vary. Give that step order = \"time\""
+            : "two partitions have records with equal times, and the order of their pairs may "
+              "vary. If that matters, give each topic or folder its own source");
+    w->unordered = 0;
+}
+
 static int add_records(struct joins *w, const struct join_key *k, const struct join_coming *coming,
                        struct error *e)
 {
@@ -267,12 +288,7 @@ static int add_records(struct joins *w, const struct join_key *k, const struct j
             }
         }
     }
-    if (w->ties.has_twins) {
-        record_location_count_untimely(
-            w->c->h, w->c->task->stage, k->key, 1,
-            "two partitions have records of one time, and the order of "
-            "their pairs may vary. If these are topics, give each a source");
-    }
+    report_unordered(w, k->key);
     return rc;
 }
 
@@ -557,6 +573,7 @@ static int run(struct stage_chunk *c, struct error *e)
         .c = c,
         .is_last = settings_flag(&c->stage->settings, "is_last"),
         .feeds_arrival = settings_flag(&c->stage->settings, "feeds_arrival"),
+        .feeds_time = settings_flag(&c->stage->settings, "feeds_time"),
         .follows_join = settings_flag(&c->stage->settings, "follows_join"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };

@@ -35,6 +35,7 @@
 #define POSITION_KIB_BITS       22
 #define POSITION_BLOCK_MASK     (((uint64_t)1 << 62) - 1)
 #define POSITION_PARTITION_BITS 25
+#define POSITION_SHORT_BITS     11 /* position_short_partition */
 #define POSITION_GROUP_SHIFT    12 /* a partition's bits from here on may tell its topic */
 
 struct input_position {
@@ -94,6 +95,12 @@ static inline int position_compare(const struct input_position *a, const struct 
     return a->offset < b->offset ? -1 : a->offset > b->offset;
 }
 
+static inline bool position_has_same_source(const struct input_position *a,
+                                            const struct input_position *b)
+{
+    return (a->partition ^ b->partition) >> POSITION_PARTITION_BITS == 0;
+}
+
 static inline uint64_t position_end_of_path(const struct input_position *p)
 {
     uint64_t path = p->offset & ~POSITION_SHARD_MASK;
@@ -125,8 +132,7 @@ static inline void position_descend(struct input_position *p, uint32_t number)
     }
 }
 
-/** Returns 11 bits that stand for a source and its partition in a path. Partitions may share them.
- */
+/** Returns what stands for a source and its partition in a path. Partitions may share it. */
 static inline uint64_t position_short_partition(const struct input_position *p)
 {
     uint64_t in_source = p->partition + (p->partition >> POSITION_GROUP_SHIFT << 4);
@@ -147,7 +153,7 @@ static inline void position_pair(struct input_position *p, const struct input_po
     uint32_t digits = 63 - (uint32_t)__builtin_clzll(number);
     position_append(p, 31 - digits, 5);
     position_append(p, ~number & (((uint64_t)1 << digits) - 1), digits);
-    position_append(p, position_short_partition(partner), 11);
+    position_append(p, position_short_partition(partner), POSITION_SHORT_BITS);
     position_descend(p, rank);
 }
 

@@ -1,5 +1,5 @@
 -- Goal: only the stages that get the pairs of a join in its own order decide that order.
--- Method: plans. joins.case has the rows, and across_batches.case the refusal.
+-- Method: plans. joins.case and e2e_pair_order.py have the rows.
 local half = require "half"
 
 local JOIN = "local a = values:event_time('t'):key_by('k') local p = a:join(a, {within = '1s'}) "
@@ -22,6 +22,14 @@ it("a stage with an order hides those after it", function()
       readers_of("p:in_time_order():keys():drop_duplicates(print):to_stdout()"))
    assert.same({ arrival = "drop_duplicates" },
       readers_of("p:keys():drop_duplicates(print):key_by(print):in_time_order():to_stdout()"))
+end)
+
+it("join_latest goes by time", function()
+   assert.same({ time = "join_latest" }, readers_of("a:join_latest(p):keys():to_stdout()"))
+end)
+
+it("a stage that depends on batches asks for no order", function()
+   assert.same({ any = "count" }, readers_of("p:count():to_stdout()"))
 end)
 
 it("a stage without an order passes the pairs on", function()

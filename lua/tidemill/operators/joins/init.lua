@@ -60,12 +60,6 @@ return {
          v2 = "it joins the current rows.",
          write = "To join one batch, put `per_batch()` after both streams.",
       },
-      pair_orders = {
-         of = "a join in time of a source with itself, with a branch by arrival and one by time",
-         v1 = "ties in the branch by time depend on how the input is split into files.",
-         v2 = "it is refused.",
-         write = "Write the join once for each branch.",
-      },
       null_keys = {
          of = "`key_by` or `map_keys` just before a join",
          v1 = "a row whose key is null becomes a dead letter.",

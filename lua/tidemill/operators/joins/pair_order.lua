@@ -1,21 +1,18 @@
 --- The order that a join in time gives its pairs: by their time, or as they are completed
 --- (position_of_pair in engine/operators/joins/joins.c). The stages after the join decide.
-local editions = require "tidemill.api.editions"
-local inputs = require "tidemill.api.inputs"
 local rooms = require "tidemill.api.rooms"
-local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
-local MIXED = "%s: %s: %s at %s takes the pairs as they arrive, so their ties in %s at %s depend "
-   .. "on how the input is split into files. Write the join once for each of the two"
-
 ---@param node table
----@return "arrival"|"time"|nil order nil: it passes its records on in the order that they have
+---@return "arrival"|"time"|nil order nil: it has no order of its own
 local function order_of(node)
    if not node.stage then return nil end
    local has_timed_windows = node.window and not node.window.is_by_batch
-   if node.is_by_time or node.orders_by_time or has_timed_windows then return "time" end
+   if node.is_by_time or node.orders_by_time or node.joins_latest or has_timed_windows then
+      return "time"
+   end
+   if rooms.depends_on(rooms.METHODS.Stream[node.kind] or {}) == "batches" then return nil end
    return rooms.goes_by_arrival(node) and "arrival" or nil
 end
 
@@ -35,18 +32,6 @@ local function gets_pairs(node, join)
    return false
 end
 
---- The two orders differ only for a pair whose records are in one partition.
----@param join table
----@return boolean
-local function sides_share_source(join)
-   local is_left = {}
-   for _, source in ipairs(inputs.find(join.inputs[1], "source")) do is_left[source] = true end
-   for _, source in ipairs(inputs.find(join.inputs[2], "source")) do
-      if is_left[source] then return true end
-   end
-   return false
-end
-
 --- The stages that get the pairs of a join in its order: the first one of each kind.
 ---@param join table
 ---@return { arrival: table?, time: table?, any: table? }
@@ -59,16 +44,6 @@ function M.readers(join)
       end
    end
    return first
-end
-
---- A pair has one position, so it cannot serve both orders.
----@param join table
-function M.review(join)
-   local first = M.readers(join)
-   if not (first.arrival and first.time and sides_share_source(join)) then return end
-   editions.warn(join.job, "pair_orders", MIXED:format(join.line, step_names.of(join),
-      step_names.of(first.arrival), first.arrival.line, step_names.of(first.time), first.time.line),
-      join)
 end
 
 return M

@@ -38,7 +38,6 @@ local function join_in_time(stream, other, checked, name, keeps_left, keeps_righ
    node.keeps_left, node.keeps_right = keeps_left, keeps_right
    node.joins_sides, node.drops_unmatched = true, not (keeps_left or keeps_right)
    node.holds = (keeps_left or keeps_right) and within or 0
-   node.review = pair_order.review
    node.place_after = ">emitted" -- stores know the operators after a join by such a place
    return node
 end
@@ -123,6 +122,7 @@ return {
             within_ms = node.within or 0, is_by_time = not node.within,
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
             is_last = not next(readers) or nil, feeds_arrival = readers.arrival and true,
+            feeds_time = readers.time and true,
             follows_join = inputs.find(node, "pairs_in_time")[2] and true,
             memory_ms = node.within and node.within + 1,
             is_symmetric = node.within and not node.keeps_left == not node.keeps_right or nil,
