@@ -29,6 +29,7 @@
 #include "pipeline/state/delta.h"
 #include "pipeline/state/epoch_record.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/store.h"
 
 #define SEED           20240601u

@@ -14,7 +14,7 @@
 #include "cluster/rebalancer.h"
 #include "cluster/roster.h"
 #include "job/start/lock_file.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define DELIVERY_US 10000000 /* an instance that ends delivers rows for so long, at most */
 

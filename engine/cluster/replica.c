@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "cluster/shard_keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 #define HEAD_BYTES     5 /* of a message's key */

@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define TEXT_BYTES ((size_t)1 << 20)
 

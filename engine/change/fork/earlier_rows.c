@@ -1,7 +1,7 @@
 #include "change/fork/earlier_rows.h"
 
 #include "pipeline/flow/watermark.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define WAIT_MS 50
 

@@ -6,7 +6,7 @@
 #include "cluster/forward/forwarders.h"
 #include "cluster/forward/predecessor.h"
 #include "pipeline/output/files/target.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 #define LOOK_US 200000 /* for a stop */

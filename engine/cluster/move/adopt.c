@@ -11,7 +11,7 @@
 #include "cluster/roster.h"
 #include "job/start/backups/restored.h"
 #include "job/start/lock_file.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 /* How far an earlier attempt has come. */

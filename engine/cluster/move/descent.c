@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "job/start/backups/restored.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define KEY        "descent"
 #define HEAD_BYTES 9

@@ -18,6 +18,7 @@
 #include "job/start/withdrawn.h"
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/published_epoch.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 #define CLOSE_US   1000000 /* a pass that takes less leaves little to read in the cut */
@@ -148,7 +149,7 @@ static int remove_entry(void *context, const char *name)
     return stays ? 0 : tree_remove(path, c->error);
 }
 
-/* The keys of META that describe the script: pipeline/state/keys.h. */
+/* The keys of META that describe the script: pipeline/state/meta.h. */
 static bool is_of_script(struct slice key)
 {
     return slice_is(key, "job") || slice_is(key, "graph") || slice_is(key, "given_path") ||

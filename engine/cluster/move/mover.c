@@ -11,7 +11,7 @@
 #include "cluster/owners.h"
 #include "job/start/compare.h"
 #include "job/start/start.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define REST_US         20000
 #define MEMBERS_REST_US 500000

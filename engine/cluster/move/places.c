@@ -7,7 +7,7 @@
 #include "cluster/roster.h"
 #include "job/epoch/stored_clock.h"
 #include "pipeline/source/kafka/positions.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 static uint16_t number_of(const struct job *job, enum identity_category category, uint32_t index)

@@ -1,6 +1,7 @@
 #include "cluster/script/history.h"
 
 #include "job/start/versions.h"
+#include "pipeline/state/meta.h"
 
 #define ROUND_KEY "cluster_round"
 

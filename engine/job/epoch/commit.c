@@ -10,7 +10,7 @@
 #include "pipeline/flow/accounting.h"
 #include "pipeline/output/output.h"
 #include "pipeline/stage/stage.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define RECORD_BYTES_MAX ((size_t)1 << 30)
 

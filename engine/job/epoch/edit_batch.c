@@ -9,7 +9,7 @@
 #include "job/past/usage.h"
 #include "job/start/outputs.h"
 #include "pipeline/output/published_epoch.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)
 #define SPARE_BYTES (16 * MIB) /* that stay free, besides three copies of the changes */

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define LAGS_KEY       "lags"
 #define SAY_AFTER_MS   10000

@@ -1,6 +1,6 @@
 #include "job/epoch/outages.h"
 
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define OUTAGES_KEY "outages"
 

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "job/epoch/rejects_text.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 void rejects_close(struct rejects *r)
 {

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 #define NAME           "clock"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define MARKS_KEY       "table_marks"
 #define MARK_BYTES      5

@@ -1,6 +1,6 @@
 /* Loads the watermarks of a job from the store, and adds them to a commit. */
 #include "job/epoch/times.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define RECORD_BYTES_MAX    256
 #define PARTITION_KEY_BYTES 13 /* store_key_watermark_partition; an event time's key is shorter */

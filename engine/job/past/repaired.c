@@ -16,7 +16,7 @@
 #include "pipeline/format/letters/letter.h"
 #include "pipeline/output/files/target.h"
 #include "pipeline/output/manifest.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 int repaired_read(struct store *store, struct repaired *r, struct error *e)
 {

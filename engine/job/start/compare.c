@@ -18,7 +18,7 @@
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote_notes.h"
 #include "pipeline/stage/migration.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define META_BYTES_MAX ((size_t)256 << 20)
 

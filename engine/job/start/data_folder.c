@@ -15,6 +15,7 @@
 #include "job/start/lock_file.h"
 #include "pipeline/state/delta.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define SPILL_ID_DIGITS 16
 

@@ -23,7 +23,7 @@
 #include "pipeline/output/published_epoch.h"
 #include "pipeline/output/remote_notes.h"
 #include "pipeline/source/received/receiver_source.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define FRESH_BYTES_MAX ((size_t)16 << 20)
 

@@ -5,6 +5,7 @@
 #include "job/start/versions.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define META_BYTES_MAX ((size_t)256 << 20)
 

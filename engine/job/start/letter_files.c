@@ -6,7 +6,7 @@
 #include "base/failpoint.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define CHUNK_BYTES    ((size_t)256 * KIB)
 #define NOTE_BYTES_MAX ((size_t)64 * MIB)

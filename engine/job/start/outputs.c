@@ -12,7 +12,7 @@
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 /* --- the sinks --- */
 

@@ -10,7 +10,7 @@
 #include "base/tree.h"
 #include "pipeline/receive/receiver.h"
 #include "pipeline/source/received/receiver_source.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define NUMBER_BYTES sizeof(uint16_t)
 

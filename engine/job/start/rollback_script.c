@@ -2,7 +2,7 @@
 
 #include "base/memory.h"
 #include "job/start/versions.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 /* Whether the store is being rolled back like this already. */
 static bool is_kept(const struct identity_set *before, const struct identity *state)

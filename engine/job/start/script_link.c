@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "job/start/working_folder.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 /* Remove ".", "name/.." and repeated slashes from an absolute path. */
 static void shorten(char *path)

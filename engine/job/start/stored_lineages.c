@@ -8,6 +8,7 @@
 #include "job/start/versions.h"
 #include "pipeline/script/recall.h"
 #include "pipeline/stage/changes/ledger_note.h"
+#include "pipeline/state/meta.h"
 
 enum last_script { LAST_IS_SAME, LAST_IS_LOADED, LAST_IS_UNKNOWN };
 

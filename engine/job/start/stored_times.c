@@ -1,7 +1,7 @@
 #include "job/start/stored_times.h"
 
 #include "pipeline/flow/watermark.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define RECORD_BYTES_MAX 256
 

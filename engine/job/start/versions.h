@@ -16,7 +16,7 @@
 #include "base/error.h"
 #include "job/start/data_folder.h"
 #include "pipeline/script/source_text.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/store.h"
 
 #define VERSIONS_KEPT 10

@@ -1,6 +1,7 @@
 #include "job/start/withdrawn.h"
 
 #include "job/start/script_link.h"
+#include "pipeline/state/meta.h"
 
 #define VALUE_BYTES_MAX ((1 + VERSIONS_KEPT) * sizeof(uint64_t))
 

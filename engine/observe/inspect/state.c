@@ -4,7 +4,7 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/pack.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define LIMIT_DEFAULT 10
 #define LIMIT_MAX     10000

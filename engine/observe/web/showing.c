@@ -4,7 +4,7 @@
 #include "base/lock.h"
 #include "job/epoch/silence.h"
 #include "job/start/outputs.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define CHARTS_KEY      "dashboard"
 #define SERIES_KEY      "metrics"

@@ -9,7 +9,7 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/stage/state_view.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define KEYS_DEFAULT    10
 #define KEYS_MAX        10000

@@ -8,6 +8,7 @@
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/state_lookup.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define QUEUED_MAX      4096
 #define QUEUED_BYTES    MIB

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define RUN_BYTES ((size_t)16)
 

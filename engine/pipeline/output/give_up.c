@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define FLUSH_BYTES ((size_t)256 * 1024)
 #define TEXT_BYTES  ((size_t)1 << 30)

@@ -16,7 +16,7 @@
 
 #include "pipeline/output/backlog.h"
 #include "pipeline/output/output.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define LANE_NO_BOUND UINT64_MAX
 

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "pipeline/output/publish_internal.h"
 #include "pipeline/output/remote.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define FILL_BYTES_MAX (16 * MIB) /* read by one publisher_fill; manifests of other lanes too */
 

@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "pipeline/output/publish_internal.h"
 #include "pipeline/output/remote.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define DROP_COUNT_MAX  8192 /* manifests of one lane in one commit */
 #define DROP_WARNING_US (60 * INT64_C(1000000))

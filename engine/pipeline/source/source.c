@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 static const struct source_epoch_ops *epoch_ops(const struct source *s)
 {

@@ -283,7 +283,7 @@ bool source_is_idle(const struct source *s);
 
 /**
  * Load how far committed epochs have read a source: some numbers in one record of the store, META
- * letter u16 source -> u64... (state/keys.h). The source decides what the numbers mean.
+ * letter u16 source -> u64... (state/meta.h). The source decides what the numbers mean.
  * @param letter   of the kind of source
  * @param numbers  out: `count` of them; zeros if there is no record
  * @return 1; 0: there is no record; MILL_ECORRUPT; MILL_EIO

@@ -5,6 +5,7 @@
 #include "pipeline/flow/share.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define POSITION_BYTES_MAX (LIMIT_KEY_BYTES_MAX + KIB)
 #define BYTES_OF_KEY       256 /* a larger state counts like several keys */

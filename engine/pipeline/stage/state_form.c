@@ -11,7 +11,7 @@
 #include "pipeline/flow/watermark.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/state/epoch_record.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/value_version.h"
 
 #define SHOWN_BYTES_MAX ((size_t)1 << 30)

@@ -6,7 +6,7 @@
 #include "base/lock.h"
 #include "base/memory.h"
 #include "pipeline/state/fragment.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/parts.h"
 #include "pipeline/state/sorted_changes.h"
 

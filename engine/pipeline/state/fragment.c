@@ -1,7 +1,7 @@
 #include "pipeline/state/fragment.h"
 
 #include "base/check.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define OF_PARTS 0x10u
 

@@ -1,6 +1,7 @@
 #include "pipeline/state/parts.h"
 
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define OPERATOR_BYTES 2
 #define NUMBER_BYTES   10 /* with the operator before it */

@@ -13,7 +13,7 @@
 #include "pipeline/output/kept_rows.h"
 #include "pipeline/source/received/receiver_scan.h"
 #include "pipeline/stage/state_view.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "runtime/backup/checkup_steps.h"
 
 #define READ_BYTES ((size_t)MIB)

@@ -11,6 +11,7 @@
 #include "pipeline/output/batch_ids.h"
 #include "pipeline/output/published_epoch.h"
 #include "pipeline/stage/state_view.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/store_folder.h"
 #include "pipeline/state/store_log.h"
 #include "pipeline/state/verify/store_table.h"

@@ -3,7 +3,7 @@
 #include "base/limits.h"
 #include "job/past/past.h"
 #include "pipeline/data/pack.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "runtime/control/frame.h"
 
 int past_request_answer(const struct data_folder *d, struct slice request, struct buffer *into,

@@ -17,7 +17,7 @@
 #include "fake_disk.h"
 #include "kinds.h"
 #include "pipeline/output/publish.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "servers.h"
 
 #define STEPS_MAX 60

@@ -4,6 +4,7 @@
 #include "pipeline/stage/state_view.h"
 #include "pipeline/state/epoch_record.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define RECORD_BYTES_MAX 4096
 

@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/flow/identity.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define BLOCK_BYTES         (4 * MIB)
 #define VALUE_BYTES_MAX     ((size_t)1 << 30)

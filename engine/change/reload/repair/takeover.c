@@ -24,7 +24,7 @@
 #include "job/start/stored_lineages.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/output/remote.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/store_folder.h"
 
 #define RECORD_BYTES_MAX 1024

@@ -11,7 +11,7 @@
 #include "pipeline/output/remote.h"
 #include "pipeline/output/remotes.h"
 #include "pipeline/output/row_view.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define FILE_BYTES_MAX ((size_t)1 << 30)
 #define KEY_BYTES      10

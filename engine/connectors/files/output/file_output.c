@@ -21,7 +21,7 @@
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/forms/spool.h"
 #include "pipeline/output/row_view.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 struct file_output {
     struct output base;

@@ -21,7 +21,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "pipeline/source/files/known_file.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define FILE_RECORD_BYTES_MAX 4096
 

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "pipeline/source/files/file_name.h"
+#include "pipeline/state/meta.h"
 
 #define MATCH_NEW   UINT32_MAX
 #define MATCH_ALIAS (UINT32_MAX - 1)

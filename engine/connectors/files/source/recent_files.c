@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "connectors/files/source/file_plan.h"
+#include "pipeline/state/meta.h"
 
 struct recent_entry {
     uint32_t serial;

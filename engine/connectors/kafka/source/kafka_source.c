@@ -24,7 +24,7 @@
 #include "pipeline/source/source_overrides.h"
 #include "pipeline/source/source_reload.h"
 #include "pipeline/source/source_report.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
 /* Stands for the partitions that the source may not know. */

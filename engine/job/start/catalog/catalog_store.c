@@ -3,7 +3,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/stage/migration.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 /* Only the votes can say that a migration is over. The instance's shards give an estimate. */
 static void set_progress(const struct job *job, struct identity *state, bool is_over)

@@ -11,7 +11,7 @@
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/forms/spool.h"
 #include "pipeline/output/manifest.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 const char *part_extension(const char *format)
 {

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "pipeline/output/files/part.h"
 #include "pipeline/output/lane.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define COLLECTED_BYTES (64 * MIB) /* without `roll` */
 #define BACKLOG_SHARE   4          /* a file ends when it reaches 1/4 of the backlog */

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/files/part.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define ROLL_VERSION 2
 #define READ_BYTES   ((size_t)256 * 1024)

@@ -6,7 +6,7 @@
 #include "pipeline/format/table/table_schema.h"
 #include "pipeline/output/forms/spool.h"
 #include "pipeline/output/unfilled_columns.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 struct row_form {
     const struct graph_output *output;

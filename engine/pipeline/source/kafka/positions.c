@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/flow/position.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 /* The hash covers only what is kept of a message that is too large. */
 struct kafka_position position_after(const struct message *m)

@@ -11,7 +11,7 @@
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/flow/watermark.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define BYTES_MAX     (SIZE_MAX / 2)
 #define MISTAKE_BYTES 360

@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/stage/edit/edit_keys.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define TEXT_BYTES_MAX (16 * KIB)
 

@@ -14,6 +14,7 @@
 #include "pipeline/stage/edit/whole_state.h"
 #include "pipeline/state/epoch_record.h"
 #include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)
 #define WRITE_BYTES (256 * KIB)

@@ -5,7 +5,7 @@
 
 #include "output_world.h"
 #include "pipeline/output/files/part.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define HIDDEN "out/" WORLD_HIDDEN
 

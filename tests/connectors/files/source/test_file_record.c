@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "connectors/files/source/file_record.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 static struct known_file some_file(struct chance *c, char *name)

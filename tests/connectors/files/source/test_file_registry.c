@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "connectors/files/source/file_registry.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 #define SECOND_NS 1000000000ll

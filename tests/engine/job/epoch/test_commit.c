@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "epoch_world.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 /* A value of META. @return whether it is there */
 static bool meta(struct epochs *x, struct store_key key, struct buffer *value)

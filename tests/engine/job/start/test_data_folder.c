@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "job/start/data_open.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 struct fixture {

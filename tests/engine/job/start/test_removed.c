@@ -12,7 +12,7 @@
 #include "base/memory.h"
 #include "job/start/removed.h"
 #include "pipeline/source/received/receiver_source.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "run_world.h"
 #include "testing.h"
 

@@ -6,7 +6,7 @@
 
 #include "job/start/data_open.h"
 #include "job/start/rollback_script.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "run_world.h"
 
 enum { STATE = 2 }; /* the source has number 1 */

@@ -1,6 +1,6 @@
 /* Goal: a store knows the ids of its epochs in later runs. Method: runs on a store in memory. */
 #include "pipeline/output/batch_ids.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 static struct batch_ids ids;

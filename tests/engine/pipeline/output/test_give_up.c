@@ -10,7 +10,7 @@
 #include "pipeline/output/files/part.h"
 #include "pipeline/output/files/roll.h"
 #include "pipeline/output/give_up.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 #define STREAM 1 /* a manifest for standard output */
 #define BATCH  2 /* a manifest for a function */

@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "output_world.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/state/meta.h"
 
 #define ROW_BYTES 100
 

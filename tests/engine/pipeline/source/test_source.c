@@ -6,7 +6,7 @@
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_overrides.h"
 #include "pipeline/source/source_report.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 struct recorder {

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "pipeline/state/delta.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 enum { STAGES = 2, KEYS = 40 };

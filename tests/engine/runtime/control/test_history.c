@@ -6,7 +6,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/pack.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "run_world.h"
 #include "runtime/control/frame.h"
 #include "runtime/control/history.h"

@@ -1,7 +1,7 @@
 /* Goal: the commands that run the past again learn that a job is stopped, and are refused for an
  * instance of a cluster. Method: data directories. tests/e2e/test_forks.py asks jobs that run. */
 #include "job/start/data_open.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "run_world.h"
 #include "runtime/control/past_request.h"
 

@@ -8,6 +8,7 @@
 #include "pipeline/source/earlier_given.h"
 #include "pipeline/source/files/input_folder.h"
 #include "pipeline/source/source_overrides.h"
+#include "pipeline/state/meta.h"
 
 #define NO_LIMIT UINT64_MAX
 

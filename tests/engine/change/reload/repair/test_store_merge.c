@@ -5,7 +5,7 @@
 #include "base/memory.h"
 #include "change/reload/repair/store_merge.h"
 #include "pipeline/flow/identity.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 static struct slice text(const char *t)

@@ -2,7 +2,7 @@
  * given twice. Method: members by hand. */
 #include "base/memory.h"
 #include "job/start/catalog/catalog_store.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 static struct identity *add_state(struct identity_set *set, const char *name, uint16_t number)

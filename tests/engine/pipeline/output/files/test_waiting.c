@@ -11,7 +11,7 @@
 #include "pipeline/output/files/part.h"
 #include "pipeline/output/files/roll.h"
 #include "pipeline/output/files/waiting.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 #include "testing.h"
 
 #define STORE_ID 0x1a2b3c4d00000000

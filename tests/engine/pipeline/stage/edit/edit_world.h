@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "pipeline/stage/edit/state_edit.h"
 #include "pipeline/stage/edit/state_export.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/state/meta.h"
 
 static inline void edit_world_add(struct identity_set *set, const char *name, const char *kind,
                                   const char *detail)
