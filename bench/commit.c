@@ -155,7 +155,7 @@ static void add_record(struct store_batch *batch, const struct epoch_record *rec
     struct buffer value;
     buffer_init(&value, MIB);
     die_if(epoch_record_encode(record, &value), &(struct error){0});
-    struct store_key newest = store_key_text("epoch");
+    struct store_key newest = meta_key(META_EPOCH);
     struct store_key history = store_key_history(record->number);
     struct slice bytes = {value.data, value.size};
     store_batch_put(batch, STORE_META, store_key_slice(&newest), bytes);

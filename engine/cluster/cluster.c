@@ -38,7 +38,7 @@ struct cluster {
 static int claim_store(const struct data_folder *data, const char *id, struct error *e)
 {
     OWNED_BUFFER stored = {.max = KIB};
-    int rc = meta_find(data->store, store_key_text("cluster"), &stored, e);
+    int rc = meta_find(data->store, meta_key(META_CLUSTER), &stored, e);
     if (rc == 1 && (id == NULL || !slice_is(buffer_slice(&stored), id))) {
         return error_set(e, MILL_EREFUSED,
                          "%s belongs to an instance of the cluster \"%.*s\"; go on from a backup "
@@ -59,7 +59,7 @@ static int claim_store(const struct data_folder *data, const char *id, struct er
                          data->path);
     }
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text("cluster"), (struct slice){id, strlen(id)});
+    meta_put(batch, meta_key(META_CLUSTER), (struct slice){id, strlen(id)});
     return store_write(data->store, batch, true, e);
 }
 

@@ -76,7 +76,8 @@ static void close_data(struct forked *f)
 static int finish(struct forked *f, bool is_durable, struct error *e)
 {
     OWNED_BATCH *nothing = store_batch_create();
-    meta_remove(nothing, store_key_text("fork")); /* no such key: an empty batch is not synced */
+    /* No such key exists, but an empty batch is not synced. */
+    store_batch_remove(nothing, STORE_META, (struct slice){"fork", 4});
     int rc = is_durable ? store_write(f->data.store, nothing, true, e) : 0;
     close_data(f);
     rc = rc == 0 && is_durable ? tree_sync(f->start.own, e) : rc;

@@ -13,7 +13,8 @@
 
 static struct store_key columns_key(const struct job *job, uint32_t output)
 {
-    return store_key_columns(identity_find(&job->identities, IDENTITY_OUTPUT, output)->number);
+    return meta_key_numbered(META_COLUMNS,
+                             identity_find(&job->identities, IDENTITY_OUTPUT, output)->number);
 }
 
 int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, struct error *e)

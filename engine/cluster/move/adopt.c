@@ -32,7 +32,7 @@ static int look_at_store(const struct mover *m, const struct data_folder *data, 
                          struct error *e)
 {
     OWNED_BUFFER id = {.max = KIB};
-    int rc = meta_find(data->store, store_key_text("cluster"), &id, e);
+    int rc = meta_find(data->store, meta_key(META_CLUSTER), &id, e);
     a->is_claimed = rc == 1;
     if (rc == 1 && !slice_is(buffer_slice(&id), id_of(m))) {
         return error_set(e, MILL_EREFUSED,
@@ -112,8 +112,10 @@ static int has_waiting_rows(const struct job *job, struct error *e)
     for (uint32_t i = 0; i < job->changes.before.count && rc == 0; i++) {
         uint16_t number = job->changes.before.items[i].number;
         OWNED_BUFFER value = {.max = SIZE_MAX};
-        rc = meta_find(job->data->store, store_key_roll(number), &value, e);
-        rc = rc == 0 ? meta_find(job->data->store, store_key_remote_roll(number), &value, e) : rc;
+        rc = meta_find(job->data->store, meta_key_numbered(META_ROLL, number), &value, e);
+        rc = rc == 0 ? meta_find(job->data->store, meta_key_numbered(META_REMOTE_ROLL, number),
+                                 &value, e)
+                     : rc;
     }
     return rc;
 }
@@ -170,7 +172,7 @@ static int copy_states(struct filler *f, struct error *e)
 static int claim_store(const struct mover *m, struct error *e)
 {
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text("cluster"), (struct slice){id_of(m), strlen(id_of(m))});
+    meta_put(batch, meta_key(META_CLUSTER), (struct slice){id_of(m), strlen(id_of(m))});
     for (uint32_t i = 1; i < m->logs->count; i++) {
         FOR_EACH_SHARD (shard, SHARDS_ALL) {
             replica_save(&m->logs->items[i].replicas[shard], batch);

@@ -4,7 +4,6 @@
 #include "job/start/backups/restored.h"
 #include "pipeline/state/meta.h"
 
-#define KEY        "descent"
 #define HEAD_BYTES 9
 
 void descent_put(struct store_batch *batch, const char *id, uint64_t epoch, bool is_final)
@@ -13,12 +12,12 @@ void descent_put(struct store_batch *batch, const char *id, uint64_t epoch, bool
     (void)!bytes_add_u64(&value, epoch);
     (void)!bytes_add_u8(&value, is_final);
     (void)!buffer_append_text(&value, id);
-    meta_put(batch, store_key_text(KEY), buffer_slice(&value));
+    meta_put(batch, meta_key(META_DESCENT), buffer_slice(&value));
 }
 
 static int find(const struct data_folder *data, struct buffer *value, struct error *e)
 {
-    int rc = meta_find(data->store, store_key_text(KEY), value, e);
+    int rc = meta_find(data->store, meta_key(META_DESCENT), value, e);
     return rc == 1 && value->size < HEAD_BYTES
                ? error_set(e, MILL_ECORRUPT, "the note of the backup's cluster is damaged")
                : rc;

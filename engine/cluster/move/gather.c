@@ -149,14 +149,6 @@ static int remove_entry(void *context, const char *name)
     return stays ? 0 : tree_remove(path, c->error);
 }
 
-/* The keys of META that describe the script: pipeline/state/meta.h. */
-static bool is_of_script(struct slice key)
-{
-    return slice_is(key, "job") || slice_is(key, "graph") || slice_is(key, "given_path") ||
-           (key.size == store_key_script(0).size && memcmp(key.data, "text", 4) == 0) ||
-           (key.size == store_key_rollback_script(0).size && key.data[0] == 'b');
-}
-
 static int forget_instance(struct store *s, enum store_family family, struct store_batch *batch,
                            struct error *e)
 {
@@ -165,7 +157,7 @@ static int forget_instance(struct store *s, enum store_family family, struct sto
     OWNED_ITERATOR *i = store_iterate(s, family, key, key);
     int rc = 0;
     while ((rc = store_next(i, &key, &value, e)) == 1) {
-        if (family != STORE_META || !is_of_script(key)) {
+        if (family != STORE_META || meta_declarations[meta_kind_of(key)].move == META_REMOVED) {
             store_batch_remove(batch, family, key);
         }
     }

@@ -60,8 +60,7 @@ static int rest(const struct mover *m, struct error *e)
 
 int mover_check_instance(const struct data_folder *data, struct error *e)
 {
-    OWNED_BUFFER id = {.max = KIB};
-    int rc = meta_find(data->store, store_key_text("cluster"), &id, e);
+    int rc = meta_has(data->store, META_CLUSTER, e);
     if (rc == 0) {
         return error_set(e, MILL_EINVAL, "this is the backup of a cluster, and not an instance");
     }

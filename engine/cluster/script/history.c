@@ -3,8 +3,6 @@
 #include "job/start/versions.h"
 #include "pipeline/state/meta.h"
 
-#define ROUND_KEY "cluster_round"
-
 static int add_version(struct job *job, const struct source_text *script, struct store_batch *batch,
                        struct error *e)
 {
@@ -24,7 +22,7 @@ static int add_version(struct job *job, const struct source_text *script, struct
 int history_catch_up(const struct vote *v, struct job *job, struct error *e)
 {
     OWNED_BUFFER stored = {.max = sizeof(uint64_t)};
-    int rc = meta_find(job->data->store, store_key_text(ROUND_KEY), &stored, e);
+    int rc = meta_find(job->data->store, meta_key(META_CLUSTER_ROUND), &stored, e);
     uint64_t known = stored.size == sizeof known ? bytes_get_u64(stored.data) : 0;
     for (uint64_t round = known + 1; round < v->current.round && rc >= 0; round++) {
         const struct vote_script *s = vote_script_of(v, round);
@@ -32,7 +30,7 @@ int history_catch_up(const struct vote *v, struct job *job, struct error *e)
             OWNED_BATCH *batch = store_batch_create();
             char value[sizeof round];
             bytes_put_u64(value, round);
-            meta_put(batch, store_key_text(ROUND_KEY), (struct slice){value, sizeof value});
+            meta_put(batch, meta_key(META_CLUSTER_ROUND), (struct slice){value, sizeof value});
             rc = add_version(job, &s->text, batch, e);
             rc = rc == 0 ? store_write(job->data->store, batch, false, e) : rc;
         }

@@ -270,7 +270,7 @@ int commit_put_record(const struct data_folder *data, const struct epoch_record 
     OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
     int rc = epoch_record_encode(record, &value);
     if (rc == 0) {
-        meta_put(batch, store_key_text("epoch"), buffer_slice(&value));
+        meta_put(batch, meta_key(META_EPOCH), buffer_slice(&value));
         meta_put(batch, store_key_history(number), buffer_slice(&value));
         trim_history(data->last.number, number, batch);
     }

@@ -23,8 +23,7 @@ int edit_batch_refuse_cluster(struct error *e)
 
 int edit_batch_check_alone(struct store *store, struct error *e)
 {
-    OWNED_BUFFER id = {.max = BYTES_MAX};
-    int rc = meta_find(store, store_key_text("cluster"), &id, e);
+    int rc = meta_has(store, META_CLUSTER, e);
     return rc == 1 ? edit_batch_refuse_cluster(e) : rc;
 }
 
@@ -87,7 +86,7 @@ static void offer(struct data_folder *data, const struct driver *d, const struct
     if (edit->recorded != NULL) {
         (void)!identity_set_encode(edit->recorded, &section);
     } else {
-        (void)meta_find(data->store, store_key_text("graph"), &section, NULL);
+        (void)meta_find(data->store, meta_key(META_GRAPH), &section, NULL);
     }
     past_add(&b, PAST_EDIT, 0, buffer_slice(&section));
     past_add(&b, PAST_REMARK, PAST_EDIT, summary);

@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "pipeline/state/meta.h"
 
-#define LAGS_KEY       "lags"
 #define SAY_AFTER_MS   10000
 #define LAGS_BYTES_MAX ((size_t)CATCH_UP_BYTES * LIMIT_SOURCES_MAX)
 
@@ -23,7 +22,7 @@ static bool feeds_earlier_state(const struct job *job, uint32_t source)
 int lags_load(struct lags *l, const struct job *job, struct error *e)
 {
     OWNED_BUFFER value = {.max = LAGS_BYTES_MAX};
-    int rc = meta_find(job->data->store, store_key_text(LAGS_KEY), &value, e);
+    int rc = meta_find(job->data->store, meta_key(META_LAGS), &value, e);
     l->is_stored = rc == 1;
     l->count = job->graph->source_count;
     for (uint32_t i = 0; i < l->count && rc >= 0; i++) {
@@ -249,9 +248,9 @@ void lags_commit_into(const struct lags *l, struct store_batch *batch)
     char bytes[LAGS_BYTES_MAX];
     struct slice list = encode(l, bytes);
     if (list.size > 0) {
-        meta_put(batch, store_key_text(LAGS_KEY), list);
+        meta_put(batch, meta_key(META_LAGS), list);
     } else if (l->is_stored) {
-        meta_remove(batch, store_key_text(LAGS_KEY));
+        meta_remove(batch, meta_key(META_LAGS));
     }
     table_marks_commit_into(&l->marks, batch);
 }

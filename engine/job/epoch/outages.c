@@ -2,12 +2,10 @@
 
 #include "pipeline/state/meta.h"
 
-#define OUTAGES_KEY "outages"
-
 int outages_load(struct outages *o, struct store *store, struct error *e)
 {
     OWNED_BUFFER value = {.max = ABSENCES_BYTES_MAX};
-    int rc = meta_find(store, store_key_text(OUTAGES_KEY), &value, e);
+    int rc = meta_find(store, meta_key(META_OUTAGES), &value, e);
     o->is_stored = rc == 1;
     o->now.count = 0;
     rc = rc == 1 ? absences_decode(&o->now, buffer_slice(&value), e) : rc;
@@ -105,9 +103,9 @@ void outages_commit_into(const struct outages *o, struct store_batch *batch)
     OWNED_BUFFER value = {.max = ABSENCES_BYTES_MAX};
     absences_encode(&o->next, &value);
     if (value.size > 0) {
-        meta_put(batch, store_key_text(OUTAGES_KEY), buffer_slice(&value));
+        meta_put(batch, meta_key(META_OUTAGES), buffer_slice(&value));
     } else if (o->is_stored) {
-        meta_remove(batch, store_key_text(OUTAGES_KEY));
+        meta_remove(batch, meta_key(META_OUTAGES));
     }
 }
 

@@ -84,9 +84,9 @@ static void keep(const struct rejects *r, struct store_batch *batch, uint64_t co
     char value[sizeof count];
     bytes_put_u64(value, count);
     if (count > 0) {
-        meta_put(batch, store_key_text("left_out"), (struct slice){value, sizeof value});
+        meta_put(batch, meta_key(META_LEFT_OUT), (struct slice){value, sizeof value});
     } else {
-        meta_remove(batch, store_key_text("left_out"));
+        meta_remove(batch, meta_key(META_LEFT_OUT));
     }
 }
 
@@ -125,7 +125,7 @@ static int load_kept(struct rejects *r, struct error *e)
 {
     const struct data_folder *d = r->job->data;
     OWNED_BUFFER value = {.max = sizeof(uint64_t)};
-    int rc = meta_find(d->store, store_key_text("left_out"), &value, e);
+    int rc = meta_find(d->store, meta_key(META_LEFT_OUT), &value, e);
     if (rc == 1 && value.size == sizeof(uint64_t)) {
         r->kept = bytes_get_u64(value.data);
         log_warn("%" PRIu64

@@ -5,7 +5,7 @@
 #include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
 
-#define NAME           "clock"
+#define NOTE_NAME      "clock"
 #define RECORD_VERSION 1
 #define NUMBER_COUNT   (5 + 2 * JOB_CLOCK_SPANS)
 #define RECORD_BYTES   (1 + 8 * NUMBER_COUNT)
@@ -51,7 +51,7 @@ int stored_clock_load(struct stored_clock *s, struct store *store, struct job_cl
                       struct error *e)
 {
     OWNED_BUFFER value = {.max = KIB};
-    int rc = meta_find(store, store_key_text(NAME), &value, e);
+    int rc = meta_find(store, meta_key(META_CLOCK), &value, e);
     *s = (struct stored_clock){.is_kept = rc == 1};
     rc = rc == 1 ? decode(&value, &s->kept, e) : rc;
     *c = (struct job_clock){.kept = s->kept, .is_kept = s->is_kept};
@@ -63,7 +63,7 @@ int stored_clock_load_shard(struct stored_clock *s, struct store *store, uint32_
 {
     OWNED_BUFFER value = {.max = KIB};
     struct stored_clock_shard note = {0};
-    int rc = shard_note_find(store, shard, NAME, &value, e);
+    int rc = shard_note_find(store, shard, NOTE_NAME, &value, e);
     if (rc == 1 && value.size != NOTE_BYTES) {
         return damaged(e);
     }
@@ -90,14 +90,14 @@ void stored_clock_commit_into(const struct stored_clock *s, const struct job_clo
     char bytes[RECORD_BYTES];
     if (c->is_kept && (!s->is_kept || memcmp(&s->kept, &c->kept, sizeof c->kept) != 0)) {
         encode(&c->kept, bytes);
-        meta_put(batch, store_key_text(NAME), (struct slice){bytes, RECORD_BYTES});
+        meta_put(batch, meta_key(META_CLOCK), (struct slice){bytes, RECORD_BYTES});
     }
     FOR_EACH_SHARD (shard, s->owned) {
         struct stored_clock_shard note = note_of(c, shard);
         if (memcmp(&note, &s->shards[shard], sizeof note) != 0) {
             bytes_put_u64(bytes, (uint64_t)note.ahead_ms);
             bytes_put_u64(bytes + 8, (uint64_t)note.offset_ms);
-            shard_note_put(batch, shard, NAME, (struct slice){bytes, NOTE_BYTES});
+            shard_note_put(batch, shard, NOTE_NAME, (struct slice){bytes, NOTE_BYTES});
         }
     }
 }

@@ -5,7 +5,6 @@
 #include "base/hash.h"
 #include "pipeline/state/meta.h"
 
-#define MARKS_KEY       "table_marks"
 #define MARK_BYTES      5
 #define MARKS_BYTES_MAX ((size_t)MARK_BYTES * LIMIT_STAGES_MAX)
 
@@ -62,7 +61,7 @@ int table_marks_load(struct table_marks *m, const struct job *job, struct error 
 {
     const struct graph *g = job->graph;
     OWNED_BUFFER value = {.max = MARKS_BYTES_MAX};
-    int rc = meta_find(job->data->store, store_key_text(MARKS_KEY), &value, e);
+    int rc = meta_find(job->data->store, meta_key(META_TABLE_MARKS), &value, e);
     if (rc == 1 && value.size % MARK_BYTES != 0) {
         return error_set(e, MILL_ECORRUPT, "the record of the tables' snapshots is damaged");
     }
@@ -133,7 +132,7 @@ void table_marks_commit_into(const struct table_marks *m, struct store_batch *ba
         return;
     }
     if (are_complete(m)) {
-        meta_remove(batch, store_key_text(MARKS_KEY));
+        meta_remove(batch, meta_key(META_TABLE_MARKS));
         return;
     }
     char bytes[MARKS_BYTES_MAX];
@@ -143,5 +142,5 @@ void table_marks_commit_into(const struct table_marks *m, struct store_batch *ba
         bytes[size + sizeof t->id] = (char)t->mark;
         size += MARK_BYTES;
     }
-    meta_put(batch, store_key_text(MARKS_KEY), (struct slice){bytes, size});
+    meta_put(batch, meta_key(META_TABLE_MARKS), (struct slice){bytes, size});
 }

@@ -7,13 +7,12 @@
 
 /* --- META "forgotten": for each state with times.forgotten_ms, its number u16 and that u64 --- */
 
-#define FORGOTTEN_KEY       "forgotten"
 #define FORGOTTEN_BYTES_MAX ((size_t)10 * LIMIT_STAGES_MAX)
 
 static int load_forgotten(struct times *t, struct error *e)
 {
     OWNED_BUFFER value = {.max = FORGOTTEN_BYTES_MAX};
-    int rc = meta_find(t->job->data->store, store_key_text(FORGOTTEN_KEY), &value, e);
+    int rc = meta_find(t->job->data->store, meta_key(META_FORGOTTEN), &value, e);
     struct reader in;
     reader_init(&in, rc == 1 ? value.data : "", value.size);
     while (reader_left(&in) > 0 && !in.failed) {
@@ -39,9 +38,9 @@ static void put_forgotten(const struct times *t, struct store_batch *batch)
         }
     }
     if (value.size > 0) {
-        meta_put(batch, store_key_text(FORGOTTEN_KEY), buffer_slice(&value));
+        meta_put(batch, meta_key(META_FORGOTTEN), buffer_slice(&value));
     } else if (t->is_reset) {
-        meta_remove(batch, store_key_text(FORGOTTEN_KEY));
+        meta_remove(batch, meta_key(META_FORGOTTEN));
     }
 }
 
@@ -158,7 +157,6 @@ int times_take_stored(struct times *t, struct error *e)
  *
  * META "clock_in_silence": for each event time its number u16, its watermark u64, the clock u64. */
 
-#define CLOCKS_KEY       "clock_in_silence"
 #define CLOCKS_BYTES_MAX ((size_t)18 * LIMIT_EVENT_TIMES_MAX)
 
 static void put_clocks(const struct times *t, struct store_batch *batch)
@@ -169,7 +167,7 @@ static void put_clocks(const struct times *t, struct store_batch *batch)
         (void)!bytes_add_u64(&value, (uint64_t)t->marks[i].next_ms);
         (void)!bytes_add_u64(&value, (uint64_t)t->marks[i].next.clock_ms);
     }
-    meta_put(batch, store_key_text(CLOCKS_KEY), buffer_slice(&value));
+    meta_put(batch, meta_key(META_CLOCK_IN_SILENCE), buffer_slice(&value));
 }
 
 /* If the watermark has moved since, other instances may have read records that ended the silence.
@@ -178,7 +176,7 @@ static int load_clock(struct times *t, uint32_t event, struct error *e)
 {
     struct watermark *w = &t->marks[event];
     OWNED_BUFFER value = {.max = CLOCKS_BYTES_MAX};
-    int rc = meta_find(t->job->data->store, store_key_text(CLOCKS_KEY), &value, e);
+    int rc = meta_find(t->job->data->store, meta_key(META_CLOCK_IN_SILENCE), &value, e);
     struct reader in;
     reader_init(&in, rc == 1 ? value.data : "", value.size);
     while (reader_left(&in) > 0 && !in.failed) {

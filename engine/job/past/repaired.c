@@ -22,7 +22,7 @@ int repaired_read(struct store *store, struct repaired *r, struct error *e)
 {
     OWNED_BUFFER value = {.max = sizeof *r};
     *r = (struct repaired){0};
-    int rc = meta_find(store, store_key_text("last_repair"), &value, e);
+    int rc = meta_find(store, meta_key(META_LAST_REPAIR), &value, e);
     if (rc == 1 && value.size == sizeof *r) {
         *r = (struct repaired){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};
     }
@@ -34,7 +34,7 @@ void repaired_put(struct store_batch *batch, struct repaired r)
     char value[sizeof r];
     bytes_put_u64(value, r.batch);
     bytes_put_u64(value + 8, r.first);
-    meta_put(batch, store_key_text("last_repair"), (struct slice){value, sizeof value});
+    meta_put(batch, meta_key(META_LAST_REPAIR), (struct slice){value, sizeof value});
 }
 
 struct removal {

@@ -130,7 +130,7 @@ static int load_identities(struct job *job, struct error *e)
 {
     struct identity_set *before = &job->changes.before;
     OWNED_BUFFER value = {.max = META_BYTES_MAX};
-    int rc = meta_find(job->data->store, store_key_text("graph"), &value, e);
+    int rc = meta_find(job->data->store, meta_key(META_GRAPH), &value, e);
     *before = (struct identity_set){.next_number = 1};
     return rc == 1 ? identity_set_decode(buffer_slice(&value), before, e) : rc;
 }

@@ -35,7 +35,7 @@ int data_folder_write_version(struct data_folder *d, struct error *e)
     bytes_put_u32(value, STORE_FORMAT_VERSION);
     bytes_put_u64(value + sizeof(uint32_t), d->store_id);
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text("version"), (struct slice){value, sizeof value});
+    meta_put(batch, meta_key(META_VERSION), (struct slice){value, sizeof value});
     return store_write(d->store, batch, true, e);
 }
 
@@ -52,7 +52,7 @@ static int make_identity(struct data_folder *d, struct error *e)
 static int read_version(struct data_folder *d, struct error *e)
 {
     OWNED_BUFFER value = {.max = 64};
-    int rc = meta_find(d->store, store_key_text("version"), &value, e);
+    int rc = meta_find(d->store, meta_key(META_VERSION), &value, e);
     if (rc != 1) {
         return rc == 0 ? make_identity(d, e) : rc;
     }
@@ -91,7 +91,7 @@ static int read_last_epoch(struct data_folder *d, struct error *e)
 {
     struct epoch_record record;
     OWNED_BUFFER value = {.max = SIZE_MAX / 2};
-    int rc = meta_find(d->store, store_key_text("epoch"), &value, e);
+    int rc = meta_find(d->store, meta_key(META_EPOCH), &value, e);
     if (rc != 1) {
         return rc;
     }

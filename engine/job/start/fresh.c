@@ -85,7 +85,7 @@ static uint64_t count_waiting_rows(struct store *store)
 static int read_id(struct store *store, uint64_t *id)
 {
     OWNED_BUFFER value = {.max = 64};
-    int rc = meta_find(store, store_key_text("version"), &value, NULL);
+    int rc = meta_find(store, meta_key(META_VERSION), &value, NULL);
     if (rc == 1 && value.size >= 12) {
         *id = bytes_get_u64(value.data + 4);
     }
@@ -117,12 +117,6 @@ static int count_log(void *context, const char *name)
     return 0;
 }
 
-static bool has_key(struct store *store, const char *name)
-{
-    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
-    return meta_find(store, store_key_text(name), &value, NULL) != 0;
-}
-
 /* Whether an epoch has read received input. In doubt, it has. */
 static bool has_read_received(struct data_folder *d, struct store *store)
 {
@@ -133,14 +127,14 @@ static bool has_read_received(struct data_folder *d, struct store *store)
     int rc = 0;
     while ((rc = store_next(i, &key, &value, NULL)) == 1) {
         uint64_t place[2] = {0}; /* of the text, and of the log's end */
-        if (key.size == store_key_position('l', 0).size &&
+        if (meta_kind_of(key) == META_LOG_POSITION &&
             (position_load(store, 'l', bytes_get_u16(key.data + 1), place, 2, NULL) < 0 ||
              place[0] > 0)) {
             return true;
         }
     }
     /* Up to 0.3.0, a log that was removed left only its empty parent. */
-    return rc != 0 || has_key(store, REMOVED_LOG_KEY) ||
+    return rc != 0 || meta_has(store, META_INPUT_GONE, NULL) != 0 ||
            disk_has_any(&d->disk, d->received, NULL) == 0;
 }
 
@@ -148,7 +142,7 @@ static bool has_read_received(struct data_folder *d, struct store *store)
 static bool has_cluster_state(struct store *store)
 {
     struct slice first_operator = {"\0\1", 2};
-    return has_key(store, "cluster") && has_key(store, "epoch") &&
+    return meta_has(store, META_CLUSTER, NULL) != 0 && meta_has(store, META_EPOCH, NULL) != 0 &&
            store_has_any(store, STORE_STATE, first_operator, (struct slice){"", 0}, NULL) != 0;
 }
 

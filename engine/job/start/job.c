@@ -88,7 +88,7 @@ static int put_graph(const struct job *job, struct store_batch *batch)
 {
     OWNED_BUFFER value = {.max = META_BYTES_MAX};
     int rc = identity_set_encode(&job->identities, &value);
-    meta_put(batch, store_key_text("graph"), buffer_slice(&value));
+    meta_put(batch, meta_key(META_GRAPH), buffer_slice(&value));
     return rc;
 }
 

@@ -82,7 +82,7 @@ void letter_files_note(struct buffer *note, const char *name, uint64_t size, uin
 
 void letter_files_commit_into(struct slice note, struct store_batch *batch)
 {
-    meta_put(batch, store_key_text("retried"), note);
+    meta_put(batch, meta_key(META_RETRIED), note);
 }
 
 static int keep_rest(const struct data_folder *d, const char *path, uint64_t from, struct error *e)
@@ -126,7 +126,7 @@ static int follow_file(const struct data_folder *d, struct reader *note, bool cu
 static int follow(const struct data_folder *d, bool cuts, struct error *e)
 {
     OWNED_BUFFER note = {.max = NOTE_BYTES_MAX};
-    int rc = meta_find(d->store, store_key_text("retried"), &note, e);
+    int rc = meta_find(d->store, meta_key(META_RETRIED), &note, e);
     if (rc != 1) {
         return rc;
     }
@@ -153,6 +153,6 @@ int letter_files_settle(const struct data_folder *d, struct error *e)
         return rc;
     }
     OWNED_BATCH *batch = store_batch_create();
-    meta_remove(batch, store_key_text("retried"));
+    meta_remove(batch, meta_key(META_RETRIED));
     return store_write(d->store, batch, true, e);
 }

@@ -56,21 +56,21 @@ void outputs_note_shown(uint64_t epoch, struct store_batch *batch)
 {
     char value[sizeof epoch];
     bytes_put_u64(value, epoch);
-    meta_put(batch, store_key_text(OUTPUT_SHOWN_EPOCH_KEY), (struct slice){value, sizeof value});
+    meta_put(batch, meta_key(META_SHOWN_EPOCH), (struct slice){value, sizeof value});
 }
 
 /* Releases up to 0.3.0 began the charts and the series themselves with their epoch. */
 int outputs_carry_shown(const struct data_folder *d, uint64_t epoch, struct store_batch *batch,
                         struct error *e)
 {
-    static const char *const names[] = {OUTPUT_SHOWN_EPOCH_KEY, "dashboard", "metrics"};
+    static const enum meta_kind kinds[] = {META_SHOWN_EPOCH, META_CHARTS, META_SERIES};
     int rc = 0;
-    for (size_t i = 0; i < sizeof names / sizeof *names && rc >= 0; i++) {
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds && rc >= 0; i++) {
         OWNED_BUFFER saved = {.max = SIZE_MAX / 2};
-        rc = meta_find(d->store, store_key_text(names[i]), &saved, e);
+        rc = meta_find(d->store, meta_key(kinds[i]), &saved, e);
         if (rc == 1 && saved.size >= sizeof epoch && bytes_get_u64(saved.data) == d->last.number) {
             bytes_put_u64(saved.data, epoch);
-            meta_put(batch, store_key_text(names[i]), buffer_slice(&saved));
+            meta_put(batch, meta_key(kinds[i]), buffer_slice(&saved));
         }
     }
     return rc < 0 ? rc : 0;

@@ -104,7 +104,7 @@ void removed_logs_commit_into(const struct removed_logs *g, struct store_batch *
 {
     for (uint32_t i = 0; i < g->count; i++) {
         meta_remove(batch, store_key_position('l', g->numbers[i]));
-        meta_put(batch, store_key_text(REMOVED_LOG_KEY), (struct slice){"", 0});
+        meta_put(batch, meta_key(META_INPUT_GONE), (struct slice){"", 0});
     }
 }
 
@@ -150,7 +150,7 @@ int removed_forget(struct store *store, struct identity_set *set, struct error *
         return 0;
     }
     struct slice none = {"", 0};
-    struct slice from = {"r", 1}; /* open files: store_key_roll */
+    struct slice from = {"r", 1}; /* open files: META_ROLL */
     struct slice to = {"s", 1};
     OWNED bool *marks = memory_zero(UINT16_MAX + 1, sizeof *marks);
     int rc = mark_numbers(store, STORE_OUTBOX, none, none, marks, e);

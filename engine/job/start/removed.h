@@ -27,9 +27,6 @@
 #include "pipeline/flow/identity.h"
 #include "pipeline/state/store.h"
 
-/** In META once a log was removed, so that --fresh knows that the job had received input. */
-#define REMOVED_LOG_KEY "input_gone"
-
 struct removed_logs {
     uint16_t numbers[LIMIT_SOURCES_MAX]; /**< sources that the first commit forgets */
     uint32_t count;

@@ -16,7 +16,7 @@ static int add(struct rollback_script *w, struct store *store, const struct iden
 {
     struct source_text text;
     struct store_key key =
-        has_begun ? store_key_rollback_script(state->number) : store_key_script(0);
+        has_begun ? meta_key_numbered(META_ROLLBACK_SCRIPT, state->number) : store_key_script(0);
     int rc = version_read(store, key, &text, e);
     if (rc != 0) {
         return rc == MILL_ENOENT ? error_set(e, MILL_ECORRUPT,
@@ -51,14 +51,14 @@ int rollback_script_commit_into(const struct rollback_script *w, const struct id
 {
     for (uint32_t k = 0; k < before->count; k++) {
         if (before->items[k].back_operator > 0) {
-            meta_remove(batch, store_key_rollback_script(before->items[k].number));
+            meta_remove(batch, meta_key_numbered(META_ROLLBACK_SCRIPT, before->items[k].number));
         }
     }
     int rc = 0;
     for (uint32_t i = 0; i < w->count && rc == 0; i++) {
         const struct host_back *b = &w->items[i];
         uint16_t number = identity_find(states, IDENTITY_STATE, b->stage)->number;
-        rc = version_put(batch, store_key_rollback_script(number), &b->source, e);
+        rc = version_put(batch, meta_key_numbered(META_ROLLBACK_SCRIPT, number), &b->source, e);
     }
     return rc;
 }

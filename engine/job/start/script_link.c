@@ -59,7 +59,7 @@ int script_link_find(struct store *store, const struct source_text *s, enum scri
         return 0;
     }
     OWNED_BUFFER kept = {.max = (size_t)4 * PATH_MAX};
-    int rc = meta_find(store, store_key_text("given_path"), &kept, e);
+    int rc = meta_find(store, meta_key(META_GIVEN_PATH), &kept, e);
     bool is_known = rc == 1 && kept.size == strlen(path) && memcmp(kept.data, path, kept.size) == 0;
     *link = is_known ? SCRIPT_LINK_KNOWN : SCRIPT_LINK_NEW;
     return rc < 0 ? rc : 0;
@@ -70,9 +70,9 @@ void script_link_commit_into(const struct source_text *s, bool is_adopted,
 {
     OWNED char *path = linked_path(s);
     if (path != NULL) {
-        meta_put(batch, store_key_text("given_path"), (struct slice){path, strlen(path)});
+        meta_put(batch, meta_key(META_GIVEN_PATH), (struct slice){path, strlen(path)});
     } else if (is_adopted) {
-        meta_remove(batch, store_key_text("given_path"));
+        meta_remove(batch, meta_key(META_GIVEN_PATH));
     }
 }
 

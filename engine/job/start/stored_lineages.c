@@ -167,7 +167,7 @@ void stored_lineages_inherit(struct job *job)
     }
     struct identity_set stored = {0}; /* changes.before may have recalled lineages by now */
     OWNED_BUFFER value = {.max = UINT32_MAX};
-    if (meta_find(job->data->store, store_key_text("graph"), &value, NULL) == 1 &&
+    if (meta_find(job->data->store, meta_key(META_GRAPH), &value, NULL) == 1 &&
         identity_set_decode(buffer_slice(&value), &stored, NULL) == 0) {
         mark_ledgers(job, &stored);
     }

@@ -69,12 +69,12 @@ static int move_down(struct store *store, struct store_batch *batch, uint8_t slo
 
 int versions_read_values_before(struct store *store, struct source_text *text, struct error *e)
 {
-    return version_read(store, store_key_text("values_before"), text, e);
+    return version_read(store, meta_key(META_VALUES_BEFORE), text, e);
 }
 
 void versions_forget_values(struct store_batch *batch)
 {
-    meta_remove(batch, store_key_text("values_before"));
+    meta_remove(batch, meta_key(META_VALUES_BEFORE));
 }
 
 int versions_commit_into(struct store *store, struct store_batch *batch,
@@ -92,7 +92,7 @@ int versions_commit_into(struct store *store, struct store_batch *batch,
             entry.first_epoch = newest.first_epoch;
             newest.first_epoch = epoch;
             if (!newest.lacks_values && !source_text_has_values_of(&newest, text)) {
-                rc = version_put(batch, store_key_text("values_before"), &newest, e);
+                rc = version_put(batch, meta_key(META_VALUES_BEFORE), &newest, e);
             }
             source_text_deinit(&newest);
         }
@@ -114,9 +114,9 @@ int versions_note_origin(struct store *store, struct store_batch *batch,
     }
     bool differs = !source_text_has_values_of(&newest, text);
     if (differs && is_reloaded) {
-        meta_put(batch, store_key_text("values_reloaded"), (struct slice){"", 0});
+        meta_put(batch, meta_key(META_VALUES_RELOADED), (struct slice){"", 0});
     } else if (differs) {
-        meta_remove(batch, store_key_text("values_reloaded"));
+        meta_remove(batch, meta_key(META_VALUES_RELOADED));
     }
     source_text_deinit(&newest);
     return 0;
@@ -124,8 +124,7 @@ int versions_note_origin(struct store *store, struct store_batch *batch,
 
 bool versions_has_reloaded_values(struct store *store)
 {
-    OWNED_BUFFER value = {.max = TEXT_BYTES_MAX};
-    return meta_find(store, store_key_text("values_reloaded"), &value, NULL) == 1;
+    return meta_has(store, META_VALUES_RELOADED, NULL) == 1;
 }
 
 static int refuse(const struct data_folder *d, uint32_t number, struct error *e)

@@ -9,7 +9,7 @@ int withdrawn_read(struct store *store, struct withdrawn *w, struct error *e)
 {
     OWNED_BUFFER value = {.max = VALUE_BYTES_MAX};
     *w = (struct withdrawn){0};
-    int rc = meta_find(store, store_key_text("gone_back"), &value, e);
+    int rc = meta_find(store, meta_key(META_GONE_BACK), &value, e);
     if (rc != 1) {
         return rc;
     }
@@ -90,7 +90,7 @@ int withdrawn_commit_into(struct store *store, struct store_batch *batch,
         return rc;
     }
     if (!change.goes_back && w.count == 0) {
-        meta_remove(batch, store_key_text("gone_back"));
+        meta_remove(batch, meta_key(META_GONE_BACK));
         return 0;
     }
     char value[VALUE_BYTES_MAX];
@@ -98,7 +98,7 @@ int withdrawn_commit_into(struct store *store, struct store_batch *batch,
     for (uint32_t i = 0; i < w.count; i++) {
         bytes_put_u64(&value[(1 + i) * sizeof(uint64_t)], w.hashes[i]);
     }
-    meta_put(batch, store_key_text("gone_back"),
+    meta_put(batch, meta_key(META_GONE_BACK),
              (struct slice){value, (1 + w.count) * sizeof(uint64_t)});
     return 0;
 }

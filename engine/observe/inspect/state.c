@@ -160,9 +160,8 @@ int inspect_state(const struct job *job, uint32_t shards, struct slice request, 
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                          struct error *e)
 {
-    OWNED_BUFFER cluster = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     struct identity_set members;
-    if (meta_find(d->store, store_key_text("cluster"), &cluster, NULL) == 1) {
+    if (meta_has(d->store, META_CLUSTER, NULL) == 1) {
         return error_set(e, MILL_ENOENT,
                          "no job runs in %s, and its copy of the cluster's state may be old; "
                          "ask an instance that runs, or start one",

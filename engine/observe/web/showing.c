@@ -6,10 +6,6 @@
 #include "job/start/outputs.h"
 #include "pipeline/state/meta.h"
 
-#define CHARTS_KEY      "dashboard"
-#define SERIES_KEY      "metrics"
-#define HEAD_KEY        "dashboard_head"
-#define LOG_KEY         "dashboard_log"
 #define VALUE_BYTES_MAX ((size_t)4 * LIMIT_SERIES_BYTES * LIMIT_OUTPUTS_MAX)
 #define LOG_BYTES_MIN   ((size_t)256 * KIB) /* that a log may have, however small the copy is */
 #define LOG_COUNT_MAX   1024                /* entries, so that a start shows them quickly */
@@ -53,7 +49,7 @@ static int64_t age_of(const struct showing *s)
 
 static struct store_key log_key(uint64_t index)
 {
-    struct store_key key = store_key_text(LOG_KEY);
+    struct store_key key = meta_key(META_SHOWN_LOG);
     bytes_put_u64(key.bytes + key.size, index);
     key.size += sizeof index;
     return key;
@@ -189,7 +185,7 @@ static void put_head(const struct showing *s, uint64_t stored_count, struct stor
             (void)!bytes_add_u64(&head, o->epoch);
         }
     }
-    meta_put(batch, store_key_text(HEAD_KEY), buffer_slice(&head));
+    meta_put(batch, meta_key(META_SHOWN_HEAD), buffer_slice(&head));
 }
 
 /* A write that seemed to fail may have added one more value. */
@@ -212,8 +208,8 @@ void showing_commit_into(struct showing *s, struct store_batch *batch)
     uint64_t count = n->has_copy ? 0 : s->stored_count;
     if (n->has_copy) {
         remove_log(s->stored_count, batch);
-        meta_put(batch, store_key_text(CHARTS_KEY), buffer_slice(&n->charts));
-        meta_put(batch, store_key_text(SERIES_KEY), buffer_slice(&n->series));
+        meta_put(batch, meta_key(META_CHARTS), buffer_slice(&n->charts));
+        meta_put(batch, meta_key(META_SERIES), buffer_slice(&n->series));
     }
     if (n->log.size > 0) {
         meta_put(batch, log_key(count++), buffer_slice(&n->log));
@@ -320,21 +316,21 @@ static int show_log(struct showing *s, struct store *store, struct error *e)
 }
 
 /* @param outdated  gets the removal of the copy, unless that is current */
-static int load_copy(struct showing *s, const struct data_folder *d, const char *key,
+static int load_copy(struct showing *s, const struct data_folder *d, enum meta_kind kind,
                      bool is_current, struct store_batch *outdated, struct error *e)
 {
     OWNED_BUFFER value = {.max = VALUE_BYTES_MAX};
     struct reader from;
-    int rc = find_value(d->store, store_key_text(key), &value, &from, e);
+    int rc = find_value(d->store, meta_key(kind), &value, &from, e);
     if (rc != 0 || value.size == 0) {
         return rc;
     }
     if (reader_u64(&from) != d->last.number && !is_current) {
-        meta_remove(outdated, store_key_text(key));
+        meta_remove(outdated, meta_key(kind));
         return 0;
     }
     s->copy_bytes += value.size;
-    if (strcmp(key, CHARTS_KEY) == 0) {
+    if (kind == META_CHARTS) {
         charts_restore(&s->charts, &from);
     } else {
         series_sets_restore(&s->series, &from, s->begun_age_ms - s->copy_age_ms);
@@ -349,20 +345,20 @@ int showing_restore(struct showing *s, const struct data_folder *d, struct error
     OWNED_BATCH *outdated = store_batch_create();
     struct reader from;
     s->begun_ms = clock_elapsed_us() / 1000;
-    int rc = find_value(d->store, store_key_text(OUTPUT_SHOWN_EPOCH_KEY), &value, &from, e);
+    int rc = find_value(d->store, meta_key(META_SHOWN_EPOCH), &value, &from, e);
     bool is_current = value.size > 0 && reader_u64(&from) == d->last.number;
-    rc = rc == 0 ? find_value(d->store, store_key_text(HEAD_KEY), &value, &from, e) : rc;
+    rc = rc == 0 ? find_value(d->store, meta_key(META_SHOWN_HEAD), &value, &from, e) : rc;
     if (rc == 0 && value.size > 0) {
         read_head(s, &from);
     }
     if (rc == 0 && value.size > 0 && !is_current) {
         remove_log(s->stored_count, outdated);
-        meta_remove(outdated, store_key_text(HEAD_KEY));
+        meta_remove(outdated, meta_key(META_SHOWN_HEAD));
         memset(s->outputs, 0, sizeof s->outputs);
         s->stored_count = 0;
     }
-    rc = rc == 0 ? load_copy(s, d, CHARTS_KEY, is_current, outdated, e) : rc;
-    rc = rc == 0 ? load_copy(s, d, SERIES_KEY, is_current, outdated, e) : rc;
+    rc = rc == 0 ? load_copy(s, d, META_CHARTS, is_current, outdated, e) : rc;
+    rc = rc == 0 ? load_copy(s, d, META_SERIES, is_current, outdated, e) : rc;
     rc = rc == 0 ? show_log(s, d->store, e) : rc;
     return rc == 0 && store_batch_bytes(outdated) > 0 ? store_write(d->store, outdated, true, e)
                                                       : rc;

@@ -240,7 +240,7 @@ static int answer_stored(const struct data_folder *d, struct slice request, stru
     q.identities = &set;
     int rc = state_view_identities(d->store, &set, e);
     /* An instance that has stopped has no keys: others have taken them. */
-    if (rc == 0 && meta_find(d->store, store_key_text("cluster"), &cluster, NULL) == 1) {
+    if (rc == 0 && meta_find(d->store, meta_key(META_CLUSTER), &cluster, NULL) == 1) {
         q.store = NULL;
     }
     rc = rc == 0 ? pack_all(&q, into, e) : rc;

@@ -20,7 +20,7 @@ int batch_ids_open(struct batch_ids *ids, struct store *store, uint64_t epoch, u
                    struct error *e)
 {
     OWNED_BUFFER value = {.max = BATCH_IDS_RUNS_MAX * RUN_BYTES};
-    int rc = meta_find(store, store_key_text("ids"), &value, e);
+    int rc = meta_find(store, meta_key(META_IDS), &value, e);
     if (rc == MILL_ELIMIT || (rc == 1 && (value.size == 0 || value.size % RUN_BYTES != 0))) {
         return error_set(e, MILL_ECORRUPT, "the ids of the data directory's batches are damaged");
     }
@@ -46,7 +46,7 @@ void batch_ids_commit_into(const struct batch_ids *ids, uint64_t last, struct st
         rc = rc == 0 ? bytes_add_u64(&value, ids->runs[i].key) : rc;
         check(rc == 0);
     }
-    meta_put(batch, store_key_text("ids"), buffer_slice(&value));
+    meta_put(batch, meta_key(META_IDS), buffer_slice(&value));
 }
 
 uint64_t batch_ids_of(const struct batch_ids *ids, uint64_t epoch)

@@ -41,9 +41,6 @@ struct remote_ops;
 struct row_form;
 struct row_view_ops;
 
-/** In META: the newest epoch that ran with a dashboard, u64 (observe/web/showing.h). */
-#define OUTPUT_SHOWN_EPOCH_KEY "dashboard_epoch"
-
 /** The destinations that the engine itself provides: standard output, functions and charts. */
 struct output_sinks {
     void *context;

@@ -86,7 +86,7 @@ void publisher_commit_into(struct publisher *p, struct store_batch *batch)
     p->in_batch_count = p->done_count;
     remotes_commit_into(&p->remotes, batch);
     if (p->has_unseen && p->done_count > 0) {
-        meta_remove(batch, store_key_text(OUTPUT_SHOWN_EPOCH_KEY));
+        meta_remove(batch, meta_key(META_SHOWN_EPOCH));
     }
     if (p->env->sinks.shown_commit_into != NULL) {
         p->env->sinks.shown_commit_into(p->env->sinks.context, batch);

@@ -81,7 +81,7 @@ int state_subject_identities(struct store *store, struct identity_set *set, stru
 {
     OWNED_BUFFER graph = {.max = META_BYTES_MAX};
     *set = (struct identity_set){.next_number = 1};
-    int rc = meta_find(store, store_key_text("graph"), &graph, e);
+    int rc = meta_find(store, meta_key(META_GRAPH), &graph, e);
     return rc == 1 ? identity_set_decode(buffer_slice(&graph), set, e) : rc;
 }
 
@@ -139,7 +139,7 @@ static int find_times(struct state_subject *s, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = META_BYTES_MAX};
     struct epoch_record last = {.number = 0};
-    int rc = meta_find(s->store, store_key_text("epoch"), &bytes, e);
+    int rc = meta_find(s->store, meta_key(META_EPOCH), &bytes, e);
     rc = rc == 1 ? epoch_record_decode(buffer_slice(&bytes), &last, e) : rc;
     s->time_ms = last.time_ms;
     s->clock_ms = last.clock_ms;

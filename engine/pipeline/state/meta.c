@@ -4,63 +4,115 @@
 
 #include "base/check.h"
 
-struct store_key store_key_text(const char *text)
+#define META_ANY_BYTES SIZE_MAX
+
+const struct meta_declaration meta_declarations[META_UNDECLARED + 1] = {
+    /* name, suffix, repair, rebuild, move */
+    [META_VERSION] = {"version", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_JOB] = {"job", 0, META_OF_JOB, META_OF_JOB, META_KEPT},
+    [META_GRAPH] = {"graph", 0, META_MERGED, META_MERGED, META_KEPT},
+    [META_SCRIPT] = {"text", 1, META_OF_JOB, META_OF_JOB, META_KEPT},
+    [META_VALUES_BEFORE] = {"values_before", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_VALUES_RELOADED] = {"values_reloaded", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_GONE_BACK] = {"gone_back", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_GIVEN_PATH] = {"given_path", 0, META_OF_JOB, META_OF_JOB, META_KEPT},
+    [META_ROLLBACK_SCRIPT] = {"b", 2, META_OF_FORK, META_OF_JOB, META_KEPT},
+    [META_UNUSED] = {"m", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_EPOCH] = {"epoch", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_HISTORY] = {"e", 8, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_IDS] = {"ids", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_SKIP] = {"s", 4, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_LEFT_OUT] = {"left_out", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_RETRIED] = {"retried", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_LAST_REPAIR] = {"last_repair", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_CLOCK] = {"clock", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_WATERMARK] = {"w", 12, META_OF_FORK, META_OF_FORK, META_REMOVED},
+    [META_CLOCK_IN_SILENCE] = {"clock_in_silence", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_FORGOTTEN] = {"forgotten", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_FILES] = {"f", 6, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_LOG_POSITION] = {"l", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_QUEUE_POSITION] = {"q", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_RATE_POSITION] = {"n", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_POSITION] = {"p", 3, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_INPUT_GONE] = {"input_gone", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_OUTAGES] = {"outages", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_LAGS] = {"lags", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_TABLE_MARKS] = {"table_marks", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_ROLL] = {"r", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_REMOTE_ROLL] = {"R", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_COLUMNS] = {"k", 2, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_FOLDER] = {"t", META_ANY_BYTES, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_ADOPTED] = {"a", META_ANY_BYTES, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_REMOTE] = {"o", META_ANY_BYTES, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_DROPPED_ROWS] = {"x", META_ANY_BYTES, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_REFUSED_ROWS] = {"y", META_ANY_BYTES, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_NUMBERED_ROWS] = {"h", META_ANY_BYTES, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_CHARTS] = {"dashboard", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_SERIES] = {"metrics", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_SHOWN_HEAD] = {"dashboard_head", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_SHOWN_LOG] = {"dashboard_log", 8, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_SHOWN_EPOCH] = {"dashboard_epoch", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_CLUSTER] = {"cluster", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_CLUSTER_ROUND] = {"cluster_round", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_REPLICA] = {"c", 4, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_DESCENT] = {"descent", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+    [META_UNDECLARED] = {"", 0, META_OF_JOB, META_OF_JOB, META_REMOVED},
+};
+
+enum meta_kind meta_kind_of(struct slice key)
 {
-    struct store_key k = {.size = strlen(text)};
-    check(k.size <= sizeof k.bytes);
-    memcpy(k.bytes, text, k.size);
+    enum meta_kind found = META_UNDECLARED;
+    size_t found_size = 0;
+    for (enum meta_kind kind = 0; kind < META_UNDECLARED && key.size > 0; kind++) {
+        const struct meta_declaration *d = &meta_declarations[kind];
+        size_t size = d->name[0] == key.data[0] ? strlen(d->name) : 0;
+        if (size > found_size && size <= key.size && key.size - size <= d->suffix_max &&
+            memcmp(key.data, d->name, size) == 0) {
+            found = kind;
+            found_size = size;
+        }
+    }
+    return found;
+}
+
+struct store_key meta_key(enum meta_kind kind)
+{
+    check(kind < META_UNDECLARED);
+    struct store_key k = {.size = strlen(meta_declarations[kind].name)};
+    memcpy(k.bytes, meta_declarations[kind].name, k.size);
     return k;
 }
 
-static struct store_key with_u16(char letter, uint16_t number)
+struct store_key meta_key_numbered(enum meta_kind kind, uint16_t number)
 {
-    struct store_key k = {.size = 3};
-    k.bytes[0] = letter;
-    bytes_put_u16(k.bytes + 1, number);
+    struct store_key k = meta_key(kind);
+    check(meta_declarations[kind].suffix_max >= sizeof number);
+    bytes_put_u16(k.bytes + k.size, number);
+    k.size += sizeof number;
     return k;
 }
 
 struct store_key store_key_history(uint64_t epoch)
 {
-    struct store_key k = {.size = 9};
-    k.bytes[0] = 'e';
-    bytes_put_u64(k.bytes + 1, epoch);
+    struct store_key k = meta_key(META_HISTORY);
+    bytes_put_u64(k.bytes + k.size, epoch);
+    k.size += sizeof epoch;
     return k;
-}
-
-struct store_key store_key_roll(uint16_t output)
-{
-    return with_u16('r', output);
-}
-
-struct store_key store_key_remote_roll(uint16_t output)
-{
-    return with_u16('R', output);
-}
-
-struct store_key store_key_columns(uint16_t output)
-{
-    return with_u16('k', output);
-}
-
-struct store_key store_key_rollback_script(uint16_t state)
-{
-    return with_u16('b', state);
 }
 
 struct store_key store_key_position(char letter, uint16_t source)
 {
-    return with_u16(letter, source);
+    return meta_key_numbered(meta_kind_of((struct slice){&letter, 1}), source);
 }
 
 struct store_key store_key_watermark(uint16_t event)
 {
-    return with_u16('w', event);
+    return meta_key_numbered(META_WATERMARK, event);
 }
 
 struct store_key store_key_watermark_partition(uint16_t event, uint16_t source, uint64_t partition)
 {
-    struct store_key k = with_u16('w', event);
+    struct store_key k = store_key_watermark(event);
     bytes_put_u16(k.bytes + 3, source);
     bytes_put_u64(k.bytes + 5, partition);
     k.size = 13;
@@ -69,7 +121,7 @@ struct store_key store_key_watermark_partition(uint16_t event, uint16_t source, 
 
 struct store_key store_key_replica(uint16_t operator_id, uint32_t shard)
 {
-    struct store_key k = with_u16('c', operator_id);
+    struct store_key k = meta_key_numbered(META_REPLICA, operator_id);
     bytes_put_u16(k.bytes + 3, (uint16_t)shard);
     k.size = 5;
     return k;
@@ -77,7 +129,7 @@ struct store_key store_key_replica(uint16_t operator_id, uint32_t shard)
 
 struct store_key store_key_script(uint8_t slot)
 {
-    struct store_key k = store_key_text("text");
+    struct store_key k = meta_key(META_SCRIPT);
     k.bytes[k.size++] = (char)slot;
     return k;
 }
@@ -102,6 +154,12 @@ int meta_find(struct store *s, struct store_key key, struct buffer *value, struc
 {
     int rc = store_get(s, STORE_META, store_key_slice(&key), value, e);
     return rc == 0 ? 1 : rc == MILL_ENOENT ? 0 : rc;
+}
+
+int meta_has(struct store *s, enum meta_kind kind, struct error *e)
+{
+    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
+    return meta_find(s, meta_key(kind), &value, e);
 }
 
 void meta_put(struct store_batch *b, struct store_key key, struct slice value)

@@ -46,7 +46,7 @@ static int remove_later(struct store *store, uint64_t epoch, struct error *e)
 int parts_forget(struct store *store, uint64_t epoch, struct error *e)
 {
     OWNED_BUFFER id = {.max = UINT16_MAX};
-    int rc = meta_find(store, store_key_text("cluster"), &id, e);
+    int rc = meta_find(store, meta_key(META_CLUSTER), &id, e);
     rc = rc == 0 ? remove_later(store, epoch, e) : rc;
     return rc < 0 ? rc : 0;
 }

@@ -141,7 +141,7 @@ static int walk_family(struct checkup *c, struct store *store, enum store_family
     int rc = 0;
     for (uint64_t count = 1; rc == 0 && (rc = store_next(i, &key, &value, e)) == 1; count++) {
         struct epoch_record record;
-        bool is_record = family == STORE_META && key.size == 9 && key.data[0] == 'e';
+        bool is_record = family == STORE_META && meta_kind_of(key) == META_HISTORY;
         rc = is_record ? epoch_record_decode(value, &record, e) : 0;
         if (is_record && rc == 0) {
             epoch_record_deinit(&record);
@@ -156,8 +156,7 @@ static int walk_family(struct checkup *c, struct store *store, enum store_family
  * release. Batch numbers skip only in clusters and repairs. */
 static int find_lost_batches(const struct data_folder *d, uint64_t repaired, struct error *e)
 {
-    OWNED_BUFFER cluster = {.max = SIZE_MAX / 2};
-    int rc = meta_find(d->store, store_key_text("cluster"), &cluster, e);
+    int rc = meta_has(d->store, META_CLUSTER, e);
     if (rc != 0) {
         return rc == 1 ? 0 : rc;
     }

@@ -11,7 +11,7 @@ int past_request_answer(const struct data_folder *d, struct slice request, struc
 {
     (void)request;
     OWNED_BUFFER id = {.max = KIB};
-    int rc = d->store == NULL ? 0 : meta_find(d->store, store_key_text("cluster"), &id, e);
+    int rc = d->store == NULL ? 0 : meta_find(d->store, meta_key(META_CLUSTER), &id, e);
     if (rc < 0) {
         return rc;
     }

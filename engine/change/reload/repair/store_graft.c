@@ -47,6 +47,14 @@ static int copy_state(struct graft *g, uint16_t number, struct error *e)
     return rc;
 }
 
+static int replace_numbered(struct graft *g, enum meta_kind kind, uint16_t number, struct error *e)
+{
+    struct store_key from = meta_key_numbered(kind, number);
+    struct store_key to = meta_key_numbered(kind, (uint16_t)(number + 1));
+    store_batch_remove_range(g->batch, STORE_META, store_key_slice(&from), store_key_slice(&to));
+    return copy_range(g, STORE_META, store_key_slice(&from), store_key_slice(&to), e);
+}
+
 static int read_watermark(struct store *store, uint16_t event, int64_t *ms, struct error *e)
 {
     OWNED_BUFFER record = {.max = RECORD_BYTES_MAX};
@@ -71,10 +79,12 @@ static int copy_watermark(struct graft *g, const struct rebuild_scope *scope,
     if (rc != 0 || (rebuild_follows(scope, event) && fork_ms <= job_ms)) {
         return rc;
     }
-    struct store_key from = store_key_watermark(event->number);
-    struct store_key to = store_key_watermark((uint16_t)(event->number + 1));
-    store_batch_remove_range(g->batch, STORE_META, store_key_slice(&from), store_key_slice(&to));
-    return copy_range(g, STORE_META, store_key_slice(&from), store_key_slice(&to), e);
+    for (enum meta_kind kind = 0; kind < META_UNDECLARED && rc == 0; kind++) {
+        if (meta_declarations[kind].rebuild == META_OF_FORK) {
+            rc = replace_numbered(g, kind, event->number, e);
+        }
+    }
+    return rc;
 }
 
 static int take_histories(struct store *fork, struct rebuild_plan *plan, struct error *e)
@@ -94,7 +104,7 @@ static int read_last_number(struct store *fork, uint64_t *number, struct error *
 {
     OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
     struct epoch_record last = {0};
-    int rc = meta_find(fork, store_key_text("epoch"), &value, e);
+    int rc = meta_find(fork, meta_key(META_EPOCH), &value, e);
     rc = rc == 1 ? epoch_record_decode(buffer_slice(&value), &last, e) : rc;
     *number = last.number;
     return rc;

@@ -2,25 +2,20 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/flow/identity.h"
 #include "pipeline/state/meta.h"
 
-#define BLOCK_BYTES         (4 * MIB)
-#define VALUE_BYTES_MAX     ((size_t)1 << 30)
-#define NUMBERED_KEY_BYTES  3 /* a letter and a number */
-#define PARTITION_KEY_BYTES 13
+#define BLOCK_BYTES     (4 * MIB)
+#define VALUE_BYTES_MAX ((size_t)1 << 30)
 
 static const struct slice no_bound = {"", 0};
 
-/*
- * Return whether a META key is in the fork's half: a watermark, or a script that restores states.
- */
-static bool is_computed(struct slice key)
+static enum meta_origin origin_of(struct slice key)
 {
-    return (key.size == PARTITION_KEY_BYTES && key.data[0] == 'w') ||
-           (key.size == NUMBERED_KEY_BYTES && (key.data[0] == 'w' || key.data[0] == 'b'));
+    return meta_declarations[meta_kind_of(key)].repair;
 }
 
 static int too_large(struct error *e)
@@ -48,7 +43,7 @@ static int save_family(struct store *job, enum store_family f, struct spill *hal
     struct slice value;
     int rc = 0;
     while (rc >= 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        if (f == STORE_META && is_computed(key)) {
+        if (f == STORE_META && origin_of(key) == META_OF_FORK) {
             continue;
         }
         rc = bytes_add_u8(&block, (uint8_t)f);
@@ -108,7 +103,7 @@ static int put_graph(const struct identity_set *job, const struct identity_set *
     }
     OWNED_BUFFER value = {.max = VALUE_BYTES_MAX};
     int rc = identity_set_encode(&both, &value);
-    meta_put(batch, store_key_text("graph"), buffer_slice(&value));
+    meta_put(batch, meta_key(META_GRAPH), buffer_slice(&value));
     return rc == 0 ? 0 : too_large(e);
 }
 
@@ -118,7 +113,7 @@ static int merge_graph(struct store *store, struct slice of_job, struct store_ba
     struct identity_set job = {0};
     struct identity_set fork = {0};
     OWNED_BUFFER value = {.max = VALUE_BYTES_MAX};
-    int rc = meta_find(store, store_key_text("graph"), &value, e);
+    int rc = meta_find(store, meta_key(META_GRAPH), &value, e);
     rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &fork, e) : rc;
     rc = rc == 0 ? identity_set_decode(of_job, &job, e) : rc;
     rc = rc == 0 ? put_graph(&job, &fork, batch, e) : rc;
@@ -137,7 +132,7 @@ static int clear(struct store *fork, struct store_batch *batch, struct error *e)
     struct slice value;
     int rc = 0;
     while ((rc = store_next(i, &key, &value, e)) == 1) {
-        if (!is_computed(key) && !slice_is(key, "graph")) {
+        if (origin_of(key) == META_OF_JOB) {
             store_batch_remove(batch, STORE_META, key);
         }
     }
@@ -157,7 +152,8 @@ static int load_block(struct store *fork, struct slice block, struct store_batch
         enum store_family f = (enum store_family)reader_u8(&in);
         struct slice key = reader_string(&in);
         struct slice value = reader_string(&in);
-        if (f == STORE_META && slice_is(key, "graph")) {
+        if (f == STORE_META && origin_of(key) == META_MERGED) {
+            check(meta_kind_of(key) == META_GRAPH);
             rc = merge_graph(fork, value, batch, e);
         } else {
             store_batch_put(batch, f, key, value);

@@ -6,6 +6,8 @@
  *     from the job    what ties it to the world outside: OUTBOX and the rest of META, such as the
  *                     positions of sources, the notes of outputs, the batches and the versions
  *
+ * pipeline/state/meta.h declares the half of each key of META.
+ *
  * The fork's half may be large, so its store is kept, and the job's half is carried over in a file.
  *
  * @thread the stores' owner

@@ -325,7 +325,7 @@ static int add_record(const struct data_folder *d, const struct epoch_record *re
 {
     OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
     int rc = epoch_record_encode(record, &value);
-    meta_put(batch, store_key_text("epoch"), buffer_slice(&value));
+    meta_put(batch, meta_key(META_EPOCH), buffer_slice(&value));
     meta_put(batch, store_key_history(record->number), buffer_slice(&value));
     for (uint64_t n = d->last.number + 1; n <= record->number; n++) {
         meta_remove(batch, store_key_history(n > LIMIT_EPOCHS_KEPT ? n - LIMIT_EPOCHS_KEPT : 0));

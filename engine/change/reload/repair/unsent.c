@@ -165,7 +165,7 @@ static int add_manifest(void *context, const struct manifest *m, struct error *e
 static int read_members(struct listing *l, struct error *e)
 {
     OWNED_BUFFER value = {.max = FILE_BYTES_MAX};
-    int rc = meta_find(l->data->store, store_key_text("graph"), &value, e);
+    int rc = meta_find(l->data->store, meta_key(META_GRAPH), &value, e);
     rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &l->members, e) : rc;
     l->outputs = memory_zero(l->members.count + 1, sizeof *l->outputs);
     for (uint32_t i = 0; i < l->members.count; i++) {

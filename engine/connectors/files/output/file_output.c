@@ -58,7 +58,7 @@ static bool rolls(const struct file_output *f)
 static int load_roll(struct file_output *f, struct error *e)
 {
     OWNED_BUFFER value = {.max = ROLL_BYTES_MAX};
-    int rc = meta_find(f->base.env->store, store_key_roll(f->base.number), &value, e);
+    int rc = meta_find(f->base.env->store, meta_key_numbered(META_ROLL, f->base.number), &value, e);
     if (rc == 1) {
         struct open_file last;
         rc = roll_decode(buffer_slice(&value), &last, e);
@@ -324,7 +324,7 @@ static int commit_into(struct output *o, struct store_batch *batch)
     const struct file_output *f = of(o);
     if (!f->next.is_open) {
         if (f->roll.is_open) {
-            meta_remove(batch, store_key_roll(o->number));
+            meta_remove(batch, meta_key_numbered(META_ROLL, o->number));
         }
         return 0;
     }
@@ -335,7 +335,7 @@ static int commit_into(struct output *o, struct store_batch *batch)
     OWNED_BUFFER value = {.max = ROLL_BYTES_MAX};
     int rc = roll_encode(&f->next, f->target.folder, extension(f), &value);
     if (rc == 0) {
-        meta_put(batch, store_key_roll(o->number), buffer_slice(&value));
+        meta_put(batch, meta_key_numbered(META_ROLL, o->number), buffer_slice(&value));
     }
     return rc;
 }

@@ -114,7 +114,7 @@ int catalog_store_reserve(const struct job *job, struct error *e)
 {
     struct identity_set stored = {0};
     OWNED_BUFFER value = {.max = UINT32_MAX};
-    int rc = meta_find(job->data->store, store_key_text("graph"), &value, e);
+    int rc = meta_find(job->data->store, meta_key(META_GRAPH), &value, e);
     rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &stored, e) : rc;
     uint32_t count = stored.count;
     for (uint32_t k = 0; k < job->identities.count && rc == 0; k++) {
@@ -128,7 +128,7 @@ int catalog_store_reserve(const struct job *job, struct error *e)
         stored.next_number = job->identities.next_number;
         buffer_clear(&value);
         rc = identity_set_encode(&stored, &value);
-        meta_put(batch, store_key_text("graph"), buffer_slice(&value));
+        meta_put(batch, meta_key(META_GRAPH), buffer_slice(&value));
         rc = rc == 0 ? store_write(job->data->store, batch, true, e) : rc;
     }
     identity_set_deinit(&stored);

@@ -55,7 +55,8 @@ static int load(struct remote_roll *r, struct error *e)
 {
     const struct output *o = &r->remote.base;
     struct manifest m;
-    int rc = meta_find(o->env->store, store_key_remote_roll(o->number), &r->now.record, e);
+    int rc =
+        meta_find(o->env->store, meta_key_numbered(META_REMOTE_ROLL, o->number), &r->now.record, e);
     if (rc != 1) {
         return rc;
     }
@@ -172,9 +173,10 @@ int remote_roll_commit_into(struct output *o, struct store_batch *batch)
 {
     const struct remote_roll *r = of(o);
     if (r->next.roll.length > r->now.roll.length) {
-        meta_put(batch, store_key_remote_roll(o->number), buffer_slice(&r->next.record));
+        meta_put(batch, meta_key_numbered(META_REMOTE_ROLL, o->number),
+                 buffer_slice(&r->next.record));
     } else if (r->now.roll.is_open && !r->next.roll.is_open) {
-        meta_remove(batch, store_key_remote_roll(o->number));
+        meta_remove(batch, meta_key_numbered(META_REMOTE_ROLL, o->number));
     }
     return 0;
 }
@@ -223,7 +225,7 @@ static int close_file(const struct output_env *env, const struct manifest *m,
     XXH3_state_t *sum = hash_sum_create();
     int rc = cut(env, m, sum, e);
     XXH3_freeState(sum);
-    meta_remove(batch, store_key_remote_roll(m->output));
+    meta_remove(batch, meta_key_numbered(META_REMOTE_ROLL, m->output));
     return rc < 0 ? rc : 0;
 }
 
@@ -273,7 +275,7 @@ int remote_roll_give_up(const struct output_env *env, uint16_t number, struct bu
                         struct store_batch *batch, struct error *e)
 {
     struct manifest m;
-    int rc = meta_find(env->store, store_key_remote_roll(number), manifest, e);
+    int rc = meta_find(env->store, meta_key_numbered(META_REMOTE_ROLL, number), manifest, e);
     if (rc != 1) {
         return rc;
     }

@@ -136,7 +136,7 @@ int open_file_each(struct store *store, open_file_fn fn, void *context, struct e
     struct slice value;
     int rc = 0;
     while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        if (key.size != store_key_roll(0).size) {
+        if (key.size != meta_key_numbered(META_ROLL, 0).size) {
             rc = 0; /* another key that begins with "r", such as "retried" */
             continue;
         }
@@ -213,7 +213,7 @@ static int add_closing(struct finishing *f, const struct manifest *m)
     if (rc == 0) {
         struct store_key outbox = store_key_outbox(m->epoch, m->output);
         store_batch_put(f->batch, STORE_OUTBOX, store_key_slice(&outbox), buffer_slice(&bytes));
-        meta_remove(f->batch, store_key_roll(m->output));
+        meta_remove(f->batch, meta_key_numbered(META_ROLL, m->output));
     }
     return rc == 0 ? 0 : error_set(f->e, rc, "the description of an open file is too large");
 }
@@ -262,7 +262,7 @@ int open_file_give_up(const struct output_env *env, uint16_t number, struct buff
 {
     struct open_file f = {.output = number};
     OWNED_BUFFER value = {.max = ROLL_BYTES_MAX};
-    int rc = meta_find(env->store, store_key_roll(number), &value, e);
+    int rc = meta_find(env->store, meta_key_numbered(META_ROLL, number), &value, e);
     if (rc != 1) {
         return rc;
     }
@@ -274,7 +274,7 @@ int open_file_give_up(const struct output_env *env, uint16_t number, struct buff
         m.epoch = f.roll.first_epoch;
         m.name = m.file;
         rc = manifest_encode(&m, manifest);
-        meta_remove(batch, store_key_roll(number));
+        meta_remove(batch, meta_key_numbered(META_ROLL, number));
     }
     return rc;
 }

@@ -63,7 +63,7 @@ int row_form_open(const struct graph_output *output, uint16_t number, struct sto
     *form = memory_alloc(sizeof **form);
     **form = (struct row_form){
         .output = output,
-        .key = store_key_columns(number),
+        .key = meta_key_numbered(META_COLUMNS, number),
         .is_partitioned = settings_text(&output->settings, "partitions") != NULL,
         .schema = {.max = LIMIT_RECORD_BYTES_MAX},
         .next_schema = {.max = LIMIT_RECORD_BYTES_MAX},

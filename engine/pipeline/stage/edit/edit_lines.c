@@ -194,7 +194,7 @@ static int read_head(struct edit_lines *l, const struct state_line *line, struct
     l->record->clock_ms = (int64_t)reader_u64(&in);
     l->record->interval_ms = (int64_t)reader_u64(&in);
     if (!in.failed && reader_left(&in) > 0) {
-        meta_put(l->batch, store_key_text("clock"), reader_bytes(&in, reader_left(&in)));
+        meta_put(l->batch, meta_key(META_CLOCK), reader_bytes(&in, reader_left(&in)));
     }
     return 0;
 }

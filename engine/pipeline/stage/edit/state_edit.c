@@ -44,7 +44,7 @@ static int put_members(const struct edit_lines *l)
 {
     OWNED_BUFFER graph = {.max = SIZE_MAX / 2};
     int rc = identity_set_encode(&l->members, &graph);
-    meta_put(l->batch, store_key_text("graph"), buffer_slice(&graph));
+    meta_put(l->batch, meta_key(META_GRAPH), buffer_slice(&graph));
     return rc;
 }
 

@@ -50,7 +50,7 @@ static int add_head(struct exporting *w, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
     struct epoch_record last = {.number = 0};
-    int rc = meta_find(w->x->store, store_key_text("epoch"), &bytes, e);
+    int rc = meta_find(w->x->store, meta_key(META_EPOCH), &bytes, e);
     rc = rc == 1 ? epoch_record_decode(buffer_slice(&bytes), &last, e) : rc;
     epoch_record_deinit(&last);
     w->x->batch = last.number;
@@ -59,7 +59,7 @@ static int add_head(struct exporting *w, struct error *e)
     (void)!bytes_add_u64(&w->stored, (uint64_t)last.time_ms);
     (void)!bytes_add_u64(&w->stored, (uint64_t)last.clock_ms);
     (void)!bytes_add_u64(&w->stored, (uint64_t)last.interval_ms);
-    rc = rc == 0 ? meta_find(w->x->store, store_key_text("clock"), &w->stored, e) : rc;
+    rc = rc == 0 ? meta_find(w->x->store, meta_key(META_CLOCK), &w->stored, e) : rc;
     state_line_end_stored(&w->stored, &w->lines);
     return rc < 0 ? rc : 0;
 }

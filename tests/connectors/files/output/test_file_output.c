@@ -320,7 +320,7 @@ static void a_damaged_record_of_the_open_file_is_an_error(void **state)
     struct output_world *w = rolling(state, 600, 0);
     world_epoch(w, "[1]");
     world_close(w);
-    struct store_key key = store_key_roll(5);
+    struct store_key key = meta_key_numbered(META_ROLL, 5);
     struct store_batch *batch = store_batch_create();
     store_batch_put(batch, STORE_META, store_key_slice(&key), (struct slice){"\1short", 6});
     assert_int_equal(store_write(w->store, batch, true, NULL), 0);

@@ -40,10 +40,10 @@ static void a_batch_has_record_state_position_and_script(void **state)
                 ":to_stdout()");
     run_queue(x->run, "[1,2,2]");
     epochs_open(x);
-    assert_false(meta(x, store_key_text("epoch"), &value));
+    assert_false(meta(x, meta_key(META_EPOCH), &value));
     buffer_deinit(&value);
     epochs_commit(x);
-    assert_true(meta(x, store_key_text("epoch"), &value));
+    assert_true(meta(x, meta_key(META_EPOCH), &value));
     assert_int_equal(epoch_record_decode((struct slice){value.data, value.size}, &r, NULL), 0);
     buffer_deinit(&value);
     assert_true(r.number == 1 && r.time_ms == 2000 && r.interval_ms == 2000 && r.records == 3);
@@ -53,7 +53,7 @@ static void a_batch_has_record_state_position_and_script(void **state)
     epoch_record_deinit(&r);
     assert_true(meta(x, store_key_history(1), &value));
     buffer_deinit(&value);
-    assert_true(meta(x, store_key_text("graph"), &value));
+    assert_true(meta(x, meta_key(META_GRAPH), &value));
     buffer_deinit(&value);
     assert_true(meta(x, store_key_script(0), &value));
     buffer_deinit(&value);

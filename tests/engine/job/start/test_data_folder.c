@@ -56,9 +56,9 @@ static int open_again(struct fixture *x)
     return rc;
 }
 
-static void put(struct fixture *x, const char *key, const char *value, size_t size)
+static void put(struct fixture *x, enum meta_kind kind, const char *value, size_t size)
 {
-    struct store_key k = store_key_text(key);
+    struct store_key k = meta_key(kind);
     struct store_batch *batch = store_batch_create();
     store_batch_put(batch, STORE_META, store_key_slice(&k), (struct slice){value, size});
     assert_int_equal(store_write(x->d.store, batch, true, NULL), 0);
@@ -114,11 +114,11 @@ static void it_comes_back_at_its_newest_epoch(void **state)
     buffer_init(&b, 1000);
     assert_int_equal(epoch_record_encode(&record, &b), 0);
     assert_int_equal(open_again(x), 0);
-    put(x, "epoch", b.data, b.size);
+    put(x, META_EPOCH, b.data, b.size);
     buffer_deinit(&b);
     assert_int_equal(open_again(x), 0);
     assert_true(x->d.last.number == 42 && x->d.last.time_ms == 5000);
-    put(x, "epoch", "rubbish", 7);
+    put(x, META_EPOCH, "rubbish", 7);
     assert_int_equal(data_folder_reopen(&x->d, &x->e), MILL_ECORRUPT);
 }
 
@@ -126,7 +126,7 @@ static void a_newer_format_is_refused(void **state)
 {
     struct fixture *x = *state;
     assert_int_equal(open_again(x), 0);
-    put(x, "version", "\0\0\0\11\0\0\0\0\0\0\0\1", 12);
+    put(x, META_VERSION, "\0\0\0\11\0\0\0\0\0\0\0\1", 12);
     assert_int_equal(open_again(x), MILL_EREFUSED);
     assert_non_null(
         strstr(x->e.message, "written by a newer tidemill (format 9, this one reads 8)"));
@@ -138,7 +138,7 @@ static void formats_that_were_never_released_are_refused(void **state)
     char version[] = "\0\0\0?\0\0\0\0\0\0\0\1";
     assert_int_equal(open_again(x), 0);
     for (version[3] = 2; version[3] <= 4; version[3]++) {
-        put(x, "version", version, 12);
+        put(x, META_VERSION, version, 12);
         assert_int_equal(data_folder_reopen(&x->d, &x->e), MILL_EREFUSED);
         assert_non_null(strstr(x->e.message, "a development version of tidemill"));
     }
@@ -149,7 +149,7 @@ static void an_older_format_becomes_this_one(void **state)
 {
     struct fixture *x = *state;
     assert_int_equal(open_again(x), 0);
-    put(x, "version", "\0\0\0\1\0\0\0\0\0\0\0\7", 12);
+    put(x, META_VERSION, "\0\0\0\1\0\0\0\0\0\0\0\7", 12);
     assert_int_equal(open_again(x), 0);
     assert_int_equal(x->d.store_id, 7);
     assert_false(x->d.store->keeps_format);
@@ -167,7 +167,7 @@ static void a_reader_leaves_an_older_format(void **state)
     struct fixture *x = *state;
     OWNED_BUFFER version = {.max = 64};
     assert_int_equal(open_again(x), 0);
-    put(x, "version", "\0\0\0\5\0\0\0\0\0\0\0\7", 12);
+    put(x, META_VERSION, "\0\0\0\5\0\0\0\0\0\0\0\7", 12);
     shut(x);
     assert_int_equal(data_folder_open_existing(&x->d, x->path, &x->e), 0);
     x->is_open = true;
@@ -181,7 +181,7 @@ static void a_damaged_version_is_told(void **state)
 {
     struct fixture *x = *state;
     assert_int_equal(open_again(x), 0);
-    put(x, "version", "\0\0\0\1", 4);
+    put(x, META_VERSION, "\0\0\0\1", 4);
     assert_int_equal(open_again(x), MILL_ECORRUPT);
 }
 

@@ -247,7 +247,7 @@ static void of_many_those_with_nothing_left_are_forgotten(void **state)
     x->set.items[20].category = IDENTITY_STATE;
     x->set.items[30].is_present = true;
     put(x, STORE_OUTBOX, store_key_outbox(7, 41));
-    put(x, STORE_META, store_key_roll(51));
+    put(x, STORE_META, meta_key_numbered(META_ROLL, 51));
     assert_int_equal(removed_forget(x->store, &x->set, NULL), 0);
     static const uint16_t kept[] = {11, 21, 31, 41, 51};
     assert_int_equal(x->set.count, 5);

@@ -34,7 +34,7 @@ static bool is_kept(struct run *x)
 {
     struct data_folder d;
     struct buffer value;
-    struct store_key key = store_key_rollback_script(STATE);
+    struct store_key key = meta_key_numbered(META_ROLLBACK_SCRIPT, STATE);
     buffer_init(&value, MIB);
     char *data = memory_text(run_path(x, "data"));
     if (data_folder_open(&d, data, NULL, FRESH_OFF, &x->error) != 0) {

@@ -51,7 +51,7 @@ static void a_record_that_was_cut_is_damaged(void **state)
     (void)state;
     struct store *store = store_create_memory();
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text("ids"), (struct slice){"short", 5});
+    meta_put(batch, meta_key(META_IDS), (struct slice){"short", 5});
     assert_int_equal(store_write(store, batch, true, NULL), 0);
     assert_int_equal(batch_ids_open(&ids, store, 3, 1, NULL), MILL_ECORRUPT);
     store_close(store);

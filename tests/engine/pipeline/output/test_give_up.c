@@ -195,7 +195,7 @@ static void what_an_output_that_is_gone_left_open_is_given_up(void **state)
     buffer_init(&value, 1000);
     roll.checksum = hash_bytes("[1]\n", 4);
     assert_int_equal(roll_encode(&roll, "out", "json", &value), 0);
-    struct store_key key = store_key_roll(4);
+    struct store_key key = meta_key_numbered(META_ROLL, 4);
     struct store_batch *batch = store_batch_create();
     store_batch_put(batch, STORE_META, store_key_slice(&key),
                     (struct slice){value.data, value.size});

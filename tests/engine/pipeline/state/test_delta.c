@@ -103,7 +103,7 @@ static void state_is(struct fixture *x, const int expected[KEYS])
 static int commit(struct fixture *x, uint64_t epoch, struct epoch_record *record, bool *written)
 {
     struct store_batch *batch = store_batch_create();
-    struct store_key key = store_key_text("epoch");
+    struct store_key key = meta_key(META_EPOCH);
     *record = (struct epoch_record){.number = epoch};
     *written = false;
     int rc = delta_commit_into(&x->delta, batch, record, NULL);

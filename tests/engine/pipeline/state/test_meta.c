@@ -17,10 +17,10 @@ static void key_is(struct store_key key, const char *bytes, size_t size)
 static void the_bytes_of_keys_are_fixed(void **state)
 {
     (void)state;
-    key_is(store_key_text("version"), "version", 7);
-    key_is(store_key_text("epoch"), "epoch", 5);
+    key_is(meta_key(META_VERSION), "version", 7);
+    key_is(meta_key(META_EPOCH), "epoch", 5);
     key_is(store_key_history(0x0102030405060708), "e\1\2\3\4\5\6\7\10", 9);
-    key_is(store_key_roll(0xfffe), "r\xff\xfe", 3);
+    key_is(meta_key_numbered(META_ROLL, 0xfffe), "r\xff\xfe", 3);
     key_is(store_key_position('q', 0x0102), "q\1\2", 3);
     key_is(store_key_watermark(0x0102), "w\1\2", 3);
     key_is(store_key_watermark_partition(0x0102, 0x0304, 0x05060708090a0b0c),
@@ -55,8 +55,105 @@ static void history_does_not_reach_into_its_neighbours(void **state)
     (void)state;
     assert_true(below(store_key_history(255), store_key_history(256)));
     /* "epoch" lies in the range of the letter, but it is no number of an epoch to come. */
-    assert_true(below(store_key_history(0x7000000000000000 - 1), store_key_text("epoch")));
-    assert_true(below(store_key_roll(UINT16_MAX), store_key_text("s")));
+    assert_true(below(store_key_history(0x7000000000000000 - 1), meta_key(META_EPOCH)));
+    assert_true(below(meta_key_numbered(META_ROLL, UINT16_MAX), meta_key(META_SKIP)));
+}
+
+static void the_names_of_kinds_are_fixed(void **state)
+{
+    (void)state;
+    static const char *const names[] = {"version",
+                                        "job",
+                                        "graph",
+                                        "text",
+                                        "values_before",
+                                        "values_reloaded",
+                                        "gone_back",
+                                        "given_path",
+                                        "b",
+                                        "m",
+                                        "epoch",
+                                        "e",
+                                        "ids",
+                                        "s",
+                                        "left_out",
+                                        "retried",
+                                        "last_repair",
+                                        "clock",
+                                        "w",
+                                        "clock_in_silence",
+                                        "forgotten",
+                                        "f",
+                                        "l",
+                                        "q",
+                                        "n",
+                                        "p",
+                                        "input_gone",
+                                        "outages",
+                                        "lags",
+                                        "table_marks",
+                                        "r",
+                                        "R",
+                                        "k",
+                                        "t",
+                                        "a",
+                                        "o",
+                                        "x",
+                                        "y",
+                                        "h",
+                                        "dashboard",
+                                        "metrics",
+                                        "dashboard_head",
+                                        "dashboard_log",
+                                        "dashboard_epoch",
+                                        "cluster",
+                                        "cluster_round",
+                                        "c",
+                                        "descent"};
+    assert_int_equal(sizeof names / sizeof *names, META_UNDECLARED);
+    for (enum meta_kind kind = 0; kind < META_UNDECLARED; kind++) {
+        struct store_key key = meta_key(kind);
+        key_is(key, names[kind], strlen(names[kind]));
+        assert_int_equal(meta_kind_of(store_key_slice(&key)), kind);
+    }
+}
+
+static enum meta_kind kind_of(struct store_key key)
+{
+    return meta_kind_of(store_key_slice(&key));
+}
+
+static void a_key_is_of_the_kind_with_the_longest_name(void **state)
+{
+    (void)state;
+    assert_int_equal(kind_of(store_key_history(7)), META_HISTORY);
+    assert_int_equal(kind_of(store_key_script(9)), META_SCRIPT);
+    assert_int_equal(kind_of(store_key_replica(1, 2)), META_REPLICA);
+    assert_int_equal(kind_of(store_key_watermark_partition(1, 2, 3)), META_WATERMARK);
+    assert_int_equal(kind_of((struct store_key){"t/srv/out", 9}), META_FOLDER);
+    assert_int_equal(kind_of((struct store_key){"textile", 7}), META_FOLDER);
+    assert_int_equal(kind_of((struct store_key){"outages.db", 10}), META_REMOTE);
+    assert_int_equal(kind_of((struct store_key){"dashboard_log\0\0\0\0\0\0\0\1", 21}),
+                     META_SHOWN_LOG);
+}
+
+static void other_keys_are_undeclared(void **state)
+{
+    (void)state;
+    assert_int_equal(kind_of((struct store_key){"", 0}), META_UNDECLARED);
+    assert_int_equal(kind_of((struct store_key){"grap", 4}), META_UNDECLARED);
+    assert_int_equal(kind_of((struct store_key){"graphs", 6}), META_UNDECLARED);
+    assert_int_equal(kind_of((struct store_key){"bulk", 4}), META_UNDECLARED);
+}
+
+static void a_move_keeps_only_the_script(void **state)
+{
+    (void)state;
+    for (enum meta_kind kind = 0; kind <= META_UNDECLARED; kind++) {
+        bool is_of_script = kind == META_JOB || kind == META_GRAPH || kind == META_SCRIPT ||
+                            kind == META_GIVEN_PATH || kind == META_ROLLBACK_SCRIPT;
+        assert_int_equal(meta_declarations[kind].move, is_of_script ? META_KEPT : META_REMOVED);
+    }
 }
 
 TEST_SUITE()
@@ -66,6 +163,10 @@ TEST_SUITE()
         cmocka_unit_test(waiting_rows_are_sorted_by_epoch_then_output),
         cmocka_unit_test(parts_are_sorted_by_epoch_then_part),
         cmocka_unit_test(history_does_not_reach_into_its_neighbours),
+        cmocka_unit_test(the_names_of_kinds_are_fixed),
+        cmocka_unit_test(a_key_is_of_the_kind_with_the_longest_name),
+        cmocka_unit_test(other_keys_are_undeclared),
+        cmocka_unit_test(a_move_keeps_only_the_script),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

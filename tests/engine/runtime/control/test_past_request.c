@@ -18,7 +18,7 @@ static void an_instance_of_a_cluster_is_refused_with_the_reason(void **state)
 
     assert_int_equal(data_folder_open(&d, path, "job.lua", FRESH_OFF, NULL), 0);
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, store_key_text("cluster"), (struct slice){"clicks", 6});
+    meta_put(batch, meta_key(META_CLUSTER), (struct slice){"clicks", 6});
     assert_int_equal(store_write(d.store, batch, false, NULL), 0);
     data_folder_close(&d);
     assert_int_equal(past_request(path, &is_running, &x->error), MILL_EREFUSED);

@@ -37,8 +37,9 @@ static struct store *make(const char *name, uint64_t waiting)
     identity_set_deinit(&set);
     OWNED_BATCH *b = store_batch_create();
     struct store_key manifest = store_key_outbox(waiting, 4);
-    meta_put(b, store_key_text("graph"), buffer_slice(&graph));
-    meta_put(b, store_key_text(name), text(name));
+    meta_put(b, meta_key(META_GRAPH), buffer_slice(&graph));
+    store_batch_put(b, STORE_META, text(name), text(name));
+    meta_put(b, meta_key_numbered(META_ROLLBACK_SCRIPT, 3), text(name));
     meta_put(b, store_key_position('l', 1), text(name));
     meta_put(b, store_key_watermark(9), text(name));
     meta_put(b, store_key_watermark_partition(9, 1, 7), text(name));
@@ -62,7 +63,7 @@ static void expect_members(struct store *s)
 {
     struct identity_set set;
     OWNED_BUFFER graph = {.max = 4096};
-    assert_int_equal(meta_find(s, store_key_text("graph"), &graph, NULL), 1);
+    assert_int_equal(meta_find(s, meta_key(META_GRAPH), &graph, NULL), 1);
     assert_int_equal(identity_set_decode(buffer_slice(&graph), &set, NULL), 0);
     assert_int_equal(set.count, 4);
     assert_non_null(identity_named(&set, IDENTITY_SOURCE, "job"));
@@ -81,12 +82,13 @@ static void each_half_comes_from_its_store(void **state)
     struct spill half;
     assert_int_equal(store_merge_save(job, folder, &half, NULL), 0);
     assert_int_equal(store_merge_load(fork, &half, NULL), 0);
-    expect(fork, STORE_STATE, store_key_text("a key"), "fork");
+    expect(fork, STORE_STATE, (struct store_key){"a key", 5}, "fork");
     expect(fork, STORE_META, store_key_watermark(9), "fork");
     expect(fork, STORE_META, store_key_watermark_partition(9, 1, 7), "fork");
+    expect(fork, STORE_META, meta_key_numbered(META_ROLLBACK_SCRIPT, 3), "fork");
     expect(fork, STORE_META, store_key_position('l', 1), "job");
-    expect(fork, STORE_META, store_key_text("job"), "job");
-    expect(fork, STORE_META, store_key_text("fork"), NULL);
+    expect(fork, STORE_META, meta_key(META_JOB), "job");
+    expect(fork, STORE_META, (struct store_key){"fork", 4}, NULL);
     expect(fork, STORE_OUTBOX, store_key_outbox(20, 4), "job");
     expect(fork, STORE_OUTBOX, store_key_outbox(10, 4), NULL);
     expect_members(fork);

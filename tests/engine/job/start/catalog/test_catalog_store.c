@@ -75,7 +75,7 @@ static void a_number_is_taken_before_the_first_commit(void **state)
     assert_int_equal(catalog_store_reserve(&job, NULL), 0);
     OWNED_BUFFER value = {.max = KIB};
     struct identity_set stored;
-    assert_int_equal(meta_find(data.store, store_key_text("graph"), &value, NULL), 1);
+    assert_int_equal(meta_find(data.store, meta_key(META_GRAPH), &value, NULL), 1);
     assert_int_equal(identity_set_decode(buffer_slice(&value), &stored, NULL), 0);
     assert_true(stored.next_number == 4 && !stored.items[0].is_present);
     assert_string_equal(stored.items[0].origin, "new@2");

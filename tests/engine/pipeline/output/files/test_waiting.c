@@ -104,7 +104,7 @@ static void commit_part(const struct world *w, uint16_t output, uint64_t epoch)
 static void commit_open_file(const struct world *w)
 {
     struct roll roll = {.is_open = true, .first_epoch = 3, .length = 4};
-    struct store_key key = store_key_roll(6);
+    struct store_key key = meta_key_numbered(META_ROLL, 6);
     struct store_batch *batch = store_batch_create();
     struct buffer bytes;
     char *folder = path_of(w, "out");

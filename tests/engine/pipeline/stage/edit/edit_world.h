@@ -36,7 +36,7 @@ static inline struct store *edit_world_create(void)
     edit_world_add(&set, "w", "sliding_max", "6000 ms every 4000 ms");
     edit_world_add(&set, "s", "session_list", "1000 ms");
     check(identity_set_encode(&set, &graph) == 0);
-    meta_put(batch, store_key_text("graph"), buffer_slice(&graph));
+    meta_put(batch, meta_key(META_GRAPH), buffer_slice(&graph));
     check(store_write(store, batch, true, NULL) == 0);
     identity_set_deinit(&set);
     return store;
