@@ -149,14 +149,13 @@ static void copy_local(void *into, enum store_change change, enum store_family f
 }
 
 /* Store the epoch with its local rows, but without its changes of state. */
-static int keep_local_rows(struct commit *c, const struct store_batch *batch)
+static enum commit_result keep_local_rows(struct commit *c, const struct store_batch *batch)
 {
     OWNED_BATCH *local = store_batch_create();
     struct epoch_record record = c->record;
     record.redo_fragments = 0;
     store_batch_each(batch, copy_local, local);
-    int rc = commit_put_record(c->job->data, &record, local, &c->error);
-    return rc == 0 ? store_write(c->job->data->store, local, true, &c->error) : rc;
+    return commit_record(c->job->data, &record, local, COMMIT_PROVISIONAL, &c->error);
 }
 
 /* --- the commit --- */
@@ -183,7 +182,7 @@ static enum commit_result transact(const struct kafka_committer *x, struct commi
     if (rc != 0 || send_all(x, c, batch) != 0) {
         return give_up(x, c, COMMIT_NOT_DONE);
     }
-    if (has_local_rows(c) && keep_local_rows(c, batch) != 0) {
+    if (has_local_rows(c) && keep_local_rows(c, batch) != COMMIT_DONE) {
         return give_up(x, c, COMMIT_UNKNOWN);
     }
     if (kafka_producer_end(x->assignment->producer, &c->error) != KAFKA_DONE) {

@@ -13,7 +13,7 @@
 #include "cluster/move/topic_marks.h"
 #include "cluster/roster.h"
 #include "cluster/shard_keys.h"
-#include "job/epoch/commit.h"
+#include "job/epoch/commit_record.h"
 #include "job/start/backups/backup_copy.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/output/files/waiting.h"
@@ -200,8 +200,10 @@ static int become_job(const struct mover *m, bool is_final, struct error *e)
     rc = rc == 0 ? forget_instance(d->store, STORE_OUTBOX, batch, e) : rc;
     rc = rc == 0 ? store_write(d->store, batch, false, e) : rc;
     descent_put(places, settings_text(&m->share.settings, "id"), last.number, is_final);
-    rc = rc == 0 ? commit_put_record(d, &last, places, e) : rc;
-    rc = rc == 0 ? store_write(d->store, places, false, e) : rc;
+    d->last = (struct epoch_record){0}; /* the instance's epochs are removed */
+    if (rc == 0 && commit_record(d, &last, places, COMMIT_SYNCED, e) != COMMIT_DONE) {
+        rc = e->code;
+    }
     data_folder_committed(d, &last);
     rc = rc == 0 ? rename_store(d, e) : rc;
     rc = rc == 0 ? topic_marks_bequeath(m, d, e) : rc;

@@ -12,8 +12,6 @@
 #include "pipeline/stage/stage.h"
 #include "pipeline/state/meta.h"
 
-#define RECORD_BYTES_MAX ((size_t)1 << 30)
-
 int commit_open(struct commit *c, struct job *job, struct pool *pool, struct error *e)
 {
     check((job->options.share == NULL) == (job->options.exchange_ops == NULL));
@@ -254,29 +252,6 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
 
 /* --- the batch --- */
 
-/* In a cluster, the numbers of epochs may jump. */
-static void trim_history(uint64_t before, uint64_t number, struct store_batch *batch)
-{
-    uint64_t old = before > LIMIT_EPOCHS_KEPT ? before - LIMIT_EPOCHS_KEPT + 1 : 1;
-    for (; old <= before && old + LIMIT_EPOCHS_KEPT <= number; old++) {
-        meta_remove(batch, store_key_history(old));
-    }
-}
-
-int commit_put_record(const struct data_folder *data, const struct epoch_record *record,
-                      struct store_batch *batch, struct error *e)
-{
-    uint64_t number = record->number;
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
-    int rc = epoch_record_encode(record, &value);
-    if (rc == 0) {
-        meta_put(batch, meta_key(META_EPOCH), buffer_slice(&value));
-        meta_put(batch, store_key_history(number), buffer_slice(&value));
-        trim_history(data->last.number, number, batch);
-    }
-    return rc == 0 ? 0 : error_set(e, rc, "the record of the batch is too large");
-}
-
 static void add_manifests(const struct commit *c, struct store_batch *batch)
 {
     for (uint32_t i = 0; i < c->job->output_count; i++) {
@@ -313,7 +288,6 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
         silence_save(&c->silence, &c->times);
         rc = times_commit_into(&c->times, batch);
         rc = rc == 0 ? job_values_into(c->job, batch, e) : rc;
-        rc = rc == 0 ? commit_put_record(c->job->data, &c->record, batch, e) : rc;
         batch_ids_commit_into(c->job->env.ids, c->job->data->last.number, batch);
         add_manifests(c, batch);
         if (c->job->options.show_rows != NULL) {
@@ -403,17 +377,17 @@ void commit_skip(struct commit *c)
 
 static enum commit_result write_batch(struct commit *c, struct store_batch *batch)
 {
-    if (store_batch_bytes(batch) == 0) {
+    if (c->is_unstored && store_batch_bytes(batch) == 0) {
         return COMMIT_DONE;
     }
-    if (FAILPOINT_RESULT(commit_before_write, &c->error) != 0) {
-        return COMMIT_NOT_DONE;
+    enum commit_kind kind = c->recorded.batch == NULL ? COMMIT_SYNCED : COMMIT_UNSYNCED;
+    enum commit_result result =
+        commit_record(c->job->data, c->is_unstored ? NULL : &c->record, batch, kind, &c->error);
+    if (result != COMMIT_DONE) {
+        return result;
     }
-    int rc = store_write(c->job->data->store, batch, c->recorded.batch == NULL, &c->error);
-    rc = rc == 0 ? FAILPOINT_RESULT(commit_after_write, &c->error) : rc;
     /* Applying a large change may find the disk full after the batch is written. */
-    rc = rc == 0 ? delta_committed(&c->delta, &c->record, &c->error) : rc;
-    return rc == 0 ? COMMIT_DONE : COMMIT_UNKNOWN;
+    return delta_committed(&c->delta, &c->record, &c->error) == 0 ? COMMIT_DONE : COMMIT_UNKNOWN;
 }
 
 static int ask_store(struct commit *c, uint64_t epoch, struct error *e)

@@ -17,6 +17,7 @@
  */
 #pragma once
 
+#include "job/epoch/commit_record.h"
 #include "job/epoch/epoch.h"
 #include "job/epoch/error_ratio.h"
 #include "job/epoch/pool.h"
@@ -33,15 +34,14 @@
 #include "job/start/job.h"
 #include "pipeline/state/delta.h"
 
-enum commit_result { COMMIT_NOT_DONE, COMMIT_DONE, COMMIT_UNKNOWN };
-
 struct commit;
 
 /** What makes an epoch final: the local store, or a transaction (cluster/kafka_committer.h). */
 struct committer {
     /**
-     * Commit the batch with the epoch's changes. Sets c->error unless the result is COMMIT_DONE.
-     * With MILL_EDOWN, the epoch is dropped and does not run again. @thread any
+     * Commit the batch with the epoch's changes, which lacks its record. Sets c->error unless the
+     * result is COMMIT_DONE. With MILL_EDOWN, the epoch is dropped and does not run again. @thread
+     * any
      */
     enum commit_result (*write)(struct commit *c, struct store_batch *batch);
     /** As commit_ask. Called only if the result is unknown. */
@@ -133,10 +133,6 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
                   struct error *e);
 /** Write the batch. Afterwards c->result and c->error have the outcome. @thread any */
 void commit_write(struct commit *c, const struct epoch *epoch);
-
-/** Add the record of the next epoch to a batch. @return 0, MILL_ELIMIT */
-int commit_put_record(const struct data_folder *data, const struct epoch_record *record,
-                      struct store_batch *batch, struct error *e);
 
 /** If the outcome of the write is unknown, find it out and set c->result.
  *  @return 0, or why that is not possible yet */

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <sys/random.h>
 
-#include "base/failpoint.h"
 #include "job/past/blob.h"
 #include "job/past/past.h"
 #include "job/past/usage.h"
@@ -62,7 +61,6 @@ static int add_epoch(const struct data_folder *data, const struct driver *d,
                      const struct epoch_record *record, struct store_batch *batch, struct error *e)
 {
     int rc = data->last.number == 0 && d == NULL ? begin_store(data, e) : 0;
-    rc = rc == 0 ? commit_put_record(data, record, batch, e) : rc;
     rc = rc == 0 ? add_ids(data, d, batch, e) : rc;
     return rc == 0 ? outputs_carry_shown(data, record->number, batch, e) : rc;
 }
@@ -108,15 +106,14 @@ static int check_room(struct data_folder *data, const struct store_batch *batch,
 }
 
 static int write_batch(struct data_folder *data, struct driver *d,
-                       const struct epoch_record *record, const struct store_batch *batch,
+                       const struct epoch_record *record, struct store_batch *batch,
                        struct error *e)
 {
-    int rc = FAILPOINT_RESULT(commit_before_write, e);
-    if (rc != 0) {
+    enum commit_result result = commit_record(data, record, batch, COMMIT_SYNCED, e);
+    int rc = result == COMMIT_DONE ? 0 : e->code;
+    if (result == COMMIT_NOT_DONE) {
         return rc;
     }
-    rc = store_write(data->store, batch, true, e);
-    rc = rc == 0 ? FAILPOINT_RESULT(commit_after_write, e) : rc;
     if (rc == 0) {
         data_folder_committed(data, record);
     }

@@ -13,6 +13,7 @@
 #include "change/reload/repair/store_graft.h"
 #include "change/reload/repair/store_merge.h"
 #include "change/reload/repair/unsent.h"
+#include "job/epoch/commit_record.h"
 #include "job/epoch/retry/misfits.h"
 #include "job/past/journal.h"
 #include "job/past/repaired.h"
@@ -26,8 +27,6 @@
 #include "pipeline/output/remote.h"
 #include "pipeline/state/meta.h"
 #include "pipeline/state/store_folder.h"
-
-#define RECORD_BYTES_MAX 1024
 
 void takeover_plan_encode(const struct takeover_plan *plan, struct buffer *into)
 {
@@ -320,19 +319,6 @@ static int add_script(struct job *job, const struct takeover_plan *plan, struct 
     return rc == 0 ? versions_commit_into(job->data->store, batch, text, plan->first, e) : rc;
 }
 
-static int add_record(const struct data_folder *d, const struct epoch_record *record,
-                      struct store_batch *batch)
-{
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
-    int rc = epoch_record_encode(record, &value);
-    meta_put(batch, meta_key(META_EPOCH), buffer_slice(&value));
-    meta_put(batch, store_key_history(record->number), buffer_slice(&value));
-    for (uint64_t n = d->last.number + 1; n <= record->number; n++) {
-        meta_remove(batch, store_key_history(n > LIMIT_EPOCHS_KEPT ? n - LIMIT_EPOCHS_KEPT : 0));
-    }
-    return rc;
-}
-
 /*
  * Note that nothing was sent to new targets. A start gives a new target its mark before any batch
  * has rows for it. A takeover does not, and the missing mark must not count as lost.
@@ -357,7 +343,6 @@ static int write_batch(struct job *job, const struct takeover_plan *plan,
     int rc = add_corrections(job, plan, record, batch, e);
     rc = rc == 0 && !plan->is_rebuild ? unsent_withdraw(d, unsent, plan->first, batch, e) : rc;
     rc = rc == 0 ? add_script(job, plan, batch, e) : rc;
-    rc = rc == 0 ? add_record(d, record, batch) : rc;
     if (rc == 0 && job->options.show_rows != NULL) { /* the charts get their corrections */
         rc = outputs_carry_shown(d, record->number, batch, e);
     }
@@ -365,7 +350,10 @@ static int write_batch(struct job *job, const struct takeover_plan *plan,
     note_unused_targets(&job->publisher, batch);
     remotes_commit_into(&job->publisher.remotes, batch);
     repaired_put(batch, (struct repaired){record->number, plan->first});
-    return rc == 0 ? store_write(d->store, batch, true, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    return commit_record(d, record, batch, COMMIT_SYNCED, e) == COMMIT_DONE ? 0 : e->code;
 }
 
 /*
