@@ -96,11 +96,14 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     const struct settings *settings = &options->graph->cluster;
     const char *id = settings_text(settings, "id");
     *result = NULL;
-    int rc = options->capture ? 0 : claim_store(data, id, e);
-    if (rc == 0 && !options->capture && data->lock >= 0) {
+    if (options->mode.outputs != MODE_OUTPUTS_PUBLISHED) {
+        return 0;
+    }
+    int rc = claim_store(data, id, e);
+    if (rc == 0 && data->lock >= 0) {
         lock_file_note(data->lock, "cluster", id); /* for `tidemill backup` */
     }
-    if (rc != 0 || options->capture || id == NULL) {
+    if (rc != 0 || id == NULL) {
         return rc;
     }
     struct cluster *c = *result = memory_zero(1, sizeof *c);

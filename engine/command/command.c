@@ -154,6 +154,18 @@ static int review(struct runner *r, struct job_options *options, struct error *e
     return rc == 0 && x->plan.size > 0 ? error_set(e, MILL_EREFUSED, "states must be rebuilt") : rc;
 }
 
+/* Without the field `clock`, the mode keeps its own. */
+static struct mode read_mode(lua_State *L)
+{
+    lua_getfield(L, 2, "mode");
+    struct mode mode = modes[luaL_checkoption(L, -1, mode_names[MODE_LIVE], mode_names)];
+    lua_getfield(L, 2, "clock");
+    mode.clock =
+        (enum mode_clock)luaL_checkoption(L, -1, mode_clock_names[mode.clock], mode_clock_names);
+    lua_pop(L, 2);
+    return mode;
+}
+
 static void read_options(lua_State *L, struct launch *l, struct runner_options *o)
 {
     luaL_checktype(L, 2, LUA_TTABLE);
@@ -162,17 +174,11 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
     *o = (struct runner_options){
         .job =
             {
+                .mode = read_mode(L),
                 .shuns_withdrawn = values_flag(L, 2, "shuns_withdrawn"),
-                .once = values_flag(L, 2, "once"),
                 .keep_open = values_flag(L, 2, "keep_open"),
                 .cut_by_time = values_flag(L, 2, "cut_by_time"),
-                .virtual_clock = values_flag(L, 2, "virtual_clock"),
-                .manual_clock = values_flag(L, 2, "manual_clock"),
                 .jit_off = values_flag(L, 2, "jit_off"),
-                .capture = values_flag(L, 2, "capture"),
-                .is_rehearsal = values_flag(L, 2, "is_rehearsal"),
-                .asks_all = values_flag(L, 2, "asks_all"),
-                .queues_only = values_flag(L, 2, "queues_only"),
                 .trace = values_flag(L, 2, "trace"),
                 .write_stdout = write_stdout,
             },
@@ -433,7 +439,7 @@ static void push_failure(lua_State *L, const struct command_run *run, const stru
 {
     if (e->code == 0) {
         lua_pushnil(L);
-    } else if (run->runner.options.job.is_rehearsal) {
+    } else if (run->runner.options.job.mode.voice == MODE_SAYS_ALL) {
         lua_pushfstring(L, "%s\n(exit code %d)", e->message, error_exit_code(e->code));
     } else {
         lua_pushstring(L, e->message);

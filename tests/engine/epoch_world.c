@@ -124,7 +124,7 @@ void epochs_open(struct epochs *x)
     x->count = 0;
     x->is_open = true;
     struct job_options options = run_job_options(x->run);
-    if (options.virtual_clock) {
+    if (options.mode.clock == MODE_CLOCK_VIRTUAL) {
         clock.now_ms = clock_virtual(0).now_ms;
     }
     if (job_open(&x->job, &x->data, &options, &x->error) != 0 ||

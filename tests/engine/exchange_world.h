@@ -73,10 +73,11 @@ static inline void exchange_world_open(struct exchange_world *w, const char *ste
         text_format("local messages = job:kafka{brokers = '%s', topics = 'in'}\n%s",
                     w->kafka->brokers.text, steps);
     epochs_plan(w->epochs, w->options, script);
-    w->epochs->run->options.job = (struct job_options){.capture = true,
+    w->epochs->run->options.job = (struct job_options){.mode = modes[MODE_PROFILE],
                                                        .share = &w->share,
                                                        .committer = &w->committer,
                                                        .exchange_ops = &kafka_exchange_ops};
+    w->epochs->run->options.job.mode.is_bounded = false;
     epochs_open(w->epochs);
     exchange_world_assign(w, SHARDS_ALL);
 }

@@ -42,7 +42,8 @@ static inline const char *looking_at(struct slice list, uint32_t n, const char *
 static inline void looking_step(struct run *x, bool once, const char *script)
 {
     x->data = x->data == NULL ? text_path(x->folder, "data") : x->data;
-    x->options = (struct runner_options){.job = {.once = once, .jit_off = UNDER_TSAN}};
+    x->options = (struct runner_options){
+        .job = {.mode = modes[once ? MODE_ONCE : MODE_LIVE], .jit_off = UNDER_TSAN}};
     run_plan(x, "batch = '200ms', workers = 1", script);
     if (run_open(x) != 0 || run_step(x) != 0) {
         fail_msg("%s", x->error.message);

@@ -19,8 +19,8 @@ int run_begin_test(void **state)
     job_begin_test(&job);
     x->job = job;
     x->folder = folder_create();
-    x->options = (struct runner_options){
-        .job = {.once = true, .virtual_clock = true, .capture = true, .jit_off = UNDER_TSAN}};
+    x->options =
+        (struct runner_options){.job = {.mode = modes[MODE_SAMPLE], .jit_off = UNDER_TSAN}};
     x->out = memory_text("");
     *state = x;
     return 0;
@@ -156,6 +156,14 @@ struct job_options run_job_options(struct run *x)
     return o;
 }
 
+void run_publish(struct run *x)
+{
+    struct mode *mode = &x->options.job.mode;
+    enum mode_clock clock = mode->clock;
+    *mode = modes[mode->is_bounded ? MODE_ONCE : MODE_LIVE];
+    mode->clock = clock;
+}
+
 int run_open(struct run *x)
 {
     struct runner_options *o = &x->options;
@@ -194,7 +202,7 @@ int run_once(struct run *x)
     if (x->data == NULL) {
         x->data = text_path(x->folder, "data");
     }
-    x->options.job.capture = false;
+    run_publish(x);
     int rc = run_open(x);
     rc = rc == 0 ? runner_run(&x->runner, &x->error) : rc;
     run_close(x);

@@ -23,7 +23,7 @@ struct run {
     char *data;            /* NULL before run_open when it is to be in memory */
     struct runner runner;  /* between run_open and run_close */
     bool is_open;
-    struct runner_options options; /* set before run_open; at first: capture, once, virtual */
+    struct runner_options options; /* set before run_open; at first in MODE_SAMPLE */
     struct slice batches[RUN_BATCHES_MAX];
     uint32_t batch_count;
     struct job_queue queues[LIMIT_SOURCES_MAX];
@@ -48,6 +48,9 @@ void run_plan(struct run *x, const char *options, const char *script);
 void run_queue(struct run *x, const char *json);
 /** x->options.job with the script and its input, as run_open takes it. Borrowed from x. */
 struct job_options run_job_options(struct run *x);
+/** Let the job publish its rows, on the clock that it has. It is live unless its input is bounded.
+ */
+void run_publish(struct run *x);
 /** @return 0, or why not: x->error */
 int run_open(struct run *x);
 void run_close(struct run *x);

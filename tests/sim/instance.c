@@ -115,7 +115,9 @@ static void *run_job(void *context)
     struct run *r = context;
     OWNED char *data = text_path(r->instance->machine.name, "data");
     struct runner_options options = {
-        .job = {.modules = embedded_modules, .jit_off = true, .once = r->instance->once},
+        .job = {.modules = embedded_modules,
+                .jit_off = true,
+                .mode = modes[r->instance->once ? MODE_ONCE : MODE_LIVE]},
         .data_folder = data,
         .open_instance = instance_open,
         .withdraw = withdrawal_begin};

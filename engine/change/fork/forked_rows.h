@@ -2,7 +2,7 @@
  * What a fork tells its parent of a script and of a batch, and the check of a batch against its
  * record.
  *
- * A fork does not use `capture`, which turns all rows into JSON. Such rows would neither match the
+ * A fork does not capture its rows, which turns them into JSON. Such rows would neither match the
  * job's hashes nor serve as corrections.
  *
  * @thread the fork's main thread; forked_note: any

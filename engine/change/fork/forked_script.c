@@ -138,13 +138,14 @@ static int set_options(struct forked_script *s, const struct forked_opening *how
     const struct past_script *ran = how->first.script;
     struct job_options *o = &s->options;
     collect_overrides(s, how->first.batch);
+    o->mode = modes[MODE_FORK];
+    o->mode.is_bounded = ran->once;
+    o->mode.clock = ran->virtual_clock ? MODE_CLOCK_VIRTUAL : MODE_CLOCK_MACHINE;
     o->recorded = how->sources;
     o->is_as_recorded = !s->is_new;
     o->known = s->is_new ? how->known : &s->known;
     o->members = s->is_new && how->rebuild != NULL ? &how->rebuild->members : NULL;
-    o->once = ran->once;
     o->keep_open = ran->keep_open;
-    o->virtual_clock = ran->virtual_clock;
     o->jit_off = ran->jit_off;
     OWNED_BUFFER bytes = {.max = PAST_RECORD_BYTES_MAX};
     int rc = identity_set_encode(&ran->identities, &bytes);

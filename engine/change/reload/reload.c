@@ -209,7 +209,8 @@ static int load(struct reload *x)
     if (rc != 0) {
         return rc;
     }
-    if (running.queues_only) { /* a case has given all its batches to the first script */
+    if (running.mode.input ==
+        MODE_INPUT_GIVEN) { /* a case has given all its batches to the first script */
         if (running.graph->source_count != x->options.graph->source_count) {
             return error_set(&x->error, MILL_EINVAL, "a case's reload must keep the sources");
         }
@@ -262,7 +263,7 @@ static int prepare(struct reload *x)
         rc = trial_run(&x->runner->trials, &x->options, x->records, &x->candidate.data, &judge,
                        &x->error);
         x->failed = judge.failed;
-        rc = rc == 0 && !x->options.queues_only ? probe_sources(x) : rc;
+        rc = rc == 0 && !job_reads_given(&x->run->job) ? probe_sources(x) : rc;
     }
     bool takes_over = rc == 0 && x->review.plan.size == 0;
     return takes_over ? script_run_prepare(x->run, &x->callbacks, &x->error) : rc;

@@ -110,10 +110,7 @@ static int open_run(struct trial *t, const struct job_options *o, const struct j
     options.share = NULL;
     options.committer = NULL;
     options.exchange_ops = NULL;
-    options.manual_clock = options.is_rehearsal = false;
-    options.is_quiet = true;
     options.keep_open = !t->closes_windows;
-    options.once = options.capture = options.queues_only = true;
     return script_run_open(&t->run, &t->data, &options, &callbacks, e);
 }
 
@@ -138,7 +135,7 @@ static int run_epoch(struct trial *t, struct error *e)
 {
     struct driver *d = &t->run.driver;
     for (uint32_t i = 0; i < t->graph.stage_count; i++) {
-        if (d->job->options.tries_held && is_by_time(&t->graph, i)) {
+        if (d->job->options.mode.tries_held && is_by_time(&t->graph, i)) {
             d->commit.ratio.on_probation = false; /* the ratio counts only records that are read */
         }
     }
@@ -282,7 +279,10 @@ int trial_run(struct trials *all, const struct job_options *options,
     t.data.store = store_create_view(data->store);
     t.data.in_memory = true;
     struct job_options tried = *options;
-    tried.tries_held = inspector->inspect == NULL;
+    tried.mode = modes[inspector->inspect == NULL ? MODE_TRIAL : MODE_PREVIEW];
+    if (options->mode.clock == MODE_CLOCK_VIRTUAL) {
+        tried.mode.clock = MODE_CLOCK_VIRTUAL;
+    }
     int rc = open_run(&t, &tried, records, e);
     /* A cluster cannot take its first epoch back, so `migrate` is tried even without records. */
     if (rc == 0 && options->share != NULL && migrates(&t.run.job)) {
@@ -311,7 +311,8 @@ int trial_run_without_input(struct trials *all, const struct job_options *option
     const struct job_queue nothing[LIMIT_SOURCES_MAX] = {{0}};
     struct trial t = {.data = *data, .has_no_input = true, .closes_windows = closes_windows};
     struct job_options own = *options;
-    own.virtual_clock = true; /* the time since the store's batch must not expire anything */
+    own.mode = modes[MODE_PREVIEW];
+    own.mode.clock = MODE_CLOCK_VIRTUAL; /* the time since the last batch must expire nothing */
     t.data.store = store_create_view(data->store);
     t.data.in_memory = true;
     int rc = open_run(&t, &own, nothing, e);
@@ -370,11 +371,12 @@ int trial_run_empty(struct trials *all, const struct job_options *options,
     struct graph graph = *options->graph;
     struct slice batches[LIMIT_SOURCES_MAX][EMPTY_BATCHES];
     struct job_queue queues[LIMIT_SOURCES_MAX];
-    struct job_options own = {.modules = options->modules,
+    struct job_options own = {.mode = modes[MODE_PREVIEW],
+                              .modules = options->modules,
                               .source = options->source,
                               .graph = &graph,
-                              .initials = options->initials,
-                              .virtual_clock = true};
+                              .initials = options->initials};
+    own.mode.clock = MODE_CLOCK_VIRTUAL;
     graph.options.batch_ms = batch_ms;
     for (uint32_t i = 0; i < graph.source_count; i++) {
         for (uint32_t k = 0; k < EMPTY_BATCHES; k++) {

@@ -43,8 +43,8 @@ bool ahead_is_possible(const struct ahead *a, const struct epoch *epoch)
 {
     const struct commit *c = a->commit;
     return a->input->handed_blocks > 0 && !epoch_is_last(epoch) && epoch->run == EPOCH_FIRST_RUN &&
-           !c->ratio.on_probation && !c->job->options.capture && c->exchange == NULL &&
-           !c->job->options.manual_clock && !hears_batches_begin(c->job->graph) &&
+           !c->ratio.on_probation && !job_captures(c->job) && c->exchange == NULL &&
+           !job_has_manual_clock(c->job) && !hears_batches_begin(c->job->graph) &&
            a->input->loading == 0 && !input_may_rest(a->input) && times_can_foresee(&c->times);
 }
 
@@ -64,7 +64,7 @@ static void open_previews(struct ahead *a, uint64_t *sure)
         uint64_t share = input_share(g, i, is_known ? left : least);
         sure[i] = is_known ? UINT64_MAX : share;
         a->previews[i] = s->ops->preview == NULL ? NULL : s->ops->preview->open(s, share);
-        is_known = is_known && job->options.once && a->previews[i] != NULL;
+        is_known = is_known && job_is_bounded(job) && a->previews[i] != NULL;
         left -= is_known ? least_offset(left, a->previews[i]->bytes) : 0;
     }
 }

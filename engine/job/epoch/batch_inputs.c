@@ -34,7 +34,7 @@ void batch_inputs_begin(struct job *job, struct stages *stages, struct past_batc
 {
     const struct graph *g = job->graph;
     for (uint32_t i = 0; i < g->source_count; i++) {
-        source_begin_run(job->sources[i], b != NULL && job->options.recorded == NULL);
+        source_begin_run(job->sources[i], b != NULL && !job_reads_recorded(job));
     }
     for (uint32_t i = 0; i < g->side_count && b != NULL; i++) {
         add_table(job, i, b);

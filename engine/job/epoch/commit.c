@@ -80,7 +80,7 @@ int commit_leave_out(struct commit *c, const struct epoch *epoch, const struct h
 
 void commit_open_outlets(const struct commit *c, uint64_t epoch, struct rows_outlet **outlets)
 {
-    for (uint32_t i = 0; i < c->job->output_count && !c->job->options.capture; i++) {
+    for (uint32_t i = 0; i < c->job->output_count; i++) {
         extent_file_destroy(outlets[i]);
         outlets[i] = outbox_begin(c->job->outputs[i], epoch);
     }
@@ -93,7 +93,7 @@ struct host_epoch commit_describe(const struct commit *c, const struct epoch *ep
         .time_ms = epoch->time_ms,
         .shift_ms = epoch->shift_ms,
         .seed = epoch->seed,
-        .latest_ms = c->job->options.virtual_clock ? WATERMARK_END : epoch->machine_ms,
+        .latest_ms = job_has_virtual_clock(c->job) ? WATERMARK_END : epoch->machine_ms,
     };
 }
 
@@ -302,17 +302,20 @@ static int add_epoch(struct commit *c, struct store_batch *batch, struct error *
 
 /* --- epochs that are not stored --- */
 
-/* The last epoch, replays and --reset-time are always stored. So are all epochs of --once and of
- * tests, and the last one of an advance: a start takes a manual clock from there. */
+/* The last epoch, replays and --reset-time are always stored. So are all epochs of a virtual clock,
+ * and the last one of an advance: a start takes such a clock from there. */
 static bool may_be_unstored(const struct commit *c, const struct epoch *epoch)
 {
-    const struct job_options *o = &c->job->options;
-    if (c->recorded.batch != NULL) {
-        return !c->recorded.batch->is_stored && epoch->run == EPOCH_FIRST_RUN;
+    const struct job *job = c->job;
+    if (job->options.mode.durability == MODE_SYNCS_ALL || epoch->run != EPOCH_FIRST_RUN) {
+        return false;
     }
-    return !o->once && !o->capture && !o->virtual_clock && !epoch_is_last(epoch) &&
-           epoch->run == EPOCH_FIRST_RUN && !c->times.is_reset && !c->silence.must_store &&
-           !lags_must_store(&c->times.lags) && (!o->manual_clock || c->has_sequel);
+    if (job_reads_recorded(job)) {
+        return !c->recorded.batch->is_stored;
+    }
+    bool keeps_time = job_has_virtual_clock(job) || (job_has_manual_clock(job) && !c->has_sequel);
+    return !keeps_time && !epoch_is_last(epoch) && !c->times.is_reset && !c->silence.must_store &&
+           !lags_must_store(&c->times.lags);
 }
 
 /* Whether the rows are for standard output, and are in the manifest itself. */
@@ -380,7 +383,8 @@ static enum commit_result write_batch(struct commit *c, struct store_batch *batc
     if (c->is_unstored && store_batch_bytes(batch) == 0) {
         return COMMIT_DONE;
     }
-    enum commit_kind kind = c->recorded.batch == NULL ? COMMIT_SYNCED : COMMIT_UNSYNCED;
+    bool syncs = c->job->options.mode.durability != MODE_SYNCS_NOTHING;
+    enum commit_kind kind = syncs ? COMMIT_SYNCED : COMMIT_UNSYNCED;
     enum commit_result result =
         commit_record(c->job->data, c->is_unstored ? NULL : &c->record, batch, kind, &c->error);
     if (result != COMMIT_DONE) {

@@ -13,7 +13,7 @@ void driver_check_states(const struct driver *d)
     check(d->background != DRIVER_BACKGROUND_PREPARING || phase == EPOCH_PREPARING);
     check(d->background != DRIVER_BACKGROUND_COMMITTING || phase == EPOCH_COMMITTING);
     check(d->epoch.kind != EPOCH_BEFORE_STOP || d->goal == DRIVER_GOAL_STOP ||
-          d->job->options.recorded != NULL);
+          job_reads_recorded(d->job));
     check(d->ahead.state != AHEAD_FILLING ||
           (phase >= EPOCH_PREPARING && (d->status == DRIVER_RUNNING || d->status == DRIVER_IDLE)));
     check(d->ahead.state != AHEAD_BLOCKING ||

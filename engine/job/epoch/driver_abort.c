@@ -65,7 +65,7 @@ void driver_rerun_without(struct driver *d, const struct task *t)
     uint32_t strikes_max = d->job->graph->options.max_strikes;
     struct error e;
     if (rerun_strike(&d->rerun, strikes_max, d->commit.ratio.on_probation, &t->error, &e) != 0) {
-        if (!d->commit.retry.is_on || d->job->options.recorded != NULL) {
+        if (!d->commit.retry.is_on || job_reads_recorded(d->job)) {
             driver_fail(d, &e);
             return;
         }

@@ -17,14 +17,13 @@ void driver_look_at_clock(struct driver *d)
 
 static struct job_clock_pace pace_of(const struct driver *d)
 {
-    const struct job_options *o = &d->job->options;
     const struct graph *g = d->job->graph;
     struct job_clock_pace pace = {
         .interval_ms = g->options.batch_ms,
-        .once = o->once,
-        .is_virtual = job_has_own_time(o),
+        .once = job_is_bounded(d->job),
+        .is_virtual = job_has_own_time(d->job),
         .after_ms = d->manual_ms,
-        .seed = o->capture ? 0 : d->job->data->store_id,
+        .seed = job_captures(d->job) ? 0 : d->job->data->store_id,
     };
     for (uint32_t i = 0; i < g->stage_count; i++) {
         job_clock_add_slide(&pace, g->stages[i].every_ms);
@@ -55,7 +54,7 @@ static void set_times(struct driver *d)
 /* A manual clock stands still while the sources are held. */
 int64_t driver_watched_ms(const struct driver *d)
 {
-    bool was_held = d->sources == DRIVER_SOURCES_HELD && !d->job->options.manual_clock;
+    bool was_held = d->sources == DRIVER_SOURCES_HELD && !job_has_manual_clock(d->job);
     return d->epochs_run == 0 || was_held || d->timing.was_frozen ? 0 : d->epoch.elapsed_ms;
 }
 
@@ -85,7 +84,7 @@ void driver_fill_ahead(struct driver *d)
  * nothing, so the next run finds the same jump. */
 static void say_news(struct driver *d)
 {
-    if (!d->job->options.capture) {
+    if (!job_captures(d->job)) {
         clock_news_say(&d->news, d->commit.clock.now_ms, &d->commit.times);
     }
     d->news = (struct job_clock_news){0};
@@ -94,15 +93,15 @@ static void say_news(struct driver *d)
 bool driver_ends_with_input(const struct driver *d)
 {
     const struct job *job = d->job;
-    return job->options.recorded == NULL && !d->commit.retry.is_on &&
-           (job->options.once || sources_have_ended(job->sources, job->graph->source_count));
+    return !job_reads_recorded(job) && !d->commit.retry.is_on &&
+           (job_is_bounded(job) || sources_have_ended(job->sources, job->graph->source_count));
 }
 
 bool driver_cuts_by_time(const struct driver *d)
 {
-    const struct job_options *o = &d->job->options;
-    return o->recorded == NULL && !d->commit.retry.is_on && !job_has_own_time(o) &&
-           (!o->once || o->cut_by_time) && d->epoch.run == EPOCH_FIRST_RUN;
+    return !job_reads_recorded(d->job) && !d->commit.retry.is_on && !job_has_own_time(d->job) &&
+           (!job_is_bounded(d->job) || d->job->options.cut_by_time) &&
+           d->epoch.run == EPOCH_FIRST_RUN;
 }
 
 int driver_needs_empty_epoch(const struct driver *d, struct error *e)
@@ -114,7 +113,7 @@ int driver_needs_empty_epoch(const struct driver *d, struct error *e)
     /* The clock of --once stands still, so state expires in the first epoch, or after the input
      * that was waiting. A virtual clock moves only with batches. */
     bool may_expire = d->epochs_run == 0 || lags_have_put_off(&d->commit.times.lags);
-    if (may_expire && !job_has_own_time(&d->job->options) &&
+    if (may_expire && !job_has_own_time(d->job) &&
         stages_have_expired(&d->stages, d->epoch.clock_ms)) {
         return 1;
     }
@@ -137,14 +136,13 @@ int driver_start_run(struct driver *d, struct error *e)
 
 static int begin(struct driver *d, struct error *e)
 {
-    const struct job_options *o = &d->job->options;
     bool is_first = d->epochs_run == 0;
     set_times(d);
-    if (!o->once && !is_first && side_tables_poll(d->job->sides)) {
+    if (!job_is_bounded(d->job) && !is_first && side_tables_poll(d->job->sides)) {
         ahead_discard(&d->ahead);
     }
     int rc = input_plan(&d->input, d->commit.clock.now_ms,
-                        is_first || o->once || job_has_new_source(d->job), e);
+                        is_first || job_is_bounded(d->job) || job_has_new_source(d->job), e);
     if (rc != 0) {
         return rc;
     }
@@ -200,7 +198,7 @@ int driver_begin(struct driver *d, struct error *e)
 {
     driver_check_states(d);
     check(driver_is_between_epochs(d));
-    int rc = d->job->options.recorded != NULL ? begin_recorded(d, e) : begin(d, e);
+    int rc = job_reads_recorded(d->job) ? begin_recorded(d, e) : begin(d, e);
     ahead_discard(&d->ahead); /* an epoch that has begun has taken over this work */
     return rc;
 }

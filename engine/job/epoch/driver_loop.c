@@ -117,10 +117,9 @@ static bool waits_for_sources(struct driver *d)
 static bool end_input(struct driver *d)
 {
     check(d->status == DRIVER_RUNNING && epoch_is_quiet(&d->epoch));
-    const struct job_options *o = &d->job->options;
     struct commit *c = &d->commit;
     int64_t elapsed_ms = driver_watched_ms(d);
-    bool closes_all = driver_ends_with_input(d) && !o->keep_open &&
+    bool closes_all = driver_ends_with_input(d) && !d->job->options.keep_open &&
                       d->epoch.kind == EPOCH_END_OF_INPUT && d->goal == DRIVER_GOAL_CONTINUE;
     if (c->recorded.batch != NULL) {
         elapsed_ms = c->recorded.batch->elapsed_ms;
@@ -130,7 +129,7 @@ static bool end_input(struct driver *d)
     times_advance(&c->times, &d->pool, ended, closes_all);
     recording_end_input(&c->recording, elapsed_ms, closes_all);
     if (c->recorded.batch == NULL) {
-        bool is_last = epoch_is_last(&d->epoch) || (o->manual_clock && !c->has_sequel);
+        bool is_last = epoch_is_last(&d->epoch) || (job_has_manual_clock(d->job) && !c->has_sequel);
         silence_count(&c->silence, &c->times,
                       (struct silence_epoch){elapsed_ms, d->input.handed_blocks > 0, is_last});
     }
@@ -174,7 +173,8 @@ static void run_again(struct driver *d)
         driver_give_way(d);
         return;
     }
-    if (d->job->options.once && d->goal == DRIVER_GOAL_STOP) { /* it would run without its input */
+    if (job_is_bounded(d->job) &&
+        d->goal == DRIVER_GOAL_STOP) { /* it would run without its input */
         driver_end_epoch(d, DRIVER_DROPPED);
         return;
     }
@@ -274,7 +274,7 @@ static bool do_next(struct driver *d)
 /* After a stop, --once runs no further epoch. */
 static bool needs_workers(const struct driver *d)
 {
-    bool is_last = d->job->options.once && d->goal == DRIVER_GOAL_STOP;
+    bool is_last = job_is_bounded(d->job) && d->goal == DRIVER_GOAL_STOP;
     return d->status != DRIVER_ENDED && !(is_last && d->ahead.state == AHEAD_DISCARDED);
 }
 
@@ -331,7 +331,7 @@ void driver_stop(struct driver *d)
     if (!needs_workers(d)) {
         pool_hurry(&d->pool);
     }
-    if (is_computing && d->job->options.once) {
+    if (is_computing && job_is_bounded(d->job)) {
         driver_drop(d);
         driver_end_epoch(d, DRIVER_DROPPED);
         return;

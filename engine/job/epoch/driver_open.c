@@ -20,7 +20,7 @@ int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
         .ahead = {.commit = &d->commit, .input = &d->input},
     };
     struct host_options options = job_host_options(job);
-    options.dead_letters = job->options.capture ? NULL : &d->commit.rejects.dead_letters;
+    options.dead_letters = job_captures(job) ? NULL : &d->commit.rejects.dead_letters;
     int rc = pool_open(&d->pool, &options, job->graph->options.workers, callbacks->notify,
                        callbacks->context, e);
     return rc == 0 ? stages_open(&d->stages, e) : rc;
@@ -45,7 +45,7 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
     check(before == NULL || driver_is_between_epochs(before));
     const struct epoch_record *r = &d->job->data->last;
     d->last = (struct epoch_last){r->number, r->time_ms, r->clock_ms, 0};
-    if (d->job->options.manual_clock) {
+    if (job_has_manual_clock(d->job)) {
         start_manual_clock(d);
     }
     if (before != NULL) {

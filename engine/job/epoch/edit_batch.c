@@ -77,7 +77,7 @@ static void offer(struct data_folder *data, const struct driver *d, const struct
     b.number = record->number;
     b.time_ms = b.previous_ms = record->time_ms;
     b.clock_ms = record->clock_ms;
-    b.is_virtual = d != NULL && d->job->options.manual_clock;
+    b.is_virtual = d != NULL && job_has_manual_clock(d->job);
     b.machine_ms = b.is_virtual ? record->time_ms : clock_read(&clock_machine).now_ms;
     (void)!bytes_add_u64(&section, past_put_blob(data->past, &b, edit->text));
     (void)!bytes_add_string(&section, edit->operator_name.data, edit->operator_name.size);

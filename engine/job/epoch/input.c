@@ -87,7 +87,7 @@ static void set_wakeups(const struct input *in, struct source_wakeup wakeup)
 void input_set_clock(struct input *in, const struct job_clock *clock, int64_t frozen_ms)
 {
     struct source_clock told = {clock->kept.offset_ms, clock->doubted_ms,
-                                in->job->options.manual_clock, frozen_ms};
+                                job_has_manual_clock(in->job), frozen_ms};
     for (uint32_t i = 0; i < in->job->graph->source_count; i++) {
         source_set_clock(in->job->sources[i], told);
     }

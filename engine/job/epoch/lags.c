@@ -71,14 +71,14 @@ static bool is_overdue(const struct catch_up *c, const struct job *job)
 static struct catch_up_news ask_source(const struct job *job, const struct source *s,
                                        int64_t clock_ms, int64_t elapsed_ms)
 {
-    const struct job_options *o = &job->options;
     return (struct catch_up_news){
         .clock_ms = clock_ms,
         .elapsed_ms = elapsed_ms,
         .is_down = outages_ask(job, s) == PRESENCE_NONE,
-        .hearing = o->once || job_has_own_time(o) || source_has_ended(s) ? SOURCE_LOOKS
-                                                                         : source_hearing(s),
-        .has_own_clock = o->once,
+        .hearing = job_is_bounded(job) || job_has_own_time(job) || source_has_ended(s)
+                       ? SOURCE_LOOKS
+                       : source_hearing(s),
+        .has_own_clock = job_is_bounded(job),
     };
 }
 
@@ -87,7 +87,7 @@ static bool needs_first_row(const struct catch_up *c, const struct input *in, ui
 {
     const struct job *job = in->job;
     return job->graph->sources[source].needs_rows && c->lag.is_empty && c->lag.is_loading &&
-           !is_overdue(c, job) && !in->has_end && !job->options.virtual_clock &&
+           !is_overdue(c, job) && !in->has_end && !job_has_virtual_clock(job) &&
            !source_has_ended(job->sources[source]);
 }
 
@@ -99,7 +99,7 @@ void lags_mark(struct lags *l, struct input *in, int64_t clock_ms, int64_t elaps
     l->awaited = table_marks_awaited(&l->marks);
     uint64_t unsure = in->has_end ? 0 : l->unseen | l->awaited;
     in->loading = in->unfinished = in->empty = 0;
-    for (uint32_t i = 0; i < l->count && !job->options.capture; i++) {
+    for (uint32_t i = 0; i < l->count && !job_captures(job); i++) {
         struct source *s = job->sources[i];
         struct catch_up *c = &l->now[i];
         if (c->marked_ms == 0) {
@@ -143,10 +143,10 @@ static void advance(struct lags *l, uint32_t source, struct outages_epoch epoch)
     if (is_overdue(c, job)) {
         table_marks_give_up(&l->marks, source);
     }
-    if (job->options.virtual_clock) { /* it stands while input waits */
+    if (job_has_virtual_clock(job)) { /* it stands while input waits */
         c->lag = (struct lag){.is_loading = c->lag.is_loading,
                               .was_loading = c->lag.was_loading,
-                              .is_empty = c->lag.is_empty && !job->options.queues_only};
+                              .is_empty = c->lag.is_empty && !job_reads_given(job)};
     }
 }
 
@@ -155,7 +155,7 @@ void lags_advance(struct lags *l, const struct job *job, struct outages_epoch ep
     l->has_ended = epoch.recorded == NULL && epoch.input->has_end;
     for (uint32_t i = 0; i < l->count; i++) {
         struct catch_up *c = &l->next[i];
-        if (epoch.recorded == NULL && !job->options.capture) {
+        if (epoch.recorded == NULL && !job_captures(job)) {
             *c = l->now[i];
             advance(l, i, epoch);
             continue;

@@ -23,13 +23,13 @@ void outages_begin(struct outages *o)
 enum presence outages_ask(const struct job *job, const struct source *s)
 {
     struct outage found;
-    if (job->options.once || source_has_ended(s)) {
+    if (job_is_bounded(job) || source_has_ended(s)) {
         return PRESENCE_SURE;
     }
     if (source_find_outage(s, &found)) {
         return PRESENCE_NONE;
     }
-    return !job->options.manual_clock && outage_is_possible(&s->outage) ? PRESENCE_UNSURE
+    return !job_has_manual_clock(job) && outage_is_possible(&s->outage) ? PRESENCE_UNSURE
                                                                         : PRESENCE_SURE;
 }
 

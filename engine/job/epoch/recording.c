@@ -20,7 +20,7 @@ void recording_close(struct recording *r)
 /* A trial runs on a view of the job's data directory. */
 static struct past *past_of(const struct recording *r)
 {
-    return r->job->options.capture ? NULL : r->job->data->past;
+    return job_captures(r->job) ? NULL : r->job->data->past;
 }
 
 /* Return the record of the running epoch, or NULL if the epoch is not recorded. */
@@ -245,7 +245,7 @@ void recording_offer(struct recording *r, const struct epoch *epoch, bool is_sto
     b->kind = (uint8_t)epoch->kind;
     b->is_time_used = epoch->is_time_used;
     b->offset_ms = r->clock->kept.offset_ms;
-    b->is_virtual = job_has_own_time(&r->job->options);
+    b->is_virtual = job_has_own_time(r->job);
     b->is_stored = is_stored;
     b->is_first_of_run = r->is_first_of_run;
     b->is_first_of_script = r->is_first_of_script;

@@ -140,7 +140,7 @@ int rejects_open(struct rejects *r, struct job *job, struct error *e)
 {
     *r =
         (struct rejects){.job = job, .dead_letters = {.max = job->graph->options.dead_letters_max}};
-    int rc = job->options.queues_only ? 0 : load_kept(r, e); /* a trial has no stored rejects */
+    int rc = job_reads_given(job) ? 0 : load_kept(r, e); /* a trial has no stored rejects */
     return rc == 0 && job->output_count > 0
                ? disk_list(&job->data->disk, job->data->dead_letters, add_size, r, e)
                : rc;

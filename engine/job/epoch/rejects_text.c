@@ -213,7 +213,7 @@ void rejects_add_json(const struct job *job, const struct reason *reason, uint64
 /* No position is added in tests, because they compare the text of errors as they do rows. */
 void rejects_say_place(const struct job *job, const struct reason_location *at, struct error *e)
 {
-    if (at->epoch == 0 || job->options.queues_only || !job_reports(&job->options)) {
+    if (at->epoch == 0 || job_reads_given(job) || !job_reports(job)) {
         return;
     }
     struct reason reason = {.kind = REASON_SKIPPED, .first = *at};

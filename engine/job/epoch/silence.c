@@ -133,7 +133,6 @@ void silence_begin(struct silence *s, struct times *t, const struct past_batch *
 /* A manual clock stores the last epoch of each advance, and takes no numbers for the others. */
 void silence_count(struct silence *s, const struct times *t, struct silence_epoch epoch)
 {
-    const struct job_options *o = &t->job->options;
     s->elapsed_ms = epoch.elapsed_ms;
     s->has_input = epoch.has_input;
     s->resumes = true;
@@ -141,7 +140,8 @@ void silence_count(struct silence *s, const struct times *t, struct silence_epoc
         s->resumes = s->resumes && has_heard_all(&t->marks[i]);
     }
     bool is_time = s->unsaved_ms + s->elapsed_ms >= silence_gap_ms(s->run_ms, s->quiet_ms);
-    if (s->is_due || o->once || !(epoch.is_last || (is_time && !o->manual_clock))) {
+    if (s->is_due || job_is_bounded(t->job) ||
+        !(epoch.is_last || (is_time && !job_has_manual_clock(t->job)))) {
         return;
     }
     bool counts = false;

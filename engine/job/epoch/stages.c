@@ -35,7 +35,7 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
     t.owner_end_ms = WATERMARK_NONE;
     t.operator_numbers = s->operator_numbers;
     set_times(s, &t);
-    t.may_refresh = t.is_due && !t.is_partial && !job->options.tries_held;
+    t.may_refresh = t.is_due && !t.is_partial && !job->options.mode.tries_held;
     if (stage_ops_of(&job->graph->stages[stage])->follows_changes) {
         t.script_hash = job->script_hash + s->values_hash;
         t.tables_hash = side_tables_hash(job->sides);
@@ -59,9 +59,9 @@ int stages_open(struct stages *s, struct error *e)
         }
         struct stage_server_options options = {
             .label = g->operators[g->stages[i].operator_id].label,
-            .once = s->job->options.once,
-            .is_recorded = s->job->options.recorded != NULL,
-            .is_trial = s->job->options.capture && !s->job->options.asks_all,
+            .once = job_is_bounded(s->job),
+            .is_recorded = job_reads_recorded(s->job),
+            .is_trial = s->job->options.mode.tries_lookups,
         };
         rc = ops->open == NULL ? 0 : ops->open(&g->stages[i], &options, &s->servers[i], e);
     }
@@ -147,7 +147,7 @@ static bool has_old_states(struct stages *s, const struct stage_task *t)
         migration_read_shards(t->store, t->operator_number, version, s->job->script_hash,
                               SHARDS_ALL & ~t->ignored_shards);
     /* A cluster reports its success when all shards have voted. */
-    bool is_quiet = !job_reports(&s->job->options) || (s->exchange != NULL && p.failed == 0);
+    bool is_quiet = !job_reports(s->job) || (s->exchange != NULL && p.failed == 0);
     if (p.is_over && *migration == MIGRATION_ON && !is_quiet) {
         report_end(&g->operators[g->stages[t->stage].operator_id], version, p.failed);
     }
@@ -165,7 +165,7 @@ static struct stage_migration migration_of(struct stages *s, const struct stage_
                          LIMIT_MIGRATION_PER_MS / SHARD_COUNT;
     return (struct stage_migration){
         .max = failpoint_limit("TIDEMILL_TEST_SWEEP",
-                               s->job->options.once ? UINT64_MAX : per_epoch + 1),
+                               job_is_bounded(s->job) ? UINT64_MAX : per_epoch + 1),
         .script = s->job->script_hash,
     };
 }
@@ -209,7 +209,7 @@ static void add_initial(const struct stages *s, struct stage_task *t)
 static void try_held(const struct stages *s, struct stage_task *t)
 {
     const struct graph_stage *g = &s->job->graph->stages[t->stage];
-    t->tries_held = s->job->options.tries_held && stage_ops_of(g)->count_held != NULL &&
+    t->tries_held = s->job->options.mode.tries_held && stage_ops_of(g)->count_held != NULL &&
                     settings_flag(&g->settings, "is_by_time") && t->largest_ms >= 0;
     if (t->tries_held) {
         uint64_t end_ms = held_first_block_end(t);
@@ -225,7 +225,7 @@ static struct stage_task task_of_shard(const struct stages *s, const struct stag
     struct stage_task t = *common;
     t.shard = shard;
     t.memory = &s->shards[t.stage * SHARD_COUNT + shard];
-    t.memory->takes_notes = !s->job->options.queues_only;
+    t.memory->takes_notes = !job_reads_given(s->job);
     if (s->exchange == NULL && shards_have(s->job->options.basis.stale_shards, shard)) {
         t.operator_number = s->job->identities.next_number; /* so a trial finds no state */
     }
@@ -318,7 +318,7 @@ static uint32_t run_second_pass(struct stages *s, uint32_t stage, int64_t clock_
 static bool lacks_refresh(const struct stages *s, int64_t clock_ms)
 {
     bool lacks = false;
-    for (uint32_t i = 0; i < stage_count(s) && s->job->options.tries_held && !lacks; i++) {
+    for (uint32_t i = 0; i < stage_count(s) && s->job->options.mode.tries_held && !lacks; i++) {
         struct stage_task t = task_of(s, i, clock_ms);
         t.may_refresh = true;
         lacks = ledgers_want_refresh(s->job->graph, &t);

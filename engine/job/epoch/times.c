@@ -261,7 +261,7 @@ static void fill_event_windows(const struct times *t, const struct stage_task *o
 /* See stage_task.last_record_ms. */
 static int64_t last_record_of(const struct times *t, const struct graph_stage *s)
 {
-    int64_t last_ms = t->closes_all || t->job->options.once ? WATERMARK_NONE : WATERMARK_END;
+    int64_t last_ms = t->closes_all || job_is_bounded(t->job) ? WATERMARK_NONE : WATERMARK_END;
     for (uint32_t i = 0; i < s->event_count; i++) {
         const struct watermark *w = &t->marks[s->events[i]];
         int64_t ms = watermark_holds_back(w) ? w->next.believed.time_ms : w->next_largest_ms;
@@ -333,7 +333,7 @@ static void report(const struct times *t)
 
 void times_committed(struct times *t, bool is_stored)
 {
-    if (job_reports(&t->job->options)) {
+    if (job_reports(t->job)) {
         report(t);
     }
     t->is_reset = false;

@@ -28,7 +28,7 @@ static void find_absence(struct times *t, uint32_t event, uint16_t source)
 {
     const struct graph_event *g = &t->job->graph->events[event];
     const struct absence *a = absences_find(&t->outages.next, source);
-    int64_t wait_ms = g->idle_ms == WATERMARK_NEVER || t->job->options.once ? 0 : g->idle_ms;
+    int64_t wait_ms = g->idle_ms == WATERMARK_NEVER || job_is_bounded(t->job) ? 0 : g->idle_ms;
     wait_ms = wait_ms < RETURN_MS_MAX ? wait_ms : RETURN_MS_MAX;
     watermark_found_absence(&t->marks[event], source, absence_effect(a, g->max_outage_ms, wait_ms));
     t->marks[event].next.passed_outages +=
@@ -38,7 +38,7 @@ static void find_absence(struct times *t, uint32_t event, uint16_t source)
 static void find_partitions(struct times *t, uint32_t event, const struct range_list *ranges)
 {
     const struct graph_event *g = &t->job->graph->events[event];
-    bool is_live_test = t->job->options.queues_only && !t->job->options.once;
+    bool is_live_test = job_reads_given(t->job) && !job_is_bounded(t->job);
     for (uint32_t i = 0; i < g->source_count; i++) {
         struct source *s = t->job->sources[g->sources[i]];
         struct found f = {&t->marks[event], s->store_id, is_live_test,

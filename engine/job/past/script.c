@@ -26,8 +26,8 @@ int past_script_encode(const struct job *job, struct buffer *into)
     size_t size = has_link ? strlen(both) : strlen(folder);
     both[strlen(folder)] = '\0';
     const char *zone = getenv("TZ");
-    int flags = (zone != NULL ? HAS_ZONE : 0) | (o->once ? IS_ONCE : 0) |
-                (o->keep_open ? KEEPS_OPEN : 0) | (o->virtual_clock ? IS_VIRTUAL : 0) |
+    int flags = (zone != NULL ? HAS_ZONE : 0) | (job_is_bounded(job) ? IS_ONCE : 0) |
+                (o->keep_open ? KEEPS_OPEN : 0) | (job_has_virtual_clock(job) ? IS_VIRTUAL : 0) |
                 (o->jit_off ? HAS_JIT_OFF : 0);
     int rc = bytes_add_u8(into, (uint8_t)flags);
     rc = rc == 0 ? bytes_add_string(into, both, size) : rc;

@@ -18,7 +18,7 @@ struct past_script {
     char *zone;              /**< the job's TZ, which os.date uses; NULL: not set */
     char *version;           /**< of the program */
     struct identity_set identities;
-    bool once; /**< these four as in struct job_options */
+    bool once; /**< the input was bounded; these four are from struct job_options */
     bool keep_open;
     bool virtual_clock;
     bool jit_off;

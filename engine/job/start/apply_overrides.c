@@ -38,7 +38,7 @@ static int refuse_file(struct job *job, const struct override *c, struct error *
         const char *why = c->kind == OVERRIDE_REREAD
                               ? "it is only for local files, which can shrink or be mistaken for "
                                 "others; to read an object again, copy it to a new key"
-                          : job->options.queues_only
+                          : job_reads_given(job)
                               ? "a reload cannot leave out an object; stop the job, and give the "
                                 "option to `tidemill run`"
                               : "no source of this job reads a prefix of that URL";
@@ -320,7 +320,7 @@ int apply_overrides(struct job *job, struct error *e)
         return 0;
     }
     int rc = override_inputs(job, e);
-    return rc == 0 && !job->options.capture ? override_rows(job, e) : rc;
+    return rc == 0 && !job_captures(job) ? override_rows(job, e) : rc;
 }
 
 void report_unused_overrides(const struct job *job)

@@ -225,7 +225,7 @@ static void describe_lost_values(const struct job *job, struct buffer *into)
 {
     const struct job_options *o = &job->options;
     struct source_text newest;
-    if (job->changes.has_values && !o->capture && o->recorded == NULL && o->share == NULL &&
+    if (job->changes.has_values && job_publishes(job) && o->share == NULL &&
         versions_has_reloaded_values(job->data->store) &&
         versions_read(job->data->store, 0, &newest, NULL) == 0) {
         describe_lost("--set", &newest.args, &o->source->args, into);
@@ -291,7 +291,7 @@ void changes_warn(const struct job *job)
     meanings_describe(job, "", &lines);
     describe_targets(job, "", &lines);
     log_lines(LOG_WARN, &lines);
-    if (job_reports(&job->options) && job->options.recorded == NULL) {
+    if (job_reports(job) && !job_reads_recorded(job)) {
         changes_log_states(job);
         rounded_keys_warn(job);
     }

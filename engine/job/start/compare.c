@@ -112,7 +112,7 @@ static int compare_script(struct job *job, struct error *e)
     enum script_link link = SCRIPT_LINK_NONE;
     rc = script_link_find(job->data->store, source, &link, e);
     bool is_decided =
-        job->options.is_agreed || job->options.recorded != NULL || job->options.members != NULL;
+        job->options.is_agreed || job_reads_recorded(job) || job->options.members != NULL;
     if (rc == 0 && has_moved && link != SCRIPT_LINK_KNOWN && !is_decided) {
         rc = check_path(job, &newest, e);
     }
@@ -268,7 +268,7 @@ static int match(struct job *job, struct error *e)
     rc = rc == 0 ? rename_members(job, e) : rc;
     state_changes_clear(job);
     state_changes_allow(job);
-    if (rc == 0 && (job->options.recorded != NULL || job->options.members != NULL)) {
+    if (rc == 0 && (job_reads_recorded(job) || job->options.members != NULL)) {
         rc = recorded_match(job, e);
     } else if (rc == 0) {
         rc = identity_match(before, &job->identities, e);
@@ -464,7 +464,7 @@ static int find_reset(struct job *job, struct override *c, struct error *e)
 {
     const struct graph *g = job->graph;
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    bool is_recorded = job->options.recorded != NULL && c->is_taken; /* maybe for another script */
+    bool is_recorded = job_reads_recorded(job) && c->is_taken; /* maybe for another script */
     c->is_taken = is_recorded;
     for (uint32_t i = 0; i < g->event_count; i++) {
         bool is_named = is_meant(job, IDENTITY_EVENT, i, c->name);
@@ -502,11 +502,11 @@ static int find_resets(struct job *job, struct error *e)
 static int compare(struct job *job, struct error *e)
 {
     job->script_hash = source_text_hash(job->options.source);
-    bool is_fork = job->options.recorded != NULL;
-    int rc = is_fork ? 0 : check_overrides(job, OVERRIDE_ADOPT, e);
+    bool is_recorded = job_reads_recorded(job);
+    int rc = is_recorded ? 0 : check_overrides(job, OVERRIDE_ADOPT, e);
     rc = rc == 0 ? compare_script(job, e) : rc;
     if (rc == 0) {
-        rc = is_fork ? compare_recorded_members(job, e) : compare_members(job, e);
+        rc = is_recorded ? compare_recorded_members(job, e) : compare_members(job, e);
     }
     if (rc == 0) {
         stored_lineages_inherit(job);
@@ -530,7 +530,7 @@ int compare_again(struct job *job, struct error *e)
     struct identity_set before = job->changes.before;
     bool is_first = job->identities.count == 0;
     bool was_compared = !is_first && job->options.basis.catalog == NULL;
-    job->changes = (struct job_changes){.is_start = is_first && job_reports(&job->options)};
+    job->changes = (struct job_changes){.is_start = is_first && job_reports(job)};
     int rc = compare(job, e);
     bool has_other_stages = rc == 0 && meanings_apply(job) && !is_first;
     if (has_other_stages ||

@@ -1,5 +1,6 @@
 #include "job/start/job.h"
 
+#include "base/check.h"
 #include "base/text.h"
 #include "job/start/script_link.h"
 #include "job/start/versions.h"
@@ -12,6 +13,7 @@
 void job_init(struct job *job, struct data_folder *data, const struct job_options *options)
 {
     *job = (struct job){.options = *options, .graph = options->graph, .data = data};
+    check(job_reads_recorded(job) == (options->recorded != NULL));
     arena_init(&job->own_memory);
 }
 
@@ -34,8 +36,8 @@ struct host_options job_host_options(const struct job *job)
         .recent = job->options.recent,
         .spill_folder = job->data->spill,
         .jit_off = job->options.jit_off,
-        .capture = job->options.capture,
-        .is_quiet = job->options.is_quiet,
+        .capture = job_captures(job),
+        .is_quiet = job->options.mode.voice == MODE_SAYS_NOTHING,
         .trace = job->options.trace,
     };
 }

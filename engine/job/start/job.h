@@ -21,6 +21,7 @@
 #include "base/error.h"
 #include "base/overrides.h"
 #include "job/start/data_folder.h"
+#include "job/start/mode.h"
 #include "job/start/removed.h"
 #include "job/start/rollback_script.h"
 #include "job/start/state_decision.h"
@@ -61,6 +62,7 @@ struct job_basis {
 };
 
 struct job_options {
+    struct mode mode;
     const struct embedded_module *modules;
     const struct source_text *source;
     const struct graph *graph;
@@ -71,9 +73,7 @@ struct job_options {
     const struct share *share;          /**< of a cluster; NULL: the job runs alone */
     const struct committer *committer;  /**< job/epoch/commit.h; NULL: commit_locally */
     const struct exchange_ops *exchange_ops; /**< job/epoch/exchange.h; set if `share` is */
-    /**
-     * In a fork: it runs recorded batches, and opens no outputs (job/epoch/recorded.h). Else NULL.
-     */
+    /** With recorded input: where it is (job/epoch/recorded.h). Else NULL. */
     const struct source_recorded *recorded;
     /** With `recorded`: the members that the job had for those batches. */
     const struct identity_set *known;
@@ -88,40 +88,18 @@ struct job_options {
     bool shuns_withdrawn;
     bool goes_back;           /**< the script that ran last is withdrawn... */
     uint64_t withdrawn_since; /**< ...which began with this epoch; 0: as its version says */
-    bool once;
-    bool keep_open;   /**< with once: windows that are open at the end of the input stay so */
-    bool cut_by_time; /**< with once: keep the interval (--cut time) */
-    bool virtual_clock;
-    bool manual_clock; /**< time moves by one interval with each epoch that the caller begins */
-    bool has_start;    /**< with manual_clock: time does not begin before... */
-    int64_t start_ms;  /**< ...this time (--clock-start) */
+    bool keep_open;           /**< windows that are open at the end of the input stay so */
+    bool cut_by_time;         /**< with bounded input: keep the interval (--cut time) */
+    bool has_start;           /**< with a manual clock: time does not begin before... */
+    int64_t start_ms;         /**< ...this time (--clock-start) */
     bool jit_off;
-    /** With capture: the job reviews a new script, and warns, as in a run (golden cases). */
-    bool is_rehearsal;
-    bool capture;     /**< the caller takes the rows of each epoch; no output gets them */
-    bool asks_all;    /**< with capture: lookups ask and wait as in a run, not as in a trial */
-    bool is_quiet;    /**< with capture: host_options.is_quiet */
-    bool tries_held;  /**< with capture: stage_task.tries_held */
-    bool queues_only; /**< every source reads from its queue; of files: lines of text (tests) */
-    bool trace;       /**< hosts note what LuaJIT compiles (explain) */
+    bool trace; /**< hosts note what LuaJIT compiles (explain) */
     int (*write_stdout)(void *context, const void *bytes, size_t size, struct error *e);
     int (*show_rows)(void *context, const struct publication *p, struct error *e); /**< or NULL */
     void (*shown_commit_into)(void *context, struct store_batch *batch); /**< as in output_sinks */
     void (*shown_committed)(void *context);
     void *context; /**< of the functions before */
 };
-
-/** Whether time moves with the job's epochs, and not with the machine's clock. */
-static inline bool job_has_own_time(const struct job_options *o)
-{
-    return o->virtual_clock || o->manual_clock;
-}
-
-/** Whether the job reviews a new script, and reports what happens to records and states. */
-static inline bool job_reports(const struct job_options *o)
-{
-    return !o->capture || o->is_rehearsal;
-}
 
 /** What a start brings into the store with the first epoch that is committed. */
 struct job_changes {
@@ -161,11 +139,62 @@ struct job {
     struct output_env env;
     struct batch_ids ids;
     struct output *outputs[GRAPH_OUTPUTS_MAX]; /**< as in the graph */
-    uint32_t output_count;                     /**< open outputs: all, or 0 with `capture` */
+    uint32_t output_count;                     /**< open outputs: all, or 0 unless it publishes */
     struct publisher publisher;
     bool publisher_open;
     struct batch_caller functions; /**< of for_each_batch */
 };
+
+/* --- the properties of its mode that are asked for most --- */
+
+/** Whether time moves with the job's epochs, and not with the machine's clock. */
+static inline bool job_has_own_time(const struct job *job)
+{
+    return job->options.mode.clock != MODE_CLOCK_MACHINE;
+}
+
+static inline bool job_has_virtual_clock(const struct job *job)
+{
+    return job->options.mode.clock == MODE_CLOCK_VIRTUAL;
+}
+
+static inline bool job_has_manual_clock(const struct job *job)
+{
+    return job->options.mode.clock == MODE_CLOCK_MANUAL;
+}
+
+static inline bool job_is_bounded(const struct job *job)
+{
+    return job->options.mode.is_bounded;
+}
+
+static inline bool job_reads_given(const struct job *job)
+{
+    return job->options.mode.input == MODE_INPUT_GIVEN;
+}
+
+static inline bool job_reads_recorded(const struct job *job)
+{
+    return job->options.mode.input == MODE_INPUT_RECORDED;
+}
+
+static inline bool job_publishes(const struct job *job)
+{
+    return job->options.mode.outputs == MODE_OUTPUTS_PUBLISHED;
+}
+
+static inline bool job_captures(const struct job *job)
+{
+    return job->options.mode.outputs == MODE_OUTPUTS_CAPTURED;
+}
+
+/** Whether the job reviews a new script, and reports what happens to records and states. */
+static inline bool job_reports(const struct job *job)
+{
+    return job->options.mode.voice == MODE_SAYS_ALL;
+}
+
+/* --- opening and committing --- */
 
 /**
  * Initialise a job without opening it, enough to compare it with the store (compare.h). job_close

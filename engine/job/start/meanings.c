@@ -34,7 +34,7 @@ static int may_have_entries(const struct job *job, uint16_t number, struct error
     const struct job_options *o = &job->options;
     struct store *store = job->data->store;
     uint16_t deadlines = (uint16_t)(number | STORE_DEADLINE_OPERATOR);
-    if (!job->changes.is_start || o->graph->cluster.count > 0 || o->recorded != NULL) {
+    if (!job->changes.is_start || o->graph->cluster.count > 0 || job_reads_recorded(job)) {
         return 1;
     }
     int rc = has_entries(store, STORE_STATE, number, e);

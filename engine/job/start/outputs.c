@@ -101,7 +101,7 @@ int outputs_find_env(struct job *job, struct error *e)
         .overrides = job->options.overrides,
         .share = job->options.share,
         .script = job_script_of(job),
-        .is_once = job->options.once,
+        .is_once = job_is_bounded(job),
         .sinks = {job, write_stdout, call_function,
                   job->options.show_rows == NULL ? NULL : show_rows, shown_commit_into,
                   shown_committed},

@@ -67,15 +67,15 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .idle_ms = least_idle_ms(job->graph, index),
         .max_outage_ms = longest_outage_ms(job->graph, index),
         .recorded = job->options.recorded,
-        .rejects = job_reports(&job->options) ? &job->unread : NULL,
+        .rejects = job_reports(job) ? &job->unread : NULL,
         .batches = queue == NULL ? NULL : queue->batches,
         .batch_count = queue == NULL ? 0 : queue->count,
-        .once = job->options.once,
+        .once = job_is_bounded(job),
         .keep_open = job->options.keep_open,
-        .virtual_clock = job->options.virtual_clock,
-        .capture = job->options.capture,
-        .queues_only = job->options.queues_only,
-        .is_tried = job->options.tries_held,
+        .virtual_clock = job_has_virtual_clock(job),
+        .capture = job_captures(job),
+        .queues_only = job_reads_given(job),
+        .is_tried = job->options.mode.tries_held,
     };
 }
 
@@ -104,19 +104,14 @@ int job_prepare(struct job *job, struct data_folder *data, const struct job_opti
                 struct error *e)
 {
     job_init(job, data, options);
-    return options->recorded != NULL
+    return job_reads_recorded(job)
                ? side_tables_open_empty(job->graph, options->source, &job->sides, e)
                : side_tables_open(job->graph, options->source, &job->sides, e);
 }
 
-static bool has_outputs(const struct job *job)
-{
-    return !job->options.capture && job->options.recorded == NULL;
-}
-
 static int open_outputs(struct job *job, struct error *e)
 {
-    return has_outputs(job) ? outputs_open(job, e) : 0;
+    return job_publishes(job) ? outputs_open(job, e) : 0;
 }
 
 int job_take_over(struct job *job, struct job *before, struct error *e)
@@ -131,9 +126,9 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     for (uint32_t i = 0; i < job->graph->source_count && rc == 0; i++) {
         rc = open_source(job, i, before, e);
     }
-    rc = rc == 0 && has_outputs(job) ? outputs_find_env(job, e) : rc;
-    rc = rc == 0 && job->options.recorded == NULL ? apply_overrides(job, e) : rc;
-    bool is_again = rc == 0 && before == NULL && has_outputs(job) && restored_is_due(job->data);
+    rc = rc == 0 && job_publishes(job) ? outputs_find_env(job, e) : rc;
+    rc = rc == 0 && !job_reads_recorded(job) ? apply_overrides(job, e) : rc;
+    bool is_again = rc == 0 && before == NULL && job_publishes(job) && restored_is_due(job->data);
     rc = is_again ? restored_resync_folders(job, e) : rc;
     rc = rc == 0 ? open_outputs(job, e) : rc;
     rc = rc == 0 && job->options.share != NULL ? catalog_store_reserve(job, e) : rc;
@@ -176,7 +171,7 @@ int job_resume(struct job *job, struct job *other, struct error *e)
         totals[i] = counts != NULL ? row_counts_read(counts) : totals[i];
     }
     outputs_close(job);
-    int rc = has_outputs(job) ? outputs_find_env(job, e) : 0;
+    int rc = job_publishes(job) ? outputs_find_env(job, e) : 0;
     rc = rc == 0 ? open_outputs(job, e) : rc;
     for (uint32_t i = 0; i < job->output_count; i++) { /* no thread publishes yet */
         struct row_counts *counts = counts_of(job->outputs[i]);

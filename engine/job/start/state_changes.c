@@ -31,11 +31,6 @@ struct deciding {
     struct upstream *up;
 };
 
-static bool is_fork(const struct job *job)
-{
-    return job->options.recorded != NULL;
-}
-
 static bool is_cluster(const struct job *job)
 {
     return job->graph->cluster.count > 0;
@@ -63,12 +58,12 @@ void state_changes_allow(struct job *job)
         struct identity *i = &job->identities.items[k];
         i->has_past = job->options.review != NULL && job->options.review->kept_from > 0 &&
                       !job->options.review->has_failed;
-        i->may_begin = rebuilds(job) || is_fork(job) || is_cache(i) ||
+        i->may_begin = rebuilds(job) || job_reads_recorded(job) || is_cache(i) ||
                        find_override(job, OVERRIDE_RESET_STATE, i) != NULL;
     }
     for (uint32_t k = 0; k < job->changes.before.count; k++) {
         struct identity *o = &job->changes.before.items[k];
-        o->may_go = is_fork(job) || job->options.is_agreed || is_cache(o);
+        o->may_go = job_reads_recorded(job) || job->options.is_agreed || is_cache(o);
     }
 }
 
@@ -209,7 +204,7 @@ static bool is_reset(const struct deciding *d)
 {
     const struct job *job = d->job;
     struct override *c = find_override(job, OVERRIDE_RESET_STATE, d->state);
-    if (c == NULL && is_fork(job) && d->old != NULL) {
+    if (c == NULL && job_reads_recorded(job) && d->old != NULL) {
         c = find_override(job, OVERRIDE_DROP_STATE, d->old);
     }
     bool is_repeated = job->changes.is_start && continues(d) && d->old->history.was_reset &&
@@ -322,7 +317,7 @@ static void note_mixed(struct deciding *d, const char *why)
     latest_ms = d->up->mixed_until_ms > latest_ms ? d->up->mixed_until_ms : latest_ms;
     bool is_endless = state_memory_of(d->stage) == MEMORY_ALL || latest_ms == INT64_MAX;
     d->up->mixed_until_ms = is_endless ? INT64_MAX : state_memory_until(d->stage, latest_ms);
-    if (!is_fork(d->job)) {
+    if (!job_reads_recorded(d->job)) {
         i->history.has_mixed_times =
             d->change->lineage.has_time || (i->mixed != NULL && i->history.has_mixed_times);
         memory_free(i->mixed);

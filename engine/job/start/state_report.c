@@ -97,7 +97,7 @@ static void add_mixed(const struct job *job, uint32_t stage, struct buffer *into
     add_change(job, stage, into);
     ADD(into, ". ");
     add_key_count(job, state_changes_holder(job, state_changes_predecessor(job, stage)), into);
-    if (job->options.recorded == NULL) {
+    if (!job_reads_recorded(job)) {
         ADD(into, "\n  ");
         add_rebuild_advice(job, stage, into);
         ADD(into,

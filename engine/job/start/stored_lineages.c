@@ -48,7 +48,7 @@ static enum last_script recall(const struct job *job, const struct source_text *
         script.args = o->source->args;
         script.overrides = o->source->overrides;
     }
-    script.allow = o->recorded != NULL                 ? (struct named_texts){NULL, 0}
+    script.allow = job_reads_recorded(job)             ? (struct named_texts){NULL, 0}
                    : is_cluster || script.lacks_values ? o->source->allow
                                                        : script.allow;
     script.lacks_values = false;
@@ -57,7 +57,7 @@ static enum last_script recall(const struct job *job, const struct source_text *
         return LAST_IS_SAME;
     }
     struct error e;
-    int rc = recall_script(o->modules, &script, is_cluster || o->recorded != NULL, r, &e);
+    int rc = recall_script(o->modules, &script, is_cluster || job_reads_recorded(job), r, &e);
     if (rc != 0) {
         log_warn_once("lineages",
                       "the script that ran last cannot be loaded, so it is not known whether a "

@@ -453,8 +453,8 @@ void advance_start(struct advance *a, struct runner *r)
         log_info("the job's last batch is after --clock-start, so the clock goes on from that "
                  "batch; --fresh starts over");
     }
-    if (o->manual_clock) {
-        check(r->cluster == NULL && !o->once);
+    if (job_has_manual_clock(&r->now->job)) {
+        check(r->cluster == NULL && !job_is_bounded(&r->now->job));
         *a = (struct advance){.runner = r};
         wait_clock_allow_skips();
         uv_timer_init(&r->loop.uv, &a->look);

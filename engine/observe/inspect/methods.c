@@ -243,7 +243,7 @@ static int check_retry(const struct runner *r, struct error *e)
         why = "another retry of this job is under way";
     } else if (r->is_paused) {
         why = "the job is paused, and a retry is a batch; `tidemill resume` lets it go on";
-    } else if (runner_is_ending(r) || r->now->job.options.once) {
+    } else if (runner_is_ending(r) || job_is_bounded(&r->now->job)) {
         why = "the job is ending, or runs with --once; try again when it has stopped";
     } else if (r->repair != NULL) {
         why = "the job is being repaired; try again afterwards";

@@ -81,7 +81,7 @@ static void pack_rejects(const struct script_run *run, struct buffer *into)
     const struct reasons *all = &run->driver.commit.rejects.run;
     const struct reason *most = NULL;
     uint64_t count = 0;
-    for (uint32_t i = 0; i < all->count && run->job.options.capture; i++) {
+    for (uint32_t i = 0; i < all->count && job_captures(&run->job); i++) {
         const struct reason *r = &all->items[i];
         if (r->kind == REASON_DEAD_LETTER || r->kind == REASON_SKIPPED || r->kind == REASON_LATE) {
             count += r->count;
@@ -121,7 +121,7 @@ static void pack_profile(const struct script_run *run, struct buffer *into)
 int inspect_profile(void *runner, struct slice request, struct buffer *answer, struct error *e)
 {
     const struct script_run *run = ((const struct runner *)runner)->now;
-    int64_t timeout_us = run->job.options.capture ? TRIAL_TIMEOUT_US : TIMEOUT_US;
+    int64_t timeout_us = job_captures(&run->job) ? TRIAL_TIMEOUT_US : TIMEOUT_US;
     if (!pack_has(request, "id")) {
         profile.begun_us = clock_elapsed_us();
         profile.records = run->driver.total_records;

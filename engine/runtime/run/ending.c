@@ -48,7 +48,7 @@ bool ending_needs_epoch(const struct ending *x)
 {
     const struct script_run *s = *x->now;
     return job_has_hidden_rows(&s->job) ||
-           (s->job.options.manual_clock && s->driver.last.unstored > 0);
+           (job_has_manual_clock(&s->job) && s->driver.last.unstored > 0);
 }
 
 static void end_with_fault(struct ending *x, enum runner_end otherwise)
@@ -143,7 +143,7 @@ int ending_finish(struct ending *x, struct error *e)
         rejects_forget(&c->rejects);
     }
     bool is_refused =
-        x->end == RUNNER_FINISHED && s->job.options.once &&
+        x->end == RUNNER_FINISHED && job_is_bounded(&s->job) &&
         sources_check_read(s->job.sources, s->job.graph->source_count, &x->error) != 0;
     x->end = is_refused ? RUNNER_FAILED : x->end;
     events_ended(&s->events, &s->driver.last, reasons[x->end],

@@ -49,14 +49,14 @@ int handover_write_marks(struct handover *h, struct error *e)
 {
     rejects_print_rest(&(*h->now)->driver.commit.rejects);
     rejects_forget(&(*h->now)->driver.commit.rejects);
-    return (*h->now)->job.options.capture ? 0 : publishing_sync(h->publishing, e);
+    return job_captures(&(*h->now)->job) ? 0 : publishing_sync(h->publishing, e);
 }
 
 static int follow(struct handover *h, struct error *e)
 {
     const struct job *job = &(*h->now)->job;
     publishing_follow(h->publishing, &(*h->now)->job, h->before != NULL);
-    if (job->options.capture) { /* it has no receivers */
+    if (job_captures(job)) { /* it has no receivers */
         return 0;
     }
     return receivers_follow(h->receivers, job->graph, job->sources, h->before != NULL, e);

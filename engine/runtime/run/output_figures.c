@@ -24,7 +24,7 @@ static struct remote *find_remote(struct job *job, uint32_t index)
 static int64_t age_ms(const struct script_run *s, const struct output_backlog *b)
 {
     int64_t now_ms =
-        job_has_own_time(&s->job.options) ? s->driver.last.time_ms : clock_now_ms(&clock_machine);
+        job_has_own_time(&s->job) ? s->driver.last.time_ms : clock_now_ms(&clock_machine);
     return b->batches == 0 || now_ms < b->oldest_time_ms ? 0 : now_ms - b->oldest_time_ms;
 }
 

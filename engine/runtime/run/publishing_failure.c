@@ -66,7 +66,7 @@ static int64_t judge_function(const struct job *job, const struct lane *l, const
     }
     if (l->is_patient && l->failures == ATTEMPTS_MAX) {
         log_warn("%s: its rows wait in the data directory, and the job keeps trying", l->label);
-    } else if (!l->is_patient && !job->options.once && l->bytes_max > 0) {
+    } else if (!l->is_patient && !job_is_bounded(job) && l->bytes_max > 0) {
         log_warn_once("backlog of a function",
                       "%s: with the option backlog, such as { backlog = \"1GiB\" }, the job keeps "
                       "running and trying while the function fails",
@@ -114,7 +114,7 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
         past_make_room(job->data->past, e);
         return BACKOFF_DISK_FULL_MS;
     }
-    is_patient = is_patient || (!job->options.once && may_be_repaired(l, e));
+    is_patient = is_patient || (!job_is_bounded(job) && may_be_repaired(l, e));
     bool is_function = e->code == MILL_EFAILED && l->remote == NULL;
     bool is_judged = is_function && (!is_patient || l->is_patient || l->failures < ATTEMPTS_MAX);
     int64_t wait_ms = is_judged ? judge_function(job, l, e) : -1;

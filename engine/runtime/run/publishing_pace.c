@@ -41,7 +41,7 @@ static uint64_t epochs_behind(const struct lane *l, const struct lane_view *v, u
 /* A function that fails without the option `backlog` is about to end the job. */
 static bool sets_pace(const struct publishing *p, const struct lane *l, const struct lane_view *v)
 {
-    bool has_own_pace = p->job->options.once || p->job->options.virtual_clock;
+    bool has_own_pace = job_is_bounded(p->job) || job_has_virtual_clock(p->job);
     bool is_out = v->is_down && (l->remote != NULL || l->is_patient || p->is_patient);
     return l->bytes_max == 0 ||
            (has_own_pace && !is_out && !publishing_runs_for(p, l->thread, HANG_US) &&

@@ -91,16 +91,18 @@ static bool is_due(const struct rejects *l, const struct reason *whole, int64_t 
                    int64_t now_us)
 {
     int64_t last_us = whole->printed_us;
-    if (is_known(l, whole) || l->job->options.is_rehearsal) { /* a case must not depend on time */
+    bool is_stepped = job_captures(l->job);
+    /* The reports of a golden case must not depend on time. */
+    if (is_known(l, whole) || (is_stepped && job_reports(l->job))) {
         return false;
     }
-    if (l->job->options.capture) { /* the prompt shows what failed, but cannot see this */
+    if (is_stepped) { /* the prompt shows what failed, but cannot see this */
         bool is_doubt = whole->kind == REASON_TIME || whole->kind == REASON_STRAY ||
                         whole->kind == REASON_NON_FINITE || whole->kind == REASON_UNKNOWN_FIELD;
         return (reason_is_of_encoding(whole) || (is_doubt && whole->printed == 0)) &&
-               !l->job->options.queues_only;
+               !job_reads_given(l->job);
     }
-    if (last_us == 0 && !l->job->options.once) {
+    if (last_us == 0 && !job_is_bounded(l->job)) {
         return true;
     }
     return now_us - (last_us == 0 ? begun_us : last_us) >= REJECTS_PAUSE_US;
@@ -144,7 +146,7 @@ static bool is_said(const struct reason *whole, int64_t now_us)
 void rejects_print_rest(struct rejects *l)
 {
     rejects_take_unread(l);
-    if (!job_reports(&l->job->options) || l->run.count == 0) {
+    if (!job_reports(l->job) || l->run.count == 0) {
         return;
     }
     const struct reason **list = memory_alloc(l->run.count * sizeof(const struct reason *));

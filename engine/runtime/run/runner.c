@@ -300,7 +300,7 @@ void runner_go_on(struct runner *r)
 
 void runner_after_epoch(struct runner *r)
 {
-    bool is_once = r->now->job.options.once;
+    bool is_once = job_is_bounded(&r->now->job);
     if (ending_has_fault(&r->ending)) {
         if (!runner_withdraw(r)) {
             ending_begin(&r->ending, RUNNER_FAILED);
@@ -390,7 +390,7 @@ void runner_stop(struct runner *r)
     if (r->ending.next != RUNNER_RUNS) { /* only publishing is left */
         ending_begin(&r->ending, r->ending.next);
     } else if (r->waits_to_begin) {
-        if (!r->now->job.options.once && ending_needs_epoch(&r->ending)) {
+        if (!job_is_bounded(&r->now->job) && ending_needs_epoch(&r->ending)) {
             ending_limit_publishing(&r->ending); /* one more epoch runs... */
             runner_go_on(r);                     /* ...now, if only a script waited */
         } else {

@@ -49,7 +49,7 @@ struct runner_options {
     const struct control_method *methods; /**< of the control socket; NULL: there is no socket */
     const struct retry_client
         *retry;         /**< not NULL: only retry dead letters, and start no receiver */
-    capture_fn on_rows; /**< with job.capture */
+    capture_fn on_rows; /**< if the job captures its rows */
     /** Opens a job that has a cluster (command/cluster_instance.h). */
     int (*open_instance)(struct runner *r, const struct job_options *options, struct error *e);
     /**
@@ -149,7 +149,7 @@ void runner_pause(struct runner *r, bool is_paused);
 void runner_go_on(struct runner *r);
 /** Call this when runner_is_held may have changed. */
 void runner_update_hold(struct runner *r);
-/** Run exactly one epoch (with job.capture). */
+/** Run exactly one epoch (if the job captures its rows). */
 int runner_step(struct runner *r, struct error *e);
 /** After the last step: report what the end of a run reports. @return as runner_run */
 int runner_conclude(struct runner *r, struct error *e);

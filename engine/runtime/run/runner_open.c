@@ -37,7 +37,7 @@ static void open_receivers(struct runner *r)
 {
     struct receivers_options options = {
         .loop = &r->loop.uv,
-        .once_ms = r->now->job.options.once ? r->now->job.graph->options.batch_ms : 0,
+        .once_ms = job_is_bounded(&r->now->job) ? r->now->job.graph->options.batch_ms : 0,
         .received = runner_on_news,
         .failed = runner_fail_job, /* received input cannot be saved */
         .find_script = find_running_script,
@@ -66,21 +66,25 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
     }
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;
-    job.recent = job_reports(&job) ? &r->recent : NULL;
-    job.virtual_clock |= options->retry != NULL && retry_run_is_virtual(&r->data);
-    if (rc == 0 && options->review != NULL && !r->data.in_memory && job_reports(&job)) {
+    bool reports = job.mode.voice == MODE_SAYS_ALL;
+    bool publishes = job.mode.outputs == MODE_OUTPUTS_PUBLISHED;
+    job.recent = reports ? &r->recent : NULL;
+    if (options->retry != NULL && retry_run_is_virtual(&r->data)) {
+        job.mode.clock = MODE_CLOCK_VIRTUAL;
+    }
+    if (rc == 0 && options->review != NULL && !r->data.in_memory && reports) {
         rc = repaired_finish(&r->data, NULL, e);
         rc = rc == 0 ? options->review(r, &job, e) : rc;
     }
     struct source_wakeup wakeup = {runner_notify, r};
     rc = rc == 0 ? cluster_open(&r->cluster, &r->data, &job, wakeup, e) : rc;
-    if (rc == 0 && r->cluster == NULL && !r->data.in_memory && !job.capture) {
+    if (rc == 0 && r->cluster == NULL && !r->data.in_memory && publishes) {
         rc = script_run_open_with_past(r->now, &r->data, &job, &callbacks, e);
     } else if (rc == 0) {
         rc = r->cluster != NULL ? options->open_instance(r, &job, e)
                                 : script_run_open(r->now, &r->data, &job, &callbacks, e);
     }
-    if (rc == 0 && !options->job.capture) {
+    if (rc == 0 && publishes) {
         open_receivers(r);
     }
     return rc;

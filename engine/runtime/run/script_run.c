@@ -11,9 +11,9 @@
 #include "job/start/start.h"
 #include "job/start/working_folder.h"
 
-static struct clock clock_of(const struct job_options *options)
+static struct clock clock_of(const struct job *job)
 {
-    return options->virtual_clock ? clock_virtual(0) : clock_machine;
+    return job_has_virtual_clock(job) ? clock_virtual(0) : clock_machine;
 }
 
 void script_run_note(const struct script_run *s, bool is_start)
@@ -36,7 +36,7 @@ void script_run_note(const struct script_run *s, bool is_start)
 static int open_driver(struct script_run *s, const struct driver_callbacks *callbacks,
                        struct error *e)
 {
-    struct clock clock = clock_of(&s->job.options);
+    struct clock clock = clock_of(&s->job);
     int rc = driver_prepare(&s->driver, &s->job, &clock, callbacks, e);
     rc = rc == 0 ? driver_take_over(&s->driver, NULL, e) : rc;
     if (rc == 0) {
@@ -70,7 +70,7 @@ int script_run_open_with_past(struct script_run *s, struct data_folder *data,
 int script_run_prepare(struct script_run *s, const struct driver_callbacks *callbacks,
                        struct error *e)
 {
-    struct clock clock = clock_of(&s->job.options);
+    struct clock clock = clock_of(&s->job);
     int rc = driver_prepare(&s->driver, &s->job, &clock, callbacks, e);
     if (rc != 0) {
         return rc;

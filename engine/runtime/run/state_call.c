@@ -108,7 +108,7 @@ static int check_request(const struct state_call *c, const struct driver *d, str
     if (d->job->options.share != NULL) {
         return edit_batch_refuse_cluster(e);
     }
-    if (pack_has(request, "edit") && d->job->options.manual_clock && d->epochs_run == 0) {
+    if (pack_has(request, "edit") && job_has_manual_clock(d->job) && d->epochs_run == 0) {
         return error_set(e, MILL_EREFUSED,
                          "the job's clock is manual, and no batch has run since the start; run "
                          "`tidemill advance` first, or stop the job");

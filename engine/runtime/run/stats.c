@@ -68,6 +68,6 @@ void stats_add(struct stats *s, const struct driver *d, const struct epoch_repor
     s->last = *report;
     s->epochs++;
     /* Look once unasked, so that the first client of a busy job gets an answer too. */
-    s->wants_code |= s->epochs == FIRST_CODE_CHECK && !d->job->options.capture;
+    s->wants_code |= s->epochs == FIRST_CODE_CHECK && !job_captures(d->job);
     stats_look_at_code(s, d);
 }

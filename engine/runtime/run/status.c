@@ -80,7 +80,7 @@ static struct source_count count(const struct runner *r)
 /* @return per cent of the files that --once found; -1: not known */
 static int read_so_far(struct status *s, const struct runner *r)
 {
-    if (!r->now->job.options.once) {
+    if (!job_is_bounded(&r->now->job)) {
         return -1;
     }
     uint64_t left = count(r).bytes; /* not committed */
@@ -215,7 +215,7 @@ static char *describe_begin(const struct driver *d)
 
 void status_greet(struct status *s, const struct runner *r)
 {
-    if (!s->is_live || s->has_greeted || r->now->job.options.once) {
+    if (!s->is_live || s->has_greeted || job_is_bounded(&r->now->job)) {
         return;
     }
     const struct graph *g = r->now->job.graph;
@@ -286,15 +286,15 @@ void status_describe_end(struct runner *r, struct error *e)
                   " %s not published yet. The next start publishes %s",
                   r->now->driver.last.number, rows, rows == 1 ? "row is" : "rows are",
                   rows == 1 ? "it" : "them");
-    } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once &&
+    } else if (r->ending.end == RUNNER_STOPPED && job_is_bounded(&r->now->job) &&
                publishing_is_connecting(&r->publishing)) {
         error_set(e, MILL_ESTOPPED, "stopped before it read any input. Start again to continue");
-    } else if (r->ending.end == RUNNER_STOPPED && r->now->job.options.once) {
+    } else if (r->ending.end == RUNNER_STOPPED && job_is_bounded(&r->now->job)) {
         OWNED char *rest = describe_rest(count(r));
         error_set(e, MILL_ESTOPPED,
                   "stopped at batch %" PRIu64 "; %s are left. Start again to continue",
                   r->now->driver.last.number, rest);
-    } else if (r->now->job.options.once && r->now->driver.epochs_run == 0) {
+    } else if (job_is_bounded(&r->now->job) && r->now->driver.epochs_run == 0) {
         say_nothing_new(r);
     }
     if (r->ending.end == RUNNER_FINISHED && r->now->job.options.keep_open) {

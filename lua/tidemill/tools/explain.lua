@@ -125,9 +125,7 @@ local function print_compiled(launch, sample, jit_off)
    print_line("")
    print_line("-- what was compiled, on the first %s of the input", sample)
    local ok, err = pcall(function()
-      launch:open {
-         capture = true, trace = true, once = true, virtual_clock = true, jit_off = jit_off,
-      }
+      launch:open { mode = "sample", trace = true, jit_off = jit_off }
       local rows, step_err = launch:step()
       if not rows then error(step_err, 0) end
       io.stdout:write(launch:trace_report())

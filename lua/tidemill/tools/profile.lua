@@ -136,8 +136,8 @@ end
 
 --- Run batches until the input or the time ends, or a signal comes. @return the answer, notes
 local function run_sampled(launch, options, data)
-   launch:open { data = data, capture = true, once = true, rows_max = 1, hear_signals = true,
-      asks_all = true, jit_off = options.jit == "off" }
+   launch:open { data = data, mode = "profile", rows_max = 1, hear_signals = true,
+      jit_off = options.jit == "off" }
    local id = ask_launch(launch, {}).id
    local until_ms = engine.now_ms() + (options.seconds or math.huge) * 1000
    local rows, err, ended

@@ -202,9 +202,9 @@ local function run_version(options)
    code, text, stopped, is_withdrawn = start(launch, options, {
       rebuild = options.rebuild,
       shuns_withdrawn = shuns_withdrawn(plan, options),
-      data = data, started = started, once = options.once, discard = options.discard,
+      mode = options.once and "once" or "live", clock = options.clock,
+      data = data, started = started, discard = options.discard,
       fresh = options.fresh, keep_open = options.keep_open, cut_by_time = options.cut == "time",
-      virtual_clock = options.clock == "virtual", manual_clock = options.clock == "manual",
       clock_start = options.clock_start, jit_off = options.jit == "off",
       show_status = options.shows_status, choices = parser.choices_of(options),
       watch = options.watch,

@@ -197,8 +197,7 @@ end
 local function run(launch, plan, found, how, jit_off)
    -- Called by pcall itself, so that a message does not begin with a line of this file.
    local ok, err = pcall(launch.open, launch, {
-      capture = true, once = true, virtual_clock = true, hear_signals = true, jit_off = jit_off,
-      show_status = how.is_whole,
+      mode = "sample", hear_signals = true, jit_off = jit_off, show_status = how.is_whole,
    })
    if ok then ok, err = pcall(run_batches, launch, plan, found, how) end
    launch:close()

@@ -86,9 +86,7 @@ local function try(prepare, seen, first, last)
       if not batch[i] then return nil end
       inputs[i] = write_input(name, batch[i])
    end
-   local err, came = tester.run_steps(launch, plan, { { batch = batch } }, {
-      capture = true, queues_only = true, once = true, virtual_clock = true,
-   })
+   local err, came = tester.run_steps(launch, plan, { { batch = batch } }, { mode = "test" })
    if err then error(err, 0) end
    return inputs, came[1] or {}
 end

@@ -172,9 +172,9 @@ local function run_test(spec, test, run_options, change_steps)
    local failure = run_checks(spec, t.checks)
    if failure then return failure end
    if change_steps then change_steps(t.steps) end
-   run_options.once = not t.is_live
+   run_options.mode = t.is_live and "live_test" or "test"
    local err = run_steps(launch, plan, t.steps, run_options, skips_errors)
-   run_options.once = true
+   run_options.mode = "test"
    if not err and t.unread_line then
       engine.log("warn", ("%s: no batch reads this input, since no t:advance() follows")
          :format(t.unread_line))
@@ -185,7 +185,7 @@ end
 M.run_test = run_test
 
 function M.run_options()
-   return { capture = true, queues_only = true, once = true, virtual_clock = true }
+   return { mode = "test" }
 end
 
 --- The options of a job in a test: those that are given, and the number of workers.

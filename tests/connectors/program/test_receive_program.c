@@ -28,7 +28,7 @@ static int run_program(struct run *x, const char *options, const char *command)
     said[0] = '\0';
     log_to(remember, NULL, LOG_INFO);
     run_plan(x, all, script);
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     int rc = run_once(x);
     log_to(NULL, NULL, LOG_INFO);
     memory_free(all);
@@ -73,7 +73,7 @@ static void stop_after_three(struct run *x)
 static void it_is_started_again(void **state)
 {
     struct run *x = *state;
-    x->options.job.once = false;
+    x->options.job.mode.is_bounded = false;
     x->on_epoch = stop_after_three;
     assert_int_equal(run_program(x, ", batch = '10ms'", "echo x; exit 1"), 0);
     const char *again = strstr(said, "has failed with exit code 1; restarting it\n");
@@ -86,7 +86,7 @@ static void what_it_prints_at_its_end_is_kept(void **state)
     struct run *x = *state;
     static const char command[] = "trap \"echo last; exit\" TERM; echo x; echo x; echo x; "
                                   "while :; do sleep 0.01; done";
-    x->options.job.once = false;
+    x->options.job.mode.is_bounded = false;
     x->on_epoch = stop_after_three;
     assert_int_equal(run_program(x, ", batch = '10ms'", command), 0);
     assert_int_equal(run_program(x, ", batch = '10ms'", command), 0); /* the same source */

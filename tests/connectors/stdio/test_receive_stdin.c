@@ -43,7 +43,7 @@ static void begin_to_write(struct writer *w, const char *const *texts)
 static void expect_run(struct run *x, const char *options, int code)
 {
     run_plan(x, options, script);
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     int rc = run_once(x);
     if (rc != code) {
         fail_msg("%s", x->error.message);

@@ -65,8 +65,7 @@ static void a_job_is_stepped_through(void **state)
 {
     run(*state, "local launch = prepare('job:queue_stream({{1, 2}, {3}}):map(function(v)"
                 " if v == 2 then error(\"no\", 0) end return v * 10 end):to_stdout()')\n"
-                "launch:open { capture = true, queues_only = true, once = true,"
-                " virtual_clock = true }\n"
+                "launch:open { mode = 'test' }\n"
                 "local rows, time = launch:step()\n"
                 "assert(rows[1] == '10\\n' and time == 1000)\n"
                 "assert(rows[2]:find('\"reason\":\"no\"'))\n"
@@ -94,7 +93,7 @@ static void states_are_looked_up_after_a_restart(void **state)
         "   return launch:state()\n"
         "end\n"
         "assert(not pcall(launch.restart, launch) and not pcall(launch.state, launch))\n"
-        "launch:open { capture = true, queues_only = true, once = true, virtual_clock = true }\n"
+        "launch:open { mode = 'test' }\n"
         "launch:step()\n"
         "launch:restart()\n"
         "local found = records.msgpack.decode(ask { key = 'a' })\n"
@@ -107,7 +106,7 @@ static void rows_beyond_a_limit_are_left_out(void **state)
 {
     run(*state, "local launch = prepare('job:queue_stream({{1}}):flat_map(function(v, emit)"
                 " for i = 1, 1e6 do emit(i) end end):to_stdout()')\n"
-                "launch:open { capture = true, once = true, rows_max = 1000 }\n"
+                "launch:open { mode = 'profile', rows_max = 1000 }\n"
                 "local size = #launch:step()[1]\n"
                 "assert(size > 1000 and size < 6e6, size)");
 }
@@ -115,14 +114,14 @@ static void rows_beyond_a_limit_are_left_out(void **state)
 static void a_job_runs_in_a_data_directory(void **state)
 {
     struct fixture *x = *state;
-    run(x,
-        "local text = 'job:queue_stream({{1, 2}, {3}}):to_files(\"' .. FOLDER .. '/out\")'\n"
-        "local launch = prepare(text)\n"
-        "local code, message = launch:run { data = FOLDER .. '/data', once = true, quiet = true }\n"
-        "assert(code == 0 and message == nil, message)\n"
-        "launch = prepare(text)\n"
-        "code, message = launch:run { data = FOLDER .. '/data', once = true, quiet = true }\n"
-        "assert(code == 0 and message == nil, message)\n");
+    run(x, "local text = 'job:queue_stream({{1, 2}, {3}}):to_files(\"' .. FOLDER .. '/out\")'\n"
+           "local launch = prepare(text)\n"
+           "local code, message = launch:run { data = FOLDER .. '/data', mode = 'once', quiet = "
+           "true }\n"
+           "assert(code == 0 and message == nil, message)\n"
+           "launch = prepare(text)\n"
+           "code, message = launch:run { data = FOLDER .. '/data', mode = 'once', quiet = true }\n"
+           "assert(code == 0 and message == nil, message)\n");
     char *path = text_path(x->folder, "out");
     assert_int_equal(folder_count(path), 3);
     memory_free(path);
@@ -132,7 +131,7 @@ static void exit_codes_are_those_of_the_errors(void **state)
 {
     run(*state,
         "local function try(body, options)\n"
-        "   options.once, options.quiet = true, true\n"
+        "   options.mode, options.quiet = 'once', true\n"
         "   options.data = FOLDER .. '/data'\n"
         "   return prepare(body):run(options)\n"
         "end\n"
@@ -148,16 +147,15 @@ static void exit_codes_are_those_of_the_errors(void **state)
 
 static void queues_and_initial_states_reach_the_job(void **state)
 {
-    run(*state,
-        "local launch = prepare('job:queue_stream({{\"a\"}})"
-        ":map_to_pair(function(v) return v, 1 end)"
-        ":update_state_by_key(function(vs, s) return s + #vs end,"
-        " {initial = {a = 10, b = 20, c = 30}}):to_stdout()')\n"
-        "launch:open { capture = true, queues_only = true, once = true, virtual_clock = true }\n"
-        "local rows = launch:step()\n"
-        "for _, row in ipairs { '[\"a\",11]', '[\"b\",20]', '[\"c\",30]' } do\n"
-        "   assert(rows[1]:find(row, 1, true), rows[1])\n"
-        "end");
+    run(*state, "local launch = prepare('job:queue_stream({{\"a\"}})"
+                ":map_to_pair(function(v) return v, 1 end)"
+                ":update_state_by_key(function(vs, s) return s + #vs end,"
+                " {initial = {a = 10, b = 20, c = 30}}):to_stdout()')\n"
+                "launch:open { mode = 'test' }\n"
+                "local rows = launch:step()\n"
+                "for _, row in ipairs { '[\"a\",11]', '[\"b\",20]', '[\"c\",30]' } do\n"
+                "   assert(rows[1]:find(row, 1, true), rows[1])\n"
+                "end");
 }
 
 static void what_is_wrong_is_a_lua_error(void **state)
@@ -175,7 +173,8 @@ static void what_is_wrong_is_a_lua_error(void **state)
                 "assert(fails(launch.step, {}))\n"
                 "assert(fails(launch.step, io.stdout))\n"
                 "assert(fails(engine.launch))\n"
-                "launch:open { capture = true, once = true, virtual_clock = true }\n"
+                "assert(fails(launch.open, launch, { mode = 'other' }):find('other'))\n"
+                "launch:open { mode = 'sample' }\n"
                 "assert(fails(launch.open, launch, {}):find('is open'))\n"
                 "local too_many = 'for i = 1, 65 do job:queue_stream({}):print() end'\n"
                 "assert(fails(prepare, too_many):find('65 sources'))");
@@ -188,8 +187,7 @@ static void a_step_that_fails_gives_nil_and_why(void **state)
                 "   local job = mill.job('test', {on_error = 'fail'})\n"
                 "   job:queue_stream({{1}}):map(function() error('no', 0) end):print()\n"
                 "   return job]] }\n"
-                "launch:open { capture = true, queues_only = true, once = true,"
-                " virtual_clock = true }\n"
+                "launch:open { mode = 'test' }\n"
                 "local rows, message = launch:step()\n"
                 "assert(rows == nil and message:find('map at job.lua:3: no'), message)");
 }
@@ -198,7 +196,7 @@ static void a_launch_that_is_forgotten_gives_all_back(void **state)
 {
     run(*state, "for i = 1, 3 do\n"
                 "   local launch = prepare('job:queue_stream({{1}}):print()')\n"
-                "   launch:open { capture = true, once = true, virtual_clock = true }\n"
+                "   launch:open { mode = 'sample' }\n"
                 "   launch = nil\n"
                 "   collectgarbage()\n"
                 "end");

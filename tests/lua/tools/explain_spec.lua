@@ -137,8 +137,7 @@ describe("what was compiled", function()
          part(out, "-- what was compiled, on the first 8MiB of the input", "no such line"))
       local launch = engine.launches[#engine.launches]
       assert.same({ batch_bytes = "8MiB", workers = "1" }, launch.spec.overrides)
-      assert.same({ capture = true, trace = true, once = true, virtual_clock = true,
-         jit_off = false }, launch.options)
+      assert.same({ mode = "sample", trace = true, jit_off = false }, launch.options)
       assert.equal(1, launch.step_count)
       assert.is_true(launch.is_closed)
    end)

@@ -81,19 +81,19 @@ end)
 
 describe("run", function()
    it("goes on in the job's folder, by the machine's clock", function()
-      assert.same({ data = ".tidemill/test", cut_by_time = false, virtual_clock = false,
-         manual_clock = false, jit_off = false, show_status = true, shuns_withdrawn = true,
+      assert.same({ data = ".tidemill/test", mode = "live", clock = "machine",
+         cut_by_time = false, jit_off = false, show_status = true, shuns_withdrawn = true,
          choices = {} },
          options_of("PATH"))
    end)
 
    it("tells the engine what was asked for", function()
-      assert.same({ data = "d", once = true, fresh = true, cut_by_time = true,
-         virtual_clock = true, jit_off = true, show_status = false, shuns_withdrawn = true,
-         manual_clock = false, choices = {} },
+      assert.same({ data = "d", mode = "once", fresh = true, cut_by_time = true,
+         clock = "virtual", jit_off = true, show_status = false, shuns_withdrawn = true,
+         choices = {} },
          options_of("--data", "d", "--once", "--fresh", "--cut", "time", "--clock", "virtual",
             "--jit", "off", "-q", "PATH"))
-      assert.is_true(options_of("--clock", "manual", "-q", "PATH").manual_clock)
+      assert.equal("manual", options_of("--clock", "manual", "-q", "PATH").clock)
       assert.is_true(options_of("--fresh", "--discard", "PATH").discard)
    end)
 

@@ -278,8 +278,7 @@ end)
 
 it("the engine gets no time but the test's, and the workers and JIT that were asked for", function()
    local _, _, launch = run("t:advance()", {}, { jit = "off" })
-   assert.same({ capture = true, queues_only = true, once = true, virtual_clock = true,
-      jit_off = true }, launch.options)
+   assert.same({ mode = "test", jit_off = true }, launch.options)
    assert.same({ workers = "2" }, launch.spec.overrides)
    assert.is_false(select(3, run("t:advance()", {}, {})).options.jit_off)
 end)

@@ -156,7 +156,7 @@ local function start(r, step)
    r.tester.add_batches(launch, plan, r.steps)
    local ok, why = pcall(launch.open, launch, setmetatable({
       data = needs_disk(r, plan) and r.root .. "/data" or nil,
-      is_rehearsal = true, queues_only = not r.has.run,
+      mode = r.has.run and "file_rehearsal" or "rehearsal",
       choices = step.choices, keep_open = step.keep_open,
    }, { __index = r.run_options }))
    r.plan = plan

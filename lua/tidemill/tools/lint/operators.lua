@@ -42,7 +42,7 @@ local function read_names(node)
    if not ok then return nil end
    local names
    pcall(function()
-      reader:open { capture = true, once = true, virtual_clock = true, jit_off = true }
+      reader:open { mode = "sample", jit_off = true }
       local _, err = reader:step()
       local found = {}
       for _, name in ipairs(records.json.decode(err:match("fields: (%[[^\n]*%])"))) do

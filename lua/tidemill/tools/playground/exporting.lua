@@ -119,7 +119,7 @@ end
 ---@return string path of the file
 local function convert(folder, chosen)
    local code, message, was_stopped = prepare_writer(folder, chosen):run {
-      once = true, data = folder .. "/data", show_status = true, is_export = true,
+      mode = "once", data = folder .. "/data", show_status = true, is_export = true,
    }
    if was_stopped then error("stopped", 0) end
    if code ~= 0 then fail("%s; nothing was written", message) end

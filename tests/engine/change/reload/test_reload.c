@@ -110,8 +110,8 @@ static void run_play(struct run *x, const struct step *steps)
     run_write(x, "in/0", "a\n");
     run_plan(x, "batch = '5ms', workers = 1",
              SOURCE TOTALS ":filter(function(k, v) return v > 0 end):to_files('FOLDER/out')");
-    x->options.job.once = false;
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.is_bounded = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     x->on_epoch = on_epoch;
     if (run_once(x) != 0) {
         fail_msg("%s", x->error.message);

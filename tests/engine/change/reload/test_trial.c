@@ -24,7 +24,7 @@ static int try(struct run *x, const char *script, const char *text)
     struct job_queue records = {&batch, 1};
     run_plan(x, "workers = 1, deadline = '300ms'", script);
     struct job_options options = run_job_options(x);
-    options.virtual_clock = options.capture = options.once = false;
+    options.mode = modes[MODE_LIVE];
     assert_int_equal(data_folder_open(&data, x->data, NULL, false, &x->error), 0);
     uint64_t last = data.last.number;
     x->error = (struct error){0};

@@ -216,8 +216,8 @@ static char *run_job(uint64_t seed, bool is_plain)
     buffer_init(&sim.story, TEXT_BYTES_MAX);
     x->is_plain = is_plain;
     x->before_background = before_background;
-    o->capture = false;
-    o->once = o->virtual_clock = seed % 2 == 0;
+    o->mode = modes[seed % 2 == 0 ? MODE_ONCE : MODE_LIVE];
+    o->mode.clock = seed % 2 == 0 ? MODE_CLOCK_VIRTUAL : MODE_CLOCK_MACHINE;
     assert_int_equal(mkdir(run_path(x->run, "a"), 0700), 0);
     assert_int_equal(mkdir(run_path(x->run, "b"), 0700), 0);
     write_input(x->run, &chance);
@@ -284,7 +284,7 @@ static void open_files(struct epochs *x, const char *options, const char *rest, 
     OWNED char *all = text_format("workers = 1, batch_bytes = '4KiB', %s", options);
     OWNED char *text = text_format("local lines = job:text_file_stream('FOLDER/a')\n%s", rest);
     OWNED char *line = text_format("%-4095s\n", "first");
-    x->run->options.job.capture = false;
+    run_publish(x->run);
     x->before_background = work_all;
     assert_int_equal(mkdir(run_path(x->run, "a"), 0700), 0);
     run_write(x->run, "a/1.txt", line);
@@ -325,7 +325,8 @@ static void a_file_that_was_rewritten_is_read_again(void **state)
 {
     struct epochs *x = *state;
     struct stat before;
-    x->run->options.job.once = x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.is_bounded = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     open_files(x, "", hangs, "one\ntwo\n");
     epochs_commit(x);
     assert_int_equal(x->driver.ahead.state, AHEAD_FILLING);
@@ -352,7 +353,8 @@ static void stall(struct epochs *x)
 static void what_arrives_during_a_long_commit_is_not_ahead_of_the_clock(void **state)
 {
     struct epochs *x = *state;
-    x->run->options.job.once = x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.is_bounded = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     assert_int_equal(mkdir(run_path(x->run, "b"), 0700), 0);
     open_files(x, "max_error_ratio = 1",
                "lines:union(job:text_file_stream('FOLDER/b'))"

@@ -227,9 +227,9 @@ static uint64_t run_for_some(void **state, const char *script)
     struct epochs *x = *state;
     epochs_plan(x, "batch = '20ms', workers = 1", script);
     run_queue(x->run, "[1,2]");
-    x->run->options.job.once = false;
-    x->run->options.job.capture = false;
-    x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.is_bounded = false;
+    run_publish(x->run);
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     epochs_open(x);
     for (int64_t before_ms = 0; x->count < EPOCHS; before_ms = x->report.time_ms) {
         epochs_commit(x);

@@ -34,7 +34,7 @@ static void times_follow_the_machine_s_clock(void **state)
     for (int i = 0; i < 5; i++) {
         run_queue(x->run, "[1]");
     }
-    x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     epochs_open(x);
     static const int64_t machine[] = {7300, 7400, 20999, 15000, 23000};
     static const int64_t passed[] = {0, 100, 13699, 13700, 15700}; /* the fourth has jumped back */
@@ -55,8 +55,8 @@ static void the_clock_moves_when_not_once_and_never_back(void **state)
     for (int i = 0; i < 4; i++) {
         run_queue(x->run, "[1]");
     }
-    x->run->options.job.virtual_clock = false;
-    x->run->options.job.once = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
+    x->run->options.job.mode.is_bounded = false;
     epochs_open(x);
     static const int64_t machine[] = {7300, 7400, 7350, 8000};
     static const int64_t clocks[] = {7300, 7400, 7400, 8000};
@@ -252,8 +252,8 @@ static void open_live(struct epochs *x, const char *options)
 {
     epochs_plan(x, options, "values:count():to_stdout()");
     run_queue(x->run, "[1,2]");
-    x->run->options.job.once = false;
-    x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.is_bounded = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     epochs_open(x);
 }
 
@@ -467,8 +467,9 @@ static void a_backlog_and_a_drain_hold_the_sources(void **state)
     epochs_plan(x, "", "values:to_stdout()");
     run_queue(x->run, "[1]");
     run_queue(x->run, "[2]");
-    x->run->options.job =
-        (struct job_options){.capture = true, .share = &share, .exchange_ops = &fake_ops};
+    x->run->options.job = (struct job_options){
+        .mode = modes[MODE_PROFILE], .share = &share, .exchange_ops = &fake_ops};
+    x->run->options.job.mode.is_bounded = false;
     epochs_open(x);
     fake.has_backlog = true;
     epochs_commit(x);

@@ -46,7 +46,7 @@ static void a_folder_that_is_gone_is_noted(void **state)
     struct input *in = &x->driver.input;
     struct error e;
     epochs_plan(x, "", "job:text_file_stream('FOLDER/in'):to_stdout()");
-    x->run->options.job.once = false;
+    x->run->options.job.mode.is_bounded = false;
     epochs_open(x);
     assert_int_equal(input_plan(in, 1000, true, &e), MILL_ENOENT);
     assert_int_equal(input_plan(in, 1000, false, &e), 0);

@@ -49,7 +49,7 @@ static void too_many_dead_letters_end_the_job_within_the_epoch(void **state)
     }
     json[0] = '[';
     memcpy(json + 40000, "]", 2);
-    x->run->options.job.capture = false;
+    run_publish(x->run);
     epochs_plan(x, "dead_letters_max = '1MiB', workers = 2", adds);
     run_queue(x->run, json);
     memory_free(json);

@@ -92,7 +92,7 @@ static void a_full_disk_is_waited_for(void **state)
                                          "commit_after_write:enospc@1",
                                          NULL),
                      0);
-    x->run->options.job.capture = false;
+    run_publish(x->run);
     open_job(x, "",
              "values:to_files('FOLDER/out')\n"
              "values:flat_map(function(v, emit) for i = 1, 2000 do"
@@ -117,8 +117,8 @@ static void a_wait_for_space_does_not_slow_the_pace(void **state)
     struct epochs *x = *state;
     epochs_plan(x, "batch = '1500ms'", "values:count():to_stdout()");
     run_queue(x->run, "[1]");
-    x->run->options.job.once = false;
-    x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.is_bounded = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     epochs_open(x);
     store_memory_fail(x->data.store, 1, MILL_ENOSPC);
     epochs_commit(x);
@@ -133,7 +133,7 @@ static void a_stop_does_not_wait_for_space(void **state)
     for (int once = 0; once <= 1; once++) {
         epochs_plan(x, "", "values:count():to_stdout()");
         run_queue(x->run, "[1]");
-        x->run->options.job.once = once == 1;
+        x->run->options.job.mode.is_bounded = once == 1;
         epochs_forget(x);
         epochs_open(x);
         store_memory_fail(x->data.store, 1, MILL_ENOSPC);

@@ -16,9 +16,9 @@ static uint64_t run_for_an_hour(void **state, const char *steps)
                                      steps);
     epochs_plan(x, "batch = '1s', workers = 1", script);
     run_queue(x->run, "[1,2]");
-    x->run->options.job.once = false;
-    x->run->options.job.capture = false;
-    x->run->options.job.virtual_clock = false;
+    x->run->options.job.mode.is_bounded = false;
+    run_publish(x->run);
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
     epochs_open(x);
     while (x->count < 3600) {
         epochs_commit(x);

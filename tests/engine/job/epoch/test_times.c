@@ -107,7 +107,7 @@ static void an_epoch_that_runs_again_moves_it_once(void **state)
 static void all_quiet_it_goes_with_the_clock(void **state)
 {
     struct run *x = *state;
-    x->options.job.once = false;
+    x->options.job.mode.is_bounded = false;
     run_plan(x, "batch = '4ms'",
              "values:event_time(function(v) return v end, {idle = '10ms'})" WINDOWS);
     run_queue(x, "[3,5]");

@@ -63,7 +63,7 @@ static void a_store_that_was_rewound_is_refused_and_cuts_nothing(void **state)
     struct run *x = *state;
     const char *rolls = "values:to_files('FOLDER/out', {roll = '1MiB'})";
     x->data = memory_text(run_path(x, "data"));
-    x->options.job.capture = false;
+    run_publish(x);
     plan(x, rolls);
     assert_int_equal(run_open(x), 0);
     assert_int_equal(run_step(x), 0);
@@ -139,7 +139,7 @@ static void an_open_file_of_an_output_that_moved_is_closed(void **state)
     struct run *x = *state;
     plan(x, "values:to_files('FOLDER/out', {roll = '1MiB'}):named('rows')");
     x->data = memory_text(run_path(x, "data"));
-    x->options.job.capture = false;
+    run_publish(x);
     assert_int_equal(run_open(x), 0);
     assert_int_equal(run_step(x), 0);
     assert_string_equal(run_parts(x, "out"), "");
@@ -222,7 +222,7 @@ static void folders_of_batches_may_be_beside_parts(void **state)
                          "values:save_as_text_files('FOLDER/link/batch')\n"
                          "values:save_as_text_files('FOLDER/x/other')";
     x->data = memory_text(run_path(x, "data"));
-    x->options.job.capture = false;
+    run_publish(x);
     run_plan(x, "", script);
     run_queue(x, "[1,2]");
     run_queue(x, "[3]");

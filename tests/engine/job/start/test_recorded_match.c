@@ -25,7 +25,8 @@ static struct outcome match(struct world *w, const struct identity_set *known,
     const struct source_recorded recorded = {0};
     job->graph = &s->graph;
     job->data = data;
-    job->options = (struct job_options){.graph = &s->graph,
+    job->options = (struct job_options){.mode = modes[MODE_FORK],
+                                        .graph = &s->graph,
                                         .source = &text,
                                         .recorded = &recorded,
                                         .known = known,

@@ -52,8 +52,8 @@ static int end(void **state)
 static void open_runner(struct run *x, const char *script)
 {
     run_plan(x, "", script);
-    x->options.job.capture = false;
-    x->options.job.virtual_clock = false;
+    run_publish(x);
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     if (run_open(x) != 0) {
         fail_msg("%s", x->error.message);
     }

@@ -20,7 +20,7 @@ static int open_job(struct opened *x, const char *script)
                                   .source = &x->world->source,
                                   .graph = &x->world->graph,
                                   .queues = queues,
-                                  .once = true};
+                                  .mode = modes[MODE_ONCE]};
     return job_open(&x->job, &x->data, &options, &x->error);
 }
 

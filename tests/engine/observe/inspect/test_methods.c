@@ -65,8 +65,8 @@ static void a_job_tells_its_status_and_stops(void **state)
     struct run *x = *state;
     struct client c = {.folder = run_path(x, "data")};
     run_plan(x, "batch = '20ms'", "job:rate_stream({rows_per_second = 1000}):count():to_stdout()");
-    x->options.job.once = false;
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.is_bounded = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     x->options.methods = inspect_methods;
     assert_int_equal(pthread_create(&c.thread, NULL, run_client, &c), 0);
     assert_int_equal(run_once(x), 0);

@@ -94,7 +94,7 @@ static void a_late_record_is_told_by_how_much(void **state)
              ":event_time(function(l) return tonumber(l) end, {idle = '1h'})"
              ":map_to_pair(function(l) return 'k', 1 end):tumbling('1s'):count()"
              ":to_files('FOLDER/out')");
-    x->options.job = (struct job_options){.jit_off = UNDER_TSAN, .virtual_clock = true};
+    x->options.job = (struct job_options){.jit_off = UNDER_TSAN, .mode.clock = MODE_CLOCK_VIRTUAL};
     x->on_epoch = ask_once;
     assert_int_equal(run_once(x), 0);
     assert_non_null(strstr(play.text[0], "late by 5000"));

@@ -36,7 +36,8 @@ static inline void receiver_world_open(struct run *x, const char *source)
     OWNED char *script = text_format("job:%s:to_stdout()", source);
     x->data = memory_text(run_path(x, "data"));
     run_plan(x, "", script);
-    x->options.job.capture = x->options.job.virtual_clock = false;
+    run_publish(x);
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     assert_int_equal(run_open(x), 0);
     world.port = 0;
     log_to(note_port, NULL, LOG_INFO);

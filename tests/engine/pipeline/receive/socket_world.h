@@ -121,7 +121,7 @@ static inline void server_end(struct server *s)
 static inline int run_sockets(struct run *x, const char *options, const char *script)
 {
     run_plan(x, options, script);
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     return run_once(x);
 }
 

@@ -12,7 +12,7 @@ static void received_sources_have_their_receivers(void **state)
              "job:socket_text_stream('localhost', 1):to_stdout() values:to_stdout()\n"
              "job:stdin():to_stdout() job:listen('unix://FOLDER/s'):to_stdout()\n"
              "job:program{'true'}:to_stdout()");
-    x->options.job.capture = false;
+    run_publish(x);
     assert_int_equal(run_open(x), 0);
     const struct receivers *r = &x->runner.receivers;
     assert_int_equal(r->count, 4);

@@ -36,7 +36,8 @@ static void a_full_disk_makes_clients_wait(void **state)
     client_start(&c[0], x, texts, false);
     client_start(&c[1], x, texts, false);
     run_plan(x, "batch = '50ms'", script);
-    x->options.job.once = x->options.job.virtual_clock = false;
+    x->options.job.mode.is_bounded = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     x->on_epoch = stop_after_both_clients;
     assert_int_equal(run_once(x), 0);
     client_end(&c[0]);

@@ -25,8 +25,8 @@ static int begin(void **state)
 static void open_runner(struct run *x)
 {
     run_plan(x, "", script);
-    x->options.job.capture = false;
-    x->options.job.virtual_clock = false;
+    run_publish(x);
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     if (run_open(x) != 0) {
         fail_msg("%s", x->error.message);
     }
@@ -110,7 +110,8 @@ static void a_slow_start_does_not_shorten_the_interval_of_once(void **state)
 {
     struct run *x = *state;
     run_plan(x, "batch = '1s'", "job:listen('unix://FOLDER/s'):to_stdout()");
-    x->options.job.capture = x->options.job.virtual_clock = false;
+    run_publish(x);
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     assert_int_equal(run_open(x), 0);
     uint64_t opened_ms = uv_now(&x->runner.loop.uv);
     usleep(20000);

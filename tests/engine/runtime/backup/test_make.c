@@ -123,8 +123,8 @@ static void a_job_that_runs_is_copied(void **state)
     struct client c = {x, run_path(x, "data"), run_path(x, "copy"), 0, 0};
     pthread_t thread;
     run_plan(x, "batch = '20ms'", "job:rate_stream({rows_per_second = 1000}):count():to_stdout()");
-    x->options.job.once = false;
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.is_bounded = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     x->options.methods = inspect_methods;
     assert_int_equal(pthread_create(&thread, NULL, run_client, &c), 0);
     assert_int_equal(run_once(x), 0);

@@ -134,7 +134,7 @@ static void open_live(struct run *x, bool once)
 {
     run_write(x, "in/0", "1\n");
     x->data = text_path(x->folder, "data");
-    x->options = (struct runner_options){.job = {.once = once}};
+    x->options = (struct runner_options){.job = {.mode = modes[once ? MODE_ONCE : MODE_LIVE]}};
     run_plan(x, "batch = '5ms', workers = 1", adds);
     if (run_open(x) != 0) {
         fail_msg("%s", x->error.message);

@@ -61,14 +61,14 @@ static void a_signal_cuts_commits_and_publishes(void **state)
     run_plan(x, "batch = '20ms'",
              "local s = job:text_file_stream('FOLDER/in')\n"
              "s:to_files('FOLDER/out', {roll = '1GiB'})\ns:to_stdout()");
-    x->options.job.once = false;
-    x->options.job.virtual_clock = false;
+    x->options.job.mode.is_bounded = false;
+    x->options.job.mode.clock = MODE_CLOCK_MACHINE;
     x->on_epoch = send_term;
     assert_int_equal(run_once(x), 0);
     assert_string_equal(run_parts(x, "out"), "\"one\"\n\"two\"\n");
     assert_string_equal(x->out, "\"one\"\n\"two\"\n");
     assert_true(x->epochs >= 2 && x->epochs < 10);
-    x->options.job.once = true;
+    x->options.job.mode.is_bounded = true;
     run_plan(x, "batch = '20ms'",
              "local s = job:text_file_stream('FOLDER/in')\n"
              "s:to_files('FOLDER/out', {roll = '1GiB'})\ns:to_stdout()");
@@ -229,7 +229,7 @@ static void a_start_that_is_refused_can_be_closed(void **state)
     struct run *x = *state;
     run_plan(x, "", "values:to_stdout()");
     x->data = memory_text(run_path(x, "data"));
-    x->options.job.capture = false;
+    run_publish(x);
     assert_int_equal(run_open(x), 0);
     struct runner second;
     assert_int_equal(runner_open(&second, &x->options, &x->error), MILL_EREFUSED);

@@ -161,7 +161,7 @@ static void a_person_learns_once_what_runs(void **state)
     struct run *x = *state;
     struct status s = live();
     run_plan(x, "", "job:text_file_stream('FOLDER/in'):to_files('FOLDER/out')");
-    x->options.job.once = false; /* such a run ends by itself, and is not greeted */
+    x->options.job.mode.is_bounded = false; /* such a run ends by itself, and is not greeted */
     assert_int_equal(run_open(x), 0);
     log_to(take_line, NULL, LOG_INFO);
     status_greet(&s, &x->runner);
