@@ -18,6 +18,7 @@
 #include "job/start/data_folder.h"
 #include "pipeline/data/json/json_exact.h"
 #include "pipeline/receive/process.h"
+#include "pipeline/script/values.h"
 
 #define FILES       "tidemill.past_files"
 #define STEP_PREFIX "step-" /* as compile/steps.lua names its outputs */
@@ -116,16 +117,11 @@ static int push_found(lua_State *L, const struct taking *t, const char *folder)
     lua_newtable(L);
     lua_pushvalue(L, -2);
     lua_setfield(L, -2, "files");
-    lua_pushstring(L, folder);
-    lua_setfield(L, -2, "folder");
-    lua_pushstring(L, t->step);
-    lua_setfield(L, -2, "step");
-    lua_pushnumber(L, (double)t->file.wrapped);
-    lua_setfield(L, -2, "wrapped");
-    lua_pushnumber(L, (double)t->file.rows);
-    lua_setfield(L, -2, "rows");
-    lua_pushnumber(L, (double)t->span.first.number);
-    lua_setfield(L, -2, "batch");
+    values_set_text(L, "folder", folder);
+    values_set_text(L, "step", t->step);
+    values_set_number(L, "wrapped", (double)t->file.wrapped);
+    values_set_number(L, "rows", (double)t->file.rows);
+    values_set_number(L, "batch", (double)t->span.first.number);
     return 1;
 }
 
@@ -138,8 +134,7 @@ static int past_rows(lua_State *L)
     const char *data = luaL_checkstring(L, 1);
     lua_getfield(L, 2, "request");
     options.request.data = luaL_checklstring(L, -1, &options.request.size);
-    lua_getfield(L, 2, "run_unsafe");
-    options.has_consent = lua_toboolean(L, -1) != 0;
+    options.has_consent = values_flag(L, 2, "run_unsafe");
     lua_getfield(L, 2, "since");
     int rc = since_parse(lua_tostring(L, -1), &since, &e);
     struct past_fork_folder *files = push_files(L);
@@ -223,11 +218,7 @@ static int run_command(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     struct texts arguments = {NULL, 0};
     texts_add(&arguments, memory_text("tidemill"));
-    for (int i = 1; i <= (int)lua_objlen(L, 1); i++) {
-        lua_rawgeti(L, 1, i);
-        texts_add(&arguments, memory_text(lua_tostring(L, -1)));
-        lua_pop(L, 1);
-    }
+    values_add_texts(L, 1, &arguments);
     texts_add(&arguments, NULL);
     int code = 0;
     (void)!fflush(stdout);

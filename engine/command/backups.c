@@ -49,48 +49,30 @@ static const struct bucket *get_bucket(lua_State *L)
     return b;
 }
 
-static void set_text(lua_State *L, const char *name, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, name);
-}
-
-static void set_number(lua_State *L, const char *name, uint64_t number)
-{
-    lua_pushnumber(L, (double)number);
-    lua_setfield(L, -2, name);
-}
-
-static void set_flag(lua_State *L, const char *name, bool is_set)
-{
-    lua_pushboolean(L, is_set);
-    lua_setfield(L, -2, name);
-}
-
 static void push_result(lua_State *L, int rc, const struct error *e)
 {
     lua_newtable(L);
     if (rc != 0) {
-        set_text(L, "error", e->message);
-        set_number(L, "code", (uint64_t)error_exit_code(rc));
+        values_set_text(L, "error", e->message);
+        values_set_number(L, "code", error_exit_code(rc));
     }
 }
 
 static void set_findings(lua_State *L, const struct findings *f)
 {
-    set_number(L, "batch", f->epoch);
-    set_number(L, "keys", f->keys);
-    set_number(L, "damaged", f->damaged);
-    set_flag(L, "is_running", f->is_running);
-    set_flag(L, "is_backup", f->is_backup);
-    set_flag(L, "is_of_cluster", f->is_of_cluster);
-    set_flag(L, "has_contents", f->has_contents);
+    values_set_number(L, "batch", (double)f->epoch);
+    values_set_number(L, "keys", (double)f->keys);
+    values_set_number(L, "damaged", (double)f->damaged);
+    values_set_flag(L, "is_running", f->is_running);
+    values_set_flag(L, "is_backup", f->is_backup);
+    values_set_flag(L, "is_of_cluster", f->is_of_cluster);
+    values_set_flag(L, "has_contents", f->has_contents);
     lua_newtable(L);
     for (uint32_t i = 0; i < f->count; i++) {
         lua_newtable(L);
-        set_text(L, "kind", findings_kind_name(f->items[i].kind));
-        set_text(L, "file", f->items[i].file);
-        set_text(L, "what", f->items[i].what);
+        values_set_text(L, "kind", findings_kind_name(f->items[i].kind));
+        values_set_text(L, "file", f->items[i].file);
+        values_set_text(L, "what", f->items[i].what);
         lua_rawseti(L, -2, (int)i + 1);
     }
     lua_setfield(L, -2, "findings");
@@ -154,7 +136,7 @@ static int open_bucket(lua_State *L)
     lua_setfield(L, -2, "__gc");
     lua_setmetatable(L, -2);
     push_result(L, rc, &e);
-    set_flag(L, "is_backup", b->is_one_backup);
+    values_set_flag(L, "is_backup", b->is_one_backup);
     if (rc == 0) {
         lua_pushvalue(L, -2);
         lua_setfield(L, -2, "bucket");
@@ -214,12 +196,12 @@ static int backup(lua_State *L)
     o.context = &moving;
     end(L, make_backup(&o, &made, &e), &e);
     set_findings(L, &made.findings);
-    set_text(L, "path", made.path);
-    set_number(L, "batch", made.epoch);
-    set_number(L, "bytes", made.bytes);
-    set_number(L, "shared", made.shared_bytes);
-    set_number(L, "removed", made.removed);
-    set_number(L, "others", made.others);
+    values_set_text(L, "path", made.path);
+    values_set_number(L, "batch", (double)made.epoch);
+    values_set_number(L, "bytes", (double)made.bytes);
+    values_set_number(L, "shared", (double)made.shared_bytes);
+    values_set_number(L, "removed", (double)made.removed);
+    values_set_number(L, "others", (double)made.others);
     made_deinit(&made);
     return 1;
 }
@@ -254,7 +236,7 @@ static int restore(lua_State *L)
     OWNED char *aside = NULL;
     end(L, restore_backup(&o, &findings, &aside, &e), &e);
     set_findings(L, &findings);
-    set_text(L, "aside", aside);
+    values_set_text(L, "aside", aside);
     findings_deinit(&findings);
     return 1;
 }
@@ -289,10 +271,10 @@ static int push_origin_in_bucket(lua_State *L, const struct bucket *b, const cha
                 &e);
     if (rc == 0) {
         OWNED char *store = text_format("%016" PRIx64, c.store_id);
-        set_text(L, "from", c.from);
-        set_text(L, "owner", c.owner);
-        set_text(L, "store", store);
-        set_number(L, "batch", c.epoch);
+        values_set_text(L, "from", c.from);
+        values_set_text(L, "owner", c.owner);
+        values_set_text(L, "store", store);
+        values_set_number(L, "batch", (double)c.epoch);
     }
     return 1;
 }
@@ -310,13 +292,13 @@ static int backup_origin(lua_State *L)
     uint64_t id = published_epoch_read_id(&disk_real, path);
     OWNED char *store = id == 0 ? NULL : text_format("%016" PRIx64, id);
     lua_newtable(L);
-    set_flag(L, "is_data", checkup_finds_data(path));
-    set_text(L, "from", has_contents ? c.from : NULL);
+    values_set_flag(L, "is_data", checkup_finds_data(path));
+    values_set_text(L, "from", has_contents ? c.from : NULL);
     /* A user who can write the list must not choose as whom the restored scripts run. */
-    set_text(L, "owner", has_contents && uid == 0 ? c.owner : owner);
-    set_text(L, "store", store);
+    values_set_text(L, "owner", has_contents && uid == 0 ? c.owner : owner);
+    values_set_text(L, "store", store);
     if (has_contents) {
-        set_number(L, "batch", c.epoch);
+        values_set_number(L, "batch", (double)c.epoch);
     }
     return 1;
 }

@@ -170,7 +170,6 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
 {
     luaL_checktype(L, 2, LUA_TTABLE);
     launch_read_overrides(L, 2, &l->overrides);
-    lua_getfield(L, 2, "data");
     *o = (struct runner_options){
         .job =
             {
@@ -182,7 +181,7 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
                 .trace = values_flag(L, 2, "trace"),
                 .write_stdout = write_stdout,
             },
-        .data_folder = lua_tostring(L, -1),
+        .data_folder = values_text(L, 2, "data").data,
         .fresh = values_flag(L, 2, "discard") ? FRESH_DISCARD
                  : values_flag(L, 2, "fresh") ? FRESH_ON
                                               : FRESH_OFF,
@@ -196,17 +195,8 @@ static void read_options(lua_State *L, struct launch *l, struct runner_options *
     lua_getfield(L, 2, "clock_start");
     o->job.has_start = !lua_isnil(L, -1);
     o->job.start_ms = (int64_t)lua_tonumber(L, -1);
-    lua_pop(L, 2); /* the table still holds the folder's name */
-    launch_set_options(l, &o->job);
-}
-
-/* A field of the table on top of the stack, which keeps the text. */
-static const char *get_text(lua_State *L, const char *field)
-{
-    lua_getfield(L, -1, field);
-    const char *text = lua_tostring(L, -1);
     lua_pop(L, 1);
-    return text;
+    launch_set_options(l, &o->job);
 }
 
 /* The field `http` comes from tidemill.tools.http. */
@@ -219,15 +209,15 @@ static int create_web(lua_State *L, struct command_run *run, struct job_options 
         return 0;
     }
     struct web_options options = {
-        .address = get_text(L, "address"),
-        .hosts = get_text(L, "hosts"),
-        .page = get_text(L, "page"),
-        .tls = {get_text(L, "certificate"), get_text(L, "key"), get_text(L, "ca")},
+        .address = values_text(L, -1, "address").data,
+        .hosts = values_text(L, -1, "hosts").data,
+        .page = values_text(L, -1, "page").data,
+        .port = (uint32_t)values_number(L, -1, "port"),
+        .tls = {values_text(L, -1, "certificate").data, values_text(L, -1, "key").data,
+                values_text(L, -1, "ca").data},
         .shows_token = run->status.is_live,
     };
-    lua_getfield(L, -1, "port");
-    options.port = (uint32_t)lua_tointeger(L, -1);
-    lua_pop(L, 2);
+    lua_pop(L, 1);
     job->show_rows = show_rows;
     job->shown_commit_into = shown_commit_into;
     job->shown_committed = shown_committed;
@@ -279,9 +269,7 @@ static int launch_run(lua_State *L)
     run->is_export = values_flag(L, 2, "is_export");
     options.on_tick = run->is_export ? on_export_tick : run->status.is_live ? on_tick : NULL;
     int rc = create_web(L, run, &options.job, &e);
-    lua_getfield(L, 2, "started");
-    const char *started = lua_tostring(L, -1);
-    lua_pop(L, 1); /* the table still holds it */
+    const char *started = values_text(L, 2, "started").data;
     rc = rc == 0 ? run_watched(run, &options, started, values_flag(L, 2, "watch"), &e) : rc;
     status_close(&run->status);
     if (run->review.plan.size > 0) {
@@ -465,9 +453,7 @@ static int launch_open(lua_State *L)
         end(l);
         return luaL_error(L, "%s", lua_tostring(L, -1));
     }
-    lua_getfield(L, 2, "rows_max");
-    run->rows_max = (size_t)lua_tonumber(L, -1);
-    lua_pop(L, 1);
+    run->rows_max = (size_t)values_number(L, 2, "rows_max");
     if (run->is_typed) {
         loop_hear_termination(&run->runner.loop);
     } else if (values_flag(L, 2, "hear_signals")) {

@@ -157,24 +157,18 @@ static int compare(struct diff *d, bool *differs, struct error *e)
     return rc == 0 ? comparing_print(d->comparison, d->is_json, d->has_all, e) : rc;
 }
 
-/* The value stays on the stack. @return its index */
-static int field(lua_State *L, const char *name)
-{
-    lua_getfield(L, 2, name);
-    return lua_gettop(L);
-}
-
 int diff_from_lua(lua_State *L)
 {
     struct error e = {0};
     struct diff d = {.data = luaL_checkstring(L, 1)};
     bool differs = false;
     luaL_checktype(L, 2, LUA_TTABLE);
-    d.after.request.data = luaL_checklstring(L, field(L, "request"), &d.after.request.size);
+    lua_getfield(L, 2, "request");
+    d.after.request.data = luaL_checklstring(L, -1, &d.after.request.size);
     d.after.has_consent = values_flag(L, 2, "run_unsafe");
-    d.since = lua_tostring(L, field(L, "since"));
-    d.live_ms = (int64_t)lua_tonumber(L, field(L, "live_ms"));
-    d.script_batch = (int64_t)lua_tonumber(L, field(L, "script_batch"));
+    d.since = values_text(L, 2, "since").data;
+    d.live_ms = (int64_t)values_number(L, 2, "live_ms");
+    d.script_batch = (int64_t)values_number(L, 2, "script_batch");
     d.is_json = values_flag(L, 2, "json");
     d.has_all = values_flag(L, 2, "all");
     d.watcher = comparing_begin(values_flag(L, 2, "shows_status"));

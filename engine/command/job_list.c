@@ -110,37 +110,22 @@ static void set_status(lua_State *L, struct listed_job *job, int64_t deadline_us
     }
 }
 
-static void set_text(lua_State *L, const char *name, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, name);
-}
-
-static void set_number(lua_State *L, const char *name, double number)
-{
-    lua_pushnumber(L, number);
-    lua_setfield(L, -2, name);
-}
-
 static void push_job(lua_State *L, struct listed_job *job, int64_t deadline_us)
 {
     lua_createtable(L, 0, 8);
-    set_text(L, "name", job->name);
-    set_text(L, "data", job->data);
-    set_text(L, "script", job->lock.script);
-    lua_pushboolean(L, job->lock.is_held);
-    lua_setfield(L, -2, "held");
-    lua_pushboolean(L, job->is_killed);
-    lua_setfield(L, -2, "is_killed");
-    lua_pushboolean(L, access(job->data, X_OK) != 0);
-    lua_setfield(L, -2, "is_closed");
+    values_set_text(L, "name", job->name);
+    values_set_text(L, "data", job->data);
+    values_set_text(L, "script", job->lock.script);
+    values_set_flag(L, "held", job->lock.is_held);
+    values_set_flag(L, "is_killed", job->is_killed);
+    values_set_flag(L, "is_closed", access(job->data, X_OK) != 0);
     if (job->lock.pid != 0) {
-        set_number(L, "pid", job->lock.pid);
+        values_set_number(L, "pid", job->lock.pid);
     }
     uint64_t epoch =
         job->lock.epoch > 0 ? job->lock.epoch : published_epoch_read(&disk_real, job->data);
-    set_number(L, "epoch", (double)epoch);
-    set_number(L, "since", (double)since_ms(job));
+    values_set_number(L, "epoch", (double)epoch);
+    values_set_number(L, "since", (double)since_ms(job));
     set_status(L, job, deadline_us);
 }
 

@@ -15,6 +15,7 @@
 #include "job/start/data_folder.h"
 #include "job/start/lock_file.h"
 #include "job/start/owner.h"
+#include "pipeline/script/values.h"
 
 /* --- a data directory --- */
 
@@ -54,10 +55,8 @@ static int look_at(lua_State *L)
         owner_leave();
     }
     lua_createtable(L, 0, 3);
-    lua_pushboolean(L, is_closed);
-    lua_setfield(L, -2, "is_closed");
-    lua_pushstring(L, lock.notes);
-    lua_setfield(L, -2, "notes");
+    values_set_flag(L, "is_closed", is_closed);
+    values_set_text(L, "notes", lock.notes);
     if (uid != geteuid()) {
         push_user(L, uid);
         lua_setfield(L, -2, "stranger");

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "pipeline/data/doubts.h"
+#include "pipeline/script/values.h"
 #include "runtime/run/log_writer.h"
 
 #define LINES_MAX 10000 /* further lines are printed */
@@ -49,10 +50,8 @@ static int take_log(lua_State *L)
     lua_newtable(L);
     for (size_t i = 0; i < lines.count; i++) {
         lua_newtable(L);
-        lua_pushboolean(L, lines.items[i][0] == 'w');
-        lua_setfield(L, -2, "is_warning");
-        lua_pushstring(L, lines.items[i] + 1);
-        lua_setfield(L, -2, "text");
+        values_set_flag(L, "is_warning", lines.items[i][0] == 'w');
+        values_set_text(L, "text", lines.items[i] + 1);
         lua_rawseti(L, -2, (int)i + 1);
     }
     texts_clear(&lines);

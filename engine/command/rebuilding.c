@@ -90,13 +90,13 @@ int rebuilding_from_lua(lua_State *L)
                     "is_of_job")) { /* else it would keep the job's next start from rebuilding */
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
     }
-    int rc = rebuild_plan_decode(repairing_get_slice(L, "plan"), &plan, &e);
+    int rc = rebuild_plan_decode(values_text(L, 1, "plan"), &plan, &e);
     struct repair_options options = {
-        .data = repairing_get_slice(L, "data").data,
+        .data = values_text(L, 1, "data").data,
         .modules = launch_modules(L),
         .request = buffer_slice(&request),
         .text = &plan.script,
-        .choices = repairing_get_slice(L, "choices"),
+        .choices = values_text(L, 1, "choices"),
         .rebuild = &plan,
         .is_undo = plan.scope.goes_back,
         .skips_edits = values_flag(L, 1, "skips_edits"),

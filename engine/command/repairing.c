@@ -20,28 +20,6 @@
 #define ANSWER_BYTES 64
 #define EDITS_NAMED  5
 
-/* --- the arguments; their table holds the texts --- */
-
-struct slice repairing_get_slice(lua_State *L, const char *field)
-{
-    struct slice s = {NULL, 0};
-    lua_getfield(L, 1, field);
-    s.data = lua_tolstring(L, -1, &s.size);
-    lua_pop(L, 1);
-    return s;
-}
-
-static void get_list(lua_State *L, const char *field, struct texts *list)
-{
-    lua_getfield(L, 1, field);
-    for (int i = 1; i <= (int)lua_objlen(L, -1); i++) {
-        lua_rawgeti(L, -1, i);
-        texts_add(list, memory_text(lua_tostring(L, -1)));
-        lua_pop(L, 1);
-    }
-    lua_pop(L, 1);
-}
-
 /* --- what a person sees --- */
 
 static void say_corrections(const struct texts *lines)
@@ -165,19 +143,21 @@ int repairing_from_lua(lua_State *L)
     if (lua_istable(L, 2)) {
         launch_read_source(L, &version);
     }
-    get_list(L, "resend", &resend);
+    lua_getfield(L, 1, "resend");
+    values_add_texts(L, -1, &resend);
+    lua_pop(L, 1);
     struct repair_options options = {
-        .data = repairing_get_slice(L, "data").data,
+        .data = values_text(L, 1, "data").data,
         .modules = launch_modules(L),
-        .request = repairing_get_slice(L, "request"),
+        .request = values_text(L, 1, "request"),
         .text = lua_istable(L, 2) ? &version : NULL,
-        .choices = repairing_get_slice(L, "choices"),
+        .choices = values_text(L, 1, "choices"),
         .resend = &resend,
         .is_undo = values_flag(L, 1, "is_undo"),
         .skips_edits = values_flag(L, 1, "skips_edits"),
         .has_consent = values_flag(L, 1, "consent"),
     };
-    int rc = since_parse(repairing_get_slice(L, "since").data, &options.since, &e);
+    int rc = since_parse(values_text(L, 1, "since").data, &options.since, &e);
     if (rc == 0) {
         struct repair r;
         options.watcher = comparing_begin(values_flag(L, 1, "shows_status"));

@@ -20,8 +20,6 @@ int repairing_from_lua(lua_State *L);
 
 /* --- for rebuilding.c too --- */
 
-/** Return a text of the table at index 1, which keeps it. */
-struct slice repairing_get_slice(lua_State *L, const char *field);
 /** Warn of the span's edits of state. */
 void repairing_say_edits(const struct repair *r);
 /** Warn of the rows that stay wrong, after the takeover. */

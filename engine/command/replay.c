@@ -110,13 +110,6 @@ static int follow(lua_State *L, struct fork *f, const struct span *s, struct err
     return rc;
 }
 
-/* The value stays on the stack. @return its index */
-static int field(lua_State *L, const char *name)
-{
-    lua_getfield(L, OPTIONS, name);
-    return lua_gettop(L);
-}
-
 int replay_from_lua(lua_State *L)
 {
     struct error e = {0};
@@ -126,11 +119,12 @@ int replay_from_lua(lua_State *L)
     struct fork_options options = {.name = "story"};
     const char *data = luaL_checkstring(L, 1);
     luaL_checktype(L, OPTIONS, LUA_TTABLE);
-    options.key.data = luaL_checklstring(L, field(L, "keys"), &options.key.size);
+    lua_getfield(L, OPTIONS, "keys");
+    options.key.data = luaL_checklstring(L, -1, &options.key.size);
     options.has_consent = values_flag(L, OPTIONS, "run_unsafe");
     (void)comparing_begin(values_flag(L, OPTIONS, "shows_status"));
 
-    int rc = since_parse(lua_tostring(L, field(L, "since")), &since, &e);
+    int rc = since_parse(values_text(L, OPTIONS, "since").data, &since, &e);
     rc = rc == 0 ? span_open(&span, data, since, &e) : rc;
     span_warn_of_gone(&span);
     if (rc == 0 && span.last.index < span.first.index) {

@@ -34,13 +34,6 @@ static int refuse(lua_State *L, const struct error *e)
     return 3;
 }
 
-static struct slice text_at(lua_State *L, int index)
-{
-    struct slice text = {NULL, 0};
-    text.data = lua_tolstring(L, index, &text.size);
-    return text;
-}
-
 /* @param edit  NULL: copy the store. @return MILL_ENOENT: no job runs */
 static int ask_job(const char *data, const struct past_fork_folder *folder,
                    const struct state_edit *edit, struct buffer *answer, struct error *e)
@@ -167,16 +160,13 @@ int state_command_edit(lua_State *L)
 {
     struct error e = {0};
     const char *data = luaL_checkstring(L, 1);
-    lua_settop(L, 2);
-    lua_getfield(L, 2, "text");
-    lua_getfield(L, 2, "file");
-    lua_getfield(L, 2, "operator");
     OWNED_BUFFER text = {.max = STATE_EDIT_BYTES_MAX + 2 * READ_BYTES};
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    const char *file = lua_tostring(L, 4);
+    const char *file = values_text(L, 2, "file").data;
     int rc = file != NULL ? read_file(file, &text, &e) : 0;
-    struct state_edit edit = {.text = file != NULL ? buffer_slice(&text) : text_at(L, 3),
-                              .operator_name = text_at(L, 5)};
+    struct state_edit edit = {.text =
+                                  file != NULL ? buffer_slice(&text) : values_text(L, 2, "text"),
+                              .operator_name = values_text(L, 2, "operator")};
     if (rc == 0 && edit.text.size == 0) {
         rc = error_set(&e, MILL_EINVAL, "there are no lines to import");
     }
@@ -308,7 +298,8 @@ int state_command_export(lua_State *L)
     struct error e = {0};
     const char *data = luaL_checkstring(L, 1);
     const char *file = luaL_checkstring(L, 2);
-    struct state_export x = {.operator_name = text_at(L, 3)};
+    struct state_export x = {0};
+    x.operator_name.data = lua_tolstring(L, 3, &x.operator_name.size);
     e.code = export_job(data, &x, file, &e);
     if (e.code != 0) {
         return refuse(L, &e);

@@ -33,6 +33,7 @@
 #include "job/start/lock_file.h"
 #include "job/start/versions.h"
 #include "pipeline/data/doubts.h"
+#include "pipeline/script/values.h"
 #include "runtime/control/stop.h"
 #include "runtime/run/log_writer.h"
 #include "runtime/run/standard_output.h"
@@ -100,15 +101,6 @@ static int is_folder(lua_State *L)
     return 1;
 }
 
-static void add_texts(lua_State *L, int index, struct texts *list)
-{
-    for (int i = 1; i <= (int)lua_objlen(L, index); i++) {
-        lua_rawgeti(L, index, i);
-        texts_add(list, memory_text(lua_tostring(L, -1)));
-        lua_pop(L, 1);
-    }
-}
-
 /* Returns the arguments for a process of `run FOLDER`, without the script. The list of options is
  * at `index`. */
 static struct texts arguments_of(lua_State *L, int index, const char *program)
@@ -118,7 +110,7 @@ static struct texts arguments_of(lua_State *L, int index, const char *program)
     texts_add(&list, memory_text("run"));
     texts_add(&list, memory_text("--watch"));
     texts_add(&list, text_format("--supervised=%ld", (long)getpid()));
-    add_texts(L, index, &list);
+    values_add_texts(L, index, &list);
     texts_add(&list, NULL);
     return list;
 }
@@ -181,7 +173,7 @@ static int wait_for_save(lua_State *L)
     luaL_checktype(L, 1, LUA_TTABLE);
     int64_t read_ms = (int64_t)luaL_checknumber(L, 2);
     struct texts paths = {NULL, 0};
-    add_texts(L, 1, &paths);
+    values_add_texts(L, 1, &paths);
     lua_pushboolean(L, watch_wait(paths.items, paths.count, read_ms));
     texts_clear(&paths);
     return 1;

@@ -11,6 +11,7 @@
 #include "job/start/letter_files.h"
 #include "pipeline/flow/reasons.h"
 #include "pipeline/format/letters/letter.h"
+#include "pipeline/script/values.h"
 
 #define LABELS_MAX 200 /* further operators count as one */
 
@@ -65,23 +66,16 @@ static int count_file(struct tally *s, const char *path, struct error *e)
     return rc == MILL_ENOENT ? 0 : rc; /* a retry has taken the file */
 }
 
-static void set_text(lua_State *L, const char *field, const char *text)
-{
-    lua_pushstring(L, text);
-    lua_setfield(L, -2, field);
-}
-
 static void push_summary(lua_State *L, const struct tally *s)
 {
     lua_createtable(L, (int)s->reasons.count, 0);
     for (uint32_t i = 0; i < s->reasons.count; i++) {
         const struct reason *r = &s->reasons.items[i];
         lua_createtable(L, 0, 4);
-        set_text(L, "operator", s->labels.items[r->operator_id]);
-        set_text(L, "reason", r->text);
-        set_text(L, "place", r->first.name);
-        lua_pushnumber(L, (double)r->count);
-        lua_setfield(L, -2, "count");
+        values_set_text(L, "operator", s->labels.items[r->operator_id]);
+        values_set_text(L, "reason", r->text);
+        values_set_text(L, "place", r->first.name);
+        values_set_number(L, "count", (double)r->count);
         lua_rawseti(L, -2, (int)i + 1);
     }
 }

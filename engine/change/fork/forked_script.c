@@ -10,26 +10,19 @@
 
 /* --- loading --- */
 
-static void set_flag(lua_State *L, const char *name, bool is_set)
-{
-    lua_pushboolean(L, is_set);
-    lua_setfield(L, -2, name);
-}
-
 /* Push the arguments of tidemill.tools.successor.prepare. */
 static int push_arguments(lua_State *L, const struct forked_loading *how, struct error *e)
 {
     if (how->request.size == 0) {
         lua_newtable(L);
-        set_flag(L, "stored", true);
+        values_set_flag(L, "stored", true);
     } else if (values_push_msgpack(L, how->request, NULL) != 0 || !lua_istable(L, -1)) {
         return error_set(e, MILL_EINVAL, "the request is not a map");
     }
     lua_newtable(L);
-    set_flag(L, "is_again", how->request.size == 0);
-    set_flag(L, "has_consent", how->has_consent);
-    lua_pushstring(L, how->job_path);
-    lua_setfield(L, -2, "job_path");
+    values_set_flag(L, "is_again", how->request.size == 0);
+    values_set_flag(L, "has_consent", how->has_consent);
+    values_set_text(L, "job_path", how->job_path);
     lua_setfield(L, -2, "fork");
     source_text_push(L, how->text);
     return 0;
@@ -68,9 +61,7 @@ int forked_script_load(struct forked_script **result, const struct forked_loadin
         e->code = is_refused(&s->candidate.lua) ? MILL_EREFUSED : rc;
         return e->code;
     }
-    lua_getfield(L, -1, "doubt");
-    s->doubt = memory_text(lua_tostring(L, -1));
-    lua_pop(L, 1);
+    s->doubt = memory_text(values_text(L, -1, "doubt").data);
     if (story_log_is_open()) {
         prepare_for_story(&launch_check(L, -2)->graph);
     }

@@ -39,10 +39,8 @@ void candidate_push_given(struct candidate *b, const struct source_text *own,
     text.overrides = own->overrides;
     text.allow = own->allow;
     lua_createtable(L, 0, 2);
-    lua_pushboolean(L, true);
-    lua_setfield(L, -2, "stored");
-    lua_pushboolean(L, is_foreign);
-    lua_setfield(L, -2, "foreign");
+    values_set_flag(L, "stored", true);
+    values_set_flag(L, "foreign", is_foreign);
     source_text_push(L, &text);
 }
 

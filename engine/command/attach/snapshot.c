@@ -95,12 +95,6 @@ static int supervise(struct reading *r, struct error *e)
     return e->code;
 }
 
-static void set_count(lua_State *L, const char *name, uint64_t count)
-{
-    lua_pushnumber(L, (double)count);
-    lua_setfield(L, -2, name);
-}
-
 static int write_file(lua_State *L, struct reading *r)
 {
     struct error e = {0};
@@ -112,10 +106,10 @@ static int write_file(lua_State *L, struct reading *r)
         return push_error(L, &e);
     }
     lua_newtable(L);
-    set_count(L, "rows", r->file.rows);
-    set_count(L, "wrapped", r->file.wrapped);
-    set_count(L, "only_held", r->keys.only_held);
-    set_count(L, "failed", r->failed);
+    values_set_number(L, "rows", (double)r->file.rows);
+    values_set_number(L, "wrapped", (double)r->file.wrapped);
+    values_set_number(L, "only_held", (double)r->keys.only_held);
+    values_set_number(L, "failed", (double)r->failed);
     return 1;
 }
 

@@ -247,16 +247,11 @@ static struct batch_source *push_rows(const struct batch_caller *c, const struct
     *source = (struct batch_source){.manifest = m, .path = path};
     lua_pushcclosure(L, open_rows, 1);
     lua_setfield(L, -2, "open");
-    lua_pushnumber(L, (double)m->row_count);
-    lua_setfield(L, -2, "row_count");
-    lua_pushnumber(L, (double)m->byte_count);
-    lua_setfield(L, -2, "byte_count");
-    lua_pushboolean(L, m->is_keyed);
-    lua_setfield(L, -2, "keyed");
-    lua_pushnumber(L, (double)c->graph->options.rows_max);
-    lua_setfield(L, -2, "collect_max");
-    lua_pushstring(L, c->spill_folder);
-    lua_setfield(L, -2, "spill_folder");
+    values_set_number(L, "row_count", (double)m->row_count);
+    values_set_number(L, "byte_count", (double)m->byte_count);
+    values_set_flag(L, "keyed", m->is_keyed);
+    values_set_number(L, "collect_max", (double)c->graph->options.rows_max);
+    values_set_text(L, "spill_folder", c->spill_folder);
     return source;
 }
 

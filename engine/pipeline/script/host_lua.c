@@ -187,8 +187,7 @@ static void push_host(lua_State *L, struct host *h)
     set_pointer(L, "arena", &h->arena);
     set_pointer(L, "lives", &h->lives);
     set_pointer(L, "batch", &h->batch);
-    lua_pushstring(L, h->options.spill_folder);
-    lua_setfield(L, -2, "spill_folder");
+    values_set_text(L, "spill_folder", h->options.spill_folder);
     set_pointer(L, "skipped", &host_lua_skipped);
     set_pointer(L, "late", &host_lua_late);
     set_sides(L, h);

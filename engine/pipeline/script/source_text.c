@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/memory.h"
+#include "pipeline/script/values.h"
 
 /* 1   path, text and modules
  * 2   and the values of the command line, when the text came and from which epoch */
@@ -72,8 +73,7 @@ static void push_modules(lua_State *L, const struct named_texts *list)
         lua_createtable(L, 0, 2);
         lua_pushlstring(L, list->items[i].text, list->items[i].size);
         lua_setfield(L, -2, "text");
-        lua_pushstring(L, list->items[i].path);
-        lua_setfield(L, -2, "path");
+        values_set_text(L, "path", list->items[i].path);
         lua_setfield(L, -2, list->items[i].name);
     }
 }
@@ -90,10 +90,8 @@ static void push_pairs(lua_State *L, const struct named_texts *list)
 void source_text_push(lua_State *L, const struct source_text *s)
 {
     lua_createtable(L, 0, 8);
-    lua_pushstring(L, s->path);
-    lua_setfield(L, -2, "path");
-    lua_pushstring(L, s->canonical);
-    lua_setfield(L, -2, "canonical");
+    values_set_text(L, "path", s->path);
+    values_set_text(L, "canonical", s->canonical);
     lua_pushlstring(L, s->text, s->size);
     lua_setfield(L, -2, "text");
     push_modules(L, &s->modules);
@@ -104,14 +102,10 @@ void source_text_push(lua_State *L, const struct source_text *s)
     lua_setfield(L, -2, "overrides");
     push_pairs(L, &s->allow);
     lua_setfield(L, -2, "allow");
-    lua_pushstring(L, s->fingerprint);
-    lua_setfield(L, -2, "fingerprint");
-    lua_pushstring(L, s->steps);
-    lua_setfield(L, -2, "steps");
-    lua_pushboolean(L, s->is_tested);
-    lua_setfield(L, -2, "is_tested");
-    lua_pushnumber(L, s->time_ms);
-    lua_setfield(L, -2, "time_ms");
+    values_set_text(L, "fingerprint", s->fingerprint);
+    values_set_text(L, "steps", s->steps);
+    values_set_flag(L, "is_tested", s->is_tested);
+    values_set_number(L, "time_ms", s->time_ms);
 }
 
 /* The order of the texts may differ, so their hashes are added. */

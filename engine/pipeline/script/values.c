@@ -2,6 +2,7 @@
 
 #include <lauxlib.h>
 
+#include "base/memory.h"
 #include "pipeline/data/msgpack.h"
 
 /* Their addresses are the keys in the registry. */
@@ -36,6 +37,50 @@ bool values_flag(lua_State *L, int table, const char *field)
     bool flag = lua_toboolean(L, -1) != 0;
     lua_pop(L, 1);
     return flag;
+}
+
+struct slice values_text(lua_State *L, int table, const char *field)
+{
+    struct slice text = {NULL, 0};
+    lua_getfield(L, table, field);
+    text.data = lua_tolstring(L, -1, &text.size);
+    lua_pop(L, 1);
+    return text;
+}
+
+double values_number(lua_State *L, int table, const char *field)
+{
+    lua_getfield(L, table, field);
+    double number = lua_tonumber(L, -1);
+    lua_pop(L, 1);
+    return number;
+}
+
+void values_add_texts(lua_State *L, int list, struct texts *into)
+{
+    for (int i = 1; i <= (int)lua_objlen(L, list); i++) {
+        lua_rawgeti(L, list, i);
+        texts_add(into, memory_text(lua_tostring(L, -1)));
+        lua_pop(L, 1);
+    }
+}
+
+void values_set_flag(lua_State *L, const char *field, bool flag)
+{
+    lua_pushboolean(L, flag);
+    lua_setfield(L, -2, field);
+}
+
+void values_set_text(lua_State *L, const char *field, const char *text)
+{
+    lua_pushstring(L, text);
+    lua_setfield(L, -2, field);
+}
+
+void values_set_number(lua_State *L, const char *field, double number)
+{
+    lua_pushnumber(L, number);
+    lua_setfield(L, -2, field);
 }
 
 void values_bind(lua_State *L)

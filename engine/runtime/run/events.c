@@ -49,12 +49,6 @@ struct event {
     const char *text;                  /* of EVENT_ERROR: message; of EVENT_STOPPED: reason */
 };
 
-static void set_number(lua_State *L, const char *name, double value)
-{
-    lua_pushnumber(L, value);
-    lua_setfield(L, -2, name);
-}
-
 /* Sets `left_out` to the reasons why records of this batch, and files since the previous batch,
  * were left out. Without reasons the field stays nil. */
 static void set_left_out(const struct job *job, const struct reasons *reasons, lua_State *L)
@@ -70,26 +64,26 @@ static void set_left_out(const struct job *job, const struct reasons *reasons, l
 static void push_info(const struct events *x, lua_State *L, const struct event *event)
 {
     lua_createtable(L, 0, 14);
-    set_number(L, "epoch", (double)event->epoch);
+    values_set_number(L, "epoch", (double)event->epoch);
     if (event->text != NULL) {
-        lua_pushstring(L, event->text);
-        lua_setfield(L, -2, event->kind == EVENT_ERROR ? "message" : "reason");
+        values_set_text(L, event->kind == EVENT_ERROR ? "message" : "reason", event->text);
         return;
     }
-    set_number(L, "batch_time", (double)event->time_ms);
+    values_set_number(L, "batch_time", (double)event->time_ms);
     const struct epoch_report *report = event->report;
     if (report == NULL) {
         return;
     }
-    set_number(L, "records", (double)report->records);
-    set_number(L, "bytes", (double)report->sum.bytes);
-    set_number(L, "errors", (double)report->sum.errors);
-    set_number(L, "late", (double)report->sum.late);
-    set_number(L, "rows", (double)report->sum.rows);
-    set_number(L, "keys", (double)report->sum.keys);
-    set_number(L, "scheduling_delay", (double)report->scheduling_us / 1e3);
-    set_number(L, "processing_delay", (double)report->processing_us / 1e3);
-    set_number(L, "total_delay", (double)(report->scheduling_us + report->processing_us) / 1e3);
+    values_set_number(L, "records", (double)report->records);
+    values_set_number(L, "bytes", (double)report->sum.bytes);
+    values_set_number(L, "errors", (double)report->sum.errors);
+    values_set_number(L, "late", (double)report->sum.late);
+    values_set_number(L, "rows", (double)report->sum.rows);
+    values_set_number(L, "keys", (double)report->sum.keys);
+    values_set_number(L, "scheduling_delay", (double)report->scheduling_us / 1e3);
+    values_set_number(L, "processing_delay", (double)report->processing_us / 1e3);
+    values_set_number(L, "total_delay",
+                      (double)(report->scheduling_us + report->processing_us) / 1e3);
     set_left_out(x->job, event->rejects, L);
 }
 

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "pipeline/data/key.h"
 #include "pipeline/script/plan_read.h"
+#include "pipeline/script/values.h"
 
 #define LAUNCH  "tidemill.launch"
 #define MODULES "tidemill.modules"
@@ -21,15 +22,6 @@ struct launch *launch_check(lua_State *L, int index)
 }
 
 /* --- the script --- */
-
-static struct slice get_slice(lua_State *L, int index, const char *field)
-{
-    lua_getfield(L, index, field);
-    struct slice s = {NULL, 0};
-    s.data = lua_tolstring(L, -1, &s.size);
-    lua_pop(L, 1); /* the table still holds it */
-    return s;
-}
 
 static void read_pairs(lua_State *L, const char *field, struct named_texts *list)
 {
@@ -48,8 +40,8 @@ static void read_modules(lua_State *L, struct named_texts *list)
     lua_getfield(L, 2, "modules");
     for (lua_pushnil(L); lua_next(L, -2) != 0; lua_pop(L, 1)) {
         int module = lua_gettop(L);
-        struct slice text = get_slice(L, module, "text");
-        struct slice path = get_slice(L, module, "path");
+        struct slice text = values_text(L, module, "text");
+        struct slice path = values_text(L, module, "path");
         named_texts_add(list, lua_tostring(L, -2), path.data, text);
     }
     lua_pop(L, 1);
@@ -57,8 +49,8 @@ static void read_modules(lua_State *L, struct named_texts *list)
 
 void launch_read_source(lua_State *L, struct source_text *source)
 {
-    source_text_init(source, get_slice(L, 2, "path").data, get_slice(L, 2, "canonical").data,
-                     get_slice(L, 2, "text"));
+    source_text_init(source, values_text(L, 2, "path").data, values_text(L, 2, "canonical").data,
+                     values_text(L, 2, "text"));
     read_modules(L, &source->modules);
     read_pairs(L, "args", &source->args);
     read_pairs(L, "overrides", &source->overrides);
@@ -79,12 +71,10 @@ static int launch_new(lua_State *L)
     luaL_getmetatable(L, LAUNCH);
     lua_setmetatable(L, 1);
     launch_read_source(L, &l->source);
-    l->source.fingerprint = memory_text(get_slice(L, 2, "fingerprint").data);
-    l->source.steps = memory_text(get_slice(L, 2, "steps").data);
-    lua_getfield(L, 2, "is_tested");
-    l->source.is_tested = lua_toboolean(L, -1);
-    lua_getfield(L, 2, "time_ms");
-    l->source.time_ms = lua_tonumber(L, -1);
+    l->source.fingerprint = memory_text(values_text(L, 2, "fingerprint").data);
+    l->source.steps = memory_text(values_text(L, 2, "steps").data);
+    l->source.is_tested = values_flag(L, 2, "is_tested");
+    l->source.time_ms = values_number(L, 2, "time_ms");
     struct error e;
     lua_settop(L, 3);
     if (plan_read(L, &l->arena, &l->graph, &e) != 0) {
@@ -314,24 +304,15 @@ static int open_module(lua_State *L)
     return 1;
 }
 
-static void push_pointer(lua_State *L, const void *in)
-{
-    union {
-        const void *in;
-        void *out;
-    } p = {.in = in};
-    lua_pushlightuserdata(L, p.out);
-}
-
 void launch_preload(lua_State *L, const struct embedded_module *modules,
                     const struct launch_additions *additions)
 {
-    push_pointer(L, modules);
+    values_push_pointer(L, modules);
     lua_setfield(L, LUA_REGISTRYINDEX, MODULES);
     lua_getglobal(L, "package");
     lua_getfield(L, -1, "preload");
-    push_pointer(L, modules);
-    push_pointer(L, additions);
+    values_push_pointer(L, modules);
+    values_push_pointer(L, additions);
     lua_pushcclosure(L, open_module, 2);
     lua_setfield(L, -2, "tidemill.engine");
     lua_pop(L, 2);
