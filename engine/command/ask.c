@@ -5,6 +5,7 @@
 #include <lauxlib.h>
 
 #include "base/limits.h"
+#include "command/outcome.h"
 #include "observe/inspect/question.h"
 #include "observe/inspect/state.h"
 #include "pipeline/data/msgpack.h"
@@ -66,11 +67,8 @@ int ask_from_lua(lua_State *L)
     int rc = add_request(L, method, &request) == 0
                  ? job_request(data, &request, &watcher, read, &answer, &e)
                  : error_set(&e, MILL_ELIMIT, "the request is too large");
-    if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) == 0) {
-        return 1;
+    if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) != 0) {
+        rc = error_set(&e, MILL_ELIMIT, "%s", CONTROL_TOO_DEEP);
     }
-    lua_pushnil(L);
-    lua_pushstring(L, rc == 0 ? CONTROL_TOO_DEEP : e.message);
-    lua_pushinteger(L, error_exit_code(rc == 0 ? MILL_ELIMIT : rc));
-    return 3;
+    return rc == 0 ? 1 : outcome_push_failure(L, rc, &e);
 }

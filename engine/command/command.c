@@ -11,6 +11,7 @@
 #include "command/health.h"
 #include "command/job_service.h"
 #include "command/kept_log.h"
+#include "command/outcome.h"
 #include "command/profiling.h"
 #include "command/prompt.h"
 #include "command/stepped_reload.h"
@@ -298,8 +299,7 @@ static int launch_run(lua_State *L)
         lua_pushinteger(L, standard_output_end_code());
         return 1;
     }
-    lua_pushinteger(L, e.code == 0 ? 0 : error_exit_code(e.code));
-    lua_pushstring(L, e.code == 0 ? NULL : e.message);
+    (void)outcome_push(L, e.code, &e);
     lua_pushboolean(L, was_stopped);
     lua_pushboolean(L, is_withdrawn);
     return 4;
@@ -364,9 +364,7 @@ static int launch_retry(lua_State *L)
     if (rc == 0) {
         return 1;
     }
-    lua_pushnil(L);
-    lua_pushstring(L, e.message);
-    lua_pushinteger(L, error_exit_code(rc));
+    (void)outcome_push_failure(L, rc, &e);
     lua_pushboolean(L, is_withdrawn);
     return 4;
 }

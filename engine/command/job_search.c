@@ -12,6 +12,7 @@
 #include "base/disk.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "command/outcome.h"
 #include "job/start/data_folder.h"
 #include "job/start/lock_file.h"
 #include "job/start/owner.h"
@@ -121,20 +122,12 @@ static int running_jobs(lua_State *L)
 
 /* --- root --- */
 
-static int refuse(lua_State *L, const struct error *e)
-{
-    lua_pushnil(L);
-    lua_pushstring(L, e->message);
-    lua_pushinteger(L, error_exit_code(e->code));
-    return 3;
-}
-
 static int act_as_owner(lua_State *L)
 {
     struct error e = {0};
     uid_t uid = 0;
     if (owner_act(luaL_checkstring(L, 1), &e) != 0) {
-        return refuse(L, &e);
+        return outcome_push_failure(L, e.code, &e);
     }
     lua_pushboolean(L, false);
     if (owner_current(&uid, NULL)) {

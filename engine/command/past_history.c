@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "change/fork/fork.h"
 #include "change/fork/timeline.h"
+#include "command/outcome.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/values.h"
 
@@ -15,13 +16,7 @@ static int push_answer(lua_State *L, int rc, const struct buffer *answer, struct
     if (rc == 0 && (answer->failed || values_push_msgpack(L, buffer_slice(answer), NULL) != 0)) {
         rc = error_set(e, MILL_ELIMIT, "the job's history is too long to be listed");
     }
-    if (rc == 0) {
-        return 1;
-    }
-    lua_pushnil(L);
-    lua_pushstring(L, e->message);
-    lua_pushinteger(L, error_exit_code(rc));
-    return 3;
+    return rc == 0 ? 1 : outcome_push_failure(L, rc, e);
 }
 
 static void begin_answer(struct buffer *answer, const struct span *span, uint32_t more)

@@ -13,6 +13,7 @@
 #include "change/fork/repair/repair.h"
 #include "change/reload/review.h"
 #include "command/comparing.h"
+#include "command/outcome.h"
 #include "command/repairing.h"
 #include "job/past/repaired.h"
 #include "job/start/data_open.h"
@@ -114,8 +115,7 @@ int rebuilding_from_lua(lua_State *L)
         (void)!fchdir(here);
         close(here);
     }
-    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
-    lua_pushstring(L, rc == 0 ? NULL : e.message);
+    (void)outcome_push(L, rc, &e);
     lua_pushstring(L, plan.way_on);
     rebuild_plan_deinit(&plan);
     return 3;

@@ -12,6 +12,7 @@
 #include "change/fork/reach.h"
 #include "change/fork/repair/repair.h"
 #include "command/comparing.h"
+#include "command/outcome.h"
 #include "job/past/repaired.h"
 #include "pipeline/script/lua_state.h"
 #include "pipeline/script/values.h"
@@ -169,7 +170,5 @@ int repairing_from_lua(lua_State *L)
     }
     source_text_deinit(&version);
     texts_clear(&resend);
-    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
-    lua_pushstring(L, rc == 0 ? NULL : e.message);
-    return 2;
+    return outcome_push(L, rc, &e);
 }

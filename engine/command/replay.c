@@ -9,6 +9,7 @@
 #include "change/fork/report.h"
 #include "change/fork/timeline.h"
 #include "command/comparing.h"
+#include "command/outcome.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/values.h"
 #include "runtime/run/standard_output.h"
@@ -140,7 +141,5 @@ int replay_from_lua(lua_State *L)
         lua_pushinteger(L, standard_output_end_code());
         return 1;
     }
-    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
-    lua_pushstring(L, rc == 0 ? NULL : e.message);
-    return 2;
+    return outcome_push(L, rc, &e);
 }

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "base/tree.h"
+#include "command/outcome.h"
 #include "job/epoch/edit_batch.h"
 #include "job/past/folder.h"
 #include "job/past/past.h"
@@ -25,14 +26,6 @@
 #include "runtime/run/state_call.h"
 
 #define READ_BYTES MIB
-
-static int refuse(lua_State *L, const struct error *e)
-{
-    lua_pushnil(L);
-    lua_pushstring(L, e->message);
-    lua_pushinteger(L, error_exit_code(e->code));
-    return 3;
-}
 
 /* @param edit  NULL: copy the store. @return MILL_ENOENT: no job runs */
 static int ask_job(const char *data, const struct past_fork_folder *folder,
@@ -174,8 +167,7 @@ int state_command_edit(lua_State *L)
     if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) != 0) {
         rc = error_set(&e, MILL_ECORRUPT, "the job sent an invalid answer");
     }
-    e.code = rc;
-    return rc == 0 ? 1 : refuse(L, &e);
+    return rc == 0 ? 1 : outcome_push_failure(L, rc, &e);
 }
 
 /* --- exports --- */
@@ -302,7 +294,7 @@ int state_command_export(lua_State *L)
     x.operator_name.data = lua_tolstring(L, 3, &x.operator_name.size);
     e.code = export_job(data, &x, file, &e);
     if (e.code != 0) {
-        return refuse(L, &e);
+        return outcome_push_failure(L, e.code, &e);
     }
     lua_pushnumber(L, (double)x.key_count);
     lua_pushnumber(L, (double)x.batch);

@@ -23,6 +23,7 @@
 #include "command/folder.h"
 #include "command/job_list.h"
 #include "command/job_search.h"
+#include "command/outcome.h"
 #include "command/past_history.h"
 #include "command/rebuilding.h"
 #include "command/repairing.h"
@@ -61,14 +62,6 @@ static int log_message(lua_State *L)
     return 0;
 }
 
-static int refuse(lua_State *L, const struct error *e)
-{
-    lua_pushnil(L);
-    lua_pushstring(L, e->message);
-    lua_pushinteger(L, error_exit_code(e->code));
-    return 3;
-}
-
 /* -> table as tidemill.compile.script wants it; or nil, message, exit code */
 static int stored(lua_State *L)
 {
@@ -76,7 +69,7 @@ static int stored(lua_State *L)
     struct source_text text;
     const char *data = luaL_checkstring(L, 1);
     if (versions_read_stored(data, (uint32_t)luaL_checkinteger(L, 2), &text, &e) != 0) {
-        return refuse(L, &e);
+        return outcome_push_failure(L, e.code, &e);
     }
     source_text_push(L, &text);
     source_text_deinit(&text);
@@ -88,9 +81,7 @@ static int stop(lua_State *L)
 {
     struct error e = {0};
     int rc = stop_job(luaL_checkstring(L, 1), &e);
-    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
-    lua_pushstring(L, rc == 0 ? NULL : e.message);
-    return 2;
+    return outcome_push(L, rc, &e);
 }
 
 static int is_folder(lua_State *L)
@@ -128,9 +119,7 @@ static int run_folder(lua_State *L)
     struct texts arguments = arguments_of(L, 2, program);
     rc = rc == 0 ? folder_run(path, arguments.items, &e) : rc;
     texts_clear(&arguments);
-    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
-    lua_pushstring(L, rc == 0 ? NULL : e.message);
-    return 2;
+    return outcome_push(L, rc, &e);
 }
 
 static int supervise(lua_State *L)

@@ -6,6 +6,7 @@
 #include <lauxlib.h>
 
 #include "base/limits.h"
+#include "command/outcome.h"
 #include "job/past/journal.h"
 #include "job/past/script.h"
 #include "job/start/letter_files.h"
@@ -98,16 +99,12 @@ int waiting_letters_from_lua(lua_State *L)
     }
     if (rc == 0) {
         push_summary(L, &s);
-    } else {
-        lua_pushnil(L);
-        lua_pushstring(L, e.message);
-        lua_pushinteger(L, error_exit_code(rc));
     }
     texts_clear(&names);
     texts_clear(&s.labels);
     reasons_deinit(&s.reasons);
     arena_deinit(&s.arena);
-    return rc == 0 ? 1 : 3;
+    return rc == 0 ? 1 : outcome_push_failure(L, rc, &e);
 }
 
 int waiting_letters_job_folder(lua_State *L)
