@@ -9,12 +9,6 @@
 
 /* --- reloads that no client has asked for --- */
 
-static void say(void *context, const char *text)
-{
-    (void)context;
-    log_info("%s", text);
-}
-
 static void report(const struct runner *r, uint64_t epoch, const struct error *e,
                    enum log_level level)
 {
@@ -53,7 +47,8 @@ static void load_foreign(void *context, const struct vote_script *s, bool is_cur
     log_info("%s: loading the %s", r->now->job.options.share->label, which);
     struct reload_given given = {&s->text, .round = s->round, .withdraws = s->withdraws,
                                  .is_foreign = true, .skips_trial = is_current};
-    reload_begin_given(r, given, &(struct reload_watcher){r, say, NULL, on_foreign_ended, NULL});
+    reload_begin_given(r, given,
+                       &(struct reload_watcher){r, reload_log_line, NULL, on_foreign_ended, NULL});
 }
 
 static void on_own_ended(void *context, uint64_t epoch, const struct error *e)
@@ -112,7 +107,7 @@ static int open_and_reload(struct runner *r, const struct job_options *o,
     if (rc == 0) {
         agreement_hold_input(r->agreement, true);
         reload_begin_given(r, (struct reload_given){o->source, .overrides = o->overrides},
-                           &(struct reload_watcher){r, say, NULL, on_own_ended, NULL});
+                           &(struct reload_watcher){r, reload_log_line, NULL, on_own_ended, NULL});
     }
     return rc;
 }

@@ -119,12 +119,6 @@ static void on_period(uv_timer_t *timer)
 
 /* --- SIGHUP --- */
 
-static void say(void *context, const char *text)
-{
-    (void)context;
-    log_info("%s", text);
-}
-
 static void on_hangup(uv_async_t *handle);
 
 static void on_reloaded(void *context, uint64_t epoch, const struct error *e)
@@ -153,7 +147,7 @@ static void on_hangup(uv_async_t *handle)
         s->is_reloading = true;
         log_info("SIGHUP: reloading %s", s->runner->now->job.options.source->path);
         reload_begin(s->runner, buffer_slice(&as_now),
-                     &(struct reload_watcher){s, say, NULL, on_reloaded, NULL});
+                     &(struct reload_watcher){s, reload_log_line, NULL, on_reloaded, NULL});
     }
 }
 

@@ -48,12 +48,6 @@ static const char *name_of(const struct auto_reload *a)
 
 /* --- a reload --- */
 
-static void say(void *context, const char *text)
-{
-    (void)context;
-    log_info("%s", text);
-}
-
 static void begin(struct auto_reload *a);
 
 static void on_ended(void *context, uint64_t epoch, const struct error *e)
@@ -85,7 +79,7 @@ static void begin(struct auto_reload *a)
         pack_name(&request, "test");
         pack_boolean(&request, true);
     }
-    struct reload_watcher watcher = {a, say, add_path, on_ended, NULL};
+    struct reload_watcher watcher = {a, reload_log_line, add_path, on_ended, NULL};
     a->is_running = true;
     a->is_outdated = false;
     a->read_ms = clock_now_ms(&clock_machine);

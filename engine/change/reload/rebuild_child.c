@@ -71,9 +71,7 @@ static void on_ended(void *context)
     if (r->ending.end == RUNNER_RUNS) {
         take_output(c);
         if (c->code != 0) {
-            r->notes.refused_reloads++;
-            r->notes.reload_refused_us = clock_elapsed_us();
-            r->notes.reload_refusal = c->error;
+            trouble_notes_add_refusal(&r->notes, &c->error);
         }
         c->watcher.ended(c->watcher.context, c->code == 0 ? r->data.last.number : 0,
                          c->code == 0 ? NULL : &c->error);

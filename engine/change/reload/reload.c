@@ -163,10 +163,7 @@ static void finish_refused(struct reload *x, const struct error *why)
                    ending->end == RUNNER_RUNS && !ending->stop_wanted && !ending_has_fault(ending);
     bool has_lines = strchr(why->message, '\n') != NULL; /* such a message gets no full stop */
     if (!x->is_check && !x->is_accepted && x->back == NULL) {
-        struct trouble_notes *notes = &x->runner->notes;
-        notes->refused_reloads++;
-        notes->reload_refused_us = clock_elapsed_us();
-        notes->reload_refusal = *why;
+        trouble_notes_add_refusal(&x->runner->notes, why);
     }
     struct error e;
     error_set(&e, why->code, "%s%s%s", why->message, goes_on && !has_lines ? "." : "",

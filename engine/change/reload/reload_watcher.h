@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/log.h"
 
 /** Gets the messages and the result of a reload. */
 struct reload_watcher {
@@ -22,3 +23,10 @@ struct reload_watcher {
      *  (rebuild_plan.h). NULL: the job does that itself (rebuild_child.h). */
     void (*plans)(void *context, struct slice plan);
 };
+
+/** A `says` for a reload that no client watches. */
+static inline void reload_log_line(void *context, const char *text)
+{
+    (void)context;
+    log_info("%s", text);
+}

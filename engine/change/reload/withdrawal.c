@@ -11,12 +11,6 @@
 
 #define REASON_BYTES_MAX 700
 
-static void say(void *context, const char *text)
-{
-    (void)context;
-    log_info("%s", text);
-}
-
 /* Return the arguments that name this job in a command. @owns the caller */
 static char *job_words(const struct runner *r)
 {
@@ -131,6 +125,6 @@ bool withdrawal_begin(struct runner *r)
     describe(r->now, &r->notes.withdrawal);
     error_prefix(&r->notes.withdrawal, "%s is withdrawn: ", r->now->job.options.source->path);
     log_error("%s", r->notes.withdrawal.message);
-    reload_begin_fallback(r, f, &(struct reload_watcher){r, say, NULL, on_ended, NULL});
+    reload_begin_fallback(r, f, &(struct reload_watcher){r, reload_log_line, NULL, on_ended, NULL});
     return true;
 }

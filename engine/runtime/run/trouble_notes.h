@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "job/start/kept_files.h"
 
@@ -23,3 +24,10 @@ struct trouble_notes {
     uint64_t repairs;
     struct series_sets *series; /**< of to_metrics, borrowed; NULL: the job has no --http */
 };
+
+static inline void trouble_notes_add_refusal(struct trouble_notes *notes, const struct error *why)
+{
+    notes->refused_reloads++;
+    notes->reload_refused_us = clock_elapsed_us();
+    notes->reload_refusal = *why;
+}
