@@ -1,9 +1,9 @@
 /* Goal: any text is safe as the query, the URL, the key or the answer of a lookup. */
 #include "base/check.h"
+#include "connectors/postgres/query_text.h"
 #include "fuzz/fuzz.h"
 #include "pipeline/client/lookup/answers.h"
 #include "pipeline/client/lookup/key_text.h"
-#include "pipeline/client/lookup/query_text.h"
 #include "pipeline/data/msgpack.h"
 
 static void try_query(const char *text, struct slice bytes)

@@ -1,7 +1,7 @@
 /*
  * to_http: the rows of an epoch go out in POST requests, one after the other. A web server keeps no
  * mark, so a request may be sent again. The repeated request has the same body and the same
- * Idempotency-Key. The settings, besides those of client/http_settings.h:
+ * Idempotency-Key. The settings, besides those of http_settings.h:
  *
  *     format                see body.h
  *     is_bulk               the answers are those of bulk_answer.h

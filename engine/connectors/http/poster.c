@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "base/wait_clock.h"
-#include "pipeline/client/http_settings.h"
+#include "connectors/http/http_settings.h"
 
 #define US_PER_S       INT64_C(1000000)
 #define PAUSE_MS_MAX   INT64_C(300000) /* some servers send a Unix time as Retry-After */

@@ -16,10 +16,10 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/wait_clock.h"
+#include "connectors/http/http_settings.h"
 #include "connectors/http/http_stream_wait.h"
 #include "connectors/http/sse.h"
 #include "pipeline/client/http_redirect.h"
-#include "pipeline/client/http_settings.h"
 #include "pipeline/receive/receive_thread.h"
 
 #define NO_TROUBLE (-1)

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 
 #include "connectors/postgres/postgres.h"
+#include "connectors/postgres/query_text.h"
 #include "pipeline/client/lookup/asker_ops.h"
 #include "pipeline/client/lookup/key_text.h"
-#include "pipeline/client/lookup/query_text.h"
 #include "pipeline/data/json/json.h"
 
 #define KEYS_BYTES (16 * MIB) /* in one statement */

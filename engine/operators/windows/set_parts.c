@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "pipeline/data/aggregate/summary_adopt.h"
+#include "operators/windows/summary_adopt.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/stage/shard.h"

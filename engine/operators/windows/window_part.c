@@ -1,7 +1,7 @@
 #include "operators/windows/window_part.h"
 
 #include "operators/windows/ranked_parts.h"
-#include "pipeline/data/aggregate/summary_adopt.h"
+#include "operators/windows/summary_adopt.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/flow/combine.h"

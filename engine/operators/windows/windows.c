@@ -28,6 +28,7 @@
 #include "base/hash.h"
 #include "operators/windows/fill_store.h"
 #include "operators/windows/late_panes.h"
+#include "operators/windows/pane_queue.h"
 #include "operators/windows/panes.h"
 #include "operators/windows/set_members.h"
 #include "operators/windows/set_parts.h"
@@ -38,7 +39,6 @@
 #include "pipeline/flow/combine.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/merge.h"
-#include "pipeline/flow/pane_queue.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/idle_keys.h"
 #include "pipeline/stage/migration.h"
@@ -58,7 +58,7 @@ struct window_run {
     int64_t now_ms;
     int64_t needed_from; /* panes from here on are kept */
     bool updates;        /* a row in each epoch in which a window changed, not when it closes */
-    /* Windows overlap, and C combines their panes: pipeline/flow/pane_queue.h. */
+    /* Windows overlap, and C combines their panes: operators/windows/pane_queue.h. */
     bool slides;
     bool has_run;                  /* a window gave a result */
     size_t checked;                /* bytes of the shard's changes, while panes close */

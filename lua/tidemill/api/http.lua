@@ -1,5 +1,5 @@
 --- The options with which to_http and http_stream reach a web server. They become the settings that
---- engine/pipeline/client/http_settings.h reads.
+--- engine/connectors/http/http_settings.h reads.
 local options = require "tidemill.api.options"
 
 local M = {}

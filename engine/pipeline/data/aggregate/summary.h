@@ -11,7 +11,7 @@
  *     set                        data/aggregate/element_set.h
  *
  * A value contains its schema, as a script may change the aggregates:
- * data/aggregate/summary_adopt.h.
+ * operators/windows/summary_adopt.h.
  */
 #pragma once
 

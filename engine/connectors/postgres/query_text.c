@@ -1,4 +1,4 @@
-#include "pipeline/client/lookup/query_text.h"
+#include "connectors/postgres/query_text.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Goal: the settings reach the server, and a missing secret is found before that. Method: a fake.
  */
+#include "connectors/http/http_settings.h"
 #include "fake_http.h"
-#include "pipeline/client/http_settings.h"
 #include "testing.h"
 
 static void headers_are_sent_once_their_secret_is_there(void **state)

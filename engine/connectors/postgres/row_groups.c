@@ -1,4 +1,4 @@
-#include "pipeline/output/sql/row_groups.h"
+#include "connectors/postgres/row_groups.h"
 
 #include "base/check.h"
 #include "base/hash.h"

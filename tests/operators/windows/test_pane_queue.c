@@ -1,9 +1,9 @@
 /* Goal: each window that has panes comes once, in order, with all of them. Method: random panes and
  * shapes, all aggregates, against going through the panes of each window. */
 #include "base/limits.h"
+#include "operators/windows/pane_queue.h"
 #include "pipeline/flow/combine.h"
 #include "pipeline/flow/graph.h"
-#include "pipeline/flow/pane_queue.h"
 #include "testing.h"
 
 enum { PANES_MAX = 60 };

@@ -1,4 +1,4 @@
-#include "pipeline/flow/pane_queue.h"
+#include "operators/windows/pane_queue.h"
 
 #include "base/check.h"
 #include "base/memory.h"

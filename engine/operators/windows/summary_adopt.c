@@ -1,4 +1,4 @@
-#include "pipeline/data/aggregate/summary_adopt.h"
+#include "operators/windows/summary_adopt.h"
 
 #include "base/error.h"
 #include "base/memory.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "pipeline/data/aggregate/summary_adopt.h"
+#include "operators/windows/summary_adopt.h"
 #include "testing.h"
 
 struct schema {

@@ -1,4 +1,4 @@
-#include "pipeline/client/http_settings.h"
+#include "connectors/http/http_settings.h"
 
 #include "base/secret.h"
 #include "base/text.h"

@@ -1,6 +1,6 @@
 /* Goal: only real parameters are replaced. Method: $1 in each kind of token. */
 #include "base/memory.h"
-#include "pipeline/client/lookup/query_text.h"
+#include "connectors/postgres/query_text.h"
 #include "testing.h"
 
 #define KEY "(tidemill_keys.tidemill_1::uuid)"
