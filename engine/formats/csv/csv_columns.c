@@ -15,19 +15,19 @@ struct slice csv_columns_keep(struct csv_columns *c, struct slice text)
     return (struct slice){copy, text.size};
 }
 
-static struct csv_names keep_names(struct csv_columns *c, const struct csv_names *names)
+static struct column_names keep_names(struct csv_columns *c, const struct column_names *names)
 {
     struct slice *copies = arena_alloc(&c->kept, (names->count + 1) * sizeof *copies);
     for (uint32_t i = 0; i < names->count; i++) {
         copies[i] = csv_columns_keep(c, names->items[i]);
     }
-    return (struct csv_names){copies, names->count};
+    return (struct column_names){copies, names->count};
 }
 
 static int32_t find(const struct field *fields, uint32_t count, struct slice name)
 {
     int32_t same = field_find(fields, count, name);
-    return same >= 0 ? same : csv_names_find(fields, count, name);
+    return same >= 0 ? same : column_names_find(fields, count, name);
 }
 
 bool csv_columns_note_read(struct csv_columns *c, struct slice name)
@@ -62,7 +62,7 @@ static struct slice spell(const struct csv_columns *c, struct slice name)
     if (c->spellings.count == 0 || has_spelling(c, name)) {
         return name;
     }
-    int32_t i = csv_names_index(&c->spellings, name);
+    int32_t i = column_names_index(&c->spellings, name);
     return i >= 0 ? c->spellings.items[i] : name;
 }
 
@@ -199,7 +199,7 @@ static int32_t place_of(const struct csv_columns *c, struct slice name)
             return (int32_t)i;
         }
     }
-    return csv_names_index(&c->known, name);
+    return column_names_index(&c->known, name);
 }
 
 enum csv_head_order csv_columns_compare(const struct csv_columns *c, struct slice line,
@@ -254,13 +254,13 @@ uint32_t csv_columns_count_missing(const struct csv_columns *c)
 size_t csv_columns_explain(const struct csv_columns *c, char *into, size_t size)
 {
     struct slice names[CSV_READS_MAX];
-    struct csv_names missing = {names, 0};
+    struct column_names missing = {names, 0};
     for (uint32_t i = 0; i < c->read_count; i++) {
         if (is_missing(c, i)) {
             names[missing.count++] = c->reads[i];
         }
     }
-    return csv_names_explain(c->fields, c->count, &missing, into, size);
+    return column_names_explain(c->fields, c->count, &missing, into, size);
 }
 
 /* --- creating and freeing --- */
@@ -297,7 +297,7 @@ void csv_columns_init(struct csv_columns *c, const struct csv_options *options)
         (void)csv_columns_note_read(c, options->types[i].name);
     }
     if (options->columns.count == 0) {
-        c->known = (struct csv_names){c->reads, c->read_count};
+        c->known = (struct column_names){c->reads, c->read_count};
     }
 }
 

@@ -30,8 +30,8 @@ struct csv_columns {
     const char *type_unknown;          /**< the name of a type that no column has, or NULL */
     struct slice reads[CSV_READS_MAX]; /**< names of fields that the script reads */
     uint32_t read_count;
-    struct csv_names known; /**< the names that were known at first, or the script's columns */
-    struct csv_names spellings;
+    struct column_names known; /**< the names that were known at first, or the script's columns */
+    struct column_names spellings;
     struct field *types;
     uint32_t type_count;
     struct field_format form; /**< of their values */
@@ -75,5 +75,5 @@ bool csv_columns_note_read(struct csv_columns *c, struct slice name);
 /** How many of the fields that the script reads are not columns. */
 uint32_t csv_columns_count_missing(const struct csv_columns *c);
 
-/** csv_names_explain for the fields that the script reads, and that are not columns. */
+/** column_names_explain for the fields that the script reads, and that are not columns. */
 size_t csv_columns_explain(const struct csv_columns *c, char *into, size_t size);

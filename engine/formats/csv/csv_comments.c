@@ -25,7 +25,7 @@ static size_t start_of(const struct csv_lines *l, const struct csv_line *line)
     return (size_t)(line->text.data - l->text.data);
 }
 
-static struct top read_top(const struct csv_lines *l, size_t from, const struct csv_names *known)
+static struct top read_top(const struct csv_lines *l, size_t from, const struct column_names *known)
 {
     struct top t = {.first = csv_lines_next(l, from)};
     for (t.below = t.first; csv_line_begins(t.below.text, "#");
@@ -83,7 +83,7 @@ static size_t choose_by_form(const struct csv_lines *l, const struct top *t,
 }
 
 struct csv_comments csv_comments_find(const struct csv_lines *l, size_t from,
-                                      const struct csv_names *names)
+                                      const struct column_names *names)
 {
     struct csv_line line = csv_lines_next(l, from);
     while (csv_comments_is_annotation(line.text)) {

@@ -24,7 +24,7 @@ struct csv_comments {
 
 /** @param from  where the table begins  @param names  that the script reads */
 struct csv_comments csv_comments_find(const struct csv_lines *l, size_t from,
-                                      const struct csv_names *names);
+                                      const struct column_names *names);
 
 /** Whether a line is an annotation of InfluxDB: "#datatype,string,long". */
 bool csv_comments_is_annotation(struct slice line);

@@ -270,7 +270,7 @@ static bool has_same_names(struct csv_decoder *c, struct slice names)
     uint32_t count = csv_split(names, &dialect, c->base.values, LIMIT_COLUMNS_MAX, &reason);
     bool is_same = c->columns.wrong == NULL && count == c->columns.count;
     for (uint32_t i = 0; is_same && i < count; i++) {
-        is_same = csv_names_are_alike(c->base.values[i].text, c->columns.fields[i].name);
+        is_same = column_names_are_alike(c->base.values[i].text, c->columns.fields[i].name);
     }
     return is_same;
 }
@@ -399,7 +399,7 @@ static bool names_columns(struct csv_decoder *c, struct slice row)
     dialect.has_runs = dialect.separator == ' ';
     struct slice left = row;
     if (c->columns.count == 1 || !csv_next(&left, &dialect, &first) ||
-        csv_names_index(&c->columns.known, first.text) < 0) {
+        column_names_index(&c->columns.known, first.text) < 0) {
         return false;
     }
     enum csv_head_order order = csv_columns_compare(&c->columns, row, &dialect, c->base.values);
@@ -479,7 +479,7 @@ static const struct field *list_columns(const struct decoder *d, uint32_t *count
     return columns->fields;
 }
 
-static void note_first_bytes(struct csv_decoder *c, const struct csv_names *names)
+static void note_first_bytes(struct csv_decoder *c, const struct column_names *names)
 {
     for (const char *at = "\" #"; *at != '\0'; at++) {
         c->may_begin_head[(uint8_t)*at] = true;

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "pipeline/format/column_names.h"
 #include "pipeline/format/csv.h"
-#include "pipeline/format/csv_names.h"
 
 /** What the script says of a table. */
 struct csv_hints {
@@ -20,7 +20,7 @@ struct csv_hints {
     bool has_header; /**< with column_count: the first line is not a row */
     /** The number of columns that the script names; 0: a line names them. */
     uint32_t column_count;
-    struct csv_names names; /**< of fields that the script reads, or of its columns: the line
+    struct column_names names; /**< of fields that the script reads, or of its columns: the line
                                  that has them is the header */
 };
 

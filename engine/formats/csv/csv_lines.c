@@ -119,12 +119,12 @@ uint32_t csv_line_count_numbers(struct slice line, const struct csv_dialect *dia
 }
 
 uint32_t csv_line_count_names(struct slice line, const struct csv_dialect *dialect,
-                              const struct csv_names *names)
+                              const struct column_names *names)
 {
     struct csv_field field;
     uint32_t count = 0;
     while (line.data != NULL && csv_next(&line, dialect, &field)) {
-        count += csv_names_index(names, field.text) >= 0;
+        count += column_names_index(names, field.text) >= 0;
     }
     return count;
 }
@@ -137,7 +137,7 @@ struct csv_dialect csv_lines_dialect(const struct csv_lines *l, uint32_t separat
 }
 
 uint32_t csv_lines_count_names(const struct csv_lines *l, struct slice line,
-                               const struct csv_names *names)
+                               const struct column_names *names)
 {
     uint32_t most = 0;
     for (uint32_t i = 0; i < l->separator_count; i++) {

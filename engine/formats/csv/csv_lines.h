@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "pipeline/format/column_names.h"
 #include "pipeline/format/csv.h"
-#include "pipeline/format/csv_names.h"
 
 #define CSV_LINES_MAX      12 /* lines that are examined, not counting empty lines */
 #define CSV_SEPARATORS_MAX 4
@@ -59,9 +59,9 @@ bool csv_line_begins(struct slice line, const char *start);
 uint32_t csv_line_count_numbers(struct slice line, const struct csv_dialect *dialect);
 /** Counts the fields that are among the names. */
 uint32_t csv_line_count_names(struct slice line, const struct csv_dialect *dialect,
-                              const struct csv_names *names);
+                              const struct column_names *names);
 /** How the lines are split with one of their separators. */
 struct csv_dialect csv_lines_dialect(const struct csv_lines *l, uint32_t separator);
 /** As csv_line_count_names, with the separator that finds the most. */
 uint32_t csv_lines_count_names(const struct csv_lines *l, struct slice line,
-                               const struct csv_names *names);
+                               const struct column_names *names);

@@ -71,7 +71,7 @@ static void find_names(struct table *t)
         t->count = count > LIMIT_COLUMNS_MAX ? 0 : count;
         for (uint32_t i = 0; i < t->count; i++) {
             struct slice name = t->fields[i].has_marks ? t->names[i] : t->fields[i].text;
-            int32_t given = csv_names_index(&t->hints.names, name);
+            int32_t given = column_names_index(&t->hints.names, name);
             t->names[i] = !has_columns ? name : given < 0 ? t->names[i] : t->columns[given];
         }
     }

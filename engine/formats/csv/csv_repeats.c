@@ -81,13 +81,13 @@ void csv_repeats_set(struct csv_repeats *r, struct slice above, struct slice hea
 /* Rows of data fail at their first field, without being split. */
 static bool has_only_names(const struct csv_repeats *r, struct slice row)
 {
-    const struct csv_names names = {r->names, r->name_count};
+    const struct column_names names = {r->names, r->name_count};
     struct csv_field field;
     bool has_only = true;
     for (uint32_t i = 0; has_only && row.data != NULL; i++) {
         has_only = i < r->name_count && csv_next(&row, &r->dialect, &field) &&
-                   (csv_names_are_alike(field.text, r->names[i]) ||
-                    csv_names_index(&names, field.text) >= 0);
+                   (column_names_are_alike(field.text, r->names[i]) ||
+                    column_names_index(&names, field.text) >= 0);
     }
     return has_only;
 }
@@ -95,7 +95,7 @@ static bool has_only_names(const struct csv_repeats *r, struct slice row)
 static bool has_name(const struct csv_field *values, uint32_t count, struct slice name)
 {
     uint32_t i = 0;
-    while (i < count && !csv_names_are_alike(values[i].text, name)) {
+    while (i < count && !column_names_are_alike(values[i].text, name)) {
         i++;
     }
     return i < count;
@@ -116,7 +116,7 @@ enum csv_repeat csv_repeats_find(const struct csv_repeats *r, struct slice row,
     }
     enum csv_repeat found = CSV_REPEAT;
     for (uint32_t i = 0; i < r->name_count && found != CSV_NO_REPEAT; i++) {
-        if (!csv_names_are_alike(values[i].text, r->names[i])) {
+        if (!column_names_are_alike(values[i].text, r->names[i])) {
             found = has_name(values, r->name_count, r->names[i]) ? CSV_REPEAT_MOVED : CSV_NO_REPEAT;
         }
     }

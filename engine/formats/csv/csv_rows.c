@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "pipeline/format/csv_names.h"
+#include "pipeline/format/column_names.h"
 
 static bool is_word_for_total(struct slice text)
 {
@@ -10,7 +10,7 @@ static bool is_word_for_total(struct slice text)
                                         "gesamt", "合计",   "总计",        "合計", "總計"};
     text.size -= text.data[text.size - 1] == ':';
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (csv_names_are_alike(text, (struct slice){words[i], strlen(words[i])})) {
+        if (column_names_are_alike(text, (struct slice){words[i], strlen(words[i])})) {
             return true;
         }
     }

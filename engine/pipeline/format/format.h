@@ -7,18 +7,18 @@
  */
 #pragma once
 
+#include "pipeline/format/column_names.h"
 #include "pipeline/format/csv.h"
-#include "pipeline/format/csv_names.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/field.h"
 #include "pipeline/format/framing.h"
 
 /** The options for columns. Other formats than CSV use only the names and types. */
 struct csv_options {
-    struct csv_names columns;   /**< at most LIMIT_COLUMNS_MAX; empty: the file names them */
-    struct csv_names reads;     /**< names of fields that functions read for sure */
-    struct csv_names spellings; /**< all texts of the script that may be names of fields */
-    const struct field *types;  /**< of columns, by name; the others are strings */
+    struct column_names columns;   /**< at most LIMIT_COLUMNS_MAX; empty: the file names them */
+    struct column_names reads;     /**< names of fields that functions read for sure */
+    struct column_names spellings; /**< all texts of the script that may be names of fields */
+    const struct field *types;     /**< of columns, by name; the others are strings */
     uint32_t type_count;
     struct field_format form;   /**< how values are written, by the script's options */
     struct csv_dialect dialect; /**< separator 0: the file's first lines decide */

@@ -8,8 +8,8 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/key.h"
+#include "pipeline/format/column_names.h"
 #include "pipeline/format/csv.h"
-#include "pipeline/format/csv_names.h"
 
 #define SHOWN_BYTES 60 /* of a value, in a reason */
 
@@ -34,7 +34,7 @@ static void find_places(struct named_decoder *d)
 {
     for (uint32_t i = 0; i < d->wanted_count; i++) {
         int32_t same = field_find(d->fields, d->field_count, d->names[i]);
-        d->places[i] = same >= 0 ? same : csv_names_find(d->fields, d->field_count, d->names[i]);
+        d->places[i] = same >= 0 ? same : column_names_find(d->fields, d->field_count, d->names[i]);
     }
 }
 

@@ -1,7 +1,7 @@
 #include "pipeline/format/side_columns.h"
 
 #include "base/limits.h"
-#include "pipeline/format/csv_names.h"
+#include "pipeline/format/column_names.h"
 
 #define SEARCHED_MAX 100000 /* rows of JSON: the search runs within a record's call */
 
@@ -52,8 +52,8 @@ size_t side_columns_explain(const struct side_columns *c, const struct mill_slic
     if (field_find(c->fields, c->count, name) >= 0) {
         return 0;
     }
-    bool is_mistake = c->are_all || (csv_names_guess(c->fields, c->count, name) >= 0 &&
+    bool is_mistake = c->are_all || (column_names_guess(c->fields, c->count, name) >= 0 &&
                                      !is_in_a_row(rows, row_count, name));
-    struct csv_names missing = {&name, 1};
-    return is_mistake ? csv_names_explain(c->fields, c->count, &missing, into, size) : 0;
+    struct column_names missing = {&name, 1};
+    return is_mistake ? column_names_explain(c->fields, c->count, &missing, into, size) : 0;
 }

@@ -6,15 +6,15 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "pipeline/format/csv_names.h"
+#include "pipeline/format/column_names.h"
 
 #define SIDE_KEY_COLUMNS_MAX 8
 
 /** A name that is empty means that there is no such column. */
 struct side_shape {
-    struct csv_names key; /**< may have no column if there is a range or a network */
-    struct slice from;    /**< the lower bound of a range, which is part of it */
-    struct slice to;      /**< its upper bound */
+    struct column_names key; /**< may have no column if there is a range or a network */
+    struct slice from;       /**< the lower bound of a range, which is part of it */
+    struct slice to;         /**< its upper bound */
     struct slice network;
     bool includes_to;
     bool is_many;        /**< an entry keeps all of its rows */

@@ -220,9 +220,9 @@ static void read_types(lua_State *L, struct arena *arena, struct csv_options *o)
     o->types = fields;
 }
 
-static struct csv_names read_names(lua_State *L, const char *field, struct arena *arena)
+static struct column_names read_names(lua_State *L, const char *field, struct arena *arena)
 {
-    struct csv_names names;
+    struct column_names names;
     names.items = read_texts(L, field, arena, &names.count);
     return names;
 }

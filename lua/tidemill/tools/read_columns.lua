@@ -7,7 +7,7 @@ local tokens = require "tidemill.tools.tokens"
 
 local M = {}
 
---- Normalize a column's name as the engine does (pipeline/format/csv_names.h).
+--- Normalize a column's name as the engine does (pipeline/format/column_names.h).
 local function plain(name)
    return name:gsub("\227\128\128", " "):match("^[%s#]*(.-)%s*$"):lower()
 end

@@ -1,4 +1,4 @@
-#include "pipeline/format/csv_names.h"
+#include "pipeline/format/column_names.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -34,7 +34,7 @@ static struct slice strip_name(struct slice s)
     return s;
 }
 
-bool csv_names_are_alike(struct slice a, struct slice b)
+bool column_names_are_alike(struct slice a, struct slice b)
 {
     a = strip_name(a);
     b = strip_name(b);
@@ -45,20 +45,20 @@ bool csv_names_are_alike(struct slice a, struct slice b)
     return is_same;
 }
 
-int32_t csv_names_index(const struct csv_names *names, struct slice name)
+int32_t column_names_index(const struct column_names *names, struct slice name)
 {
     for (uint32_t i = 0; i < names->count; i++) {
-        if (csv_names_are_alike(names->items[i], name)) {
+        if (column_names_are_alike(names->items[i], name)) {
             return (int32_t)i;
         }
     }
     return -1;
 }
 
-int32_t csv_names_find(const struct field *fields, uint32_t count, struct slice name)
+int32_t column_names_find(const struct field *fields, uint32_t count, struct slice name)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (!fields[i].is_hidden && csv_names_are_alike(fields[i].name, name)) {
+        if (!fields[i].is_hidden && column_names_are_alike(fields[i].name, name)) {
             return (int32_t)i;
         }
     }
@@ -93,7 +93,7 @@ static size_t distance(struct slice a, struct slice b)
     return rows[1][b.size];
 }
 
-int32_t csv_names_guess(const struct field *fields, uint32_t count, struct slice name)
+int32_t column_names_guess(const struct field *fields, uint32_t count, struct slice name)
 {
     int32_t found = -1;
     size_t fewest = 3;
@@ -155,15 +155,15 @@ static void put_columns(struct text *t, const struct field *fields, uint32_t cou
     }
 }
 
-size_t csv_names_explain(const struct field *fields, uint32_t count,
-                         const struct csv_names *missing, char *into, size_t size)
+size_t column_names_explain(const struct field *fields, uint32_t count,
+                            const struct column_names *missing, char *into, size_t size)
 {
     struct text t = {into, size};
     int32_t meant = -1;
     put(&t, "there is no column ");
     for (uint32_t i = 0; i < missing->count && i < SHOWN_MAX; i++) {
         put_name(&t, missing->items[i], i == 0 ? "" : i + 1 == missing->count ? " or " : ", ");
-        meant = meant >= 0 ? meant : csv_names_guess(fields, count, missing->items[i]);
+        meant = meant >= 0 ? meant : column_names_guess(fields, count, missing->items[i]);
     }
     size_t topic = (size_t)(t.at - into);
     put_columns(&t, fields, count, meant);
