@@ -65,7 +65,7 @@ static uint32_t cut(struct decoder *d, const char *text, size_t *size, struct mi
         size_t used =
             csv_record_size((struct slice){at, (size_t)(end - at)}, &of(d)->dialect, &ends);
         if (!ends && (!d->is_whole || d->is_cut_off)) {
-            d->too_long = d->is_cut_off && at == of(d)->text.data ? &of(d)->dialect : NULL;
+            d->too_long = d->is_cut_off && at == of(d)->text.data ? &of(d)->long_record : NULL;
             break;
         }
         if (!ends) {
@@ -510,6 +510,8 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
     struct csv_decoder *c = memory_zero(1, sizeof *c);
     c->base.base.ops = options->is_multiline ? &multiline : &lines;
     c->base.split = options->is_excel ? split_excel : split;
+    c->base.unquote = csv_unquote;
+    c->long_record = (struct record_scan){.pass = csv_scan_record, .dialect = &c->dialect};
     c->is_excel = options->is_excel;
     csv_repeats_init(&c->repeats);
     named_decoder_init(&c->base);

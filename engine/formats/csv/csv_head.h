@@ -20,6 +20,7 @@ struct csv_decoder {
     struct csv_dialect given;   /* by the script */
     struct csv_dialect dialect; /* of the file's rows; in a W3C log, of the current row */
     char w3c_names;             /* the separator of the names in a W3C log */
+    struct record_scan long_record;
     struct csv_repeats repeats;
     struct csv_empties empties;
     const char *comment; /* of the script, or NULL */

@@ -270,7 +270,7 @@ size_t csv_record_size(struct slice text, const struct csv_dialect *dialect, boo
 }
 
 /* Scans one byte, escape or double quote inside a quoted field. @return its size */
-static size_t scan_quoted(struct csv_scan *s, const char *at, const char *end,
+static size_t scan_quoted(struct record_scan *s, const char *at, const char *end,
                           const struct csv_dialect *d)
 {
     if (*at != '"') {
@@ -283,9 +283,9 @@ static size_t scan_quoted(struct csv_scan *s, const char *at, const char *end,
     return s->is_quoted ? 2 : 1;
 }
 
-size_t csv_scan_record(struct csv_scan *s, struct slice piece, bool is_last,
-                       const struct csv_dialect *d)
+size_t csv_scan_record(struct record_scan *s, struct slice piece, bool is_last)
 {
+    const struct csv_dialect *d = s->dialect;
     const char *end = piece.data + piece.size;
     size_t ahead = is_last ? 0 : CSV_SCAN_AHEAD;
     size_t used = 0;

@@ -24,6 +24,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "pipeline/format/record_scan.h"
 
 /** One to four bytes, with the first byte in the lowest bits: ',' is itself. 0: no separator. */
 typedef uint32_t csv_separator;
@@ -78,7 +79,7 @@ struct csv_field {
     csv_separator separator;
 };
 
-#define CSV_OPEN_QUOTE       "a quoted field has no end"
+#define CSV_OPEN_QUOTE       RECORD_OPEN_QUOTE
 #define CSV_BEHIND_THE_QUOTE "text after the closing quote of a field"
 
 /**
@@ -111,21 +112,11 @@ size_t csv_unquote(const struct csv_field *field, char *into);
  */
 size_t csv_record_size(struct slice text, const struct csv_dialect *dialect, bool *ends);
 
-/** Finds the end of a record that is too large to be in memory at once. All zero at its start. */
-struct csv_scan {
-    bool is_quoted;
-    bool is_in_field;
-    bool has_ended; /**< the line end of the record was passed */
-    bool is_broken; /**< it has text after a closing quote */
-};
-
 /** So many bytes at the end of a piece cannot be judged without the following bytes. */
 #define CSV_SCAN_AHEAD (1 + sizeof(csv_separator))
 
-/** Go through the next piece of the record. @param is_last  nothing follows
- *  @return bytes that were passed; the others begin the next piece */
-size_t csv_scan_record(struct csv_scan *s, struct slice piece, bool is_last,
-                       const struct csv_dialect *d);
+/** The `pass` of a struct record_scan whose `dialect` is a struct csv_dialect. */
+size_t csv_scan_record(struct record_scan *s, struct slice piece, bool is_last);
 
 /*
  * W3C extended log files, as CloudFront and IIS write them: rows with blanks or tabs between their

@@ -27,8 +27,8 @@
 #include "base/memory.h"
 #include "pipeline/format/decimal_fields.h"
 
-struct csv_dialect;
 struct decoder;
+struct record_scan;
 
 enum decoder_result {
     DECODER_RECORD,  /**< its fields are in the columns */
@@ -145,9 +145,9 @@ struct decoder {
     bool is_whole;   /**< in: what cut() gets ends where its last record ends, as at the end
                           of a file, or where a record becomes larger than it may be */
     bool is_cut_off; /**< in, with is_whole: the file may continue after the text */
-    const struct csv_dialect
-        *too_long; /**< out of cut(): the text begins with a record of this dialect that is larger
-                      than it may be, and whose end the reader must find; else NULL */
+    /** Out of cut(): the text begins with a record that is larger than it may be, and the reader
+     * must find its end with a copy of this search; else NULL. */
+    const struct record_scan *too_long;
     /**
      * Out of cut(): the rest of the partition cannot be cut into records. The beginning of that
      * rest is the last row, which is bad.

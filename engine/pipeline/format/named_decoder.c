@@ -111,7 +111,7 @@ static struct mill_cell read_value(const struct named_decoder *d, uint32_t place
     struct slice text = value->text;
     if (value->has_marks) {
         char *plain = arena_alloc(arena, text.size);
-        text = (struct slice){plain, csv_unquote(value, plain)};
+        text = (struct slice){plain, d->unquote(value, plain)};
     }
     const char *reason = field_read(&d->fields[place], text, &cell);
     check(reason == NULL);

@@ -24,6 +24,9 @@ struct named_decoder {
      * @return NULL, or why the row is not a record
      */
     const char *(*split)(struct named_decoder *d, struct slice row, struct csv_field *values);
+    /** Write the bytes of a value that has_marks, into room for its text. NULL if none has them.
+     *  @return bytes written */
+    size_t (*unquote)(const struct csv_field *value, char *into);
     const struct field *fields; /**< owned by the embedding decoder */
     uint32_t field_count;
     uint16_t typed[LIMIT_COLUMNS_MAX]; /**< places of the fields that are not strings */

@@ -19,7 +19,7 @@
 
 #define SOURCE_SAMPLE_BYTES ((size_t)32 * 1024)
 
-struct csv_dialect;
+struct record_scan;
 struct request_list;
 
 struct source_piece {
@@ -47,8 +47,7 @@ struct source_piece {
     /* Of a stream, the caller sets this for the next call: */
     size_t used;    /**< bytes of text that were whole records. 0: the piece comes again, longer */
     bool is_broken; /**< no more records can be found: the rest counts as read */
-    const struct csv_dialect
-        *too_long; /**< not NULL: text begins with a record of CSV that is too long */
+    const struct record_scan *too_long; /**< as in struct decoder */
 };
 
 /**

@@ -16,7 +16,7 @@
 #include "connectors/files/source/later_header.h"
 #include "connectors/files/source/line_counter.h"
 #include "connectors/files/source/text_window.h"
-#include "pipeline/format/csv.h"
+#include "pipeline/format/record_scan.h"
 #include "pipeline/source/files/file_list.h"
 #include "pipeline/source/reader.h"
 
@@ -347,11 +347,11 @@ static int give_stream(struct file_reader *r, bool is_longer, struct source_piec
     return 1;
 }
 
-/* Scans the CSV record at the start of the window, without keeping the record.
+/* Scans the record at the start of the window, without keeping the record.
  * @param end       out: where the scan stopped
  * @param line_end  out: where the record's first line ends; 0: the scan stopped before that */
-static int scan_record(struct file_reader *r, const struct csv_dialect *dialect,
-                       struct csv_scan *scan, uint64_t *end, uint64_t *line_end, struct error *e)
+static int scan_record(struct file_reader *r, struct record_scan *scan, uint64_t *end,
+                       uint64_t *line_end, struct error *e)
 {
     char *room = r->w.text.data + SOURCE_TOO_LONG_BYTES;
     struct slice text = buffer_slice(&r->w.text);
@@ -360,7 +360,7 @@ static int scan_record(struct file_reader *r, const struct csv_dialect *dialect,
         uint64_t from = *end + text.size;
         const char *newline = *line_end > 0 ? NULL : memchr(text.data, '\n', text.size);
         *line_end = newline == NULL ? *line_end : *end + (uint64_t)(newline + 1 - text.data);
-        size_t used = csv_scan_record(scan, text, from == r->w.limit, dialect);
+        size_t used = scan->pass(scan, text, from == r->w.limit);
         used = scan->is_broken ? text.size : used;
         *end += used;
         if (scan->has_ended || (scan->is_broken && *line_end > 0) || from == r->w.limit) {
@@ -377,14 +377,14 @@ static int scan_record(struct file_reader *r, const struct csv_dialect *dialect,
     }
 }
 
-/* A CSV record that is too long becomes one dead letter. If it has an unclosed quote, only its
- * first line becomes a dead letter, as with shorter records. */
+/* A record with quoted fields that is too long becomes one dead letter. If it has an unclosed
+ * quote, only its first line becomes a dead letter, as with shorter records. */
 static int give_long_record(struct file_reader *r, struct source_piece *piece, struct error *e)
 {
-    struct csv_scan scan = {.is_quoted = false};
+    struct record_scan scan = *piece->too_long;
     uint64_t end = 0;
     uint64_t line_end = 0;
-    int rc = scan_record(r, piece->too_long, &scan, &end, &line_end, e);
+    int rc = scan_record(r, &scan, &end, &line_end, e);
     bool is_stray = scan.is_broken || (scan.is_quoted && end - r->w.at > OPEN_BYTES_MAX);
     if (rc != 0 || !(scan.has_ended || r->block.takes_unfinished || (is_stray && line_end > 0))) {
         r->is_through = true;
@@ -397,7 +397,7 @@ static int give_long_record(struct file_reader *r, struct source_piece *piece, s
     (void)give_too_long(r, size, piece);
     piece->text.size = strip(piece->text.data, least_offset(size, SOURCE_TOO_LONG_BYTES));
     if (is_open) {
-        snprintf(r->fault, sizeof r->fault, "%s", CSV_OPEN_QUOTE);
+        snprintf(r->fault, sizeof r->fault, "%s", RECORD_OPEN_QUOTE);
     } else {
         snprintf(r->fault, sizeof r->fault, "a record of %llu bytes; one has at most 16 MiB",
                  (unsigned long long)size);

@@ -308,10 +308,10 @@ static void a_scan_in_pieces_finds_the_end_of_a_record(void **state)
         bool ends = false;
         size_t size = strlen(text);
         size_t wanted = csv_record_size((struct slice){text, size}, &d, &ends);
-        struct csv_scan scan = {.is_quoted = false};
+        struct record_scan scan = {.dialect = &d};
         size_t at = 0;
         for (size_t to = 1; to <= size; to++) {
-            at += csv_scan_record(&scan, (struct slice){text + at, to - at}, to == size, &d);
+            at += csv_scan_record(&scan, (struct slice){text + at, to - at}, to == size);
         }
         assert_true(scan.is_broken || (at == wanted && scan.has_ended == ends));
     }
