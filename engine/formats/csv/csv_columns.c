@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "formats/csv/csv.h"
 
 /* --- the script's side --- */
 

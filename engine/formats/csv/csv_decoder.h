@@ -1,9 +1,9 @@
 /*
- * The decoder of CSV (pipeline/format/csv.h): it finds the form of each file
+ * The decoder of CSV (formats/csv/csv.h): it finds the form of each file
  * (formats/csv/csv_format.h) and reads its columns by their names (formats/csv/csv_columns.h). All
  * records of a file have as many fields as it has columns; empty fields after them do not count.
  *
- * A file that begins as W3C logs do (pipeline/format/csv.h) has its names in the line "#Fields:";
+ * A file that begins as W3C logs do (pipeline/format/w3c.h) has its names in the line "#Fields:";
  * its rows have tabs or blanks between their fields when no separator was given, and "-" for no
  * value.
  */

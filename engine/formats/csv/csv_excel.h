@@ -10,7 +10,7 @@
 
 #include "base/buffer.h"
 #include "base/memory.h"
-#include "pipeline/format/csv.h"
+#include "formats/csv/csv.h"
 
 /** Whether Excel might take a text for a number, a date or a boolean that it does not spell. Such a
  * text has no quote and no control character. */

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "base/bytes.h"
+#include "formats/csv/csv.h"
 #include "pipeline/format/column_names.h"
-#include "pipeline/format/csv.h"
 
 /** What the script says of a table. */
 struct csv_hints {
@@ -32,7 +32,7 @@ struct csv_format {
     bool has_runs;  /**< as in struct csv_dialect */
     bool may_have_blanks; /**< it has one column, but blanks might separate several */
     bool guesses_blanks;  /**< only the form of its lines says that blanks separate */
-    bool is_w3c;          /**< the header is the text after "#Fields:" (pipeline/format/csv.h) */
+    bool is_w3c;          /**< the header is the text after "#Fields:" (pipeline/format/w3c.h) */
     struct slice head;    /**< the header line; borrowed, without line end. data NULL: no header */
     struct slice title;   /**< a line that is skipped, but may name the only column; else empty */
     struct slice below;   /**< the first row, if it may be the header below a comment; else empty */

@@ -11,6 +11,7 @@
 #include "formats/csv/csv_format.h"
 #include "formats/csv/csv_repeats.h"
 #include "pipeline/format/named_decoder.h"
+#include "pipeline/format/w3c.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 

@@ -11,8 +11,8 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "formats/csv/csv.h"
 #include "pipeline/format/column_names.h"
-#include "pipeline/format/csv.h"
 
 #define CSV_LINES_MAX      12 /* lines that are examined, not counting empty lines */
 #define CSV_SEPARATORS_MAX 4

@@ -11,7 +11,7 @@
  */
 #pragma once
 
-#include "pipeline/format/csv.h"
+#include "formats/csv/csv.h"
 
 /**
  * Whether a row's first text is a word like "Total", and the rest has an empty field or only

@@ -14,7 +14,7 @@
  */
 #pragma once
 
-#include "pipeline/format/csv.h"
+#include "formats/csv/csv.h"
 #include "pipeline/format/field.h"
 
 /** A value that can be read in two ways, when nothing decides which is right. */

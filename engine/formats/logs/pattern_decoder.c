@@ -4,10 +4,10 @@
 
 #include "base/check.h"
 #include "formats/logs/access_log.h"
-#include "pipeline/format/csv.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/lines/pattern.h"
 #include "pipeline/format/named_decoder.h"
+#include "pipeline/format/w3c.h"
 
 #define WANTED_SHOWN 40 /* bytes shown of an expected text that is missing */
 #define TEXTS_MAX    (LIMIT_PATTERN_FIELDS_MAX + BALANCER_LOG_FIELDS)

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "pipeline/format/column_names.h"
-#include "pipeline/format/csv.h"
+#include "pipeline/format/csv_dialect.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/field.h"
 #include "pipeline/format/framing.h"

@@ -9,7 +9,7 @@
 #include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/key.h"
 #include "pipeline/format/column_names.h"
-#include "pipeline/format/csv.h"
+#include "pipeline/format/w3c.h"
 
 #define SHOWN_BYTES 60 /* of a value, in a reason */
 

@@ -4,14 +4,14 @@
  *
  * A value that does not have its type (price: "abc") makes the record bad, even if no script reads
  * it. So a good record stays good, and can be written as JSON. Empty lines are not records, nor are
- * the directives of W3C logs (csv.h).
+ * the directives of W3C logs (w3c.h).
  *
  * A decoder embeds this as its first member and gives `split`. @thread as format/decoder.h
  */
 #pragma once
 
 #include "base/limits.h"
-#include "pipeline/format/csv.h"
+#include "pipeline/format/csv_dialect.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/field.h"
 

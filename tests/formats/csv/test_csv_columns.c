@@ -3,6 +3,7 @@
  * Method: heads, and what becomes of them. */
 #include <string.h>
 
+#include "formats/csv/csv.h"
 #include "formats/csv/csv_columns.h"
 #include "testing.h"
 

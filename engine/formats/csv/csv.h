@@ -19,22 +19,12 @@
  */
 #pragma once
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/bytes.h"
+#include "pipeline/format/csv_dialect.h"
 #include "pipeline/format/record_scan.h"
-
-/** One to four bytes, with the first byte in the lowest bits: ',' is itself. 0: no separator. */
-typedef uint32_t csv_separator;
 
 #define CSV_WIDE_COMMA     UINT32_C(0x8cbcef) /* U+FF0C */
 #define CSV_WIDE_SEMICOLON UINT32_C(0x9bbcef) /* U+FF1B */
 #define CSV_WIDE_BAR       UINT32_C(0x9cbdef) /* U+FF5C */
-
-/** @param text  of at most four bytes, none of them 0 */
-csv_separator csv_separator_of(struct slice text);
 
 /** @return the bytes of the separator if it stands at a place, else 0 */
 static inline size_t csv_separator_at(const char *at, const char *end, csv_separator separator)
@@ -58,26 +48,6 @@ struct csv_separator_name {
     char text[sizeof(csv_separator) + 1];
 };
 struct csv_separator_name csv_separator_name(csv_separator separator);
-
-struct csv_dialect {
-    csv_separator separator;
-    /** Makes a following separator, quote, line end or escape an ordinary byte. Anywhere else, the
-     * escape itself is an ordinary byte. 0: no escape. */
-    char escape;
-    /** An unquoted field with this text has no value. Data NULL: there is no such text. */
-    struct slice null;
-    bool is_padded; /**< blanks around fields and around quotes do not count */
-    bool has_runs;  /**< with a blank as separator: a run of blanks and tabs is one separator, and
-                       does not count at the ends of a row */
-};
-
-struct csv_field {
-    struct slice text; /**< borrowed, without its quotes; data NULL: no value */
-    bool is_quoted;    /**< valid if has_marks */
-    bool has_marks;    /**< it has double quotes or escapes, which csv_unquote() resolves */
-    char escape;       /**< the dialect's, like `separator`; valid if it has escapes */
-    csv_separator separator;
-};
 
 #define CSV_OPEN_QUOTE       RECORD_OPEN_QUOTE
 #define CSV_BEHIND_THE_QUOTE "text after the closing quote of a field"
@@ -117,31 +87,3 @@ size_t csv_record_size(struct slice text, const struct csv_dialect *dialect, boo
 
 /** The `pass` of a struct record_scan whose `dialect` is a struct csv_dialect. */
 size_t csv_scan_record(struct record_scan *s, struct slice piece, bool is_last);
-
-/*
- * W3C extended log files, as CloudFront and IIS write them: rows with blanks or tabs between their
- * fields, after lines that describe them.
- *
- *     #Version: 1.0
- *     #Fields: date time sc-bytes cs(User-Agent)
- *     2024-05-01 10:00:00 392 -
- */
-
-/** The prefix of the line that names the fields of the following lines. */
-#define W3C_FIELDS "#Fields:"
-/** The same in the logs of Zeek, which begin with the line ZEEK_BEGINNING. */
-#define ZEEK_FIELDS    "#fields\t"
-#define ZEEK_BEGINNING "#separator \\x09"
-
-/** Whether a line is a directive, such as "#Version:". No format's records begin like that. */
-bool w3c_is_directive(struct slice line);
-
-/** Whether a line names the fields. @param names  out: the text after "#Fields:", trimmed */
-bool w3c_has_fields(struct slice line, struct slice *names);
-
-/**
- * Returns the separator of a row's fields: a comma if the names have commas between them
- * (Exchange); else a tab (CloudFront), or a blank if the row has no tab (IIS). Also works for the
- * line of names itself.
- */
-csv_separator w3c_separator(struct slice names, struct slice row);
