@@ -1,6 +1,6 @@
 /*
- * Reading and writing the fields of stored records: fixed-width big-endian integers (so that
- * keys sort by value) and length-prefixed byte strings.
+ * Slices of bytes; and reading and writing the fields of stored records: fixed-width big-endian
+ * integers (so that keys sort by value) and length-prefixed byte strings.
  *
  * A reader never goes past its end: a read that would do so sets `failed` and returns zero or an
  * empty string, as does every later read. Check `failed` once, when all fields are read.
@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/buffer.h"
 
@@ -25,6 +26,20 @@ static inline struct slice buffer_slice(const struct buffer *b)
     return s;
 }
 
+/** The bytes of a C string, without its NUL. */
+static inline struct slice slice_of(const char *text)
+{
+    struct slice s = {text, strlen(text)};
+    return s;
+}
+
+/** The slice without its first bytes. @param size  at most s.size */
+static inline struct slice slice_after(struct slice s, size_t size)
+{
+    struct slice rest = {s.data + size, s.size - size};
+    return rest;
+}
+
 static inline bool slice_is(struct slice s, const char *text)
 {
     return s.size == strlen(text) && memcmp(s.data, text, s.size) == 0;
@@ -33,6 +48,27 @@ static inline bool slice_is(struct slice s, const char *text)
 static inline bool slice_equal(struct slice a, struct slice b)
 {
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
+}
+
+/** Like slice_is, but the case of the letters A to Z does not count. */
+static inline bool slice_is_any_case(struct slice s, const char *text)
+{
+    return s.size == strlen(text) && strncasecmp(s.data, text, s.size) == 0;
+}
+
+static inline bool slice_starts_with(struct slice s, const char *start)
+{
+    return s.size >= strlen(start) && memcmp(s.data, start, strlen(start)) == 0;
+}
+
+/** How often a byte occurs. */
+static inline size_t slice_count(struct slice s, char byte)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s.size; i++) {
+        count += s.data[i] == byte;
+    }
+    return count;
 }
 
 struct reader {
@@ -78,6 +114,13 @@ static inline int bytes_compare(const void *left, const void *right, size_t size
     uint64_t first = bytes_get_u64(a + at);
     uint64_t second = bytes_get_u64(b + at);
     return (first > second) - (first < second);
+}
+
+/** The order of two slices, as from memcmp. A slice comes before the longer ones that it begins. */
+static inline int slice_compare(struct slice a, struct slice b)
+{
+    int order = bytes_compare(a.data, b.data, a.size < b.size ? a.size : b.size);
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
 static inline void bytes_put_u16(void *p, uint16_t v)

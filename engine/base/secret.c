@@ -155,7 +155,7 @@ int secret_resolve(const char *text, char **resolved, struct error *e)
 static size_t measure_path(const char *text, const char *url)
 {
     struct url fields;
-    (void)url_split((struct slice){url, strlen(url)}, URL_LOGIN_ESCAPED, &fields);
+    (void)url_split(slice_of(url), URL_LOGIN_ESCAPED, &fields);
     const char *path = fields.path.data != NULL ? fields.path.data : fields.query.data;
     if (path == NULL) {
         return 0;

@@ -41,7 +41,7 @@ enum flume_progress flume_frames_take(struct flume_frames *f, struct slice *rest
             (void)!buffer_append(&f->call, rest->data, size);
             f->bytes_left -= (uint32_t)size;
         }
-        *rest = (struct slice){rest->data + size, rest->size - size};
+        *rest = slice_after(*rest, size);
         if (f->head_size == 0 && f->chunks_left == 0 && f->bytes_left == 0) {
             progress = FLUME_HAS_CALL;
         }

@@ -67,7 +67,7 @@ static void choose_stream(struct body *b, struct slice labels)
         return;
     }
     put_text(b, b->row_count > 0 ? "]},{\"stream\":" : "{\"stream\":");
-    put(b, labels.size > 0 ? labels : (struct slice){b->labels, strlen(b->labels)});
+    put(b, labels.size > 0 ? labels : slice_of(b->labels));
     put_text(b, ",\"values\":[");
     buffer_clear(&b->last_labels);
     mill_json_raw(&b->last_labels, labels.data, labels.size);

@@ -99,18 +99,13 @@ static void close_web(void *self)
 
 /* --- responses --- */
 
-static bool is_header(struct slice name, const char *wanted)
-{
-    return name.size == strlen(wanted) && strncasecmp(name.data, wanted, name.size) == 0;
-}
-
 static void take_header(void *slot, struct slice name, struct slice value)
 {
     struct slot *s = slot;
-    if (is_header(name, "content-type")) {
+    if (slice_is_any_case(name, "content-type")) {
         OWNED char *type = memory_copy(value.data, value.size);
         s->is_html = strcasestr(type, "html") != NULL;
-    } else if (is_header(name, "content-encoding")) {
+    } else if (slice_is_any_case(name, "content-encoding")) {
         OWNED char *earlier = s->codings;
         s->codings =
             text_format("%s,%.*s", earlier != NULL ? earlier : "", (int)value.size, value.data);

@@ -34,7 +34,7 @@ struct http_output {
 
 static struct slice count_key(const struct http_output *h)
 {
-    return (struct slice){h->count_key, strlen(h->count_key)};
+    return slice_of(h->count_key);
 }
 
 static int read_count(struct http_output *h, struct error *e)

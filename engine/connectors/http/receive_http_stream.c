@@ -83,7 +83,7 @@ static bool take_events(struct receive_http_stream *s, struct slice bytes)
         size_t size = step_of(&s->events, bytes);
         buffer_trim(&s->lines, LIMIT_RECEIVE_BYTES);
         sse_take(&s->events, (struct slice){bytes.data, size}, &s->lines);
-        bytes = (struct slice){bytes.data + size, bytes.size - size};
+        bytes = slice_after(bytes, size);
         struct slice bookmark = new_bookmark(s);
         goes_on = (s->lines.size == 0 && bookmark.size == 0) ||
                   (receive_thread_wait_for_room(&s->thread) &&

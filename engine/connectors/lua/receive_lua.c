@@ -67,15 +67,6 @@ static int cut_frames(const char *frame, struct slice given, struct buffer *into
     return rc == 0 ? count : rc;
 }
 
-static uint64_t count_lines(struct slice text)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += text.data[i] == '\n';
-    }
-    return count;
-}
-
 static int append_page(struct receive_lua *s, struct received_record *record, struct slice bytes)
 {
     int rc = 0;
@@ -129,7 +120,7 @@ static int give_records(struct receive_lua *s, struct slice given, struct error 
     outage_end(&s->thread.base.source->outage);
     int rc = append_page(s, &record, bytes);
     if (rc == 0) {
-        pages_note(&s->pages, frame != NULL ? (uint64_t)strings : count_lines(bytes),
+        pages_note(&s->pages, frame != NULL ? (uint64_t)strings : slice_count(bytes, '\n'),
                    record.is_bookmark);
     }
     return rc;

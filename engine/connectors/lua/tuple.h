@@ -22,7 +22,7 @@ static inline void tuple_add(struct buffer *b, struct slice bytes)
 
 static inline void tuple_add_text(struct buffer *b, const char *text)
 {
-    tuple_add(b, (struct slice){text, strlen(text)});
+    tuple_add(b, slice_of(text));
 }
 
 static inline void tuple_add_number(struct buffer *b, double number)

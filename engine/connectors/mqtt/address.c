@@ -21,8 +21,8 @@ static char *unescape(struct slice text)
 static bool read_url(struct mqtt_address *a, const char *text)
 {
     struct url url;
-    if (!url_split((struct slice){text, strlen(text)}, URL_LOGIN_UNESCAPED, &url) ||
-        url.host.size == 0 || url.path.size > 1 || url.query.data != NULL) {
+    if (!url_split(slice_of(text), URL_LOGIN_UNESCAPED, &url) || url.host.size == 0 ||
+        url.path.size > 1 || url.query.data != NULL) {
         return false;
     }
     size_t bracket = url.host.size > 2 && *url.host.data == '[';

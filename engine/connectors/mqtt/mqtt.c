@@ -181,7 +181,7 @@ static void take_terms(struct mqtt *c, const struct mqtt_login *login, struct mq
     }
 }
 
-static struct slice slice_of(const char *text)
+static struct slice optional_slice(const char *text)
 {
     return (struct slice){text, text == NULL ? 0 : strlen(text)};
 }
@@ -189,8 +189,8 @@ static struct slice slice_of(const char *text)
 static int ask(struct mqtt *c, struct mqtt_login login, struct mqtt_packet *connack,
                struct error *e)
 {
-    login.user = slice_of(c->address.user);
-    login.password = slice_of(c->address.password);
+    login.user = optional_slice(c->address.user);
+    login.password = optional_slice(c->address.password);
     mqtt_write_connect(&c->out, c->version, &login);
     if (c->out.failed) {
         return error_set(e, MILL_EINVAL,

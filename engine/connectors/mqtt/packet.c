@@ -259,7 +259,7 @@ void mqtt_write_connect(struct buffer *b, enum mqtt_version version, const struc
     } else {
         add_no_properties(&body, version);
     }
-    add_text(&body, (struct slice){l->client_id, strlen(l->client_id)});
+    add_text(&body, slice_of(l->client_id));
     if (has_user) {
         add_text(&body, l->user);
     }

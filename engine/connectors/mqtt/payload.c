@@ -80,18 +80,13 @@ static bool is_space(char c)
     return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-static struct slice after(struct slice text, size_t size)
-{
-    return (struct slice){text.data + size, text.size - size};
-}
-
 static struct slice without_spaces(struct slice text)
 {
     while (text.size > 0 && is_space(text.data[text.size - 1])) {
         text.size--;
     }
     while (text.size > 0 && is_space(*text.data)) {
-        text = after(text, 1);
+        text = slice_after(text, 1);
     }
     return text;
 }
@@ -171,7 +166,7 @@ static enum mqtt_cut choose_msgpack_cut(struct mqtt_payload *p)
     uint32_t count = 0;
     size_t header = msgpack_array_header(p->rest.data, p->rest.size, &count);
     count = header > 0 ? count : 0;
-    struct slice rest = after(p->rest, header);
+    struct slice rest = slice_after(p->rest, header);
     bool has_records = header > 0 && count == 0;
     while (rest.size > 0 && (header == 0 || count > 0)) {
         bool is_map = msgpack_map_header(rest.data, rest.size, &(uint32_t){0}) > 0;
@@ -179,7 +174,7 @@ static enum mqtt_cut choose_msgpack_cut(struct mqtt_payload *p)
         if (size == 0) {
             break;
         }
-        rest = after(rest, size);
+        rest = slice_after(rest, size);
         count -= header > 0;
         has_records = has_records || is_map;
     }
@@ -217,7 +212,7 @@ const char *mqtt_payload_open(struct mqtt_payload *p, struct slice bytes)
     if (p->rest.size > 0 && (p->reading & MQTT_CUTS_MSGPACK) != 0) {
         p->cut = choose_msgpack_cut(p);
     } else if (p->rest.size > 0) {
-        text = after(p->rest, text_mark_size(p->rest));
+        text = slice_after(p->rest, text_mark_size(p->rest));
         p->cut = choose_cut(p, without_spaces(text));
         p->rest = p->cut == MQTT_CUT_WHOLE ? p->rest : text;
     }
@@ -233,7 +228,7 @@ static bool next_line(struct mqtt_payload *p, struct slice *line)
         const char *end = memchr(p->rest.data, '\n', p->rest.size);
         *line =
             (struct slice){p->rest.data, end == NULL ? p->rest.size : (size_t)(end - p->rest.data)};
-        p->rest = after(p->rest, line->size + (end != NULL));
+        p->rest = slice_after(p->rest, line->size + (end != NULL));
         line->size -= line->size > 0 && line->data[line->size - 1] == '\r';
     }
     return line->size > 0;
@@ -244,7 +239,7 @@ static bool next_of_json(struct mqtt_payload *p, struct slice *record)
     struct mill_slice row = {0};
     size_t used = p->rest.size;
     uint32_t count = json_cut(p->rest.data, &used, p->rest.data + used, true, &row, 1);
-    p->rest = after(p->rest, used);
+    p->rest = slice_after(p->rest, used);
     *record = (struct slice){row.ptr, row.len};
     return count == 1;
 }
@@ -258,7 +253,7 @@ bool mqtt_payload_next(struct mqtt_payload *p, struct slice *record)
     }
     if (p->cut == MQTT_CUT_MSGPACK) {
         *record = (struct slice){p->rest.data, measure_value(p->rest)};
-        p->rest = after(p->rest, record->size);
+        p->rest = slice_after(p->rest, record->size);
         return record->size > 0;
     }
     return p->cut == MQTT_CUT_LINES ? next_line(p, record)

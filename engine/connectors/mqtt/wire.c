@@ -119,7 +119,7 @@ int mqtt_wire_write(struct mqtt_wire *w, struct slice bytes, struct error *e)
         rc = tls_session_send(w->tls, (struct slice){bytes.data, size})
                  ? send_encrypted(w, e)
                  : tls_session_failure(w->tls, e);
-        bytes = (struct slice){bytes.data + size, bytes.size - size};
+        bytes = slice_after(bytes, size);
     }
     return rc;
 }

@@ -218,7 +218,7 @@ static bool has_at(struct slice text)
 static bool has_unescaped_password(const char *url)
 {
     struct url u;
-    (void)url_split((struct slice){url, strlen(url)}, URL_LOGIN_ESCAPED, &u);
+    (void)url_split(slice_of(url), URL_LOGIN_ESCAPED, &u);
     if (u.user.data == NULL && u.path.data == NULL && u.query.data != NULL) {
         const char *path = strchrnul(u.query.data, '/'); /* the password has a ? before its / */
         return path[strcspn(path, "@?")] == '@';

@@ -203,7 +203,7 @@ static void take_row(void *context, const char *number, const char *json)
     struct asked *asked = &q->items[n - 1];
     asked->rows += asked->rows < 2;
     if (asked->rows == 1 && !answers_are_full(q->answers)) {
-        answers_take(q->answers, asked->key, (struct slice){json, strlen(json)}, ANSWER_JSON);
+        answers_take(q->answers, asked->key, slice_of(json), ANSWER_JSON);
     }
 }
 

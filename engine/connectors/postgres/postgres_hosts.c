@@ -2,16 +2,13 @@
 
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/memory.h"
 #include "base/text.h"
 
 static uint32_t count_items(const char *list)
 {
-    uint32_t count = 1;
-    for (; *list != '\0'; list++) {
-        count += *list == ',';
-    }
-    return count;
+    return 1 + (uint32_t)slice_count(slice_of(list), ',');
 }
 
 /* An empty item stands for a default, which only libpq knows. */

@@ -69,7 +69,7 @@ static struct slice text_as(struct column *column, enum column_type type,
     } else if (type == COLUMN_INTEGER && value->kind == MILL_NUMBER && is_integer(value->num)) {
         mill_json_int64(scratch, (int64_t)value->num); /* JSON would have 1e+17 */
     } else if (type == COLUMN_BYTES && value->kind == MILL_STRING) {
-        add_hex(row_fields_bytes(value), scratch);
+        add_hex(cell_slice(value), scratch);
     } else if (type == COLUMN_INTEGER && value->kind == MILL_BOOLEAN) {
         json_add_text(scratch, value->len != 0 ? "1" : "0");
     } else {
@@ -101,7 +101,7 @@ static void add_array(struct column *column, struct slice json, struct buffer *i
     for (const char *comma = ""; mill_json_next(&c, &unescaped); comma = ",") {
         json_add_text(into, comma);
         if (c.value.kind == MILL_LIST) {
-            add_array(column, row_fields_bytes(&c.value), into);
+            add_array(column, cell_slice(&c.value), into);
         } else if (c.value.kind == MILL_EMPTY) {
             json_add_text(into, "NULL");
         } else {

@@ -228,7 +228,7 @@ int redis_ask(struct redis *r, const char *const *words, const char **reply, str
     uint32_t count = 0;
     for (; words[count] != NULL; count++) {
         check(count < REDIS_WORDS_MAX);
-        slices[count] = (struct slice){words[count], strlen(words[count])};
+        slices[count] = slice_of(words[count]);
     }
     int rc = redis_send(r, slices, count, e);
     rc = rc == 0 ? redis_flush(r, e) : rc;

@@ -166,7 +166,7 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
     d->answers = answers;
     redis_take_replies(d->connection, take_reply, d);
     if (rc == 0 && answers->count == 0) { /* any name shows whether the command is allowed */
-        rc = send_command(d, (struct slice){d->key, strlen(d->key)}, e);
+        rc = send_command(d, slice_of(d->key), e);
         rc = rc == 0 ? redis_flush(d->connection, e) : rc;
     }
     for (uint32_t next = 0; rc == 0 && next < answers->count && !answers_are_full(answers);) {

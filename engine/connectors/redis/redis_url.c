@@ -22,8 +22,7 @@ static char *cut(char *text, struct slice range)
 
 static struct slice skip(struct slice range, size_t size)
 {
-    return range.size <= size ? (struct slice){NULL, 0}
-                              : (struct slice){range.data + size, range.size - size};
+    return range.size <= size ? (struct slice){NULL, 0} : slice_after(range, size);
 }
 
 static const char *unescape(char *text)
@@ -85,7 +84,7 @@ bool redis_url_read(char *text, struct redis_url *url)
 {
     struct url fields;
     *url = (struct redis_url){0};
-    if (!url_split((struct slice){text, strlen(text)}, URL_LOGIN_UNESCAPED, &fields)) {
+    if (!url_split(slice_of(text), URL_LOGIN_UNESCAPED, &fields)) {
         return false;
     }
     url->has_tls = slice_is(fields.scheme, "rediss");

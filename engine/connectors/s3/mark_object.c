@@ -91,7 +91,7 @@ static int put_in_turn(struct mark_object *m, struct s3 *client, const char *tex
                              .if_absent = last.etag[0] == '\0',
                              .if_match = last.etag[0] == '\0' ? NULL : last.etag,
                              .content_type = "text/plain"};
-    rc = s3_put(client, &write, (struct slice){text, strlen(text)}, &m->seen, e);
+    rc = s3_put(client, &write, slice_of(text), &m->seen, e);
     m->written_us = clock_elapsed_us();
     m->written_sum = hash_bytes(text, strlen(text));
     if (rc == MILL_EDOWN && s3_was_throttled(client)) {

@@ -75,11 +75,6 @@ void form_link(struct form *f)
 
 /* --- bodies --- */
 
-static struct slice after(struct slice text, size_t size)
-{
-    return (struct slice){text.data + size, text.size - size};
-}
-
 static bool begins_with(struct slice text, const char *start)
 {
     return text.size >= strlen(start) && strncasecmp(text.data, start, strlen(start)) == 0;
@@ -88,7 +83,7 @@ static bool begins_with(struct slice text, const char *start)
 static struct slice without_blanks(struct slice text)
 {
     while (text.size > 0 && text.data[0] != '\0' && strchr(" \t\r\n", text.data[0]) != NULL) {
-        text = after(text, 1);
+        text = slice_after(text, 1);
     }
     return text;
 }
@@ -141,7 +136,7 @@ static struct slice cut(struct slice *text, const char *separator)
         return (struct slice){NULL, 0};
     }
     struct slice before = {text->data, (size_t)(found - text->data)};
-    *text = after(*text, before.size + strlen(separator));
+    *text = slice_after(*text, before.size + strlen(separator));
     return before;
 }
 
@@ -158,7 +153,7 @@ static struct slice find_parameter(struct slice header, const char *name)
         }
         struct slice value = {header.data, 0};
         if (begins_with(header, "\"")) {
-            header = after(header, 1);
+            header = slice_after(header, 1);
             value = cut(&header, "\"");
         } else {
             while (value.size < header.size && strchr("; \t", value.data[value.size]) == NULL) {
@@ -193,7 +188,7 @@ static const char *read_part(struct form *f, struct slice part)
 static const char *read_parts(struct form *f, const char *type, struct slice body)
 {
     static const char cut_off[] = "the form does not end with its boundary";
-    struct slice boundary = find_parameter((struct slice){type, strlen(type)}, "boundary=");
+    struct slice boundary = find_parameter(slice_of(type), "boundary=");
     if (boundary.size == 0) {
         return "the Content-Type of the form has no boundary";
     }

@@ -59,7 +59,7 @@ static bool take_token(struct receive_syslog *s, struct slice *message)
         receiver_refused(&s->listen.base, "a message does not begin with the token and a space");
         return false;
     }
-    *message = (struct slice){message->data + size, message->size - size};
+    *message = slice_after(*message, size);
     return true;
 }
 

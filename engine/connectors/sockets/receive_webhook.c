@@ -43,7 +43,7 @@ void webhook_refuse(struct receive_webhook *w, struct http_call *call, unsigned 
 
 static bool spells_token(const char *given, const char *token)
 {
-    struct slice encoded = {given, strlen(given)};
+    struct slice encoded = slice_of(given);
     OWNED_BUFFER text = {.max = encoded.size};
     return token_matches(token, encoded.data, encoded.size) ||
            (url_text(encoded, &text) && token_matches(token, text.data, text.size));
@@ -250,7 +250,7 @@ static bool convert_form(struct receive_webhook *w, struct http_call *call, stru
 static struct slice without_mark(struct slice text)
 {
     size_t size = text.size > 0 ? text_mark_size(text) : 0;
-    return size > 0 ? (struct slice){text.data + size, text.size - size} : text;
+    return size > 0 ? slice_after(text, size) : text;
 }
 
 /* The bytes of a form are in the source's encoding only after their %XX are decoded. */

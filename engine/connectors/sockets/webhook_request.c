@@ -14,11 +14,6 @@ struct collector {
     struct form form;
 };
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){text, strlen(text)};
-}
-
 static bool contains(struct slice text, const char *wanted)
 {
     return text.size > 0 && memmem(text.data, text.size, wanted, strlen(wanted)) != NULL;

@@ -51,9 +51,9 @@ static const char *find_misfit(const struct column *column, const struct mill_ce
                                                                                   : NULL;
     }
     if (value->kind == MILL_STRING && is_numeric) {
-        return !is_numeral(row_fields_bytes(value), is_whole, scratch) ? no_number
-               : is_whole && is_beyond_64_bits(scratch)                ? TOO_LARGE
-                                                                       : NULL;
+        return !is_numeral(cell_slice(value), is_whole, scratch) ? no_number
+               : is_whole && is_beyond_64_bits(scratch)          ? TOO_LARGE
+                                                                 : NULL;
     }
     if (value->kind == MILL_STRING && column->type != COLUMN_BYTES) {
         return text_is_utf8(value->ptr, value->len) ? NULL : "is not UTF-8 text";

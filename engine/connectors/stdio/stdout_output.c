@@ -47,7 +47,7 @@ static int write_table(struct file_sink *sink, struct slice bytes, struct error 
     struct table_sink *t = (struct table_sink *)sink;
     size_t skipped = t->skipped < bytes.size ? t->skipped : bytes.size;
     t->skipped -= skipped;
-    return write_chunk(&t->to, (struct slice){bytes.data + skipped, bytes.size - skipped}, e);
+    return write_chunk(&t->to, slice_after(bytes, skipped), e);
 }
 
 static int publish(const struct publication *p, struct error *e)
@@ -105,7 +105,7 @@ static int prepare_all(struct output *o, const struct output_epoch *epoch, struc
                        struct buffer *manifest, struct error *e)
 {
     struct manifest m = output_manifest(o, epoch, &stream_ops);
-    m.part = o->form != NULL ? (struct slice){SPOOL, strlen(SPOOL)} : m.part;
+    m.part = o->form != NULL ? slice_of(SPOOL) : m.part;
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
 }
 

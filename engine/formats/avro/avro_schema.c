@@ -112,7 +112,7 @@ static int parse_name(struct parser p, struct slice json, struct avro_member *me
     if (name == NULL) {
         return error_set(p.e, MILL_EINVAL, "the name of a field or a symbol must be a string");
     }
-    member->name = (struct slice){name, strlen(name)};
+    member->name = slice_of(name);
     return 0;
 }
 

@@ -344,7 +344,7 @@ static int64_t find_branch(const struct avro_type *type, struct slice name)
     for (uint32_t i = 0; i < type->count; i++) {
         const char *full = type->members[i].type->name;
         const char *dot = strrchr(full, '.');
-        if (means(name, (struct slice){full, strlen(full)})) {
+        if (means(name, slice_of(full))) {
             return i;
         }
         if (found < 0 && dot != NULL && means(name, (struct slice){dot + 1, strlen(dot + 1)})) {

@@ -136,7 +136,7 @@ static bool has_header(struct slice bytes)
 
 static struct slice without_header(struct slice bytes)
 {
-    return (struct slice){bytes.data + CONFLUENT_HEADER_BYTES, bytes.size - CONFLUENT_HEADER_BYTES};
+    return slice_after(bytes, CONFLUENT_HEADER_BYTES);
 }
 
 /* Only an object can be a record, so any other value is wrapped as {"value": ...}. */
@@ -155,7 +155,7 @@ static const char *decode(struct confluent_reader *r, struct field *field,
         json_add_text(json, "}");
         start = 0;
     }
-    *bytes = (struct slice){json->data + start, json->size - start};
+    *bytes = slice_after(buffer_slice(json), start);
     return wrong;
 }
 

@@ -44,9 +44,7 @@ int confluent_writer_open(struct codec_writer **writer, const struct settings *s
         .may_register = settings_flag(s, "register"),
     };
     buffer_init(&w->message, CONFLUENT_HEADER_BYTES + LIMIT_RECORD_BYTES_MAX);
-    int rc = w->entry.is_avro
-                 ? avro_schema_add(&w->schema, (struct slice){schema, strlen(schema)}, e)
-                 : 0;
+    int rc = w->entry.is_avro ? avro_schema_add(&w->schema, slice_of(schema), e) : 0;
     return rc != 0 ? rc : registry_open(&w->registry, s, stop, e);
 }
 

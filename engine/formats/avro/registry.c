@@ -159,7 +159,7 @@ static int add_answer(struct fetching *f, struct slice answer, struct error *e)
     }
     int rc = fetch_references(f, answer, e);
     struct error why;
-    if (rc == 0 && avro_schema_add(f->schema, (struct slice){text, strlen(text)}, &why) != 0) {
+    if (rc == 0 && avro_schema_add(f->schema, slice_of(text), &why) != 0) {
         return error_set(e, MILL_ENOENT, "%s", why.message);
     }
     return rc;

@@ -11,8 +11,8 @@ static uint32_t count_fields(struct slice line, const struct csv_dialect *d)
 /* "# time value", as gnuplot and numpy write a header. */
 static struct slice without_mark(struct slice line)
 {
-    bool has_mark = csv_line_begins(line, "# ") || csv_line_begins(line, "#\t");
-    return has_mark ? (struct slice){line.data + 2, line.size - 2} : line;
+    bool has_mark = slice_starts_with(line, "# ") || slice_starts_with(line, "#\t");
+    return has_mark ? slice_after(line, 2) : line;
 }
 
 static void take(struct csv_format *form, struct slice head, size_t rows_at)
@@ -25,7 +25,7 @@ static bool try_with_columns(const struct csv_lines *l, size_t from, const struc
                              const struct csv_dialect *runs, struct csv_format *form)
 {
     struct csv_line first = csv_lines_next(l, from);
-    while (first.is_whole && csv_line_begins(first.text, "#")) {
+    while (first.is_whole && slice_starts_with(first.text, "#")) {
         first = csv_lines_next(l, first.end);
     }
     struct csv_dialect found = {.separator = form->separator, .escape = hints->escape};
@@ -104,14 +104,14 @@ bool csv_blanks_try(const struct csv_lines *l, size_t from, const struct csv_hin
     for (uint32_t i = 0; i < CSV_LINES_MAX; i++) {
         struct csv_line row = csv_lines_next(l, line.end);
         struct slice head = without_mark(line.text);
-        bool is_comment = csv_line_begins(row.text, "#");
+        bool is_comment = slice_starts_with(row.text, "#");
         if (!is_comment && is_header(head, row.text, hints, &runs)) {
             take(form, head, line.end);
             form->guesses_blanks =
                 hints->separator == 0 && csv_line_count_names(head, &runs, &hints->names) == 0;
             return row.is_whole;
         }
-        bool is_last = hints->names.count == 0 && !csv_line_begins(line.text, "#");
+        bool is_last = hints->names.count == 0 && !slice_starts_with(line.text, "#");
         if (is_last || !row.is_whole) {
             form->may_have_blanks = is_last && count_fields(head, &runs) > 1 &&
                                     count_fields(head, &runs) == count_fields(row.text, &runs) &&

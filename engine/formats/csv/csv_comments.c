@@ -7,7 +7,7 @@ bool csv_comments_is_annotation(struct slice line)
                                          "#timezone ",    "#concat "};
     bool is_one = false;
     for (size_t i = 0; i < sizeof starts / sizeof *starts && !is_one; i++) {
-        is_one = csv_line_begins(line, starts[i]);
+        is_one = slice_starts_with(line, starts[i]);
     }
     return is_one;
 }
@@ -28,7 +28,7 @@ static size_t start_of(const struct csv_lines *l, const struct csv_line *line)
 static struct top read_top(const struct csv_lines *l, size_t from, const struct column_names *known)
 {
     struct top t = {.first = csv_lines_next(l, from)};
-    for (t.below = t.first; csv_line_begins(t.below.text, "#");
+    for (t.below = t.first; slice_starts_with(t.below.text, "#");
          t.below = csv_lines_next(l, t.below.end)) {
         uint32_t names = csv_lines_count_names(l, t.below.text, known);
         t.named_at = names > t.names ? start_of(l, &t.below) : t.named_at;
@@ -71,10 +71,10 @@ static size_t choose_by_form(const struct csv_lines *l, const struct top *t,
     bool is_head_below = names_numbers(l, &t->below, &t->row);
     bool fits_first = csv_lines_fit(l, &t->first, &t->below);
     bool fits_last = csv_lines_fit(l, &t->last, &t->below);
-    if (csv_line_begins(t->below.text, CSV_INFLUX_HEAD) ||
+    if (slice_starts_with(t->below.text, CSV_INFLUX_HEAD) ||
         (!fits_first && !fits_last && csv_lines_fit(l, &t->below, &t->row)) ||
         (is_head_below && (t->count > 1 || has_numbers(l, &t->first)))) {
-        bool may_be_head = fits_first && !csv_line_begins(t->below.text, CSV_INFLUX_HEAD);
+        bool may_be_head = fits_first && !slice_starts_with(t->below.text, CSV_INFLUX_HEAD);
         found->first = may_be_head ? t->first.text : found->first;
         return start_of(l, &t->below);
     }
@@ -91,7 +91,7 @@ struct csv_comments csv_comments_find(const struct csv_lines *l, size_t from,
         line = csv_lines_next(l, from);
     }
     struct csv_comments found = {.end = from, .is_certain = true};
-    if (!csv_line_begins(line.text, "#")) {
+    if (!slice_starts_with(line.text, "#")) {
         return found;
     }
     struct top t = read_top(l, from, names);

@@ -46,7 +46,7 @@ static bool take_head(struct decoder *d, struct slice text)
     struct csv_decoder *c = of(d);
     bool is_certain = csv_head_set_format(c, text);
     c->was_given_header = true;
-    bool is_zeek = csv_line_begins(text, ZEEK_BEGINNING) || csv_line_begins(text, ZEEK_FIELDS);
+    bool is_zeek = slice_starts_with(text, ZEEK_BEGINNING) || slice_starts_with(text, ZEEK_FIELDS);
     const char *w3c_mark = is_zeek ? ZEEK_FIELDS : W3C_FIELDS;
     d->header_mark = c->form.is_w3c ? w3c_mark : c->is_influx ? CSV_INFLUX_HEAD : NULL;
     d->head_size = c->form.rows_at;
@@ -166,7 +166,7 @@ static const char *refuse_count(struct csv_decoder *c, struct slice row, uint32_
 static inline struct slice without_mark(struct slice row)
 {
     size_t mark = mark_size(row);
-    return (struct slice){row.data + mark, row.size - mark};
+    return slice_after(row, mark);
 }
 
 /* Single blanks may stand around an empty field, and runs of them may align a row. */
@@ -335,13 +335,13 @@ static void notice_repeat(struct csv_decoder *c, struct slice row)
 
 static bool is_comment(struct csv_decoder *c, struct slice row)
 {
-    if (c->comment != NULL && csv_line_begins(row, c->comment)) {
+    if (c->comment != NULL && slice_starts_with(row, c->comment)) {
         return true;
     }
     bool is_one = row.data[0] == '#' && c->columns.count > 1;
     bool is_annotated = c->is_influx || c->repeats.has_annotations;
     if (is_one && ((is_annotated && csv_comments_is_annotation(row)) ||
-                   (c->dialect.has_runs && csv_line_begins(row, "# ")))) {
+                   (c->dialect.has_runs && slice_starts_with(row, "# ")))) {
         return true;
     }
     if (is_one && csv_repeats_has_comment(&c->repeats, row)) {
@@ -352,7 +352,7 @@ static bool is_comment(struct csv_decoder *c, struct slice row)
         is_one = csv_separator_at(row.data + i, row.data + row.size, c->dialect.separator) == 0;
     }
     if (row.data[0] == '#' && !is_one && c->comment == NULL && c->columns.count > 1 &&
-        c->dialect.separator != ' ' && csv_line_begins(row, "# ") &&
+        c->dialect.separator != ' ' && slice_starts_with(row, "# ") &&
         c->base.base.notice[0] == '\0') {
         csv_head_notice_row(c, "a line that begins with # is read as a record", row,
                             "if it is a comment, set comment = \"#\"");
@@ -426,7 +426,7 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
     if (c->form.is_w3c && line.data[0] == '#') {
         return read_directive(c, line, at);
     }
-    if (c->is_influx && csv_line_begins(line, CSV_INFLUX_HEAD)) {
+    if (c->is_influx && slice_starts_with(line, CSV_INFLUX_HEAD)) {
         return read_influx_head(c, line, at);
     }
     bool has_mark = line.size < row.size;
@@ -521,7 +521,7 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
         c->given.null = csv_columns_keep(&c->columns, options->dialect.null);
     }
     if (options->comment != NULL) {
-        struct slice comment = {options->comment, strlen(options->comment)};
+        struct slice comment = slice_of(options->comment);
         c->comment = csv_columns_keep(&c->columns, comment).data;
     }
     note_first_bytes(c, &options->columns);

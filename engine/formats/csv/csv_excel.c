@@ -44,8 +44,7 @@ static bool is_iso_date(struct slice t)
 
 static bool is_boolean(struct slice text)
 {
-    return (text.size == 4 && strncasecmp(text.data, "true", 4) == 0) ||
-           (text.size == 5 && strncasecmp(text.data, "false", 5) == 0);
+    return slice_is_any_case(text, "true") || slice_is_any_case(text, "false");
 }
 
 bool csv_excel_changes_text(struct slice text)
@@ -142,7 +141,7 @@ void csv_excel_add_utf16(struct slice text, struct buffer *out)
 {
     for (size_t at = 0; at < text.size;) {
         uint32_t code = 0;
-        at += csv_excel_character((struct slice){text.data + at, text.size - at}, &code);
+        at += csv_excel_character(slice_after(text, at), &code);
         if (code > 0xffff) {
             add_unit(out, 0xd800 | (code - 0x10000) >> 10);
             code = 0xdc00 | (code & 0x3ff);

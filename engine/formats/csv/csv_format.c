@@ -345,7 +345,7 @@ static size_t take_separator_line(struct finder *f)
         return 0;
     }
     if (f->hints->separator == 0) {
-        f->lines.separators[0] = csv_separator_of((struct slice){s.data + 4, s.size - 4});
+        f->lines.separators[0] = csv_separator_of(slice_after(s, 4));
         f->lines.separator_count = 1;
     }
     return l.end;
@@ -358,8 +358,8 @@ static size_t take_separator_line(struct finder *f)
 static size_t pass_directives(const struct finder *f, size_t at, struct csv_format *form)
 {
     struct csv_line l = csv_line_read(&f->lines, at);
-    bool is_zeek = slice_is(l.text, ZEEK_BEGINNING) || csv_line_begins(l.text, ZEEK_FIELDS);
-    while (w3c_is_directive(l.text) || (is_zeek && csv_line_begins(l.text, "#"))) {
+    bool is_zeek = slice_is(l.text, ZEEK_BEGINNING) || slice_starts_with(l.text, ZEEK_FIELDS);
+    while (w3c_is_directive(l.text) || (is_zeek && slice_starts_with(l.text, "#"))) {
         struct slice names;
         at = l.end;
         if (form->head.data == NULL && w3c_has_fields(l.text, &names)) {
@@ -504,7 +504,7 @@ bool csv_format_find(struct slice text, const struct csv_hints *hints, struct cs
         is_certain = try_wide(&f, comments.end, form) && is_certain;
     }
     form->above = comments.first;
-    form->below = csv_line_begins(form->head, "#") ? comments.next : form->below;
+    form->below = slice_starts_with(form->head, "#") ? comments.next : form->below;
     if (form->separator == ' ' || (hints->separator == 0 && f.lines.separator_count > 1)) {
         is_certain = csv_blanks_try(&f.lines, at, hints, form) && is_certain;
     }

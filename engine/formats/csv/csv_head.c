@@ -173,7 +173,7 @@ static void note_first_lines(struct csv_decoder *c, struct slice text)
     struct slice head = is_seen ? c->form.head : (struct slice){NULL, 0};
     struct slice above = {text.data, head.data == NULL ? 0 : (size_t)(head.data - text.data)};
     csv_repeats_set(&c->repeats, above, head, &c->dialect, c->base.values);
-    c->is_influx = c->names_in_header && csv_line_begins(head, CSV_INFLUX_HEAD);
+    c->is_influx = c->names_in_header && slice_starts_with(head, CSV_INFLUX_HEAD);
 }
 
 void csv_head_remark_on_order(struct csv_decoder *c, struct slice line)
@@ -225,7 +225,7 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
         .names = c->columns.known,
     };
     size_t mark = mark_size(text);
-    text = (struct slice){text.data + mark, text.size - mark};
+    text = slice_after(text, mark);
     bool is_certain = csv_format_find(text, &hints, &c->form);
     c->header_at =
         c->form.head.data == NULL ? SIZE_MAX : mark + (size_t)(c->form.head.data - text.data);

@@ -80,7 +80,7 @@ struct csv_line csv_line_read(const struct csv_lines *l, size_t from)
 
 bool csv_line_is_empty(const struct csv_lines *l, const struct csv_line *line)
 {
-    bool is_empty = csv_line_begins(line->text, l->comment);
+    bool is_empty = l->comment != NULL && slice_starts_with(line->text, l->comment);
     for (uint32_t i = 0; i < l->separator_count; i++) {
         is_empty = is_empty || line->filled[i] == 0;
     }
@@ -99,12 +99,6 @@ bool csv_lines_fit(const struct csv_lines *l, const struct csv_line *a, const st
         is_one = is_one || csv_lines_fit_with(a, b, i);
     }
     return is_one;
-}
-
-bool csv_line_begins(struct slice line, const char *start)
-{
-    return start != NULL && line.size >= strlen(start) &&
-           memcmp(line.data, start, strlen(start)) == 0;
 }
 
 uint32_t csv_line_count_numbers(struct slice line, const struct csv_dialect *dialect)

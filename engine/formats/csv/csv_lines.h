@@ -53,8 +53,6 @@ bool csv_lines_fit_with(const struct csv_line *a, const struct csv_line *b, uint
 /** As csv_lines_fit_with, with any of the separators. */
 bool csv_lines_fit(const struct csv_lines *l, const struct csv_line *a, const struct csv_line *b);
 
-/** Whether a line begins with a text. @param start  NULL: no line does */
-bool csv_line_begins(struct slice line, const char *start);
 /** Counts the fields that begin like numbers, which column names do not. */
 uint32_t csv_line_count_numbers(struct slice line, const struct csv_dialect *dialect);
 /** Counts the fields that are among the names. */

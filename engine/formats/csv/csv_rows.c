@@ -10,7 +10,7 @@ static bool is_word_for_total(struct slice text)
                                         "gesamt", "合计",   "总计",        "合計", "總計"};
     text.size -= text.data[text.size - 1] == ':';
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (column_names_are_alike(text, (struct slice){words[i], strlen(words[i])})) {
+        if (column_names_are_alike(text, slice_of(words[i]))) {
             return true;
         }
     }

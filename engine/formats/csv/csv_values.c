@@ -120,11 +120,7 @@ static bool find_doubt(const struct field *fields, uint32_t count, const struct 
 
 static uint32_t line_of(struct slice text, const char *at)
 {
-    uint32_t line = 1;
-    for (const char *c = text.data; c < at; c++) {
-        line += *c == '\n';
-    }
-    return line;
+    return 1 + (uint32_t)slice_count((struct slice){text.data, (size_t)(at - text.data)}, '\n');
 }
 
 enum pass { LEARN, LEARN_FROM_OTHERS, FIND_DOUBT };

@@ -99,7 +99,7 @@ static size_t pass_unseen(struct slice text)
     size_t at = 0;
     while (at < text.size && !(text.data[at] > ' ' && (uint8_t)text.data[at] < 0x7f)) {
         uint32_t code = 0;
-        size_t size = csv_excel_character((struct slice){text.data + at, text.size - at}, &code);
+        size_t size = csv_excel_character(slice_after(text, at), &code);
         if (!is_unseen(code)) {
             break;
         }
@@ -285,7 +285,7 @@ static void write_header(void *writer, struct buffer *out)
 {
     struct csv_writer *csv = writer;
     if (csv->layout->is_for_excel) {
-        add(&csv->line, (struct slice){BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)});
+        add(&csv->line, slice_of(BYTE_ORDER_MARK));
     }
     add_names(csv, begin_line(csv, out));
     end_line(csv, out);

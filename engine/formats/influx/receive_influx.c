@@ -33,7 +33,7 @@ static bool has_path(const struct receive_webhook *w, const struct http_call *ca
 static void answer_json(struct http_call *call, unsigned status, const char *json)
 {
     http_answer_header(call, "X-Influxdb-Version", "1.8-compatible");
-    http_answer(call, status, "application/json", (struct slice){json, strlen(json)});
+    http_answer(call, status, "application/json", slice_of(json));
 }
 
 static bool answer_probe(const struct receive_webhook *w, struct http_call *call)
@@ -81,7 +81,7 @@ static bool creates_database(const struct http_call *call, struct slice body)
     struct form form;
     form_init(&form);
     if (query != NULL) {
-        form_add_encoded(&form, (struct slice){"q", 1}, (struct slice){query, strlen(query)});
+        form_add_encoded(&form, (struct slice){"q", 1}, slice_of(query));
     } else if (body.size > 0) {
         (void)form_read(&form, "application/x-www-form-urlencoded", body);
     }

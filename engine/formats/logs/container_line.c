@@ -28,7 +28,7 @@ static struct slice take_word(struct slice *line)
     const char *blank = line->size == 0 ? NULL : memchr(line->data, ' ', line->size);
     struct slice word = {line->data, blank == NULL ? line->size : (size_t)(blank - line->data)};
     size_t taken = word.size + (blank != NULL);
-    *line = (struct slice){line->data + taken, line->size - taken};
+    *line = slice_after(*line, taken);
     return word;
 }
 

@@ -151,9 +151,8 @@ static const char *split_access_log(struct named_decoder *d, struct slice row,
         return named_decoder_refuse(d, "not an access log: at byte %zu, expected %s", stopped + 1,
                                     wanted);
     }
-    access_log_split_extra((struct slice){row.data + stopped, row.size - stopped},
-                           d->fields + ACCESS_LOG_FIELDS, of(d)->extra_count,
-                           of(d)->texts + ACCESS_LOG_FIELDS);
+    access_log_split_extra(slice_after(row, stopped), d->fields + ACCESS_LOG_FIELDS,
+                           of(d)->extra_count, of(d)->texts + ACCESS_LOG_FIELDS);
     for (uint32_t i = ACCESS_LOG_FIELDS + of(d)->extra_count; i < d->field_count; i++) {
         of(d)->texts[i] = (struct slice){NULL, 0};
     }

@@ -61,7 +61,7 @@ void syslog_add_line(struct buffer *lines, struct slice message,
         json_add_text(lines, ",\"data\":");
         syslog_data_add_json(h.data, lines);
     }
-    add_field(lines, "sender", (struct slice){arrival->sender, strlen(arrival->sender)});
+    add_field(lines, "sender", slice_of(arrival->sender));
     json_add_text(lines, ",\"time\":");
     mill_json_int64(lines, time_of(h.time, arrival));
     json_add_text(lines, ",\"message\":");

@@ -49,7 +49,7 @@ static void want(struct decoder *d, const struct slice *names, uint32_t count)
 
 static struct mill_cell cell_of_name(const char *name)
 {
-    return cell_bytes(MILL_STRING, (struct slice){name, strlen(name)});
+    return cell_bytes(MILL_STRING, slice_of(name));
 }
 
 /*
@@ -97,11 +97,6 @@ static struct mill_cell read_data(struct syslog_decoder *d, struct mill_cell dat
                       (struct slice){arena_copy(arena, d->data.data, d->data.size), d->data.size});
 }
 
-static inline bool begins_with(struct slice text, const char *start)
-{
-    return text.size >= strlen(start) && memcmp(text.data, start, strlen(start)) == 0;
-}
-
 /* Without a tag, the first word of "last message repeated 3 times" is taken for the host. */
 static void note_repeats(struct syslog_decoder *d, struct slice text)
 {
@@ -109,8 +104,8 @@ static void note_repeats(struct syslog_decoder *d, struct slice text)
                                   "repeats = true gives N records of the message";
     static const char last[] = "a line \"last message repeated N times\" is one record, since it "
                                "lacks the message; turn this off in the syslog daemon";
-    bool is_repeat = begins_with(text, "message repeated ");
-    if (!is_repeat && !begins_with(text, "last message repeated ")) {
+    bool is_repeat = slice_starts_with(text, "message repeated ");
+    if (!is_repeat && !slice_starts_with(text, "last message repeated ")) {
         return;
     }
     bool has_message = is_repeat && memchr(text.data, '[', text.size) != NULL;

@@ -5,17 +5,12 @@
 
 #define COUNT_MAX 100000000
 
-static void drop(struct slice *rest, size_t size)
-{
-    *rest = (struct slice){rest->data + size, rest->size - size};
-}
-
 static void keep(struct syslog_frames *f, struct slice *rest, size_t size)
 {
     size_t room = f->message.max - f->message.size;
     (void)!buffer_append(&f->message, rest->data, size < room ? size : room);
     f->message.failed = f->message.failed || size > room;
-    drop(rest, size);
+    *rest = slice_after(*rest, size);
 }
 
 /* The digits are kept, because they belong to the message unless a blank and a message follow. */
@@ -84,7 +79,7 @@ static bool take_delimited(struct syslog_frames *f, struct slice *rest)
     }
     keep(f, rest, size);
     bool is_whole = rest->size > 0;
-    drop(rest, is_whole);
+    *rest = slice_after(*rest, is_whole);
     f->has_lines = f->has_lines || (is_whole && f->message.size > 1);
     return is_whole;
 }

@@ -148,7 +148,7 @@ static struct slice take_value(struct slice *rest)
     enum msgpack_found found = msgpack_measure(rest->data, rest->size, &size);
     check(found == MSGPACK_WHOLE); /* the row was scanned */
     struct slice value = {rest->data, size};
-    *rest = (struct slice){rest->data + size, rest->size - size};
+    *rest = slice_after(*rest, size);
     return value;
 }
 

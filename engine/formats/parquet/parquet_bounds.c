@@ -71,8 +71,7 @@ static struct parquet_bounds of_decimals(struct slice values)
 
 static inline bool is_less(struct slice a, struct slice b)
 {
-    int order = memcmp(a.data, b.data, a.size < b.size ? a.size : b.size);
-    return order < 0 || (order == 0 && a.size < b.size);
+    return slice_compare(a, b) < 0;
 }
 
 static size_t start_of_character(const char *text, size_t at)

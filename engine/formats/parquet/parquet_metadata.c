@@ -196,7 +196,7 @@ void parquet_metadata_write_footer(const struct parquet_footer *f, struct buffer
     thrift_i64(&t, 3, f->rows);
     thrift_list(&t, 4, THRIFT_STRUCT, f->group_count);
     (void)!buffer_append(out, f->groups.data, f->groups.size);
-    thrift_binary(&t, 6, (struct slice){CREATED_BY, strlen(CREATED_BY)});
+    thrift_binary(&t, 6, slice_of(CREATED_BY));
     thrift_list(&t, 7, THRIFT_STRUCT, f->column_count); /* without this list, bounds mean nothing */
     for (uint32_t i = 0; i < f->column_count; i++) {
         thrift_begin(&t, THRIFT_ELEMENT); /* ColumnOrder */

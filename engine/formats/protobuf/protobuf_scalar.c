@@ -36,7 +36,7 @@ static struct mill_cell real_cell(double v)
         return cell_number(v);
     }
     const char *name = isnan(v) ? "NaN" : v > 0 ? "Infinity" : "-Infinity";
-    return cell_bytes(MILL_STRING, (struct slice){name, strlen(name)});
+    return cell_bytes(MILL_STRING, slice_of(name));
 }
 
 /* Like number_widen, but fast for most readings: at most one number of six digits rounds to a

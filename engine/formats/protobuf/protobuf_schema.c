@@ -197,7 +197,7 @@ static void declare_files(struct loader *l, struct slice set)
 static struct declaration *find_declaration(const struct loader *l, struct slice name)
 {
     if (name.size > 0 && name.data[0] == '.') {
-        name = (struct slice){name.data + 1, name.size - 1};
+        name = slice_after(name, 1);
     }
     const struct slice *key = &name;
     struct declaration **found = bsearch(&key, l->all, l->count, sizeof(void *), compare_named);
@@ -446,7 +446,7 @@ static void list_messages(struct loader *l, const char *ending, struct buffer *i
 
 static void build_root(struct loader *l, const char *name)
 {
-    struct declaration *root = find_declaration(l, (struct slice){name, strlen(name)});
+    struct declaration *root = find_declaration(l, slice_of(name));
     if (root == NULL || root->is_enum) {
         OWNED_BUFFER names = {.max = SIZE_MAX / 2};
         list_messages(l, name, &names);

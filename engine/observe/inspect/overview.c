@@ -138,7 +138,7 @@ static void take(struct overview *o, const struct survey_result *result)
     }
     for (uint32_t i = 0; result->members != NULL && i < result->members->count; i++) {
         const struct member *m = &result->members->items[i];
-        struct overview_instance *one = find_or_add(o, (struct slice){m->name, strlen(m->name)});
+        struct overview_instance *one = find_or_add(o, slice_of(m->name));
         one->state = INSTANCE_IS_SILENT;
         one->shards |= m->shards;
     }

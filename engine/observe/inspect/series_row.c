@@ -96,7 +96,7 @@ static bool add_key(struct series_row *r, struct slice key)
         if (is_list && names == NULL) {
             (void)snprintf(own, sizeof own, "key_%u", i);
         }
-        struct slice name = names == NULL ? (struct slice){own, strlen(own)} : next_name(&names);
+        struct slice name = names == NULL ? slice_of(own) : next_name(&names);
         if (name.size == 0) {
             return leave_out(r, "a key has more parts than the option labels has names");
         }

@@ -65,7 +65,7 @@ static struct series_set *set_of(struct series_sets *all, const struct graph_out
             return &all->sets[i];
         }
     }
-    return add_set(all, (struct slice){shape, strlen(shape)});
+    return add_set(all, slice_of(shape));
 }
 
 static bool has_shape(const struct graph *g, const char *shape)

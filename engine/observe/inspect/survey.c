@@ -48,11 +48,6 @@ struct survey_call {
     uint64_t assignment;
 };
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){text, strlen(text)};
-}
-
 /* --- why shards are missing --- */
 
 struct slice survey_host_of(const char *instance)

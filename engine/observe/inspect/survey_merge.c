@@ -1,7 +1,6 @@
 #include "observe/inspect/survey_merge.h"
 
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/pack.h"
 
@@ -88,7 +87,7 @@ static bool by_key(struct slice a, struct slice b)
 {
     a = survey_text(a, "key");
     b = survey_text(b, "key");
-    return key_compare(a.data, a.size, b.data, b.size) < 0;
+    return slice_compare(a, b) < 0;
 }
 
 static bool by_since(struct slice a, struct slice b)

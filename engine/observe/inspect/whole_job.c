@@ -139,7 +139,7 @@ static void ask(struct runner *r, struct asking a, struct slice request, struct 
         typed = buffer_slice(&json);
     }
     (void)!buffer_append_text(&words, "tidemill state");
-    add_word(&words, (struct slice){job, strlen(job)});
+    add_word(&words, slice_of(job));
     add_word(&words, pack_find_text(request, "operator", ""));
     add_word(&words, typed);
     OWNED char *command = memory_copy(words.data, words.size);

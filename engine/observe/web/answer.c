@@ -10,7 +10,7 @@ void answer_json(struct http_call *call, unsigned status, struct buffer *json)
     json_make_utf8(json, 0);
     (void)!buffer_append_text(json, "\n");
     if (json->failed) {
-        http_answer(call, 500, "application/json", (struct slice){large, strlen(large)});
+        http_answer(call, 500, "application/json", slice_of(large));
     } else {
         http_answer(call, status, "application/json", buffer_slice(json));
     }

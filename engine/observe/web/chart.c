@@ -122,7 +122,7 @@ static int compare_times(const struct chart *c, const struct row *a, const struc
 static int compare_places(const struct chart *c, const struct row *a, const struct row *b)
 {
     int order = compare_times(c, a, b);
-    return order != 0 ? order : key_compare(a->key.data, a->key.size, b->key.data, b->key.size);
+    return order != 0 ? order : slice_compare(a->key, b->key);
 }
 
 static int by_place(const void *left, const void *right, void *chart)

@@ -94,9 +94,9 @@ static struct slice skip_prolog(struct slice text)
 {
     size_t skipped = text_mark_size(text);
     do {
-        text = (struct slice){text.data + skipped, text.size - skipped};
+        text = slice_after(text, skipped);
         const char *end = NULL;
-        if (text.size >= 4 && memcmp(text.data, "<!--", 4) == 0) {
+        if (slice_starts_with(text, "<!--")) {
             end = memmem(text.data, text.size, "-->", 3);
             end = end == NULL ? NULL : end + 2;
         } else if (begins_with_tag(text, "<?xml")) {

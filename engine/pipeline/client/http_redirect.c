@@ -28,7 +28,7 @@ static char *origin_of(const struct url *url)
 {
     bool is_https = has_scheme(url, "https");
     const char *usual = is_https ? "443" : "80";
-    struct slice port = url->port.size > 0 ? url->port : (struct slice){usual, strlen(usual)};
+    struct slice port = url->port.size > 0 ? url->port : slice_of(usual);
     char *origin = text_format("%s://%.*s:%.*s", is_https ? "https" : "http", (int)url->host.size,
                                url->host.data, (int)port.size, port.data);
     for (char *at = origin; *at != '\0'; at++) {

@@ -93,10 +93,10 @@ struct mill_cell cell_of_msgpack(struct slice bytes)
         return cell_number((double)(int64_t)bytes_get_u64(b + 1));
     }
     if (bytes.size > 0 && (b[0] & 0xe0) == 0xa0) {
-        return cell_bytes(MILL_STRING, (struct slice){bytes.data + 1, bytes.size - 1});
+        return cell_bytes(MILL_STRING, slice_after(bytes, 1));
     }
     if (bytes.size > 1 && b[0] == 0xd9) {
-        return cell_bytes(MILL_STRING, (struct slice){bytes.data + 2, bytes.size - 2});
+        return cell_bytes(MILL_STRING, slice_after(bytes, 2));
     }
     return read_any(bytes);
 }
@@ -147,7 +147,7 @@ struct mill_cell cell_of_scalar(struct slice bytes)
     case 0xc5:
     case 0xc6: { /* bin: head, size of 1, 2 or 4 bytes */
         size_t skip = 1 + ((size_t)1 << (head - 0xc4));
-        return cell_bytes(MILL_STRING, (struct slice){bytes.data + skip, bytes.size - skip});
+        return cell_bytes(MILL_STRING, slice_after(bytes, skip));
     }
     case 0xc7:
     case 0xc8:

@@ -27,7 +27,7 @@ static inline struct mill_cell cell_bytes(enum mill_kind kind, struct slice byte
 /** Returns a cell for an unreadable value, with the reason. */
 static inline struct mill_cell cell_bad(const char *reason)
 {
-    return cell_bytes(MILL_BAD, (struct slice){reason, strlen(reason)});
+    return cell_bytes(MILL_BAD, slice_of(reason));
 }
 
 /** A msgpack value as a cell: numbers that a double holds exactly as NUMBER, strings as STRING,
@@ -38,6 +38,13 @@ struct mill_cell cell_of_msgpack(struct slice bytes);
  * STRING. A number with its text is a NUMBER whose `known` is not 0; msgpack_spelling() has the
  * text. */
 struct mill_cell cell_of_scalar(struct slice bytes);
+
+/** The bytes of a cell that has some. */
+static inline struct slice cell_slice(const struct mill_cell *cell)
+{
+    struct slice s = {cell->ptr, cell->len};
+    return s;
+}
 
 /** Whether a cell is a NUMBER that is only near a decimal or a long integer, whose text has it. */
 static inline bool cell_is_near(const struct mill_cell *cell)

@@ -96,7 +96,7 @@ bool key_add_cell(struct buffer *b, const struct mill_cell *cell, bool in_array)
 /** memcmp with lengths: below, equal or above 0. */
 static inline int key_compare(const void *a, size_t a_size, const void *b, size_t b_size)
 {
-    size_t shorter = a_size < b_size ? a_size : b_size;
-    int order = bytes_compare(a, b, shorter);
-    return order != 0 ? order : (a_size > b_size) - (a_size < b_size);
+    struct slice first = {(const char *)a, a_size};
+    struct slice second = {(const char *)b, b_size};
+    return slice_compare(first, second);
 }

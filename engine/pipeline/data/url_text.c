@@ -50,7 +50,7 @@ bool url_count(const char *component, uint32_t max, uint32_t *count)
 bool url_string_key(const char *component, struct buffer *key)
 {
     mill_key_string(key, "", 0); /* its bytes follow as they are */
-    return url_text((struct slice){component, strlen(component)}, key);
+    return url_text(slice_of(component), key);
 }
 
 static bool add_json_key(struct slice json, struct buffer *key)
@@ -81,8 +81,7 @@ bool url_key(const char *component, struct buffer *key)
 {
     OWNED_BUFFER text = {.max = LIMIT_KEY_BYTES_MAX};
     size_t begin = key->size;
-    if (url_text((struct slice){component, strlen(component)}, &text) &&
-        add_json_key(buffer_slice(&text), key)) {
+    if (url_text(slice_of(component), &text) && add_json_key(buffer_slice(&text), key)) {
         return !key->failed;
     }
     key->size = begin;

@@ -43,8 +43,7 @@ size_t change_address_size(struct slice bytes)
     if (bytes.size <= CHANGE_ADDRESS_HEAD_BYTES) {
         return 0;
     }
-    size_t key_size = key_element_size((struct slice){bytes.data + CHANGE_ADDRESS_HEAD_BYTES,
-                                                      bytes.size - CHANGE_ADDRESS_HEAD_BYTES});
+    size_t key_size = key_element_size(slice_after(bytes, CHANGE_ADDRESS_HEAD_BYTES));
     size_t size = CHANGE_ADDRESS_HEAD_BYTES + key_size + start_size(bytes);
     return key_size > 0 && size <= bytes.size ? size : 0;
 }

@@ -213,8 +213,7 @@ static bool is_stored_as(const struct items *list, const char *names, struct sli
 static char *find_free_name(const struct items *before, const char *names, struct slice name)
 {
     char *free_name = memory_copy(name.data, name.size);
-    for (int n = 2; is_stored_as(before, names, (struct slice){free_name, strlen(free_name)});
-         n++) {
+    for (int n = 2; is_stored_as(before, names, slice_of(free_name)); n++) {
         memory_free(free_name);
         free_name = text_format("%.*s~%d", SHOWN(name), n);
     }
@@ -233,8 +232,7 @@ char *lineage_stored_names(const char *before_text, const char *names, const cha
         const struct item *was = find_aggregate(&before, i->name);
         was = was != NULL ? was : find_renamed(&before, &now, i);
         OWNED char *own = was == NULL ? find_free_name(&before, names, i->name) : NULL;
-        struct slice stored =
-            was == NULL ? (struct slice){own, strlen(own)} : lineage_stored_name(names, was->name);
+        struct slice stored = was == NULL ? slice_of(own) : lineage_stored_name(names, was->name);
         if (!slice_equal(stored, i->name)) {
             (void)!buffer_printf(&lines, "%.*s\t%.*s\n", SHOWN(i->name), SHOWN(stored));
         }

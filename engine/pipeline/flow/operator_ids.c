@@ -26,7 +26,7 @@ static char *public_name(const struct identity *i)
         return text_format("%s:%.*s", i->kind, (int)strcspn(i->target, " "), i->target);
     }
     if (kind_can(i->kind, CAPABILITY_READS_URL) &&
-        url_split((struct slice){i->target, strlen(i->target)}, URL_LOGIN_ESCAPED, &url)) {
+        url_split(slice_of(i->target), URL_LOGIN_ESCAPED, &url)) {
         return text_format("%s:%.*s", i->kind, (int)url.host.size, url.host.data);
     }
     return memory_text(i->identity);

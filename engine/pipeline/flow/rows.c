@@ -297,7 +297,7 @@ int rows_reader_bytes(struct rows_reader *r, struct slice *bytes, struct error *
         end += is_in_gap ? r->gaps->size : 0;
         size_t size = end - r->position < r->rest.size ? (size_t)(end - r->position) : r->rest.size;
         *bytes = (struct slice){r->rest.data, is_in_gap ? 0 : size};
-        r->rest = (struct slice){r->rest.data + size, r->rest.size - size};
+        r->rest = slice_after(r->rest, size);
         r->position += size;
         if (is_in_gap && r->position == end) {
             r->gaps++;

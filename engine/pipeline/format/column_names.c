@@ -25,7 +25,7 @@ static struct slice strip_name(struct slice s)
     for (size_t size = 1; size > 0 && s.size > 0;) {
         bool is_wide = wide_blank_begins(s.data, s.data + s.size);
         size = is_wide ? WIDE_BLANK_BYTES : is_blank(s.data[0]) || s.data[0] == '#';
-        s = (struct slice){s.data + size, s.size - size};
+        s = slice_after(s, size);
     }
     for (size_t size = 1; size > 0 && s.size > 0; s.size -= size) {
         bool is_wide = wide_blank_ends(s.data, s.data + s.size);

@@ -40,7 +40,7 @@ void field_format_set_currency(struct field_format *form, const char *currency)
     char amount[NUMBER_TEXT_MAX];
     struct number_format found;
     snprintf(amount, sizeof amount, "%s1", currency == NULL ? "" : currency);
-    number_format_read((struct slice){amount, strlen(amount)}, NUMBER_MARK_USUAL, &found);
+    number_format_read(slice_of(amount), NUMBER_MARK_USUAL, &found);
     snprintf(form->currency, sizeof form->currency, "%.*s", (int)found.currency.size,
              found.currency.data);
 }

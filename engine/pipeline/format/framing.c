@@ -72,7 +72,7 @@ static enum frame_found take_filled_line(struct slice *rest, struct slice *paylo
         size_t size = newline == NULL ? rest->size : (size_t)(newline - rest->data);
         size_t used = size + (newline != NULL);
         *payload = (struct slice){rest->data, size - (size > 0 && rest->data[size - 1] == '\r')};
-        *rest = (struct slice){rest->data + used, rest->size - used};
+        *rest = slice_after(*rest, used);
         if (payload->size > 0) {
             return FRAME_WHOLE;
         }

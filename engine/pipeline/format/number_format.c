@@ -22,16 +22,6 @@ static bool is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
-static struct slice after(struct slice s, size_t size)
-{
-    return (struct slice){s.data + size, s.size - size};
-}
-
-static bool begins(struct slice s, const char *text)
-{
-    return s.size >= strlen(text) && memcmp(s.data, text, strlen(text)) == 0;
-}
-
 static bool ends(struct slice s, const char *text)
 {
     size_t size = strlen(text);
@@ -53,7 +43,7 @@ static struct slice narrow(struct slice s, char *into, bool *has_comma)
                         (b[1] == 0xbd && b[2] >= 0x80 && b[2] <= 0x9e));
         into[size++] = is_wide ? (char)(' ' + (b[1] - 0xbc) * 64 + (b[2] - 0x80)) : *s.data;
         *has_comma = *has_comma || (is_wide && into[size - 1] == ',');
-        s = after(s, is_wide ? 3 : 1);
+        s = slice_after(s, is_wide ? 3 : 1);
     }
     return (struct slice){into, size};
 }
@@ -67,8 +57,8 @@ static struct slice trim(struct slice s)
 {
     for (size_t i = 0; i < sizeof blanks / sizeof *blanks; i++) {
         size_t size = strlen(blanks[i]);
-        if (begins(s, blanks[i])) {
-            return trim(after(s, size));
+        if (slice_starts_with(s, blanks[i])) {
+            return trim(slice_after(s, size));
         }
         if (ends(s, blanks[i])) {
             return trim((struct slice){s.data, s.size - size});
@@ -95,11 +85,11 @@ static const char *const spellings[][2] = {
 static bool take(struct slice *s, const char *word)
 {
     size_t size = strlen(word);
-    bool is_before = begins(*s, word);
+    bool is_before = slice_starts_with(*s, word);
     if (!is_before && !ends(*s, word)) {
         return false;
     }
-    *s = trim(is_before ? after(*s, size) : (struct slice){s->data, s->size - size});
+    *s = trim(is_before ? slice_after(*s, size) : (struct slice){s->data, s->size - size});
     return true;
 }
 
@@ -132,7 +122,7 @@ static struct slice take_currencies(struct slice s, struct slice *currency)
 {
     const char *name = take_currency(&s);
     struct slice rest = s;
-    *currency = (struct slice){name, strlen(name)};
+    *currency = slice_of(name);
     return strcmp(name, "¥") == 0 && strcmp(take_currency(&rest), name) == 0 ? rest : s;
 }
 
@@ -142,20 +132,20 @@ static struct slice take_sign(struct slice s, int *signs, bool *is_negative)
     static const char *const minuses[] = {"-", "\xe2\x88\x92"};
     for (size_t i = 0; i < 2; i++) {
         size_t size = strlen(minuses[i]);
-        bool is_before = begins(s, minuses[i]);
+        bool is_before = slice_starts_with(s, minuses[i]);
         if (is_before || ends(s, minuses[i])) {
             *is_negative = true;
             ++*signs;
-            return trim(is_before ? after(s, size) : (struct slice){s.data, s.size - size});
+            return trim(is_before ? slice_after(s, size) : (struct slice){s.data, s.size - size});
         }
     }
-    if (begins(s, "(") && ends(s, ")") && s.size > 2) {
+    if (slice_starts_with(s, "(") && ends(s, ")") && s.size > 2) {
         *is_negative = true;
         ++*signs;
         return trim((struct slice){s.data + 1, s.size - 2});
     }
-    *signs += begins(s, "+");
-    return begins(s, "+") ? after(s, 1) : s;
+    *signs += slice_starts_with(s, "+");
+    return slice_starts_with(s, "+") ? slice_after(s, 1) : s;
 }
 
 /* --- digits and marks --- */
@@ -164,12 +154,12 @@ static struct slice take_sign(struct slice s, int *signs, bool *is_negative)
 static char mark_at(struct slice s, size_t *size)
 {
     for (size_t i = 0; i < sizeof blanks / sizeof *blanks; i++) {
-        if (begins(s, blanks[i])) {
+        if (slice_starts_with(s, blanks[i])) {
             *size = strlen(blanks[i]);
             return ' ';
         }
     }
-    if (begins(s, "\xe2\x80\x99")) {
+    if (slice_starts_with(s, "\xe2\x80\x99")) {
         *size = 3;
         return '\'';
     }
@@ -182,8 +172,8 @@ static char mark_at(struct slice s, size_t *size)
 
 static bool is_exponent(struct slice s)
 {
-    s = after(s, 1);
-    s = begins(s, "-") || begins(s, "+") ? after(s, 1) : s;
+    s = slice_after(s, 1);
+    s = slice_starts_with(s, "-") || slice_starts_with(s, "+") ? slice_after(s, 1) : s;
     size_t size = 0;
     while (size < s.size && is_digit(s.data[size])) {
         size++;
@@ -208,7 +198,7 @@ static bool read_digits(struct slice s, struct numeral *p)
             p->marks[p->mark_count] = mark;
             p->places[p->mark_count++] = p->digit_count;
         }
-        s = after(s, size);
+        s = slice_after(s, size);
     }
     return p->digit_count > 0;
 }

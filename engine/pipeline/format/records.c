@@ -204,7 +204,7 @@ size_t records_next(struct mill_records *r, struct slice text, uint64_t offset)
 {
     size_t done = offset == 0 ? text_mark_size(text) : 0;
     arena_reset(&r->arena);
-    done += read_usual_lines(r, (struct slice){text.data + done, text.size - done});
+    done += read_usual_lines(r, slice_after(text, done));
     size_t size = r->count == LIMIT_CHUNK_RECORDS_MAX ? 0 : text.size - done;
     uint32_t count = size == 0 ? 0 : cut(r, text.data + done, &size);
     const char *unread = read_rows(r, count);

@@ -221,7 +221,7 @@ static int add_chunk(struct builder *b)
         rc = add_row(b, i);
     }
     if (rc == 0 && fault != NULL) {
-        rc = fail_row(b, fault->row.data, (struct slice){fault->reason, strlen(fault->reason)});
+        rc = fail_row(b, fault->row.data, slice_of(fault->reason));
     }
     return rc == 0 ? check_bytes(b) : rc;
 }
@@ -245,7 +245,7 @@ static int add_all(struct builder *b, size_t padding)
         used = records_next(b->records, left, (uint64_t)(left.data - b->text.data));
         rc = check_refusal(b);
         rc = rc == 0 ? add_chunk(b) : rc;
-        left = (struct slice){left.data + used, left.size - used};
+        left = slice_after(left, used);
     }
     return rc;
 }

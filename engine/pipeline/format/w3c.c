@@ -1,11 +1,5 @@
 #include "pipeline/format/w3c.h"
 
-static bool begins(struct slice line, const char *with)
-{
-    size_t size = strlen(with);
-    return line.size >= size && memcmp(line.data, with, size) == 0;
-}
-
 bool w3c_is_directive(struct slice line)
 {
     static const char *const known[] = {
@@ -15,7 +9,7 @@ bool w3c_is_directive(struct slice line)
         return false;
     }
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-        if (begins(line, known[i])) {
+        if (slice_starts_with(line, known[i])) {
             return true;
         }
     }
@@ -32,7 +26,7 @@ bool w3c_has_fields(struct slice line, struct slice *names)
     _Static_assert(sizeof W3C_FIELDS == sizeof ZEEK_FIELDS, "the names begin at one place");
     size_t from = sizeof W3C_FIELDS - 1;
     size_t to = line.size;
-    if (!begins(line, W3C_FIELDS) && !begins(line, ZEEK_FIELDS)) {
+    if (!slice_starts_with(line, W3C_FIELDS) && !slice_starts_with(line, ZEEK_FIELDS)) {
         return false;
     }
     while (from < to && is_blank(line.data[from])) {

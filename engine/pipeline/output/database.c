@@ -85,10 +85,10 @@ void database_describe_refused(const struct database *d, uint64_t epoch, struct 
     OWNED_BUFFER json = {.max = ROW_TEXT_BYTES_MAX};
     struct mill_cell value = row_fields_cell(row);
     row_fields_add_json(&value, &json);
-    add_string(entry, "{\"output\":", (struct slice){d->remote.name, strlen(d->remote.name)});
+    add_string(entry, "{\"output\":", slice_of(d->remote.name));
     json_add_text(entry, ",\"epoch\":");
     mill_json_uint64(entry, epoch);
-    add_string(entry, ",\"reason\":", (struct slice){reason, strlen(reason)});
+    add_string(entry, ",\"reason\":", slice_of(reason));
     add_string(entry, ",\"data\":", buffer_slice(&json));
     json_add_text(entry, "}");
 }

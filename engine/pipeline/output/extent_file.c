@@ -92,7 +92,7 @@ static int append(struct extent_file *f, struct slice bytes, struct error *e)
         size_t room = DIRECT_BUFFER_BYTES - at;
         size_t size = bytes.size < room ? bytes.size : room;
         memcpy(f->stage.data + at, bytes.data, size);
-        bytes = (struct slice){bytes.data + size, bytes.size - size};
+        bytes = slice_after(bytes, size);
         f->size += size;
         rc = size == room ? write_stage(f, DIRECT_BUFFER_BYTES, e) : 0;
     }

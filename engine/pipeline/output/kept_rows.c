@@ -98,7 +98,7 @@ int kept_rows_finish(struct kept_rows *k, struct error *e)
 
 static void add_text(struct buffer *line, const char *before, const char *text)
 {
-    struct mill_cell value = cell_bytes(MILL_STRING, (struct slice){text, strlen(text)});
+    struct mill_cell value = cell_bytes(MILL_STRING, slice_of(text));
     json_add_text(line, before);
     row_fields_add_json(&value, line);
 }

@@ -272,7 +272,7 @@ int lane_read_notes(struct lane *l, struct store *store, struct error *e)
 {
     OWNED_BUFFER value = {.max = NOTES_BYTES};
     struct error why;
-    int rc = store_get(store, STORE_META, (struct slice){l->key, strlen(l->key)}, &value, &why);
+    int rc = store_get(store, STORE_META, slice_of(l->key), &value, &why);
     if (rc == MILL_ELIMIT ||
         (rc == 0 && value.size != NOTES_BYTES && value.size != SHORT_NOTES_BYTES)) {
         return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged", l->label);
@@ -299,7 +299,6 @@ void lane_commit_into(struct lane *l, struct store_batch *batch)
         bytes_put_u64(value + 8, l->notes.sent_max);
         bytes_put_u64(value + 16, (uint64_t)l->notes.dropped_at_ms);
         size_t size = l->notes.dropped_rows > 0 ? NOTES_BYTES : SHORT_NOTES_BYTES;
-        store_batch_put(batch, STORE_META, (struct slice){l->key, strlen(l->key)},
-                        (struct slice){value, size});
+        store_batch_put(batch, STORE_META, slice_of(l->key), (struct slice){value, size});
     }
 }

@@ -131,7 +131,7 @@ int outbox_prepare(const struct output *o, struct manifest *m, struct rows_reade
         m->rows = buffer_slice(&inline_rows);
     } else {
         name = name_file(o, m->epoch);
-        m->file = (struct slice){name, strlen(name)};
+        m->file = slice_of(name);
         rc = prepare_file(o->env, m, rows, &sum, e);
     }
     m->row_count = sum.row_count;
@@ -197,7 +197,7 @@ static int write_directly(void *context, struct slice bytes, struct error *e)
         size_t full = DIRECT_BUFFER_BYTES - excess;
         size_t size = bytes.size < full - w->size ? bytes.size : full - w->size;
         memcpy(w->buffer.data + w->size, bytes.data, size);
-        bytes = (struct slice){bytes.data + size, bytes.size - size};
+        bytes = slice_after(bytes, size);
         w->size = (w->size + size) % full;
         if (w->size > 0) {
             break;

@@ -35,8 +35,8 @@ static struct lane *add_lane(struct publisher *p, struct slice label, uint16_t n
 void publisher_add_output(struct publisher *p, struct output *o)
 {
     const struct graph_output *g = o->graph;
-    struct lane *l = add_lane(p, (struct slice){g->label, strlen(g->label)}, o->number,
-                              o->ops->remote != NULL ? o : NULL, o->ops->manifests[0]);
+    struct lane *l = add_lane(p, slice_of(g->label), o->number, o->ops->remote != NULL ? o : NULL,
+                              o->ops->manifests[0]);
     if (l->thread != PUBLISHER_LOCAL_THREAD && p->env->share == NULL) {
         uint64_t given = settings_count_or_zero(&g->settings, "backlog_bytes");
         l->bytes_max = given > 0 ? given : LIMIT_BACKLOG_BYTES;

@@ -111,9 +111,9 @@ struct manifest remote_manifest(const struct remote *r, const struct output_epoc
     const struct output *o = &r->base;
     const char *format = o->form != NULL ? SPOOL : o->graph->format;
     struct manifest m = output_manifest(o, epoch, o->ops->manifests[0]);
-    m.folder = (struct slice){o->graph->target, strlen(o->graph->target)};
+    m.folder = slice_of(o->graph->target);
     m.name = buffer_slice(&r->settings);
-    m.part = (struct slice){format, strlen(format)};
+    m.part = slice_of(format);
     return m;
 }
 

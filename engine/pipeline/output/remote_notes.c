@@ -23,8 +23,7 @@ void remote_notes_put(struct store_batch *batch, const char *target,
     bytes_put_u64(value + 8, notes->prepared);
     bytes_put_u64(value + 16, notes->without_id);
     bytes_put_u64(value + 24, notes->address);
-    store_batch_put(batch, STORE_META, (struct slice){key, strlen(key)},
-                    (struct slice){value, sizeof value});
+    store_batch_put(batch, STORE_META, slice_of(key), (struct slice){value, sizeof value});
 }
 
 static struct remote_notes decode(const struct buffer *value)
@@ -46,7 +45,7 @@ int remote_notes_open(struct store *store, const char *target, struct remote_not
     OWNED char *key = text_format("o%s", target);
     OWNED_BUFFER value = {.max = NOTES_BYTES};
     *notes = (struct remote_notes){0};
-    int rc = store_get(store, STORE_META, (struct slice){key, strlen(key)}, &value, e);
+    int rc = store_get(store, STORE_META, slice_of(key), &value, e);
     if (rc == MILL_ENOENT) {
         OWNED_BATCH *batch = store_batch_create();
         remote_notes_put(batch, target, notes);

@@ -71,7 +71,7 @@ int row_counts_load(struct row_counts *c, const struct graph_output *g, struct s
     OWNED char *key = text_format("y%s", g->target);
     OWNED_BUFFER value = {.max = STORED_BYTES_MAX};
     struct error why;
-    int rc = store_get(store, STORE_META, (struct slice){key, strlen(key)}, &value, &why);
+    int rc = store_get(store, STORE_META, slice_of(key), &value, &why);
     if (rc != 0 && rc != MILL_ELIMIT) {
         return rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", why.message);
     }
@@ -106,6 +106,6 @@ void row_counts_commit_into(struct row_counts *c, const struct graph_output *g,
     size_t reason_size = strlen(t.reason);
     memcpy(value + HEAD_BYTES, t.place, place_size);
     memcpy(value + HEAD_BYTES + place_size, t.reason, reason_size + 1);
-    store_batch_put(batch, STORE_META, (struct slice){key, strlen(key)},
+    store_batch_put(batch, STORE_META, slice_of(key),
                     (struct slice){value, HEAD_BYTES + place_size + reason_size});
 }

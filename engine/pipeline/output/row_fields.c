@@ -11,7 +11,7 @@ bool row_fields_take_deletion(struct slice *row)
     if (row->size <= head || memcmp(row->data, ROW_DELETION, head) != 0) {
         return false;
     }
-    *row = (struct slice){row->data + head, row->size - head};
+    *row = slice_after(*row, head);
     return true;
 }
 
@@ -76,7 +76,7 @@ void row_fields_add_json(const struct mill_cell *value, struct buffer *into)
 struct slice row_fields_text(const struct mill_cell *value, struct buffer *scratch)
 {
     if (value->kind == MILL_STRING) {
-        return row_fields_bytes(value);
+        return cell_slice(value);
     }
     buffer_clear(scratch);
     if (value->kind != MILL_NUMBER || isfinite(value->num)) {

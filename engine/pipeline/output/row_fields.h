@@ -41,11 +41,6 @@ bool row_fields_window(struct slice pair, int64_t *start_ms);
 /** Append a pair with another value. @param value  msgpack */
 void row_fields_with_value(struct slice pair, struct slice value, struct buffer *into);
 
-static inline struct slice row_fields_bytes(const struct mill_cell *value)
-{
-    return (struct slice){value->ptr, value->len};
-}
-
 /** Returns a value as text: a string unchanged; NaN, Infinity and -Infinity as these words; other
  *  values as JSON.
  *  @return borrowed from the value or from `scratch`, which is cleared first */

@@ -33,7 +33,7 @@ static int compare_names(const void *a, const void *b)
 
 static bool is_waiting(const struct sweep *s, const char *file, bool is_in_outbox)
 {
-    OWNED char *name = name_in_list((struct slice){file, strlen(file)}, is_in_outbox);
+    OWNED char *name = name_in_list(slice_of(file), is_in_outbox);
     return s->kept->count > 0 &&
            bsearch(&name, s->kept->items, s->kept->count, sizeof(char *), compare_names) != NULL;
 }

@@ -110,7 +110,7 @@ void stream_peer_close(struct stream_peer *p)
 
 void stream_peer_refuse(struct stream_peer *p, const char *line)
 {
-    (void)stream_peer_send(p, (struct slice){line, strlen(line)}); /* the peer is closed anyway */
+    (void)stream_peer_send(p, slice_of(line)); /* the peer is closed anyway */
     stream_peer_close(p);
 }
 
@@ -334,7 +334,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
         take_encrypted(p, bytes);
     } else if (is_hello) {
         receiver_refused(s->x, STREAM_NO_TLS);
-        (void)stream_peer_send(p, (struct slice){NO_TLS_LINE, strlen(NO_TLS_LINE)});
+        (void)stream_peer_send(p, slice_of(NO_TLS_LINE));
         stream_peer_end(p);
     } else if (n < 0) {
         stream_peer_end(p);

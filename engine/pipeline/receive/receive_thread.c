@@ -120,7 +120,7 @@ bool receive_thread_take(struct receive_thread *t, struct slice bytes)
         if (!bear(t, &e, BACKOFF_DISK_FULL_MS)) {
             return false;
         }
-        bytes = (struct slice){bytes.data + taken, bytes.size - taken};
+        bytes = slice_after(bytes, taken);
     }
     report(t, &t->blocked, &good);
     return true;

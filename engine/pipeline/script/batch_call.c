@@ -165,7 +165,7 @@ static int push_pair(lua_State *L, struct slice row)
     bool good = at > 0 && count <= 3;
     for (uint32_t i = 0; i < count && good; i++) {
         size_t used = 0;
-        good = values_push_msgpack(L, (struct slice){row.data + at, row.size - at}, &used) == 0;
+        good = values_push_msgpack(L, slice_after(row, at), &used) == 0;
         at += used;
         if (good && i == 0 && lua_isnil(L, -1)) {
             lua_pop(L, 1);

@@ -276,7 +276,7 @@ static struct slice text_of(const struct host *h, const struct source_piece *pie
     bool is_first = piece->offset == 0 || piece->starts_anew;
     bool has_records = h->chunk.records[h->position.source] != NULL;
     size_t skipped = is_first && !has_records ? text_mark_size(piece->text) : 0;
-    return (struct slice){piece->text.data + skipped, piece->text.size - skipped};
+    return slice_after(piece->text, skipped);
 }
 
 static int run_text(struct host *h, struct source_piece *piece, struct error *e)
@@ -320,7 +320,7 @@ static void note_recent(struct host *h, const struct source_piece *piece)
     struct slice text = {piece->text.data, piece->is_stream ? piece->used : piece->text.size};
     size_t head_size = r == NULL || piece->offset > 0 ? 0 : r->decoder->head_size;
     head_size = head_size < text.size ? head_size : text.size;
-    text = (struct slice){text.data + head_size, text.size - head_size};
+    text = slice_after(text, head_size);
     uint64_t offset = piece->offset + head_size;
     if (text.size > 0 && record_location_request(h, offset + text.size - 1).size > 0) {
         recent_records_note_requests(h->options.recent, source, h->position.reader, text, offset);
@@ -353,7 +353,7 @@ static int read_cells(struct host *h, struct slice *values, uint32_t left, struc
         }
         h->chunk.cells[i] = cell_of_msgpack(value);
     }
-    *values = (struct slice){values->data + at, values->size - at};
+    *values = slice_after(*values, at);
     return (int)count;
 }
 

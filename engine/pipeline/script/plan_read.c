@@ -235,11 +235,11 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
     o->needs_reads = values_flag(L, -1, "has_key");
     read_types(L, arena, o);
     const char *separator = get_text(L, "separator", arena);
-    o->dialect.separator = csv_separator_of((struct slice){separator, strlen(separator)});
+    o->dialect.separator = csv_separator_of(slice_of(separator));
     o->dialect.escape = get_text(L, "escape", arena)[0];
     if (values_flag(L, -1, "has_null")) {
         const char *null = get_text(L, "null", arena);
-        o->dialect.null = (struct slice){null, strlen(null)};
+        o->dialect.null = slice_of(null);
     }
     o->comment = get_text(L, "comment", arena);
     o->is_excel = values_flag(L, -1, "excel");

@@ -49,7 +49,7 @@ static struct slice tail_of(struct slice text)
     const char *from = text.data + text.size - RECENT_RECORDS_BYTES;
     const char *end = memchr(from, '\n', RECENT_RECORDS_BYTES - 1);
     size_t skipped = end == NULL ? text.size : (size_t)(end - text.data) + 1;
-    return (struct slice){text.data + skipped, text.size - skipped};
+    return slice_after(text, skipped);
 }
 
 void recent_records_note(struct recent_records *l, uint32_t source, struct slice lines)

@@ -81,7 +81,7 @@ uint32_t mill_source(const struct mill_control *c, struct mill_slice *name, doub
     return MILL_HAS_SOURCE;
 }
 
-static struct mill_slice slice_of(const char *text)
+static struct mill_slice lua_slice_of(const char *text)
 {
     return (struct mill_slice){.ptr = text, .len = text == NULL ? 0 : (uint32_t)strlen(text)};
 }
@@ -113,8 +113,8 @@ uint32_t mill_origin(const struct mill_control *c, struct mill_place *place)
     const struct source_reader_ops *reader = at->reader->ops;
     uint64_t offset = (uint64_t)place->offset;
     bool is_file = reader->line != NULL;
-    place->source = slice_of(o->name != NULL ? o->name : o->kind);
-    place->file = is_file ? name : slice_of(NULL);
+    place->source = lua_slice_of(o->name != NULL ? o->name : o->kind);
+    place->file = is_file ? name : lua_slice_of(NULL);
     place->line = is_file ? find_line(h, offset) : 0;
     place->client = reader->client != NULL ? (double)reader->client(at->reader, offset) : 0;
     place->batch = reader->counts_batches ? (double)at->text_offset + 1 : 0;

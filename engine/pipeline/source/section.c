@@ -123,7 +123,7 @@ static void add_block(struct section *s, struct recorded_block b, struct slice n
 
 void section_add_block(struct section *s, const struct recorded_block *b)
 {
-    add_block(s, *b, (struct slice){b->block.partition_name, strlen(b->block.partition_name)});
+    add_block(s, *b, slice_of(b->block.partition_name));
 }
 
 void section_join_blocks(struct section *s)

@@ -140,6 +140,32 @@ static void a_length_beyond_the_end_fails(void **state)
     assert_true(r.failed);
 }
 
+static void slices_are_ordered_by_unsigned_bytes_and_then_by_size(void **state)
+{
+    (void)state;
+    static const char *const rising[] = {"",          "a",        "ab",  "abcdefgh",
+                                         "abcdefghi", "abcdefgi", "\xff"};
+    for (size_t i = 0; i < sizeof rising / sizeof *rising; i++) {
+        for (size_t j = 0; j < sizeof rising / sizeof *rising; j++) {
+            int order = slice_compare(slice_of(rising[i]), slice_of(rising[j]));
+            assert_int_equal((order > 0) - (order < 0), (i > j) - (i < j));
+        }
+    }
+}
+
+static void a_slice_ends_before_the_text_that_it_is_in(void **state)
+{
+    (void)state;
+    struct slice s = {"Host: a:b", 4};
+    assert_true(slice_starts_with(s, "Ho"));
+    assert_false(slice_starts_with(s, "Host:"));
+    assert_true(slice_is_any_case(s, "hOST"));
+    assert_false(slice_is_any_case(s, "host:"));
+    assert_true(slice_is(slice_after(s, 2), "st"));
+    assert_int_equal(slice_count(s, ':'), 0);
+    assert_int_equal(slice_count(slice_of(s.data), ':'), 2);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -151,6 +177,8 @@ TEST_SUITE()
         cmocka_unit_test(a_record_cut_anywhere_fails),
         cmocka_unit_test(after_a_failure_every_read_gives_nothing),
         cmocka_unit_test(a_length_beyond_the_end_fails),
+        cmocka_unit_test(slices_are_ordered_by_unsigned_bytes_and_then_by_size),
+        cmocka_unit_test(a_slice_ends_before_the_text_that_it_is_in),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

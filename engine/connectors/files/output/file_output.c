@@ -202,7 +202,7 @@ static struct manifest begin_manifest(const struct file_output *f, const struct 
                                       const struct manifest_ops *ops)
 {
     struct manifest m = output_manifest(&f->base, epoch, ops);
-    m.folder = (struct slice){f->target.folder, strlen(f->target.folder)};
+    m.folder = slice_of(f->target.folder);
     return m;
 }
 
@@ -212,8 +212,8 @@ static int add_part(struct file_output *f, const struct manifest *begun, const c
     char name[PART_NAME_MAX];
     struct manifest m = *begun;
     target_part_name(&f->target, m.epoch, 0, extension(f), name);
-    m.file = (struct slice){hidden_name, strlen(hidden_name)};
-    m.name = (struct slice){name, strlen(name)};
+    m.file = slice_of(hidden_name);
+    m.name = slice_of(name);
     return output_add_manifest(&f->base, &m, manifest, e);
 }
 

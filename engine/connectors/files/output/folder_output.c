@@ -107,7 +107,7 @@ static int prepare_rows(struct folder_output *f, const struct manifest *begun,
     struct manifest m = *begun;
     target_part_name(&f->target, m.epoch, 0, part_extension(f->base.graph->format), part);
     int rc = part_write_epoch(&f->target, &m, hidden_name, rows, e);
-    m.part = (struct slice){part, strlen(part)};
+    m.part = slice_of(part);
     return rc == 0 ? output_add_manifest(&f->base, &m, manifest, e) : rc;
 }
 
@@ -119,8 +119,8 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     OWNED char *number = epoch->is_time_used ? text_format("-%" PRIu64, epoch->number) : NULL;
     OWNED char *name = text_format("%s-%" PRId64 "%s%s", f->prefix, epoch->time_ms,
                                    number != NULL ? number : "", f->suffix);
-    m.folder = (struct slice){f->target.folder, strlen(f->target.folder)};
-    m.name = (struct slice){name, strlen(name)};
+    m.folder = slice_of(f->target.folder);
+    m.name = slice_of(name);
     int rc = rows->row_count > 0 ? prepare_rows(f, &m, rows, manifest, e)
                                  : output_add_manifest(o, &m, manifest, e);
     f->preparing = rc == 0 && rows->row_count > 0 ? epoch->number : 0;

@@ -170,7 +170,7 @@ static int read_version(struct shared_folder *f, struct mark *found, struct erro
     OWNED char *text = NULL;
     int rc = read_text(f->head.disk, path, &text, e);
     const char *columns = text + mark_from_line(text, found);
-    remote_shared_copy(&f->remote.shared->columns, (struct slice){columns, strlen(columns)});
+    remote_shared_copy(&f->remote.shared->columns, slice_of(columns));
     return rc == 0 ? finish(f, e) : rc;
 }
 

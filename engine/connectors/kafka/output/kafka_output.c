@@ -80,7 +80,7 @@ static bool is_from_twin(const struct kafka_output *k, const struct mark *found)
 static int fence(struct remote *r, struct mark *found, struct error *e)
 {
     struct kafka_output *k = (struct kafka_output *)r;
-    struct slice name = {k->marker.topic, strlen(k->marker.topic)};
+    struct slice name = slice_of(k->marker.topic);
     rd_kafka_topic_t *unused = NULL;
     int rc = kafka_producer_topic(k->producer, name, &unused, e);
     rc = rc == 0 ? kafka_producer_fence(k->producer, e) : rc;

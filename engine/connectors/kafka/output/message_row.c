@@ -37,7 +37,7 @@ static inline bool take_time(struct slice *rest, int64_t *ms)
         return !has_time;
     }
     *ms = (int64_t)bytes_get_u64(rest->data + 1);
-    *rest = (struct slice){rest->data + size, rest->size - size};
+    *rest = slice_after(*rest, size);
     return true;
 }
 
@@ -47,7 +47,7 @@ bool message_row_read(struct slice bytes, struct message_row *row)
     bool has_no_headers = bytes.size > 0 && (uint8_t)bytes.data[0] == MSGPACK_SHORT_ARRAY + 3;
     size_t head = has_no_headers ? 1 : msgpack_array_header(bytes.data, bytes.size, &count);
     struct slice *rest = &row->headers;
-    *rest = (struct slice){bytes.data + head, bytes.size - head};
+    *rest = slice_after(bytes, head);
     return head > 0 && take_text(rest, &row->topic) && take_text(rest, &row->key) &&
            take_text(rest, &row->value) && take_time(rest, &row->time_ms);
 }

@@ -36,9 +36,8 @@ static int open_writer(const struct settings *settings, const atomic_bool *is_st
     if (rc != 0 || *writer == NULL) {
         return rc;
     }
-    return topic == NULL
-               ? (*writer)->ops->probe_writer(*writer, e)
-               : (*writer)->ops->choose_topic(*writer, (struct slice){topic, strlen(topic)}, e);
+    return topic == NULL ? (*writer)->ops->probe_writer(*writer, e)
+                         : (*writer)->ops->choose_topic(*writer, slice_of(topic), e);
 }
 
 int row_sender_open(struct row_sender *s, const struct settings *settings,

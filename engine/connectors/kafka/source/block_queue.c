@@ -97,7 +97,7 @@ static struct message_batch *take_again(struct block_queue *f)
 static struct source_block hand_out(struct block_queue *f, struct message_batch *p)
 {
     struct kafka_partition *partition = &f->positions->items[p->partition];
-    p->messages.topic = (struct slice){partition->topic, strlen(partition->topic)};
+    p->messages.topic = slice_of(partition->topic);
     p->messages.partition = partition->number;
     p->next = f->out;
     f->out = p;

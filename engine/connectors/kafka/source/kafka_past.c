@@ -385,7 +385,7 @@ int kafka_past_read(struct kafka_finder *f, struct kafka_span *span, bool only_o
     }
     p->partition = span->index;
     p->after = mark_of(&p->messages);
-    p->messages.topic = (struct slice){w.lane->name, strlen(w.lane->name)};
+    p->messages.topic = slice_of(w.lane->name);
     p->messages.partition = w.lane->number;
     *(f->ahead == NULL ? &f->ahead : &f->last_ahead->next) = p;
     f->last_ahead = p;

@@ -81,8 +81,8 @@ static struct kafka_partition *add_partition(struct kafka_source *s,
 {
     bool is_new = shards_have(s->begun, share_shard_of(from->topic, from->number));
     struct kafka_position at = {.next = is_new && found->uses_start ? 0 : from->start};
-    struct kafka_partition *p = positions_add(
-        &s->positions, (struct slice){from->topic, strlen(from->topic)}, from->number, at);
+    struct kafka_partition *p =
+        positions_add(&s->positions, slice_of(from->topic), from->number, at);
     if (p == NULL) {
         return NULL;
     }
@@ -103,7 +103,7 @@ static int note_entries(struct kafka_source *s, const struct partition_list *fou
         s->block_queue.once && s->is_discovered; /* --once keeps to the first partition list */
     for (uint32_t i = 0; i < found->count; i++) {
         const struct partition_list_entry *entry = &found->entries[i];
-        struct slice topic = {entry->topic, strlen(entry->topic)};
+        struct slice topic = slice_of(entry->topic);
         struct kafka_partition *p = positions_find(&s->positions, topic, entry->number);
         bool is_own = shards_have(s->shards, share_shard_of(entry->topic, entry->number));
         if (!is_own || (is_fixed && (p == NULL || !p->is_assigned))) {
@@ -385,8 +385,7 @@ static void accept_losses(struct kafka_source *s)
 {
     for (uint32_t i = 0; i < s->positions.count; i++) {
         struct kafka_partition *p = &s->positions.items[i];
-        p->may_skip =
-            positions_find(&s->lossy, (struct slice){p->topic, strlen(p->topic)}, 0) != NULL;
+        p->may_skip = positions_find(&s->lossy, slice_of(p->topic), 0) != NULL;
     }
 }
 
@@ -463,7 +462,7 @@ static int apply_override(struct source *base, const struct override *c)
 {
     struct kafka_source *s = of(base);
     if (s->share != NULL && c->kind == OVERRIDE_ACCEPT_LOSS) { /* the partitions come later */
-        struct slice topic = {c->name, strlen(c->name)};
+        struct slice topic = slice_of(c->name);
         return positions_add(&s->lossy, topic, 0, (struct kafka_position){0}) != NULL;
     }
     int rc = MILL_ENOENT;

@@ -107,8 +107,7 @@ static void take_aliases(const struct pg_table *t, const struct pg_layout *l)
     for (uint32_t i = 0; i < t->layout.count; i++) {
         const struct pg_column *own = &t->layout.columns[i];
         struct pg_column *sent =
-            own->alias.size == 0 ? NULL
-                                 : pg_layout_find(l, (struct slice){own->name, strlen(own->name)});
+            own->alias.size == 0 ? NULL : pg_layout_find(l, slice_of(own->name));
         if (sent != NULL) {
             (void)!buffer_append(&sent->alias, own->alias.data, own->alias.size);
         }

@@ -34,7 +34,7 @@ static int split_url(struct s3_address *a, const char *url, struct arena *arena,
     const char *bucket = text_starts_with(url, S3_SCHEME) ? url + strlen(S3_SCHEME) : "";
     const char *end = strchrnul(bucket, '/');
     const char *prefix = end + strspn(end, "/");
-    int size = size_without_slashes((struct slice){prefix, strlen(prefix)});
+    int size = size_without_slashes(slice_of(prefix));
     const char *slash = size > 0 ? "/" : "";
     a->bucket = keep(arena, memory_copy(bucket, (size_t)(end - bucket)));
     a->prefix = keep(arena, text_format("%.*s%s", size, prefix, slash));
@@ -70,7 +70,7 @@ int s3_address_find(struct s3_address *a, const char *url, const struct s3_serve
                                   text_starts_with(server->region, "cn-") ? ".cn" : "");
     const char *endpoint = server->endpoint != NULL ? server->endpoint : aws;
     struct url u;
-    if (!url_split((struct slice){endpoint, strlen(endpoint)}, URL_LOGIN_UNESCAPED, &u) ||
+    if (!url_split(slice_of(endpoint), URL_LOGIN_UNESCAPED, &u) ||
         !(slice_is(u.scheme, "http") || slice_is(u.scheme, "https")) || u.host.size == 0 ||
         !has_only(u.rest.data, NAME_LETTERS ".:[]/~")) {
         return error_set(e, MILL_EINVAL,

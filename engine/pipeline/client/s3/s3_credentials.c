@@ -145,7 +145,7 @@ static int ask_container(const struct service *s, char **json)
 static char *member_of(const char *json, const char *name)
 {
     OWNED_BUFFER scratch = {.max = LIMIT_RESPONSE_BYTES};
-    struct mill_cell text = json_member((struct slice){json, strlen(json)}, name, &scratch);
+    struct mill_cell text = json_member(slice_of(json), name, &scratch);
     return text.kind == MILL_STRING && text.len > 0 ? memory_copy(text.ptr, text.len) : NULL;
 }
 
@@ -172,7 +172,7 @@ static int fetch(struct s3_credentials *c, const char *url, const atomic_bool *s
     rc = rc != 0 ? rc : http_open(&s.http, &(struct http_server){.url = url}, e);
     if (rc == 0) {
         struct url split;
-        (void)url_split((struct slice){resolved, strlen(resolved)}, URL_LOGIN_ESCAPED, &split);
+        (void)url_split(slice_of(resolved), URL_LOGIN_ESCAPED, &split);
         rc = split.path.size > 1 ? ask_container(&s, &json) : ask_instance(&s, &json);
     }
     http_close(s.http);

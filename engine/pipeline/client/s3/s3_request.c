@@ -123,33 +123,28 @@ void s3_answer_deinit(struct s3_answer *a)
     buffer_deinit(&a->body);
 }
 
-static bool is_named(struct slice name, const char *wanted)
-{
-    return name.size == strlen(wanted) && strncasecmp(name.data, wanted, name.size) == 0;
-}
-
 static void on_header(void *exchange, struct slice name, struct slice value)
 {
     struct exchange *x = exchange;
     struct s3_object *object = &x->answer->object;
     OWNED char *text = memory_copy(value.data, value.size);
-    if (is_named(name, "etag")) {
+    if (slice_is_any_case(name, "etag")) {
         (void)snprintf(object->etag, sizeof object->etag, "%s", text);
-    } else if (is_named(name, S3_LABEL_HEADER)) {
+    } else if (slice_is_any_case(name, S3_LABEL_HEADER)) {
         (void)snprintf(object->label, sizeof object->label, "%s", text);
-    } else if (is_named(name, "x-amz-version-id")) {
+    } else if (slice_is_any_case(name, "x-amz-version-id")) {
         object->is_versioned = strcmp(text, "null") != 0;
-    } else if (is_named(name, "last-modified")) {
+    } else if (slice_is_any_case(name, "last-modified")) {
         object->modified_ms = s3_xml_time(text);
-    } else if (is_named(name, "content-length") && !x->answer->is_range) {
+    } else if (slice_is_any_case(name, "content-length") && !x->answer->is_range) {
         (void)s3_xml_size(text, &object->size);
-    } else if (is_named(name, "content-range") && strchr(text, '/') != NULL) {
+    } else if (slice_is_any_case(name, "content-range") && strchr(text, '/') != NULL) {
         x->answer->is_range = s3_xml_size(strchr(text, '/') + 1, &object->size);
-    } else if (is_named(name, "date") && s3_xml_time(text) != 0) {
+    } else if (slice_is_any_case(name, "date") && s3_xml_time(text) != 0) {
         x->ahead_ms = clock_now_ms(&clock_machine) - s3_xml_time(text);
-    } else if (is_named(name, "x-amz-request-id")) {
+    } else if (slice_is_any_case(name, "x-amz-request-id")) {
         x->has_request_id = true;
-    } else if (is_named(name, "x-amz-bucket-region")) {
+    } else if (slice_is_any_case(name, "x-amz-bucket-region")) {
         (void)snprintf(x->bucket_region, sizeof x->bucket_region, "%s", text);
     }
 }

@@ -142,7 +142,7 @@ int64_t s3_xml_time(const char *text)
     if (text == NULL) {
         return 0;
     }
-    if (time_text_read_usual((struct slice){text, strlen(text)}, &civil)) {
+    if (time_text_read_usual(slice_of(text), &civil)) {
         return civil_to_ms(&civil, (struct time_zone){0}, &ms) ? ms : 0;
     }
     return strptime(text, "%a, %d %b %Y %H:%M:%S GMT", &utc) == NULL ? 0 : timegm(&utc) * 1000;

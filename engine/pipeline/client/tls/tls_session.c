@@ -43,7 +43,7 @@ static int on_read(BIO *bio, char *into, int room)
         return -1;
     }
     memcpy(into, s->input.data, size);
-    s->input = (struct slice){s->input.data + size, s->input.size - size};
+    s->input = slice_after(s->input, size);
     return (int)size;
 }
 

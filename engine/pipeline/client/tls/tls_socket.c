@@ -73,7 +73,7 @@ int tls_socket_write(struct tls_socket *s, struct slice plain, struct error *e)
         rc = tls_session_send(s->session, (struct slice){plain.data, size})
                  ? flush(s, e)
                  : tls_session_failure(s->session, e);
-        plain = (struct slice){plain.data + size, plain.size - size};
+        plain = slice_after(plain, size);
     }
     return rc;
 }

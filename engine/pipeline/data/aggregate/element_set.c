@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "pipeline/data/key.h"
 
 #define HEAD_BYTES 2 /* size of the value */
 
@@ -24,7 +23,7 @@ static int compare(const struct element *a, const struct element *b)
     if (a->prefix != b->prefix) {
         return a->prefix < b->prefix ? -1 : 1;
     }
-    return key_compare(a->value.data, a->value.size, b->value.data, b->value.size);
+    return slice_compare(a->value, b->value);
 }
 
 static int compare_elements(const void *left, const void *right)

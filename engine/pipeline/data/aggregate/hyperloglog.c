@@ -63,7 +63,7 @@ void hyperloglog_add(struct hyperloglog *h, uint64_t hash, struct arena *arena)
 
 static struct slice body_of(struct slice bytes)
 {
-    return (struct slice){bytes.data + 1, bytes.size - 1};
+    return slice_after(bytes, 1);
 }
 
 static void add_form(struct buffer *into, enum form form)

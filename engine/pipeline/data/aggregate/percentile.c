@@ -26,7 +26,7 @@ static double largest_of(struct slice bytes)
 
 static struct slice bins_of(struct slice bytes)
 {
-    return (struct slice){bytes.data + HEAD_BYTES, bytes.size - HEAD_BYTES};
+    return slice_after(bytes, HEAD_BYTES);
 }
 
 static void add_number(struct buffer *into, double v)

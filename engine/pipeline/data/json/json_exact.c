@@ -10,16 +10,10 @@
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_read.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/utf8.h"
 
 #define NUMBER_BYTES 64
-
-static struct slice bytes_of(const struct mill_cell *cell)
-{
-    return (struct slice){cell->ptr, cell->len};
-}
 
 static bool is_tag(struct slice name)
 {
@@ -63,9 +57,9 @@ static void write_scalar(struct slice scalar, struct buffer *into)
         mill_json_raw(into, text.data, text.size);
         json_add_text(into, is_decimal ? "\"}" : "");
     } else if (cell.kind == MILL_STRING) {
-        write_string(bytes_of(&cell), into);
+        write_string(cell_slice(&cell), into);
     } else if (cell.kind == MILL_RECORD) {
-        write_record(bytes_of(&cell), into);
+        write_record(cell_slice(&cell), into);
     } else if (cell.kind == MILL_NUMBER && !isfinite(cell.num)) {
         const char *name = cell.num > 0 ? "inf" : "-inf";
         (void)!buffer_printf(into, "{\"$number\":\"%s\"}", isnan(cell.num) ? "nan" : name);
@@ -87,7 +81,7 @@ static bool is_object(struct slice bytes, size_t at, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         struct mill_cell name = cell_of_msgpack(msgpack_step(bytes, &at).scalar);
         if (name.kind != MILL_STRING || !utf8_is_valid(name.ptr, name.len) ||
-            (count == 1 && is_tag(bytes_of(&name)))) {
+            (count == 1 && is_tag(cell_slice(&name)))) {
             return false;
         }
         skip(bytes, &at);
@@ -195,7 +189,7 @@ static const char *read_tagged(struct reading *r, const struct json_item *only)
         return read_pairs(r, only->value);
     }
     struct mill_cell cell = json_cell(only->value, &r->arena);
-    struct slice text = cell.kind == MILL_STRING ? bytes_of(&cell) : (struct slice){"?", 1};
+    struct slice text = cell.kind == MILL_STRING ? cell_slice(&cell) : (struct slice){"?", 1};
     if (slice_is(only->name, "$decimal")) {
         return read_decimal(r, text) ? NULL : "$decimal must be a string of up to 38 digits";
     }
@@ -219,7 +213,7 @@ static int by_name(const void *left, const void *right)
 {
     const struct json_item *a = left;
     const struct json_item *b = right;
-    return key_compare(a->name.data, a->name.size, b->name.data, b->name.size);
+    return slice_compare(a->name, b->name);
 }
 
 static const char *read_object(struct reading *r, struct slice text)
@@ -231,7 +225,7 @@ static const char *read_object(struct reading *r, struct slice text)
         if (name.kind != MILL_STRING) {
             return "a name has a wrong escape";
         }
-        members[i].name = bytes_of(&name);
+        members[i].name = cell_slice(&name);
     }
     if (count == 1 && is_tag(members[0].name)) {
         return read_tagged(r, members);

@@ -174,9 +174,8 @@ struct sorter {
 __attribute__((noinline)) static int compare_names(const char *base, const struct json_part *a,
                                                    const struct json_part *b)
 {
-    size_t size = a->name_size < b->name_size ? a->name_size : b->name_size;
-    int order = memcmp(base + a->name_at, base + b->name_at, size);
-    return order != 0 ? order : (a->name_size > b->name_size) - (a->name_size < b->name_size);
+    return slice_compare((struct slice){base + a->name_at, a->name_size},
+                         (struct slice){base + b->name_at, b->name_size});
 }
 
 /* @param count  of the members before it @return false: its name is that of another one */

@@ -373,7 +373,7 @@ bool json_next_item(struct mill_cursor *c, struct json_item *item)
 struct slice json_member_text(struct slice object, const char *name)
 {
     struct mill_cursor c;
-    struct slice wanted = {name, strlen(name)};
+    struct slice wanted = slice_of(name);
     bool is_open = object.size > 0 && mill_json_begin(&c, object.data, object.size);
     for (struct json_item item; is_open && json_next_item(&c, &item);) {
         if (is_named(item.name, wanted)) {

@@ -35,7 +35,7 @@ static struct slice take_last_word(struct slice *text)
 static bool is_signed(struct slice word, const char *bytes)
 {
     return word.size > 1 && (word.data[0] == '+' || word.data[0] == '-') &&
-           has_only((struct slice){word.data + 1, word.size - 1}, bytes);
+           has_only(slice_after(word, 1), bytes);
 }
 
 /* CEST, ChST; or the offset again, for a zone without a name: -03, +0545. */
@@ -51,7 +51,7 @@ static struct slice strip_go(struct slice text)
     struct slice rest = text;
     struct slice name = take_last_word(&rest);
     if (name.size > 2 && memcmp(name.data, "m=", 2) == 0 &&
-        is_signed((struct slice){name.data + 2, name.size - 2}, "0123456789.")) {
+        is_signed(slice_after(name, 2), "0123456789.")) {
         name = take_last_word(&rest);
     }
     struct slice before = rest;

@@ -88,7 +88,7 @@ static bool is_in_use(const struct name *name, struct time_zone zone, int64_t ti
 
 enum zone_name_meaning zone_name_apply(struct civil *t, struct time_zone zone)
 {
-    const struct name *name = find((struct slice){t->zone_name, strlen(t->zone_name)}, true);
+    const struct name *name = find(slice_of(t->zone_name), true);
     int64_t about_s = civil_local_s(t);
     t->has_offset = true;
     /* In summer, too, a zone knows the name of its winter time. */

@@ -95,7 +95,7 @@ static void take_sample(enum encoding_fault fault, struct slice text, struct sam
     while (s->size < SAMPLE_BYTES / 2 && encoding_next_line(fault, &text, &line)) {
         size_t ascii = (size_t)(skip_ascii(line.data, line.data + line.size) - line.data);
         size_t skipped = ascii > CONTEXT_BYTES ? ascii - CONTEXT_BYTES : 0;
-        line = (struct slice){line.data + skipped, line.size - skipped};
+        line = slice_after(line, skipped);
         size_t size = fitting_size(line, SAMPLE_BYTES - 1 - s->size, fault != ENCODING_NOT_UTF8);
         memcpy(s->bytes + s->size, line.data, size);
         s->size += size;
@@ -103,7 +103,7 @@ static void take_sample(enum encoding_fault fault, struct slice text, struct sam
     }
 }
 
-static struct slice slice_of(const struct sample *s)
+static struct slice text_of_sample(const struct sample *s)
 {
     return (struct slice){s->bytes, s->size};
 }
@@ -189,7 +189,7 @@ static void drop_repeats(const struct sample *all, struct sample *once)
 /* Whether the bytes were UTF-8. Two bytes of a non-Latin encoding may be valid UTF-8 by chance. */
 static bool was_utf8(const struct sample *raw, const char *given)
 {
-    struct utf8_share share = count_utf8(slice_of(raw));
+    struct utf8_share share = count_utf8(text_of_sample(raw));
     bool is_enough = share.valid >= 12 || (share.has_long && share.valid >= 6);
     return share.invalid * 10 <= share.valid && (is_enough || encoding_is_latin(given));
 }
@@ -202,7 +202,7 @@ static bool reads_otherwise(const char *name, const struct sample *raw, const st
 {
     OWNED_BUFFER scratch = {.max = (size_t)4 * SAMPLE_BYTES};
     struct recoder *r = recoder_create(name);
-    struct slice other = recoder_convert(r, slice_of(raw), &scratch);
+    struct slice other = recoder_convert(r, text_of_sample(raw), &scratch);
     const char *end = other.data + other.size;
     size_t count = 0;
     size_t found = 0;
@@ -232,13 +232,13 @@ static bool is_misread(struct slice text, const char *given, char name[ENCODING_
         return strcasecmp(given, "utf-8") != 0 && strcasecmp(given, "utf8") != 0;
     }
     bool is_latin = encoding_is_latin(given);
-    bool looks_latin = encoding_looks_latin(slice_of(&raw));
-    bool is_doubted = is_latin ? encoding_looks_foreign(slice_of(&raw))
+    bool looks_latin = encoding_looks_latin(text_of_sample(&raw));
+    bool is_doubted = is_latin ? encoding_looks_foreign(text_of_sample(&raw))
                                : looks_latin || evidence->high >= SURE_BYTES;
     if (!is_doubted) {
         return false;
     }
-    if (!encoding_guess(slice_of(&raw), name)) {
+    if (!encoding_guess(text_of_sample(&raw), name)) {
         snprintf(name, ENCODING_NAME_BYTES, "%s", looks_latin ? "windows-1252" : "");
         return looks_latin || (is_latin && raw.is_lossy);
     }
@@ -297,7 +297,7 @@ static void advise_option(const char *name, const struct sample *raw, char *advi
 {
     OWNED_BUFFER scratch = {.max = (size_t)4 * SAMPLE_BYTES};
     struct recoder *r = recoder_create(name);
-    struct slice word = first_word(recoder_convert(r, slice_of(raw), &scratch));
+    struct slice word = first_word(recoder_convert(r, text_of_sample(raw), &scratch));
     recoder_destroy(r);
     if (word.size == 0 || raw->is_lossy) {
         snprintf(advice, ENCODING_ADVICE_BYTES, "encoding = \"%s\" most likely reads it", name);
@@ -333,14 +333,15 @@ static void advise_bytes(struct slice text, char *advice)
     struct sample raw;
     struct utf8_share share = count_utf8(text);
     take_sample(ENCODING_NOT_UTF8, text, &raw);
-    if (advise_format(text, advice) || advise_format(slice_of(&raw), advice)) {
+    if (advise_format(text, advice) || advise_format(text_of_sample(&raw), advice)) {
         return;
     }
     if (share.valid >= 6 && share.valid >= 3 * share.invalid) {
         snprintf(advice, ENCODING_ADVICE_BYTES,
                  "the text around it is UTF-8, so it is damaged or has mixed encodings; "
                  "mill.latin1 converts a string from Windows-1252");
-    } else if (memchr(raw.bytes, '\0', raw.size) == NULL && encoding_guess(slice_of(&raw), name)) {
+    } else if (memchr(raw.bytes, '\0', raw.size) == NULL &&
+               encoding_guess(text_of_sample(&raw), name)) {
         advise_option(name, &raw, advice);
     } else {
         snprintf(advice, ENCODING_ADVICE_BYTES,

@@ -118,7 +118,7 @@ void recoder_add(struct recoder *r, struct slice bytes, struct buffer *into)
         memcpy(step + r->held_size, bytes.data, taken);
         r->held_size = convert(r, step, size, false, into);
         memcpy(r->held, step + size - r->held_size, r->held_size);
-        bytes = (struct slice){bytes.data + taken, bytes.size - taken};
+        bytes = slice_after(bytes, taken);
     }
 }
 

@@ -165,7 +165,7 @@ uint64_t letter_record_hash(const struct letter *l)
 {
     const char *partition = l->partition == NULL ? "" : l->partition;
     uint64_t fields[] = {
-        hash_slice((struct slice){partition, strlen(partition)}),
+        hash_slice(slice_of(partition)),
         l->offset,
         l->ordinal,
         hash_slice(l->record_json),
@@ -213,6 +213,6 @@ bool letter_next_line(struct slice *text, struct slice *line)
     const char *end = memchr(text->data, '\n', text->size);
     *line = (struct slice){text->data, end == NULL ? text->size : (size_t)(end - text->data)};
     size_t used = line->size + (end != NULL);
-    *text = (struct slice){text->data + used, text->size - used};
+    *text = slice_after(*text, used);
     return true;
 }

@@ -109,7 +109,7 @@ static bool is_time(struct slice text, const struct mill_time_form *form)
 {
     struct time_text found = {.is_number = false};
     while (text.size > 0 && text.data[0] == ' ') {
-        text = (struct slice){text.data + 1, text.size - 1};
+        text = slice_after(text, 1);
     }
     while (text.size > 0 && text.data[text.size - 1] == ' ') {
         text.size--;

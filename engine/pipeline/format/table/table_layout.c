@@ -62,7 +62,7 @@ uint32_t table_layout_find(const struct table_layout *l, struct slice name, uint
 
 bool table_layout_gets_times(const struct table_layout *l, const struct table_column *c)
 {
-    struct slice times = {l->times, strlen(l->times)};
+    struct slice times = slice_of(l->times);
     return times.size > 0 && json_member_text(times, c->name).size > 0;
 }
 

@@ -226,7 +226,7 @@ static int split_value(struct table_row *r, struct cursor *c, struct error *why)
         return 0;
     }
     struct target to;
-    if (find_target(l, (struct slice){l->value, strlen(l->value)}, &to, why) != 0) {
+    if (find_target(l, slice_of(l->value), &to, why) != 0) {
         return MILL_EREJECTED;
     }
     if (to.column == TABLE_NO_COLUMN) {
@@ -290,7 +290,7 @@ static int split_window(struct table_row *r, struct slice window, struct error *
     } bounds[] = {{"window_start", "start_ms", "local_start"},
                   {"window_end", "end_ms", "local_end"}};
     for (size_t i = 0; i < sizeof bounds / sizeof *bounds; i++) {
-        struct slice name = {bounds[i].column, strlen(bounds[i].column)};
+        struct slice name = slice_of(bounds[i].column);
         uint32_t column = table_layout_find(r->layout, name, NULL);
         bool is_local = column != TABLE_NO_COLUMN && r->layout->columns[column].is_local;
         struct slice json =

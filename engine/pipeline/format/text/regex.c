@@ -306,7 +306,7 @@ static struct slice take_reference(struct slice *rest)
         return (struct slice){NULL, 0};
     }
     size_t taken = name.size + (has_braces ? 2 : 0);
-    *rest = (struct slice){rest->data + taken, rest->size - taken};
+    *rest = slice_after(*rest, taken);
     return name;
 }
 

@@ -66,7 +66,7 @@ int part_write_epoch(const struct target *t, struct manifest *m, char name[PART_
     struct rows_sum sum = {0};
     snprintf(name, PART_NAME_MAX, "epoch-%" PRIu16 "-%010" PRIu64, m->output, m->epoch);
     int rc = part_write(t, &(struct part){.name = name}, rows, &sum, e);
-    m->file = (struct slice){name, strlen(name)};
+    m->file = slice_of(name);
     m->row_count = sum.row_count;
     m->byte_count = sum.byte_count;
     m->checksum = sum.checksum;

@@ -159,7 +159,7 @@ int remote_roll_prepare(struct output *o, const struct output_epoch *epoch,
     int rc = append(r, name, rows, e);
     struct manifest m = remote_manifest(&r->remote, epoch);
     m.time_ms = ends ? m.time_ms : roll->opened_ms;
-    m.file = (struct slice){name, strlen(name)};
+    m.file = slice_of(name);
     m.row_count = roll->rows;
     m.byte_count = roll->length;
     m.checksum = roll->checksum;

@@ -236,7 +236,7 @@ static int finish(void *context, const struct open_file *file)
     struct manifest m = manifest_of(file, open_name);
     m.epoch = env->epoch;
     m.id = batch_ids_of(env->ids, env->epoch);
-    m.name = (struct slice){name, strlen(name)};
+    m.name = slice_of(name);
     int rc = folder_mark_lock(&t, env, f->e);
     rc = rc == 0 ? cut_file(&t, file->output, &file->roll, f->e) : rc;
     rc = rc == 0 ? add_closing(f, &m) : rc;

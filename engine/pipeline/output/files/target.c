@@ -68,7 +68,7 @@ static int write_store_file(struct target *t, struct error *e)
     OWNED char *path = target_hidden_path(t, STORE_FILE);
     OWNED_BUFFER old = {.max = STORE_BYTES_MAX};
     int rc = disk_read(t->disk, path, &old, e);
-    if (rc == 0 && old.size >= strlen(id) && memcmp(old.data, id, strlen(id)) == 0) {
+    if (rc == 0 && slice_starts_with(buffer_slice(&old), id)) {
         return disk_replace(t->disk, path, old.data, old.size, e);
     }
     bool is_free = rc == 0 || rc == MILL_ENOENT || rc == MILL_ELIMIT;
@@ -280,8 +280,7 @@ static void note_into(const struct target *t, struct store_batch *batch, enum no
 {
     struct buffer key;
     const char *text = note_texts[noted];
-    store_batch_put(batch, STORE_META, folder_key('t', t->folder, &key),
-                    (struct slice){text, strlen(text)});
+    store_batch_put(batch, STORE_META, folder_key('t', t->folder, &key), slice_of(text));
     buffer_deinit(&key);
 }
 

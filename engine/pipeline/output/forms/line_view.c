@@ -19,8 +19,7 @@ static void open_view(struct row_view *v)
 {
     struct line_view *l = (struct line_view *)v;
     const char *text = settings_text(&v->output.settings, "schema");
-    if (text != NULL &&
-        table_layout_read(&l->layout, (struct slice){text, strlen(text)}, NULL) == 0) {
+    if (text != NULL && table_layout_read(&l->layout, slice_of(text), NULL) == 0) {
         l->row = table_row_create(&l->layout);
     }
 }

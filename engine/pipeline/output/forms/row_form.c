@@ -75,7 +75,7 @@ int row_form_open(const struct graph_output *output, uint16_t number, struct sto
         return 0;
     }
     struct table_schema *schema = NULL;
-    int rc = table_schema_read((struct slice){text, strlen(text)}, &schema, e);
+    int rc = table_schema_read(slice_of(text), &schema, e);
     if (rc == 0) {
         rc = load_schema(*form, schema, store, e);
         table_schema_destroy(schema);

@@ -67,11 +67,6 @@ static bool says_keep(const struct settings *settings, const char *name)
     return text != NULL && strcmp(text, "keep") == 0;
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){text, strlen(text)};
-}
-
 void columns_init(struct columns *c, const struct settings *settings)
 {
     *c = (struct columns){.settings = settings};

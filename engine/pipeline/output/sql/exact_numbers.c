@@ -20,9 +20,9 @@ struct mill_cell exact_number_for(const struct column *column, const struct mill
                                   bool keeps_digits, struct arena *arena,
                                   struct number_losses *losses)
 {
-    struct slice reduced = reduce(row_fields_bytes(value), arena);
+    struct slice reduced = reduce(cell_slice(value), arena);
     bool keeps_zeros = !column->is_key && column->type != COLUMN_INTEGER; /* 1.50 is the key 1.5 */
-    struct slice text = keeps_zeros ? row_fields_bytes(value) : reduced;
+    struct slice text = keeps_zeros ? cell_slice(value) : reduced;
     struct mill_cell number = json_number_cell(reduced);
     bool is_rounded = number.kind == MILL_UINT64 || cell_is_near(&number) ||
                       (number.kind == MILL_NUMBER && json_spelling_is_long(reduced) &&

@@ -309,10 +309,10 @@ static bool put_table(struct row_batch *s, struct slice table)
 static bool put_fields(struct row_batch *s, const struct mill_cell *value)
 {
     if (value->kind == MILL_RECORD) {
-        put_record(s, row_fields_bytes(value));
+        put_record(s, cell_slice(value));
         return true;
     }
-    return value->kind == MILL_PACKED && put_table(s, row_fields_bytes(value));
+    return value->kind == MILL_PACKED && put_table(s, cell_slice(value));
 }
 
 static void put_value(struct row_batch *s, const struct mill_cell *value)
@@ -342,14 +342,14 @@ static bool is_object(const struct mill_cell *value)
 {
     size_t at = 0;
     return value->kind == MILL_RECORD ||
-           (value->kind == MILL_PACKED && msgpack_step(row_fields_bytes(value), &at).is_map);
+           (value->kind == MILL_PACKED && msgpack_step(cell_slice(value), &at).is_map);
 }
 
 static bool has_only_field(struct row_batch *s, const struct mill_cell *object,
                            const struct column *column)
 {
     struct slice json =
-        object->kind == MILL_RECORD ? row_fields_bytes(object) : row_fields_text(object, &s->key);
+        object->kind == MILL_RECORD ? cell_slice(object) : row_fields_text(object, &s->key);
     struct mill_cursor c;
     mill_json_begin(&c, json.data, json.size);
     return mill_json_next(&c, &s->scratch) &&
@@ -374,7 +374,7 @@ static void put_key(struct row_batch *s, const struct mill_cell *key)
         put_fields(s, key);
         s->is_in_key = false;
     } else if (s->key_column_count > 1 && key->kind == MILL_PACKED) {
-        put_key_list(s, row_fields_bytes(key));
+        put_key_list(s, cell_slice(key));
     } else {
         put(s, s->key_columns[0], key);
     }
@@ -383,7 +383,7 @@ static void put_key(struct row_batch *s, const struct mill_cell *key)
 static void put_window(struct row_batch *s, const struct mill_cell *window)
 {
     for (size_t i = 0; i < 2 && window[i].kind != MILL_EMPTY; i++) {
-        struct slice name = {columns_of_window[i], strlen(columns_of_window[i])};
+        struct slice name = slice_of(columns_of_window[i]);
         put_named(s, name, &window[i], !s->columns->has_table);
     }
 }

@@ -170,7 +170,7 @@ static bool fields_add(struct fields *f, const struct row_view *v, struct slice 
     struct json_item item;
     mill_json_begin(&c, arena_copy(&f->arena, text.data, text.size), text.size);
     while (json_next_item(&c, &item)) {
-        item.value = value == NULL ? item.value : (struct slice){value, strlen(value)};
+        item.value = value == NULL ? item.value : slice_of(value);
         f->items = memory_room(f->items, f->count, &f->capacity, sizeof *f->items);
         f->items[f->count] = (struct member){item, f->count};
         f->count++;

@@ -23,7 +23,7 @@ static int read_mark(struct sql_output *o, struct mark *found, struct error *e)
     int rc = dialect_run(o, "SELECT store, epoch FROM tidemill_marks WHERE output = $1",
                          (const char *[]){remote_mark_name(&o->database.remote), NULL}, &row, e);
     if (rc == 0 && row.count > 0) {
-        struct slice text = {row.items[0], strlen(row.items[0])};
+        struct slice text = slice_of(row.items[0]);
         *found = mark_from_text(text, strtoull(row.items[1], NULL, 10));
     }
     return rc;

@@ -208,8 +208,7 @@ static void link_story(lua_State *L, struct host *h)
 static bool is_told(struct slice key)
 {
     for (uint32_t i = 0; story_log_key(i).size > 0; i++) {
-        struct slice told = story_log_key(i);
-        if (told.size == key.size && memcmp(told.data, key.data, key.size) == 0) {
+        if (slice_equal(story_log_key(i), key)) {
             return true;
         }
     }

@@ -35,11 +35,6 @@ static struct known_file some_file(struct chance *c, char *name)
     return f;
 }
 
-static struct slice slice_of(const struct buffer *b)
-{
-    return (struct slice){b->data, b->size};
-}
-
 static void a_file_comes_back_as_it_was(void **state)
 {
     (void)state;
@@ -53,7 +48,8 @@ static void a_file_comes_back_as_it_was(void **state)
         file_record_encode(&f, &b);
         struct store_key key = file_record_key(9, f.serial);
         struct known_file back;
-        assert_int_equal(file_record_decode(store_key_slice(&key), slice_of(&b), &back, NULL), 0);
+        assert_int_equal(file_record_decode(store_key_slice(&key), buffer_slice(&b), &back, NULL),
+                         0);
         assert_int_equal(back.serial, f.serial);
         assert_int_equal(back.flags, f.flags);
         assert_string_equal(back.name, name);
@@ -234,7 +230,7 @@ static void what_is_kept_of_a_source_comes_back(void **state)
     file_source_record_encode(&record, &b);
     struct store_key key = file_record_source_key(3);
     struct slice name = store_key_slice(&key);
-    assert_int_equal(file_source_record_decode(name, slice_of(&b), &back, &e), 0);
+    assert_int_equal(file_source_record_decode(name, buffer_slice(&b), &back, &e), 0);
     assert_int_equal(back.next_serial, 123456);
     assert_true(back.was_polled);
     for (size_t size = 0; size < b.size; size++) {
@@ -243,7 +239,7 @@ static void what_is_kept_of_a_source_comes_back(void **state)
     }
     assert_non_null(strstr(e.message, "f/3"));
     b.data[b.size - 1] = 2;
-    assert_int_equal(file_source_record_decode(name, slice_of(&b), &back, &e), MILL_ECORRUPT);
+    assert_int_equal(file_source_record_decode(name, buffer_slice(&b), &back, &e), MILL_ECORRUPT);
     buffer_deinit(&b);
 }
 

@@ -64,11 +64,6 @@ static int end(void **state)
     return 0;
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){text, strlen(text)};
-}
-
 static void add_named(struct fixture *x, uint32_t output, enum difference_side side,
                       struct difference_name name, const char *text)
 {

@@ -67,8 +67,8 @@ static void a_key_that_is_an_object_goes_field_by_field(void **state)
     row_batch_finish(&s);
     assert_int_equal(s.count, 5);
     assert_true(s.rows[0].deletes && row_batch_cell(&s.rows[0], 0)->num == 1);
-    assert_slice(row_fields_bytes(row_batch_cell(&s.rows[0], 1)), "x\ty");
-    assert_slice(row_fields_bytes(row_batch_cell(&s.rows[2], 0)), "1234567890123456789013");
+    assert_slice(cell_slice(row_batch_cell(&s.rows[0], 1)), "x\ty");
+    assert_slice(cell_slice(row_batch_cell(&s.rows[2], 0)), "1234567890123456789013");
     assert_true(row_batch_cell(&s.rows[3], 0)->num == 2);
     assert_non_null(strstr(s.rows[4].refusal, "has a field \"c\""));
     assert_null(s.contested);
