@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 
 /* @return bytes of the character that a text begins with; 1 if that is not UTF-8 */
 static size_t measure(const char *text, size_t size, bool *is_control)
@@ -21,10 +22,7 @@ static size_t measure(const char *text, size_t size, bool *is_control)
 /* @return the code of a character that sets the direction of text or ends a line; else 0 */
 static uint32_t direction_code(const char *text, size_t length)
 {
-    const unsigned char *b = (const unsigned char *)text;
-    uint32_t code = length == 2   ? (b[0] & 0x1FU) << 6 | (b[1] & 0x3FU)
-                    : length == 3 ? (b[0] & 0x0FU) << 12 | (b[1] & 0x3FU) << 6 | (b[2] & 0x3FU)
-                                  : 0;
+    uint32_t code = utf8_get(text, length);
     bool is_one = code == 0x061C || code == 0x200E || code == 0x200F ||
                   (code >= 0x2028 && code <= 0x202E) || (code >= 0x2066 && code <= 0x2069);
     return is_one ? code : 0;
@@ -37,7 +35,7 @@ static bool is_unfinished(const char *text, size_t size)
     size_t length = first < 0xc2 || first > 0xf4 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
     bool is_open = size < length;
     for (size_t i = 1; is_open && i < size; i++) {
-        is_open = ((unsigned char)text[i] & 0xc0) == 0x80;
+        is_open = utf8_continues(text[i]);
     }
     return is_open;
 }

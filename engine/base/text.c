@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/unicode.h"
 
 char *text_format(const char *format, ...)
 {
@@ -119,7 +120,7 @@ size_t text_character(const char *bytes, size_t size)
         return 0;
     }
     for (int k = 2; k <= tail; k++) {
-        if ((b[k] & 0xC0) != 0x80) {
+        if (!utf8_continues(bytes[k])) {
             return 0;
         }
     }

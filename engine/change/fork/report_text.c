@@ -1,6 +1,7 @@
 /* The report of a comparison as text for people. */
 #include "base/controls.h"
 #include "base/memory.h"
+#include "base/unicode.h"
 #include "change/fork/report.h"
 #include "change/fork/report_internal.h"
 #include "pipeline/data/json/json.h"
@@ -31,11 +32,7 @@ static void add_count(struct report *r, const char *before, uint64_t count, cons
 static void add_outside(struct report *r, struct slice text, bool may_cut)
 {
     struct controls_state state = {0};
-    bool is_cut = may_cut && !r->options->has_all && text.size > SHOWN_BYTES;
-    size_t size = is_cut ? SHOWN_BYTES : text.size;
-    while (is_cut && size > 0 && ((uint8_t)text.data[size] & 0xc0) == 0x80) {
-        size--;
-    }
+    size_t size = may_cut && !r->options->has_all ? utf8_cut(text, SHOWN_BYTES) : text.size;
     size_t start = r->text.size;
     controls_escape(&state, (struct slice){text.data, size}, &r->text);
     json_add_text(&r->text, state.held_size > 0 ? "?" : ""); /* half a character */
@@ -44,7 +41,7 @@ static void add_outside(struct report *r, struct slice text, bool may_cut)
             r->text.data[i] = ' ';
         }
     }
-    json_add_text(&r->text, is_cut ? "..." : "");
+    json_add_text(&r->text, size < text.size ? "..." : "");
 }
 
 static int end_line(struct report *r, int colour, struct error *e)
@@ -58,7 +55,7 @@ static size_t width_of(const char *name)
 {
     size_t width = 0;
     for (; *name != '\0'; name++) {
-        width += ((uint8_t)*name & 0xc0) != 0x80;
+        width += !utf8_continues(*name);
     }
     return width;
 }

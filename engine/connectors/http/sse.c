@@ -2,7 +2,8 @@
 
 #include <ctype.h>
 
-#define BYTE_ORDER_MARK  "\xef\xbb\xbf"
+#include "base/unicode.h"
+
 #define RETRY_DIGITS_MAX 9
 
 void sse_init(struct sse *s, const char *wanted, size_t bytes_max)
@@ -89,10 +90,8 @@ static void take_field(struct sse *s, struct slice line)
 
 static void end_line(struct sse *s, struct buffer *lines)
 {
-    size_t mark = strlen(BYTE_ORDER_MARK);
-    if (s->is_first_line && s->line.size >= mark &&
-        memcmp(s->line.data, BYTE_ORDER_MARK, mark) == 0) {
-        buffer_drop(&s->line, mark);
+    if (s->is_first_line) {
+        buffer_drop(&s->line, utf8_mark_size(buffer_slice(&s->line)));
     }
     s->is_first_line = false;
     if (s->line.size == 0) {

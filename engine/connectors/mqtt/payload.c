@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/ffi.h"
 #include "base/limits.h"
+#include "base/unicode.h"
 #include "formats/json/json_cut.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/msgpack.h"
@@ -212,7 +213,7 @@ const char *mqtt_payload_open(struct mqtt_payload *p, struct slice bytes)
     if (p->rest.size > 0 && (p->reading & MQTT_CUTS_MSGPACK) != 0) {
         p->cut = choose_msgpack_cut(p);
     } else if (p->rest.size > 0) {
-        text = slice_after(p->rest, text_mark_size(p->rest));
+        text = slice_after(p->rest, utf8_mark_size(p->rest));
         p->cut = choose_cut(p, without_spaces(text));
         p->rest = p->cut == MQTT_CUT_WHOLE ? p->rest : text;
     }

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "connectors/sockets/form.h"
 #include "connectors/sockets/receive_listen.h"
 #include "pipeline/data/json/json_check.h"
@@ -249,7 +250,7 @@ static bool convert_form(struct receive_webhook *w, struct http_call *call, stru
 
 static struct slice without_mark(struct slice text)
 {
-    size_t size = text.size > 0 ? text_mark_size(text) : 0;
+    size_t size = utf8_mark_size(text);
     return size > 0 ? slice_after(text, size) : text;
 }
 

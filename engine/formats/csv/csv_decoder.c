@@ -165,8 +165,7 @@ static const char *refuse_count(struct csv_decoder *c, struct slice row, uint32_
 /* Files that were joined with cat have a mark at the beginning of each. */
 static inline struct slice without_mark(struct slice row)
 {
-    size_t mark = mark_size(row);
-    return slice_after(row, mark);
+    return slice_after(row, utf8_mark_size(row));
 }
 
 /* Single blanks may stand around an empty field, and runs of them may align a row. */

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 
 #define DIGITS_KEPT      15  /* by Excel */
 #define DIGITS_SHOWN     11  /* more become 1.23457E+11 */
@@ -130,10 +131,7 @@ size_t csv_excel_character(struct slice text, uint32_t *code)
 {
     uint32_t first = (uint8_t)text.data[0];
     size_t size = first < 0x80 ? 1 : text_character(text.data, text.size);
-    *code = size == 0 ? 0xfffd : size == 1 ? first : first & (0x7fu >> size);
-    for (size_t i = 1; i < size; i++) {
-        *code = *code << 6 | ((uint8_t)text.data[i] & 0x3fu);
-    }
+    *code = size == 0 ? 0xfffd : utf8_get(text.data, size);
     return size > 0 ? size : 1;
 }
 

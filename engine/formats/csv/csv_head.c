@@ -92,24 +92,15 @@ static bool is_json(struct slice head)
            (memcmp(head.data, "{\"", 2) == 0 || memcmp(head.data, "[{", 2) == 0);
 }
 
-static int shown_size(struct slice text, size_t size_max)
-{
-    size_t size = text.size < size_max ? text.size : size_max;
-    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    return (int)size;
-}
-
 static void remark_on_title(struct csv_decoder *c)
 {
     struct slice title = c->form.title;
     struct slice head = c->form.head;
-    int size = shown_size(title, LINE_SHOWN);
+    int size = (int)utf8_cut(title, LINE_SHOWN);
     snprintf(c->remark, sizeof c->remark,
              "a line is skipped as a title: \"%.*s\", above the names \"%.*s\"; if it names the "
              "only column, set columns = {\"%.*s\"}",
-             size, title.data, shown_size(head, LINE_SHOWN), head.data, size, title.data);
+             size, title.data, (int)utf8_cut(head, LINE_SHOWN), head.data, size, title.data);
 }
 
 static void remark_on_names(struct csv_decoder *c)
@@ -120,7 +111,8 @@ static void remark_on_names(struct csv_decoder *c)
         snprintf(c->remark, sizeof c->remark,
                  "two columns have one name: \"%.*s\"; the second is read as \"%.*s\". columns = "
                  "{...} with header = true gives other names",
-                 shown_size(name, LINE_SHOWN), name.data, shown_size(made, LINE_SHOWN), made.data);
+                 (int)utf8_cut(name, LINE_SHOWN), name.data, (int)utf8_cut(made, LINE_SHOWN),
+                 made.data);
     }
 }
 
@@ -139,26 +131,27 @@ static void remark_on_form(struct csv_decoder *c, struct slice text)
         snprintf(c->remark, sizeof c->remark,
                  "the file is read as one column: \"%.*s\"; set separator = \" \" if blanks "
                  "separate its fields, and separator = \",\" if not",
-                 shown_size(head, LINE_SHOWN), head.data);
+                 (int)utf8_cut(head, LINE_SHOWN), head.data);
     }
     if (c->form.guesses_blanks) {
         snprintf(c->remark, sizeof c->remark,
                  "blanks are read as separators: \"%.*s\"; set separator = \" \" if they are, and "
                  "separator = \",\" if the file has one column",
-                 shown_size(head, LINE_SHOWN), head.data);
+                 (int)utf8_cut(head, LINE_SHOWN), head.data);
     }
     if (above.size > 0) {
         snprintf(
             c->remark, sizeof c->remark,
             "a line is skipped as a comment: \"%.*s\", above the names \"%.*s\"; set comment = "
             "\"#\" if it is one, and columns = {...} with header = true if it is the header",
-            shown_size(above, LINE_SHOWN), above.data, shown_size(head, LINE_SHOWN), head.data);
+            (int)utf8_cut(above, LINE_SHOWN), above.data, (int)utf8_cut(head, LINE_SHOWN),
+            head.data);
     }
     if (below.size > 0) {
         snprintf(c->remark, sizeof c->remark,
                  "a line that begins with # names the columns: \"%.*s\"; if it is a comment above "
                  "\"%.*s\", set comment = \"#\"",
-                 shown_size(head, LINE_SHOWN), head.data, shown_size(below, LINE_SHOWN),
+                 (int)utf8_cut(head, LINE_SHOWN), head.data, (int)utf8_cut(below, LINE_SHOWN),
                  below.data);
     }
     if (c->form.title.size > 0) {
@@ -181,7 +174,7 @@ void csv_head_remark_on_order(struct csv_decoder *c, struct slice line)
     snprintf(c->remark, sizeof c->remark,
              "a line has the names in another order than columns = {...}: \"%.*s\"; the values are "
              "read in the order of the option, so %s",
-             shown_size(line, LINE_SHOWN), line.data,
+             (int)utf8_cut(line, LINE_SHOWN), line.data,
              c->base.base.is_file ? "correct it or leave it out" : "correct it");
 }
 
@@ -224,7 +217,7 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
         .column_count = c->names_in_header ? 0 : c->columns.count,
         .names = c->columns.known,
     };
-    size_t mark = mark_size(text);
+    size_t mark = utf8_mark_size(text);
     text = slice_after(text, mark);
     bool is_certain = csv_format_find(text, &hints, &c->form);
     c->header_at =
@@ -324,7 +317,7 @@ void csv_head_notice_row(struct csv_decoder *c, const char *before, struct slice
                          const char *after)
 {
     decoder_notice(&c->base.base, strlen(before), "%s: \"%.*s\"; %s", before,
-                   shown_size(row, LINE_SHOWN), row.data, after);
+                   (int)utf8_cut(row, LINE_SHOWN), row.data, after);
 }
 
 static void notice_row(struct csv_decoder *c, const char *kind, struct slice row)
@@ -332,7 +325,7 @@ static void notice_row(struct csv_decoder *c, const char *kind, struct slice row
     decoder_notice(
         &c->base.base, strlen("a row looks like ") + strlen(kind),
         "a row looks like %s: \"%.*s\"; it is read as a record, so filter it out if it is not data",
-        kind, shown_size(row, LINE_SHOWN), row.data);
+        kind, (int)utf8_cut(row, LINE_SHOWN), row.data);
 }
 
 /* Check only the first and the last row of a piece, so that there is no cost per record. */

@@ -6,14 +6,13 @@
 
 #include <string.h>
 
+#include "base/unicode.h"
 #include "formats/csv/csv_columns.h"
 #include "formats/csv/csv_empties.h"
 #include "formats/csv/csv_format.h"
 #include "formats/csv/csv_repeats.h"
 #include "pipeline/format/named_decoder.h"
 #include "pipeline/format/w3c.h"
-
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 struct csv_decoder {
     struct named_decoder base; /* first */
@@ -55,12 +54,6 @@ static inline struct slice strip_line_end(const char *line, size_t size)
         size -= size > 0 && line[size - 1] == '\r';
     }
     return (struct slice){line, size};
-}
-
-static inline size_t mark_size(struct slice text)
-{
-    size_t mark = sizeof BYTE_ORDER_MARK - 1;
-    return text.size >= mark && memcmp(text.data, BYTE_ORDER_MARK, mark) == 0 ? mark : 0;
 }
 
 /**

@@ -5,13 +5,13 @@
  */
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/unicode.h"
 #include "formats/csv/csv_excel.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/time/time_write.h"
 #include "pipeline/format/table/table_row.h"
 
-#define SECOND_US       1000000
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define SECOND_US 1000000
 
 struct csv_writer {
     const struct table_layout *layout; /* borrowed */

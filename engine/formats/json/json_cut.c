@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/unicode.h"
 #include "pipeline/data/json/json_read.h"
 
 #define NAME_BYTES_MAX   40
-#define BYTE_ORDER_MARK  "\xef\xbb\xbf"
 #define RECORD_SEPARATOR '\x1e' /* RFC 7464 */
 
 static inline bool is_blank(char c)
@@ -269,9 +269,7 @@ static const char *find_start(const char *at, const char *end)
 bool json_is_stream(struct slice head)
 {
     const char *end = head.data + head.size;
-    size_t mark = sizeof BYTE_ORDER_MARK - 1;
-    bool is_marked = head.size >= mark && memcmp(head.data, BYTE_ORDER_MARK, mark) == 0;
-    const char *start = find_start(head.data + (is_marked ? mark : 0), end);
+    const char *start = find_start(head.data + utf8_mark_size(head), end);
     if (start == end || *start != '{') {
         return start < end;
     }

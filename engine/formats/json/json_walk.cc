@@ -17,6 +17,7 @@
 
 extern "C" {
 #include "base/check.h"
+#include "base/unicode.h"
 #include "formats/json/json_layout.h"
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_finite.h"
@@ -398,7 +399,7 @@ static void find_next(struct batch *b)
 /* Newer versions of simdjson skip a byte order mark at the start, and would accept the line. */
 static bool has_byte_order_mark(struct slice line)
 {
-    return line.size >= 3 && memcmp(line.data, "\xef\xbb\xbf", 3) == 0;
+    return utf8_mark_size(line) > 0;
 }
 
 /* @param line  the first line of the batch */

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/unicode.h"
 #include "formats/logs/logfmt.h"
 #include "formats/logs/syslog_data.h"
 
@@ -61,7 +62,7 @@ static bool take_new_header(struct syslog_cursor *c, struct syslog_header *h)
         h->data = data;
         *c = q;
     }
-    syslog_skip(c, "\xef\xbb\xbf"); /* says that the text is UTF-8 */
+    syslog_skip(c, BYTE_ORDER_MARK); /* says that the text is UTF-8 */
     return true;
 }
 

@@ -2,6 +2,8 @@
 
 #include <math.h>
 
+#include "base/unicode.h"
+
 static struct parquet_bound exactly(const void *bytes, size_t size)
 {
     struct parquet_bound b = {.size = size, .is_exact = true};
@@ -74,19 +76,11 @@ static inline bool is_less(struct slice a, struct slice b)
     return slice_compare(a, b) < 0;
 }
 
-static size_t start_of_character(const char *text, size_t at)
-{
-    while (at > 0 && ((uint8_t)text[at] & 0xc0) == 0x80) {
-        at--;
-    }
-    return at;
-}
-
 static struct parquet_bound prefix_of(struct slice text)
 {
     bool fits = text.size <= PARQUET_BOUND_BYTES;
     struct parquet_bound b =
-        exactly(text.data, fits ? text.size : start_of_character(text.data, PARQUET_BOUND_BYTES));
+        exactly(text.data, fits ? text.size : utf8_start(text.data, PARQUET_BOUND_BYTES));
     b.is_exact = fits;
     return b;
 }
@@ -98,7 +92,7 @@ static struct parquet_bound prefix_of(struct slice text)
  */
 static bool round_up(struct parquet_bound *b)
 {
-    for (; b->size > 0; b->size = start_of_character(b->bytes, b->size - 1)) {
+    for (; b->size > 0; b->size = utf8_start(b->bytes, b->size - 1)) {
         uint8_t last = (uint8_t)b->bytes[b->size - 1];
         if (last != 0x7f && last < 0xbf) {
             b->bytes[b->size - 1] = (char)(last + 1);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "observe/inspect/question.h"
 #include "operators/alerts/alert_store.h"
 #include "pipeline/data/cell.h"
@@ -69,12 +70,7 @@ static void keep_first(struct list *l, uint32_t count)
 static char *take_text(struct list *l, bool *is_cut)
 {
     json_make_utf8(&l->json, 0);
-    size_t size = l->json.size;
-    if (size > l->query->text_bytes) {
-        for (size = l->query->text_bytes; size > 0 && (l->json.data[size] & 0xc0) == 0x80;) {
-            size--;
-        }
-    }
+    size_t size = utf8_cut(buffer_slice(&l->json), l->query->text_bytes);
     *is_cut = *is_cut || size < l->json.size || l->json.failed;
     char *text = memory_copy(size == 0 ? "" : l->json.data, size);
     buffer_clear(&l->json);

@@ -5,8 +5,8 @@
 #include <zlib.h>
 
 #include "base/memory.h"
+#include "base/unicode.h"
 #include "pipeline/data/json/json_check.h"
-#include "pipeline/data/words.h"
 #include "pipeline/format/coding/packed_stream.h"
 
 #define CODINGS_MAX 4
@@ -92,7 +92,7 @@ static bool begins_with_tag(struct slice text, const char *tag)
 /* Skips blanks, comments and the declaration of XML. */
 static struct slice skip_prolog(struct slice text)
 {
-    size_t skipped = text_mark_size(text);
+    size_t skipped = utf8_mark_size(text);
     do {
         text = slice_after(text, skipped);
         const char *end = NULL;

@@ -9,13 +9,6 @@
 
 #define STRETCH_BYTES 64 /* are searched for words at once: a bit for each */
 
-size_t text_mark_size(struct slice text)
-{
-    static const char mark[] = {'\xef', '\xbb', '\xbf'};
-    bool is_marked = text.size >= sizeof mark && memcmp(text.data, mark, sizeof mark) == 0;
-    return is_marked ? sizeof mark : 0;
-}
-
 uint32_t lines_split(const char *text, size_t *size, struct mill_slice *lines, uint32_t count_max)
 {
     const char *at = text;

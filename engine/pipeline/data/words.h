@@ -22,9 +22,6 @@
 #include "base/limits.h"
 #include "pipeline/data/dictionary.h"
 
-/** Bytes of a byte order mark at the beginning of a text: 0 or 3. */
-size_t text_mark_size(struct slice text);
-
 /**
  * Cut text into lines: up to count_max of them, without their "\n" or "\r\n".
  * @param text  borrowed; the slices point into it

@@ -7,6 +7,7 @@
 #include "base/lock.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/key.h"
@@ -125,10 +126,8 @@ static void add_sample(struct join_side *side, const struct side_key *k, bool ha
     struct key_sample *s = &side->samples[side->sample_count++];
     OWNED_BUFFER json = {.max = SIZE_MAX / 2};
     (void)json_add_key(&json, k->key.data, k->key.size);
-    size_t size = json.size < SHOWN_BYTES ? json.size : SHOWN_BYTES - sizeof "...";
-    while (size < json.size && size > 0 && ((uint8_t)json.data[size] & 0xc0) == 0x80) {
-        size--; /* to the start of a character */
-    }
+    size_t size =
+        json.size < SHOWN_BYTES ? json.size : utf8_start(json.data, SHOWN_BYTES - sizeof "...");
     *s = (struct key_sample){.hash = hash, .window = k->window, .has_decimal = has_decimal};
     snprintf(s->text, sizeof s->text, "%.*s%s", (int)size, json.data,
              size < json.size ? "..." : "");

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/unicode.h"
 
 #define FRAME_START "\n\tat "
 
@@ -200,11 +201,7 @@ static char *copy_text(const char *message)
         return text_format("%.*s%s%.*s", (int)head, line == NULL ? "" : line, head > 0 ? ": " : "",
                            (int)size, message);
     }
-    size = LIMIT_REASON_BYTES;
-    while (size > 0 && ((unsigned char)message[size] & 0xc0) == 0x80) {
-        size--; /* not within a character */
-    }
-    return text_format("%.*s...", (int)size, message);
+    return text_format("%.*s...", (int)utf8_start(message, LIMIT_REASON_BYTES), message);
 }
 
 struct reason *reasons_count_many(struct reasons *r, enum reason_kind kind, uint32_t operator_id,

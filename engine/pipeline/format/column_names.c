@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/unicode.h"
 #include "pipeline/data/wide_blank.h"
 
 #define GUESSED_BYTES_MAX 64
@@ -134,8 +135,8 @@ static void put_name(struct text *t, struct slice name, const char *before)
 {
     bool is_long = name.size > SHOWN_BYTES_MAX;
     size_t size = is_long ? SHOWN_BYTES_MAX : name.size;
-    while (is_long && size > SHOWN_BYTES_MAX - 3 && (name.data[size] & 0xc0) == 0x80) {
-        size--; /* to where a character begins */
+    while (is_long && size > SHOWN_BYTES_MAX - 3 && utf8_continues(name.data[size])) {
+        size--; /* to where a character begins; the name may not be UTF-8 */
     }
     put(t, "%s\"%.*s%s\"", before, (int)size, name.data, is_long ? "..." : "");
 }

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/json/json_read.h"
@@ -202,7 +203,7 @@ static void finish_column(struct mill_records *r, uint32_t field)
 
 size_t records_next(struct mill_records *r, struct slice text, uint64_t offset)
 {
-    size_t done = offset == 0 ? text_mark_size(text) : 0;
+    size_t done = offset == 0 ? utf8_mark_size(text) : 0;
     arena_reset(&r->arena);
     done += read_usual_lines(r, slice_after(text, done));
     size_t size = r->count == LIMIT_CHUNK_RECORDS_MAX ? 0 : text.size - done;

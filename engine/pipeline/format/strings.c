@@ -9,6 +9,7 @@
 #include "base/ffi.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/data/utf8.h"
@@ -169,16 +170,7 @@ static const uint16_t windows_1252[32] = {
 /* @param byte  0x80 or above; lower bytes are UTF-8 already */
 static size_t put_latin1(uint8_t byte, char *into)
 {
-    uint32_t point = byte < 0xa0 ? windows_1252[byte - 0x80] : byte;
-    if (point < 0x800) {
-        into[0] = (char)(0xc0 | point >> 6);
-        into[1] = (char)(0x80 | (point & 0x3f));
-        return 2;
-    }
-    into[0] = (char)(0xe0 | point >> 12);
-    into[1] = (char)(0x80 | (point >> 6 & 0x3f));
-    into[2] = (char)(0x80 | (point & 0x3f));
-    return 3;
+    return utf8_put(byte < 0xa0 ? windows_1252[byte - 0x80] : byte, into);
 }
 
 bool mill_text_latin1(const char *s, size_t size, struct buffer *into)

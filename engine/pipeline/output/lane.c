@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "pipeline/output/remote.h"
 
 /* The limits of one attempt. A single manifest may be larger. */
@@ -243,10 +244,7 @@ bool lane_failed(struct lane *l, const struct error *e, int64_t now_us)
     l->is_resting = true;
     l->failed_epoch = l->head != NULL ? l->head->manifest.epoch : 0;
     l->failed_output = l->head != NULL ? l->head->manifest.output : l->number;
-    size_t size = strnlen(e->message, sizeof l->reason - 1);
-    while (size > 0 && (e->message[size] & 0xC0) == 0x80) { /* not within a character */
-        size--;
-    }
+    size_t size = utf8_cut(slice_of(e->message), sizeof l->reason - 1);
     memcpy(l->reason, e->message, size);
     l->reason[size] = '\0';
     return false;

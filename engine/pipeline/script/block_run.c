@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/profile/activity.h"
+#include "base/unicode.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/msgpack.h"
@@ -275,7 +276,7 @@ static struct slice text_of(const struct host *h, const struct source_piece *pie
 {
     bool is_first = piece->offset == 0 || piece->starts_anew;
     bool has_records = h->chunk.records[h->position.source] != NULL;
-    size_t skipped = is_first && !has_records ? text_mark_size(piece->text) : 0;
+    size_t skipped = is_first && !has_records ? utf8_mark_size(piece->text) : 0;
     return slice_after(piece->text, skipped);
 }
 

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "pipeline/data/words.h"
+#include "base/unicode.h"
 #include "pipeline/format/lines/joiner.h"
 
 /* Warn once this many lines wait without a record's start: they are too many for a banner. */
@@ -144,7 +144,7 @@ static struct joiner_line cut_line(struct joined_reader *r)
         r->at = text.size;
         return (struct joiner_line){text, piece_offset(r), r->line_count, r->piece.fault};
     }
-    size_t from = r->at + (piece_offset(r) + r->at == 0 ? text_mark_size(text) : 0);
+    size_t from = r->at + (piece_offset(r) + r->at == 0 ? utf8_mark_size(text) : 0);
     const char *newline = memchr(text.data + from, '\n', text.size - from);
     size_t to = newline == NULL ? text.size : (size_t)(newline - text.data);
     r->at = to + (newline != NULL);

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json_check.h"
@@ -14,7 +15,6 @@
 #include "pipeline/data/json/json_read.h"
 
 #define LISTS_DEPTH_MAX 16 /* leaves room for the tables in which an answer is kept */
-#define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
 void answers_init(struct answers *a, const struct settings *settings)
 {
@@ -201,9 +201,7 @@ void answers_take(struct answers *a, uint32_t i, struct slice text, enum answer_
         return;
     }
     text.data = text.size == 0 ? "" : text.data;
-    size_t mark = strlen(BYTE_ORDER_MARK);
-    mark = text.size >= mark && memcmp(text.data, BYTE_ORDER_MARK, mark) == 0 ? mark : 0;
-    struct slice json = {text.data + mark, text.size - mark};
+    struct slice json = slice_after(text, utf8_mark_size(text));
     OWNED_BUFFER finite = {.max = 2 * json.size};
     json = format == ANSWER_TEXT ? json : with_nulls(json, &finite);
     buffer_clear(&a->packed);

@@ -3,6 +3,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/unicode.h"
+
 static int hex_digit(char c)
 {
     return c >= '0' && c <= '9'   ? c - '0'
@@ -23,21 +25,6 @@ static int32_t read_unit(const char *s, size_t size)
         unit = unit << 4 | digit;
     }
     return unit;
-}
-
-static size_t put_utf8(uint32_t code, char *into)
-{
-    if (code < 0x80) {
-        into[0] = (char)code;
-        return 1;
-    }
-    size_t size = code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
-    for (size_t i = size - 1; i > 0; i--) {
-        into[i] = (char)(0x80 | (code & 0x3f));
-        code >>= 6;
-    }
-    into[0] = (char)((0xf00u >> size & 0xf0u) | code);
-    return size;
 }
 
 /* Reads the code point of "uXXXX", or of a surrogate pair. @return its bytes; 0 if it is invalid */
@@ -93,7 +80,7 @@ size_t json_unescape(const char *s, size_t size, char *into)
         if (taken == 0) {
             return SIZE_MAX;
         }
-        used += put_utf8(code, into + used);
+        used += utf8_put(code, into + used);
         at += 1 + taken;
     }
     return used;
@@ -126,7 +113,7 @@ bool json_means(const char *s, size_t size, struct slice text)
         uint32_t code = 0;
         char bytes[4];
         size_t taken = read_escape(s + at + 1, size - at - 1, &code);
-        if (taken == 0 || !takes(&text, bytes, put_utf8(code, bytes))) {
+        if (taken == 0 || !takes(&text, bytes, utf8_put(code, bytes))) {
             return false;
         }
         at += 1 + taken;

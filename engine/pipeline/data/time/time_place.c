@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "base/unicode.h"
 #include "pipeline/data/time/date_fields.h"
-#include "pipeline/data/words.h"
 
 #define TIME_BYTES_MAX 128
 
@@ -47,7 +47,7 @@ bool time_place_of(struct slice text, struct slice time, struct time_place *plac
     const char *newline = memrchr(start, '\n', (size_t)(time.data - start));
     bool has_line = newline != NULL || start == text.data;
     start = newline != NULL ? newline + 1 : start;
-    start += text_mark_size((struct slice){start, (size_t)(time.data - start)});
+    start += utf8_mark_size((struct slice){start, (size_t)(time.data - start)});
     const char *at = time.data - (time.data > start && time.data[-1] == '"');
     const char *key = find_key(start, at);
     bool is_last = before + time.size == text.size;
@@ -92,7 +92,7 @@ bool time_place_next(const struct time_place *place, struct slice text, size_t *
         uint16_t count = place->count;
         const char *time = start + place->key_size;
         if (place->key_size == 0) {
-            time += text_mark_size((struct slice){start, (size_t)(end - start)});
+            time += utf8_mark_size((struct slice){start, (size_t)(end - start)});
             time = pass(time, end, place->before, &count);
             time += time < end && *time == '"';
         }

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "base/unicode.h"
 #include "pipeline/data/scan.h"
 #include "pipeline/data/utf8.h"
 #include "pipeline/format/coding/encoding_guess.h"
@@ -81,7 +82,7 @@ static size_t fitting_size(struct slice line, size_t room, bool is_utf8)
     }
     size_t size = room;
     while (size > 0 &&
-           (is_utf8 ? (line.data[size] & 0xc0) == 0x80 : (uint8_t)line.data[size] >= '0')) {
+           (is_utf8 ? utf8_continues(line.data[size]) : (uint8_t)line.data[size] >= '0')) {
         size--;
     }
     size_t ascii = (size_t)(skip_ascii(line.data, line.data + room) - line.data);

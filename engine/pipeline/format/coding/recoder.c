@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/unicode.h"
 
 #define STEP_BYTES 4096
 #define CHAR_BYTES 16 /* no character is longer, in any encoding */
-#define MARK       "\xef\xbb\xbf"
 #define MARK_BYTES 3
 
 struct recoder {
@@ -66,8 +66,7 @@ void recoder_destroy(struct recoder *r)
 
 static void put(struct recoder *r, const char *text, size_t size, struct buffer *into)
 {
-    bool is_marked = !r->has_text && size >= MARK_BYTES && memcmp(text, MARK, MARK_BYTES) == 0;
-    size_t from = is_marked ? MARK_BYTES : 0;
+    size_t from = r->has_text ? 0 : utf8_mark_size((struct slice){text, size});
     r->has_text = r->has_text || size > 0;
     if (!into->failed) {
         (void)!buffer_append(into, text + from, size - from);
@@ -78,7 +77,8 @@ static void put(struct recoder *r, const char *text, size_t size, struct buffer 
 static size_t convert(struct recoder *r, char *from, size_t left, bool is_last, struct buffer *into)
 {
     if (!r->has_begun) {
-        bool may_be_marked = memcmp(from, MARK, left < MARK_BYTES ? left : MARK_BYTES) == 0;
+        bool may_be_marked =
+            memcmp(from, BYTE_ORDER_MARK, left < MARK_BYTES ? left : MARK_BYTES) == 0;
         if (may_be_marked && left < MARK_BYTES && !is_last) {
             return left;
         }

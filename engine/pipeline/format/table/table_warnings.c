@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/unicode.h"
 #include "pipeline/data/json/json.h"
 
 #define SHOWN_BYTES 60
@@ -13,10 +14,7 @@ struct shown {
 
 static struct shown show(struct slice json)
 {
-    size_t size = json.size < SHOWN_BYTES ? json.size : SHOWN_BYTES;
-    while (size > 0 && size < json.size && ((uint8_t)json.data[size] & 0xc0) == 0x80) {
-        size--;
-    }
+    size_t size = utf8_cut(json, SHOWN_BYTES);
     struct shown s;
     snprintf(s.text, sizeof s.text, "%.*s%s", (int)size, json.data, size < json.size ? "..." : "");
     return s;

@@ -4,6 +4,7 @@
  */
 #include "base/ffi.h"
 #include "base/text_ffi.h"
+#include "base/unicode.h"
 
 #define POINT_MAX 0x10ffff
 
@@ -12,7 +13,7 @@ static const uint32_t smallest[] = {0, 0x80, 0x800, 0x10000};
 
 static bool continues(const char *s, size_t size, size_t at)
 {
-    return at < size && ((uint8_t)s[at] & 0xc0) == 0x80;
+    return at < size && utf8_continues(s[at]);
 }
 
 int32_t mill_utf8_decode(const char *s, size_t size, uint32_t at, uint32_t *next)
@@ -50,10 +51,7 @@ int32_t mill_utf8_count(const char *s, size_t size, uint32_t from, uint32_t to)
 
 static uint32_t find_beginning(const char *s, size_t size, uint32_t at)
 {
-    while (at > 0 && continues(s, size, at)) {
-        at--;
-    }
-    return at;
+    return at < size ? (uint32_t)utf8_start(s, at) : at;
 }
 
 int32_t mill_utf8_offset(const char *s, size_t size, double n, uint32_t at)
@@ -75,14 +73,5 @@ int32_t mill_utf8_offset(const char *s, size_t size, double n, uint32_t at)
 
 uint32_t mill_utf8_encode(uint32_t point, char *bytes)
 {
-    static const uint8_t marks[] = {0, 0xc0, 0xe0, 0xf0};
-    uint32_t more = 3;
-    while (point < smallest[more]) {
-        more--;
-    }
-    for (uint32_t i = more; i > 0; i--, point >>= 6) {
-        bytes[i] = (char)(0x80 | (point & 0x3f));
-    }
-    bytes[0] = (char)(marks[more] | point);
-    return more + 1;
+    return (uint32_t)utf8_put(point, bytes);
 }

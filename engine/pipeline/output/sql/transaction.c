@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/unicode.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/output/outbox_rows.h"
@@ -142,7 +143,7 @@ static void add_as_ascii(const char *text, struct buffer *into)
     for (const unsigned char *at = (const unsigned char *)text; *at != '\0';) {
         unsigned more = (unsigned)(*at >= 0xc0) + (*at >= 0xe0) + (*at >= 0xf0);
         unsigned code = *at++ & (more == 0 ? 0x7fU : 0x3fU >> more);
-        for (; (*at & 0xc0) == 0x80; at++) {
+        for (; utf8_continues((char)*at); at++) {
             code = code << 6 | (*at & 0x3fU);
         }
         if (code > 0xffff) {
