@@ -3,6 +3,7 @@
 #include <math.h>
 
 #include "base/check.h"
+#include "base/hex.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_spelling.h"
 #include "pipeline/output/sql/number_times.h"
@@ -34,11 +35,11 @@ static void add_time(struct column *column, const struct mill_cell *value, struc
 
 static void add_hex(struct slice bytes, struct buffer *into)
 {
-    static const char digits[] = "0123456789abcdef";
     json_add_text(into, "\\x");
     for (size_t i = 0; i < bytes.size; i++) {
-        unsigned char byte = (unsigned char)bytes.data[i];
-        mill_json_raw(into, (char[]){digits[byte >> 4], digits[byte & 15]}, 2);
+        char digits[2];
+        hex_put(digits, bytes.data + i, 1);
+        mill_json_raw(into, digits, sizeof digits);
     }
 }
 

@@ -1,9 +1,9 @@
 #include "connectors/redis/redis_url.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/hex.h"
 #include "base/url.h"
 
 #define PORT_DEFAULT   6379
@@ -32,8 +32,8 @@ static const char *unescape(char *text)
     }
     char *to = text;
     for (const char *at = text; *at != '\0'; at++) {
-        if (at[0] == '%' && isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2])) {
-            *to++ = (char)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
+        if (at[0] == '%' && hex_byte(at + 1) >= 0) {
+            *to++ = (char)hex_byte(at + 1);
             at += 2;
         } else {
             *to++ = *at;

@@ -2,6 +2,7 @@
 
 #include <math.h>
 
+#include "base/hex.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "formats/avro/decimal.h"
@@ -105,15 +106,13 @@ static void read_float(struct reading *r, size_t size, bool is_exact)
 
 static void add_uuid(struct buffer *out, struct slice bytes)
 {
-    static const char digits[] = "0123456789abcdef";
     char text[2 * AVRO_UUID_BYTES + 4];
     char *at = text;
     for (size_t i = 0; i < bytes.size; i++) {
         if (i == 4 || i == 6 || i == 8 || i == 10) {
             *at++ = '-';
         }
-        *at++ = digits[(uint8_t)bytes.data[i] >> 4];
-        *at++ = digits[bytes.data[i] & 15];
+        at = hex_put(at, bytes.data + i, 1);
     }
     mill_json_string(out, text, (size_t)(at - text));
 }

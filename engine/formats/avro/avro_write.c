@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <math.h>
 
+#include "base/hex.h"
 #include "base/limits.h"
 #include "formats/avro/decimal.h"
 #include "pipeline/data/json/json.h"
@@ -273,10 +274,9 @@ static bool read_uuid(struct slice text, uint8_t *into)
     static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
     bool fits = text.size == sizeof form - 1;
     for (size_t i = 0, count = 0; i < text.size && fits; i++) {
-        int c = tolower((uint8_t)text.data[i]);
-        fits = form[i] == '-' ? c == '-' : isxdigit(c) != 0;
-        if (form[i] != '-') {
-            int digit = (isdigit(c) ? c - '0' : c - 'a' + 10) & 15;
+        int digit = hex_digit(text.data[i]);
+        fits = form[i] == '-' ? text.data[i] == '-' : digit >= 0;
+        if (digit >= 0) {
             into[count / 2] = (uint8_t)(count % 2 == 0 ? digit << 4 : into[count / 2] | digit);
             count++;
         }

@@ -1,9 +1,7 @@
 #include "formats/logs/logfmt.h"
 
-#include <ctype.h>
-#include <stdlib.h>
-
 #include "base/ffi.h"
+#include "base/hex.h"
 #include "base/text_ffi.h"
 #include "pipeline/data/json/json_escape.h"
 
@@ -68,9 +66,9 @@ bool logfmt_take(struct slice *rest, struct logfmt_pair *pair, const char **wron
 /* @param taken  out: bytes of the escape  @return bytes written; SIZE_MAX: it is not an escape */
 static size_t read_escape(const char *at, size_t left, size_t *taken, char *into)
 {
-    if (left >= 4 && at[1] == 'x' && isxdigit((uint8_t)at[2]) && isxdigit((uint8_t)at[3])) {
+    if (left >= 4 && at[1] == 'x' && hex_byte(at + 2) >= 0) {
         *taken = 4;
-        *into = (char)strtoul((const char[]){at[2], at[3], '\0'}, NULL, 16);
+        *into = (char)hex_byte(at + 2);
         return 1;
     }
     *taken = left >= 6 && at[1] == 'u' ? 6 : 2;

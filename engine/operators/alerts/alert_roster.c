@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/hex.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "pipeline/data/json/json_read.h"
@@ -79,18 +80,13 @@ static uint64_t *enroll(struct alert_roster *r, uint32_t shard, struct slice key
     return &r->since_ms[number];
 }
 
-static int hex_value(char digit)
-{
-    return digit <= '9' ? digit - '0' : digit - 'a' + 10;
-}
-
 static void read_script_list(struct alert_roster *r, uint32_t shard, const char *text)
 {
     OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX};
     for (; *text != '\0'; text++) {
         buffer_clear(&key);
         for (; *text != ' '; text += 2) {
-            (void)!bytes_add_u8(&key, (uint8_t)(hex_value(text[0]) * 16 + hex_value(text[1])));
+            (void)!bytes_add_u8(&key, (uint8_t)hex_byte(text));
         }
         check(key.size > 0 && !key.failed);
         (void)enroll(r, shard, buffer_slice(&key));

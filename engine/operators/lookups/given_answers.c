@@ -2,21 +2,16 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/hex.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
-
-static int digit_of(char c)
-{
-    return c <= '9' ? c - '0' : c - 'a' + 10;
-}
 
 void given_answers_init(struct given_answers *g, const char *hex)
 {
     *g = (struct given_answers){.packed = {.max = SIZE_MAX}};
     keyset_init(&g->keys, INT32_MAX, SIZE_MAX);
     for (; hex[0] != '\0'; hex += 2) {
-        int rc =
-            buffer_append_byte(&g->packed, (uint8_t)(digit_of(hex[0]) << 4 | digit_of(hex[1])));
+        int rc = buffer_append_byte(&g->packed, (uint8_t)hex_byte(hex));
         check(rc == 0);
     }
 }

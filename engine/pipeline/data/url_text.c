@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "base/hex.h"
 #include "base/limits.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
@@ -10,11 +11,8 @@
 
 static bool add_hex_byte(const char *digits, struct buffer *into)
 {
-    if (!isxdigit((uint8_t)digits[0]) || !isxdigit((uint8_t)digits[1])) {
-        return false;
-    }
-    char pair[] = {digits[0], digits[1], '\0'};
-    return buffer_append_byte(into, (uint8_t)strtoul(pair, NULL, 16)) == 0;
+    int byte = hex_byte(digits);
+    return byte >= 0 && buffer_append_byte(into, (uint8_t)byte) == 0;
 }
 
 bool url_hex(const char *component, struct buffer *bytes)

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/hex.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "pipeline/data/json/json_decimals.h"
@@ -331,8 +332,7 @@ static size_t count_wrong(const char *s, size_t size)
 
 static char *show_byte(char *to, uint8_t byte)
 {
-    static const char digits[] = "0123456789abcdef";
-    const char shown[SHOWN_BYTES] = {'\\', '\\', 'x', digits[byte >> 4], digits[byte & 15]};
+    const char shown[SHOWN_BYTES] = {'\\', '\\', 'x', HEX_DIGITS[byte >> 4], HEX_DIGITS[byte & 15]};
     memcpy(to, shown, sizeof shown);
     return to + sizeof shown;
 }

@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/hex.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "pipeline/data/json/json_number.h"
@@ -59,13 +60,11 @@ static bool take_hex(struct check_walk *w, uint32_t *unit)
 {
     *unit = 0;
     for (int i = 0; i < 4; i++) {
-        const char *digits = "0123456789abcdef";
-        char c = next_byte(w);
-        const char *found = c == '\0' ? NULL : strchr(digits, c >= 'A' && c <= 'F' ? c + 32 : c);
-        if (found == NULL) {
+        int digit = hex_digit(next_byte(w));
+        if (digit < 0) {
             return fail(w, "an invalid escape");
         }
-        *unit = *unit << 4 | (uint32_t)(found - digits);
+        *unit = *unit << 4 | (uint32_t)digit;
         w->at++;
     }
     return true;

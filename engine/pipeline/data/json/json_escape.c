@@ -3,15 +3,8 @@
 #include <stdint.h>
 #include <string.h>
 
+#include "base/hex.h"
 #include "base/unicode.h"
-
-static int hex_digit(char c)
-{
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'f' ? c - 'a' + 10
-           : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                  : -1;
-}
 
 /* @return the code unit of four digits, or -1 */
 static int32_t read_unit(const char *s, size_t size)

@@ -4,6 +4,7 @@
  */
 #include "base/bytes.h"
 #include "base/ffi.h"
+#include "base/hex.h"
 #include "base/text_ffi.h"
 
 /* Empty the buffer. @return room for so many bytes; NULL if they are too many */
@@ -70,28 +71,11 @@ bool mill_base64_decode(const char *s, size_t size, struct buffer *into)
 
 /* --- hex --- */
 
-static int digit_value(char c)
-{
-    return c >= '0' && c <= '9'   ? c - '0'
-           : c >= 'a' && c <= 'f' ? c - 'a' + 10
-           : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                  : -1;
-}
-
-/* @return -1 if they are not two hexadecimal digits */
-static int byte_value(const char *digits)
-{
-    int high = digit_value(digits[0]);
-    int low = digit_value(digits[1]);
-    return high < 0 || low < 0 ? -1 : 16 * high + low;
-}
-
 void mill_hex_encode(const char *s, size_t size, struct buffer *into)
 {
     char *out = make_room(into, 2 * size);
-    for (size_t i = 0; out != NULL && i < size; i++) {
-        out[into->size++] = "0123456789abcdef"[(uint8_t)s[i] >> 4];
-        out[into->size++] = "0123456789abcdef"[(uint8_t)s[i] & 15];
+    if (out != NULL) {
+        into->size = (size_t)(hex_put(out, s, size) - out);
     }
 }
 
@@ -99,7 +83,7 @@ bool mill_hex_decode(const char *s, size_t size, struct buffer *into)
 {
     char *out = make_room(into, size / 2);
     for (size_t i = 0; out != NULL && i + 1 < size; i += 2) {
-        int byte = byte_value(s + i);
+        int byte = hex_byte(s + i);
         if (byte < 0) {
             return false;
         }
@@ -126,7 +110,7 @@ void mill_url_decode(const char *s, size_t size, bool is_query, struct buffer *i
 {
     char *out = make_room(into, size);
     for (size_t i = 0; out != NULL && i < size; i++) {
-        int byte = s[i] == '%' && i + 2 < size ? byte_value(s + i + 1) : -1;
+        int byte = s[i] == '%' && i + 2 < size ? hex_byte(s + i + 1) : -1;
         out[into->size++] = (char)(byte >= 0 ? byte : is_query && s[i] == '+' ? ' ' : s[i]);
         i += byte >= 0 ? 2 : 0;
     }

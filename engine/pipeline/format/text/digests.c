@@ -10,6 +10,7 @@
 
 #include "base/buffer.h"
 #include "base/ffi.h"
+#include "base/hex.h"
 #include "base/machine/library.h"
 #include "base/memory.h"
 #include "base/secret.h"
@@ -47,14 +48,6 @@ bool mill_digests_load(struct buffer *into)
     return true;
 }
 
-static void write_digits(const uint8_t *digest, char *digits)
-{
-    for (size_t i = 0; i < SHA256_DIGEST_SIZE; i++) {
-        digits[2 * i] = "0123456789abcdef"[digest[i] >> 4];
-        digits[2 * i + 1] = "0123456789abcdef"[digest[i] & 15];
-    }
-}
-
 void mill_sha256(const char *s, size_t size, char *digits)
 {
     struct sha256_ctx context;
@@ -62,7 +55,7 @@ void mill_sha256(const char *s, size_t size, char *digits)
     nettle.sha256_init(&context);
     nettle.sha256_update(&context, size, (const uint8_t *)s);
     nettle.sha256_digest(&context, sizeof digest, digest);
-    write_digits(digest, digits);
+    hex_put(digits, digest, SHA256_DIGEST_SIZE);
 }
 
 void digests_md5(struct slice bytes, char digest[DIGESTS_MD5_BYTES])
@@ -103,5 +96,5 @@ void mill_hmac_sign(struct mill_hmac *h, const char *s, size_t size, char *digit
     uint8_t digest[SHA256_DIGEST_SIZE];
     nettle.hmac_sha256_update(&h->context, size, (const uint8_t *)s);
     nettle.hmac_sha256_digest(&h->context, sizeof digest, digest);
-    write_digits(digest, digits);
+    hex_put(digits, digest, SHA256_DIGEST_SIZE);
 }

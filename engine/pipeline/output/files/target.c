@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/failpoint.h"
+#include "base/hex.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/output/files/folder_lock.h"
@@ -47,8 +48,7 @@ void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, cons
 
 bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t *epoch)
 {
-    static const char digits[] = "0123456789abcdef";
-    if (!text_starts_with(name, "part-") || strspn(name + 5, digits) != STORE8_BYTES ||
+    if (!text_starts_with(name, "part-") || strspn(name + 5, HEX_DIGITS) != STORE8_BYTES ||
         name[5 + STORE8_BYTES] != '-') {
         return false;
     }
