@@ -1,6 +1,8 @@
 #include "connectors/mqtt/packet.h"
 
-#define VARINT_BYTES_MAX   4
+#include "pipeline/data/varint.h"
+
+#define LENGTH_BYTES_MAX   4  /* of a varint */
 #define PACKET_FILTERS_MAX 8  /* AWS IoT takes no more filters in a packet */
 #define TYPES              16 /* the id of a packet with filters encodes its index and its type */
 
@@ -11,16 +13,10 @@ enum { CONNECT_CLEAN = 0x02, CONNECT_PASSWORD = 0x40, CONNECT_USER = 0x80 };
 
 static uint32_t read_varint(struct reader *in)
 {
-    uint32_t value = 0;
-    for (unsigned i = 0; i < VARINT_BYTES_MAX; i++) {
-        uint8_t byte = reader_u8(in);
-        value |= (uint32_t)(byte & 0x7f) << (7 * i);
-        if (byte < 0x80) {
-            return value;
-        }
-    }
-    in->failed = true;
-    return 0;
+    const uint8_t *start = in->at;
+    uint32_t value = varint_read_u32(in);
+    in->failed = in->failed || in->at - start > LENGTH_BYTES_MAX;
+    return in->failed ? 0 : value;
 }
 
 static struct slice read_text(struct reader *in)
@@ -38,7 +34,7 @@ int mqtt_read_header(struct slice bytes, uint32_t *size)
     reader_init(&in, bytes.data + 1, bytes.size - 1);
     *size = read_varint(&in);
     if (in.failed) {
-        return bytes.size > VARINT_BYTES_MAX ? -1 : 0;
+        return bytes.size > LENGTH_BYTES_MAX ? -1 : 0;
     }
     return (int)(bytes.size - reader_left(&in));
 }
@@ -212,10 +208,7 @@ const char *mqtt_reason_text(uint8_t reason)
 static void add_header(struct buffer *b, enum mqtt_type type, unsigned flags, size_t size)
 {
     (void)!buffer_append_byte(b, (uint8_t)(type << 4 | flags));
-    for (; size >= 0x80; size >>= 7) {
-        (void)!buffer_append_byte(b, (uint8_t)(size | 0x80));
-    }
-    (void)!buffer_append_byte(b, (uint8_t)size);
+    varint_append(b, size);
 }
 
 static void add_text(struct buffer *b, struct slice text)

@@ -40,7 +40,7 @@ static bool require(struct reading *r, bool condition, const char *otherwise)
 
 static int64_t take_long(struct reading *r)
 {
-    bool cannot_run_out = is_good(r) && reader_left(&r->in) >= AVRO_LONG_BYTES_MAX;
+    bool cannot_run_out = is_good(r) && reader_left(&r->in) >= VARINT_BYTES_MAX;
     int64_t v = avro_take_long(&r->in);
     if (cannot_run_out && r->in.failed) {
         r->wrong = "an integer has more than 64 bits";

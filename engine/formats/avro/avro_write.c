@@ -11,6 +11,7 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/time/civil.h"
 #include "pipeline/data/time/timestamp.h"
+#include "pipeline/data/varint.h"
 
 #define SHOWN_BYTES 60
 /* Unions within unions can take exponential time to try, so the bytes looked at are limited. */
@@ -72,14 +73,7 @@ static bool add(struct writing *w, const void *bytes, size_t size)
 
 static bool add_long(struct writing *w, int64_t v)
 {
-    uint8_t bytes[10];
-    size_t size = 0;
-    uint64_t zigzag = (uint64_t)v << 1 ^ -((uint64_t)v >> 63);
-    for (; zigzag >= 0x80; zigzag >>= 7) {
-        bytes[size++] = (uint8_t)(zigzag | 0x80);
-    }
-    bytes[size++] = (uint8_t)zigzag;
-    return add(w, bytes, size);
+    return varint_append(w->out, varint_zigzag(v)) == 0;
 }
 
 static bool add_bytes(struct writing *w, const struct avro_type *type, const void *bytes,

@@ -1,6 +1,6 @@
 #include "formats/parquet/parquet_runs.h"
 
-#include "formats/parquet/thrift.h"
+#include "pipeline/data/varint.h"
 
 #define GROUP 8
 /* A shorter run saves less than it costs zstd, which does best on bytes of one kind. */
@@ -30,14 +30,14 @@ void parquet_runs_pack(const uint32_t *numbers, uint32_t count, uint32_t width, 
 static void add_groups(const uint32_t *numbers, uint32_t count, uint32_t width, struct buffer *out)
 {
     if (count > 0) {
-        thrift_varint(out, (uint64_t)((count + GROUP - 1) / GROUP) << 1 | 1);
+        varint_append(out, (uint64_t)((count + GROUP - 1) / GROUP) << 1 | 1);
         parquet_runs_pack(numbers, count, width, out);
     }
 }
 
 void parquet_runs_repeat(uint32_t number, uint32_t count, uint32_t width, struct buffer *out)
 {
-    thrift_varint(out, (uint64_t)count << 1);
+    varint_append(out, (uint64_t)count << 1);
     (void)!buffer_append(out, &number, (width + 7) / 8);
 }
 

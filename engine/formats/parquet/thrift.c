@@ -1,20 +1,13 @@
 #include "formats/parquet/thrift.h"
 
 #include "base/check.h"
+#include "pipeline/data/varint.h"
 
 #define NIBBLE_MAX 15
 
 static void add_byte(struct buffer *out, uint64_t byte)
 {
     (void)!buffer_append_byte(out, (uint8_t)byte);
-}
-
-void thrift_varint(struct buffer *out, uint64_t v)
-{
-    for (; v >= 0x80; v >>= 7) {
-        add_byte(out, v | 0x80);
-    }
-    add_byte(out, v);
 }
 
 static void add_field(struct thrift *t, uint8_t id, enum thrift_type type)
@@ -53,7 +46,7 @@ void thrift_list(struct thrift *t, uint8_t id, enum thrift_type type, uint32_t c
     add_field(t, id, THRIFT_LIST);
     add_byte(t->out, (count < NIBBLE_MAX ? count : NIBBLE_MAX) << 4 | type);
     if (count >= NIBBLE_MAX) {
-        thrift_varint(t->out, count);
+        varint_append(t->out, count);
     }
 }
 
@@ -73,19 +66,19 @@ void thrift_i32(struct thrift *t, uint8_t id, uint64_t v)
 {
     check(v <= INT32_MAX);
     add_field(t, id, THRIFT_I32);
-    thrift_varint(t->out, v << 1); /* the lowest bit is the sign */
+    varint_append(t->out, v << 1); /* the lowest bit is the sign */
 }
 
 void thrift_i64(struct thrift *t, uint8_t id, uint64_t v)
 {
     check(v <= INT64_MAX);
     add_field(t, id, THRIFT_I64);
-    thrift_varint(t->out, v << 1);
+    varint_append(t->out, v << 1);
 }
 
 void thrift_binary(struct thrift *t, uint8_t id, struct slice v)
 {
     add_field(t, id, THRIFT_BINARY);
-    thrift_varint(t->out, v.size);
+    varint_append(t->out, v.size);
     (void)!buffer_append(t->out, v.data, v.size);
 }

@@ -45,6 +45,3 @@ void thrift_i8(struct thrift *t, uint8_t id, uint8_t v);
 void thrift_i32(struct thrift *t, uint8_t id, uint64_t v);
 void thrift_i64(struct thrift *t, uint8_t id, uint64_t v);
 void thrift_binary(struct thrift *t, uint8_t id, struct slice v);
-
-/** Append a number with seven bits in each byte, the lowest first. */
-void thrift_varint(struct buffer *out, uint64_t v);

@@ -60,12 +60,12 @@ static int skip_header(struct mill_protobuf *p, struct slice *payload)
     uint64_t bits = 0;
     const char *at = payload->size < INDEXES_OFFSET
                          ? NULL
-                         : pb_read_varint(payload->data + INDEXES_OFFSET, end, &bits);
-    int64_t count = pb_unzigzag(bits);
+                         : varint_get(payload->data + INDEXES_OFFSET, end, &bits);
+    int64_t count = varint_unzigzag(bits);
     bool is_ours = count == 0 ? s->index_count == 1 && s->indexes[0] == 0 : count == s->index_count;
     for (int64_t i = 0; i < count && at != NULL; i++) {
-        at = pb_read_varint(at, end, &bits);
-        is_ours = is_ours && pb_unzigzag(bits) == s->indexes[i];
+        at = varint_get(at, end, &bits);
+        is_ours = is_ours && varint_unzigzag(bits) == s->indexes[i];
     }
     if (at == NULL || count < 0) {
         return fail_with(p, "it begins with the byte 0, but not with Confluent's header");
@@ -139,9 +139,9 @@ static void add_header(const struct pb_schema *s, uint32_t id, struct buffer *in
     uint32_t count = s->index_count == 1 && s->indexes[0] == 0 ? 0 : s->index_count;
     (void)!bytes_add_u8(into, 0);
     (void)!bytes_add_u32(into, id);
-    pb_add_varint(into, pb_zigzag(count));
+    varint_append(into, varint_zigzag(count));
     for (uint32_t i = 0; i < count; i++) {
-        pb_add_varint(into, pb_zigzag(s->indexes[i]));
+        varint_append(into, varint_zigzag(s->indexes[i]));
     }
 }
 

@@ -126,7 +126,7 @@ static PB_INLINE int check_fields(struct pb_check *c, const struct pb_type *t, s
         const char *next = NULL;
         struct pb_value v = {0, at};
         if (step == PB_STEP_VARINT) {
-            next = pb_read_varint(at + 1, end, &v.bits);
+            next = varint_get(at + 1, end, &v.bits);
         } else if (step == PB_STEP_TEXT) {
             next = pb_read_value(at + 1, end, PB_LENGTH, &v);
             next = next != NULL && is_ascii(pb_bytes(v)) ? next : NULL;

@@ -81,9 +81,9 @@ struct mill_cell pb_scalar_cell(const struct pb_field *f, struct pb_value v)
     case PB_FIXED32:
         return cell_number((uint32_t)v.bits);
     case PB_SINT32:
-        return signed_cell(pb_unzigzag((uint32_t)v.bits));
+        return signed_cell(varint_unzigzag((uint32_t)v.bits));
     case PB_SINT64:
-        return signed_cell(pb_unzigzag(v.bits));
+        return signed_cell(varint_unzigzag(v.bits));
     case PB_BOOL:
         return (struct mill_cell){.kind = MILL_BOOLEAN, .len = v.bits != 0};
     case PB_ENUM:
@@ -185,7 +185,7 @@ static const char *integer_of_cell(enum pb_kind kind, struct mill_cell cell, uin
                cell.num == floor(cell.num)) {
         v = (int128)cell.num;
     }
-    *bits = kind == PB_SINT32 || kind == PB_SINT64 ? pb_zigzag((int64_t)v) : (uint64_t)v;
+    *bits = kind == PB_SINT32 || kind == PB_SINT64 ? varint_zigzag((int64_t)v) : (uint64_t)v;
     if (kind == PB_UINT64 || kind == PB_FIXED64) {
         return v == (uint64_t)v ? NULL : "a whole number from 0 to 2^64 - 1";
     }

@@ -240,7 +240,7 @@ static struct pb_value read_default(struct loader *l, const struct pb_field *f, 
     } else if (f->kind == PB_BOOL) {
         v.bits = slice_is(given, "true");
     } else if (f->kind == PB_SINT32 || f->kind == PB_SINT64) {
-        v.bits = pb_zigzag((int64_t)v.bits);
+        v.bits = varint_zigzag((int64_t)v.bits);
     } else if (f->kind == PB_ENUM) {
         const struct pb_field *value = pb_field_named(f->type, given);
         expect(l, value != NULL);

@@ -6,7 +6,7 @@ static const char *read_any_item(const char *at, const char *end, struct pb_item
 {
     uint64_t tag = 0;
     *item = (struct pb_item){.value.data = at};
-    at = pb_read_varint(at, end, &tag);
+    at = varint_get(at, end, &tag);
     if (at == NULL || tag >> 3 == 0 || tag >> 3 > PB_NUMBER_MAX || (tag & 7) > PB_FOUR) {
         return NULL;
     }
@@ -28,25 +28,9 @@ const char *pb_read_rare_item(const char *at, const char *end, struct pb_item *i
     return item->wire == PB_GROUP_END ? NULL : at;
 }
 
-static size_t put_varint(char *into, uint64_t v)
-{
-    size_t size = 0;
-    for (; v >= 0x80; v >>= 7) {
-        into[size++] = (char)(v | 0x80);
-    }
-    into[size] = (char)v;
-    return size + 1;
-}
-
-void pb_add_varint(struct buffer *b, uint64_t v)
-{
-    char bytes[PB_VARINT_BYTES_MAX];
-    (void)!buffer_append(b, bytes, put_varint(bytes, v));
-}
-
 void pb_add_tag(struct buffer *b, uint32_t number, enum pb_wire wire)
 {
-    pb_add_varint(b, (uint64_t)number << 3 | wire);
+    varint_append(b, (uint64_t)number << 3 | wire);
 }
 
 void pb_add_value(struct buffer *b, enum pb_wire wire, struct pb_value v)
@@ -55,7 +39,7 @@ void pb_add_value(struct buffer *b, enum pb_wire wire, struct pb_value v)
         (void)!buffer_append(b, &v.bits, wire == PB_EIGHT ? 8 : 4);
         return;
     }
-    pb_add_varint(b, v.bits);
+    varint_append(b, v.bits);
     if (wire == PB_LENGTH) {
         (void)!buffer_append(b, v.data, v.bits);
     }
@@ -63,9 +47,9 @@ void pb_add_value(struct buffer *b, enum pb_wire wire, struct pb_value v)
 
 void pb_insert_length(struct buffer *b, size_t from)
 {
-    char head[PB_VARINT_BYTES_MAX];
+    char head[VARINT_BYTES_MAX];
     size_t length = b->size - from;
-    size_t size = put_varint(head, length);
+    size_t size = (size_t)(varint_put(head, length) - head);
     if (buffer_append(b, head, size) == 0) {
         memmove(b->data + from + size, b->data + from, length);
         memcpy(b->data + from, head, size);

@@ -10,11 +10,11 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "pipeline/data/varint.h"
 
 #define PB_TOO_DEEP "messages are nested deeper than " TEXT_OF(LIMIT_PROTOBUF_DEPTH_MAX) " levels"
 
-#define PB_VARINT_BYTES_MAX 10
-#define PB_NUMBER_MAX       ((1u << 29) - 1)
+#define PB_NUMBER_MAX ((1u << 29) - 1)
 
 #define PB_INLINE __attribute__((always_inline)) inline
 
@@ -36,39 +36,17 @@ static inline struct slice pb_bytes(struct pb_value v)
     return (struct slice){v.data, v.bits};
 }
 
-static PB_INLINE const char *pb_read_varint(const char *at, const char *end, uint64_t *v)
-{
-    if (at < end && (uint8_t)*at < 0x80) {
-        *v = (uint8_t)*at;
-        return at + 1;
-    }
-    uint64_t sum = 0;
-#pragma GCC unroll 10
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-        if (at >= end) {
-            break;
-        }
-        uint8_t byte = (uint8_t)*at++;
-        sum |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80) {
-            *v = sum;
-            return at;
-        }
-    }
-    return NULL;
-}
-
 /** Read any value but a group. Fixed numbers are little-endian, like the engine's machines. */
 static PB_INLINE const char *pb_read_value(const char *at, const char *end, enum pb_wire wire,
                                            struct pb_value *v)
 {
     *v = (struct pb_value){0, at};
     if (wire == PB_LENGTH) {
-        v->data = at = pb_read_varint(at, end, &v->bits);
+        v->data = at = varint_get(at, end, &v->bits);
         return at != NULL && v->bits <= (size_t)(end - at) ? at + v->bits : NULL;
     }
     if (wire == PB_VARINT) {
-        return pb_read_varint(at, end, &v->bits);
+        return varint_get(at, end, &v->bits);
     }
     if (wire == PB_EIGHT && end - at >= 8) {
         memcpy(&v->bits, at, 8);
@@ -114,18 +92,7 @@ static PB_INLINE bool pb_take_item(struct slice *rest, struct pb_item *item)
 
 /* A buffer that reaches its maximum sets its failed flag. */
 
-void pb_add_varint(struct buffer *b, uint64_t v);
 void pb_add_tag(struct buffer *b, uint32_t number, enum pb_wire wire);
 void pb_add_value(struct buffer *b, enum pb_wire wire, struct pb_value v);
 /** Insert the length of the buffer's bytes from an offset on before them. */
 void pb_insert_length(struct buffer *b, size_t from);
-
-static inline uint64_t pb_zigzag(int64_t v)
-{
-    return (uint64_t)v << 1 ^ (v < 0 ? UINT64_MAX : 0);
-}
-
-static inline int64_t pb_unzigzag(uint64_t v)
-{
-    return (int64_t)(v >> 1 ^ -(v & 1));
-}

@@ -97,12 +97,6 @@ struct past_rows past_find_rows(const struct past_batch *b, uint32_t output)
 
 /* --- the stored form --- */
 
-static int add_varint(struct buffer *into, uint64_t v)
-{
-    char bytes[VARINT_BYTES_MAX];
-    return buffer_append(into, bytes, (size_t)(varint_put(bytes, v) - bytes));
-}
-
 static void get_numbers(const struct past_batch *b, uint64_t n[NUMBER_COUNT])
 {
     const uint64_t all[NUMBER_COUNT] = {b->index,
@@ -165,10 +159,10 @@ int past_batch_encode(const struct past_batch *b, const struct past_batch *befor
     get_numbers(before, earlier);
     bool is_same = slice_equal(buffer_slice(&b->sections), buffer_slice(&before->sections));
     int rc = b->sections.failed ? MILL_ELIMIT : 0;
-    rc = rc == 0 ? add_varint(into, get_flags(b) | (is_same ? SAME_SECTIONS : 0)) : rc;
+    rc = rc == 0 ? varint_append(into, get_flags(b) | (is_same ? SAME_SECTIONS : 0)) : rc;
     for (int i = 0; i < NUMBER_COUNT && rc == 0; i++) {
         uint64_t step = numbers[i] - earlier[i];
-        rc = add_varint(into, step << 1 ^ (0 - (step >> 63))); /* small steps back are short too */
+        rc = varint_append(into, varint_zigzag((int64_t)step)); /* small steps back are short too */
     }
     rc = rc == 0 ? bytes_add_u64(into, b->seed) : rc;
     return rc == 0 && !is_same ? bytes_add_string(into, b->sections.data, b->sections.size) : rc;
@@ -194,8 +188,7 @@ int past_batch_decode(struct reader *in, struct past_batch *b)
     get_numbers(b, numbers);
     uint64_t flags = varint_read(in);
     for (int i = 0; i < NUMBER_COUNT; i++) {
-        uint64_t v = varint_read(in);
-        numbers[i] += v >> 1 ^ (0 - (v & 1));
+        numbers[i] += (uint64_t)varint_unzigzag(varint_read(in));
     }
     set_numbers(b, numbers);
     set_flags(b, flags);

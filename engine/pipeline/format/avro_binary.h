@@ -5,23 +5,15 @@
 #pragma once
 
 #include "base/bytes.h"
-
-#define AVRO_LONG_BYTES_MAX 10
+#include "pipeline/data/varint.h"
 
 /** An integer of more than 64 bits is a failure. */
 static inline int64_t avro_take_long(struct reader *in)
 {
-    uint64_t zigzag = 0;
-    uint8_t byte = 0x80;
-    for (unsigned shift = 0; byte >= 0x80; shift += 7) {
-        byte = reader_u8(in);
-        in->failed = in->failed || (shift >= 63 && byte > 1);
-        if (in->failed) {
-            return 0;
-        }
-        zigzag |= (uint64_t)(byte & 0x7f) << shift;
-    }
-    return (int64_t)(zigzag >> 1 ^ -(zigzag & 1));
+    const uint8_t *start = in->at;
+    uint64_t zigzag = in->failed ? 0 : varint_read(in);
+    in->failed = in->failed || (in->at - start == VARINT_BYTES_MAX && in->at[-1] > 1);
+    return in->failed ? 0 : varint_unzigzag(zigzag);
 }
 
 static inline struct slice avro_take_bytes(struct reader *in)

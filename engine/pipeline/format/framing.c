@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "pipeline/data/varint.h"
 
 #define FAULT_BYTES_MAX  4096
 #define LENGTH_BYTES_MAX 5 /* of a varint; some writers pad it to 32 bits */
@@ -53,16 +54,12 @@ static enum frame_found take_after_integer(const struct framing *f, struct slice
 static enum frame_found take_after_varint(struct slice *rest, struct slice *payload)
 {
     uint64_t length = 0;
-    for (size_t i = 0; i < LENGTH_BYTES_MAX; i++) {
-        if (i == rest->size) {
-            return FRAME_SHORT;
-        }
-        length |= (uint64_t)(rest->data[i] & 0x7f) << (7 * i);
-        if ((uint8_t)rest->data[i] < 0x80) {
-            return take_frame(rest, i + 1, length, payload);
-        }
+    size_t size = rest->size < LENGTH_BYTES_MAX ? rest->size : LENGTH_BYTES_MAX;
+    const char *end = varint_get(rest->data, rest->data + size, &length);
+    if (end == NULL) {
+        return size < LENGTH_BYTES_MAX ? FRAME_SHORT : FRAME_TOO_LONG;
     }
-    return FRAME_TOO_LONG;
+    return take_frame(rest, (size_t)(end - rest->data), length, payload);
 }
 
 static enum frame_found take_filled_line(struct slice *rest, struct slice *payload)
