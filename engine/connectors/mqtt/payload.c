@@ -6,6 +6,7 @@
 #include "base/unicode.h"
 #include "formats/json/json_cut.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/json/json_scan.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/coding/packed_stream.h"
@@ -76,26 +77,10 @@ static const char *unpack(struct mqtt_payload *p)
 
 /* --- what the text is like --- */
 
-static bool is_space(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
-static struct slice without_spaces(struct slice text)
-{
-    while (text.size > 0 && is_space(text.data[text.size - 1])) {
-        text.size--;
-    }
-    while (text.size > 0 && is_space(*text.data)) {
-        text = slice_after(text, 1);
-    }
-    return text;
-}
-
 static bool is_printable(struct slice text)
 {
     for (size_t i = 0; i < text.size; i++) {
-        if ((uint8_t)text.data[i] < ' ' && !is_space(text.data[i])) {
+        if ((uint8_t)text.data[i] < ' ' && !json_is_blank(text.data[i])) {
             return false;
         }
     }
@@ -112,7 +97,7 @@ static bool has_objects(struct slice text)
         return false;
     }
     for (; at < end && *at == '{'; count++) {
-        for (at = json_skip(at, end); at < end && (is_space(*at) || *at == ',');) {
+        for (at = json_skip(at, end); at < end && (json_is_blank(*at) || *at == ',');) {
             at++;
         }
     }
@@ -214,7 +199,7 @@ const char *mqtt_payload_open(struct mqtt_payload *p, struct slice bytes)
         p->cut = choose_msgpack_cut(p);
     } else if (p->rest.size > 0) {
         text = slice_after(p->rest, utf8_mark_size(p->rest));
-        p->cut = choose_cut(p, without_spaces(text));
+        p->cut = choose_cut(p, json_trim(text));
         p->rest = p->cut == MQTT_CUT_WHOLE ? p->rest : text;
     }
     return NULL;

@@ -6,31 +6,19 @@
 #include "base/limits.h"
 #include "base/unicode.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/json/json_scan.h"
 
 #define NAME_BYTES_MAX   40
 #define RECORD_SEPARATOR '\x1e' /* RFC 7464 */
 
-static inline bool is_blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\r';
-}
-
 static inline bool stands_between(char c)
 {
-    return is_blank(c) || c == '\n' || c == ',' || c == '[' || c == ']' || c == RECORD_SEPARATOR;
+    return json_is_blank(c) || c == ',' || c == '[' || c == ']' || c == RECORD_SEPARATOR;
 }
 
 const char *json_skip_between(const char *at, const char *end)
 {
     while (at < end && stands_between(*at)) {
-        at++;
-    }
-    return at;
-}
-
-static const char *skip_blanks(const char *at, const char *end)
-{
-    while (at < end && is_blank(*at)) {
         at++;
     }
     return at;
@@ -119,7 +107,7 @@ static enum scanned scan_record(struct scan *s)
                 s->at++;
                 return SCAN_WHOLE;
             }
-        } else if (!is_blank(c) && c != '\n') {
+        } else if (!json_is_blank(c)) {
             s->last = c == ',' || c == ':' ? c : 'v';
         }
     }
@@ -139,7 +127,7 @@ static int64_t indent_of(const char *text, const char *at)
             return -1;
         }
     }
-    return skip_blanks(line, at) - line;
+    return json_skip_indent(line, at) - line;
 }
 
 /* Find the next line that is indented at most `indent`, and begins a record or ends an array. */
@@ -147,7 +135,7 @@ static const char *find_line(const char *at, const char *end, int64_t indent)
 {
     for (const char *newline = memchr(at, '\n', (size_t)(end - at)); newline != NULL;
          newline = memchr(newline + 1, '\n', (size_t)(end - newline - 1))) {
-        const char *first = skip_blanks(newline + 1, end);
+        const char *first = json_skip_indent(newline + 1, end);
         bool begins = first < end && (*first == '{' || *first == '[' || *first == ']');
         if (begins && first - newline - 1 <= indent) {
             return newline;
@@ -201,7 +189,7 @@ static const char *end_of_row(const char *text, const char *start, const char *e
 
 static struct mill_slice trim(const char *start, const char *end)
 {
-    while (end > start + 1 && (is_blank(end[-1]) || end[-1] == '\n' || end[-1] == ',')) {
+    while (end > start + 1 && (json_is_blank(end[-1]) || end[-1] == ',')) {
         end--;
     }
     return (struct mill_slice){.ptr = start, .len = (uint32_t)(end - start)};
@@ -237,7 +225,7 @@ static bool is_first(const char *at)
 {
     do {
         at--;
-    } while (is_blank(*at));
+    } while (json_is_indent(*at));
     return *at == '\n';
 }
 
@@ -248,7 +236,7 @@ static bool is_line(const struct scan *s, enum scanned result, const char *start
     if (result == SCAN_WRONG) {
         return is_one || (*s->at == '{' && is_first(s->at));
     }
-    const char *next = skip_blanks(s->at, s->end);
+    const char *next = json_skip_indent(s->at, s->end);
     return is_one && (next == s->end || memchr(next, '\n', (size_t)(s->end - next)) != NULL);
 }
 
@@ -256,7 +244,7 @@ static bool is_line(const struct scan *s, enum scanned result, const char *start
 static const char *find_start(const char *at, const char *end)
 {
     while (at < end) {
-        const char *first = skip_blanks(at, end);
+        const char *first = json_skip_indent(at, end);
         if (first < end && *first != '\n' && (*first == '{' || stands_between(*first))) {
             return first;
         }
@@ -282,7 +270,7 @@ bool json_is_stream(struct slice head)
 
 static const char *skip_space(const char *at, const char *end, char also)
 {
-    while (at < end && (is_blank(*at) || *at == '\n' || *at == also)) {
+    while (at < end && (json_is_blank(*at) || *at == also)) {
         at++;
     }
     return at;

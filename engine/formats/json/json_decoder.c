@@ -11,6 +11,7 @@
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_finite.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/json/json_scan.h"
 #include "pipeline/data/words.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/json_line.h"
@@ -78,14 +79,6 @@ static void want(struct decoder *d, const struct slice *names, uint32_t count)
     json_walk_want(of(d)->walk, names, count);
 }
 
-static const char *skip_blanks(const char *at, const char *end)
-{
-    while (at < end && (*at == ' ' || *at == '\t' || *at == '\r')) {
-        at++;
-    }
-    return at;
-}
-
 /* Copy a row that is too near the end of readable memory, to give it padding. */
 static struct slice with_padding(struct json_decoder *j, struct slice row)
 {
@@ -132,13 +125,13 @@ static bool is_spelled_wrong(struct json_decoder *j, struct slice row)
 static bool is_fragment(struct slice row)
 {
     const char *end = row.data + row.size;
-    const char *at = skip_blanks(row.data, end);
+    const char *at = json_skip_indent(row.data, end);
     if (at < end && *at == '"') {
-        at = skip_blanks(json_skip(at, end), end);
+        at = json_skip_indent(json_skip(at, end), end);
         return at < end && *at == ':';
     }
     bool is_brace = at < end && *at == '}';
-    at = skip_blanks(at + is_brace, end);
+    at = json_skip_indent(at + is_brace, end);
     return is_brace && (at == end || *at == ',');
 }
 
@@ -242,8 +235,8 @@ static bool cut_first(struct decoder *d, struct slice row)
     const char *start = json_skip_between(row.data, end);
     const char *after = start < end && *start == '{' ? json_skip(start, end) : start;
     const char *next = json_skip_between(after, end);
-    const char *plain = skip_blanks(after, end);
-    bool begins_list = start != skip_blanks(row.data, end);
+    const char *plain = json_skip_indent(after, end);
+    bool begins_list = start != json_skip_indent(row.data, end);
     of(d)->in_list = of(d)->in_list || begins_list;
     if ((!begins_list && plain == end) || (start < end && *start != '{') ||
         (next < end && (*next != '{' || (!of(d)->in_list && next != plain)))) {
@@ -293,7 +286,7 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
                                     struct arena *arena)
 {
     const char *end = row.data + row.size;
-    if (skip_blanks(row.data, end) == end) {
+    if (json_skip_indent(row.data, end) == end) {
         return DECODER_NOTHING;
     }
     return d->is_stream ? read_record(d, row, columns, at, arena)
@@ -303,8 +296,8 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
 static bool is_null(struct slice row)
 {
     const char *end = row.data + row.size;
-    const char *at = skip_blanks(row.data, end);
-    return end - at >= 4 && memcmp(at, "null", 4) == 0 && skip_blanks(at + 4, end) == end;
+    const char *at = json_skip_indent(row.data, end);
+    return end - at >= 4 && memcmp(at, "null", 4) == 0 && json_skip_indent(at + 4, end) == end;
 }
 
 static const char *end_of(struct mill_slice row)

@@ -116,7 +116,7 @@ static const char *find_value(const char *at, const char *end)
 /* The walk treats control characters as part of a bare word; here they end the word. */
 static bool is_end_of_value(char c)
 {
-    return c == ',' || c == '}' || c == ' ' || c == '\t' || c == '\r' || c == '\n';
+    return c == ',' || c == '}' || json_is_blank(c);
 }
 
 static bool learn(struct json_layout *layout, struct slice line, const struct slice *tokens,

@@ -4,12 +4,6 @@
 
 _Static_assert(PLAIN_DEPTH_MAX < LIMIT_JSON_DEPTH_MAX, "the record is one more level");
 
-/* Pass a comma or a colon, and one blank after it. */
-static inline const char *plain_pass_sign(const char *at)
-{
-    return __builtin_expect_with_probability(at[1] == ' ', 0, 0.999) ? at + 2 : at + 1;
-}
-
 /* @return where the member's value begins, or NULL */
 static inline const char *plain_pass_name(const char *at, const char *end)
 {
@@ -17,7 +11,7 @@ static inline const char *plain_pass_name(const char *at, const char *end)
     if (at == NULL || *at != ':') {
         return NULL;
     }
-    return plain_pass_sign(at);
+    return json_pass_sign(at);
 }
 
 /* @return where the value of a container's next member or element begins, or NULL */
@@ -57,7 +51,7 @@ const char *plain_end_of_container(const char *at, const char *end)
         if (*at != ',') {
             return NULL;
         }
-        at = plain_begin_item(plain_pass_sign(at), end, closing);
+        at = plain_begin_item(json_pass_sign(at), end, closing);
     }
     return NULL;
 }

@@ -11,7 +11,7 @@
 
 #include "base/limits.h"
 #include "pipeline/data/json/json_finite.h"
-#include "pipeline/data/scan.h"
+#include "pipeline/data/json/json_scan.h"
 
 #define PLAIN_STRING_STEP (4 * sizeof(bytes16))
 
@@ -72,10 +72,9 @@ static inline bool plain_begins_scalar(char c)
 /* Most scalars are short numbers of digits only. @return the end; NULL for any other scalar */
 static inline const char *plain_end_of_digits(const char *at, const char *end)
 {
-    bytes16 bytes = scan_load(at);
-    uint32_t others = scan_bits((bytes < '0') | (bytes > '9'));
-    const char *after = at + __builtin_ctz(others | 1u << sizeof bytes);
-    bool is_number = others != 0 && after > at && (*at != '0' || after == at + 1);
+    uint32_t count = json_count_digits(at);
+    const char *after = at + count;
+    bool is_number = count > 0 && count < sizeof(bytes16) && (*at != '0' || count == 1);
     return is_number && after < end && (*after == ',' || *after == '}') ? after : NULL;
 }
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/json_scan.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 
@@ -47,11 +48,6 @@ static bool is_name(const struct answer_field *f, const char *text, size_t size)
 
 /* --- records --- */
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 /* A quick test. Any backslash counts, because a name may be spelled with escapes. */
 static bool may_have_field(const struct answer_field *f, struct slice text)
 {
@@ -64,7 +60,7 @@ static void add_all_members(struct answer_field *f, struct slice text)
 {
     const char *end = memrchr(text.data, '}', text.size);
     check(end != NULL);
-    while (is_blank(end[-1])) {
+    while (json_is_blank(end[-1])) {
         end--;
     }
     add(f, text.data, (size_t)(end - text.data));
@@ -76,7 +72,7 @@ static void add_other_members(struct answer_field *f, struct slice text)
     (void)mill_json_begin(&c, text.data, text.size);
     add(f, "{", 1);
     for (const char *from = c.at; mill_json_next(&c, &f->scratch); from = c.at) {
-        while (f->result.size == 1 && (is_blank(*from) || *from == ',')) {
+        while (f->result.size == 1 && (json_is_blank(*from) || *from == ',')) {
             from++;
         }
         if (!is_name(f, c.key.ptr, c.key.len)) {

@@ -2,13 +2,7 @@
 
 #include <string.h>
 
-static const char *skip_indent(const char *at, const char *end)
-{
-    while (at < end && (*at == ' ' || *at == '\t' || *at == '\r')) {
-        at++;
-    }
-    return at;
-}
+#include "pipeline/data/json/json_scan.h"
 
 struct slice json_on_one_line(struct slice value, struct arena *arena)
 {
@@ -20,7 +14,7 @@ struct slice json_on_one_line(struct slice value, struct arena *arena)
     size_t size = 0;
     for (const char *at = value.data; at < end;) {
         if (*at == '\n') {
-            at = skip_indent(at + 1, end);
+            at = json_skip_indent(at + 1, end);
         } else {
             copy[size++] = *at++;
         }

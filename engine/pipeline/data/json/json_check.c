@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "pipeline/data/json/json_number.h"
+#include "pipeline/data/json/json_scan.h"
 
 struct check_walk {
     const char *at;
@@ -17,10 +18,7 @@ struct check_walk {
 
 static void skip_blanks(struct check_walk *w)
 {
-    while (w->at < w->end &&
-           (*w->at == ' ' || *w->at == '\n' || *w->at == '\t' || *w->at == '\r')) {
-        w->at++;
-    }
+    w->at = json_skip_blanks(w->at, w->end);
 }
 
 static bool fail(struct check_walk *w, const char *why)
@@ -117,14 +115,13 @@ static bool take_string(struct check_walk *w)
     return take(w, '"', "");
 }
 
-static bool take_word(struct check_walk *w, const char *word)
+static bool take_word(struct check_walk *w)
 {
-    size_t size = strlen(word);
-    if ((size_t)(w->end - w->at) < size || memcmp(w->at, word, size) != 0) {
-        w->wrong = "no value";
-        return false;
+    const char *after = json_end_of_word(w->at, (size_t)(w->end - w->at));
+    if (after == NULL) {
+        return fail(w, "no value");
     }
-    w->at += size;
+    w->at = after;
     return true;
 }
 
@@ -196,11 +193,9 @@ static bool take_value(struct check_walk *w, int depth)
     case '"':
         return take_string(w);
     case 't':
-        return take_word(w, "true");
     case 'f':
-        return take_word(w, "false");
     case 'n':
-        return take_word(w, "null");
+        return take_word(w);
     default:
         return take_number(w);
     }

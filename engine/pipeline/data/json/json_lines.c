@@ -2,6 +2,7 @@
 
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/json/json_scan.h"
 
 static const char no_record[] = "a record must be a JSON object";
 
@@ -60,7 +61,7 @@ const char *json_lines_split(struct buffer *lines, struct slice text, size_t *at
     const char *wrong = NULL;
     for (*at = 0; wrong == NULL && *at < text.size;) {
         char c = text.data[*at];
-        if (c == ' ' || c == '\t' || c == '\r' || c == '\n') {
+        if (json_is_blank(c)) {
             ++*at;
         } else {
             wrong = c == '{' || c == '[' ? add_next(lines, text, at) : no_record;

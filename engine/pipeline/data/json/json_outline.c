@@ -5,9 +5,9 @@
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/json/json_scan.h"
 #include "pipeline/data/json/json_sorted.h"
 #include "pipeline/data/msgpack_short.h"
-#include "pipeline/data/scan.h"
 
 #define TEXT_MAX     ((size_t)256 << 10) /* of one record */
 #define OUTLINES_MAX ((size_t)4 << 20)   /* no outline begins beyond it */
@@ -46,24 +46,12 @@ static inline const char *skip_blanks(const char *at, uint32_t *known)
     return at;
 }
 
-/* The first quote, backslash or control character. */
-static inline const char *to_string_end(const char *at)
-{
-    for (;; at += sizeof(bytes16)) {
-        bytes16 bytes = scan_load(at);
-        uint32_t found = scan_bits(((bytes & ~0x1f) == 0) | (bytes == '"') | (bytes == '\\'));
-        if (__builtin_expect(found != 0, 1)) {
-            return at + (uint32_t)__builtin_ctz(found);
-        }
-    }
-}
-
 /* The room for later parts is larger than the rest of the text, so the string is tried there. */
 static const char *read_escaped(struct outliner *o, const char *from)
 {
-    const char *at = to_string_end(from);
+    const char *at = json_string_stop(from);
     while (*at == '\\' && at[1] != '\0') {
-        at = to_string_end(at + 2);
+        at = json_string_stop(at + 2);
     }
     bool is_right =
         *at == '"' && json_unescape(from, (size_t)(at - from), (char *)o->free) != SIZE_MAX;
@@ -91,8 +79,7 @@ __attribute__((noinline)) static const char *read_other(struct outliner *o, cons
 /* The end of a value that is a few digits; else NULL. */
 static inline const char *skip_digits(const char *from)
 {
-    bytes16 bytes = scan_load(from);
-    uint32_t count = (uint32_t)__builtin_ctz(scan_bits((bytes < '0') | (bytes > '9')) | 1u << 16);
+    uint32_t count = json_count_digits(from);
     const char *at = from + count;
     bool is_plain = count - 1 < DIGITS_PLAIN && (*from != '0' || count == 1);
     return is_plain && (*at == ',' || *at == '}' || *at == ']') ? at : NULL;
@@ -110,7 +97,7 @@ read_value(struct outliner *o, const char *base, const char *from, struct json_p
     p->value_at = offset_of(base, from);
     p->is_verbatim = true;
     if (*from == '"') {
-        at = to_string_end(from + 1);
+        at = json_string_stop(from + 1);
         at = *at == '"' ? at + 1 : NULL;
         p->kind = JSON_PART_STRING;
     } else if (*from == '{' || *from == '[') {
@@ -232,7 +219,7 @@ static const char *read_object(struct outliner *o, const char *at, struct json_p
         if (*at != '"' || count == MEMBERS_MAX) {
             return NULL;
         }
-        const char *quote = to_string_end(at + 1);
+        const char *quote = json_string_stop(at + 1);
         struct json_part *m = o->free++;
         m->name_at = offset_of(base, at + 1);
         m->name_size = (uint32_t)(quote - at - 1);

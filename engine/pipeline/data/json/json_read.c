@@ -9,20 +9,7 @@
 #include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_number.h"
-#include "pipeline/data/scan.h"
-
-static inline bool is_blank(char c)
-{
-    return c == ' ' || c == '\n' || c == '\t' || c == '\r';
-}
-
-static const char *skip_blanks(const char *at, const char *end)
-{
-    while (at < end && is_blank(*at)) {
-        at++;
-    }
-    return at;
-}
+#include "pipeline/data/json/json_scan.h"
 
 /* --- values --- */
 
@@ -124,89 +111,18 @@ static inline struct mill_cell value_in(struct slice token, struct buffer *scrat
 
 /* --- iterating --- */
 
-/* @param at  after the quote that opens it @return after the quote that ends it, or the end */
-static const char *skip_string(const char *at, const char *end)
-{
-    at = scan_to_quote(at, end);
-    while (end - at > 2 && *at == '\\') {
-        at = scan_to_quote(at + 2, end);
-    }
-    return at < end && *at == '"' ? at + 1 : end;
-}
-
-static const char *skip_short_container(const char *at, const char *end)
-{
-    size_t depth = 0;
-    while (at < end) {
-        char c = *at++;
-        if (c == '"') {
-            at = skip_string(at, end);
-        } else if (c == '{' || c == '[') {
-            depth++;
-        } else if ((c == '}' || c == ']') && --depth == 0) {
-            return at;
-        }
-    }
-    return end;
-}
-
-/* A bit for each of [ \ ] { | }. They are neighbours, and the halves differ only in the bit 0x20.
- */
-static inline uint32_t signs_of(bytes16 bytes)
-{
-    bytes16 folded = bytes | 0x20;
-    return scan_bits((folded >= '{') & (folded <= '}'));
-}
-
-/*
- * Looks only at brackets and backslashes: they are in a string if an odd number of quotes is before
- * them. The last step overlaps the one before it, so that nothing is read after the end.
- */
-static const char *skip_container(const char *at, const char *end)
-{
-    if (end - at < (ptrdiff_t)sizeof(bytes16)) {
-        return skip_short_container(at, end);
-    }
-    const char *last = end - sizeof(bytes16);
-    size_t depth = 0;
-    for (uint32_t in_string = 0; at < end;) {
-        const char *from = at < last ? at : last;
-        bytes16 bytes = scan_load(from);
-        uint32_t quotes = (scan_bits(bytes == '"') >> (at - from)) ^ in_string;
-        uint32_t signs = signs_of(bytes) >> (at - from);
-        const char *next = from + sizeof bytes;
-        for (; signs != 0; signs &= signs - 1) {
-            const char *sign = at + __builtin_ctz(signs);
-            char folded = (char)(*sign | 0x20);
-            bool is_quoted = __builtin_parity((uint16_t)(quotes & (signs ^ (signs - 1))));
-            if (is_quoted && *sign == '\\') {
-                next = skip_string(sign, end);
-                quotes = 0;
-                break;
-            }
-            depth += !is_quoted && folded == '{';
-            if (!is_quoted && folded == '}' && --depth == 0) {
-                return sign + 1;
-            }
-        }
-        in_string = (uint32_t)__builtin_parity((uint16_t)quotes);
-        at = next;
-    }
-    return end;
-}
-
 const char *json_skip(const char *at, const char *end)
 {
     if (at == end) {
         return end;
     }
     if (*at == '"') {
-        return skip_string(at + 1, end);
+        return json_end_of_string(at + 1, end);
     }
     if (*at == '{' || *at == '[') {
-        return skip_container(at, end);
+        return json_end_of_nested(at, end);
     }
-    while (at < end && *at != ',' && *at != '}' && *at != ']' && !is_blank(*at)) {
+    while (at < end && !json_ends_scalar(*at)) {
         at++;
     }
     return at;
@@ -215,7 +131,7 @@ const char *json_skip(const char *at, const char *end)
 bool mill_json_begin(struct mill_cursor *c, const char *text, size_t size)
 {
     const char *end = text + size;
-    const char *at = skip_blanks(text, end);
+    const char *at = json_skip_blanks(text, end);
     *c = (struct mill_cursor){.at = at, .end = end};
     if (at == end || (*at != '{' && *at != '[')) {
         return false;
@@ -235,9 +151,9 @@ static struct slice take_token(struct mill_cursor *c)
 /* Moves to the next member or element. @return false at the container's end */
 static bool advance(struct mill_cursor *c)
 {
-    c->at = skip_blanks(c->at, c->end);
+    c->at = json_skip_blanks(c->at, c->end);
     if (c->at < c->end && *c->at == ',') {
-        c->at = skip_blanks(c->at + 1, c->end);
+        c->at = json_skip_blanks(c->at + 1, c->end);
     }
     return c->at < c->end && *c->at != '}' && *c->at != ']';
 }
@@ -246,9 +162,9 @@ static bool advance(struct mill_cursor *c)
 static struct slice take_name(struct mill_cursor *c)
 {
     struct slice name = take_token(c);
-    c->at = skip_blanks(c->at, c->end);
+    c->at = json_skip_blanks(c->at, c->end);
     c->at += c->at < c->end && *c->at == ':';
-    c->at = skip_blanks(c->at, c->end);
+    c->at = json_skip_blanks(c->at, c->end);
     return name;
 }
 
@@ -260,12 +176,12 @@ static inline bool take_plain(struct mill_cursor *c, struct mill_cell *cell)
         *cell = other_cell(take_token(c));
         return true;
     }
-    const char *quote = start < c->end ? scan_to_quote(start + 1, c->end) : c->end;
-    if (quote == c->end || *quote != '"') {
+    const char *after = start < c->end ? json_end_of_unescaped(start + 1, c->end) : NULL;
+    if (after == NULL) {
         return false;
     }
-    *cell = cell_bytes(MILL_STRING, (struct slice){start + 1, (size_t)(quote - start - 1)});
-    c->at = quote + 1;
+    *cell = cell_bytes(MILL_STRING, (struct slice){start + 1, (size_t)(after - start - 2)});
+    c->at = after;
     return true;
 }
 
@@ -280,7 +196,8 @@ static inline bool next_plain(struct mill_cursor *c, size_t size_max)
         }
         c->at += c->at[1] == ' ' ? 2 : 1;
     }
-    if (c->at == c->end || is_blank(*c->at) || json_is_marked(c->at) || !take_plain(c, &c->value)) {
+    if (c->at == c->end || json_is_blank(*c->at) || json_is_marked(c->at) ||
+        !take_plain(c, &c->value)) {
         return false;
     }
     c->key.ptr = c->key.reserved != 0 ? key.ptr : NULL;
@@ -397,8 +314,8 @@ uint32_t json_count(struct slice container)
 struct slice json_trim(struct slice text)
 {
     const char *end = text.data + text.size;
-    const char *at = skip_blanks(text.data, end);
-    while (end > at && is_blank(end[-1])) {
+    const char *at = json_skip_blanks(text.data, end);
+    while (end > at && json_is_blank(end[-1])) {
         end--;
     }
     return (struct slice){at, (size_t)(end - at)};
@@ -416,7 +333,7 @@ const char *mill_json_value(struct mill_cursor *c, const char *text, size_t size
     if (buffer_reserve(scratch, size) != 0) {
         return "larger than 16 MiB";
     }
-    *c = (struct mill_cursor){.at = skip_blanks(text, text + size), .end = text + size};
+    *c = (struct mill_cursor){.at = json_skip_blanks(text, text + size), .end = text + size};
     c->value = cell_in(take_token(c), scratch);
     return NULL;
 }

@@ -19,21 +19,16 @@
 #include "pipeline/data/json/json_escape.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/json/json_read.h"
-#include "pipeline/data/scan.h"
+#include "pipeline/data/json/json_scan.h"
 
 #define MEMBERS_MAX    64   /* of an object; with more, a table is made */
 #define DEPTH_MAX      32   /* of tables that are written */
 #define DIGITS_PLAIN   15   /* fewer than a double holds */
 #define REMEMBERED_MAX 4096 /* bytes of a record, and of what was written for it */
 
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\n' || c == '\t' || c == '\r';
-}
-
 static bool is_end(const char *at, const char *end)
 {
-    return at == end || *at == ',' || *at == '}' || *at == ']' || is_blank(*at);
+    return at == end || json_ends_scalar(*at);
 }
 
 /* Skips a whole number that is written unchanged. @return its end, or NULL */
@@ -51,22 +46,8 @@ static const char *skip_whole_number(const char *at, const char *end)
 
 static const char *skip_word(const char *at, const char *end)
 {
-    static const char *const words[] = {"true", "false", "null"};
-    for (size_t i = 0; i < 3; i++) {
-        size_t size = strlen(words[i]);
-        if ((size_t)(end - at) >= size && memcmp(at, words[i], size) == 0 &&
-            is_end(at + size, end)) {
-            return at + size;
-        }
-    }
-    return NULL;
-}
-
-/* Skips a string without escapes. @return its end, or NULL */
-static inline const char *skip_plain_string(const char *at, const char *end)
-{
-    const char *quote = scan_to_quote(at + 1, end);
-    return quote < end && *quote == '"' ? quote + 1 : NULL;
+    const char *after = json_end_of_word(at, (size_t)(end - at));
+    return after != NULL && is_end(after, end) ? after : NULL;
 }
 
 bool mill_json_is_plain(const char *text, size_t size)
@@ -76,9 +57,9 @@ bool mill_json_is_plain(const char *text, size_t size)
     while (at != NULL && at < end) {
         char c = *at;
         if (c == '"') {
-            at = skip_plain_string(at, end);
+            at = json_end_of_unescaped(at + 1, end);
         } else if (c == ',' || c == ':' || c == '{' || c == '}' || c == '[' || c == ']' ||
-                   is_blank(c)) {
+                   json_is_blank(c)) {
             at++;
         } else {
             at = c == '-' || (c >= '0' && c <= '9') ? skip_whole_number(at, end)
@@ -96,19 +77,11 @@ struct member {
     bool is_plain; /* the value is written as it stands */
 };
 
-static const char *skip_blanks(const char *at, const char *end)
-{
-    while (at < end && is_blank(*at)) {
-        at++;
-    }
-    return at;
-}
-
 static struct slice take(const char **at, const char *end)
 {
-    const char *from = skip_blanks(*at, end);
+    const char *from = json_skip_blanks(*at, end);
     const char *to = json_skip(from, end);
-    *at = skip_blanks(to, end);
+    *at = json_skip_blanks(to, end);
     return (struct slice){from, (size_t)(to - from)};
 }
 
@@ -117,7 +90,7 @@ static struct slice take_element(const char **at, const char *end)
 {
     struct slice element = take(at, end);
     *at += *at < end && **at == ',';
-    *at = skip_blanks(*at, end);
+    *at = json_skip_blanks(*at, end);
     return element;
 }
 
@@ -162,7 +135,7 @@ static void insert(struct members *all)
 static const char *read_value(const char *at, const char *end, struct member *m)
 {
     const char *after =
-        at < end && *at == '"' ? skip_plain_string(at, end) : skip_whole_number(at, end);
+        at < end && *at == '"' ? json_end_of_unescaped(at + 1, end) : skip_whole_number(at, end);
     m->is_plain = after != NULL;
     after = m->is_plain ? after : json_skip(at, end);
     m->value = (struct slice){at, (size_t)(after - at)};
@@ -172,19 +145,19 @@ static const char *read_value(const char *at, const char *end, struct member *m)
 /* Skips a punctuation mark and the blanks around it. */
 static inline const char *skip_sign(const char *at, const char *end, char sign)
 {
-    at = skip_blanks(at, end);
-    return skip_blanks(at + (at < end && *at == sign), end);
+    at = json_skip_blanks(at, end);
+    return json_skip_blanks(at + (at < end && *at == sign), end);
 }
 
 /* @return false: it has too many members, or a name with an escape */
 static bool read_members(struct slice text, struct members *all)
 {
     const char *end = text.data + text.size - 1; /* its brace */
-    const char *at = skip_blanks(text.data + 1, end);
+    const char *at = json_skip_blanks(text.data + 1, end);
     all->count = 0;
     memset(all->order, 0, sizeof all->order);
     while (at < end) {
-        const char *after = *at == '"' ? skip_plain_string(at, end) : NULL;
+        const char *after = *at == '"' ? json_end_of_unescaped(at + 1, end) : NULL;
         if (after == NULL || all->count == MEMBERS_MAX) {
             return false;
         }
@@ -245,7 +218,7 @@ static bool add_object(struct buffer *b, struct slice text, uint32_t depth, uint
 static bool add_list(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls)
 {
     const char *end = text.data + text.size - 1;
-    const char *at = skip_blanks(text.data + 1, end);
+    const char *at = json_skip_blanks(text.data + 1, end);
     char before = '[';
     while (at < end && depth <= DEPTH_MAX) {
         mill_json_raw(b, &before, 1);
@@ -329,7 +302,7 @@ static bool pack_object(struct buffer *b, struct slice text, uint32_t depth, uin
 static bool pack_list(struct buffer *b, struct slice text, uint32_t depth, uint32_t nulls)
 {
     const char *end = text.data + text.size - 1;
-    const char *first = skip_blanks(text.data + 1, end);
+    const char *first = json_skip_blanks(text.data + 1, end);
     uint32_t count = 0;
     for (const char *at = first; at < end; count++) {
         (void)take_element(&at, end);

@@ -8,9 +8,9 @@ const char *table_token_skip_unusual(const char *at, const char *end)
     if (*at != '"') {
         return json_skip(at, end);
     }
-    const char *stop = table_token_stop(at + 1);
+    const char *stop = json_string_stop(at + 1);
     while (stop < end && *stop == '\\') {
-        stop = table_token_stop(stop + 2);
+        stop = json_string_stop(stop + 2);
     }
     return stop < end && *stop == '"' ? stop + 1 : at;
 }
@@ -22,15 +22,14 @@ const char *table_token_skip_unusual(const char *at, const char *end)
 
 static inline const char *skip_string(const char *at)
 {
-    at = table_token_stop(at + 1);
+    at = json_string_stop(at + 1);
     return *at == '"' ? at + 1 : NULL;
 }
 
 /* Skips up to 16 digits. A further digit makes the caller fail, since it expects a comma. */
 static inline const char *skip_digits(const char *at)
 {
-    bytes16 bytes = scan_load(at);
-    int count = __builtin_ctz(scan_bits((bytes < '0') | (bytes > '9')) | 1u << sizeof bytes);
+    uint32_t count = json_count_digits(at);
     return count > 0 ? at + count : NULL;
 }
 
@@ -43,10 +42,7 @@ static inline const char *skip_number(const char *at)
 
 static inline const char *skip_mark(const char *at, char mark)
 {
-    if (at == NULL || *at != mark) {
-        return NULL;
-    }
-    return __builtin_expect(at[1] == ' ', 0) ? at + 2 : at + 1;
+    return at == NULL || *at != mark ? NULL : json_pass_sign(at);
 }
 
 static const char *skip_nested(const char *at, uint32_t depth)
@@ -69,7 +65,7 @@ static const char *skip_nested(const char *at, uint32_t depth)
         } else if (*at == '{' || *at == '[') {
             at = depth < LIMIT_JSON_DEPTH_MAX ? skip_nested(at, depth + 1) : NULL;
         } else {
-            at = table_token_word(at);
+            at = json_end_of_word(at, LIMIT_TEXT_PADDING);
         }
         if (at != NULL && *at == last) {
             return at + 1;

@@ -7,7 +7,8 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "pipeline/data/scan.h"
+#include "base/limits.h"
+#include "pipeline/data/json/json_scan.h"
 
 /** What a value is, as far as the type of its column depends on it. */
 enum table_kind {
@@ -36,18 +37,6 @@ const char *table_token_skip_nested(const char *at);
 
 /** @return after any value; `at` if there is no value, or a string does not end */
 const char *table_token_skip_unusual(const char *at, const char *end);
-
-/** Returns the first quote, backslash or control character. */
-static inline const char *table_token_stop(const char *at)
-{
-    for (;; at += sizeof(bytes16)) {
-        bytes16 bytes = scan_load(at);
-        uint32_t found = scan_bits((bytes == '"') | (bytes == '\\') | ((bytes & ~0x1f) == 0));
-        if (found != 0) {
-            return at + __builtin_ctz(found);
-        }
-    }
-}
 
 /**
  * Append digits to a number, up to eight at a time: the processor cannot guess how many there are.
@@ -102,15 +91,6 @@ static inline __attribute__((always_inline)) const char *table_token_number(cons
     return t->digits <= INT64_MAX && (*after | 0x20) != 'e' ? after : NULL;
 }
 
-/** Skips true, false or null. @return the word's end, or NULL */
-static inline const char *table_token_word(const char *at)
-{
-    if (memcmp(at, "true", 4) == 0 || memcmp(at, "null", 4) == 0) {
-        return at + 4;
-    }
-    return memcmp(at, "false", 5) == 0 ? at + 5 : NULL;
-}
-
 /** The caller checks what follows the value. @param at  not a blank */
 static inline __attribute__((always_inline)) struct table_token table_token_read(const char *at,
                                                                                  const char *end)
@@ -118,7 +98,7 @@ static inline __attribute__((always_inline)) struct table_token table_token_read
     struct table_token t = {.kind = KIND_STRING};
     const char *after = NULL;
     if (*at == '"') {
-        after = table_token_stop(at + 1);
+        after = json_string_stop(at + 1);
         after = *after == '"' ? after + 1 : NULL;
     } else if (*at <= '9') {
         after = table_token_number(at, &t);
@@ -127,7 +107,7 @@ static inline __attribute__((always_inline)) struct table_token table_token_read
         after = table_token_skip_nested(at);
     } else {
         t.kind = *at == 'n' ? KIND_NULL : KIND_BOOLEAN;
-        after = table_token_word(at);
+        after = json_end_of_word(at, LIMIT_TEXT_PADDING);
     }
     if (__builtin_expect(after == NULL, 0)) {
         t = (struct table_token){.kind = KIND_UNUSUAL};
