@@ -97,6 +97,26 @@ static inline uint64_t bytes_get_u64(const void *p)
     return __builtin_bswap64(v);
 }
 
+/** The 64 bits of IEEE 754. */
+static inline uint64_t double_bits(double v)
+{
+    uint64_t bits = 0;
+    __builtin_memcpy(&bits, &v, sizeof bits);
+    return bits;
+}
+
+static inline double double_of_bits(uint64_t bits)
+{
+    double v = 0;
+    __builtin_memcpy(&v, &bits, sizeof v);
+    return v;
+}
+
+static inline double bytes_get_double(const void *p)
+{
+    return double_of_bits(bytes_get_u64(p));
+}
+
 /** Like memcmp. Keys are short, and comparing their words here takes less time than a call. */
 static inline int bytes_compare(const void *left, const void *right, size_t size)
 {

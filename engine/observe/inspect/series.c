@@ -200,9 +200,8 @@ bool series_add(struct series *s, const struct series_row *row, const struct ser
 
 static void write_number(struct buffer *into, uint64_t bits)
 {
-    double number = 0;
+    double number = double_of_bits(bits);
     char text[NUMBER_TEXT_BYTES];
-    memcpy(&number, &bits, sizeof number);
     if (isfinite(number)) {
         (void)!buffer_append(into, text, number_text(number, text));
     } else {

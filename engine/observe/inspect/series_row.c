@@ -152,8 +152,7 @@ static bool has_field(const struct series_row *r)
 
 static void add_number(struct series_row *r, double number)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &number, sizeof bits);
+    uint64_t bits = double_bits(number);
     if (has_field(r)) {
         leave_out(r, "two fields of a row have the same name");
         return;

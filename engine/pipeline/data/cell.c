@@ -12,14 +12,6 @@
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
 
-static double read_float(const uint8_t *b)
-{
-    uint64_t bits = bytes_get_u64(b);
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
-}
-
 /* Integers as mill_pack_number writes them. @return false for other heads and wider values */
 static bool read_integer(const uint8_t *b, size_t size, double *v)
 {
@@ -69,7 +61,7 @@ __attribute__((noinline)) static struct mill_cell read_any(struct slice bytes)
     const uint8_t *b = (const uint8_t *)bytes.data;
     double v = 0;
     if (b[0] == 0xcb && bytes.size == 9) {
-        return cell_number(read_float(b + 1));
+        return cell_number(bytes_get_double(b + 1));
     }
     if (read_integer(b, bytes.size, &v)) {
         return cell_number(v);
@@ -371,21 +363,13 @@ int cell_msgpack_to_json(struct slice bytes, size_t *used, struct buffer *into)
     return rc;
 }
 
-/* -0 and 0 are different bytes when they are written; NaN is equal to itself. */
-static uint64_t bits_of(double v)
-{
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
-    return bits;
-}
-
 bool cell_equals(const struct mill_cell *a, const struct mill_cell *b)
 {
     if (a->kind != b->kind) {
         return false;
     }
     if (a->kind == MILL_NUMBER) {
-        return bits_of(a->num) == bits_of(b->num);
+        return double_bits(a->num) == double_bits(b->num);
     }
     if (a->kind == MILL_INT64 || a->kind == MILL_UINT64) {
         return a->u64 == b->u64;

@@ -20,17 +20,13 @@
 
 static uint64_t order_of(double v)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
+    uint64_t bits = double_bits(v);
     return (bits & SIGN_BIT) != 0 ? ~bits : bits | SIGN_BIT;
 }
 
 static double number_of(uint64_t order)
 {
-    uint64_t bits = (order & SIGN_BIT) != 0 ? order & ~SIGN_BIT : ~order;
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
+    return double_of_bits((order & SIGN_BIT) != 0 ? order & ~SIGN_BIT : ~order);
 }
 
 static void add(struct buffer *b, const void *bytes, size_t size)

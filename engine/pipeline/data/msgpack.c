@@ -102,9 +102,7 @@ void mill_pack_number(struct buffer *b, double v)
         mill_pack_int64(b, (int64_t)v);
         return;
     }
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
-    add_head(b, 0xcb, bits, 8);
+    add_head(b, 0xcb, double_bits(v), 8);
 }
 
 static inline void add_string_head(struct buffer *b, size_t size)
@@ -186,9 +184,7 @@ void msgpack_add_packed_record(struct buffer *b, struct slice json)
 static void add_with_text(struct buffer *b, double number, struct slice text, uint8_t type)
 {
     char bytes[sizeof number];
-    uint64_t bits = 0;
-    memcpy(&bits, &number, sizeof bits);
-    bytes_put_u64(bytes, bits);
+    bytes_put_u64(bytes, double_bits(number));
     add_extension_head(b, sizeof bytes + text.size, type);
     (void)!buffer_append(b, bytes, sizeof bytes);
     (void)!buffer_append(b, text.data, text.size);

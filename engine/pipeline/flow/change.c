@@ -115,8 +115,7 @@ void mill_change_order(struct buffer *suffix, const struct buffer *key, bool is_
 
 void mill_change_number(struct buffer *value, const char *tag, size_t size, double v)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
+    uint64_t bits = double_bits(v);
     size_t zeros = size == 0 ? 0 : bits == 0 ? sizeof bits : (size_t)__builtin_ctzll(bits) / 8;
     if (size > 0) {
         (void)!buffer_append(value, tag, size);

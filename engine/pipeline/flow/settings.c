@@ -93,11 +93,9 @@ int settings_encode(const struct settings *s, struct buffer *into)
     int rc = s->count <= UINT16_MAX ? bytes_add_u16(into, (uint16_t)s->count) : MILL_ELIMIT;
     for (uint32_t i = 0; i < s->count && rc == 0; i++) {
         const struct setting *item = &s->items[i];
-        uint64_t bits = 0;
-        memcpy(&bits, &item->number, sizeof bits);
         rc = add_text(into, item->name);
         rc = rc == 0 ? bytes_add_u8(into, (uint8_t)item->type) : rc;
-        rc = rc == 0 ? bytes_add_u64(into, bits) : rc;
+        rc = rc == 0 ? bytes_add_u64(into, double_bits(item->number)) : rc;
         rc = rc == 0 ? add_text(into, item->text) : rc;
     }
     return rc;
@@ -119,8 +117,7 @@ bool settings_decode(struct slice bytes, struct arena *arena, struct settings *s
     for (uint32_t i = 0; i < count && !in.failed; i++) {
         items[i].name = read_text(&in, arena);
         items[i].type = reader_u8(&in);
-        uint64_t bits = reader_u64(&in);
-        memcpy(&items[i].number, &bits, sizeof bits);
+        items[i].number = double_of_bits(reader_u64(&in));
         items[i].text = read_text(&in, arena);
         in.failed = in.failed || items[i].name == NULL;
     }

@@ -33,9 +33,7 @@ size_t side_ranges_memory(const struct side_ranges *r)
 static uint64_t ordered_bits(double v)
 {
     const uint64_t sign = UINT64_C(1) << 63;
-    uint64_t bits = 0;
-    v = v == 0 ? 0 : v; /* not -0 */
-    memcpy(&bits, &v, sizeof bits);
+    uint64_t bits = double_bits(v == 0 ? 0 : v); /* not -0 */
     return (bits & sign) != 0 ? ~bits : bits | sign;
 }
 

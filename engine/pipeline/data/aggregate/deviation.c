@@ -26,8 +26,7 @@ static void add_shifted(struct bins *sums, uint32_t first, wide v, uint32_t shif
 /* The size of a finite number is its fraction * 2^(shift - 1074). */
 static uint64_t fraction_of(double v, uint32_t *shift)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
+    uint64_t bits = double_bits(v);
     uint32_t exponent = (uint32_t)(bits >> 52) & 0x7ff;
     *shift = exponent > 0 ? exponent - 1 : 0;
     return (bits & (((uint64_t)1 << 52) - 1)) | (uint64_t)(exponent > 0) << 52;

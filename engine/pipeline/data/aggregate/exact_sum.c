@@ -112,8 +112,7 @@ void mill_sum_number(struct mill_sum *s, double v)
         s->has |= (v < 0 ? 0 : SUM_HAS_INFINITY) | (v > 0 ? 0 : SUM_HAS_NEGATIVE_INFINITY);
         return;
     }
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
+    uint64_t bits = double_bits(v);
     int32_t biased = (int32_t)(bits >> 52 & 0x7ff);
     int64_t units = (int64_t)((bits & (((uint64_t)1 << 52) - 1)) | (uint64_t)(biased > 0) << 52);
     s->has |= number_is_whole(v) ? 0 : SUM_HAS_FLOAT;

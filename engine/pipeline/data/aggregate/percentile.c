@@ -6,22 +6,14 @@
 #define HEAD_BYTES      (2 * sizeof(double))
 #define EXACT_POWER_MAX 22 /* of ten, in a double */
 
-static double number_at(const char *at)
-{
-    uint64_t bits = bytes_get_u64(at);
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
-}
-
 static double smallest_of(struct slice bytes)
 {
-    return number_at(bytes.data);
+    return bytes_get_double(bytes.data);
 }
 
 static double largest_of(struct slice bytes)
 {
-    return number_at(bytes.data + sizeof(double));
+    return bytes_get_double(bytes.data + sizeof(double));
 }
 
 static struct slice bins_of(struct slice bytes)
@@ -31,9 +23,7 @@ static struct slice bins_of(struct slice bytes)
 
 static void add_number(struct buffer *into, double v)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
-    into->failed = bytes_add_u64(into, bits) != 0 || into->failed;
+    into->failed = bytes_add_u64(into, double_bits(v)) != 0 || into->failed;
 }
 
 void percentile_write(struct percentile *p, struct buffer *into)
@@ -64,10 +54,7 @@ bool percentile_is_sound(struct slice bytes, double count)
 
 static double start_of(uint32_t size)
 {
-    uint64_t bits = (uint64_t)size << (52 - PERCENTILE_FRACTION_BITS);
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
+    return double_of_bits((uint64_t)size << (52 - PERCENTILE_FRACTION_BITS));
 }
 
 static double power_of_ten(int exponent)

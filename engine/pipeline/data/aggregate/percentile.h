@@ -23,8 +23,7 @@ struct percentile {
 /** Buckets are in the order of their values. */
 static inline uint32_t percentile_bucket_of(double v)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
+    uint64_t bits = double_bits(v);
     uint32_t size = (uint32_t)(bits >> (52 - PERCENTILE_FRACTION_BITS)) & (PERCENTILE_ZERO - 1);
     return v < 0 ? PERCENTILE_ZERO - size : PERCENTILE_ZERO + size;
 }

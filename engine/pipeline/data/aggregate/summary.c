@@ -14,20 +14,6 @@
 #define HEAD_BYTES  (1 + sizeof(uint32_t))
 #define PLACE_BYTES (4 * sizeof(uint64_t))
 
-static uint64_t bits_of(double v)
-{
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
-    return bits;
-}
-
-static double number_of(uint64_t bits)
-{
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
-}
-
 /* --- schemas --- */
 
 void summary_add_aggregate(struct buffer *schema, enum summary_kind kind, struct slice name)
@@ -92,7 +78,7 @@ static void count_set(const struct summary_schema *schema, struct summary *s)
 
 static char *write_number(char *at, double v)
 {
-    bytes_put_u64(at, bits_of(v));
+    bytes_put_u64(at, double_bits(v));
     return at + sizeof(uint64_t);
 }
 
@@ -162,7 +148,7 @@ struct slice summary_schema_of(struct slice bytes)
 static void read_entry(struct reader *in, enum summary_kind kind, struct summary_entry *entry)
 {
     for (int i = 0; i < 4 && summary_has_entry(kind); i++) {
-        entry->place[i] = number_of(reader_u64(in));
+        entry->place[i] = double_of_bits(reader_u64(in));
     }
     entry->value = reader_string(in);
     in->failed = in->failed || (entry->value.size == 0 && kind != SUMMARY_STDDEV); /* of zeros */
@@ -177,8 +163,8 @@ bool summary_read(const struct summary_schema *schema, struct slice bytes, struc
     size_t head = HEAD_BYTES + schema->bytes.size;
     reader_init(&in, bytes.data + head, bytes.size - head);
     for (uint32_t i = 0; i < schema->count; i++) {
-        s->columns[i].count = number_of(reader_u64(&in));
-        s->columns[i].value = number_of(reader_u64(&in));
+        s->columns[i].count = double_of_bits(reader_u64(&in));
+        s->columns[i].value = double_of_bits(reader_u64(&in));
     }
     for (uint32_t i = 0; i < schema->count; i++) {
         if (has_value(schema, s, i)) {
@@ -212,7 +198,7 @@ struct mill_cell summary_number(enum summary_kind kind, const struct mill_column
         return cell_bytes(summary_is_sum(kind) ? MILL_STRING : MILL_PACKED, bytes);
     }
     uint16_t integer = c->count == -MILL_INT64 ? MILL_INT64 : MILL_UINT64;
-    return (struct mill_cell){.kind = integer, .u64 = bits_of(c->value)};
+    return (struct mill_cell){.kind = integer, .u64 = double_bits(c->value)};
 }
 
 static struct mill_cell number_at(enum summary_kind kind, const struct summary *s, uint32_t i)
@@ -225,7 +211,7 @@ static struct mill_cell number_at(enum summary_kind kind, const struct summary *
 void summary_set_extreme(struct mill_column *c, const struct mill_cell *number)
 {
     c->count = number->kind == MILL_NUMBER ? 1 : -number->kind;
-    c->value = number->kind == MILL_PACKED ? 0 : number_of(number->u64);
+    c->value = number->kind == MILL_PACKED ? 0 : double_of_bits(number->u64);
 }
 
 void summary_set_sum(struct summary *s, uint32_t i, const struct mill_cell *sum, double count)

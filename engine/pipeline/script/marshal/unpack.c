@@ -100,10 +100,7 @@ __attribute__((always_inline)) static inline bool unpack_value(struct unpacker *
         setnumV(v, (double)(int64_t)bytes_get_u64(at + 1));
     } else if (head == 0xcb && left > 8) {
         size += 8;
-        uint64_t bits = bytes_get_u64(at + 1);
-        double number = 0;
-        memcpy(&number, &bits, sizeof bits);
-        set_number(v, number);
+        set_number(v, bytes_get_double(at + 1));
     } else if (head >= 0xcc && head <= 0xce && left > (1u << (head & 3))) {
         size += 1u << (head & 3);
         uint32_t n = head == 0xcc   ? at[1]
