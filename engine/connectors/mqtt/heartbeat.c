@@ -4,15 +4,11 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/min_max.h"
 
 #define QUIET_MIN_MS 100
 #define QUIET_MAX_MS 10000 /* also without event time, for alerts that go by the clock */
 #define STEP_US      250000
-
-static int64_t earlier(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 void mqtt_heartbeat_switch(struct mqtt_heartbeat *h, bool is_on)
 {
@@ -33,9 +29,9 @@ void mqtt_heartbeat_heard(struct mqtt_heartbeat *h)
 
 static int64_t ping_time_us(const struct mqtt_heartbeat *h, int64_t idle_ms)
 {
-    int64_t ms = idle_ms == 0 ? QUIET_MAX_MS : earlier(idle_ms / 2, QUIET_MAX_MS);
+    int64_t ms = idle_ms == 0 ? QUIET_MAX_MS : min_i64(idle_ms / 2, QUIET_MAX_MS);
     int64_t quiet_us = h->client->wire.heard_us + (ms < QUIET_MIN_MS ? QUIET_MIN_MS : ms) * 1000;
-    return earlier(mqtt_ping_time_us(h->client), h->is_on ? quiet_us : INT64_MAX);
+    return min_i64(mqtt_ping_time_us(h->client), h->is_on ? quiet_us : INT64_MAX);
 }
 
 static void report_outage(struct mqtt_heartbeat *h)
@@ -65,7 +61,7 @@ static int await_answer(struct mqtt_heartbeat *h, struct error *e)
             outage_expect(h->outage);
         }
         report_outage(h);
-        rc = mqtt_wire_wait(&c->wire, POLLIN, earlier(now_us + STEP_US, end_us), e);
+        rc = mqtt_wire_wait(&c->wire, POLLIN, min_i64(now_us + STEP_US, end_us), e);
     }
     rc = rc == 0 ? mqtt_wire_expect(&c->wire, POLLIN, c->pinged_us, e) : rc;
     h->delay_us = clock_elapsed_us() - since_us;
@@ -81,7 +77,7 @@ int mqtt_heartbeat_wait(struct mqtt_heartbeat *h, int64_t idle_ms, int64_t until
     }
     int rc = mqtt_keep_alive(c, e);
     int64_t ping_us = mqtt_is_pinged(c) ? 0 : ping_time_us(h, idle_ms);
-    rc = rc == 0 ? mqtt_wire_wait(&c->wire, POLLIN, earlier(ping_us, until_us), e) : rc;
+    rc = rc == 0 ? mqtt_wire_wait(&c->wire, POLLIN, min_i64(ping_us, until_us), e) : rc;
     if (rc != 0 || clock_elapsed_us() < ping_us) {
         return rc == 1 ? 0 : rc;
     }

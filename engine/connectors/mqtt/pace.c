@@ -1,6 +1,7 @@
 #include "connectors/mqtt/pace.h"
 
 #include "base/backoff.h"
+#include "base/min_max.h"
 
 #define SECOND_US        INT64_C(1000000)
 #define CALM_US          (2 * SECOND_US)
@@ -9,11 +10,6 @@
 #define FLIGHTS_A_SECOND 20  /* with a rate */
 #define FIRST_TIMEOUT_US (5 * SECOND_US)
 #define DOUBLINGS_MAX    16
-
-static int64_t later(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 uint32_t mqtt_pace_rows_max(const struct mqtt_pace *p, uint32_t window)
 {
@@ -27,7 +23,7 @@ uint32_t mqtt_pace_rows_max(const struct mqtt_pace *p, uint32_t window)
 int64_t mqtt_pace_timeout_us(const struct mqtt_pace *p)
 {
     uint32_t doublings = p->setbacks > 0 ? p->setbacks - 1 : 0;
-    int64_t us = later(p->has_lost_rows ? SECOND_US : FIRST_TIMEOUT_US, 2 * p->slowest_us);
+    int64_t us = max_i64(p->has_lost_rows ? SECOND_US : FIRST_TIMEOUT_US, 2 * p->slowest_us);
     return us << (doublings < DOUBLINGS_MAX ? doublings : DOUBLINGS_MAX);
 }
 
@@ -38,7 +34,7 @@ void mqtt_pace_sent(struct mqtt_pace *p, uint32_t rows, int64_t now_us)
 
 void mqtt_pace_answered(struct mqtt_pace *p, int64_t took_us)
 {
-    p->slowest_us = later(p->slowest_us, took_us);
+    p->slowest_us = max_i64(p->slowest_us, took_us);
 }
 
 void mqtt_pace_settled(struct mqtt_pace *p, int64_t now_us)
@@ -51,7 +47,7 @@ void mqtt_pace_settled(struct mqtt_pace *p, int64_t now_us)
 void mqtt_pace_set_back(struct mqtt_pace *p, bool is_silent, int64_t now_us)
 {
     int64_t pause_ms = backoff_ms(PAUSE_MIN_MS, PAUSE_MAX_MS, p->setbacks++, 0);
-    p->next_us = later(p->next_us, now_us + pause_ms * 1000);
+    p->next_us = max_i64(p->next_us, now_us + pause_ms * 1000);
     p->stuck_since_us = p->stuck_since_us != 0 ? p->stuck_since_us : now_us;
     p->rows_max = 1;
     p->calm_us = now_us + CALM_US;

@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "pipeline/source/earlier_kind.h"
 #include "pipeline/source/reader.h"
@@ -179,10 +180,10 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
     if (!s->is_rerun) {
         check(s->sequence == 0);
         uint64_t share = bytes_max / RECORD_BYTES > 0 ? bytes_max / RECORD_BYTES : 1;
-        share = least_offset(share, s->records_max);
-        uint64_t end = s->takes_all ? s->rows : least_offset(s->rows, due_end(&s->rate, s->now_ms));
+        share = min_u64(share, s->records_max);
+        uint64_t end = s->takes_all ? s->rows : min_u64(s->rows, due_end(&s->rate, s->now_ms));
         end = end > s->position ? end : s->position;
-        s->plan_end = s->position + least_offset(share, end - s->position);
+        s->plan_end = s->position + min_u64(share, end - s->position);
         s->due = end;
         s->is_idle = end == s->position && (s->never_ends || s->position < s->rows);
     }
@@ -200,7 +201,7 @@ static int next_block(struct source *base, struct source_block *block, struct er
     if (s->at >= s->plan_end && !(s->is_idle && s->sequence == 0)) {
         return 0;
     }
-    uint64_t end = s->at + least_offset(BLOCK_VALUES, s->plan_end - s->at);
+    uint64_t end = s->at + min_u64(BLOCK_VALUES, s->plan_end - s->at);
     *block = (struct source_block){
         .source = base->index,
         .order = SOURCE_ORDER(base->index, s->sequence),
@@ -433,8 +434,8 @@ static int fill_earlier(struct source_earlier *base, struct error *e)
     add_rate(&x->rate, &details);
     base->room = base->is_first ? 1 : base->room;
     while (x->at < x->end && !earlier_is_full(base)) {
-        uint64_t count = least_offset(BLOCK_VALUES, (base->room - 1) / RECORD_BYTES + 1);
-        count = least_offset(count, x->end - x->at);
+        uint64_t count = min_u64(BLOCK_VALUES, (base->room - 1) / RECORD_BYTES + 1);
+        count = min_u64(count, x->end - x->at);
         struct source_block block = {.partition_name = "rate",
                                      .start = x->at,
                                      .end = x->at + count,

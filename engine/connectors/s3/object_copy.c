@@ -10,6 +10,7 @@
 #include "base/failpoint.h"
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "connectors/s3/object_list.h"
 #include "pipeline/format/coding/packer.h"
@@ -97,8 +98,7 @@ static int fetch_range(struct object_copy *c, struct s3 *client, struct writing 
     struct s3_read read = {
         .key = c->key,
         .offset = c->fetched,
-        .size =
-            least_offset(c->size - c->fetched, c->way == OBJECT_GZIP_WHOLE ? c->size : RANGE_BYTES),
+        .size = min_u64(c->size - c->fetched, c->way == OBJECT_GZIP_WHOLE ? c->size : RANGE_BYTES),
         .accepts_gzip = c->way != OBJECT_PLAIN,
         .on_body = write_chunk,
         .context = w,
@@ -128,7 +128,7 @@ static int add_to_sum(struct object_copy *c, int fd, uint64_t end)
 {
     char bytes[STEP_BYTES];
     while (c->fetched < end) {
-        size_t size = (size_t)least_offset(end - c->fetched, STEP_BYTES);
+        size_t size = (size_t)min_u64(end - c->fetched, STEP_BYTES);
         size_t got = 0;
         if (file_read(fd, bytes, size, c->fetched, &got) != 0 || got < size) {
             return EIO;

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/wait_clock.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/last_line.h"
@@ -237,7 +238,7 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
         s->plan.bytes_max = bytes_max;
         line_limit_begin(&s->limit);
     }
-    *bytes = s->known.watch.was_listed ? least_offset(bytes_max, r->backlog.bytes) : bytes_max;
+    *bytes = s->known.watch.was_listed ? min_u64(bytes_max, r->backlog.bytes) : bytes_max;
     return 0;
 }
 

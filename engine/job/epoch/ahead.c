@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/min_max.h"
 
 #define BLOCKS_OF_WORKER   16
 #define READING_AGE_MS_MAX 2000
@@ -65,7 +66,7 @@ static void open_previews(struct ahead *a, uint64_t *sure)
         sure[i] = is_known ? UINT64_MAX : share;
         a->previews[i] = s->ops->preview == NULL ? NULL : s->ops->preview->open(s, share);
         is_known = is_known && job_is_bounded(job) && a->previews[i] != NULL;
-        left -= is_known ? least_offset(left, a->previews[i]->bytes) : 0;
+        left -= is_known ? min_u64(left, a->previews[i]->bytes) : 0;
     }
 }
 
@@ -74,7 +75,7 @@ static void guess_blocks(struct ahead *a)
 {
     uint32_t sources = a->commit->job->graph->source_count;
     uint64_t most =
-        least_offset(AHEAD_BLOCKS_MAX, (uint64_t)BLOCKS_OF_WORKER * a->commit->pool->worker_count);
+        min_u64(AHEAD_BLOCKS_MAX, (uint64_t)BLOCKS_OF_WORKER * a->commit->pool->worker_count);
     uint64_t sure[LIMIT_SOURCES_MAX] = {0};
     open_previews(a, sure);
     a->block_count = 0;

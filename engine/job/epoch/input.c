@@ -1,6 +1,7 @@
 #include "job/epoch/input.h"
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/source/source_past.h"
 
 /* Extra blocks in the queue, so that no worker has to wait for a block. */
@@ -147,7 +148,7 @@ int input_take(struct input *in, uint32_t source, struct epoch *epoch, struct so
     if (rc == 1) {
         input_rank(in->job, source, block);
         in->empty_blocks += in->empty >> source & 1;
-        in->room[source] -= least_offset(in->room[source], block->bytes);
+        in->room[source] -= min_u64(in->room[source], block->bytes);
         in->next_source = source + 1;
         in->handed_bytes += block->bytes;
         in->handed_blocks++;

@@ -1,17 +1,13 @@
 #include "pipeline/flow/absence.h"
 
 #include "base/check.h"
+#include "base/min_max.h"
 #include "pipeline/flow/catch_up.h"
 
 #define OVER_MS     60000   /* after so long, and `idle`, a source begins a new outage */
 #define KEPT_MS_MIN 3600000 /* an outage is remembered for so long after its end */
 
 _Static_assert(LIMIT_SOURCES_MAX <= 64, "absences_of has a bit for each source");
-
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 const struct absence *absences_find(const struct absences *a, uint16_t source)
 {
@@ -30,7 +26,7 @@ static void advance(struct absence *a, const struct absence_news *news, struct a
     a->presence = news->presence;
     if (news->presence == PRESENCE_NONE) {
         int64_t ms = times.elapsed_ms > 0 || a->absent_ms > 0 ? times.elapsed_ms : 1;
-        a->lost_ms += ms - (a->absent_ms > 0 ? 0 : smaller(a->lost_ms, a->back_ms));
+        a->lost_ms += ms - (a->absent_ms > 0 ? 0 : min_i64(a->lost_ms, a->back_ms));
         a->absent_ms += ms + (a->absent_ms > 0 ? a->back_ms : 0);
         a->back_ms = 0;
         a->ended_ms = times.clock_ms;
@@ -89,10 +85,10 @@ struct absence_pause absences_pause(struct absences_of sources, int64_t max_outa
         }
         p.is_unsure =
             p.is_unsure || (a->presence == PRESENCE_UNSURE && !is_passed(a, max_outage_ms));
-        int64_t over_ms = a->absent_ms - smaller(a->absent_ms, max_outage_ms);
+        int64_t over_ms = a->absent_ms - min_i64(a->absent_ms, max_outage_ms);
         int64_t until_ms = a->ended_ms - over_ms + CATCH_UP_DOUBT_MS;
         if (a->lost_ms > 0 && until_ms > 0) {
-            uint64_t length_ms = (uint64_t)smaller(a->lost_ms, max_outage_ms) + CATCH_UP_DOUBT_MS;
+            uint64_t length_ms = (uint64_t)min_i64(a->lost_ms, max_outage_ms) + CATCH_UP_DOUBT_MS;
             p.until_ms = (uint64_t)until_ms > p.until_ms ? (uint64_t)until_ms : p.until_ms;
             p.length_ms = length_ms > p.length_ms ? length_ms : p.length_ms;
         }

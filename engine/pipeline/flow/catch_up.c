@@ -1,6 +1,7 @@
 #include "pipeline/flow/catch_up.h"
 
 #include "base/check.h"
+#include "base/min_max.h"
 
 /* A shorter time without reading is part of the usual delay of a batch. */
 #define GAP_MS 1000
@@ -11,11 +12,6 @@
 #define IS_COPYING  8
 #define HAS_MISSED  16
 #define IS_EMPTY    32
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
 
 /* The time since the previous epoch in which the job was down, frozen or held. */
 static int64_t gap_of(const struct catch_up *c, const struct catch_up_news *news)
@@ -30,7 +26,7 @@ static int64_t doubt_of(const struct catch_up *c, const struct catch_up_news *ne
     if (begins || news->is_down || gap_ms > CATCH_UP_DOUBT_MS) {
         return CATCH_UP_DOUBT_MS;
     }
-    return larger(gap_ms > GAP_MS ? gap_ms : 0, c->doubt_ms - news->elapsed_ms);
+    return max_i64(gap_ms > GAP_MS ? gap_ms : 0, c->doubt_ms - news->elapsed_ms);
 }
 
 static bool has_stalled(const struct catch_up *c, const struct catch_up_news *news)
@@ -60,7 +56,7 @@ void catch_up_advance(struct catch_up *c, const struct catch_up_news *news)
     bool has_loaded = !catch_up_may_lack_rows(c, news) && progress >= SOURCE_PAST_MARK;
     bool was_current = c->lag.after_ms == 0 && gap_of(c, news) <= GAP_MS;
 
-    int64_t before_ms = c->is_new ? 0 : larger(0, now_ms - c->clock_ms) + c->lag.after_ms;
+    int64_t before_ms = c->is_new ? 0 : max_i64(0, now_ms - c->clock_ms) + c->lag.after_ms;
     int64_t after_ms = before_ms;
     if (has_reached && progress == SOURCE_AT_END) {
         after_ms = 0;
@@ -95,9 +91,9 @@ void catch_up_add(const struct catch_up *c, int64_t max_outage_ms, struct lag *s
     if (c->waited_ms > max_outage_ms) {
         return;
     }
-    sum->before_ms = larger(sum->before_ms, c->lag.before_ms);
-    sum->missed_ms = larger(sum->missed_ms, c->lag.missed_ms);
-    sum->after_ms = larger(sum->after_ms, c->lag.after_ms);
+    sum->before_ms = max_i64(sum->before_ms, c->lag.before_ms);
+    sum->missed_ms = max_i64(sum->missed_ms, c->lag.missed_ms);
+    sum->after_ms = max_i64(sum->after_ms, c->lag.after_ms);
     sum->has_backlog = sum->has_backlog || c->lag.has_backlog;
     sum->is_loading = sum->is_loading || c->lag.is_loading;
 }

@@ -4,11 +4,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
+#include "base/min_max.h"
 
 static struct watermark_basis no_basis(void)
 {
@@ -160,7 +156,7 @@ static bool is_far(struct watermark *w, struct watermark_partition *p, int64_t t
         j->own = 0;
     }
     if (w->basis.clock_ms != WATERMARK_NONE) { /* a pause that the clock has seen is no jump */
-        j->reached_ms = larger(j->reached_ms, w->basis.clock_ms + w->options.max_delay_ms);
+        j->reached_ms = max_i64(j->reached_ms, w->basis.clock_ms + w->options.max_delay_ms);
     }
     int64_t jump_ms = w->options.max_jump_ms;
     if (j->reached_ms != WATERMARK_NONE && w->next.jump.reached_ms != WATERMARK_NONE &&
@@ -182,7 +178,7 @@ void watermark_saw(struct watermark *w, const struct watermark_record *r)
 {
     struct watermark_partition *p = watermark_find(w, r->source, r->partition);
     p->was_read = true;
-    w->next_largest_ms = larger(w->next_largest_ms, r->time_ms);
+    w->next_largest_ms = max_i64(w->next_largest_ms, r->time_ms);
     bool is_ahead = r->time_ms > w->punctual_ms;
     if (w->options.max_jump_ms > 0 && is_far(w, p, r->time_ms)) {
         p->was_ahead = p->was_ahead || is_ahead;
@@ -191,19 +187,19 @@ void watermark_saw(struct watermark *w, const struct watermark_record *r)
     } else if (is_ahead) {
         p->was_ahead = true;
         p->next.ahead_offset = r->time_ms > p->next.ahead_ms ? r->offset : p->next.ahead_offset;
-        p->next.ahead_ms = larger(p->next.ahead_ms, r->time_ms);
-        w->newest_ahead_ms = larger(w->newest_ahead_ms, r->time_ms);
+        p->next.ahead_ms = max_i64(p->next.ahead_ms, r->time_ms);
+        w->newest_ahead_ms = max_i64(w->newest_ahead_ms, r->time_ms);
     } else {
         p->was_punctual = true;
         p->next.seen_offset = r->time_ms > p->next.seen_ms ? r->offset : p->next.seen_offset;
-        p->next.seen_ms = larger(p->next.seen_ms, r->time_ms);
-        w->newest_punctual_ms = larger(w->newest_punctual_ms, r->time_ms);
+        p->next.seen_ms = max_i64(p->next.seen_ms, r->time_ms);
+        w->newest_punctual_ms = max_i64(w->newest_punctual_ms, r->time_ms);
     }
 }
 
 void watermark_saw_aside(struct watermark *w, int64_t time_ms, uint16_t source)
 {
-    w->next_largest_ms = larger(w->next_largest_ms, time_ms);
+    w->next_largest_ms = max_i64(w->next_largest_ms, time_ms);
     if (time_ms <= w->punctual_ms && w->options.max_jump_ms == 0) {
         watermark_keep_later(&w->next.believed,
                              (struct watermark_record){time_ms, source, 0, WATERMARK_NO_OFFSET});
@@ -243,7 +239,7 @@ void watermark_found_files(struct watermark *w, uint16_t source, bool is_sorted)
     uint32_t end = w->options.idle_ms == WATERMARK_NEVER ? place_of(w, source, UINT64_MAX) : first;
     for (uint32_t i = first; i < end; i++) {
         struct watermark_partition *p = &w->partitions[i];
-        furthest_ms = larger(furthest_ms, p->next.seen_ms);
+        furthest_ms = max_i64(furthest_ms, p->next.seen_ms);
         if (p->is_new) {
             has_new = p->is_dirty = true; /* so that it is not new again after a restart */
         }
@@ -290,17 +286,17 @@ void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_
     p->next.seen_ms = is_ahead ? WATERMARK_NONE : seen_ms;
     p->next.ahead_ms = is_ahead ? seen_ms : WATERMARK_NONE;
     p->next.ahead_offset = WATERMARK_NO_OFFSET;
-    w->next_largest_ms = larger(w->next_largest_ms, believed_ms);
+    w->next_largest_ms = max_i64(w->next_largest_ms, believed_ms);
     if (p->next.seen_ms > p->now.seen_ms) {
-        w->newest_punctual_ms = larger(w->newest_punctual_ms, seen_ms);
+        w->newest_punctual_ms = max_i64(w->newest_punctual_ms, seen_ms);
     }
     if (believed_ms <= w->next.believed.time_ms) {
         return;
     }
     if (believed_ms <= w->punctual_ms) {
-        w->newest_punctual_ms = larger(w->newest_punctual_ms, believed_ms);
+        w->newest_punctual_ms = max_i64(w->newest_punctual_ms, believed_ms);
     } else if (w->next.feed == FEED_PUNCTUAL) {
-        w->newest_ahead_ms = larger(w->newest_ahead_ms, believed_ms);
+        w->newest_ahead_ms = max_i64(w->newest_ahead_ms, believed_ms);
         return;
     } else {
         w->next.feed = FEED_AHEAD;

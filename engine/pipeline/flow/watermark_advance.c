@@ -1,17 +1,8 @@
 /* Moves a watermark at the end of an epoch's input, by the partitions that count. */
 #include "base/check.h"
+#include "base/min_max.h"
 #include "pipeline/flow/share.h"
 #include "pipeline/flow/watermark_feed.h"
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 static struct watermark_record seen_of(const struct watermark_partition *p)
 {
@@ -69,7 +60,7 @@ static void note_idle(struct watermark *w, struct watermark_partition *p, int64_
     if (p->was_found && p->progress == PARTITION_UNSEEN) { /* only a look can make it idle */
         w->is_unseen = true;
         p->next.idle_ms =
-            was_idle ? p->next.idle_ms : smaller(p->next.idle_ms, w->options.idle_ms - 1);
+            was_idle ? p->next.idle_ms : min_i64(p->next.idle_ms, w->options.idle_ms - 1);
     }
     if (p->is_succeeded && !partition_has_more(p->progress)) {
         p->next.idle_ms = WATERMARK_NEVER;
@@ -100,7 +91,7 @@ static struct watermark_record time_of(const struct watermark *w,
     struct watermark_record r = takes_ahead ? ahead_of(p) : seen_of(p);
     /* The backlog of a fast device also has times that are only a little ahead. */
     if (w->next.feed == FEED_PUNCTUAL && w->next_largest_ms > w->punctual_ms) {
-        r.time_ms = smaller(r.time_ms, w->punctual_ms - WATERMARK_AHEAD_MS);
+        r.time_ms = min_i64(r.time_ms, w->punctual_ms - WATERMARK_AHEAD_MS);
     }
     return r;
 }
@@ -202,19 +193,19 @@ static void run_clock(struct watermark *w, bool some_count, int64_t elapsed_ms)
         b->clock_ms =
             has_grown && p->source != WATERMARK_OTHER_SHARD ? WATERMARK_NONE : b->clock_ms;
     }
-    int64_t from_ms = larger(w->next_ms, behind(w, w->on_trial.time_ms));
+    int64_t from_ms = max_i64(w->next_ms, behind(w, w->on_trial.time_ms));
     bool is_free = !some_count && !w->options.once && w->options.idle_ms != WATERMARK_NEVER;
     b->runs_alone = is_free && from_ms != WATERMARK_NONE;
     if (from_ms != WATERMARK_NONE) {
         b->empty_ms = 0;
     } else if (is_free) {
-        b->empty_ms = smaller(b->empty_ms + elapsed_ms, w->options.idle_ms);
+        b->empty_ms = min_i64(b->empty_ms + elapsed_ms, w->options.idle_ms);
     }
     w->is_quiet =
         !w->is_unseen && (b->runs_alone || (is_free && b->empty_ms >= w->options.idle_ms));
     if (b->runs_alone) {
         bool has_run = w->basis.runs_alone && b->clock_ms != WATERMARK_NONE;
-        b->clock_ms = larger(from_ms, has_run ? b->clock_ms + elapsed_ms : b->clock_ms);
+        b->clock_ms = max_i64(from_ms, has_run ? b->clock_ms + elapsed_ms : b->clock_ms);
     }
 }
 
@@ -233,8 +224,8 @@ void watermark_advance(struct watermark *w, int64_t elapsed_ms)
 void watermark_keep_up(struct watermark *w, int64_t reach_ms, int64_t max_delay_ms)
 {
     check(w->is_quiet && reach_ms != WATERMARK_NONE);
-    reach_ms -= larger(0, w->options.max_delay_ms - max_delay_ms);
-    w->next.clock_ms = larger(w->next.clock_ms, reach_ms);
+    reach_ms -= max_i64(0, w->options.max_delay_ms - max_delay_ms);
+    w->next.clock_ms = max_i64(w->next.clock_ms, reach_ms);
     w->next.runs_alone = true;
 }
 
@@ -244,7 +235,7 @@ void watermark_stay(struct watermark *w)
     w->next_earned_ms = w->earned_ms;
     w->next.earned_by = w->basis.earned_by;
     w->next.mover = w->basis.mover;
-    w->next.clock_ms = smaller(w->next.clock_ms, w->basis.clock_ms);
+    w->next.clock_ms = min_i64(w->next.clock_ms, w->basis.clock_ms);
     w->next.runs_alone = w->is_quiet = false;
     w->on_trial = WATERMARK_NO_RECORD;
 }
@@ -255,7 +246,7 @@ int64_t watermark_of_shard(const struct watermark *w, uint32_t shard)
     for (uint32_t i = 0; i < w->count; i++) {
         const struct watermark_partition *p = &w->partitions[i];
         if (shards_have(p->shards, shard) && counts(w, p)) {
-            found = smaller(found, time_of(w, p).time_ms);
+            found = min_i64(found, time_of(w, p).time_ms);
         }
     }
     return found;
@@ -263,8 +254,8 @@ int64_t watermark_of_shard(const struct watermark *w, uint32_t shard)
 
 int64_t watermark_reach(const struct watermark *w)
 {
-    int64_t reach_ms = larger(w->next_ms, behind(w, w->on_trial.time_ms));
-    return w->next.runs_alone && !w->is_unseen ? larger(reach_ms, w->next.clock_ms) : reach_ms;
+    int64_t reach_ms = max_i64(w->next_ms, behind(w, w->on_trial.time_ms));
+    return w->next.runs_alone && !w->is_unseen ? max_i64(reach_ms, w->next.clock_ms) : reach_ms;
 }
 
 static void end_trial(struct watermark *w)
@@ -297,7 +288,7 @@ void watermark_close(struct watermark *w, int64_t end_ms)
     if (end_ms > w->next_ms) {
         end_trial(w);
     }
-    w->next.ended_ms = larger(w->next.ended_ms, end_ms);
+    w->next.ended_ms = max_i64(w->next.ended_ms, end_ms);
     if (end_ms > w->next_ms) {
         w->next_ms = end_ms;
         w->next.mover = MOVED_BY_END;

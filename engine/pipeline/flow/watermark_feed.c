@@ -1,20 +1,12 @@
 #include "pipeline/flow/watermark_feed.h"
 
+#include "base/min_max.h"
+
 /* These decide when a punctual feed counts as ahead: see turns_ahead. */
 #define ALONE_EPOCHS 3
 #define ALONE_MS     30000 /* stands for idle = "never" */
 #define WAIT_IDLES   20
 #define STALE_MS     86400000
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 static int64_t alone_ms(const struct watermark *w)
 {
@@ -28,7 +20,8 @@ static void wait_for_punctual(struct watermark *w, int64_t time_ms)
 {
     bool is_present = time_ms >= w->machine_ms - WATERMARK_WAIT_MS_MAX &&
                       time_ms <= w->punctual_ms - WATERMARK_AHEAD_MS / 2;
-    int64_t long_ms = larger(alone_ms(w), smaller(WAIT_IDLES * alone_ms(w), WATERMARK_WAIT_MS_MAX));
+    int64_t long_ms =
+        max_i64(alone_ms(w), min_i64(WAIT_IDLES * alone_ms(w), WATERMARK_WAIT_MS_MAX));
     w->next.feed = FEED_PUNCTUAL;
     w->next.punctual_until_ms = w->machine_ms + (is_present ? long_ms : alone_ms(w));
     w->next.alone_epochs = 0;
@@ -86,8 +79,8 @@ void watermark_judge_feed(struct watermark *w)
     if (b->feed == FEED_PUNCTUAL && b->punctual_until_ms == WATERMARK_NONE) {
         wait_for_punctual(w, w->machine_ms);
     }
-    int64_t furthest_ms = w->machine_ms + larger(alone_ms(w), WATERMARK_WAIT_MS_MAX);
-    b->punctual_until_ms = smaller(b->punctual_until_ms, furthest_ms); /* the clock was set back */
+    int64_t furthest_ms = w->machine_ms + max_i64(alone_ms(w), WATERMARK_WAIT_MS_MAX);
+    b->punctual_until_ms = min_i64(b->punctual_until_ms, furthest_ms); /* the clock was set back */
     if (w->newest_ahead_ms != WATERMARK_NONE && b->feed != FEED_AHEAD) {
         b->alone_from_ms = b->alone_epochs == 0 ? w->newest_ahead_ms : b->alone_from_ms;
         if (b->alone_epochs < ALONE_EPOCHS) {

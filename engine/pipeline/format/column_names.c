@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "base/unicode.h"
 #include "pipeline/data/wide_blank.h"
 
@@ -66,11 +67,6 @@ int32_t column_names_find(const struct field *fields, uint32_t count, struct sli
     return -1;
 }
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Counts the letters that differ, are missing, are extra, or are swapped with a neighbour. */
 static size_t distance(struct slice a, struct slice b)
 {
@@ -83,10 +79,11 @@ static size_t distance(struct slice a, struct slice b)
         for (size_t j = 1; j <= b.size; j++) {
             char x = to_lower(a.data[i - 1]);
             char y = to_lower(b.data[j - 1]);
-            size_t best = least(rows[1][j - 1] + (x != y), least(rows[1][j], rows[2][j - 1]) + 1);
+            size_t best =
+                min_u64(rows[1][j - 1] + (x != y), min_u64(rows[1][j], rows[2][j - 1]) + 1);
             bool is_swapped =
                 i > 1 && j > 1 && x == to_lower(b.data[j - 2]) && y == to_lower(a.data[i - 2]);
-            rows[2][j] = is_swapped ? least(best, rows[0][j - 2] + 1) : best;
+            rows[2][j] = is_swapped ? min_u64(best, rows[0][j - 2] + 1) : best;
         }
         memcpy(rows[0], rows[1], sizeof *rows);
         memcpy(rows[1], rows[2], sizeof *rows);

@@ -1,20 +1,11 @@
 #include "pipeline/output/halving.h"
 
 #include "base/check.h"
+#include "base/min_max.h"
 
 /* Tries of a quarter of the gap need one try more for each fault than those of the whole gap, but
  * the target does far less work in vain. */
 #define TRIES_PER_GAP 4
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t most(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 void halving_begin(struct halving *h, uint64_t count)
 {
@@ -44,7 +35,7 @@ static uint64_t probe_distance(const struct halving *h)
         doublings++;
     }
     if (number <= doublings) {
-        return least(UINT64_C(1) << number, later);
+        return min_u64(UINT64_C(1) << number, later);
     }
     return number - doublings <= h->probes_max ? (h->rotation + number - doublings) % later + 1 : 0;
 }
@@ -57,13 +48,13 @@ uint64_t halving_suspects(const struct halving *h)
 static uint64_t rows_to_try(const struct halving *h)
 {
     if (h->suspect > h->done) {
-        return most(1, h->suspect - 1 - h->done);
+        return max_u64(1, h->suspect - 1 - h->done);
     }
     if (h->search_end > h->done) {
-        return most(1, (h->search_end - h->done) / 2);
+        return max_u64(1, (h->search_end - h->done) / 2);
     }
     uint64_t beyond_gap = h->run > h->gap ? h->run - h->gap : 1;
-    return h->gap == 0 ? h->rows_max : most(h->gap / TRIES_PER_GAP, beyond_gap);
+    return h->gap == 0 ? h->rows_max : max_u64(h->gap / TRIES_PER_GAP, beyond_gap);
 }
 
 struct halving_step halving_next(const struct halving *h)
@@ -81,7 +72,7 @@ struct halving_step halving_next(const struct halving *h)
     }
     uint64_t left = (h->witness > 0 ? h->witness : h->count) - h->done;
     return (struct halving_step){HALVING_SEND, h->done,
-                                 least(least(rows_to_try(h), h->rows_max), left)};
+                                 min_u64(min_u64(rows_to_try(h), h->rows_max), left)};
 }
 
 /* --- what has happened --- */
@@ -105,14 +96,14 @@ static void note_gap(struct halving *h)
 static void note_success(struct halving *h)
 {
     h->has_success = true;
-    h->proven_end = most(h->proven_end, h->failed_end);
+    h->proven_end = max_u64(h->proven_end, h->failed_end);
 }
 
 static void note_probe(struct halving *h, uint64_t row, enum halving_outcome outcome)
 {
     if (outcome == HALVING_TAKEN || (outcome == HALVING_IGNORED && !h->can_undo)) {
         note_success(h);
-        h->proven_end = most(h->proven_end, row);
+        h->proven_end = max_u64(h->proven_end, row);
         h->witness = h->can_undo ? 0 : row;
         h->probes = 0;
         return;
@@ -133,7 +124,7 @@ static void note_failure(struct halving *h, uint64_t count, bool is_about_row)
     bool is_again = h->done < h->failed_end;
     h->suspect = 0;
     h->search_end = h->done + count;
-    h->failed_end = most(h->failed_end, h->search_end);
+    h->failed_end = max_u64(h->failed_end, h->search_end);
     if (count == 1) {
         h->is_at_fault = is_about_row || (is_again && is_proven(h));
         h->probes = h->is_at_fault || is_proven(h) ? 0 : 1;

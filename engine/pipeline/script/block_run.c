@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/profile/activity.h"
 #include "base/unicode.h"
 #include "pipeline/data/cell.h"
@@ -583,7 +584,7 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
     }
     int rc = file_header_give(reader, d, &head, e);
     if (rc == 0) { /* a dead letter needs the names, too */
-        (void)!buffer_append(&h->feeding.header, head.data, least_offset(d->head_size, head.size));
+        (void)!buffer_append(&h->feeding.header, head.data, min_u64(d->head_size, head.size));
     }
     if (rc == 0 && h->options.recent != NULL) {
         head.size = d->head_size < head.size ? d->head_size : head.size;

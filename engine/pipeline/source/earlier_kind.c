@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/min_max.h"
 #include "base/text.h"
 
 #define SECTION_BLOCKS_MAX 4096 /* more are left to the next section */
@@ -12,7 +13,7 @@ void earlier_add(struct source_earlier *x, struct recorded_block b)
 {
     b.block.order = x->section.block_count;
     section_add_block(&x->section, &b);
-    x->room -= least_offset(x->room, b.block.bytes);
+    x->room -= min_u64(x->room, b.block.bytes);
 }
 
 bool earlier_is_full(const struct source_earlier *x)

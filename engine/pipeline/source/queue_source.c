@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/source/earlier_kind.h"
@@ -368,7 +369,7 @@ static int open_earlier(struct source_earlier *base, struct store *store, uint16
     struct queue_earlier *x = (struct queue_earlier *)base;
     uint64_t read = 0;
     int rc = position_load(store, 'q', store_id, &read, 1, e);
-    x->end = least_offset(read, ((const struct queue_finder *)base->finder)->count);
+    x->end = min_u64(read, ((const struct queue_finder *)base->finder)->count);
     if (read > x->end) {
         struct earlier_amount gone = earlier_count(read - x->end, "batch", "batches");
         earlier_miss(base, text_format("%s of queue_stream %s not in the script any more",

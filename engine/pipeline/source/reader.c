@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 
 struct source_reader *source_reader_get(struct source_reader **list,
                                         const struct source_reader_ops *ops,
@@ -98,7 +99,7 @@ static uint64_t count_lines(const struct source_piece *piece, uint64_t max, uint
     const struct messages *joined = piece->messages;
     if (joined != NULL) {
         *stop = joined->count > max ? joined->entries[max].offset : 0;
-        return least_offset(joined->count, max);
+        return min_u64(joined->count, max);
     }
     if (piece->fault != NULL) { /* of a line that is too long, text is only the beginning */
         *stop = 0;
@@ -134,7 +135,7 @@ int line_limit_cut(struct line_limit *l, struct source_block *block, struct erro
     struct source_done done = r->ops->done(r);
     if (rc == 0) {
         stop = stop > 0 ? stop : done.next;
-        block->end = left == 0 ? least_offset(stop, block->end) : block->end;
+        block->end = left == 0 ? min_u64(stop, block->end) : block->end;
         block->bytes = block->end - block->start;
         l->left = left;
     }

@@ -35,12 +35,6 @@
 /** Where a block's records stand in the order of all records: source, then sequence. */
 #define SOURCE_ORDER(source, sequence) ((uint64_t)(source) << 56 | (uint64_t)(sequence))
 
-/** The smaller of two offsets. */
-static inline uint64_t least_offset(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 struct source_reader_ops; /* how workers read blocks: source/reader.h */
 struct source_recorded;   /* source/source_past.h */
 

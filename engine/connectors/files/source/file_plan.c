@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/source/joined_reader.h"
 
 #define OPEN_FILES_MAX 64
@@ -53,7 +54,7 @@ static struct file_range *append(struct file_plan *p)
 static uint64_t share_of(const struct file_plan *p, const struct known_file *f)
 {
     uint64_t unread = known_file_unread(f);
-    return (f->flags & FILE_PACKED) != 0 ? unread : least_offset(unread, p->bytes_max - p->bytes);
+    return (f->flags & FILE_PACKED) != 0 ? unread : min_u64(unread, p->bytes_max - p->bytes);
 }
 
 static void set_share(struct file_plan *p, struct file_range *range, const struct known_file *f,

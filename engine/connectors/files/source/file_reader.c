@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/min_max.h"
 #include "connectors/files/source/again/text_sum.h"
 #include "connectors/files/source/later_header.h"
 #include "connectors/files/source/line_counter.h"
@@ -69,7 +70,7 @@ static void begin(struct source_reader *base, const struct source_block *block)
     check(block->start <= block->end);
     check(block->starts_a_record || (block->start > 0 && !block->is_stream));
     r->block = *block;
-    r->end = least_offset(block->end, block->limit);
+    r->end = min_u64(block->end, block->limit);
     text_window_begin(&r->w, block, block->starts_a_record ? block->start : block->start - 1);
     r->must_begin = true;
     r->is_through = r->must_seek = false;
@@ -109,8 +110,7 @@ static int later_header(struct source_reader *base, const char *mark, struct sli
 static int skip_to_line(struct file_reader *r, struct error *e)
 {
     while (r->w.at < r->end - 1) {
-        int rc =
-            text_window_extend(&r->w, least_offset(r->end - 1, r->w.at + TEXT_WINDOW_BYTES), e);
+        int rc = text_window_extend(&r->w, min_u64(r->end - 1, r->w.at + TEXT_WINDOW_BYTES), e);
         if (rc != 0) {
             return rc;
         }
@@ -196,7 +196,7 @@ static int give_too_long(struct file_reader *r, uint64_t line_size, struct sourc
     };
     r->done.next = r->w.next_at;
     r->done.bytes += r->w.next_at - r->w.at;
-    add_to_sum(r, (size_t)least_offset(r->w.next_at - r->w.at, SOURCE_TOO_LONG_BYTES));
+    add_to_sum(r, (size_t)min_u64(r->w.next_at - r->w.at, SOURCE_TOO_LONG_BYTES));
     return 1;
 }
 
@@ -219,8 +219,8 @@ static int end_unfinished(struct file_reader *r, struct source_piece *piece)
  * after a line belong to the block. */
 static uint64_t next_stop(const struct file_reader *r, uint64_t from, size_t step)
 {
-    return from < r->end ? least_offset(r->end, from + TEXT_WINDOW_BYTES)
-                         : least_offset(r->w.limit, from + step);
+    return from < r->end ? min_u64(r->end, from + TEXT_WINDOW_BYTES)
+                         : min_u64(r->w.limit, from + step);
 }
 
 /* The line in the window is too long: keep its beginning, and look for its end. The window has at
@@ -290,7 +290,7 @@ static int give_lines(struct file_reader *r, struct source_piece *piece, struct 
         r->is_through = true;
         return 0;
     }
-    uint64_t to = least_offset(r->end, r->w.at + TEXT_WINDOW_BYTES);
+    uint64_t to = min_u64(r->end, r->w.at + TEXT_WINDOW_BYTES);
     int rc = to > r->w.at + r->w.text.size ? text_window_extend(&r->w, to, e) : 0;
     if (rc != 0) {
         return rc;
@@ -308,7 +308,7 @@ static uint64_t stream_stop(const struct file_reader *r, bool is_longer)
     size_t wanted =
         is_longer && r->w.text.size >= TEXT_WINDOW_BYTES ? 2 * r->w.text.size : TEXT_WINDOW_BYTES;
     wanted = wanted > LIMIT_RECORD_BYTES_MAX ? LIMIT_RECORD_BYTES_MAX + 1 : wanted;
-    return least_offset(r->w.limit, r->w.at + (wanted > r->w.text.size ? wanted : r->w.text.size));
+    return min_u64(r->w.limit, r->w.at + (wanted > r->w.text.size ? wanted : r->w.text.size));
 }
 
 static void use(struct file_reader *r, size_t size)
@@ -339,7 +339,7 @@ static int give_stream(struct file_reader *r, bool is_longer, struct source_piec
         .text = {r->w.text.data, r->w.text.size},
         .offset = r->w.at,
         .is_stream = true,
-        .own = (size_t)least_offset(r->w.text.size, r->end - r->w.at),
+        .own = (size_t)min_u64(r->w.text.size, r->end - r->w.at),
         .is_whole = ends || r->w.text.size > LIMIT_RECORD_BYTES_MAX,
         .is_cut_off = r->w.text.size > LIMIT_RECORD_BYTES_MAX,
         .padding = r->w.text.capacity - r->w.text.size,
@@ -367,7 +367,7 @@ static int scan_record(struct file_reader *r, struct record_scan *scan, uint64_t
             return 0;
         }
         size_t kept = text.size - used;
-        size_t size = (size_t)least_offset(TEXT_WINDOW_BYTES, r->w.limit - from);
+        size_t size = (size_t)min_u64(TEXT_WINDOW_BYTES, r->w.limit - from);
         memmove(room, text.data + used, kept);
         text = (struct slice){room, kept + size};
         int rc = text_window_read(&r->w, room + kept, size, from, e);
@@ -395,7 +395,7 @@ static int give_long_record(struct file_reader *r, struct source_piece *piece, s
     r->must_seek = true;
     uint64_t size = r->w.next_at - r->w.at;
     (void)give_too_long(r, size, piece);
-    piece->text.size = strip(piece->text.data, least_offset(size, SOURCE_TOO_LONG_BYTES));
+    piece->text.size = strip(piece->text.data, min_u64(size, SOURCE_TOO_LONG_BYTES));
     if (is_open) {
         snprintf(r->fault, sizeof r->fault, "%s", RECORD_OPEN_QUOTE);
     } else {

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "connectors/files/source/again/file_earlier.h"
 #include "connectors/files/source/again/file_past.h"
@@ -167,8 +168,7 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
         file_plan_make(&s->plan, &s->watch.registry, bytes_max);
         line_limit_begin(&s->limit);
     }
-    *bytes =
-        s->plan.has_more ? least_offset(bytes_max, s->watch.registry.backlog.bytes) : s->plan.bytes;
+    *bytes = s->plan.has_more ? min_u64(bytes_max, s->watch.registry.backlog.bytes) : s->plan.bytes;
     return 0;
 }
 

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/source/source.h"
 
 #define ZFS_MAGIC 0x2fc12fc1
@@ -77,7 +78,7 @@ static enum line_form find_form(const struct input_file *file, const struct grap
     if (format->judge_line == NULL || file->is_packed) {
         return LINE_UNTOLD;
     }
-    size_t size = (size_t)least_offset(file->size, LINE_BYTES_MAX);
+    size_t size = (size_t)min_u64(file->size, LINE_BYTES_MAX);
     OWNED char *text = memory_alloc(size);
     size_t got = 0;
     if (file_read(file->fd, text, size, file->size - size, &got) != 0 || got < size) {

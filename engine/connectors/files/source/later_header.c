@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/source/files/input_file.h"
 #include "pipeline/source/files/text_stream.h"
 
@@ -80,7 +81,7 @@ static int read_packed(struct later_headers *h, const struct input_file *file, s
     }
     while (rc == 0 && h->stream_at < offset) {
         uint64_t before = h->stream_at;
-        rc = unpack(h, 0, (size_t)least_offset(LIMIT_HEADER_BYTES, offset - before));
+        rc = unpack(h, 0, (size_t)min_u64(LIMIT_HEADER_BYTES, offset - before));
         if (h->stream_at == before) {
             *got = 0;
             return rc;
@@ -89,7 +90,7 @@ static int read_packed(struct later_headers *h, const struct input_file *file, s
     size_t kept = (size_t)(h->stream_at - offset);
     memmove(h->text, h->text + h->have - kept, kept);
     rc = rc == 0 && kept < size ? unpack(h, kept, size) : rc;
-    *got = (size_t)least_offset(h->have, size);
+    *got = (size_t)min_u64(h->have, size);
     return rc;
 }
 
@@ -149,7 +150,7 @@ static int search_on(struct later_headers *h, const struct source_block *block, 
     size_t needle_size = (size_t)snprintf(needle, sizeof needle, "\n%s", mark);
     check(needle_size < sizeof needle);
     while (p->offset < block->start) {
-        uint64_t lines = least_offset(block->start - p->offset, LIMIT_CHUNK_BYTES);
+        uint64_t lines = min_u64(block->start - p->offset, LIMIT_CHUNK_BYTES);
         size_t size = (size_t)lines + needle_size - 1;
         size_t got = 0;
         int rc = read_text(h, block, size, p->offset - 1, &got, e);

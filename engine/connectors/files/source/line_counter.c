@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/source/files/input_file.h"
 #include "pipeline/source/files/text_stream.h"
 
@@ -76,7 +77,7 @@ uint64_t line_counter_find(struct line_counter *c, const struct source_block *bl
 {
     struct place *p = find_place(c, block, offset);
     while (p->offset < offset) {
-        size_t size = (size_t)least_offset(offset - p->offset, STEP_BYTES);
+        size_t size = (size_t)min_u64(offset - p->offset, STEP_BYTES);
         size_t got = 0;
         bool is_unwanted = c->is_unwanted != NULL && atomic_load(c->is_unwanted) != 0;
         int rc = is_unwanted ? MILL_ESTOPPED : text_stream_read(c->stream, c->text, size, &got);

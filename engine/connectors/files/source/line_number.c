@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "connectors/files/source/line_counter.h"
 #include "pipeline/source/files/text_stream.h"
 #include "pipeline/source/source.h"
@@ -55,7 +56,7 @@ static void count_on(const struct text *t, struct line_position *p, uint64_t end
     char *text = memory_alloc(STEP_BYTES);
     size_t got = 1;
     while (p->offset < end && got > 0) {
-        size_t size = (size_t)least_offset(end - p->offset, STEP_BYTES);
+        size_t size = (size_t)min_u64(end - p->offset, STEP_BYTES);
         got = read_text(t, text, size, p->offset);
         p->lines += line_ends_count(text, got);
         p->offset += got;
@@ -72,7 +73,7 @@ static uint64_t find_line(struct line_numbers *n, const struct text *t,
         return 0;
     }
     struct line_position *p = is_packed ? &start : find_place(n, record);
-    count_on(t, p, p->offset + least_offset(record->offset - p->offset, bytes_max));
+    count_on(t, p, p->offset + min_u64(record->offset - p->offset, bytes_max));
     return p->offset == record->offset && has_record(t, record) ? p->lines + 1 : 0;
 }
 

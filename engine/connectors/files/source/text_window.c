@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/min_max.h"
 #include "pipeline/source/files/text_stream.h"
 
 /* Memory that is kept between blocks. A long line may have needed more. */
@@ -105,7 +106,7 @@ int text_window_head(struct text_window *w, size_t size, struct slice *head, str
         text_stream_begin(&w->stream, w->file, 0);
         rc = text_stream_read(w->stream, w->text.data, size, &got);
     } else {
-        size = (size_t)least_offset(size, w->file->size);
+        size = (size_t)min_u64(size, w->file->size);
         rc = file_read(w->file->fd, w->text.data, size, 0, &got);
     }
     *head = (struct slice){w->text.data, got};
@@ -146,7 +147,7 @@ static int measure(struct text_window *w, uint64_t from, struct error *e)
             return rc == MILL_ECORRUPT ? rc : fail(w, rc, e);
         }
         if (w->limit == 0) {
-            text->head.size = (uint32_t)least_offset(got, FILE_HEAD_BYTES);
+            text->head.size = (uint32_t)min_u64(got, FILE_HEAD_BYTES);
             text->head.hash = hash_bytes(w->text.data, text->head.size);
         }
         have = kept + got;
@@ -163,7 +164,7 @@ static int skip_to(struct text_window *w, uint64_t from, uint64_t start, struct 
 {
     int rc = 0;
     while (from < start && rc == 0) {
-        size_t size = (size_t)least_offset(TEXT_WINDOW_BYTES, start - from);
+        size_t size = (size_t)min_u64(TEXT_WINDOW_BYTES, start - from);
         rc = text_window_read(w, w->text.data, size, from, e);
         from += size;
     }

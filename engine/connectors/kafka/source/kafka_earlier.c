@@ -1,5 +1,6 @@
 #include "connectors/kafka/source/kafka_earlier.h"
 
+#include "base/min_max.h"
 #include "base/text.h"
 #include "connectors/kafka/output/topic_config.h"
 #include "connectors/kafka/source/kafka_past.h"
@@ -92,8 +93,8 @@ static int count_losses(struct kafka_earlier *x, struct earlier_partition *p, st
     const struct kafka_history *h = &p->left.partition->history;
     struct kafka_span counted = p->left;
     counted.from = counted.from > h->first ? counted.from : h->first;
-    uint64_t expired = least_offset(counted.from - h->first, h->count);
-    uint64_t left = counted.end - least_offset(counted.from, counted.end);
+    uint64_t expired = min_u64(counted.from - h->first, h->count);
+    uint64_t left = counted.end - min_u64(counted.from, counted.end);
     int rc = 0;
     if (p->left.from < p->left.end) {
         ask_for_config(x, p->left.partition->topic);
@@ -230,7 +231,7 @@ static int fill(struct source_earlier *base, struct error *e)
         struct earlier_partition *p = &x->partitions[i];
         rc = p->left.from < p->left.end ? add_block(x, p, e) : 0;
     }
-    base->room = base->is_first ? 0 : least_offset(base->room, SECTION_BYTES_MAX);
+    base->room = base->is_first ? 0 : min_u64(base->room, SECTION_BYTES_MAX);
     for (struct earlier_partition *p;
          rc == 0 && !earlier_is_full(base) && (p = furthest_behind(x)) != NULL;) {
         rc = add_block(x, p, e);

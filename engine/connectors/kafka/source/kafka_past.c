@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/failpoint.h"
+#include "base/min_max.h"
 #include "connectors/kafka/source/fetcher.h"
 
 #define WAIT_MS         20
@@ -341,7 +342,7 @@ static int want_span(struct kafka_finder *f, const struct kafka_span *span,
                      struct source_block *block, struct wanted *w, struct error *e)
 {
     const struct kafka_partition *p = span->partition;
-    struct slice topic = {p->topic, least_offset(strlen(p->topic), TOPIC_BYTES_MAX)};
+    struct slice topic = {p->topic, min_u64(strlen(p->topic), TOPIC_BYTES_MAX)};
     *block = (struct source_block){.partition_name = p->name, .start = span->from};
     *w = (struct wanted){block, UINT32_MAX, .mark_end = span->end, .is_span = true};
     int rc = f->has_client ? 0 : open_client(f, e);
@@ -375,7 +376,7 @@ int kafka_past_read(struct kafka_finder *f, struct kafka_span *span, bool only_o
         return rc;
     }
     struct message_batch *p = *result;
-    span->from = least_offset(w.lane->next, span->end);
+    span->from = min_u64(w.lane->next, span->end);
     if (only_one || span->from == span->end) {
         stop_lane(w.lane);
     }

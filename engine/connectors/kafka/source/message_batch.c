@@ -1,6 +1,7 @@
 #include "connectors/kafka/source/message_batch.h"
 
 #include "base/memory.h"
+#include "base/min_max.h"
 
 struct message_batch *message_batch_create(struct message_batch **spares)
 {
@@ -32,7 +33,7 @@ uint64_t message_batch_bytes(const struct message_batch *p)
 
 static void subtract(const struct message_batch *p, struct message_batch_budget *budget)
 {
-    budget->bytes -= least_offset(budget->bytes, message_batch_bytes(p));
+    budget->bytes -= min_u64(budget->bytes, message_batch_bytes(p));
     budget->records -= p->messages.count;
 }
 

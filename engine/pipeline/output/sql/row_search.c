@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/min_max.h"
 #include "base/text.h"
 #include "pipeline/output/row_counts.h"
 
@@ -31,11 +32,6 @@ struct search {
     uint64_t failed_at;            /* the first row of the last try that has failed */
     char reason[ROW_REASON_BYTES]; /* of the last single row that has failed, apart from probes */
 };
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static enum row_proof proof_of(const struct row_batch_row *rows, uint64_t count)
 {
@@ -73,7 +69,7 @@ static void keep(struct search *s)
     row_batch_refuse(s->row_batch, &s->row_batch->rows[s->halving->done], s->reason,
                      strstr(s->reason, "(SQLSTATE 22") != NULL);
     halving_kept(s->halving);
-    s->halving->gap = least(s->halving->gap, GAP_MAX);
+    s->halving->gap = min_u64(s->halving->gap, GAP_MAX);
 }
 
 /* Shortens the statements after a timeout. A single row is never blamed for a timeout: the server
@@ -151,9 +147,9 @@ static int try_rows(struct search *s, struct halving_step step, struct error *e)
     if (s->state->is_stuck && !h->has_success && h->done == 0) {
         step.count = 1;
     } else if (failed == 0 && is_dense) {
-        step.count = least(least(DENSE_ROWS, h->rows_max), h->count - h->done);
+        step.count = min_u64(min_u64(DENSE_ROWS, h->rows_max), h->count - h->done);
     } else if (failed > 0 && h->suspect == 0) {
-        step.count = least(step.count, FIRST_ROWS + h->done - s->failed_at);
+        step.count = min_u64(step.count, FIRST_ROWS + h->done - s->failed_at);
     }
     return try_at_once(s, step, e);
 }
@@ -164,7 +160,7 @@ static void begin(struct search *s)
 {
     struct halving *h = s->halving;
     uint64_t grown = h->rows_max + h->rows_max / 32 + 1;
-    h->rows_max = h->rows_max == 0 ? s->writer->rows_max : least(grown, s->writer->rows_max);
+    h->rows_max = h->rows_max == 0 ? s->writer->rows_max : min_u64(grown, s->writer->rows_max);
     h->probes_max = s->state->is_stuck ? LATER_PROBES : FIRST_PROBES;
     h->can_undo = true;
     halving_begin(h, s->row_batch->count);

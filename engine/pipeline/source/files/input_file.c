@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/source/files/file_name.h"
 #include "pipeline/source/source.h"
 
@@ -203,7 +204,7 @@ bool input_file_is_stream(const struct input_file *file, uint64_t size,
     if (graph->format->head_bytes == 0 || file->is_packed) {
         return graph_is_stream(graph, (struct slice){NULL, 0});
     }
-    size_t head_size = (size_t)least_offset(size, graph->format->head_bytes);
+    size_t head_size = (size_t)min_u64(size, graph->format->head_bytes);
     char *head = memory_alloc(head_size);
     size_t got = 0;
     int rc = file_read(file->fd, head, head_size, 0, &got); /* the reader reports a failure */
@@ -221,7 +222,7 @@ static uint64_t find_last_end(const struct input_file *file, uint64_t from, uint
     uint64_t first = (from + end.size - 1) / end.size * end.size;
     uint64_t to = file->size / end.size * end.size;
     while (to > first) {
-        size_t size = (size_t)least_offset(to - first, sizeof bytes);
+        size_t size = (size_t)min_u64(to - first, sizeof bytes);
         size_t got = 0;
         if (file_read(file->fd, bytes, size, to - size, &got) != 0 || got < size) {
             return from;

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "pipeline/source/earlier_kind.h"
 #include "pipeline/source/joined_reader.h"
@@ -142,7 +143,7 @@ static int plan(struct source *base, uint64_t bytes_max, uint64_t *bytes, struct
         line_limit_begin(&s->limit);
     }
     bool is_open = s->once && !s->has_ended && !s->is_rerun;
-    uint64_t end = is_open ? s->plan_end : least_offset(s->plan_end, receiver_log_text_end(s->log));
+    uint64_t end = is_open ? s->plan_end : min_u64(s->plan_end, receiver_log_text_end(s->log));
     *bytes = end - s->committed.text;
     return 0;
 }
@@ -184,7 +185,7 @@ static int end_at_record(struct receiver_source *s, struct source_block *block, 
         return 0;
     }
     if (end == limit && !s->is_rerun && is_complete) {
-        s->plan_end = least_offset(s->plan_end, end); /* a rerun must not join what comes later */
+        s->plan_end = min_u64(s->plan_end, end); /* a rerun must not join what comes later */
     }
     block->end = block->limit = end;
     block->bytes = end - block->start;
@@ -216,13 +217,13 @@ static uint64_t end_at_border(struct receiver_source *s, uint64_t end)
     if (end > s->plan_end && !s->is_rerun) {
         s->plan_end = end;
     }
-    return least_offset(end, s->plan_end);
+    return min_u64(end, s->plan_end);
 }
 
 static int next_block(struct source *base, struct source_block *block, struct error *e)
 {
     struct receiver_source *s = of(base);
-    uint64_t end = least_offset(s->plan_end, receiver_log_text_end(s->log));
+    uint64_t end = min_u64(s->plan_end, receiver_log_text_end(s->log));
     if (s->at >= end) {
         return 0;
     }
@@ -231,7 +232,7 @@ static int next_block(struct source *base, struct source_block *block, struct er
     if (may_grow && end < boundary) {
         return 0;
     }
-    end = least_offset(end, boundary);
+    end = min_u64(end, boundary);
     if (settings_flag(&s->graph->settings, "has_transactions")) {
         end = end_at_border(s, end);
     }
@@ -359,7 +360,7 @@ static enum source_progress progress(struct source *base)
         s->marked = UINT64_MAX;
         return peer == PEER_COPIES ? SOURCE_COPIES : SOURCE_HAS_MORE;
     }
-    s->marked = least_offset(s->marked, end);
+    s->marked = min_u64(s->marked, end);
     if (s->at < s->marked || s->at < s->copied || (peer == PEER_IS_UNSEEN && s->at < end)) {
         return s->at < s->copied ? SOURCE_COPIES : SOURCE_HAS_MORE;
     }
@@ -581,7 +582,7 @@ int receiver_source_count_lines(struct source *base, uint64_t *lacking, struct e
     int rc = 0;
     uint64_t from = s->polled > s->committed.text ? s->polled : s->committed.text;
     for (uint64_t at = from; at < end && limit.left > 0 && rc == 0; at += LIMIT_BLOCK_BYTES) {
-        uint64_t to = least_offset(end, at + LIMIT_BLOCK_BYTES);
+        uint64_t to = min_u64(end, at + LIMIT_BLOCK_BYTES);
         struct source_block block = block_of(s, at, to);
         rc = line_limit_cut(&limit, &block, e);
     }

@@ -1,5 +1,6 @@
 #include "connectors/files/source/again/file_earlier.h"
 
+#include "base/min_max.h"
 #include "base/text.h"
 #include "connectors/files/source/again/file_past.h"
 
@@ -167,8 +168,8 @@ static bool is_copied(const struct known_file *f)
 /* Lines are cut anywhere. A stream has one block in a section, which ends at a border. */
 static int add_part(struct file_earlier *x, const struct known_file *f, struct error *e)
 {
-    uint64_t end = x->at + least_offset(f->offset - x->at, x->base.room);
-    uint64_t block_end = least_offset(end, x->at + LIMIT_BLOCK_BYTES);
+    uint64_t end = x->at + min_u64(f->offset - x->at, x->base.room);
+    uint64_t block_end = min_u64(end, x->at + LIMIT_BLOCK_BYTES);
     if (x->is_border && end == f->offset && (block_end == end || is_copied(f))) {
         add_block(x, end, true);
         return 0;

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/spill.h"
 #include "base/text.h"
 #include "connectors/files/source/folder_tree.h"
@@ -138,7 +139,7 @@ static int read_details(const struct recorded_block *b, struct wanted *w, struct
     w->head = read_head(&in);
     w->tail = reader_u64(&in);
     struct slice encoding = reader_string(&in);
-    memcpy(w->encoding, encoding.data, least_offset(encoding.size, ENCODING_BYTES_MAX));
+    memcpy(w->encoding, encoding.data, min_u64(encoding.size, ENCODING_BYTES_MAX));
     w->reading.encoding = encoding.size > 0 ? w->encoding : NULL;
     w->reading.is_binary = reader_u8(&in) != 0;
     w->is_packed = reader_u8(&in) != 0;
@@ -476,7 +477,7 @@ static void begin_packed(struct input_file *input, const struct wanted *w)
 {
     OWNED char *head = memory_alloc(FILE_FORMAT_BYTES);
     size_t got = 0;
-    (void)!file_read(input->fd, head, (size_t)least_offset(FILE_FORMAT_BYTES, w->size), 0, &got);
+    (void)!file_read(input->fd, head, (size_t)min_u64(FILE_FORMAT_BYTES, w->size), 0, &got);
     input->format = file_format_find(head, got, &input->reading);
     input->is_packed = true;
     input->size = w->size;
@@ -490,9 +491,9 @@ static void begin_text(const struct file_finder *f, const struct wanted *w, uint
     input->reading.encoding = NULL;
     input->head_size = w->head.size;
     input->head_hash = w->head.hash;
-    block->limit = least_offset(block->limit, w->is_packed ? w->text_end : UINT64_MAX);
-    block->limit = input->size = least_offset(block->limit, size);
-    block->end = least_offset(block->end, block->limit);
+    block->limit = min_u64(block->limit, w->is_packed ? w->text_end : UINT64_MAX);
+    block->limit = input->size = min_u64(block->limit, size);
+    block->end = min_u64(block->end, block->limit);
     if (w->is_packed || w->b->is_earlier || f->base.reads_otherwise) {
         block->is_stream = input_file_is_stream(input, block->limit, block->graph);
     }
