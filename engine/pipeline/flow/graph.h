@@ -170,6 +170,10 @@ struct graph_stage {
     enum graph_combine combine;           /**< how the values of a key are combined */
     const struct summary_schema *summary; /**< of COMBINE_SUMMARY; else NULL */
 
+    /* For statistics. */
+    bool adds_rows;         /**< it passes each record on, and adds rows of its own */
+    bool gives_corrections; /**< it corrects rows that it has added */
+
     /* State. */
     bool has_state;      /**< the store keeps something for each key, under the operator's number */
     const char *detail;  /**< options that the state depends on; NULL: only its windows */

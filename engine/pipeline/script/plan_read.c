@@ -446,6 +446,8 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
     s->has_seal = values_flag(L, -1, "has_seal");
     s->ignores_clock = values_flag(L, -1, "ignores_clock");
     s->is_local = values_flag(L, -1, "is_local");
+    s->adds_rows = values_flag(L, -1, "adds_rows");
+    s->gives_corrections = values_flag(L, -1, "gives_corrections");
     s->detail = get_text(L, "detail", arena);
     s->lineage = get_text(L, "lineage", arena);
     s->spread = (enum spread)get_enum(L, "spread", spread_words);

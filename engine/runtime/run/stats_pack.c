@@ -91,14 +91,7 @@ static void pack_code(const struct stats *s, uint32_t id, struct buffer *b)
     pack_text(b, "why_not_compiled", code == NULL || code->why == NULL ? "" : code->why);
 }
 
-static const struct graph_stage *find_fill(const struct graph *g, uint32_t id)
-{
-    const struct graph_stage *s =
-        g->operators[id].role == ROLE_STAGE ? &g->stages[graph_stage_of(g, id)] : NULL;
-    return s != NULL && settings_count_or_zero(&s->settings, "fill_ms") > 0 ? s : NULL;
-}
-
-/* Counts the rows that a fill has added: the stage's rows, minus the records that it has taken. */
+/* Counts the rows that a stage has added: all of its rows, minus the records that it has taken. */
 static uint64_t count_filled(const struct graph *g, const struct accounting *c, uint32_t id)
 {
     uint64_t taken = c->in[id] - c->counters[id].dead - c->counters[id].skipped;
@@ -129,9 +122,9 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     struct mill_counter lost = accounting_lost(g, c, id);
     const struct graph_stage *stage =
         o->role == ROLE_STAGE ? &g->stages[graph_stage_of(g, id)] : NULL;
-    bool corrects = stage != NULL && stage->has_windows && stage->correct_ms > 0;
-    const struct graph_stage *fill = find_fill(g, id);
-    corrects = corrects || (fill != NULL && settings_count(&fill->settings, "correct_ms") > 0);
+    bool corrects = stage != NULL &&
+                    (stage->gives_corrections || (stage->has_windows && stage->correct_ms > 0));
+    bool adds_rows = stage != NULL && stage->adds_rows;
     const struct stage_ops *ops = state == NULL ? NULL : stage_ops_of(&g->stages[state->index]);
     bool holds = ops != NULL && ops->count_held != NULL;
     struct stage_held held =
@@ -139,10 +132,10 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     bool has_order = holds || lost.out_of_order > 0;
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
-    bool has_cuts = fill != NULL && lost.beyond_limit > 0;
+    bool has_cuts = adds_rows && lost.beyond_limit > 0;
     uint64_t untimely = count_doubted(d, id, REASON_UNTIMELY);
-    pack_map(b, 11u + (untimely > 0) + (state != NULL) + (fill != NULL) + corrects +
-                    (lost.lacking > 0) + holds + has_order + has_steps + has_figures + has_cuts +
+    pack_map(b, 11u + (untimely > 0) + (state != NULL) + adds_rows + corrects + (lost.lacking > 0) +
+                    holds + has_order + has_steps + has_figures + has_cuts +
                     (o->json_label != NULL));
     pack_text(b, "operator", graph_json_label(o));
     if (o->json_label != NULL) {
@@ -162,7 +155,7 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (untimely > 0) {
         pack_number(b, "untimely", (double)untimely);
     }
-    if (fill != NULL) {
+    if (adds_rows) {
         pack_number(b, "filled", (double)count_filled(g, c, id));
     }
     if (has_cuts) {

@@ -157,7 +157,8 @@ end
 
 function M.describe(node, plan)
    return {
-      is_local = true,
+      is_local = true, adds_rows = true,
+      gives_corrections = (node.input.window.correct_for or 0) > 0,
       settings = {
          window_stage = plan.stage_of[node.input], fill_ms = node.fill.for_ms,
          correct_ms = node.input.window.correct_for or 0, is_previous = node.is_previous,
