@@ -19,7 +19,6 @@ struct database {
     const struct settings *settings;
     const atomic_bool *is_stopped;
     struct postgres *connection;
-    bool is_old; /* an earlier call has used the connection */
     char *begin; /* the statements that begin a transaction */
     char *oids;  /* of the parameters' types */
     struct texts types;
@@ -55,16 +54,13 @@ static int open_database(void **self, const struct settings *settings,
     return 0;
 }
 
-static bool disconnect(void *self)
+static void disconnect(void *self)
 {
     struct database *d = self;
-    bool was_old = d->is_old;
     postgres_close(d->connection);
     memory_free(d->oids);
     d->connection = NULL;
     d->oids = NULL;
-    d->is_old = false;
-    return was_old;
 }
 
 static void close_database(void *self)
@@ -281,9 +277,7 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
     rc = rc == 0 ? postgres_run(d->connection, d->begin, NULL, 0, NULL, e) : rc;
     rc = rc == 0 ? prepare(d, e) : rc;
     rc = rc == 0 ? ask_keys(d, answers, e) : rc;
-    rc = rc == 0 ? postgres_run(d->connection, "COMMIT", NULL, 0, NULL, e) : rc;
-    d->is_old = d->is_old || rc == 0;
-    return rc;
+    return rc == 0 ? postgres_run(d->connection, "COMMIT", NULL, 0, NULL, e) : rc;
 }
 
 const struct asker_ops asker_postgres = {.server = "postgres",

@@ -17,7 +17,6 @@ struct database {
     const char *key;
     bool is_member; /* `key` names one hash or sorted set, and is not a template */
     struct redis *connection;
-    bool is_old; /* an earlier call has used the connection */
     struct buffer name;
     struct buffer object;
     struct answers *answers;
@@ -40,14 +39,11 @@ static int open_database(void **self, const struct settings *settings,
     return 0;
 }
 
-static bool disconnect(void *self)
+static void disconnect(void *self)
 {
     struct database *d = self;
-    bool was_old = d->is_old;
     redis_close(d->connection);
     d->connection = NULL;
-    d->is_old = false;
-    return was_old;
 }
 
 static void close_database(void *self)
@@ -172,7 +168,6 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
     for (uint32_t next = 0; rc == 0 && next < answers->count && !answers_are_full(answers);) {
         rc = ask_some(d, &next, e);
     }
-    d->is_old = d->is_old || rc == 0;
     return rc;
 }
 

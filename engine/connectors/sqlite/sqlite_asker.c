@@ -12,7 +12,6 @@ struct database {
     struct timeout timeout;
     bool has_all_rows;
     struct sqlite *connection;
-    bool is_old; /* an earlier call has used the connection */
     struct buffer rows;
 };
 
@@ -28,14 +27,11 @@ static int open_database(void **self, const struct settings *settings,
     return 0;
 }
 
-static bool disconnect(void *self)
+static void disconnect(void *self)
 {
     struct database *d = self;
-    bool was_old = d->is_old;
     sqlite_close(d->connection);
     d->connection = NULL;
-    d->is_old = false;
-    return was_old;
 }
 
 static void close_database(void *self)
@@ -113,9 +109,7 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
         }
     }
     sqlite_forget(query);
-    rc = rc == 0 ? sqlite_run(d->connection, "COMMIT", NULL, 0, NULL, e) : rc;
-    d->is_old = d->is_old || rc == 0;
-    return rc;
+    return rc == 0 ? sqlite_run(d->connection, "COMMIT", NULL, 0, NULL, e) : rc;
 }
 
 const struct asker_ops asker_sqlite = {.server = "sqlite",

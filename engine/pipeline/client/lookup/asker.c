@@ -9,6 +9,7 @@ struct asker {
     const struct asker_ops *ops;
     void *self;
     int64_t timeout_ms;
+    bool is_connected; /* since an earlier call, so the server may have closed the connection */
     struct answers answers;
 };
 
@@ -49,20 +50,31 @@ void asker_close(struct asker *a)
     memory_free(a);
 }
 
+static int ask_once(struct asker *a, struct error *e)
+{
+    int rc = a->ops->ask(a->self, &a->answers, e);
+    if (a->ops->disconnect == NULL) {
+        return rc;
+    }
+    a->is_connected = rc == 0;
+    if (rc != 0) {
+        a->ops->disconnect(a->self);
+    }
+    return rc;
+}
+
 /* A connection that was closed while it was idle is not a failure of the server. */
 static int ask(struct asker *a, struct error *e)
 {
     int64_t since_us = clock_elapsed_us();
-    int rc = a->ops->ask(a->self, &a->answers, e);
-    bool was_old = rc != 0 && a->ops->disconnect != NULL && a->ops->disconnect(a->self);
-    if (rc == MILL_EDOWN && was_old && (clock_elapsed_us() - since_us) / 1000 < a->timeout_ms) {
-        error_clear(e);
-        rc = a->ops->ask(a->self, &a->answers, e);
-        if (rc != 0) {
-            a->ops->disconnect(a->self);
-        }
+    bool was_connected = a->is_connected;
+    int rc = ask_once(a, e);
+    if (rc != MILL_EDOWN || !was_connected ||
+        (clock_elapsed_us() - since_us) / 1000 >= a->timeout_ms) {
+        return rc;
     }
-    return rc;
+    error_clear(e);
+    return ask_once(a, e);
 }
 
 int asker_check(struct asker *a, struct error *e)

@@ -16,9 +16,8 @@ struct asker_ops {
     /** Answer the keys that are ANSWER_NOT_ASKED. Without any keys, check what asker_check says.
      *  @return 0, MILL_ESTOPPED, or the server's failure, which the remaining keys get */
     int (*ask)(void *self, struct answers *answers, struct error *e);
-    /** Drop the connection after a failure; NULL if the library does that.
-     *  @return whether an earlier call opened it, so the server may have closed it since */
-    bool (*disconnect)(void *self);
+    /** Drop the connection after a failure; NULL if the library does that. */
+    void (*disconnect)(void *self);
 };
 
 /** Ends with NULL: base/kinds.h. */
