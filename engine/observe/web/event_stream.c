@@ -4,6 +4,7 @@
 #include "observe/web/report.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_lines.h"
 
 #define TICK_MS 1000
 /* Making text UTF-8 can turn one byte into five. */
@@ -20,11 +21,7 @@ static size_t begin_event(struct buffer *b, const char *name)
 static void end_event(struct buffer *b, size_t data)
 {
     json_make_utf8(b, data);
-    for (size_t i = data; i < b->size; i++) {
-        if (b->data[i] == '\n' || b->data[i] == '\r') {
-            b->data[i] = ' ';
-        }
-    }
+    json_lines_flatten(b, data);
     (void)!buffer_append_text(b, "\n\n");
 }
 

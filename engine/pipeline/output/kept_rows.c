@@ -103,17 +103,6 @@ static void add_text(struct buffer *line, const char *before, const char *text)
     row_fields_add_json(&value, line);
 }
 
-static void add_data(struct buffer *line, struct slice data)
-{
-    if (text_is_utf8(data.data, data.size)) {
-        json_add_text(line, ",\"data\":");
-        mill_json_string(line, data.data, data.size);
-    } else {
-        json_add_text(line, ",\"data_base64\":");
-        json_add_base64(line, data.data, data.size);
-    }
-}
-
 static int append(struct kept_rows *k, uint64_t row, struct slice data, const char *reason,
                   struct error *e)
 {
@@ -124,7 +113,7 @@ static int append(struct kept_rows *k, uint64_t row, struct slice data, const ch
     json_add_text(&line, ",\"epoch\":");
     mill_json_uint64(&line, k->epoch);
     add_text(&line, ",\"reason\":", reason);
-    add_data(&line, data);
+    json_add_bytes_member(&line, "data", data);
     json_add_text(&line, "}\n");
     int rc = disk_write(k->remote->base.env->disk, &k->file, line.data, line.size, k->size, e);
     if (rc != 0) {

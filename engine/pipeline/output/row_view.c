@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_lines.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/output/row_fields.h"
 
@@ -113,11 +114,7 @@ void row_view_frame(const struct row_view *v, struct slice row, struct buffer *i
 static void finish_json(struct buffer *into, size_t start)
 {
     json_make_utf8(into, start);
-    for (size_t i = start; i < into->size; i++) {
-        if (into->data[i] == '\n' || into->data[i] == '\r') {
-            into->data[i] = ' ';
-        }
-    }
+    json_lines_flatten(into, start);
 }
 
 void row_view_json(struct row_view *v, struct slice row, struct buffer *into)

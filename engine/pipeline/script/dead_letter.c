@@ -44,30 +44,10 @@ bool dead_letter_is_gathered(const struct host *h)
     return h->feeding.letter != NULL && h->feeding.route->kind == ROUTE_INTO_STAGE;
 }
 
-static void add_name(struct buffer *b, const char *name)
-{
-    json_add_text(b, b->size > 0 && b->data[b->size - 1] == '{' ? "\"" : ",\"");
-    json_add_text(b, name);
-    json_add_text(b, "\":");
-}
-
 static void add_number(struct buffer *b, const char *name, uint64_t v)
 {
-    add_name(b, name);
+    json_add_name(b, name);
     mill_json_uint64(b, v);
-}
-
-static void add_bytes(struct buffer *b, const char *name, struct slice bytes)
-{
-    if (text_is_utf8(bytes.data, bytes.size) || bytes.size == 0) {
-        add_name(b, name);
-        mill_json_string(b, bytes.data, bytes.size);
-        return;
-    }
-    json_add_text(b, ",\"");
-    json_add_text(b, name);
-    json_add_text(b, "_base64\":");
-    json_add_base64(b, bytes.data, bytes.size);
 }
 
 /* Errors of generated code begin with "segment1:1: ", which means nothing to a user. */
@@ -87,12 +67,12 @@ static void add_message(struct buffer *b, const char *message)
     message = without_segment(message);
     const char *frame = strstr(message, FRAME_START);
     size_t size = frame == NULL ? strlen(message) : (size_t)(frame - message);
-    add_name(b, "reason");
+    json_add_name(b, "reason");
     mill_json_string(b, message, size);
     if (frame == NULL) {
         return;
     }
-    add_name(b, "traceback");
+    json_add_name(b, "traceback");
     json_add_text(b, "[");
     for (bool first = true; frame != NULL; first = false) {
         const char *start = frame + 2;
@@ -106,11 +86,11 @@ static void add_message(struct buffer *b, const char *message)
 static void add_group(struct buffer *b, const struct host *h, uint32_t index)
 {
     const struct mill_group *g = &h->chunk.groups[index];
-    add_name(b, "key");
+    json_add_name(b, "key");
     if (json_add_key(b, g->key, g->key_len) != 0) {
         json_add_text(b, "null");
     }
-    add_name(b, "values");
+    json_add_name(b, "values");
     json_add_text(b, "[");
     uint32_t count = 0;
     for (; count < g->count && b->size < VALUES_BYTES_MAX; count++) {
@@ -122,7 +102,7 @@ static void add_group(struct buffer *b, const struct host *h, uint32_t index)
         add_number(b, "values_left_out", g->count - count);
     }
     if (is_migrating(h) && g->state.kind != MILL_EMPTY) {
-        add_name(b, "state");
+        json_add_name(b, "state");
         cell_add_json(&g->state, b);
     }
 }
@@ -131,11 +111,11 @@ static void add_source(struct buffer *b, const struct host *h)
 {
     const struct graph_source *source = &h->graph->sources[h->position.source];
     const struct graph_operator *o = &h->graph->operators[source->operator_id];
-    add_name(b, "source");
+    json_add_name(b, "source");
     const char *name = o->name != NULL ? o->name : o->label;
     mill_json_string(b, name, strlen(name));
     if (h->position.partition_name != NULL) {
-        add_name(b, "partition");
+        json_add_name(b, "partition");
         mill_json_string(b, h->position.partition_name, strlen(h->position.partition_name));
     }
 }
@@ -154,7 +134,7 @@ static void add_topic(struct buffer *b, const struct messages *all, uint64_t off
     }
     struct slice topic = messages_get(all, low).key;
     if (topic.size > 0 && text_is_utf8(topic.data, topic.size)) {
-        add_name(b, "topic");
+        json_add_name(b, "topic");
         mill_json_string(b, topic.data, topic.size);
     }
 }
@@ -164,7 +144,7 @@ static void add_request(struct buffer *b, const struct host *h, uint64_t offset)
     add_topic(b, h->position.messages, offset);
     struct slice request = record_location_request(h, offset);
     if (request.size > 0) {
-        add_name(b, "request");
+        json_add_name(b, "request");
         cell_scanned_to_json(request, b);
     }
 }
@@ -182,10 +162,10 @@ static void add_position(struct buffer *b, const struct host *h, uint32_t index)
         add_number(b, "ordinal", p.ordinal);
     }
     if (h->position.input == INPUT_CELLS) {
-        add_name(b, "record");
+        json_add_name(b, "record");
         cell_add_json(&h->chunk.cells[index], b);
     } else {
-        add_bytes(b, "record", p.record);
+        json_add_bytes_member(b, "record", p.record);
         add_request(b, h, p.offset);
     }
 }
@@ -199,7 +179,7 @@ static struct buffer *begin(struct host *h, struct mill_rows *rows, uint32_t ope
     const char *label = dead_letter_json_label(h, operator_id);
     json_add_text(b, "{");
     add_number(b, "epoch", h->epoch.number);
-    add_name(b, "operator");
+    json_add_name(b, "operator");
     mill_json_string(b, label, strlen(label));
     if (route != NULL && !h->options.capture) {
         route_text_add(h, route, b);
@@ -333,7 +313,7 @@ static void add_element(struct buffer *b, const struct host *h, uint32_t depth)
     if (depth == 0 || dead_letter_is_gathered(h)) {
         return;
     }
-    add_name(b, "element");
+    json_add_name(b, "element");
     json_add_text(b, "[");
     for (uint32_t d = 0; d < depth; d++) {
         json_add_text(b, d > 0 ? "," : "");
@@ -395,7 +375,7 @@ int dead_letter_of_late_key(struct host *h, uint32_t stage, struct slice key, co
     }
     struct mill_rows *rows = &h->rows[h->graph->late_records];
     struct buffer *b = begin(h, rows, operator_id, NULL, why);
-    add_name(b, "key");
+    json_add_name(b, "key");
     if (json_add_key(b, key.data, key.size) != 0) {
         json_add_text(b, "null");
     }
@@ -489,7 +469,7 @@ static int reject_record(struct host *h, const struct route_failure *route, stru
     struct buffer *b = begin_dead(h, operator_id, route, message);
     add_source(b, h);
     add_number(b, "offset", offset);
-    add_bytes(b, "record", record);
+    json_add_bytes_member(b, "record", record);
     add_request(b, h, offset);
     return end_dead(h, b, e);
 }
@@ -521,7 +501,7 @@ int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const c
         return rc;
     }
     struct buffer *b = begin_dead(h, operator_id, NULL, message);
-    add_name(b, "key");
+    json_add_name(b, "key");
     if (json_add_key(b, key.data, key.size) != 0) {
         json_add_text(b, "null");
     }

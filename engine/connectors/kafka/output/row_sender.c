@@ -324,18 +324,14 @@ int row_sender_send(struct row_sender *s, struct slice bytes, struct error *e)
 
 /* --- rows as JSON --- */
 
-/* Bytes that are not UTF-8 are written as base64, so that they are not lost. */
 static void show_field(struct buffer *json, const char *name, struct slice bytes)
 {
-    bool is_text = bytes.data == NULL || text_is_utf8(bytes.data, bytes.size);
-    (void)!buffer_printf(json, "\"%s%s\":", name, is_text ? "" : "_base64");
-    if (bytes.data == NULL) {
-        json_add_text(json, "null");
-    } else if (is_text) {
-        mill_json_string(json, bytes.data, bytes.size);
-    } else {
-        json_add_base64(json, bytes.data, bytes.size);
+    if (bytes.data != NULL) {
+        json_add_bytes_member(json, name, bytes);
+        return;
     }
+    json_add_name(json, name);
+    json_add_text(json, "null");
 }
 
 void row_sender_show(struct slice bytes, struct buffer *json)
@@ -345,10 +341,8 @@ void row_sender_show(struct slice bytes, struct buffer *json)
     json_add_text(json, "{");
     if (row.topic.data != NULL) {
         show_field(json, "topic", row.topic);
-        json_add_text(json, ",");
     }
     show_field(json, "key", row.key);
-    json_add_text(json, ",");
     show_field(json, "value", row.value);
     if (row.time_ms != 0) {
         json_add_text(json, ",\"timestamp\":");
@@ -360,7 +354,6 @@ void row_sender_show(struct slice bytes, struct buffer *json)
     for (; message_row_header(&row, &name, &value); count++) {
         json_add_text(json, count == 0 ? ",\"headers\":[{" : "},{");
         show_field(json, "name", name);
-        json_add_text(json, ",");
         show_field(json, "value", value);
     }
     json_add_text(json, count == 0 ? "}" : "}]}");

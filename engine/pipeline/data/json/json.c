@@ -34,6 +34,35 @@ void json_add_text(struct buffer *b, const char *s)
     mill_json_raw(b, s, strlen(s));
 }
 
+static void add_name(struct buffer *b, const char *name, const char *suffix)
+{
+    json_add_text(b, b->size > 0 && b->data[b->size - 1] == '{' ? "\"" : ",\"");
+    json_add_text(b, name);
+    json_add_text(b, suffix);
+}
+
+void json_add_name(struct buffer *b, const char *name)
+{
+    add_name(b, name, "\":");
+}
+
+void json_add_member(struct buffer *b, const char *name, const char *text)
+{
+    json_add_name(b, name);
+    mill_json_string(b, text, strlen(text));
+}
+
+void json_add_bytes_member(struct buffer *b, const char *name, struct slice bytes)
+{
+    if (text_is_utf8(bytes.data, bytes.size)) {
+        json_add_name(b, name);
+        mill_json_string(b, bytes.data, bytes.size);
+        return;
+    }
+    add_name(b, name, "_base64\":");
+    json_add_base64(b, bytes.data, bytes.size);
+}
+
 void mill_json_boolean(struct buffer *b, bool v)
 {
     json_add_text(b, v ? "true" : "false");

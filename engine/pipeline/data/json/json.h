@@ -13,10 +13,19 @@
 
 #include <stddef.h>
 
-#include "base/buffer.h"
+#include "base/bytes.h"
 #include "base/ffi.h"
 
 void json_add_text(struct buffer *b, const char *s);
+
+/** Begin a member of an object, after a comma unless it is the first. @param name  needs no escapes
+ */
+void json_add_name(struct buffer *b, const char *name);
+/** Append a member whose value is a string. */
+void json_add_member(struct buffer *b, const char *name, const char *text);
+/** Like json_add_member. Bytes that are not UTF-8 become the member NAME_base64, and lose nothing.
+ */
+void json_add_bytes_member(struct buffer *b, const char *name, struct slice bytes);
 
 /** Append an encoded key as JSON. @return 0, or MILL_ECORRUPT */
 int json_add_key(struct buffer *b, const void *key, size_t size);

@@ -7,6 +7,16 @@
 
 #include "base/bytes.h"
 
+/** Replace the line ends of JSON by blanks, from an offset on. */
+static inline void json_lines_flatten(struct buffer *b, size_t from)
+{
+    for (size_t i = from; i < b->size; i++) {
+        if (b->data[i] == '\n' || b->data[i] == '\r') {
+            b->data[i] = ' ';
+        }
+    }
+}
+
 /** Append a value with blanks for its line ends, and then a line end. */
 void json_lines_add(struct buffer *lines, struct slice value);
 

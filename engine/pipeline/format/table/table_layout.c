@@ -236,12 +236,6 @@ static void write_flag(struct buffer *into, const char *name, bool flag)
     }
 }
 
-static void write_string(struct buffer *into, const char *name, const char *text)
-{
-    (void)!buffer_printf(into, ",\"%s\":", name);
-    mill_json_string(into, text, strlen(text));
-}
-
 static void write_number(struct buffer *into, const char *name, int64_t number)
 {
     if (number != 0) {
@@ -259,20 +253,20 @@ void table_layout_write(const struct table_layout *l, struct buffer *into)
     write_flag(into, "formulas", l->keeps_formulas);
     write_flag(into, "excel", l->is_for_excel);
     if (l->decimal != '\0') {
-        write_string(into, "decimal", (const char[]){l->decimal, '\0'});
+        json_add_member(into, "decimal", (const char[]){l->decimal, '\0'});
     }
-    write_string(into, "separator", l->separator);
-    write_string(into, "null", l->null);
-    write_string(into, "value", l->value);
+    json_add_member(into, "separator", l->separator);
+    json_add_member(into, "null", l->null);
+    json_add_member(into, "value", l->value);
     if (l->times[0] != '\0') {
-        write_string(into, "times", l->times);
+        json_add_member(into, "times", l->times);
     }
     json_add_text(into, ",\"columns\":[");
     for (uint32_t i = 0; i < l->count; i++) {
         const struct table_column *c = &l->columns[i];
         json_add_text(into, i == 0 ? "{\"name\":" : ",{\"name\":");
         mill_json_string(into, c->name, c->name_size);
-        write_string(into, "type", table_type_name(c->type));
+        json_add_member(into, "type", table_type_name(c->type));
         write_number(into, "unit_ns", c->unit_ns);
         write_number(into, "digits", c->digits);
         write_number(into, "places", c->places);

@@ -38,12 +38,6 @@ int route_text_variant(struct host *h, const char *kind, uint32_t segment, uint3
     return function;
 }
 
-static void add_text(struct buffer *b, const char *name, const char *text)
-{
-    (void)!buffer_printf(b, "%s\"%s\":", b->data[b->size - 1] == '{' ? "" : ",", name);
-    mill_json_string(b, text, strlen(text));
-}
-
 static void add_bytes(struct buffer *b, const char *name, const struct buffer *bytes)
 {
     if (bytes->size > 0 && bytes->size <= INPUT_BYTES_MAX && !bytes->failed) {
@@ -168,7 +162,8 @@ static void add_input_of_stage(struct host *h, const struct route_failure *at, s
         pack_result(h, at, &input);
     }
     if (!is_own) {
-        add_text(b, "after", f->routes->ids.items[letter_routes_input_of(f->routes, at->segment)]);
+        json_add_member(b, "after",
+                        f->routes->ids.items[letter_routes_input_of(f->routes, at->segment)]);
     }
     if (f->letter == NULL && (h->chunk.groups[at->root].row & MILL_ROW_AGAIN) != 0) {
         json_add_text(b, ",\"again\":true");
@@ -186,13 +181,13 @@ void route_text_add(struct host *h, const struct route_failure *at, struct buffe
     bool is_in_segment = at->segment != ROUTE_NO_SEGMENT;
     uint32_t count = 0;
     json_add_text(b, ",\"retry\":{");
-    add_text(b, "from", r->ids.items[root]);
+    json_add_member(b, "from", r->ids.items[root]);
     if (at->operator_id != 0 || is_in_segment) {
-        add_text(b, "id", r->ids.items[at->operator_id]);
-        add_text(b, "to", r->leads_to.items[at->operator_id]);
+        json_add_member(b, "id", r->ids.items[at->operator_id]);
+        json_add_member(b, "to", r->leads_to.items[at->operator_id]);
     }
     if (at->operator_id != 0 && r->others.items[at->operator_id][0] != '\0') {
-        add_text(b, "others", r->others.items[at->operator_id]);
+        json_add_member(b, "others", r->others.items[at->operator_id]);
     }
     if (is_in_segment && at->operator_id != root) {
         uint32_t branch = letter_routes_branch(r, at->segment, at->operator_id, &count);

@@ -19,53 +19,31 @@ static struct {
     uint32_t key;
 } marked;
 
-static void add_name(struct buffer *b, const char *name)
-{
-    (void)!buffer_printf(b, ",\"%s\":", name);
-}
-
-static void add_text(struct buffer *b, const char *name, const char *text)
-{
-    add_name(b, name);
-    mill_json_string(b, text, strlen(text));
-}
-
 static void add_number(struct buffer *b, const char *name, double number)
 {
-    add_name(b, name);
+    json_add_name(b, name);
     (void)mill_json_number(b, number);
 }
 
 static void add_cell(struct buffer *b, const char *name, const struct mill_cell *cell)
 {
     if (cell->kind != MILL_EMPTY) {
-        add_name(b, name);
+        json_add_name(b, name);
         cell_add_json(cell, b);
     }
 }
 
 static void add_key(struct buffer *b, const char *name, struct slice key)
 {
-    add_name(b, name);
+    json_add_name(b, name);
     (void)!json_add_key(b, key.data, key.size);
 }
 
 void story_event_begin(struct buffer *b, const char *kind, const char *label, struct slice key)
 {
     (void)!buffer_printf(b, "\"kind\":\"%s\"", kind);
-    add_text(b, "operator", label);
+    json_add_member(b, "operator", label);
     add_key(b, "key", key);
-}
-
-static void add_record(struct buffer *b, struct slice record)
-{
-    if (record.size == 0 || text_is_utf8(record.data, record.size)) {
-        add_name(b, "record");
-        mill_json_string(b, record.data, record.size);
-    } else {
-        add_name(b, "record_base64");
-        json_add_base64(b, record.data, record.size);
-    }
 }
 
 /* Add where a record came from, unless it has been through a stage. */
@@ -76,17 +54,17 @@ static void add_input(struct buffer *b, const struct host *h, uint32_t segment)
     }
     uint32_t index = record_location_root(h, segment);
     struct record_location place = record_location_find(h, index);
-    add_name(b, "input");
+    json_add_name(b, "input");
     (void)!buffer_printf(b, "{\"source\":%u", h->position.source + 1);
     if (h->position.partition_name != NULL) {
-        add_text(b, "partition", h->position.partition_name);
+        json_add_member(b, "partition", h->position.partition_name);
     }
     if (h->position.input == INPUT_CELLS) {
         add_number(b, "offset", (double)(place.offset + place.ordinal));
         add_cell(b, "record", &h->chunk.cells[index]);
     } else {
         add_number(b, "offset", (double)place.offset);
-        add_record(b, place.record);
+        json_add_bytes_member(b, "record", place.record);
     }
     json_add_text(b, "}");
 }
@@ -110,7 +88,7 @@ static struct host *begin_from_lua(lua_State *L, const char *kind, struct buffer
 
 static void add_packed(struct buffer *b, const char *name, struct slice packed)
 {
-    add_name(b, name);
+    json_add_name(b, name);
     cell_scanned_to_json(packed, b);
 }
 
@@ -125,7 +103,7 @@ static int tell_record(lua_State *L)
         add_number(&b, "event_time", lua_tonumber(L, 4));
     }
     if (!lua_isnil(L, 5)) {
-        add_text(&b, "side", lua_tostring(L, 5));
+        json_add_member(&b, "side", lua_tostring(L, 5));
     }
     if (lua_toboolean(L, 6)) {
         json_add_text(&b, ",\"is_called\":true");
@@ -140,7 +118,7 @@ static int tell_row(lua_State *L)
 {
     OWNED_BUFFER b = {.max = STORY_EVENT_BYTES_MAX};
     struct host *h = begin_from_lua(L, "row", &b);
-    add_text(&b, "to", dead_letter_json_label(h, (uint32_t)lua_tointeger(L, 3)));
+    json_add_member(&b, "to", dead_letter_json_label(h, (uint32_t)lua_tointeger(L, 3)));
     add_packed(&b, "row", slice_at(L, 4));
     if (!lua_isnil(L, 5)) {
         add_key(&b, "new_key", slice_at(L, 5));
@@ -157,7 +135,7 @@ static int tell_call(lua_State *L)
     struct host *h = begin_from_lua(L, "call", &b);
     const struct mill_call *call = &h->input.call;
     const struct mill_group *g = &h->chunk.groups[h->control.i];
-    add_text(&b, "cause", causes[call->kind]);
+    json_add_member(&b, "cause", causes[call->kind]);
     if (call->kind == MILL_CALL_RECORD) {
         add_cell(&b, "value", &h->input.cells[h->control.i]);
     } else if (call->kind == MILL_CALL_TIMER && call->key_len > 0) {
@@ -226,7 +204,7 @@ static bool is_marked(const struct host *h, uint32_t depth)
 static void add_reason(struct buffer *b, const char *reason)
 {
     const char *frames = strstr(reason, "\n\tat ");
-    add_name(b, "reason");
+    json_add_name(b, "reason");
     mill_json_string(b, reason, frames == NULL ? strlen(reason) : (size_t)(frames - reason));
 }
 
