@@ -9,6 +9,7 @@
 #pragma once
 
 #include <stdint.h>
+#include <time.h>
 
 /** What a machine's clocks show at one moment. Only now_ms can jump. */
 struct clock_reading {
@@ -37,3 +38,7 @@ struct clock_reading clock_read(const struct clock *c);
 
 /** Microseconds on the monotonic clock; only differences mean something. */
 int64_t clock_elapsed_us(void);
+
+/** Nanoseconds on one of the system's clocks, such as a thread's processor time; 0 if it is gone.
+ */
+int64_t clock_system_ns(clockid_t id);

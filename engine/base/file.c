@@ -44,6 +44,18 @@ int file_read(int fd, void *into, size_t size, uint64_t offset, size_t *got)
     return 0;
 }
 
+size_t file_read_text(const char *path, char *text, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t count = fd < 0 ? 0 : read(fd, text, size - 1);
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    size = count > 0 ? (size_t)count : 0;
+    text[size] = '\0';
+    return size;
+}
+
 int file_write(int fd, const void *bytes, size_t size, uint64_t offset)
 {
     const char *at = bytes;

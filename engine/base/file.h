@@ -19,6 +19,10 @@ bool file_is_symlink(const char *path);
 int file_read(int fd, void *into, size_t size, uint64_t offset, size_t *got)
     __attribute__((warn_unused_result));
 
+/** Read the beginning of a file, such as one of /proc, as a C string; "" if it cannot be read.
+ *  @param size  of `text`, with its NUL  @return the string's size */
+size_t file_read_text(const char *path, char *text, size_t size);
+
 /** Write all bytes at an offset. @return 0, or MILL_EIO and errno */
 int file_write(int fd, const void *bytes, size_t size, uint64_t offset)
     __attribute__((warn_unused_result));

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/limits.h"
 #include "base/lock.h"
+#include "base/machine/environment.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/url.h"
@@ -72,22 +73,18 @@ static char *read_file(const char *path, struct error *e)
     return memory_copy(bytes, size);
 }
 
-static const char *variable(const char *name)
-{
-    const char *value = getenv(name);
-    return value != NULL && *value != '\0' ? value : NULL;
-}
-
 /* @return NULL after a failure */
 static char *look_up(const char *name, struct error *e)
 {
     OWNED char *name_of_path = text_format("%s_FILE", name);
-    const char *folder = variable("CREDENTIALS_DIRECTORY");
-    if (variable(name) != NULL) {
-        return memory_text(variable(name));
+    const char *folder = environment_text("CREDENTIALS_DIRECTORY", NULL);
+    const char *value = environment_text(name, NULL);
+    if (value != NULL) {
+        return memory_text(value);
     }
-    if (variable(name_of_path) != NULL) {
-        return read_file(variable(name_of_path), e);
+    const char *given_path = environment_text(name_of_path, NULL);
+    if (given_path != NULL) {
+        return read_file(given_path, e);
     }
     if (folder != NULL) {
         OWNED char *path = text_path(folder, name);

@@ -184,19 +184,6 @@ int topics_confirm(const struct admin *a, const struct topic_spec *spec, struct 
 
 /* --- retention --- */
 
-static const char *find_value(const rd_kafka_ConfigResource_t *topic, const char *name)
-{
-    size_t count = 0;
-    const rd_kafka_ConfigEntry_t **all = kafka.ConfigResource_configs(topic, &count);
-    for (size_t i = 0; i < count; i++) {
-        const char *value = kafka.ConfigEntry_value(all[i]);
-        if (strcmp(kafka.ConfigEntry_name(all[i]), name) == 0 && value != NULL) {
-            return value;
-        }
-    }
-    return "";
-}
-
 static int read_retention(const struct admin_request *r, const char *topic, int64_t *deletes_ms,
                           struct error *e)
 {
@@ -207,14 +194,14 @@ static int read_retention(const struct admin_request *r, const char *topic, int6
         return kafka_wait_end(&r->wait, RD_KAFKA_RESP_ERR__BAD_MSG, e);
     }
     int rc = judge(r, kafka.ConfigResource_error(*all), NULL, e);
-    const char *policy = find_value(*all, "cleanup.policy");
+    const char *policy = kafka_config_value(*all, "cleanup.policy");
     if (rc == 0 && strcmp(policy, "compact") != 0) {
         return error_set(e, MILL_EREFUSED,
                          "the topic %s has cleanup.policy=%s, so it would lose states; set "
                          "cleanup.policy=compact",
                          topic, policy);
     }
-    *deletes_ms = strtoll(find_value(*all, "delete.retention.ms"), NULL, 10);
+    *deletes_ms = strtoll(kafka_config_value(*all, "delete.retention.ms"), NULL, 10);
     return rc;
 }
 

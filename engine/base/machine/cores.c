@@ -1,34 +1,22 @@
 #include "base/machine/cores.h"
 
-#include <fcntl.h>
 #include <sched.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 
 #define GROUPS_BYTES 8192
 #define NUMBER_BYTES 64
 
-/* A file that cannot be read gives an empty text. */
-static void read_text(const char *path, char *text, size_t size)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t count = fd < 0 ? 0 : read(fd, text, size - 1);
-    text[count > 0 ? count : 0] = '\0';
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-}
-
 /* @return 0 or less: the file has no such number, as for "max" */
 static int64_t read_number(const char *folder, const char *name, bool is_second)
 {
     OWNED char *path = text_path(folder, name);
     char text[NUMBER_BYTES];
-    read_text(path, text, sizeof text);
+    file_read_text(path, text, sizeof text);
     return strtoll(text + (is_second ? strcspn(text, " ") : 0), NULL, 10);
 }
 
@@ -58,7 +46,7 @@ uint32_t cores_quota(const char *groups, const char *root)
 {
     char text[GROUPS_BYTES];
     uint32_t smallest = UINT32_MAX;
-    read_text(groups, text, sizeof text);
+    file_read_text(groups, text, sizeof text);
     char *rest = text;
     for (char *line = NULL; (line = strsep(&rest, "\n")) != NULL;) {
         (void)strsep(&line, ":");

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/lock.h"
 #include "base/thread.h"
 
@@ -32,13 +33,6 @@ static struct {
     int64_t interval_us; /* 0: no timers run */
 } threads = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-static int64_t used_ns(clockid_t clock)
-{
-    struct timespec t = {0};
-    clock_gettime(clock, &t);
-    return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
-}
-
 /* @return 0, or an errno */
 static int start_timer(struct sampled *t)
 {
@@ -48,7 +42,7 @@ static int start_timer(struct sampled *t)
     if (timer_create(t->clock, &event, &timer) != 0) {
         return errno;
     }
-    t->taken_ns = used_ns(t->clock);
+    t->taken_ns = clock_system_ns(t->clock);
     t->timer = timer;
     t->has_timer = true;
     struct timespec each = {threads.interval_us / 1000000, threads.interval_us % 1000000 * 1000};
@@ -152,7 +146,7 @@ int64_t activity_take_used_ns(void)
     if (!self.has_timer) {
         return 0;
     }
-    int64_t now_ns = used_ns(CLOCK_THREAD_CPUTIME_ID);
+    int64_t now_ns = clock_system_ns(CLOCK_THREAD_CPUTIME_ID);
     return now_ns - atomic_exchange(&self.taken_ns, now_ns);
 }
 

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/ffi.h"
 #include "base/limits.h"
+#include "pipeline/data/msgpack_member.h"
 #include "pipeline/source/received/received_message.h"
 
 #define KEPT_BYTES_MAX    (4 * LIMIT_RECEIVE_BYTES)
@@ -40,14 +41,9 @@ static const char *name_of(uint8_t property)
                                                : NULL;
 }
 
-static void pack_name(struct buffer *into, const char *name)
-{
-    mill_pack_string(into, name, strlen(name));
-}
-
 static void pack_user_properties(struct buffer *into, struct slice properties, uint32_t count)
 {
-    pack_name(into, "properties");
+    msgpack_add_name(into, "properties");
     mill_pack_map(into, count);
     for (struct mqtt_property one; mqtt_next_property(&properties, &one);) {
         if (one.id == MQTT_USER_PROPERTY) {
@@ -67,16 +63,16 @@ static void pack_fields(struct buffer *into, const struct mqtt_packet *p)
         of_user += one.id == MQTT_USER_PROPERTY;
     }
     mill_pack_map(into, 1 + named + p->is_retained + (of_user > 0));
-    pack_name(into, "qos");
+    msgpack_add_name(into, "qos");
     mill_pack_number(into, p->qos);
     if (p->is_retained) {
-        pack_name(into, "retained");
+        msgpack_add_name(into, "retained");
         mill_pack_boolean(into, true);
     }
     for (struct slice rest = p->properties; mqtt_next_property(&rest, &one);) {
         const char *name = name_of(one.id);
         if (name != NULL) {
-            pack_name(into, name);
+            msgpack_add_name(into, name);
             mill_pack_string(into, one.text.data, one.text.size);
         }
     }

@@ -23,37 +23,35 @@ void csv_head_set_columns(struct csv_decoder *c, struct slice head, csv_separato
     csv_empties_place(&c->empties, &c->columns);
 }
 
-/* Whether a text in one of the first rows is \N, which databases write where there is no value. */
-static bool has_database_null(struct csv_decoder *c, struct slice text)
+/* Whether a text is \N, which databases write where there is no value. */
+static bool is_database_null(struct csv_field *field, enum field_type type)
 {
-    struct csv_field *fields = c->base.values;
-    size_t at = c->form.rows_at;
-    bool has_one = false;
-    for (int row = 0; row < LOOKED_AT_MAX && !has_one; row++) {
-        uint32_t count =
-            csv_format_row(&c->dialect, c->is_multiline, text, &at, fields, LIMIT_COLUMNS_MAX);
-        for (uint32_t i = 0; i < count && i < c->columns.count; i++) {
-            bool is_text = c->columns.fields[i].type == FIELD_STRING && !fields[i].is_quoted;
-            has_one = has_one || (is_text && slice_is(fields[i].text, "\\N"));
-        }
-    }
-    return has_one;
+    return type == FIELD_STRING && !field->is_quoted && slice_is(field->text, "\\N");
 }
 
-/* Whether one of the first rows has a formula such as ="007". */
-static bool has_formula(struct csv_decoder *c, struct slice text)
+/* Whether a field is a formula such as ="007". */
+static bool is_formula(struct csv_field *field, enum field_type type)
+{
+    (void)type;
+    return csv_excel_read(field, NULL);
+}
+
+/* Whether a field in one of the first rows passes a test. */
+static bool has_field(struct csv_decoder *c, struct slice text,
+                      bool (*passes)(struct csv_field *field, enum field_type type))
 {
     struct csv_field *fields = c->base.values;
     size_t at = c->form.rows_at;
-    bool has_one = false;
-    for (int row = 0; row < LOOKED_AT_MAX && !has_one; row++) {
+    for (int row = 0; row < LOOKED_AT_MAX; row++) {
         uint32_t count =
             csv_format_row(&c->dialect, c->is_multiline, text, &at, fields, LIMIT_COLUMNS_MAX);
         for (uint32_t i = 0; i < count && i < c->columns.count; i++) {
-            has_one = has_one || csv_excel_read(&fields[i], NULL);
+            if (passes(&fields[i], c->columns.fields[i].type)) {
+                return true;
+            }
         }
     }
-    return has_one;
+    return false;
 }
 
 /*
@@ -122,7 +120,7 @@ static void remark_on_form(struct csv_decoder *c, struct slice text)
     struct slice head = c->form.head;
     struct slice above = c->form.above;
     struct slice below = c->form.below;
-    if (!c->is_excel && c->remark[0] == '\0' && has_formula(c, text)) {
+    if (!c->is_excel && c->remark[0] == '\0' && has_field(c, text, is_formula)) {
         snprintf(c->remark, sizeof c->remark,
                  "formulas such as =\"007\" are strings here: excel = true reads their values");
     }
@@ -241,7 +239,8 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
     }
     remark_on_form(c, text);
     note_first_lines(c, text);
-    c->lacks_null = c->given.null.data == NULL && !c->form.is_w3c && has_database_null(c, text);
+    c->lacks_null =
+        c->given.null.data == NULL && !c->form.is_w3c && has_field(c, text, is_database_null);
     learn_values(c, text);
     c->form.rows_at += mark;
     return is_certain && c->doubt[0] == '\0';

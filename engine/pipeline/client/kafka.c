@@ -447,3 +447,16 @@ bool kafka_error_ends_reading(rd_kafka_resp_err_t code)
         code == RD_KAFKA_RESP_ERR_UNKNOWN_LEADER_EPOCH || code == RD_KAFKA_RESP_ERR_UNKNOWN;
     return !is_missing && !is_moving && !kafka_error_is_temporary(code);
 }
+
+const char *kafka_config_value(const void *topic, const char *name)
+{
+    size_t count = 0;
+    const rd_kafka_ConfigEntry_t **all = kafka.ConfigResource_configs(topic, &count);
+    for (size_t i = 0; i < count; i++) {
+        const char *value = kafka.ConfigEntry_value(all[i]);
+        if (strcmp(kafka.ConfigEntry_name(all[i]), name) == 0 && value != NULL) {
+            return value;
+        }
+    }
+    return "";
+}

@@ -195,6 +195,10 @@ char *kafka_client_trouble(struct kafka_client *c);
 /** An option of the script, such as "kafka.batch.size". @return `otherwise` if it has no number */
 uint64_t kafka_option_number(const struct settings *s, const char *name, uint64_t otherwise);
 
+/** A setting of a topic, or "". @param topic  an rd_kafka_ConfigResource_t of the brokers' answer
+ */
+const char *kafka_config_value(const void *topic, const char *name);
+
 /** Whether a request that failed with this code may succeed later, without anybody's help. */
 bool kafka_error_is_temporary(rd_kafka_resp_err_t code);
 /** Whether a consumer must give up when it gets this code in place of a message. */

@@ -245,6 +245,16 @@ double mill_decimal_rest(const struct mill_decimal *d)
     return mill_decimal_add(&rest, &base, true) ? mill_decimal_number(&rest) : 0;
 }
 
+struct slice decimal_reduced_text(struct slice text, char *into)
+{
+    struct mill_decimal d;
+    if (!decimal_parse(text, &d)) {
+        return text;
+    }
+    d = decimal_reduced(d);
+    return decimal_format(&d, into);
+}
+
 struct mill_cell decimal_cell(const struct mill_decimal *d)
 {
     int128 units = decimal_units(d);

@@ -48,6 +48,10 @@ bool decimal_parse(struct slice text, struct mill_decimal *d);
 /** Write all digits, without an exponent. @param into  DECIMAL_TEXT_BYTES  @return the text */
 struct slice decimal_format(const struct mill_decimal *d, char *into);
 
+/** A number's text without zeros at the end of its fraction; the text itself if it is no decimal.
+ *  @param into  DECIMAL_TEXT_BYTES */
+struct slice decimal_reduced_text(struct slice text, char *into);
+
 /** A column's cell for a decimal. Beyond 64 bits, it is a NUMBER that must be read from its text.
  */
 struct mill_cell decimal_cell(const struct mill_decimal *d);

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/words.h"
 
 #define KEPT_BYTES_MAX   (4 * LIMIT_CHUNK_BYTES)
@@ -136,25 +137,16 @@ uint32_t messages_find(const struct messages *m, size_t at, uint32_t guess)
 
 /* --- as a batch --- */
 
-static void pack_bytes(struct buffer *b, struct slice bytes)
-{
-    if (bytes.data == NULL) {
-        mill_pack_nil(b);
-    } else {
-        mill_pack_string(b, bytes.data, bytes.size);
-    }
-}
-
 static void pack_message(const struct messages *m, uint32_t index, struct buffer *b)
 {
     struct message message = messages_get(m, index);
-    pack_bytes(b, m->topic);
+    msgpack_add_optional(b, m->topic);
     mill_pack_number(b, m->partition);
     mill_pack_number(b, (double)message.offset);
     mill_pack_number(b, (double)message.time_ms);
-    pack_bytes(b, message.value);
-    pack_bytes(b, message.key);
-    pack_bytes(b, message.headers);
+    msgpack_add_optional(b, message.value);
+    msgpack_add_optional(b, message.key);
+    msgpack_add_optional(b, message.headers);
 }
 
 void messages_pack(const struct messages *m, struct buffer *into)

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/address.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/decimal.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
@@ -154,13 +155,7 @@ static void doubt_parts(const struct mill_side *t, uint32_t strings)
 static struct slice reduced_text(const struct mill_cell *packed, char *into)
 {
     double near = 0;
-    struct mill_decimal d;
-    struct slice text = msgpack_spelling((struct slice){packed->ptr, packed->len}, &near);
-    if (!decimal_parse(text, &d)) {
-        return text;
-    }
-    d = decimal_reduced(d);
-    return decimal_format(&d, into);
+    return decimal_reduced_text(msgpack_spelling(cell_slice(packed), &near), into);
 }
 
 struct slice side_number_key(const struct mill_cell *number, char *into)

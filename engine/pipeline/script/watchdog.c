@@ -265,9 +265,7 @@ static void expire(struct watch *w, bool for_memory)
 /* Processor time of the thread that is inside the call. */
 static int64_t processor_time_us(const struct watch *w)
 {
-    struct timespec t = {0};
-    clock_gettime((clockid_t)atomic_load_explicit(&w->clock, memory_order_relaxed), &t);
-    return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
+    return clock_system_ns((clockid_t)atomic_load_explicit(&w->clock, memory_order_relaxed)) / 1000;
 }
 
 /* Whether the call has not moved for its deadline plus more_us, working or waiting. */

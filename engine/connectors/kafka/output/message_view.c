@@ -7,6 +7,7 @@
 #include "connectors/kafka/output/message_row.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/msgpack_member.h"
 #include "pipeline/output/row_view.h"
 
 static const char *const window_names[2] = {"window_start_ms", "window_end_ms"};
@@ -102,15 +103,6 @@ static void key_json(struct row_view *v, struct slice row, struct buffer *into)
     end_object(into);
 }
 
-static void pack_text(struct slice text, struct buffer *into)
-{
-    if (text.data == NULL) {
-        mill_pack_nil(into);
-    } else {
-        mill_pack_string(into, text.data, text.size);
-    }
-}
-
 static bool key(struct row_view *v, struct slice row, struct buffer *into)
 {
     (void)v;
@@ -118,10 +110,10 @@ static bool key(struct row_view *v, struct slice row, struct buffer *into)
     if (m.row.key.data == NULL) {
         return false;
     }
-    pack_text(m.row.topic, into);
-    pack_text(m.row.key, into);
-    pack_text(m.window[0], into);
-    pack_text(m.window[1], into);
+    msgpack_add_optional(into, m.row.topic);
+    msgpack_add_optional(into, m.row.key);
+    msgpack_add_optional(into, m.window[0]);
+    msgpack_add_optional(into, m.window[1]);
     return true;
 }
 
@@ -142,8 +134,8 @@ static bool outer_key(struct row_view *v, struct slice row, struct buffer *into)
     if (m.window[0].data == NULL) {
         return false;
     }
-    pack_text(m.row.topic, into);
-    pack_text(m.row.key, into);
+    msgpack_add_optional(into, m.row.topic);
+    msgpack_add_optional(into, m.row.key);
     return true;
 }
 
@@ -159,12 +151,12 @@ static void deletion(struct row_view *v, struct slice row, struct buffer *into)
     struct message m = read_message(row);
     size_t headers = m.window[0].data == NULL ? 0 : 2;
     mill_pack_array(into, (uint32_t)(3 + 2 * headers));
-    pack_text(m.row.topic, into);
-    pack_text(m.row.key, into);
+    msgpack_add_optional(into, m.row.topic);
+    msgpack_add_optional(into, m.row.key);
     mill_pack_nil(into);
     for (size_t i = 0; i < headers; i++) {
         mill_pack_string(into, window_names[i], strlen(window_names[i]));
-        pack_text(m.window[i], into);
+        msgpack_add_optional(into, m.window[i]);
     }
 }
 

@@ -6,19 +6,6 @@
 #include "base/limits.h"
 #include "pipeline/client/kafka_wait.h"
 
-static const char *find_value(const void *topic, const char *name)
-{
-    size_t count = 0;
-    const rd_kafka_ConfigEntry_t **all = kafka.ConfigResource_configs(topic, &count);
-    for (size_t i = 0; i < count; i++) {
-        const char *value = kafka.ConfigEntry_value(all[i]);
-        if (strcmp(kafka.ConfigEntry_name(all[i]), name) == 0 && value != NULL) {
-            return value;
-        }
-    }
-    return "";
-}
-
 bool topic_config_ask(struct kafka_client *client, const char *topic, const atomic_bool *is_stopped,
                       struct topic_rules *rules)
 {
@@ -39,7 +26,7 @@ bool topic_config_ask(struct kafka_client *client, const char *topic, const atom
             : NULL;
     bool is_known = count == 1 && kafka.ConfigResource_error(*found) == 0;
     if (is_known) {
-        *rules = topic_rules_read(find_value, *found);
+        *rules = topic_rules_read(kafka_config_value, *found);
     }
     kafka.event_destroy(answer);
     kafka.queue_destroy(queue);

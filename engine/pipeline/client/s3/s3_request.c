@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/ffi.h"
 #include "base/limits.h"
+#include "base/machine/environment.h"
 #include "base/secret.h"
 #include "base/text_ffi.h"
 #include "pipeline/client/s3/s3_refusal.h"
@@ -27,8 +28,7 @@ bool s3_is_url(const char *text)
 
 static const char *or_variable(const char *given, const char *name)
 {
-    const char *value = given != NULL ? given : getenv(name);
-    return value != NULL && *value != '\0' ? value : NULL;
+    return given == NULL ? environment_text(name, NULL) : *given == '\0' ? NULL : given;
 }
 
 static int find_address(struct s3 *c, const char *url, struct error *e)

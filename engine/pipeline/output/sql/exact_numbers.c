@@ -5,22 +5,12 @@
 #include "pipeline/data/json/json_spelling.h"
 #include "pipeline/output/row_fields.h"
 
-/* The text without zeros at the end of its fraction. */
-static struct slice reduce(struct slice text, struct arena *arena)
-{
-    struct mill_decimal d;
-    if (!decimal_parse(text, &d)) {
-        return text;
-    }
-    d = decimal_reduced(d);
-    return decimal_format(&d, arena_alloc(arena, DECIMAL_TEXT_BYTES));
-}
-
 struct mill_cell exact_number_for(const struct column *column, const struct mill_cell *value,
                                   bool keeps_digits, struct arena *arena,
                                   struct number_losses *losses)
 {
-    struct slice reduced = reduce(cell_slice(value), arena);
+    struct slice reduced =
+        decimal_reduced_text(cell_slice(value), arena_alloc(arena, DECIMAL_TEXT_BYTES));
     bool keeps_zeros = !column->is_key && column->type != COLUMN_INTEGER; /* 1.50 is the key 1.5 */
     struct slice text = keeps_zeros ? cell_slice(value) : reduced;
     struct mill_cell number = json_number_cell(reduced);

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -125,13 +124,7 @@ static void read_thread_file(const char *thread, const char *name, char *text, s
 {
     OWNED char *folder = text_path("/proc/self/task", thread);
     OWNED char *path = text_path(folder, name);
-    size_t got = 0;
-    int fd = file_open(path);
-    if (fd >= 0) {
-        got = file_read(fd, text, size - 1, 0, &got) == 0 ? got : 0;
-        close(fd);
-    }
-    text[got] = '\0';
+    file_read_text(path, text, size);
 }
 
 /* Add the processor time of the libraries' threads, which are recognized by their names. */
@@ -155,13 +148,6 @@ static void add_library_times(int64_t *used_ns)
     closedir(folder);
 }
 
-static int64_t process_ns(void)
-{
-    struct timespec t = {0};
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
-    return (int64_t)t.tv_sec * 1000000000 + t.tv_nsec;
-}
-
 /* --- a profile --- */
 
 int sampler_start(int64_t for_us, struct error *e)
@@ -172,7 +158,7 @@ int sampler_start(int64_t for_us, struct error *e)
     sigfillset(&action.sa_mask);
     sigaction(ACTIVITY_SIGNAL, &action, NULL);
     sampler.before = activity_begin((struct activity){.work = WORK_COORDINATOR});
-    sampler.process_ns = process_ns();
+    sampler.process_ns = clock_system_ns(CLOCK_PROCESS_CPUTIME_ID);
     memset(sampler.library_ns, 0, sizeof sampler.library_ns);
     add_library_times(sampler.library_ns);
     sampler.until_us = clock_elapsed_us() + for_us;
@@ -228,7 +214,7 @@ void sampler_each(sampler_fn fn, void *context)
             seen_ns += used_ns;
         }
     }
-    int64_t rest_ns = process_ns() - sampler.process_ns - seen_ns;
+    int64_t rest_ns = clock_system_ns(CLOCK_PROCESS_CPUTIME_ID) - sampler.process_ns - seen_ns;
     if (rest_ns > 0) {
         fn(context, &(struct sample){.place.work = WORK_OTHER}, rest_ns);
     }
