@@ -36,8 +36,7 @@ enum number_shape {
     NUMBER_EITHER  /**< "1,250", "1.250" */
 };
 
-#define NUMBER_TEXT_MAX     100
-#define NUMBER_CURRENCY_MAX 4
+#define NUMBER_TEXT_MAX 100
 
 struct number_format {
     enum number_shape shape;

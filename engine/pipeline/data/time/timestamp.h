@@ -34,7 +34,6 @@
  * The range of plausible record times: from 1970 to the end of the year 9998. Programs write 9999
  * and later for "never".
  */
-#define TIMESTAMP_MS_MIN 0
 #define TIMESTAMP_MS_MAX 253370764799999
 
 /** What mill_time_form.unit is. */

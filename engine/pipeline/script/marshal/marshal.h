@@ -43,11 +43,10 @@ enum marshal_slot {
     MARSHAL_LONGS,     /**< all long integers by their texts, as weak values */
     MARSHAL_OUTLINES,  /**< struct buffer *, with the rest of partial tables (partial.h) */
     MARSHAL_ROUND,     /**< counts how often that was emptied */
-    MARSHAL_NAMES      /**< the first of MARSHAL_NAME_COUNT member names that were read lately */
+    MARSHAL_NAMES      /**< the first of 2^MARSHAL_NAME_BITS member names that were read lately */
 };
 
-#define MARSHAL_NAME_BITS  9
-#define MARSHAL_NAME_COUNT (1 << MARSHAL_NAME_BITS)
+#define MARSHAL_NAME_BITS 9
 
 /** What a box asks of Lua. */
 enum marshal_request {
