@@ -27,9 +27,9 @@
 #include "base/memory.h"
 #include "operators/joins/join_index.h"
 #include "operators/joins/join_kept.h"
-#include "pipeline/stage/due_lists.h"
 #include "pipeline/stage/shard_expiring.h"
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/types/due_lists.h"
 
 /** A large key's new records are added in slices of about this many bytes. */
 #define JOIN_SLICE_BYTES (4 * MIB)

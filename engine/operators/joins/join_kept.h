@@ -58,7 +58,7 @@ struct join_part {
 };
 
 struct join_header {
-    uint64_t indexed_ms; /**< when to look at the key: pipeline/stage/due_lists.h */
+    uint64_t indexed_ms; /**< when to look at the key: pipeline/stage/types/due_lists.h */
     double closed_ms;    /**< records until then are gone, though a part may still have them */
     double within_ms;    /**< used to compute the records' `until`; below 0: no `within` */
     uint32_t part_count;

@@ -10,7 +10,7 @@
  */
 #pragma once
 
-#include "pipeline/stage/idle_keys.h"
+#include "operators/windows/idle_keys.h"
 
 /** Parts must have this input or a later one. */
 #define UNCHANGED_FIRST_INPUT 1

@@ -21,7 +21,7 @@
 #define BYTES_MAX       (SIZE_MAX / 2)
 #define TIME_BYTES      sizeof(uint64_t)
 #define TIME_MAX        ((uint64_t)1 << 48)
-#define IDLE_NOTE_BYTES 16 /* pipeline/stage/idle_keys.h */
+#define IDLE_NOTE_BYTES 16 /* operators/windows/idle_keys.h */
 #define IDLE_BY_EVENTS  2
 
 /* --- the size of the windows, from the detail of their identity --- */

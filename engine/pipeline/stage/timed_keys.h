@@ -19,8 +19,8 @@
  */
 #pragma once
 
-#include "pipeline/stage/due_lists.h"
 #include "pipeline/stage/shard_expiring.h"
+#include "pipeline/stage/types/due_lists.h"
 
 /** If only `c` is set, all keys go to STATE. */
 struct timed_keys {

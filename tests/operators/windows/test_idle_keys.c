@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "job_world.h"
-#include "pipeline/stage/idle_keys.h"
+#include "operators/windows/idle_keys.h"
 #include "pipeline/state/keys.h"
 
 #define PAIRS "values:map_to_pair(function(v) return v, 1 end)"

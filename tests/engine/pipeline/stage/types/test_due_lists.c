@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "pipeline/stage/due_lists.h"
 #include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/due_lists.h"
 #include "testing.h"
 
 enum { KEYS = 500 };

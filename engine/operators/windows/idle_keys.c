@@ -1,4 +1,4 @@
-#include "pipeline/stage/idle_keys.h"
+#include "operators/windows/idle_keys.h"
 
 #include "base/check.h"
 #include "base/hash.h"

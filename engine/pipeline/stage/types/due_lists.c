@@ -1,4 +1,4 @@
-#include "pipeline/stage/due_lists.h"
+#include "pipeline/stage/types/due_lists.h"
 
 #include <math.h>
 
