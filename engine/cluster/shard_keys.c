@@ -62,24 +62,18 @@ static int remove_keys(const struct removal *r, enum store_family family, const 
 int shard_keys_remove(struct store *s, uint16_t operator_number, uint32_t shard, struct error *e)
 {
     const uint32_t parts[3] = {operator_number, 0, UINT16_MAX}; /* sorted by epoch, not by shard */
-    const uint32_t states[][3] = {
-        {operator_number, first_group_of_shard(shard), first_group_of_shard(shard + 1)},
-        {operator_number, STORE_MIGRATION_GROUP + shard, STORE_MIGRATION_GROUP + shard + 1},
-        {operator_number, STORE_KEPT_GROUP + shard, STORE_KEPT_GROUP + shard + 1},
-        {operator_number, STORE_IDLE_GROUP + shard, STORE_IDLE_GROUP + shard + 1},
-        {operator_number, STORE_GROWING_GROUP + shard, STORE_GROWING_GROUP + shard + 1},
-        {operator_number, STORE_ALERT_GROUP + shard, STORE_ALERT_GROUP + shard + 1},
-        {operator_number, STORE_LEDGER_GROUP + shard, STORE_LEDGER_GROUP + shard + 1},
-        {operator_number, STORE_PRODUCER_GROUP + shard, STORE_PRODUCER_GROUP + shard + 1},
-        {operator_number, STORE_CHANGES_GROUP + shard, STORE_CHANGES_GROUP + shard + 1},
-        {operator_number, STORE_EXPIRING_GROUP + shard, STORE_EXPIRING_GROUP + shard + 1},
-        {operator_number | STORE_DEADLINE_OPERATOR, shard, shard + 1},
-    };
+    const uint32_t values[3] = {operator_number, first_group_of_shard(shard),
+                                first_group_of_shard(shard + 1)};
+    const uint32_t by_time[3] = {operator_number | STORE_DEADLINE_OPERATOR, shard, shard + 1};
+    static const uint32_t groups[] = STORE_SHARD_GROUPS;
     OWNED_BATCH *batch = store_batch_create();
     struct removal r = {s, shard, batch};
     int rc = remove_keys(&r, STORE_PARTS, parts, e);
-    for (size_t i = 0; i < sizeof states / sizeof *states && rc == 0; i++) {
-        rc = remove_keys(&r, STORE_STATE, states[i], e);
+    rc = rc == 0 ? remove_keys(&r, STORE_STATE, values, e) : rc;
+    rc = rc == 0 ? remove_keys(&r, STORE_STATE, by_time, e) : rc;
+    for (size_t i = 0; i < sizeof groups / sizeof *groups && rc == 0; i++) {
+        const uint32_t of_shard[3] = {operator_number, groups[i] + shard, groups[i] + shard + 1};
+        rc = remove_keys(&r, STORE_STATE, of_shard, e);
     }
     return rc == 0 ? write_batch(&r, e) : rc;
 }

@@ -57,7 +57,7 @@ static void close_script(struct job_world *j)
         host_destroy(j->hosts[i]);
     }
     j->host_count = 0;
-    if (j->delta.batches != NULL) {
+    if (j->delta.shards != NULL) {
         delta_deinit(&j->delta);
     }
     if (j->control.L != NULL) {

@@ -32,7 +32,6 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     recording_open(&c->recording);
     delta_init(&c->delta, job->data->store, job->graph->stage_count,
                failpoint_limit("TIDEMILL_TEST_DELTA_BYTES", LIMIT_DELTA_BYTES));
-    c->delta.is_logged = job->options.share != NULL;
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
     int rc = rejects_open(&c->rejects, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;
@@ -49,7 +48,7 @@ void commit_close(struct commit *c)
         buffer_deinit(&c->manifests[i]);
         extent_file_destroy(c->outlets[i]);
     }
-    if (c->delta.batches != NULL) {
+    if (c->delta.shards != NULL) {
         delta_deinit(&c->delta);
     }
     results_close(&c->results);

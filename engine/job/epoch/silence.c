@@ -1,6 +1,6 @@
 #include "job/epoch/silence.h"
 
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/state_values.h"
 
 #define GAP_SHARE      8
 #define GAP_MS_MIN     900 /* each batch of a second, also one that comes early */
@@ -22,15 +22,6 @@ bool silence_affects(const struct graph_stage *s)
 {
     return s->event_count > 0 && (s->has_state || stage_ops_of(s)->follows_owner) &&
            !s->ignores_clock;
-}
-
-static int stop_at_entry(void *context, struct slice key, struct slice value, struct error *e)
-{
-    (void)context;
-    (void)key;
-    (void)value;
-    (void)e;
-    return 1;
 }
 
 static bool gives_until(const struct stage_ops *ops, const struct stage_task *t, int64_t end_ms)
@@ -64,9 +55,14 @@ bool silence_finds_entries(const struct job *job, uint32_t stage, int64_t from_m
         if (holds_between(ops, &t, from_ms, end_ms)) {
             return true;
         }
+        struct state_range times = state_times(AREA_PANE, (uint64_t)from_ms, (uint64_t)end_ms);
         if (ops->next_end != NULL ? gives_until(ops, &t, end_ms)
-                                  : shard_each_between(&t, (uint64_t)from_ms, (uint64_t)end_ms,
-                                                       stop_at_entry, NULL, NULL) != 0) {
+                                  : state_has_any(STATE_OF(&t), 1u << shard, times)) {
+            return true;
+        }
+        /* The values of running() count as panes of the time 0. */
+        bool has_running = from_ms == 0 && job->graph->stages[stage].is_endless;
+        if (has_running && state_values_exist(STATE_OF(&t), 1u << shard)) {
             return true;
         }
     }

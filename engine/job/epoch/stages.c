@@ -418,7 +418,7 @@ uint64_t stages_count_held(const struct stages *s)
     for (uint32_t i = 0; i < s->job->graph->stage_count; i++) {
         const struct stage_ops *ops = stage_ops_of(&s->job->graph->stages[i]);
         struct stage_task t = task_of(s, i, 0);
-        count += ops->count_held == NULL ? 0 : ops->count_held(t.store, t.operator_number).records;
+        count += ops->count_held == NULL ? 0 : ops->count_held(STATE_OF(&t)).records;
     }
     return count;
 }

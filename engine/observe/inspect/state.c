@@ -4,7 +4,7 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/pack.h"
-#include "pipeline/state/meta.h"
+#include "pipeline/stage/state_view.h"
 
 #define LIMIT_DEFAULT 10
 #define LIMIT_MAX     10000
@@ -161,7 +161,7 @@ int inspect_state_stored(const struct data_folder *d, struct slice request, stru
                          struct error *e)
 {
     struct identity_set members;
-    if (meta_has(d->store, META_CLUSTER, NULL) == 1) {
+    if (state_view_is_of_cluster(d->store)) {
         return error_set(e, MILL_ENOENT,
                          "no job runs in %s, and its copy of the cluster's state may be old; "
                          "ask an instance that runs, or start one",

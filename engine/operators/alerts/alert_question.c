@@ -10,7 +10,6 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/stage/state_view.h"
-#include "pipeline/state/meta.h"
 
 #define KEYS_DEFAULT    10
 #define KEYS_MAX        10000
@@ -99,7 +98,8 @@ static int pack_keys(const struct query *q, uint16_t number, struct buffer *into
 {
     struct list l = {.query = q, .json.max = JSON_BYTES_MAX};
     struct alert_visitor visitor = {q->limit, add_key, &l};
-    int rc = alert_each(q->store, number, q->shards, &visitor, e);
+    int rc = alert_each(&(struct state_place){q->store, .operator_number = number}, q->shards,
+                        &visitor, e);
     keep_first(&l, q->limit);
     pack_array(into, l.count);
     for (uint32_t i = 0; i < l.count; i++) {
@@ -132,7 +132,8 @@ static bool is_wanted(const struct query *q, const struct identity *i)
 static int pack_alert(const struct query *q, const struct identity *i, struct buffer *into,
                       struct error *e)
 {
-    struct alert_counts counts = alert_count(q->store, i->number, q->shards);
+    struct alert_counts counts =
+        alert_count(&(struct state_place){q->store, .operator_number = i->number}, q->shards);
     pack_map(into, 6);
     pack_text(into, "operator", i->identity);
     pack_text(into, "label", i->line);
@@ -231,12 +232,11 @@ static int answer_stored(const struct data_folder *d, struct slice request, stru
 {
     struct identity_set set = {.count = 0};
     struct query q = query_of_request(request);
-    OWNED_BUFFER cluster = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     q.store = d->store;
     q.identities = &set;
     int rc = state_view_identities(d->store, &set, e);
     /* An instance that has stopped has no keys: others have taken them. */
-    if (rc == 0 && meta_find(d->store, meta_key(META_CLUSTER), &cluster, NULL) == 1) {
+    if (rc == 0 && state_view_is_of_cluster(d->store)) {
         q.store = NULL;
     }
     rc = rc == 0 ? pack_all(&q, into, e) : rc;
@@ -279,10 +279,9 @@ const struct question_ops question_alerts = {
 
 /* --- for `stats` --- */
 
-void alert_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
-                        struct buffer *into)
+void alert_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into)
 {
-    struct alert_counts counts = alert_count(store, operator_number, shards);
+    struct alert_counts counts = alert_count(at, shards);
     pack_name(into, "alerts");
     pack_map(into, 6);
     pack_number(into, "pending", (double)counts.pending);

@@ -17,8 +17,7 @@
 #pragma once
 
 #include "base/buffer.h"
-#include "pipeline/state/store.h"
+#include "pipeline/stage/types/state_place.h"
 
 /** As stage_ops.pack_figures: the field `alerts`, with the counts of keys and rows. */
-void alert_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
-                        struct buffer *into);
+void alert_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into);

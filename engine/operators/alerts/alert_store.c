@@ -3,10 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
 
 enum {
     IS_BY_CLOCK = 1,
@@ -19,9 +16,9 @@ enum {
     FLAGS_END = 128
 };
 
-#define NOTE_NUMBERS      8
-#define NOTE_BYTES        (NOTE_NUMBERS * sizeof(uint64_t))
-#define LIST_HEADER_BYTES (STATE_KEY_HEADER_BYTES + sizeof(uint64_t))
+const struct value_type alert_value_type = {.indexed_at = 2 + 3 * sizeof(uint64_t),
+                                            .keys_recur = true};
+const struct note_type alert_note_type = {NOTE_OF_INDEX, .numbers = 8, .has_byte = true};
 
 static int damaged(struct error *e)
 {
@@ -58,7 +55,7 @@ int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e)
     s->key.last_ms = reader_u64(&in);
     s->key.since_ms = reader_u64(&in);
     s->key.told_ms = reader_u64(&in);
-    s->indexed_ms = reader_u64(&in);
+    (void)reader_u64(&in);
     s->offset_ms = s->is_by_clock ? (int64_t)reader_u64(&in) : 0;
     s->key.good_ms = s->key.is_clearing ? reader_u64(&in) : 0;
     bool is_whole = read_sample(&in, flags, &s->key.latest) &&
@@ -87,8 +84,7 @@ void alert_state_write(const struct alert_state *s, struct buffer *into)
                 (k->is_awaited ? IS_AWAITED : 0) | (k->is_clearing ? IS_CLEARING : 0) |
                 (k->latest.end_ms != 0 || k->bad.end_ms != 0 ? HAS_WINDOWS : 0);
     char head[2 + 5 * sizeof(uint64_t)] = {(char)k->status, (char)flags};
-    const uint64_t numbers[] = {k->last_ms, k->since_ms, k->told_ms, s->indexed_ms,
-                                (uint64_t)s->offset_ms};
+    const uint64_t numbers[] = {k->last_ms, k->since_ms, k->told_ms, 0, (uint64_t)s->offset_ms};
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
         bytes_put_u64(head + 2 + i * sizeof(uint64_t), numbers[i]);
     }
@@ -114,10 +110,10 @@ static const char *name_of(enum alert_status status)
     return names[status];
 }
 
-void alert_state_show(const struct stage_shown *shown, struct buffer *into)
+void alert_state_show(struct slice stored, struct buffer *into)
 {
     struct alert_state s;
-    if (alert_state_read(shown->value, &s, NULL) != 0) {
+    if (alert_state_read(stored, &s, NULL) != 0) {
         mill_pack_nil(into);
         return;
     }
@@ -140,84 +136,21 @@ void alert_state_show(const struct stage_shown *shown, struct buffer *into)
 
 /* --- the note --- */
 
-static void shard_header(char header[STATE_KEY_HEADER_BYTES], uint16_t operator_number,
-                         uint32_t shard)
+int alert_note_read(const struct state_place *at, struct alert_note *n, struct error *e)
 {
-    store_state_header(header, operator_number, (uint16_t)(STORE_ALERT_GROUP + shard));
-}
-
-static void numbers_of(struct alert_note *n, uint64_t *numbers[NOTE_NUMBERS])
-{
-    struct alert_counts *c = &n->counts;
-    uint64_t *all[NOTE_NUMBERS] = {&n->judged_by,   &n->keys,         &c->pending,
-                                   &c->firing,      &c->silent,       &c->firing_rows,
-                                   &c->silent_rows, &c->resolved_rows};
-    for (size_t i = 0; i < NOTE_NUMBERS; i++) {
-        numbers[i] = all[i];
-    }
-}
-
-int alert_note_read(struct store *store, uint16_t operator_number, uint32_t shard,
-                    struct alert_note *n, struct error *e)
-{
-    char key[STATE_KEY_HEADER_BYTES];
-    uint64_t *numbers[NOTE_NUMBERS];
-    OWNED_BUFFER value = {.max = KIB};
     *n = (struct alert_note){0};
-    shard_header(key, operator_number, shard);
-    int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
-    if (rc != 0 || (value.size != NOTE_BYTES && value.size != NOTE_BYTES + 1)) {
-        return rc == MILL_ENOENT ? 0 : rc != 0 ? rc : damaged(e);
-    }
-    n->waits = value.size > NOTE_BYTES;
-    numbers_of(n, numbers);
-    for (size_t i = 0; i < NOTE_NUMBERS; i++) {
-        *numbers[i] = bytes_get_u64(value.data + i * sizeof(uint64_t));
-    }
-    return 0;
+    int rc = state_note_read(at, &alert_note_type, n, e);
+    return rc < 0 ? rc : 0;
 }
 
-void alert_note_write(struct store_batch *batch, uint16_t operator_number, uint32_t shard,
-                      const struct alert_note *n)
+struct alert_counts alert_count(const struct state_place *at, uint32_t shards)
 {
-    char key[STATE_KEY_HEADER_BYTES];
-    char value[NOTE_BYTES + 1] = {[NOTE_BYTES] = 1};
-    uint64_t *numbers[NOTE_NUMBERS];
-    struct alert_note copy = *n;
-    numbers_of(&copy, numbers);
-    for (size_t i = 0; i < NOTE_NUMBERS; i++) {
-        bytes_put_u64(value + i * sizeof(uint64_t), *numbers[i]);
-    }
-    shard_header(key, operator_number, shard);
-    store_batch_put(batch, STORE_STATE, (struct slice){key, sizeof key},
-                    (struct slice){value, NOTE_BYTES + n->waits});
-}
-
-struct alert_counts alert_count(struct store *store, uint16_t operator_number, uint32_t shards)
-{
-    struct alert_counts sum = {0};
-    FOR_EACH_SHARD (shard, shards) {
-        struct alert_note n;
-        (void)alert_note_read(store, operator_number, shard, &n, NULL);
-        sum.pending += n.counts.pending;
-        sum.firing += n.counts.firing;
-        sum.silent += n.counts.silent;
-        sum.firing_rows += n.counts.firing_rows;
-        sum.silent_rows += n.counts.silent_rows;
-        sum.resolved_rows += n.counts.resolved_rows;
-    }
-    return sum;
+    struct alert_note sum = {0};
+    state_note_sum(at, shards, &alert_note_type, &sum);
+    return sum.counts;
 }
 
 /* --- the list --- */
-
-static struct slice list_key(const struct stage_chunk *c, struct slice key, uint64_t since_ms)
-{
-    char head[LIST_HEADER_BYTES];
-    shard_header(head, c->task->operator_number, c->task->shard);
-    bytes_put_u64(head + STATE_KEY_HEADER_BYTES, since_ms);
-    return stage_chunk_key(c, (struct slice){head, sizeof head}, key);
-}
 
 static uint64_t count_after(uint64_t count, enum alert_status counted, enum alert_status before,
                             enum alert_status after)
@@ -225,7 +158,7 @@ static uint64_t count_after(uint64_t count, enum alert_status counted, enum aler
     return count + (after == counted) - (before == counted);
 }
 
-void alert_list_change(const struct stage_chunk *c, struct slice key, struct alert_standing before,
+void alert_list_change(const struct state_place *at, struct slice key, struct alert_standing before,
                        struct alert_standing after, struct alert_note *n)
 {
     struct alert_counts *counts = &n->counts;
@@ -239,59 +172,41 @@ void alert_list_change(const struct stage_chunk *c, struct slice key, struct ale
         return;
     }
     if (was_listed) {
-        store_batch_remove(shard_changes(c->task), STORE_STATE, list_key(c, key, before.since_ms));
+        state_remove(at, key_item_at(AREA_INDEX, before.since_ms, key));
     }
     if (is_listed) {
-        store_batch_put(shard_changes(c->task), STORE_STATE, list_key(c, key, after.since_ms),
-                        (struct slice){"", 0});
+        state_put(at, key_item_at(AREA_INDEX, after.since_ms, key), STATE_EMPTY);
     }
 }
 
-/* @param value  out: the bytes that the alert borrows */
-static int read_listed(struct store *store, uint16_t operator_number, struct slice key,
-                       struct buffer *value, struct alert_listed *alert, struct error *e)
-{
-    char head[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER full = {.max = LIMIT_KEY_BYTES_MAX + KIB};
-    struct alert_state s;
-    store_state_header(head, operator_number, key_group_of(hash_key(key.data, key.size)));
-    if (buffer_append(&full, head, sizeof head) != 0 ||
-        buffer_append(&full, key.data, key.size) != 0) {
-        return damaged(e);
-    }
-    buffer_clear(value);
-    int rc = store_get(store, STORE_STATE, buffer_slice(&full), value, e);
-    rc = rc == 0 ? alert_state_read(buffer_slice(value), &s, e) : rc;
-    if (rc == 0) {
-        *alert = (struct alert_listed){key, name_of(s.key.status),
-                                       (int64_t)s.key.since_ms + s.offset_ms, s.key.latest.value};
-    }
-    return rc == MILL_ENOENT ? damaged(e) : rc;
-}
-
-int alert_each(struct store *store, uint16_t operator_number, uint32_t shards,
-               const struct alert_visitor *v, struct error *e)
+static int visit_listed(const struct state_place *at, struct slice key,
+                        const struct alert_visitor *v, struct error *e)
 {
     OWNED_BUFFER value = {.max = ALERT_STATE_BYTES_MAX};
+    struct alert_state s;
+    int rc = state_get(at, key_item_at(AREA_VALUE, 0, key), &value, e);
+    if (rc != 1) {
+        return rc == 0 ? damaged(e) : rc;
+    }
+    rc = alert_state_read(buffer_slice(&value), &s, e);
+    if (rc != 0) {
+        return rc;
+    }
+    struct alert_listed alert = {key, name_of(s.key.status), (int64_t)s.key.since_ms + s.offset_ms,
+                                 s.key.latest.value};
+    return v->visit(v->context, &alert, e);
+}
+
+int alert_each(const struct state_place *at, uint32_t shards, const struct alert_visitor *v,
+               struct error *e)
+{
     int rc = 0;
     FOR_EACH_SHARD (shard, shards) {
-        char from[STATE_KEY_HEADER_BYTES + 1] = {0}; /* after the note */
-        char to[STATE_KEY_HEADER_BYTES];
-        struct slice entry;
-        struct slice empty;
-        shard_header(from, operator_number, shard);
-        shard_header(to, operator_number, shard + 1);
-        OWNED_ITERATOR *i = store_iterate(store, STORE_STATE, (struct slice){from, sizeof from},
-                                          (struct slice){to, sizeof to});
-        for (uint32_t n = 0;
-             n < v->shard_max && rc == 0 && (rc = store_next(i, &entry, &empty, e)) == 1; n++) {
-            if (entry.size <= LIST_HEADER_BYTES) {
-                return damaged(e);
-            }
-            struct slice key = {entry.data + LIST_HEADER_BYTES, entry.size - LIST_HEADER_BYTES};
-            struct alert_listed alert;
-            rc = read_listed(store, operator_number, key, &value, &alert, e);
-            rc = rc == 0 ? v->visit(v->context, &alert, e) : rc;
+        OWNED_CURSOR list;
+        state_cursor_open(&list, STATE_BESIDE(at, shard), state_area(AREA_INDEX));
+        for (uint32_t n = 0; n < v->shard_max && rc == 0 && (rc = state_cursor_next(&list, e)) == 1;
+             n++) {
+            rc = visit_listed(at, list.item.key, v, e);
         }
     }
     return rc;

@@ -1,16 +1,14 @@
 /*
- * The stored form of an alert (pipeline/state/keys.h).
+ * The stored form of an alert.
  *
- *     a key      status u8, flags u8, last u64, since u64, told u64, indexed u64, [offset u64],
+ *     a key      status u8, flags u8, last u64, since u64, told u64, the type's u64, [offset u64],
  *                [good u64], the latest sample, [the latest bad sample]
  *     flags      1: its times are the steady clock's, and the offset follows; 2: is_between;
  *                4: the bad sample follows; 8: the samples have windows; 16: is_listed;
  *                32: is_awaited; 64: is_clearing, and `good` follows
  *     a sample   [start u64, end u64, is_filled u8], msgpack as a string
- *     the list   of a shard: an empty entry for each key that fires or is silent, by its `since`
- *     a note     of a shard, u64 each: a hash of the script that judged its keys; the number of its
- *                keys, and of those that are pending, firing, silent; the number of its rows so far
- *                that were firing, silent, resolved. Then a byte 1 if it waits for the first record
+ *     the list   of a shard, in AREA_INDEX: an item for each key that fires or is silent, by its
+ * `since` a note     of a shard: struct alert_note
  *
  * With the list and the note, counting or listing the keys that fire does not read all keys.
  *
@@ -21,9 +19,13 @@
 #include "base/buffer.h"
 #include "base/limits.h"
 #include "operators/alerts/alert_key.h"
-#include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/types/state_note.h"
+#include "pipeline/stage/types/state_values.h"
 
 #define ALERT_STATE_BYTES_MAX (LIMIT_STATE_VALUE_BYTES_MAX + KIB)
+
+extern const struct value_type alert_value_type;
+extern const struct note_type alert_note_type;
 
 /** How many keys of an alert have each status, and how many rows it has ever given. */
 struct alert_counts {
@@ -53,8 +55,7 @@ struct alert_visitor {
 struct alert_state {
     struct alert_key key;
     bool is_by_clock;
-    int64_t offset_ms;   /**< the machine's time minus the key's times, when it was written */
-    uint64_t indexed_ms; /**< of the key's entry by time; 0: no entry */
+    int64_t offset_ms; /**< the machine's time minus the key's times, when it was written */
 };
 
 /** @param s  out: borrows the bytes; its samples have no verdicts. @return 0, MILL_ECORRUPT */
@@ -62,20 +63,17 @@ int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e)
 /** @param into  is cleared; it must have room for ALERT_STATE_BYTES_MAX */
 void alert_state_write(const struct alert_state *s, struct buffer *into);
 /** Append what people see: {status, since, last, value}; of an awaited key, {status, since}. */
-void alert_state_show(const struct stage_shown *shown, struct buffer *into);
+void alert_state_show(struct slice stored, struct buffer *into);
 
 struct alert_note {
     uint64_t judged_by; /**< a hash of the script, and of what it reads */
     uint64_t keys;
     struct alert_counts counts;
-    bool waits; /**< listed keys have no state yet, since the first record's time is not known */
+    uint8_t waits; /**< listed keys have no state yet, since the first record's time is not known */
 };
 
 /** Read a shard's note; all zeros if there is no note. @return 0, MILL_ECORRUPT, MILL_EIO */
-int alert_note_read(struct store *store, uint16_t operator_number, uint32_t shard,
-                    struct alert_note *n, struct error *e);
-void alert_note_write(struct store_batch *batch, uint16_t operator_number, uint32_t shard,
-                      const struct alert_note *n);
+int alert_note_read(const struct state_place *at, struct alert_note *n, struct error *e);
 
 /** The part of a key's state that the list and the note depend on. */
 struct alert_standing {
@@ -84,12 +82,12 @@ struct alert_standing {
 };
 
 /** Update the shard's list, and the counts in its note, for a changed key. */
-void alert_list_change(const struct stage_chunk *c, struct slice key, struct alert_standing before,
+void alert_list_change(const struct state_place *at, struct slice key, struct alert_standing before,
                        struct alert_standing after, struct alert_note *n);
 
 /** Return the counts without reading any keys. @param shards  a bit for each shard to count */
-struct alert_counts alert_count(struct store *store, uint16_t operator_number, uint32_t shards);
+struct alert_counts alert_count(const struct state_place *at, uint32_t shards);
 /** Visit the keys that fire or are silent, shard by shard.
  * @return 0, what the visitor returned, MILL_ECORRUPT, MILL_EIO */
-int alert_each(struct store *store, uint16_t operator_number, uint32_t shards,
-               const struct alert_visitor *v, struct error *e);
+int alert_each(const struct state_place *at, uint32_t shards, const struct alert_visitor *v,
+               struct error *e);

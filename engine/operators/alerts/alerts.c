@@ -11,9 +11,6 @@
  *
  * The keys of the option `keys` (alert_roster.h) are read only after a change. Each gets a state
  * then, and keeps it while it is listed.
- *
- * A key's entry by time is at or before the key's next deadline. The entry moves later only when it
- * is due, so a key that is never silent writes one entry per silent_after.
  */
 #include <string.h>
 
@@ -29,15 +26,12 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
 #include "pipeline/stage/state_scan.h"
 
-#define OWN_BYTES_MAX (8 * MIB)              /* in memory; more goes to disk */
-#define KEYS_MAX      STAGE_CHUNK_GROUPS_MAX /* collected at once, like the next two */
-#define RECORDS_MAX   STAGE_CHUNK_GROUPS_MAX
-#define BYTES_WANTED  MIB
-#define STORED_KEY    "a key of an alert"
-#define FIRST_ROW     ((uint32_t)1 << 31) /* ordinal of a key's first row; verdicts count from 0 */
+#define KEYS_MAX     STAGE_CHUNK_GROUPS_MAX /* collected at once, like the next two */
+#define RECORDS_MAX  STAGE_CHUNK_GROUPS_MAX
+#define BYTES_WANTED MIB
+#define FIRST_ROW    ((uint32_t)1 << 31) /* ordinal of a key's first row; verdicts count from 0 */
 
 struct record {
     struct alert_sample sample;
@@ -48,8 +42,8 @@ struct watched {
     struct slice key;
     uint32_t first; /* index of its first record */
     uint32_t count;
-    bool goes_on;        /* the key had records in the previous flush */
-    struct slice stored; /* empty: the store has no state, or its bytes are no longer held */
+    bool goes_on;                   /* the key had records in the previous flush */
+    struct stored_value stored;     /* without its bytes if the key goes on */
     struct alert_standing standing; /* in the store */
     struct alert_state state;
     uint32_t verdicts; /* count in this epoch, like `rows` */
@@ -67,7 +61,7 @@ struct alerts {
     bool has_roster;
     struct alert_roster roster; /* with is_changed */
     uint64_t listed_ms;         /* from when keys without a time of their own are awaited */
-    struct mill_shuffle own;
+    struct state_values values;
     uint64_t reached_ms; /* the least watermark that agrees with what has happened */
 
     /* What was collected. */
@@ -76,7 +70,6 @@ struct alerts {
     struct record *records;
     uint32_t record_count;
     struct arena arena;
-    struct state_lookup lookup;
 
     struct alert_sample *asked[STAGE_CHUNK_GROUPS_MAX]; /* by group */
     struct buffer value;
@@ -350,47 +343,28 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
     return rc;
 }
 
-/* Make sure that the key has only one entry by time, at or before its next deadline. */
-static void keep_entry(struct alerts *a, struct watched *w)
+/* Whether a new value differs from the stored one, apart from the bytes of the type. */
+static bool has_changed(const struct alerts *a, const struct watched *w)
 {
-    struct store_batch *changes = shard_changes(a->c->task);
-    uint64_t due_ms = alert_due(&w->state.key, &a->rules);
-    uint64_t *indexed_ms = &w->state.indexed_ms;
-    bool has_entry = *indexed_ms != 0 && *indexed_ms >= a->at.due_ms;
-    if (has_entry && due_ms != ALERT_NEVER && *indexed_ms <= due_ms) {
-        return;
-    }
-    if (has_entry) {
-        store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(a->c, w->key, *indexed_ms));
-    }
-    *indexed_ms = due_ms == ALERT_NEVER ? 0 : due_ms;
-    if (*indexed_ms != 0) {
-        store_batch_put(changes, STORE_STATE, stage_chunk_due_key(a->c, w->key, due_ms),
-                        (struct slice){"", 0});
-    }
+    bytes_put_u64(a->value.data + alert_value_type.indexed_at, w->stored.indexed_ms);
+    return !slice_equal(buffer_slice(&a->value), w->stored.bytes);
 }
 
-static int write_key(struct alerts *a, struct watched *w, struct error *e)
+static void write_key(struct alerts *a, struct watched *w)
 {
     const struct alert_key *k = &w->state.key;
-    if (k->status == ALERT_UNKNOWN && w->standing.status == ALERT_UNKNOWN) {
-        return 0;
-    }
-    struct store_batch *changes = shard_changes(a->c->task);
-    size_t before = store_batch_bytes(changes);
-    keep_entry(a, w);
-    alert_list_change(a->c, w->key, w->standing, (struct alert_standing){k->status, k->since_ms},
-                      &a->note);
-    struct slice key = stage_chunk_state_key(a->c, w->key);
+    alert_list_change(STATE_OF(a->c->task), w->key, w->standing,
+                      (struct alert_standing){k->status, k->since_ms}, &a->note);
     if (k->status == ALERT_UNKNOWN) {
-        store_batch_remove(changes, STORE_STATE, key);
-    } else {
-        alert_state_write(&w->state, &a->value);
-        if (!slice_equal(buffer_slice(&a->value), w->stored)) {
-            store_batch_put(changes, STORE_STATE, key, buffer_slice(&a->value));
-        }
+        state_values_remove(&a->values, w->key, &w->stored);
+        return;
     }
-    return shard_check_changes(a->c->task, before, e);
+    uint64_t due_ms = alert_due(k, &a->rules);
+    due_ms = due_ms == ALERT_NEVER ? NO_DEADLINE : due_ms;
+    alert_state_write(&w->state, &a->value);
+    if (has_changed(a, w) || state_values_must_put(&a->values, &w->stored, due_ms)) {
+        state_values_put(&a->values, w->key, &w->stored, &a->value, due_ms);
+    }
 }
 
 /* @param is_complete  the key has no more records in this epoch */
@@ -402,8 +376,9 @@ static int run_key(struct alerts *a, struct watched *w, bool is_complete, struct
     rc = rc == 0 ? take_records(a, w, e) : rc;
     if (rc == 0 && is_complete) {
         rc = pass_time(a, w, a->at.due_ms, a->at.is_by_clock ? a->at.now_ms : 0, e);
+        write_key(a, w);
     }
-    return rc == 0 && is_complete ? write_key(a, w, e) : rc;
+    return rc;
 }
 
 /* --- collecting --- */
@@ -413,14 +388,14 @@ static int load(struct alerts *a, struct error *e)
     uint32_t first = a->keys[0].goes_on ? 1 : 0;
     uint32_t count = a->has_states ? a->key_count - first : 0;
     for (uint32_t i = 0; i < count; i++) {
-        a->lookup.keys[i] = stage_chunk_state_key(a->c, a->keys[first + i].key);
+        state_values_want(&a->values, a->keys[first + i].key);
     }
-    int rc = count > 0 ? state_lookup_run(&a->lookup, a->c->task->store, count, e) : 0;
+    int rc = count > 0 ? state_values_look_up(&a->values, e) : 0;
     for (uint32_t i = 0; i < count && rc == 0; i++) {
         struct watched *w = &a->keys[first + i];
-        if (a->lookup.found[i].data != NULL) {
-            w->stored = a->lookup.found[i];
-            rc = alert_state_read(w->stored, &w->state, e);
+        w->stored = state_values_found(&a->values, i);
+        if (w->stored.exists) {
+            rc = alert_state_read(w->stored.bytes, &w->state, e);
             w->standing = (struct alert_standing){w->state.key.status, w->state.key.since_ms};
         }
     }
@@ -445,7 +420,7 @@ static void carry(struct alerts *a, const struct watched *last)
         check(rc == 0);
     }
     w.key = buffer_slice(&a->carried_key);
-    w.stored = (struct slice){"", 0};
+    w.stored.bytes = STATE_EMPTY;
     w.first = w.count = 0;
     w.goes_on = true;
     a->keys[0] = w;
@@ -509,13 +484,12 @@ static int add_entry(struct alerts *a, const struct shuffle_entry *entry, bool i
     struct slice key = {entry->key, entry->key_size};
     bool is_same = a->key_count > 0 && slice_equal(a->keys[a->key_count - 1].key, key);
     bool is_full = a->record_count == RECORDS_MAX || a->arena.bytes >= BYTES_WANTED ||
-                   (!is_same && a->key_count >= a->lookup.wanted);
+                   (!is_same && a->key_count >= a->values.lookup.wanted);
     int rc = is_full ? flush(a, is_same, e) : 0;
     if (!is_same) {
         a->keys[a->key_count++] = (struct watched){
             .key = {arena_copy(&a->arena, key.data, key.size), key.size},
             .first = a->record_count,
-            .stored = {"", 0},
         };
     }
     return rc == 0 && !shard_is_mark(entry) ? add_record(a, entry, is_sorted, e) : rc;
@@ -544,12 +518,12 @@ static int mark_all(struct alerts *a, struct error *e)
     int rc = 0;
     state_scan_open(&scan, a->c->task);
     while (rc == 0 && (rc = state_scan_next(&scan, e)) == 1) {
-        rc = shard_mark(&a->own, scan.key, 0, STORED_KEY, e);
+        rc = shard_mark(&a->values.marks, scan.key, e);
     }
     state_scan_close(&scan);
     for (uint32_t i = 1; i <= a->roster.keys.count && rc == 0; i++) {
         const struct keyset_key *key = &a->roster.keys.keys[i];
-        rc = shard_mark(&a->own, (struct slice){key->bytes, key->size}, 0, STORED_KEY, e);
+        rc = shard_mark(&a->values.marks, (struct slice){key->bytes, key->size}, e);
     }
     return rc;
 }
@@ -597,14 +571,14 @@ static int run_records(struct alerts *a, struct error *e)
 {
     const struct stage_task *t = a->c->task;
     if (a->at.is_by_clock && !held_has_note(t, 1u << t->shard)) {
-        return shard_read(t, &a->own, run_arrived, a, e);
+        return shard_read(t, &a->values.marks, run_arrived, a, e);
     }
     struct held_release r = {
         .until_ms = a->at.held_ms,
         .untimed_ms = a->at.earliest_ms,
         .has_times = true,
         .is_last = a->at.held_ms == UINT64_MAX,
-        .own = &a->own,
+        .own = &a->values.marks,
         .take = add_sorted,
         .context = a,
     };
@@ -615,7 +589,7 @@ static int run_records(struct alerts *a, struct error *e)
 static int run_shard(struct alerts *a, struct error *e)
 {
     const struct stage_task *t = a->c->task;
-    int rc = alert_note_read(t->store, t->operator_number, t->shard, &a->note, e);
+    int rc = alert_note_read(STATE_OF(t), &a->note, e);
     struct alert_note stored = a->note;
     a->note.judged_by = judged_by(a->c->stage, t);
     a->note.waits = false;
@@ -623,18 +597,15 @@ static int run_shard(struct alerts *a, struct error *e)
     a->has_states = stored.keys > 0;
     rc = rc == 0 && a->has_roster ? read_roster(a, stored.waits, e) : rc;
     rc = rc == 0 && a->is_changed ? mark_all(a, e) : rc;
-    if (rc == 0 && a->has_states && a->at.due_ms > 0) {
-        rc = shard_mark_due(t, a->at.due_ms, &a->own, STORED_KEY, e);
-    }
+    rc = rc == 0 ? state_values_begin(&a->values, a->at.due_ms, NULL, e) : rc;
     rc = rc == 0 ? run_records(a, e) : rc;
+    rc = rc == 0 ? state_values_end(&a->values, e) : rc;
     bool is_same = !a->is_changed && stored.keys == a->note.keys && stored.waits == a->note.waits &&
                    memcmp(&stored.counts, &a->note.counts, sizeof stored.counts) == 0;
-    if (rc != 0 || is_same) {
-        return rc;
+    if (!is_same) {
+        state_note_write(STATE_OF(t), &alert_note_type, &a->note);
     }
-    size_t before = store_batch_bytes(shard_changes(t));
-    alert_note_write(shard_changes(t), t->operator_number, t->shard, &a->note);
-    return shard_check_changes(t, before, e);
+    return rc;
 }
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -665,16 +636,14 @@ static int run(struct stage_chunk *c, struct error *e)
     a.rules.unheard_from_ms = a.at.heard_ms;
     a.rules.unheard_until_ms = a.at.is_by_clock ? a.at.due_ms : 0;
     arena_init(&a.arena);
-    state_lookup_init(&a.lookup, KEYS_MAX);
-    shuffle_init(&a.own, c->h->options.spill_folder, OWN_BYTES_MAX);
+    state_values_init(&a.values, c, &alert_value_type, KEYS_MAX);
     int rc = run_shard(&a, e);
     int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
     if (!a.at.is_by_clock && a.reached_ms > 0 && (int64_t)a.reached_ms > *end_ms) {
         *end_ms = (int64_t)a.reached_ms;
     }
     alert_roster_deinit(&a.roster);
-    shuffle_deinit(&a.own);
-    state_lookup_deinit(&a.lookup);
+    state_values_deinit(&a.values);
     arena_deinit(&a.arena);
     buffer_deinit(&a.value);
     buffer_deinit(&a.carried_key);
@@ -693,7 +662,7 @@ static bool has_change(const struct graph_stage *stage, const struct stage_task 
         settings_flag(&stage->settings, "is_in_cluster") && alert_moment_of(stage, t).due_ms > 0;
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         struct alert_note n;
-        if (alert_note_read(t->store, t->operator_number, shard, &n, NULL) != 0 ||
+        if (alert_note_read(STATE_IN(t, shard), &n, NULL) != 0 ||
             ((n.keys > 0 || has_roster) && n.judged_by != judged_by(stage, t)) ||
             (n.waits && has_begun)) {
             return true; /* the stage's run hits the same error and reports it */
@@ -708,7 +677,7 @@ static bool lacks_first_record(const struct graph_stage *stage, const struct sta
     bool may = settings_flag(&stage->settings, "may_get_nothing") && t->watermark_ms > t->before_ms;
     FOR_EACH_SHARD (shard, may ? ~t->ignored_shards : 0) {
         struct alert_note n;
-        if (alert_note_read(t->store, t->operator_number, shard, &n, NULL) == 0 && n.waits) {
+        if (alert_note_read(STATE_IN(t, shard), &n, NULL) == 0 && n.waits) {
             return true;
         }
     }
@@ -723,14 +692,16 @@ static bool waits_for_end(const struct stage_task *t)
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
-    return !t->is_due || !(held_has_due(t, at.held_ms) || shard_has_due(t, at.due_ms) ||
+    return !t->is_due || !(held_has_due(t, at.held_ms) ||
+                           state_values_are_due(t, &alert_value_type, at.due_ms, NULL) ||
                            has_change(stage, t) || lacks_first_record(stage, t));
 }
 
 static bool has_expired(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
-    return has_change(stage, t) || (at.is_by_clock && shard_has_due(t, at.due_ms));
+    return has_change(stage, t) ||
+           (at.is_by_clock && state_values_are_due(t, &alert_value_type, at.due_ms, NULL));
 }
 
 const struct stage_ops stage_alerts = {

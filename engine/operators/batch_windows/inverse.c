@@ -6,16 +6,15 @@
  *     parts of batches that came ──┼─by key─► f(inverse(value, left), came) ─► value, result
  *     values of the window before ─┘
  *
- * A part is what a key had in one batch. The store has it among the entries by time
- * (pipeline/state/keys.h), as one or more msgpack values, each folded by one worker. A part is
- * removed when its batch leaves the window.
+ * A part is what a key had in one batch. The store has it in AREA_PANE, as one or more msgpack
+ * values, each folded by one worker. A part is removed when its batch leaves the window.
  *
  * A key's value begins with a time: the value contains parts of later batches only. When the filter
  * drops a key, some of its parts may still be in the window, and must not be taken away from its
  * next value.
  *
- * If a function fails, the key has no value any more: the value would be wrong for ever. An entry
- * by time 0 has the time with which the value began. The next window makes a new value from all
+ * If a function fails, the key has no value any more: the value would be wrong for ever. A pane
+ * of the time 0 has the time with which the value began. The next window makes a new value from all
  * later parts.
  */
 #include <string.h>
@@ -27,7 +26,6 @@
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
 #include "pipeline/stage/state_scan.h"
-#include "pipeline/state/keys.h"
 
 #define MOVES_BYTES_MAX    ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 #define VALUE_HEADER_BYTES 8
@@ -42,8 +40,8 @@ struct inverse_run {
     int64_t end_ms;    /* of the window that the epoch gives; 0: none */
     int64_t from_ms;   /* that window has only batches after this time */
     bool is_complete;  /* else the next run gives the window again, and nothing of it is kept */
-    bool has_lost;     /* some keys have no value, as a function failed */
     struct mill_shuffle moves;
+    struct buffer part; /* of the key in hand */
 };
 
 static int move(struct inverse_run *w, enum input input, struct slice key, int64_t time_ms,
@@ -66,94 +64,81 @@ static int move(struct inverse_run *w, enum input input, struct slice key, int64
 
 /* --- parts of earlier batches --- */
 
-static int take_part(void *context, struct slice key, struct slice value, struct error *e)
+static int take_part(void *context, const struct key_item *part, struct error *e)
 {
     struct inverse_run *w = context;
-    int64_t time_ms = (int64_t)bytes_get_u64(key.data + 4);
+    int64_t time_ms = (int64_t)part->time_ms;
     bool leaves = time_ms <= w->from_ms;
-    struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,
-                         key.size - DEADLINE_KEY_HEADER_BYTES};
     struct reader in;
-    reader_init(&in, value.data, value.size);
+    reader_init(&in, part->value.data, part->value.size);
     int rc = 0;
     while (rc == 0 && reader_left(&in) > 0 && (!leaves || time_ms <= w->before_ms)) {
         struct mill_cell cell = cell_of_msgpack(reader_string(&in));
         rc = in.failed ? error_set(e, MILL_ECORRUPT, "a window in the data directory is damaged")
-                       : move(w, leaves ? LEAVES : ENTERS, user, time_ms, &cell, e);
+                       : move(w, leaves ? LEAVES : ENTERS, part->key, time_ms, &cell, e);
     }
     if (leaves && w->is_complete) {
-        store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
+        state_remove(STATE_OF(w->c->task), *part);
     }
     return rc;
 }
 
-static int meet_lost(void *context, struct slice key, struct slice value, struct error *e)
+/* For a key without a value, take the parts of the previous window again. */
+static int take_lost(void *context, const struct key_item *part, struct error *e)
 {
     struct inverse_run *w = context;
-    (void)value;
-    (void)e;
-    w->has_lost = true;
-    if (w->is_complete) {
-        store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
+    OWNED_BUFFER since = {.max = KIB};
+    int rc = state_get(STATE_OF(w->c->task), key_item_at(AREA_PANE, 0, part->key), &since, e);
+    if (rc != 1 || since.size != VALUE_HEADER_BYTES) {
+        return rc != 1 ? rc : shard_damaged_window(e);
     }
-    return 0;
+    return part->time_ms > bytes_get_u64(since.data) ? take_part(w, part, e) : 0;
 }
 
-/* For a key without a value, take the parts of the previous window again. */
-static int take_lost(void *context, struct slice key, struct slice value, struct error *e)
+/* Call `fn` for the parts of the batches in (after_ms, until_ms]. */
+static int each_part(struct inverse_run *w, int64_t after_ms, int64_t until_ms, state_item_fn fn,
+                     struct error *e)
 {
-    struct inverse_run *w = context;
-    int64_t time_ms = (int64_t)bytes_get_u64(key.data + 4);
-    struct slice user = {key.data + DEADLINE_KEY_HEADER_BYTES,
-                         key.size - DEADLINE_KEY_HEADER_BYTES};
-    OWNED_BUFFER since = {.max = KIB};
-    int rc =
-        store_get(w->c->task->store, STORE_STATE, stage_chunk_due_key(w->c, user, 0), &since, e);
-    arena_reset(&w->c->h->arena);
-    if (rc != 0 || since.size != VALUE_HEADER_BYTES) {
-        return rc == MILL_ENOENT ? 0 : rc != 0 ? rc : shard_damaged_window(e);
-    }
-    return time_ms > (int64_t)bytes_get_u64(since.data) ? take_part(w, key, value, e) : 0;
+    struct state_range parts =
+        state_times(AREA_PANE, (uint64_t)after_ms + 1, (uint64_t)until_ms + 1);
+    return state_each(STATE_OF(w->c->task), parts, fn, w, e);
 }
 
 static int take_all_lost(struct inverse_run *w, struct error *e)
 {
-    const struct stage_task *t = w->c->task;
-    int rc = shard_each_due(t, 1, meet_lost, w, e);
-    bool has_come = w->has_lost && w->before_ms > w->from_ms;
-    return rc == 0 && has_come ? shard_each_between(t, (uint64_t)w->from_ms + 1,
-                                                    (uint64_t)w->before_ms + 1, take_lost, w, e)
-                               : rc;
+    const struct state_place *at = STATE_OF(w->c->task);
+    struct state_range lost = state_times(AREA_PANE, 0, 1);
+    if (!state_has_any(at, 1u << at->shard, lost)) {
+        return 0;
+    }
+    int rc = each_part(w, w->from_ms, w->before_ms, take_lost, e);
+    return rc == 0 && w->is_complete ? state_remove_all(at, lost, e) : rc;
 }
 
 static int take_parts(struct inverse_run *w, struct error *e)
 {
-    const struct stage_task *t = w->c->task;
     if (w->end_ms == 0) {
         return 0;
     }
-    size_t before = store_batch_bytes(shard_changes(t));
     int64_t came_ms = w->before_ms > w->from_ms ? w->before_ms : w->from_ms;
     /* Earlier parts were removed. Skip them: RocksDB would read their tombstones one by one. */
     int64_t kept_ms = w->before_ms > w->size_ms ? w->before_ms - w->size_ms : 0;
-    int rc =
-        shard_each_between(t, (uint64_t)kept_ms + 1, (uint64_t)w->from_ms + 1, take_part, w, e);
-    rc = rc == 0 ? shard_each_between(t, (uint64_t)came_ms + 1, (uint64_t)w->end_ms + 1, take_part,
-                                      w, e)
-                 : rc;
-    rc = rc == 0 ? take_all_lost(w, e) : rc;
-    return rc == 0 ? shard_check_changes(t, before, e) : rc;
+    int rc = each_part(w, kept_ms, w->from_ms, take_part, e);
+    rc = rc == 0 ? each_part(w, came_ms, w->end_ms, take_part, e) : rc;
+    return rc == 0 ? take_all_lost(w, e) : rc;
 }
 
 /* --- the parts of this batch --- */
 
-static int add_part(struct inverse_run *w, struct slice key, const struct mill_cell *cell,
-                    struct buffer *part, struct error *e)
+static int add_part(void *context, const struct shuffle_entry *record, struct error *e)
 {
+    struct inverse_run *w = context;
+    struct slice key = {record->key, record->key_size};
+    const struct mill_cell *cell = &record->cell;
     struct buffer *packed = &w->c->h->value;
     buffer_clear(packed);
     bool fits = cell_add_msgpack(cell, packed) && !packed->failed &&
-                bytes_add_string(part, packed->data, packed->size) == 0;
+                bytes_add_string(&w->part, packed->data, packed->size) == 0;
     if (!fits) {
         return error_set(e, MILL_ELIMIT, "%s: a key's value in one batch is larger than 16 MiB",
                          w->c->h->graph->operators[w->c->stage->operator_id].label);
@@ -162,28 +147,13 @@ static int add_part(struct inverse_run *w, struct slice key, const struct mill_c
     return is_in_window ? move(w, ENTERS, key, w->time_ms, cell, e) : 0;
 }
 
-static int read_records(void *context, struct merge *m, struct error *e)
+static int put_part(void *context, struct shard_key *key, struct error *e)
 {
     struct inverse_run *w = context;
-    struct arena *arena = &w->c->h->arena;
-    struct buffer part;
-    const struct shuffle_entry *entry = NULL;
-    buffer_init(&part, LIMIT_STATE_VALUE_BYTES_MAX);
-    int rc = merge_next(m, &entry, e);
-    while (rc == 1) {
-        struct slice key = {arena_copy(arena, entry->key, entry->key_size), entry->key_size};
-        buffer_clear(&part);
-        while (rc == 1 && entry->key_size == key.size &&
-               memcmp(entry->key, key.data, key.size) == 0) {
-            rc = add_part(w, key, &entry->cell, &part, e);
-            rc = rc == 0 ? merge_next(m, &entry, e) : rc;
-        }
-        store_batch_put(shard_changes(w->c->task), STORE_STATE,
-                        stage_chunk_due_key(w->c, key, (uint64_t)w->time_ms),
-                        (struct slice){part.data, part.size});
-        arena_reset(arena);
-    }
-    buffer_deinit(&part);
+    buffer_clear(&w->part);
+    int rc = shard_key_each(key, add_part, w, e);
+    state_put(STATE_OF(w->c->task), key_item_at(AREA_PANE, (uint64_t)w->time_ms, key->key),
+              buffer_slice(&w->part));
     return rc;
 }
 
@@ -194,15 +164,13 @@ static void lose_value(struct inverse_run *w, const struct mill_group *g)
     struct slice key = {g->key, g->key_len};
     char since[VALUE_HEADER_BYTES];
     bytes_put_u64(since, (uint64_t)g->start_ms);
-    store_batch_remove(shard_changes(w->c->task), STORE_STATE, stage_chunk_state_key(w->c, key));
-    store_batch_put(shard_changes(w->c->task), STORE_STATE, stage_chunk_due_key(w->c, key, 0),
-                    (struct slice){since, sizeof since});
+    state_remove(STATE_OF(w->c->task), key_item_at(AREA_VALUE, 0, key));
+    state_put(STATE_OF(w->c->task), key_item_at(AREA_PANE, 0, key),
+              (struct slice){since, sizeof since});
 }
 
-static int write_values(struct inverse_run *w, struct error *e)
+static void write_values(struct inverse_run *w)
 {
-    struct store_batch *batch = shard_changes(w->c->task);
-    size_t before = store_batch_bytes(batch);
     struct buffer *value = &w->c->h->value;
     for (uint32_t i = 0; i < w->c->group_count && w->is_complete; i++) {
         const struct mill_group *g = &w->c->h->chunk.groups[i];
@@ -212,22 +180,23 @@ static int write_values(struct inverse_run *w, struct error *e)
         if ((g->changed & GROUP_CHANGED) == 0 || g->end_ms == 0) {
             continue;
         }
-        struct slice at = stage_chunk_state_key(w->c, (struct slice){g->key, g->key_len});
+        struct key_item item = key_item_at(AREA_VALUE, 0, stage_group_key(g));
         buffer_clear(value);
         (void)!bytes_add_u64(value, (uint64_t)g->start_ms);
         if (cell_add_msgpack(&g->after, value)) {
-            store_batch_put(batch, STORE_STATE, at, (struct slice){value->data, value->size});
+            state_put(STATE_OF(w->c->task), item, buffer_slice(value));
         } else {
-            store_batch_remove(batch, STORE_STATE, at);
+            state_remove(STATE_OF(w->c->task), item);
         }
     }
-    return shard_check_changes(w->c->task, before, e);
 }
 
 static int flush(struct inverse_run *w, struct error *e)
 {
     int rc = w->c->group_count > 0 ? stage_chunk_run(w->c, e) : 0;
-    rc = rc == 0 ? write_values(w, e) : rc;
+    if (rc == 0) {
+        write_values(w);
+    }
     stage_chunk_clear(w->c);
     return rc;
 }
@@ -308,21 +277,24 @@ static int run(struct stage_chunk *c, struct error *e)
         .time_ms = times->time_ms,
         .before_ms = times->previous_ms - times->previous_ms % every_ms,
         .end_ms = batch_window_end(times, every_ms),
+        .part.max = LIMIT_STATE_VALUE_BYTES_MAX,
     };
     w.from_ms = w.end_ms > w.size_ms ? w.end_ms - w.size_ms : 0;
     w.is_complete = w.end_ms <= w.time_ms;
     shuffle_init(&w.moves, c->h->options.spill_folder, MOVES_BYTES_MAX);
     int rc = take_parts(&w, e);
-    rc = rc == 0 ? shard_read(c->task, NULL, read_records, &w, e) : rc;
+    rc = rc == 0 ? shard_read_keys(c->task, NULL, put_part, &w, e) : rc;
     rc = rc == 0 && w.end_ms > 0 ? shard_read_own(c->task, &w.moves, run_moves, &w, e) : rc;
     shuffle_deinit(&w.moves);
+    buffer_deinit(&w.part);
     return rc;
 }
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
-    return !t->is_due || (!state_scan_finds_any(t) && !shard_has_due(t, UINT64_MAX));
+    return !t->is_due || !(state_has_any(STATE_OF(t), ~t->ignored_shards, state_area(AREA_VALUE)) ||
+                           state_has_any(STATE_OF(t), ~t->ignored_shards, state_area(AREA_PANE)));
 }
 
 const struct stage_ops stage_inverse = {

@@ -5,7 +5,6 @@
 #include "operators/changes/groups.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/msgpack_short.h"
-#include "pipeline/state/keys.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)
 #define HIDDEN_KIND "current_rows"
@@ -21,18 +20,13 @@ static struct change_window window_of(const struct key_item *group)
 static int show_group(const struct state_subject *s, const struct key_item *group, group_view_fn fn,
                       struct buffer *into, struct error *e)
 {
-    OWNED_BUFFER place = {.max = BYTES_MAX};
-    struct group_view view = {.subject = s};
+    struct group_view view = {.subject = s, .group = *group};
     uint8_t flags = 0;
     uint64_t indexed_ms = 0;
     if (group->rest.size != (group->time_ms == 0 ? 0 : sizeof(uint64_t)) ||
         !group_read_value(group->value, &flags, &indexed_ms, &view.kept)) {
         return state_form_damaged(s, e);
     }
-    (void)!bytes_add_u16(&place, (uint16_t)(s->number | STORE_DEADLINE_OPERATOR));
-    (void)!bytes_add_u16(&place, (uint16_t)shard_of_group(group->group));
-    change_add_address(&place, group->key, window_of(group));
-    view.place = buffer_slice(&place);
     return fn(&view, into, e);
 }
 
@@ -146,8 +140,12 @@ static int follow_latest(struct state_change *c, const struct key_state *k, bool
     if (!read_latest(k->items, &row)) {
         return state_form_damaged(c->subject, e);
     }
-    state_change_index(c, k, AREA_PANE, row.indexed_ms, is_put);
-    state_change_index(c, k, AREA_PANE, k->items[0].time_ms == 0 ? 1 : 0, is_put);
+    if (row.indexed_ms != 0) {
+        state_change_index(c, key_item_at(AREA_PANE, row.indexed_ms, k->key), is_put);
+    }
+    if (k->items[0].time_ms == 0) {
+        state_change_index(c, key_item_at(AREA_PANE, 1, k->key), is_put);
+    }
     return 0;
 }
 

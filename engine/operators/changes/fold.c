@@ -4,7 +4,6 @@
 
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
-#include "pipeline/state/keys.h"
 
 #define HASH_BITS   16 /* that begin a row's name: MILL_ITEM_ID_HASHED */
 #define BITS_MAX    14
@@ -131,8 +130,7 @@ static int fold_bucket(const struct bucket *b, struct error *e)
     int rc = stage_chunk_flush(c, e);
     struct mill_group *g = stage_chunk_add_group(c, b->g->key.data, (uint32_t)b->g->key.size);
     g->ordinal = (uint32_t)1 << 31 | b->number;
-    struct slice place = b->g->place->group; /* a dead letter tells the end of its window */
-    g->end_ms = place.size > 0 ? (double)bytes_get_u64(place.data + STATE_KEY_HEADER_BYTES) : 0;
+    g->end_ms = (double)b->g->place->group.time_ms; /* a dead letter tells the end of its window */
     rc = rc == 0 ? add_rows(b, e) : rc;
     g->count = c->cell_count;
     rc = rc == 0 && g->count > 0 ? stage_chunk_merge(c, e) : rc;

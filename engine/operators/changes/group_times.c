@@ -1,55 +1,26 @@
 #include "operators/changes/group_times.h"
 
+#include "base/min_max.h"
 #include "operators/changes/row_set.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/stage/types/state_note.h"
 
-#define NOTE_BYTES 32
+static const struct note_type note_of_groups = {NOTE_OF_GROUPS, .numbers = 4};
 
-static int64_t later(int64_t a, int64_t b)
+int group_note_read(const struct state_place *at, struct group_note *n, struct error *e)
 {
-    return a > b ? a : b;
-}
-
-/* --- the note --- */
-
-int group_note_read(struct store *s, uint16_t number, uint32_t shard, struct group_note *n,
-                    struct error *e)
-{
-    char key[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
-    store_state_header(key, number, (uint16_t)(STORE_CHANGES_GROUP + shard));
     *n = (struct group_note){.gone_ms = WATERMARK_NONE};
-    int rc = store_get(s, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
-    if (rc != 0) {
-        return rc == MILL_ENOENT ? 0 : rc;
-    }
-    if (value.size != NOTE_BYTES) {
-        return row_set_damaged(e);
-    }
-    *n = (struct group_note){(int64_t)bytes_get_u64(value.data),
-                             (int64_t)bytes_get_u64(value.data + 8), bytes_get_u64(value.data + 16),
-                             bytes_get_u64(value.data + 24)};
-    return 0;
+    int rc = state_note_read(at, &note_of_groups, n, e);
+    return rc < 0 ? rc : 0;
 }
 
 void group_times_write(const struct group_times *times, const struct stage_task *t)
 {
-    char key[STATE_KEY_HEADER_BYTES];
-    char value[NOTE_BYTES];
-    const struct group_note *n = &times->note;
-    if (memcmp(n, &times->stored, sizeof *n) == 0) {
-        return;
+    if (memcmp(&times->note, &times->stored, sizeof times->note) != 0) {
+        state_note_write(STATE_OF(t), &note_of_groups, &times->note);
     }
-    store_state_header(key, t->operator_number, (uint16_t)(STORE_CHANGES_GROUP + t->shard));
-    bytes_put_u64(value, (uint64_t)n->gone_ms);
-    bytes_put_u64(value + 8, (uint64_t)n->bound_ms);
-    bytes_put_u64(value + 16, n->shape);
-    bytes_put_u64(value + 24, n->fan_out);
-    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
-                    (struct slice){value, sizeof value});
 }
 
 /* --- the times of an epoch --- */
@@ -75,7 +46,7 @@ int group_times_read(struct group_times *times, const struct graph_stage *stage,
         .expires = settings_flag(&stage->settings, "expires"),
         .has_deadlines = settings_flag(&stage->settings, "has_deadlines"),
     };
-    int rc = group_note_read(t->store, t->operator_number, t->shard, &times->stored, e);
+    int rc = group_note_read(STATE_OF(t), &times->stored, e);
     struct group_note *n = &times->note;
     *n = times->stored;
     n->shape = settings_count_or_zero(&stage->settings, "shape");
@@ -84,8 +55,8 @@ int group_times_read(struct group_times *times, const struct graph_stage *stage,
         n->gone_ms = times->closed_before_ms;
     }
     if (stage->correct_ms > 0) {
-        times->late_ms = later(n->gone_ms, kept_after(stage, t->earned_before_ms));
-        times->expired_ms = n->gone_ms = later(times->late_ms, kept_after(stage, t->earned_ms));
+        times->late_ms = max_i64(n->gone_ms, kept_after(stage, t->earned_before_ms));
+        times->expired_ms = n->gone_ms = max_i64(times->late_ms, kept_after(stage, t->earned_ms));
     } else {
         times->late_ms = times->closed_before_ms;
         times->expired_ms = times->expires || stage->has_windows ? times->closed_ms : t->earned_ms;
@@ -114,18 +85,19 @@ struct scan {
     const struct stage_task *task;
     struct mill_shuffle *marks; /* NULL: end with 1 at the first thing to do */
     struct buffer address;
-    size_t checked;
     uint64_t count;
 };
 
-static int add_mark(struct scan *s, struct slice address, struct error *e)
+static int add_mark(struct scan *s, struct slice key, struct change_window window, struct error *e)
 {
     if (s->marks == NULL) {
         return 1;
     }
+    buffer_clear(&s->address);
+    change_add_address(&s->address, key, window);
     struct shuffle_entry mark = {
-        .key = address.data,
-        .key_size = (uint32_t)address.size,
+        .key = s->address.data,
+        .key_size = (uint32_t)s->address.size,
         .key_group = first_group_of_shard(s->task->shard),
         .cell = {.kind = MILL_NUMBER},
     };
@@ -136,66 +108,54 @@ static int add_mark(struct scan *s, struct slice address, struct error *e)
     return rc;
 }
 
-static int remove_entry(void *context, struct slice entry, struct slice value, struct error *e)
+static int remove_expired(void *context, const struct key_item *item, struct error *e)
 {
     struct scan *s = context;
-    (void)value;
+    (void)e;
     if (s->marks == NULL) {
         return 1;
     }
-    store_batch_remove(shard_changes(s->task), STORE_STATE, entry);
-    return shard_check_after(s->task, &s->checked, MIB, e);
+    s->times->note.gone_ms = max_i64(s->times->note.gone_ms, (int64_t)item->time_ms);
+    state_remove(STATE_OF(s->task), *item);
+    return 0;
 }
 
-static int remove_expired(void *context, struct slice entry, struct slice value, struct error *e)
+/* Whether an item is a group's own, and not one of its rows or a deadline. */
+static bool is_group(const struct key_item *item)
 {
-    struct scan *s = context;
-    int64_t end_ms = (int64_t)bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES);
-    s->times->note.gone_ms = later(s->times->note.gone_ms, end_ms);
-    return remove_entry(s, entry, value, e);
+    return item->area != AREA_PANE &&
+           item->rest.size == (item->time_ms == 0 ? 0 : sizeof(uint64_t));
 }
 
-/* The address of a group's own entry; empty for any other entry. */
-static struct slice address_of(struct slice entry)
+static int mark_group(void *context, const struct key_item *item, struct error *e)
 {
-    struct slice rest = {entry.data + STATE_KEY_HEADER_BYTES, entry.size - STATE_KEY_HEADER_BYTES};
-    bool is_group = entry.size > DEADLINE_KEY_HEADER_BYTES &&
-                    (bytes_get_u16(entry.data + DEADLINE_TIME_END) & STORE_ELEMENT_GROUP) != 0 &&
-                    change_address_size(rest) == rest.size;
-    return (struct slice){rest.data, is_group ? rest.size : 0};
-}
-
-static int mark_group(void *context, struct slice entry, struct slice value, struct error *e)
-{
-    struct slice address = address_of(entry);
-    (void)value;
-    return address.size > 0 ? add_mark(context, address, e) : 0;
-}
-
-static int mark_closing(void *context, struct slice entry, struct slice value, struct error *e)
-{
-    bool is_given = value.size > 0 && (value.data[0] & GROUP_IS_GIVEN) != 0;
-    return is_given ? 0 : mark_group(context, entry, value, e);
-}
-
-static int mark_due(void *context, struct slice entry, struct slice value, struct error *e)
-{
-    struct scan *s = context;
-    if (entry.size <= DEADLINE_KEY_HEADER_BYTES) {
-        return row_set_damaged(e);
+    if (!is_group(item)) {
+        return 0;
     }
-    struct slice key = {entry.data + DEADLINE_KEY_HEADER_BYTES,
-                        entry.size - DEADLINE_KEY_HEADER_BYTES};
-    buffer_clear(&s->address);
-    change_add_address(&s->address, key, (struct change_window){0, 0});
-    int rc = add_mark(s, buffer_slice(&s->address), e);
-    return rc == 0 ? remove_entry(s, entry, value, e) : rc;
+    uint64_t start_ms = item->time_ms == 0 ? 0 : bytes_get_u64(item->rest.data);
+    return add_mark(context, item->key, (struct change_window){start_ms, item->time_ms}, e);
 }
 
-static int scan_between(struct scan *s, uint64_t from_ms, uint64_t end_ms, shard_due_fn fn,
+static int mark_closing(void *context, const struct key_item *item, struct error *e)
+{
+    bool is_given = item->value.size > 0 && (item->value.data[0] & GROUP_IS_GIVEN) != 0;
+    return is_given ? 0 : mark_group(context, item, e);
+}
+
+static int mark_due(void *context, const struct key_item *item, struct error *e)
+{
+    struct scan *s = context;
+    int rc = add_mark(s, item->key, (struct change_window){0, 0}, e);
+    if (rc == 0) {
+        state_remove(STATE_OF(s->task), *item);
+    }
+    return rc;
+}
+
+static int scan_between(struct scan *s, uint64_t from_ms, uint64_t end_ms, state_item_fn fn,
                         struct error *e)
 {
-    return from_ms < end_ms ? shard_each_between(s->task, from_ms, end_ms, fn, s, e) : 0;
+    return state_each(STATE_OF(s->task), state_times(AREA_PANE, from_ms, end_ms), fn, s, e);
 }
 
 static int scan(struct scan *s, bool marks_all, struct error *e)
@@ -224,10 +184,8 @@ static int scan(struct scan *s, bool marks_all, struct error *e)
 int group_times_mark(struct group_times *times, struct stage_chunk *c, bool marks_all,
                      struct mill_shuffle *marks, struct error *e)
 {
-    struct scan s = {times, c->task, marks, {.max = SIZE_MAX / 2}, 0, 0};
-    s.checked = store_batch_bytes(shard_changes(c->task));
-    int rc = scan(&s, marks_all, e);
-    return rc == 0 ? shard_check_after(c->task, &s.checked, 0, e) : rc;
+    struct scan s = {times, c->task, marks, {.max = SIZE_MAX / 2}, 0};
+    return scan(&s, marks_all, e);
 }
 
 /* --- what the coordinator asks --- */
@@ -237,7 +195,7 @@ bool groups_are_idle(const struct graph_stage *stage, const struct stage_task *t
     struct stage_task own = *t;
     FOR_EACH_SHARD (shard, t->is_due ? ~t->ignored_shards : 0) {
         struct group_times times;
-        struct scan s = {&times, &own, NULL, {.max = SIZE_MAX / 2}, 0, 0};
+        struct scan s = {&times, &own, NULL, {.max = SIZE_MAX / 2}, 0};
         own.shard = shard;
         if (group_times_read(&times, stage, &own, NULL) != 0 || scan(&s, false, NULL) != 0 ||
             times.closed_before_ms < times.stored.gone_ms) {
@@ -264,12 +222,11 @@ int64_t groups_gone_until(const struct graph_stage *stage, const struct stage_ta
                                                          : times.stored.gone_ms;
 }
 
-static int count_open(void *context, struct slice entry, struct slice value, struct error *e)
+static int count_open(void *context, const struct key_item *item, struct error *e)
 {
     struct scan *s = context;
-    (void)value;
     (void)e;
-    s->count += s->times->has_deadlines || address_of(entry).size > 0;
+    s->count += s->times->has_deadlines || is_group(item);
     return 0;
 }
 
@@ -299,15 +256,13 @@ static void pack_figure(struct buffer *into, const char *name, uint64_t count)
     mill_pack_number(into, (double)count);
 }
 
-void groups_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
-                         struct buffer *into)
+void groups_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into)
 {
-    struct ledger_note ledgers = ledgers_measure(store, operator_number, shards);
+    struct ledger_note ledgers = ledgers_measure(at->store, at->operator_number, shards);
     uint64_t fan_out = 0;
     FOR_EACH_SHARD (shard, shards) {
         struct group_note n;
-        (void)group_note_read(store, operator_number, shard, &n,
-                              NULL); /* the stage reports damage */
+        (void)group_note_read(STATE_BESIDE(at, shard), &n, NULL); /* the stage reports damage */
         fan_out = n.fan_out > fan_out ? n.fan_out : fan_out;
     }
     mill_pack_string(into, "changes", strlen("changes"));

@@ -5,10 +5,8 @@
  *     ── gone ──┤── kept: a change gives the result again ──┤── open ──►   ends of windows
  *            expired                                     closed
  *
- * A group without a window may have a deadline. It then has an entry by time, at or before that:
- *
- *     operator + 0x8000, shard, time u64, key group, key -> nothing
- *     operator, shard + 0x7c00                           -> struct group_note, as four u64
+ * A group without a window may have a deadline. It then has an item in AREA_PANE, at or before that
+ * time. Each shard has a note, struct group_note.
  *
  * The stage's settings say which of these it has: `closes`, `expires`, `has_deadlines`. All times
  * are real ones, not those of window_scaled.
@@ -46,8 +44,7 @@ struct group_times {
 };
 
 /* Both return 0, MILL_ECORRUPT or MILL_EIO. */
-int group_note_read(struct store *s, uint16_t number, uint32_t shard, struct group_note *n,
-                    struct error *e);
+int group_note_read(const struct state_place *at, struct group_note *n, struct error *e);
 int group_times_read(struct group_times *times, const struct graph_stage *stage,
                      const struct stage_task *t, struct error *e);
 /** Add the note to the shard's changes, if it has changed. */
@@ -64,5 +61,4 @@ bool groups_have_expired(const struct graph_stage *stage, const struct stage_tas
 int64_t groups_gone_until(const struct graph_stage *stage, const struct stage_task *t);
 uint64_t groups_count_open(const struct graph_stage *stage, const struct stage_task *t);
 bool groups_can_give_all(const struct graph_stage *stage);
-void groups_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
-                         struct buffer *into);
+void groups_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into);

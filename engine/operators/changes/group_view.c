@@ -21,15 +21,15 @@ static const struct slice second_set = {"\2", 1};
 /* --- sets --- */
 
 struct walk {
-    struct stage_task task;
+    struct state_place at;
     struct row_cursor cursor;
 };
 
 static int walk_open(struct walk *w, const struct group_view *g, struct slice tag, struct slice set,
                      struct slice from, struct error *e)
 {
-    w->task = (struct stage_task){.store = g->subject->store};
-    struct row_place place = {.task = &w->task, .group = g->place, .tag = tag};
+    w->at = *STATE_OF_SUBJECT(g->subject, g->group.group);
+    struct row_place place = {.at = &w->at, .group = g->group, .tag = tag};
     return row_cursor_open(&w->cursor, &place, set, from, e);
 }
 

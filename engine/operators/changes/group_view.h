@@ -12,8 +12,8 @@
 /** All fields are borrowed. */
 struct group_view {
     const struct state_subject *subject;
-    struct slice place; /**< its key in the store */
-    struct slice kept;  /**< what its kind keeps */
+    struct key_item group;
+    struct slice kept; /**< what its kind keeps */
 };
 
 /** Append a group's value as msgpack; nothing if it has none. @return 0, MILL_ECORRUPT, MILL_EIO */

@@ -6,9 +6,6 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
-#include "pipeline/state/keys.h"
-#include "pipeline/state/meta.h"
 
 #define QUEUED_MAX      4096
 #define QUEUED_BYTES    MIB
@@ -17,7 +14,7 @@
 
 struct queued {
     struct row_change change;
-    struct slice group; /* the store's key of the group that it begins; else empty */
+    struct slice group; /* the address of the group that it begins; else empty */
     uint32_t lookup;    /* of that group, or NO_LOOKUP */
     bool is_void;       /* a mark, or changes that cancel out */
 };
@@ -30,19 +27,18 @@ struct group_queue {
     uint32_t count;
     uint32_t at;
     uint32_t group_count;
-    uint32_t lookup_count;
     struct arena arena;
     struct state_lookup lookup;
     struct buffer last; /* the address of the last change that was read */
+    struct buffer last_key;
 
     /* Of the group that runs. They outlive the queue's items. */
-    struct buffer store_key;
+    char start[sizeof(uint64_t)];
     struct buffer key;
     struct buffer stored;
     struct buffer value;
     uint64_t indexed_ms;
 
-    size_t checked;
     group_fn fn;
     void *context;
 };
@@ -97,6 +93,21 @@ static bool cancels_out(const struct row_change *c)
     return c->delta == 0 && is_same && !c->is_repeated && !c->is_settled;
 }
 
+/* @param key, start  get the item's bytes. @return 0, MILL_ECORRUPT */
+static int item_of(struct slice address, struct buffer *key, char start[sizeof(uint64_t)],
+                   struct key_item *item, struct error *e)
+{
+    struct change_window window = change_address_window(address);
+    buffer_clear(key);
+    if (change_address_key(address, key) != 0) {
+        return row_set_damaged(e);
+    }
+    bytes_put_u64(start, window.start_ms);
+    *item = key_item_named(key_item_at(AREA_GROUP, window.end_ms, buffer_slice(key)),
+                           (struct slice){start, window.end_ms == 0 ? 0 : sizeof(uint64_t)});
+    return 0;
+}
+
 static int queue_group(struct group *g, struct queued *item, struct error *e)
 {
     struct group_queue *q = g->queue;
@@ -106,17 +117,16 @@ static int queue_group(struct group *g, struct queued *item, struct error *e)
     }
     buffer_clear(&q->last);
     (void)!buffer_append(&q->last, q->entry->key, size);
-    char *key = arena_alloc(&q->arena, STATE_KEY_HEADER_BYTES + size);
-    store_state_header(key, (uint16_t)(g->c->task->operator_number | STORE_DEADLINE_OPERATOR),
-                       (uint16_t)g->c->task->shard);
-    memcpy(key + STATE_KEY_HEADER_BYTES, q->entry->key, size);
-    item->group = (struct slice){key, STATE_KEY_HEADER_BYTES + size};
+    item->group = hold(q, q->entry->key, size);
     q->group_count++;
-    if (!g->needs_no_lookups || shard_is_mark(q->entry)) {
-        item->lookup = q->lookup_count++;
-        q->lookup.keys[item->lookup] = item->group;
+    if (g->needs_no_lookups && !shard_is_mark(q->entry)) {
+        return 0;
     }
-    return 0;
+    char start[sizeof(uint64_t)];
+    struct key_item group;
+    int rc = item_of(item->group, &q->last_key, start, &group, e);
+    item->lookup = rc == 0 ? state_lookup_add(&q->lookup, group) : NO_LOOKUP;
+    return rc;
 }
 
 static int queue_change(struct group *g, struct error *e)
@@ -147,13 +157,15 @@ static int refill(struct group *g, struct error *e)
 {
     struct group_queue *q = g->queue;
     int rc = 0;
-    q->count = q->at = q->group_count = q->lookup_count = 0;
+    q->count = q->at = q->group_count = 0;
+    state_lookup_clear(&q->lookup);
     arena_reset(&q->arena);
     while (rc == 0 && q->entry != NULL && q->count < QUEUED_MAX &&
-           q->group_count < q->lookup.wanted && q->arena.bytes < QUEUED_BYTES) {
+           q->group_count < q->lookup.wanted &&
+           q->arena.bytes + q->lookup.arena.bytes < QUEUED_BYTES) {
         rc = queue_change(g, e);
     }
-    return rc == 0 ? state_lookup_run(&q->lookup, g->c->task->store, q->lookup_count, e) : rc;
+    return rc == 0 ? state_lookup_run(&q->lookup, e) : rc;
 }
 
 static int step(struct change_reader *r, struct error *e)
@@ -195,21 +207,17 @@ static int begin_group(struct group *g, struct error *e)
 {
     struct group_queue *q = g->queue;
     struct queued *first = &q->items[q->at];
-    struct slice key = first->group;
+    struct slice address = first->group;
     g->is_unread = first->lookup == NO_LOOKUP;
     struct slice found = g->is_unread ? (struct slice){NULL, 0} : q->lookup.found[first->lookup];
-    struct slice address = {key.data + STATE_KEY_HEADER_BYTES, key.size - STATE_KEY_HEADER_BYTES};
     uint8_t flags = 0;
     first->group.size = 0;
-    buffer_clear(&q->store_key);
-    buffer_clear(&q->key);
     buffer_clear(&q->stored);
     buffer_clear(&g->next);
-    (void)!buffer_append(&q->store_key, key.data, key.size);
     (void)!buffer_append(&q->stored, found.data, found.data == NULL ? 0 : found.size);
     g->stored = (struct slice){"", 0};
     q->indexed_ms = g->deadline_ms = 0;
-    if (change_address_key(address, &q->key) != 0 ||
+    if (item_of(address, &q->key, q->start, &g->place.group, e) != 0 ||
         (found.data != NULL &&
          !group_read_value(buffer_slice(&q->stored), &flags, &q->indexed_ms, &g->stored))) {
         return row_set_damaged(e);
@@ -218,8 +226,7 @@ static int begin_group(struct group *g, struct error *e)
     g->window = change_address_window(address);
     g->is_given = (flags & GROUP_IS_GIVEN) != 0;
     g->row_count = 0;
-    g->place.group = buffer_slice(&q->store_key);
-    g->place.checked = is_leaving(g) ? NULL : &q->checked;
+    g->place.is_leaving = is_leaving(g);
     return step(&g->changes, e);
 }
 
@@ -227,7 +234,6 @@ static int begin_group(struct group *g, struct error *e)
 static void keep_deadline(struct group *g)
 {
     struct group_queue *q = g->queue;
-    struct store_batch *changes = shard_changes(g->c->task);
     uint64_t deadline_ms = g->next.size > 0 ? g->deadline_ms : 0;
     bool has_entry = q->indexed_ms != 0 &&
                      !(g->times.has_deadlines && group_times_is_due(&g->times, q->indexed_ms));
@@ -235,19 +241,17 @@ static void keep_deadline(struct group *g)
         return;
     }
     if (has_entry) {
-        store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(g->c, g->key, q->indexed_ms));
+        state_remove(g->place.at, key_item_at(AREA_PANE, q->indexed_ms, g->key));
     }
     q->indexed_ms = deadline_ms;
     if (deadline_ms != 0) {
-        store_batch_put(changes, STORE_STATE, stage_chunk_due_key(g->c, g->key, deadline_ms),
-                        (struct slice){"", 0});
+        state_put(g->place.at, key_item_at(AREA_PANE, deadline_ms, g->key), STATE_EMPTY);
     }
 }
 
-static int write_group(struct group *g, struct error *e)
+static void write_group(struct group *g)
 {
     struct group_queue *q = g->queue;
-    const struct stage_task *t = g->c->task;
     keep_deadline(g);
     buffer_clear(&q->value);
     if (g->next.size > 0) {
@@ -260,14 +264,13 @@ static int write_group(struct group *g, struct error *e)
         (void)!buffer_append(&q->value, g->next.data, g->next.size);
     }
     if (!g->is_unread && slice_equal(buffer_slice(&q->value), buffer_slice(&q->stored))) {
-        return 0;
+        return;
     }
     if (q->value.size > 0) {
-        store_batch_put(shard_changes(t), STORE_STATE, g->place.group, buffer_slice(&q->value));
+        state_put(g->place.at, g->place.group, buffer_slice(&q->value));
     } else {
-        store_batch_remove(shard_changes(t), STORE_STATE, g->place.group);
+        state_remove(g->place.at, g->place.group);
     }
-    return shard_check_after(t, &q->checked, MIB, e);
 }
 
 int group_refuse_late(struct group *g, uint64_t count, const char *why, struct error *e)
@@ -302,7 +305,9 @@ static int run_group(struct group *g, struct error *e)
     rc = rc == 0 && is_late ? skip_late(g, e) : rc;
     rc = rc == 0 ? g->queue->fn(g->queue->context, g, e) : rc;
     check(rc != 0 || g->changes.at == NULL);
-    rc = rc == 0 && !is_leaving(g) ? write_group(g, e) : rc;
+    if (rc == 0 && !is_leaving(g)) {
+        write_group(g);
+    }
     return rc == 0 && stage_chunk_is_full(g->c) ? stage_chunk_flush(g->c, e) : rc;
 }
 
@@ -324,8 +329,8 @@ static int run_shard(struct stage_chunk *c, bool runs_all, group_fn fn, void *co
 {
     const struct stage_task *t = c->task;
     struct group_queue *q = memory_zero(1, sizeof *q);
-    struct group g = {.changes.step = step, .c = c, .place.task = t, .queue = q};
-    struct buffer *buffers[] = {&q->last, &q->store_key, &q->key, &q->stored, &q->value, &g.next};
+    struct group g = {.changes.step = step, .c = c, .place.at = STATE_OF(t), .queue = q};
+    struct buffer *buffers[] = {&q->last, &q->last_key, &q->key, &q->stored, &q->value, &g.next};
     struct mill_shuffle marks;
     for (size_t i = 0; i < sizeof buffers / sizeof(struct buffer *); i++) {
         buffer_init(buffers[i], SIZE_MAX / 2);
@@ -333,7 +338,7 @@ static int run_shard(struct stage_chunk *c, bool runs_all, group_fn fn, void *co
     q->items = memory_alloc(QUEUED_MAX * sizeof *q->items);
     q->fn = fn;
     q->context = context;
-    state_lookup_init(&q->lookup, STAGE_CHUNK_GROUPS_MAX);
+    state_lookup_init(&q->lookup, g.place.at, STAGE_CHUNK_GROUPS_MAX);
     shuffle_init(&marks, c->h->options.spill_folder, MARKS_BYTES_MAX);
     int rc = group_times_read(&g.times, c->stage, t, e);
     if (!t->is_due) { /* the stages after it take nothing now */
@@ -341,10 +346,8 @@ static int run_shard(struct stage_chunk *c, bool runs_all, group_fn fn, void *co
         g.times.has_deadlines = false;
     }
     rc = rc == 0 && t->is_due ? group_times_mark(&g.times, c, runs_all, &marks, e) : rc;
-    q->checked = store_batch_bytes(shard_changes(t));
     rc = rc == 0 ? shard_read(t, &marks, run_groups, &g, e) : rc;
     group_times_write(&g.times, t);
-    rc = rc == 0 ? shard_check_after(t, &q->checked, 0, e) : rc;
     for (size_t i = 0; i < sizeof buffers / sizeof(struct buffer *); i++) {
         buffer_deinit(buffers[i]);
     }

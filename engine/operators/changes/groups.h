@@ -5,8 +5,8 @@
  *     shuffles of all workers ─┬─merge─► changes, by group ─► the kind ─┬─► rows ─► segments
  *     marks (group_times.h) ───┘         values of the store ──┘        └─► state delta
  *
- *     operator + 0x8000, shard, address (pipeline/flow/change.h)
- *         -> flags u8, [the time of its entry by time u64], what the kind keeps
+ * A group is an item of AREA_GROUP, whose time is the end of its window and whose name is the
+ * start. Its value is flags u8, [the time of its deadline's item u64], and what the kind keeps.
  *
  * The changes of a group are read as a stream, so one group may have more than fit into memory.
  *

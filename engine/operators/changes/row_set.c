@@ -1,7 +1,7 @@
 #include "operators/changes/row_set.h"
 
 #include "base/check.h"
-#include "pipeline/stage/shard.h"
+#include "base/limits.h"
 
 #define HEAD_BYTES_WANTED 256 /* a head takes more rows than are wanted while it is smaller */
 
@@ -49,32 +49,29 @@ int row_cursor_open(struct row_cursor *c, const struct row_place *place, struct 
 
 void row_cursor_close(struct row_cursor *c)
 {
-    if (c->others != NULL) {
-        store_iterate_end(c->others);
-        c->others = NULL;
-    }
+    state_cursor_close(&c->others);
 }
 
-static struct slice entry_key(const struct row_place *p, struct slice name, struct buffer *key)
+/* @param bytes  gets the item's name */
+static struct key_item entry_of(const struct row_place *p, struct slice name, struct buffer *bytes)
 {
-    key->max = SIZE_MAX / 2;
-    buffer_clear(key);
-    (void)!buffer_append(key, p->group.data, p->group.size);
-    (void)!buffer_append(key, p->tag.data, p->tag.size);
-    (void)!buffer_append(key, name.data, name.size);
-    return buffer_slice(key);
+    bytes->max = SIZE_MAX / 2;
+    buffer_clear(bytes);
+    (void)!buffer_append(bytes, p->group.rest.data, p->group.rest.size);
+    (void)!buffer_append(bytes, p->tag.data, p->tag.size);
+    (void)!buffer_append(bytes, name.data, name.size);
+    return key_item_named(p->group, buffer_slice(bytes));
 }
 
 static void open_others(struct row_cursor *c)
 {
-    OWNED_BUFFER from = {0};
-    OWNED_BUFFER to = {0};
-    check(c->place.tag.size > 0 && (uint8_t)c->place.tag.data[c->place.tag.size - 1] < UINT8_MAX);
-    (void)entry_key(&c->place, (struct slice){"", 0}, &to);
-    to.data[to.size - 1]++;
+    OWNED_BUFFER name = {0};
     struct slice first = row_compare_names(c->from, c->last) > 0 ? c->from : c->last;
-    c->others = store_iterate(c->place.task->store, STORE_STATE, entry_key(&c->place, first, &from),
-                              buffer_slice(&to));
+    struct state_range others = state_names(entry_of(&c->place, first, &name));
+    check(c->place.tag.size > 0);
+    others.last.size -= first.size;
+    state_cursor_open(&c->others, c->place.at, others);
+    c->reads_others = true;
 }
 
 int row_cursor_next(struct row_cursor *c, struct error *e)
@@ -91,16 +88,15 @@ int row_cursor_next(struct row_cursor *c, struct error *e)
     if (c->head.others == 0) {
         return 0;
     }
-    if (c->others == NULL) {
+    if (!c->reads_others) {
         open_others(c);
     }
-    struct slice key;
-    size_t skipped = c->place.group.size + c->place.tag.size;
-    int rc = store_next(c->others, &key, &c->row.value, e);
+    size_t skipped = c->place.group.rest.size + c->place.tag.size;
+    int rc = state_cursor_next(&c->others, e);
     c->head.others = rc == 1 ? c->head.others - 1 : 0;
     c->is_entry = true;
     if (rc == 1) {
-        c->row.name = (struct slice){key.data + skipped, key.size - skipped};
+        c->row = (struct row){slice_after(c->others.item.rest, skipped), c->others.item.value};
     }
     return rc;
 }
@@ -108,25 +104,23 @@ int row_cursor_next(struct row_cursor *c, struct error *e)
 /* --- writing --- */
 
 /* @param value  data NULL: remove the entry */
-static int write_entry(struct row_writer *w, struct slice name, struct slice value, struct error *e)
+static void write_entry(struct row_writer *w, struct slice name, struct slice value)
 {
     const struct row_place *p = &w->old.place;
-    if (p->checked == NULL) {
-        return 0;
+    if (p->at == NULL || p->is_leaving) {
+        return;
     }
-    struct slice key = entry_key(p, name, &w->key);
     if (value.data == NULL) {
-        store_batch_remove(shard_changes(p->task), STORE_STATE, key);
+        state_remove(p->at, entry_of(p, name, &w->key));
     } else {
-        store_batch_put(shard_changes(p->task), STORE_STATE, key, value);
+        state_put(p->at, entry_of(p, name, &w->key), value);
     }
-    return shard_check_after(p->task, p->checked, MIB, e);
 }
 
-static int remove_entry(struct row_writer *w, struct slice name, struct error *e)
+static void remove_entry(struct row_writer *w, struct slice name)
 {
     w->others -= w->others > 0 ? 1 : 0;
-    return write_entry(w, name, (struct slice){NULL, 0}, e);
+    write_entry(w, name, (struct slice){NULL, 0});
 }
 
 static bool lacks_rows(const struct row_writer *w)
@@ -147,7 +141,8 @@ static int place(struct row_writer *w, struct row row, struct error *e)
     if (!has_room(w)) {
         w->fills = false;
         w->others++;
-        return write_entry(w, row.name, row.value, e);
+        write_entry(w, row.name, row.value);
+        return 0;
     }
     size_t tie_size = w->wants.tie_size;
     if (row.name.size < tie_size) {
@@ -185,8 +180,10 @@ static int pass_old(struct row_writer *w, const struct slice *until, struct erro
             w->fills = false;
             return 0;
         }
-        rc = w->old.is_entry ? remove_entry(w, w->old.row.name, e) : 0;
-        rc = rc == 0 ? place(w, w->old.row, e) : rc;
+        if (w->old.is_entry) {
+            remove_entry(w, w->old.row.name);
+        }
+        rc = place(w, w->old.row, e);
     }
     return rc;
 }
@@ -220,20 +217,21 @@ static int change_unread(struct row_writer *w, struct slice name, int64_t delta,
     bool was_there = delta <= 0;
     w->fills = false;
     if (w->wants.is_counted) {
-        buffer_clear(&w->found);
-        int rc = store_get(w->old.place.task->store, STORE_STATE,
-                           entry_key(&w->old.place, name, &w->key), &w->found, e);
-        if (rc != 0 && rc != MILL_ENOENT) {
+        const struct row_place *p = &w->old.place;
+        int rc = state_get(p->at, entry_of(p, name, &w->key), &w->found, e);
+        if (rc < 0) {
             return rc;
         }
-        was_there = rc == 0;
+        was_there = rc == 1;
         value = counted(buffer_slice(&w->found), delta, bytes);
     }
-    if (value.data == NULL) {
-        return was_there ? remove_entry(w, name, e) : 0;
+    if (value.data != NULL) {
+        w->others += was_there ? 0 : 1;
+        write_entry(w, name, value);
+    } else if (was_there) {
+        remove_entry(w, name);
     }
-    w->others += was_there ? 0 : 1;
-    return write_entry(w, name, value, e);
+    return 0;
 }
 
 int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, struct slice value,
@@ -252,8 +250,10 @@ int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, st
         value = counted(was_there ? w->old.row.value : (struct slice){"", 0}, delta, bytes);
     }
     w->has_old = w->has_old && !was_there;
-    rc = was_there && w->old.is_entry ? remove_entry(w, name, e) : 0;
-    return rc == 0 && value.data != NULL ? place(w, (struct row){name, value}, e) : rc;
+    if (was_there && w->old.is_entry) {
+        remove_entry(w, name);
+    }
+    return value.data != NULL ? place(w, (struct row){name, value}, e) : 0;
 }
 
 int row_writer_close(struct row_writer *w, int rc, struct buffer *into, struct error *e)

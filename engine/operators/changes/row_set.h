@@ -4,7 +4,7 @@
  *
  *     in the group's value   rows in the head u32, other rows u64, then name and value of each row
  *                            of the head as strings; nothing if the set is empty
- *     an entry               the group's key, the set's tag, the row's name -> its value
+ *     an entry               in AREA_GROUP; its name is the group's, the set's tag, and the row's
  *
  * So a small set needs no lookup, and a row after the head is written without reading it. The store
  * is walked only when the head has too few rows, and from where the head ended.
@@ -15,13 +15,13 @@
 
 #include "operators/changes/row_change.h"
 #include "pipeline/data/key.h"
-#include "pipeline/stage/stage.h"
+#include "pipeline/stage/types/state_map.h"
 
 /** Where a set's entries are. All fields are borrowed. */
 struct row_place {
-    const struct stage_task *task;
-    size_t *checked;    /**< for shard_check_after; NULL: no entry is written */
-    struct slice group; /**< its key in the store */
+    const struct state_place *at; /**< NULL: no entry is read or written */
+    bool is_leaving;              /**< the group is removed, so no entry is written */
+    struct key_item group;
     struct slice tag;
 };
 
@@ -64,7 +64,8 @@ struct row_cursor {
     struct row_head head;
     struct slice from;
     struct slice last; /**< the name of the last row of the head that was read */
-    struct store_iterator *others;
+    bool reads_others;
+    struct state_cursor others;
     struct row row; /**< borrowed until the next step */
     bool is_entry;  /**< it is not of the head */
 };

@@ -283,7 +283,7 @@ static int give_result(struct sessions *s, const struct session *session, const 
                        bool is_again, struct error *e)
 {
     struct group *g = s->g;
-    struct row_place place = {.task = g->c->task};
+    struct row_place place = {.at = NULL};
     int rc = 0;
     s->items.count = 0;
     arena_reset(&s->items.arena);

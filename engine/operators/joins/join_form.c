@@ -11,37 +11,30 @@
 #include "operators/joins/join_show.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/stage/state_form.h"
-#include "pipeline/state/keys.h"
 
 #define RECORDS_BYTES_MAX ((size_t)LIMIT_STATE_VALUE_BYTES_MAX * 3)
-
-static struct slice part_key(const struct state_subject *s, const struct key_state *k,
-                             uint64_t number, struct buffer *into)
-{
-    char header[PART_KEY_HEADER_BYTES];
-    store_part_header(header, s->number, number, k->group);
-    buffer_clear(into);
-    (void)!buffer_append(into, header, sizeof header);
-    (void)!buffer_append(into, k->key.data, k->key.size);
-    return buffer_slice(into);
-}
 
 /* Append the records of the parts and then of the header to `into`. */
 static int read_records(const struct state_subject *s, const struct key_state *k,
                         struct join_header *h, struct buffer *into, struct error *e)
 {
-    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
+    OWNED_BUFFER part = {.max = RECORDS_BYTES_MAX};
     int rc = join_header_read(k->items[0].value, h, e);
-    for (uint32_t i = 0; rc == 0 && i < h->part_count; i++) {
-        rc = store_get(s->store, STORE_PARTS, part_key(s, k, h->parts[i].number, &key), into, e);
+    if (rc != 0) {
+        return rc;
     }
-    if (rc == MILL_ENOENT) {
-        return error_set(e, MILL_EIO, "%s: the state of a key changed while it was read", s->name);
+    for (uint32_t i = 0; i < h->part_count; i++) {
+        struct key_item item = key_item_at(AREA_PART, h->parts[i].number, k->key);
+        rc = state_get(STATE_OF_SUBJECT(s, k->group), item, &part, e);
+        if (rc != 1) {
+            return rc < 0 ? rc
+                          : error_set(e, MILL_EIO,
+                                      "%s: the state of a key changed while it was read", s->name);
+        }
+        (void)!buffer_append(into, part.data, part.size);
     }
-    if (rc == 0 && buffer_append(into, h->loose.data, h->loose.size) != 0) {
-        return state_form_damaged(s, e);
-    }
-    return rc;
+    (void)!buffer_append(into, h->loose.data, h->loose.size);
+    return into->failed ? state_form_damaged(s, e) : 0;
 }
 
 /* @return the number of records shown, or an error */
@@ -81,16 +74,15 @@ static int add_side(const struct state_subject *s, struct slice records, uint8_t
 static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
                 struct error *e)
 {
-    if (s->is_brief) {
-        join_show(&(struct stage_shown){s->store, s->number, k->key, k->items[0].value},
-                  &into->value);
-        return 0;
-    }
     struct join_header h;
     OWNED_BUFFER records = {.max = RECORDS_BYTES_MAX};
     int rc = read_records(s, k, &h, &records, e);
     if (rc != 0) {
         return rc;
+    }
+    if (s->is_brief) {
+        join_show(buffer_slice(&records), h.closed_ms, &into->value);
+        return 0;
     }
     double closed_ms =
         (double)s->watermark_ms > h.closed_ms ? (double)s->watermark_ms : h.closed_ms;
@@ -125,31 +117,21 @@ static int detach(const struct state_subject *s, const struct key_state *k, stru
     return rc;
 }
 
-/* A key that is put gets its own list. A removed key stays in its list, which does no harm. */
 static int follow(struct state_change *c, const struct key_state *k, bool is_put, struct error *e)
 {
     struct join_header h;
-    OWNED_BUFFER bytes = {.max = SIZE_MAX / 2};
     int rc = join_header_read(k->items[0].value, &h, e);
     if (rc != 0 || (is_put && h.part_count > 0)) {
         return state_form_damaged(c->subject, e);
     }
     for (uint32_t i = 0; i < h.part_count; i++) {
-        store_batch_remove(c->batch, STORE_PARTS,
-                           part_key(c->subject, k, h.parts[i].number, &bytes));
-    }
-    if (is_put) {
-        char list[STORE_LIST_KEY_BYTES];
-        store_list_key(list, c->subject->number, c->shard, h.indexed_ms, c->epoch,
-                       (uint32_t)c->tally[0]++);
-        (void)!bytes_add_string(&bytes, k->key.data, k->key.size);
-        store_batch_put(c->batch, STORE_STATE, (struct slice){list, sizeof list},
-                        buffer_slice(&bytes));
+        state_remove(&c->at, key_item_at(AREA_PART, h.parts[i].number, k->key));
     }
     return 0;
 }
 
 static const struct state_form form_of_joins = {.areas = AREA_BIT(AREA_VALUE),
+                                                .values = &join_value_type,
                                                 .has_values = true,
                                                 .show = show,
                                                 .detach = detach,

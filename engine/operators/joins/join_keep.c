@@ -4,18 +4,13 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
-#include "pipeline/state/parts.h"
 
 #define LOOSE_MAX   1024 /* bytes of records in a header, which is written with each change */
 #define PART_MAX    MIB  /* a larger part stays as it is */
 #define PASSING_MAX (LIMIT_STATE_VALUE_BYTES_MAX + JOIN_SLICE_BYTES)
 /* Least delay before a key that only the clock has passed is due again. */
-#define AGAIN_MS      60000
-#define CHECKED_EVERY MIB                /* bytes of changes */
-#define TIME_MAX      ((int64_t)1 << 52) /* the year 144000; later times never come */
+#define AGAIN_MS 60000
+#define TIME_MAX ((int64_t)1 << 52) /* the year 144000; later times never come */
 /* An expiring entry is written again with each change, and the old one stays. So a key with more
  * records goes to STATE. */
 #define EXPIRING_RECORDS_MAX 4
@@ -40,16 +35,15 @@ static bool is_outer(const struct settings *s)
 }
 
 /* A join with until_time makes no expiring entries, but may have those of an earlier script. */
-struct expiring_time join_keep_time(const struct graph_stage *stage, const struct stage_task *t)
+struct value_life join_keep_life(const struct graph_stage *stage, const struct stage_task *t)
 {
     const struct settings *s = &stage->settings;
     uint64_t life_ms = is_outer(s) ? 0 : settings_count(s, "within_ms");
-    return (struct expiring_time){(uint64_t)(sure_of(t) + 1),
-                                  settings_flag(s, "is_by_time") ? EXPIRING_SAME_LIFE : life_ms};
+    return (struct value_life){(uint64_t)(sure_of(t) + 1),
+                               settings_flag(s, "is_by_time") ? VALUE_SAME_LIFE : life_ms};
 }
 
-int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct state_lookup *l,
-                   struct error *e)
+int join_keep_init(struct join_keep *k, struct stage_chunk *c, uint32_t keys_max, struct error *e)
 {
     const struct settings *s = &c->stage->settings;
     int64_t due_ms = join_keep_due(c->task);
@@ -62,21 +56,18 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct stat
         .reach_ms = (double)due_ms,
         .is_end = c->task->watermark_ms == WATERMARK_END,
     };
-    k->parts = store_batch_create();
-    k->checked = store_batch_bytes(shard_changes(c->task));
-    due_lists_init(&k->times, c->task, c->h->epoch.number, due_ms, c->h->graph->options.batch_ms);
+    struct value_life life = join_keep_life(c->stage, c->task);
+    state_values_init(&k->values, c, &join_value_type, keys_max);
     arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
-    return shard_expiring_begin(&k->expiring, c, l, join_keep_time(c->stage, c->task), e);
+    return state_values_begin(&k->values, (uint64_t)(due_ms + 1), &life, e);
 }
 
 void join_keep_deinit(struct join_keep *k)
 {
-    shard_expiring_deinit(&k->expiring);
-    due_lists_deinit(&k->times);
+    state_values_deinit(&k->values);
     arena_deinit(&k->arena);
     buffer_deinit(&k->value);
-    store_batch_destroy(k->parts);
     memory_free(k->sides[0].records);
     memory_free(k->sides[1].records);
 }
@@ -105,13 +96,13 @@ static void adopt_within(struct join_keep *k)
     k->is_changed = true;
 }
 
-int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
-                    uint64_t expiring_ms, struct error *e)
+int join_keep_begin(struct join_keep *k, struct slice key, struct stored_value stored,
+                    struct error *e)
 {
     k->key = key;
     k->due_ms = k->sure_ms;
-    k->exists = stored.data != NULL && expiring_ms == EXPIRING_NONE;
-    k->expiring_ms = expiring_ms;
+    k->stored = stored;
+    k->exists = stored.exists && !stored.is_in_slice;
     k->sides[0].count = k->sides[1].count = 0;
     k->passing = 0;
     k->passed_ms = (double)INFINITY;
@@ -120,7 +111,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
     k->header.indexed_ms = k->header.part_count = 0;
     k->header.closed_ms = k->header.within_ms = -1;
     k->header.loose = (struct slice){"", 0};
-    int rc = stored.data != NULL ? join_header_read(stored, &k->header, e) : 0;
+    int rc = stored.exists ? join_header_read(stored.bytes, &k->header, e) : 0;
     k->is_listed = k->exists && (double)k->header.indexed_ms > k->reach_ms;
     adopt_within(k);
     k->bytes = k->header.loose.size;
@@ -132,8 +123,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
 
 bool join_keep_is_due(const struct join_keep *k)
 {
-    return k->exists ? (double)k->header.indexed_ms <= k->reach_ms
-                     : k->expiring_ms != EXPIRING_NONE;
+    return k->exists ? (double)k->header.indexed_ms <= k->reach_ms : k->stored.exists;
 }
 
 /*
@@ -177,28 +167,15 @@ static int add_stored(struct join_keep *k, struct slice records, uint64_t part, 
     return rc;
 }
 
-static struct slice part_key(const struct join_keep *k, uint64_t number, struct buffer *into)
-{
-    char header[PART_KEY_HEADER_BYTES];
-    store_part_header(header, k->c->task->operator_number, number,
-                      (uint16_t)key_group_of(hash_key(k->key.data, k->key.size)));
-    buffer_clear(into);
-    int rc = buffer_append(into, header, sizeof header);
-    rc = rc == 0 ? buffer_append(into, k->key.data, k->key.size) : rc;
-    check(rc == 0);
-    return buffer_slice(into);
-}
-
 /* Read a part into k->value. */
 static int get_part(struct join_keep *k, const struct join_part *p, struct error *e)
 {
-    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
-    buffer_clear(&k->value);
-    int rc = store_get(k->c->task->store, STORE_PARTS, part_key(k, p->number, &key), &k->value, e);
-    if (rc == MILL_ENOENT) {
+    int rc =
+        state_get(STATE_OF(k->c->task), key_item_at(AREA_PART, p->number, k->key), &k->value, e);
+    if (rc == 0) {
         return error_set(e, MILL_ECORRUPT, "records that a join keeps are missing");
     }
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 static int read_part(struct join_keep *k, uint32_t i, struct error *e)
@@ -360,11 +337,6 @@ void join_keep_match(struct join_keep *k, struct join_record *r)
 
 /* --- writing --- */
 
-static struct store_batch *changes(const struct join_keep *k)
-{
-    return shard_changes(k->c->task);
-}
-
 static struct join_part no_part(uint8_t side)
 {
     return (struct join_part){.side = side,
@@ -414,8 +386,7 @@ static size_t collect(const struct join_keep *k, struct join_part *p, uint64_t f
 static void remove_part(struct join_keep *k, uint32_t i)
 {
     struct join_header *h = &k->header;
-    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
-    store_batch_remove(changes(k), STORE_PARTS, part_key(k, h->parts[i].number, &key));
+    state_remove(STATE_OF(k->c->task), key_item_at(AREA_PART, h->parts[i].number, k->key));
     uint64_t below = ((uint64_t)1 << i) - 1;
     k->is_read = (k->is_read & below) | (k->is_read >> 1 & ~below);
     k->is_stale = (k->is_stale & below) | (k->is_stale >> 1 & ~below);
@@ -424,16 +395,15 @@ static void remove_part(struct join_keep *k, uint32_t i)
     k->is_changed = true;
 }
 
-/* @param into  a part that is new may be written before the epoch commits */
-static struct join_part write_part(struct join_keep *k, struct store_batch *into, uint8_t side,
-                                   uint64_t number, uint64_t from, uint64_t to)
+static struct join_part write_part(struct join_keep *k, uint8_t side, uint64_t number,
+                                   uint64_t from, uint64_t to)
 {
     struct join_part p = no_part(side);
-    OWNED_BUFFER key = {.max = PART_KEY_HEADER_BYTES + LIMIT_KEY_BYTES_MAX};
     buffer_clear(&k->value);
     p.size = (uint32_t)collect(k, &p, from, to, &k->value);
     p.number = number;
-    store_batch_put(into, STORE_PARTS, part_key(k, number, &key), buffer_slice(&k->value));
+    state_put(STATE_OF(k->c->task), key_item_at(AREA_PART, number, k->key),
+              buffer_slice(&k->value));
     k->is_changed = true;
     return p;
 }
@@ -447,7 +417,7 @@ static void renew_parts(struct join_keep *k)
         if (p->last_ms <= k->due_ms) {
             remove_part(k, i);
         } else if ((k->is_stale >> i & 1) != 0) {
-            *p = write_part(k, changes(k), p->side, p->number, p->number, p->number);
+            *p = write_part(k, p->side, p->number, p->number, p->number);
         } else if (is_given) {
             p->lonely_ms = (double)INFINITY;
             p->count = 0;
@@ -460,7 +430,7 @@ static void renew_parts(struct join_keep *k)
 /* Write a side's loose records to a new part, together with the records of smaller parts. */
 static void add_part(struct join_keep *k, uint8_t side, size_t size)
 {
-    uint64_t number = part_number(k->c->h->epoch.number, side);
+    uint64_t number = state_part_time(k->c->h->epoch.number, side);
     uint64_t from = JOIN_LOOSE;
     uint64_t absorbed = find_absorbed(k, side, size);
     for (uint32_t i = k->header.part_count; i-- > 0;) {
@@ -473,8 +443,7 @@ static void add_part(struct join_keep *k, uint8_t side, size_t size)
             remove_part(k, i);
         }
     }
-    struct store_batch *into = k->c->task->delta->is_logged ? changes(k) : k->parts;
-    struct join_part p = write_part(k, into, side, number, from, JOIN_LOOSE);
+    struct join_part p = write_part(k, side, number, from, JOIN_LOOSE);
     k->header.parts[k->header.part_count++] = p;
 }
 
@@ -491,8 +460,8 @@ static void set_time(struct join_keep *k, const struct join_part loose[2])
         bool is_exact = lonely_ms <= last_ms;
         /* A key that only the clock has passed stays, and must not be due in each epoch. */
         last_ms = last_ms <= k->reach_ms ? k->reach_ms + fmax(k->within_ms, AGAIN_MS) : last_ms;
-        k->header.indexed_ms = due_lists_time(&k->times, is_exact ? lonely_ms : last_ms, is_exact);
-        due_lists_add(&k->times, k->key, k->header.indexed_ms);
+        k->header.indexed_ms =
+            state_values_schedule(&k->values, k->key, is_exact ? lonely_ms : last_ms, is_exact);
         k->is_changed = k->is_listed = true;
     }
 }
@@ -519,48 +488,40 @@ static bool keep_expiring(struct join_keep *k, const struct join_part loose[2], 
 {
     double last_ms = ceil(fmax(loose[0].last_ms, loose[1].last_ms));
     if (k->exists || k->within_ms < 0 || loose[0].count + loose[1].count > EXPIRING_RECORDS_MAX ||
-        size > EXPIRING_ENTRY_BYTES_MAX || last_ms > (double)TIME_MAX) {
+        size > VALUE_OFFERED_BYTES_MAX || last_ms > (double)TIME_MAX) {
         return false;
     }
     bool is_changed = k->is_changed || size != k->header.loose.size;
-    uint64_t old_ms = k->expiring_ms == EXPIRING_NONE ? 0 : k->expiring_ms;
-    double time_ms = fmax(fmax(last_ms - k->within_ms, 0), (double)old_ms);
+    double time_ms = fmax(fmax(last_ms - k->within_ms, 0), (double)k->stored.slice_ms);
     k->header.indexed_ms = (uint64_t)fmax(last_ms, 1);
     if (k->gives_lonely[0] || k->gives_lonely[1]) {
         set_time(k, loose);
         time_ms = fmax(fmax(time_ms, last_ms), (double)k->header.indexed_ms);
     }
-    if (!is_changed && k->expiring_ms == (uint64_t)time_ms) {
+    if (!is_changed && k->stored.exists && k->stored.slice_ms == (uint64_t)time_ms) {
         return true;
     }
-    struct expiring_entry entry = {k->key, pack_header(k, true, closed_ms), (uint64_t)time_ms};
-    bool is_taken = expiring_takes(&k->expiring.entries, &entry, k->expiring_ms);
-    if (is_taken) {
-        expiring_put(&k->expiring.entries, &entry, k->expiring_ms, changes(k));
-    }
-    return is_taken;
+    return state_values_offer(&k->values, k->key, &k->stored, pack_header(k, true, closed_ms),
+                              (uint64_t)time_ms);
 }
 
 /* Write the key to STATE, or remove it. @param size  of the loose records, by side */
 static void keep_in_state(struct join_keep *k, const struct join_part loose[2],
                           const size_t size[2], double closed_ms)
 {
-    expiring_remove(&k->expiring.entries, k->key, k->expiring_ms, changes(k));
     bool has_loose = size[0] + size[1] <= LOOSE_MAX;
     for (uint8_t side = 0; side < 2 && !has_loose; side++) {
         if (size[side] > 0) {
             add_part(k, side, size[side]);
         }
     }
-    bool is_removed = k->header.part_count == 0 && size[0] + size[1] == 0;
-    if (is_removed && k->exists) {
-        store_batch_remove(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key));
-    } else if (!is_removed) {
-        set_time(k, loose);
-        if (!k->exists || k->is_changed || size[0] + size[1] != k->header.loose.size) {
-            store_batch_put(changes(k), STORE_STATE, stage_chunk_state_key(k->c, k->key),
-                            pack_header(k, has_loose, closed_ms));
-        }
+    if (k->header.part_count == 0 && size[0] + size[1] == 0) {
+        state_values_store(&k->values, k->key, &k->stored, (struct slice){NULL, 0});
+        return;
+    }
+    set_time(k, loose);
+    if (!k->exists || k->is_changed || size[0] + size[1] != k->header.loose.size) {
+        state_values_store(&k->values, k->key, &k->stored, pack_header(k, has_loose, closed_ms));
     }
 }
 
@@ -599,24 +560,7 @@ void join_keep_step(struct join_keep *k)
     }
 }
 
-static int check_changes(struct join_keep *k, struct error *e)
-{
-    const struct stage_task *t = k->c->task;
-    if (store_batch_bytes(k->parts) > t->delta->bytes_max / SHARD_COUNT) {
-        int written = delta_write_ahead(t->delta, k->parts, e);
-        if (written != 0) {
-            return written;
-        }
-    }
-    if (store_batch_bytes(changes(k)) < k->checked + CHECKED_EVERY) {
-        return 0;
-    }
-    int rc = shard_check_changes(t, k->checked, e);
-    k->checked = store_batch_bytes(changes(k));
-    return rc;
-}
-
-int join_keep_end(struct join_keep *k, struct error *e)
+void join_keep_end(struct join_keep *k)
 {
     if (k->is_end) {
         note_end(k);
@@ -632,13 +576,4 @@ int join_keep_end(struct join_keep *k, struct error *e)
     if (size[0] + size[1] == 0 || !keep_expiring(k, loose, size[0] + size[1], closed_ms)) {
         keep_in_state(k, loose, size, closed_ms);
     }
-    return check_changes(k, e);
-}
-
-int join_keep_finish(struct join_keep *k, struct error *e)
-{
-    due_lists_write(&k->times);
-    store_batch_move(changes(k), k->parts);
-    int rc = shard_check_changes(k->c->task, k->checked, e);
-    return rc == 0 ? shard_expiring_end(&k->expiring, k->c, e) : rc;
 }

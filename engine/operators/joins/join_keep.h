@@ -8,8 +8,8 @@
  *     join_keep_pass    between the slices of a large key: drop what meets no later record
  *     join_keep_end     what is left: new records next to the header, or in a new part
  *
- * A key with a few records may be an expiring entry (pipeline/state/expiring/expiring.h), whose
- * value is its header. An inner join never visits such a key without a record, and its time is that
+ * A key with a few records is offered to go without a mark (state_values_offer), as an *expiring
+ * entry*. An inner join never visits such a key without a record, and its time is that
  * of its last record, so that another `within` applies to it too. An outer join has it in a list
  * like any key, and its time is no earlier than the list's.
  *
@@ -27,9 +27,7 @@
 #include "base/memory.h"
 #include "operators/joins/join_index.h"
 #include "operators/joins/join_kept.h"
-#include "pipeline/stage/shard_expiring.h"
-#include "pipeline/stage/stage_chunk.h"
-#include "pipeline/stage/types/due_lists.h"
+#include "pipeline/stage/types/state_values.h"
 
 /** A large key's new records are added in slices of about this many bytes. */
 #define JOIN_SLICE_BYTES (4 * MIB)
@@ -60,24 +58,21 @@ struct join_keep {
      */
     double reach_ms;
     bool is_end; /**< all records expire: the input has ended */
-    struct due_lists times;
-    struct arena arena;        /**< parts that were read */
-    struct buffer value;       /**< scratch for one value of the store */
-    struct store_batch *parts; /**< new parts, until there are enough to write */
-    struct shard_expiring expiring;
+    struct state_values values;
+    struct arena arena;  /**< parts that were read */
+    struct buffer value; /**< scratch for one value of the store */
 
     /* The current key. */
     struct slice key;
-    double due_ms;        /**< its records up to here expire */
-    bool exists;          /**< STATE has the key */
-    uint64_t expiring_ms; /**< its time among the expiring entries; or EXPIRING_NONE */
+    double due_ms; /**< its records up to here expire */
+    struct stored_value stored;
+    bool exists; /**< it is stored, and is no expiring entry */
     struct join_header header;
     struct join_list_of_side sides[2];
     double longer_ms; /**< by which `within` has grown since its records were written */
     size_t bytes;     /**< of its records that stay, with those that were not read */
     size_t passing;   /**< bytes of its new records in memory that expire in this epoch */
     double passed_ms; /**< the least `until` of the records that join_keep_pass has dropped */
-    size_t checked;   /**< bytes of the shard's changes at the last delta_check */
     bool is_listed;   /**< it is in a list that has not come, at header.indexed_ms */
     bool is_changed;  /**< the header must be written */
     uint64_t is_read; /**< parts that were read, a bit for each place in header.parts */
@@ -88,21 +83,16 @@ struct join_keep {
 /** Return the watermark up to which keys are due. */
 int64_t join_keep_due(const struct stage_task *t);
 /** Return which expiring entries are gone after the epoch. */
-struct expiring_time join_keep_time(const struct graph_stage *stage, const struct stage_task *t);
+struct value_life join_keep_life(const struct graph_stage *stage, const struct stage_task *t);
 
-/** join_keep_deinit is needed in any case. @return as expiring_begin */
-int join_keep_init(struct join_keep *k, struct stage_chunk *c, const struct state_lookup *l,
-                   struct error *e);
+/** join_keep_deinit is needed in any case. @return as state_values_begin */
+int join_keep_init(struct join_keep *k, struct stage_chunk *c, uint32_t keys_max, struct error *e);
 void join_keep_deinit(struct join_keep *k);
 
-/**
- * Make `key` the current key. `key` and `stored` are borrowed until join_keep_end.
- * @param stored  the key's value in the store; data is NULL if there is no value
- * @param expiring_ms  as expiring_find gives it
- * @return 0, MILL_ECORRUPT
- */
-int join_keep_begin(struct join_keep *k, struct slice key, struct slice stored,
-                    uint64_t expiring_ms, struct error *e);
+/** Make `key` the current key. Its bytes and those of `stored` are borrowed until join_keep_end.
+ *  @return 0, MILL_ECORRUPT */
+int join_keep_begin(struct join_keep *k, struct slice key, struct stored_value stored,
+                    struct error *e);
 /** Whether the time of the current key's list has come. */
 bool join_keep_is_due(const struct join_keep *k);
 /** Read the records that are needed. @return 0, MILL_ECORRUPT, MILL_EIO */
@@ -125,15 +115,7 @@ void join_keep_match(struct join_keep *k, struct join_record *r);
  * key's new records.
  */
 void join_keep_step(struct join_keep *k);
-/**
- * Write the key's changes, leaving out expired records.
- * @return 0, or what the store or delta_check returned
- */
-int join_keep_end(struct join_keep *k, struct error *e);
-/**
- * Add the remaining lists, parts and slices to the shard's changes, after all keys.
- * @return as delta_check
- */
-int join_keep_finish(struct join_keep *k, struct error *e);
+/** Write the key's changes, leaving out expired records. */
+void join_keep_end(struct join_keep *k);
 /** Free the bytes of records. */
 void join_keep_forget(struct join_keep *k);

@@ -18,6 +18,8 @@
 #define IS_MATCHED          2
 #define HAS_POSITION        4
 
+const struct value_type join_value_type = {.indexed_at = 1, .goes_unseen = true};
+
 static int damaged(struct error *e)
 {
     return error_set(e, MILL_ECORRUPT, "the records that a join keeps are damaged");

@@ -4,7 +4,7 @@
  *
  *     header  when to look at the key again, a list of its parts, and its newest records while they
  *             are small (`loose`)
- *     part    in STORE_PARTS: records of one side. A key that gets records in many epochs has
+ *     part    in AREA_PART: records of one side. A key that gets records in many epochs has
  *             several: an epoch writes its new records together with those of a smaller, older
  *             part. So a record is written a few times, however many its key has
  *
@@ -20,6 +20,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "pipeline/flow/position.h"
+#include "pipeline/stage/types/value_type.h"
 
 #define JOIN_PARTS_MAX 64
 
@@ -28,6 +29,8 @@
 
 /** The part number of a record that is in no part. */
 #define JOIN_LOOSE UINT64_MAX
+
+extern const struct value_type join_value_type;
 
 struct join_record {
     double time_ms;
@@ -58,7 +61,7 @@ struct join_part {
 };
 
 struct join_header {
-    uint64_t indexed_ms; /**< when to look at the key: pipeline/stage/types/due_lists.h */
+    uint64_t indexed_ms; /**< when the key is marked next */
     double closed_ms;    /**< records until then are gone, though a part may still have them */
     double within_ms;    /**< used to compute the records' `until`; below 0: no `within` */
     uint32_t part_count;

@@ -5,10 +5,11 @@
  */
 #pragma once
 
-#include "pipeline/stage/stage.h"
+#include "base/buffer.h"
+#include "base/bytes.h"
 
 /**
- * Append the key's records as msgpack. Sets into->failed if a part cannot be read.
- * @thread the coordinator's
+ * Append a key's records as msgpack. Sets into->failed if they are damaged.
+ * @param closed_ms  records until then are gone
  */
-void join_show(const struct stage_shown *shown, struct buffer *into);
+void join_show(struct slice records, double closed_ms, struct buffer *into);

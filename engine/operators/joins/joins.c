@@ -32,16 +32,13 @@
 #include "pipeline/stage/join_watch.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
-#include "pipeline/stage/state_lookup.h"
-#include "pipeline/state/keys.h"
 
-#define DUE_BYTES_MAX (4 * MIB)    /* keys whose time has come, in memory; more go to disk */
-#define KEYS_MAX      4096         /* looked up at a time */
-#define BYTES_WANTED  (128 * KIB)  /* of their records, which then stay in the processor's cache */
-#define COPIED_MAX    (8 * MIB)    /* bytes of the parts read for these keys */
-#define SORTED_MAX    (8 * MIB)    /* records of a large key, in memory; more go to disk */
-#define LINE_BYTES    ((size_t)64) /* of the processor's cache */
-#define FEW           16           /* records of a side, for which an index is not worth making */
+#define KEYS_MAX     4096         /* looked up at a time */
+#define BYTES_WANTED (128 * KIB)  /* of their records, which then stay in the processor's cache */
+#define COPIED_MAX   (8 * MIB)    /* bytes of the parts read for these keys */
+#define SORTED_MAX   (8 * MIB)    /* records of a large key, in memory; more go to disk */
+#define LINE_BYTES   ((size_t)64) /* of the processor's cache */
+#define FEW          16           /* records of a side, for which an index is not worth making */
 
 /* A key of the batch, with its new records: left ones first, each side in order of position. */
 struct join_key {
@@ -67,9 +64,8 @@ struct joins {
     struct join_record *records; /* the new records of `keys` */
     uint32_t record_count;
     uint32_t record_capacity;
-    size_t bytes;       /* of `records` */
-    struct arena arena; /* keys, and records that were on disk */
-    struct state_lookup lookup;
+    size_t bytes;            /* of `records` */
+    struct arena arena;      /* keys, and records that were on disk */
     struct join_index index; /* of the side that the current records meet */
     struct join_ties ties;
     struct large_key large;
@@ -410,7 +406,7 @@ static int run_key(struct joins *w, uint32_t i, struct error *e)
     const struct join_key *k = &w->keys[i];
     bool is_large = w->large.count > 0 && k == &w->keys[w->key_count - 1];
     struct join_coming coming = is_large ? w->large.coming : coming_of(w, k);
-    int rc = join_keep_begin(&w->keep, k->key, w->lookup.found[i], w->keep.expiring.times[i], e);
+    int rc = join_keep_begin(&w->keep, k->key, state_values_found(&w->keep.values, i), e);
     if (rc != 0 || (k->count == 0 && !is_large && !join_keep_is_due(&w->keep))) {
         return rc; /* the key was only in an outdated list */
     }
@@ -424,7 +420,8 @@ static int run_key(struct joins *w, uint32_t i, struct error *e)
     }
     join_keep_step(&w->keep);
     rc = give_lonely(w, k->key, w->keep.due_ms, e);
-    return rc == 0 ? join_keep_end(&w->keep, e) : rc;
+    join_keep_end(&w->keep);
+    return rc;
 }
 
 /* Run the pairs, then free the bytes of the records, which the pairs borrow. */
@@ -438,18 +435,10 @@ static int run_pairs(struct joins *w, struct error *e)
 /* Run the keys that were collected. */
 static int flush(struct joins *w, struct error *e)
 {
-    struct stage_chunk *c = w->c;
     for (uint32_t i = 0; i < w->key_count; i++) {
-        struct slice key = w->keys[i].key;
-        char header[STATE_KEY_HEADER_BYTES];
-        store_state_header(header, c->task->operator_number,
-                           key_group_of(hash_key(key.data, key.size)));
-        char *full = arena_alloc(&w->arena, sizeof header + key.size);
-        memcpy(full, header, sizeof header);
-        memcpy(full + sizeof header, key.data, key.size);
-        w->lookup.keys[i] = (struct slice){full, sizeof header + key.size};
+        state_values_want(&w->keep.values, w->keys[i].key);
     }
-    int rc = shard_expiring_lookup(&w->keep.expiring, &w->lookup, w->key_count, e);
+    int rc = state_values_look_up(&w->keep.values, e);
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
         rc = run_key(w, i, e);
         rc = rc == 0 && w->keep.arena.bytes > COPIED_MAX ? run_pairs(w, e) : rc;
@@ -498,7 +487,7 @@ static int add_entry(struct joins *w, const struct shuffle_entry *entry, bool is
 {
     struct slice key = {entry->key, entry->key_size};
     if (w->key_count == 0 || !slice_equal(w->keys[w->key_count - 1].key, key)) {
-        bool is_full = w->key_count >= w->lookup.wanted ||
+        bool is_full = w->key_count >= w->keep.values.lookup.wanted ||
                        w->bytes + w->arena.bytes > BYTES_WANTED || w->large.count > 0;
         int rc = is_full ? flush(w, e) : 0;
         if (rc != 0) {
@@ -531,36 +520,29 @@ static int run_entries(void *context, struct merge *m, struct error *e)
  * Their keys may have run already, but then give the same time again, since no new record is
  * earlier.
  */
-static int run_at_end(struct joins *w, struct mill_shuffle *due, struct error *e)
+static int run_at_end(struct joins *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
+    struct state_values *values = &w->keep.values;
     uint64_t from_ms = t->before_ms < 0 ? 0 : (uint64_t)t->before_ms + 1;
-    int rc = shard_expiring_mark(t, (uint64_t[]){from_ms, UINT64_MAX}, due, e);
-    rc = rc == 0 ? shard_read(t, due, run_entries, w, e) : rc;
-    uint64_t enough_ms = from_ms + w->keep.expiring.entries.writer.note.life_ms;
+    int rc = state_values_mark_offered(values, from_ms, UINT64_MAX, e);
+    rc = rc == 0 ? shard_read(t, &values->marks, run_entries, w, e) : rc;
+    uint64_t enough_ms = from_ms + state_values_life_ms(values);
     if (rc != 0 || w->c->h->stages[t->stage].window_end >= (int64_t)enough_ms) {
         return rc;
     }
-    shuffle_clear(due);
-    rc = shard_expiring_mark(t, (uint64_t[]){0, from_ms}, due, e);
-    return rc == 0 ? shard_read_own(t, due, run_entries, w, e) : rc;
+    shuffle_clear(&values->marks);
+    rc = state_values_mark_offered(values, 0, from_ms, e);
+    return rc == 0 ? shard_read_own(t, &values->marks, run_entries, w, e) : rc;
 }
 
 static int run_shard(struct joins *w, struct error *e)
 {
-    const struct stage_task *t = w->c->task;
     bool is_inner = !w->keep.gives_lonely[0] && !w->keep.gives_lonely[1];
-    struct mill_shuffle due;
-    shuffle_init(&due, w->c->h->options.spill_folder, DUE_BYTES_MAX);
-    int rc = shard_mark_due(t, (uint64_t)(join_keep_due(t) + 1), &due, "a key of a join", e);
-    w->keep.checked = store_batch_bytes(shard_changes(t));
-    if (rc == 0) {
-        rc = w->keep.is_end && is_inner ? run_at_end(w, &due, e)
-                                        : shard_read(t, &due, run_entries, w, e);
-    }
-    rc = rc == 0 ? join_keep_finish(&w->keep, e) : rc;
-    shuffle_deinit(&due);
-    return rc;
+    int rc = w->keep.is_end && is_inner
+                 ? run_at_end(w, e)
+                 : shard_read(w->c->task, &w->keep.values.marks, run_entries, w, e);
+    return rc == 0 ? state_values_end(&w->keep.values, e) : rc;
 }
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -577,14 +559,12 @@ static int run(struct stage_chunk *c, struct error *e)
         .follows_join = settings_flag(&c->stage->settings, "follows_join"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };
-    state_lookup_init(&w.lookup, KEYS_MAX);
     arena_init(&w.arena);
     arena_init(&w.large.values);
     shuffle_init(&w.large.sorted, c->h->options.spill_folder, SORTED_MAX);
-    int rc = join_keep_init(&w.keep, c, &w.lookup, e);
+    int rc = join_keep_init(&w.keep, c, KEYS_MAX, e);
     rc = rc == 0 ? run_shard(&w, e) : rc;
     join_keep_deinit(&w.keep);
-    state_lookup_deinit(&w.lookup);
     join_index_deinit(&w.index);
     join_ties_deinit(&w.ties);
     arena_deinit(&w.arena);
@@ -597,8 +577,9 @@ static int run(struct stage_chunk *c, struct error *e)
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    return !t->is_due || !(shard_has_due(t, (uint64_t)(join_keep_due(t) + 1)) ||
-                           shard_expiring_has_due(t, join_keep_time(stage, t)));
+    struct value_life life = join_keep_life(stage, t);
+    return !t->is_due ||
+           !state_values_are_due(t, &join_value_type, (uint64_t)(join_keep_due(t) + 1), &life);
 }
 
 const struct stage_ops stage_joins = {

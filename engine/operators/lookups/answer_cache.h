@@ -1,10 +1,9 @@
 /*
- * The answers of a lookup in the store. Each is the state of its key, and has one entry by the time
- * at which it was asked for (pipeline/stage/shard.h). So the oldest answers come first, whatever
- * `ttl` is.
+ * The answers of a lookup in the store. Each is the value of its key, and has one item by the time
+ * at which it was asked for. So the oldest answers come first, whatever `ttl` is.
  *
- *     state           u64 meaning, u64 time, msgpack; without msgpack, the key was not found
- *     entry by time   u64 meaning
+ *     AREA_VALUE   u64 meaning, u64 time, msgpack; without msgpack, the key was not found
+ *     AREA_PANE    u64 meaning
  *
  * The *meaning* is a hash of the options that decide what the server answers. An answer with
  * another hash counts as expired. Times are those of the wall clock, so that the instances of a
@@ -31,8 +30,6 @@ struct answer_cache answer_cache_of(const struct graph_stage *stage, const struc
 /** Whether an answer of the present meaning has not expired. */
 bool answer_cache_is_fresh(const struct answer_cache *c, int64_t asked_ms);
 
-/** Returns the store key for an encoded key, allocated in the arena. */
-struct slice answer_cache_key(const struct answer_cache *c, struct slice key, struct arena *arena);
 /**
  * Read a stored answer.
  * @param stored  the key's state; data is NULL if there is no state
@@ -44,10 +41,9 @@ int answer_cache_read(const struct answer_cache *c, struct slice stored, struct 
 /**
  * Add a new answer to the epoch's changes.
  * @param before_ms  the `asked_ms` from answer_cache_read
- * @return as delta_check
  */
-int answer_cache_put(const struct answer_cache *c, struct slice key, const struct outcome *outcome,
-                     int64_t before_ms, struct error *e);
+void answer_cache_put(const struct answer_cache *c, struct slice key, const struct outcome *outcome,
+                      int64_t before_ms);
 
 /** Whether any of the task's shards has an expired answer. */
 bool answer_cache_has_expired(const struct answer_cache *c);
@@ -57,4 +53,4 @@ bool answer_cache_has_expired(const struct answer_cache *c);
 int answer_cache_remove_expired(const struct answer_cache *c, struct error *e);
 
 /** Append what people see of a state, as msgpack. */
-void answer_cache_show(const struct stage_shown *shown, struct buffer *into);
+void answer_cache_show(struct slice stored, struct buffer *into);

@@ -7,7 +7,7 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
 {
     (void)s;
     (void)e;
-    answer_cache_show(&(struct stage_shown){.value = k->items[0].value}, &into->value);
+    answer_cache_show(k->items[0].value, &into->value);
     return 0;
 }
 

@@ -9,8 +9,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/stage/recorded_answers.h"
-#include "pipeline/stage/state_lookup.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/stage/types/state_map.h"
 
 #define KEYS_BYTES_MAX (4 * MIB) /* of one lookup in the store, or one call of the server */
 
@@ -59,9 +58,7 @@ struct search {
 
     /* Keys that are to be looked up in the store. */
     struct state_lookup stored;
-    struct arena stored_keys;
     uint64_t places[STAGE_CHUNK_GROUPS_MAX];
-    uint32_t stored_count;
 
     /* Keys that are to be asked for. */
     struct arena missing_keys;
@@ -88,8 +85,10 @@ static int add_new(struct search *s, struct slice key, const struct outcome *out
     bool is_answer = outcome->kind == OUTCOME_FOUND || outcome->kind == OUTCOME_NOT_FOUND;
     struct recorded_answer noted = {(uint8_t)outcome->kind, s->cache.now_ms, outcome->bytes, 0};
     recorded_answers_note(s->asking->server->answers, key, &noted);
-    int rc = is_answer ? answer_cache_put(&s->cache, key, outcome, expired_ms, e) : 0;
-    return rc == 0 ? add(s, key, outcome, e) : rc;
+    if (is_answer) {
+        answer_cache_put(&s->cache, key, outcome, expired_ms);
+    }
+    return add(s, key, outcome, e);
 }
 
 /* --- keys that the cache does not have --- */
@@ -166,18 +165,12 @@ static int add_missing(struct search *s, struct slice key, uint64_t place, int64
 
 /* --- the cache --- */
 
-static struct slice key_of_stored(struct slice stored)
-{
-    return (struct slice){stored.data + STATE_KEY_HEADER_BYTES,
-                          stored.size - STATE_KEY_HEADER_BYTES};
-}
-
 static int read_stored(struct search *s, struct error *e)
 {
-    int rc = state_lookup_run(&s->stored, s->cache.task->store, s->stored_count, e);
+    int rc = state_lookup_run(&s->stored, e);
     uint32_t hits = 0;
-    for (uint32_t i = 0; i < s->stored_count && rc == 0; i++) {
-        struct slice key = key_of_stored(s->stored.keys[i]);
+    for (uint32_t i = 0; i < s->stored.count && rc == 0; i++) {
+        struct slice key = state_lookup_key(&s->stored, i);
         struct outcome outcome;
         int64_t asked_ms = 0;
         rc = answer_cache_read(&s->cache, s->stored.found[i], &outcome, &asked_ms, e);
@@ -191,17 +184,16 @@ static int read_stored(struct search *s, struct error *e)
         }
     }
     s->asking->server->hits += s->is_repeated ? 0 : hits;
-    s->stored_count = 0;
-    arena_reset(&s->stored_keys);
+    state_lookup_clear(&s->stored);
     return rc;
 }
 
 static bool is_last_stored(const struct search *s, struct slice key)
 {
-    if (s->stored_count == 0) {
+    if (s->stored.count == 0) {
         return false;
     }
-    struct slice last = key_of_stored(s->stored.keys[s->stored_count - 1]);
+    struct slice last = state_lookup_key(&s->stored, s->stored.count - 1);
     return key_compare(last.data, last.size, key.data, key.size) == 0;
 }
 
@@ -213,12 +205,11 @@ static int search_all(struct search *s, struct mill_shuffle *keys, struct error 
         if (is_last_stored(s, walk_key(&w))) {
             continue;
         }
-        if (s->stored_count >= s->stored.wanted || s->stored_keys.bytes > KEYS_BYTES_MAX) {
+        if (s->stored.count >= s->stored.wanted || s->stored.arena.bytes > KEYS_BYTES_MAX) {
             rc = read_stored(s, e);
         }
-        s->places[s->stored_count] = w.entry->origin;
-        s->stored.keys[s->stored_count++] =
-            answer_cache_key(&s->cache, walk_key(&w), &s->stored_keys);
+        uint32_t place = state_lookup_add(&s->stored, key_item_at(AREA_VALUE, 0, walk_key(&w)));
+        s->places[place] = w.entry->origin;
     }
     rc = rc == 0 ? read_stored(s, e) : rc;
     return rc == 0 ? ask_missing(s, e) : rc;
@@ -248,14 +239,12 @@ int outcomes_find(struct outcomes *o, struct mill_shuffle *keys, struct asking *
         .missing = missing,
         .expired_ms = expired_ms,
     };
-    state_lookup_init(&s.stored, STAGE_CHUNK_GROUPS_MAX);
-    arena_init(&s.stored_keys);
+    state_lookup_init(&s.stored, STATE_OF(c->task), STAGE_CHUNK_GROUPS_MAX);
     arena_init(&s.missing_keys);
     int rc = answer_cache_remove_expired(&s.cache, e);
     rc = rc == 0 ? search_all(&s, keys, e) : rc;
     walk_close(&s.earlier);
     state_lookup_deinit(&s.stored);
-    arena_deinit(&s.stored_keys);
     arena_deinit(&s.missing_keys);
     buffer_deinit(&s.bytes);
     if (rc == 0) {

@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "operators/match/matcher.h"
-#include "operators/state/call_forms.h"
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 
@@ -192,7 +191,7 @@ const struct state_form *match_form_of(const char *kind)
         .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_GROWING) | AREA_BIT(AREA_HELD),
         .has_values = true,
         .show = show,
-        .follow = call_forms_follow,
+        .values = &state_value_type,
     };
     return strcmp(kind, "match") == 0 ? &form : NULL;
 }

@@ -2,9 +2,7 @@
  * The stage of match. It runs as map_with_state does in the order of time, with a matcher as the
  * machine of the calls (operators/state/calls.h). A key's deadline is the end of its oldest match.
  *
- * The parts of a key (match_parts.h) are in the store under:
- *
- *     operator, shard + 0x7000, key as an element (pipeline/data/key.h), number u32
+ * The parts of a key (match_parts.h) are in AREA_GROWING. The name of each is its number, u32.
  */
 #include <stdio.h>
 
@@ -16,12 +14,11 @@
 #include "operators/state/with_state.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/stage/types/state_map.h"
 
 #define KEY_SHOWN        100        /* bytes of a key in a message */
 #define LOADED_BYTES_MAX (16 * MIB) /* of the parts of earlier keys */
@@ -32,7 +29,7 @@ struct matching {
     struct mill_match match;
     struct match_store store;
     const struct call_key *closed; /* the key whose last call is over; or NULL */
-    struct buffer part_key;
+    char part_name[sizeof(uint32_t)];
     struct buffer part;
     struct error error; /* of the first part that could not be read */
 };
@@ -84,41 +81,33 @@ static struct matching *owner_of(struct match_store *store)
 }
 
 /* During a call, the key is that of the chunk's last group. */
-static struct slice key_of_part(struct matching *m, uint32_t number)
+static struct key_item item_of_part(struct matching *m, uint32_t number)
 {
     const struct stage_chunk *c = m->chunk;
-    char header[STATE_KEY_HEADER_BYTES];
-    store_state_header(header, c->task->operator_number,
-                       (uint16_t)(STORE_GROWING_GROUP + c->task->shard));
-    buffer_clear(&m->part_key);
-    int rc = buffer_append(&m->part_key, header, sizeof header);
-    key_add_as_element(
-        &m->part_key, m->closed != NULL ? m->closed->key
-                                        : stage_group_key(&c->h->chunk.groups[c->group_count - 1]));
-    rc = rc == 0 ? bytes_add_u32(&m->part_key, number) : rc;
-    check(rc == 0);
-    return buffer_slice(&m->part_key);
+    struct slice key = m->closed != NULL ? m->closed->key
+                                         : stage_group_key(&c->h->chunk.groups[c->group_count - 1]);
+    bytes_put_u32(m->part_name, number);
+    return key_item_named(key_item_at(AREA_GROWING, 0, key),
+                          (struct slice){m->part_name, sizeof m->part_name});
 }
 
 static struct slice get_part(struct match_store *store, uint32_t number)
 {
     struct matching *m = owner_of(store);
-    buffer_clear(&m->part);
-    int rc =
-        store_get(m->chunk->task->store, STORE_STATE, key_of_part(m, number), &m->part, &m->error);
-    return rc == 0 ? buffer_slice(&m->part) : (struct slice){"", 0};
+    int rc = state_get(STATE_OF(m->chunk->task), item_of_part(m, number), &m->part, &m->error);
+    return rc == 1 ? buffer_slice(&m->part) : STATE_EMPTY;
 }
 
 static void put_part(struct match_store *store, uint32_t number, struct slice part)
 {
     struct matching *m = owner_of(store);
-    store_batch_put(shard_changes(m->chunk->task), STORE_STATE, key_of_part(m, number), part);
+    state_put(STATE_OF(m->chunk->task), item_of_part(m, number), part);
 }
 
 static void remove_part(struct match_store *store, uint32_t number)
 {
     struct matching *m = owner_of(store);
-    store_batch_remove(shard_changes(m->chunk->task), STORE_STATE, key_of_part(m, number));
+    state_remove(STATE_OF(m->chunk->task), item_of_part(m, number));
 }
 
 static int tell_damage(const struct matching *m, struct error *e)
@@ -259,7 +248,6 @@ static int run(struct stage_chunk *c, struct error *e)
         .machine.ops = &match_machine,
         .chunk = c,
         .store = {get_part, put_part, remove_part},
-        .part_key.max = ELEMENT_KEY_BYTES_MAX + KIB,
         .part.max = LIMIT_STATE_VALUE_BYTES_MAX,
     };
     struct pattern pattern;
@@ -269,7 +257,6 @@ static int run(struct stage_chunk *c, struct error *e)
     rc = m.match.parts.is_damaged ? tell_damage(&m, e) : rc;
     c->h->input.call.match = NULL;
     matcher_deinit(&m.match);
-    buffer_deinit(&m.part_key);
     buffer_deinit(&m.part);
     return rc;
 }

@@ -4,16 +4,15 @@
 
 #include "base/check.h"
 #include "pipeline/data/msgpack_member.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_scan.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/flow/share.h"
+#include "pipeline/stage/types/state_note.h"
 
 #define OPEN_AT      16
 #define HEAD_BYTES   24
 #define SERIES_BYTES 40
-#define NOTE_BYTES   24
 
-#define STORE_COUNTS_GROUP 0x7900u /* plus the shard: pipeline/state/keys.h */
+const struct value_type meter_value_type = {.indexed_at = 0, .keys_recur = true};
+static const struct note_type note_of_counts = {NOTE_OF_COUNTS, .numbers = 3};
 
 static int damaged(struct error *e)
 {
@@ -78,11 +77,11 @@ static void take_renamed(struct reader *in, const struct meter *m, struct meter_
 }
 
 int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key *k,
-                     uint64_t *indexed_ms, struct error *e)
+                     struct error *e)
 {
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
-    *indexed_ms = reader_u64(&in);
+    (void)reader_u64(&in);
     k->last_ms = reader_u64(&in);
     k->open_ms = reader_u64(&in);
     k->is_open = k->open_ms != METER_NEVER;
@@ -105,11 +104,10 @@ int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key
     return is_sound ? 0 : damaged(e);
 }
 
-void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_t indexed_ms,
-                       struct buffer *into)
+void meter_state_write(const struct meter *m, const struct meter_key *k, struct buffer *into)
 {
     buffer_clear(into);
-    int rc = bytes_add_u64(into, indexed_ms);
+    int rc = bytes_add_u64(into, 0);
     rc = rc == 0 ? bytes_add_u64(into, k->last_ms) : rc;
     rc = rc == 0 ? bytes_add_u64(into, k->is_open ? k->open_ms : METER_NEVER) : rc;
     for (uint32_t i = 0; i < m->count; i++) {
@@ -128,15 +126,13 @@ void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_
 /* All keys of windows are open, and none of running(). So a shard's first key tells. */
 bool meter_has_open_keys(const struct stage_task *t)
 {
-    struct stage_task one = *t;
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
-        struct state_scan scan;
-        one.shard = shard;
-        state_scan_open(&scan, &one);
-        int rc = state_scan_next(&scan, NULL);
-        bool is_open = rc == 1 && (!has_state_size(scan.value) ||
-                                   bytes_get_u64(scan.value.data + OPEN_AT) != METER_NEVER);
-        state_scan_close(&scan);
+        OWNED_CURSOR keys;
+        state_cursor_open(&keys, STATE_IN(t, shard), state_area(AREA_VALUE));
+        int rc = state_cursor_next(&keys, NULL);
+        struct slice value = keys.item.value;
+        bool is_open = rc == 1 && (!has_state_size(value) ||
+                                   bytes_get_u64(value.data + OPEN_AT) != METER_NEVER);
         if (is_open || rc < 0) {
             return true;
         }
@@ -146,57 +142,24 @@ bool meter_has_open_keys(const struct stage_task *t)
 
 /* --- the note of a shard --- */
 
-static void note_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_number, uint32_t shard)
-{
-    store_state_header(key, operator_number, (uint16_t)(STORE_COUNTS_GROUP + shard));
-}
-
-static int add_note(struct store *store, uint16_t operator_number, uint32_t shard,
-                    struct meter_counts *sum, struct error *e)
-{
-    char key[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER note = {.max = KIB};
-    note_key(key, operator_number, shard);
-    int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &note, e);
-    if (rc != 0 || note.size != NOTE_BYTES) {
-        return rc == MILL_ENOENT ? 0 : rc != 0 ? rc : damaged(e);
-    }
-    struct reader in;
-    reader_init(&in, note.data, note.size);
-    sum->gaps += reader_u64(&in);
-    sum->resets += reader_u64(&in);
-    sum->roll_overs += reader_u64(&in);
-    return 0;
-}
-
 int meter_counts_add(const struct stage_task *t, struct meter_counts more, struct error *e)
 {
+    struct meter_counts sum = {0};
     if (more.gaps + more.resets + more.roll_overs == 0) {
         return 0;
     }
-    int rc = add_note(t->store, t->operator_number, t->shard, &more, e);
-    if (rc != 0) {
-        return rc;
-    }
-    char key[STATE_KEY_HEADER_BYTES];
-    char note[NOTE_BYTES];
-    size_t before = store_batch_bytes(shard_changes(t));
-    note_key(key, t->operator_number, t->shard);
-    bytes_put_u64(note, more.gaps);
-    bytes_put_u64(note + sizeof(uint64_t), more.resets);
-    bytes_put_u64(note + 2 * sizeof(uint64_t), more.roll_overs);
-    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
-                    (struct slice){note, sizeof note});
-    return shard_check_changes(t, before, e);
+    int rc = state_note_read(STATE_OF(t), &note_of_counts, &sum, e);
+    sum.gaps += more.gaps;
+    sum.resets += more.resets;
+    sum.roll_overs += more.roll_overs;
+    state_note_write(STATE_OF(t), &note_of_counts, &sum);
+    return rc < 0 ? rc : 0;
 }
 
-void meter_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
-                        struct buffer *into)
+void meter_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into)
 {
     struct meter_counts sum = {0};
-    FOR_EACH_SHARD (shard, shards) {
-        (void)add_note(store, operator_number, shard, &sum, NULL);
-    }
+    state_note_sum(at, shards, &note_of_counts, &sum);
     msgpack_add_name(into, "readings");
     mill_pack_map(into, 3);
     msgpack_add_number(into, "gaps", (double)sum.gaps);
@@ -229,24 +192,12 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
     return 0;
 }
 
-static int follow(struct state_change *c, const struct key_state *k, bool is_put, struct error *e)
-{
-    if (k->items[0].area != AREA_VALUE) {
-        return 0;
-    }
-    if (!has_state_size(k->items[0].value)) {
-        return state_form_damaged(c->subject, e);
-    }
-    state_change_index(c, k, AREA_PANE, bytes_get_u64(k->items[0].value.data), is_put);
-    return 0;
-}
-
 const struct state_form *meter_form_of(const char *kind)
 {
     static const struct state_form form = {
         .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_HELD),
         .show = show,
-        .follow = follow,
+        .values = &meter_value_type,
     };
     return strcmp(kind, "readings") == 0 ? &form : NULL;
 }

@@ -1,9 +1,9 @@
 /*
  * What the stage of readings keeps in the store, besides the records that it holds:
  *
- *     a key    the time of its entry by time u64, last_ms u64, open_ms u64 or METER_NEVER; for each
- *              live series: id u32, time u64, value f64, amount f64, known_ms u64
- *     a note   of each shard: struct meter_counts, each u64
+ *     a key    the type's u64, last_ms u64, open_ms u64 or METER_NEVER; for each
+ *              live series: id u64, time u64, value f64, amount f64, known_ms u64
+ *     a note   of each shard: struct meter_counts
  *
  * @thread any
  */
@@ -14,6 +14,8 @@
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/state_form.h"
 
+extern const struct value_type meter_value_type;
+
 struct meter_counts {
     uint64_t gaps;
     uint64_t resets;
@@ -22,22 +24,19 @@ struct meter_counts {
 
 /**
  * Reads the state of a key into an empty one. Series that `m` has no rule for are left out.
- * @param indexed_ms  out: the time of the key's entry by time
  * @return 0, MILL_ECORRUPT
  */
 int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key *k,
-                     uint64_t *indexed_ms, struct error *e);
+                     struct error *e);
 /** Replaces the bytes of `into`. */
-void meter_state_write(const struct meter *m, const struct meter_key *k, uint64_t indexed_ms,
-                       struct buffer *into);
+void meter_state_write(const struct meter *m, const struct meter_key *k, struct buffer *into);
 
 /** Whether a shard that is not ignored has a key that is open, or cannot be read. */
 bool meter_has_open_keys(const struct stage_task *t);
 
-/** Adds to the counts of the task's shard. @return 0, MILL_ECORRUPT, as shard_check_changes */
+/** Adds to the counts of the task's shard. @return 0, MILL_ECORRUPT, MILL_EIO */
 int meter_counts_add(const struct stage_task *t, struct meter_counts more, struct error *e);
 /** As stage_ops.pack_figures. */
-void meter_pack_figures(struct store *store, uint16_t operator_number, uint32_t shards,
-                        struct buffer *into);
+void meter_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into);
 /** As stage_ops.form_of. */
 const struct state_form *meter_form_of(const char *kind);

@@ -11,9 +11,6 @@
  *
  * A piece comes at the latest when the watermark is max_gap beyond its pane. So the window's
  * watermark is that much lower.
- *
- * Each key has one entry by time, before meter_due. It moves later only when it is due, so a key
- * that is never silent writes one entry per max_gap.
  */
 #include <math.h>
 #include <string.h>
@@ -31,6 +28,7 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/state_values.h"
 
 #define OWN_BYTES_MAX   (8 * MIB) /* of a shuffle in memory; more goes to disk */
 #define STATE_BYTES_MAX (4 * KIB)
@@ -55,12 +53,12 @@ struct readings {
     bool passes_records;
     struct meter_counts counts;
     struct bundles bundles;
+    struct state_values values;
 
     /* The key in hand. */
     struct buffer key; /* empty: none */
     struct meter_key state;
-    struct buffer stored; /* empty: the store has no state */
-    uint64_t indexed_ms;
+    struct stored_value stored;
     uint32_t given;
     uint32_t taken; /* of the rows of its bundles */
     struct buffer value;
@@ -187,16 +185,15 @@ static int begin_key(struct readings *r, struct slice key, struct error *e)
     memset(&r->state, 0,
            offsetof(struct meter_key, series) + r->meter.count * sizeof *r->state.series);
     r->given = 0;
-    buffer_clear(&r->stored);
-    rc = store_get(r->c->task->store, STORE_STATE, stage_chunk_state_key(r->c, key), &r->stored, e);
-    if (rc == 0) {
-        rc = meter_state_read(buffer_slice(&r->stored), &r->meter, &r->state, &r->indexed_ms, e);
+    r->taken = 0;
+    rc = state_values_get(&r->values, key, &r->stored, e);
+    if (rc == 0 && r->stored.exists) {
+        rc = meter_state_read(r->stored.bytes, &r->meter, &r->state, e);
     }
-    if (rc == 0) {
+    if (rc == 0 && r->stored.exists) {
         meter_find_panes(&r->meter, &r->state);
     }
-    r->taken = 0;
-    return rc == 0 || rc == MILL_ENOENT ? bundles_load(&r->bundles, buffer_slice(&r->key), e) : rc;
+    return rc == 0 ? bundles_load(&r->bundles, buffer_slice(&r->key), e) : rc;
 }
 
 static bool comes_before(const struct bundles *b, uint32_t row, const struct shuffle_entry *held)
@@ -223,39 +220,15 @@ static void take_rows(struct readings *r, const struct shuffle_entry *until)
     }
 }
 
-/* Entries before the horizon were removed when their keys were marked. */
-static void move_entry(struct readings *r, uint64_t due_ms)
+static void write_state(struct readings *r)
 {
-    struct store_batch *changes = shard_changes(r->c->task);
-    struct slice key = buffer_slice(&r->key);
-    bool has_entry = r->stored.size > 0 && r->indexed_ms >= r->at.due_ms;
-    if (has_entry && due_ms != METER_NEVER && r->indexed_ms < due_ms) {
+    uint64_t due_ms = meter_due(&r->meter, &r->state);
+    if (due_ms == METER_NEVER) {
+        state_values_remove(&r->values, buffer_slice(&r->key), &r->stored);
         return;
     }
-    if (has_entry) {
-        store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(r->c, key, r->indexed_ms));
-    }
-    if (due_ms != METER_NEVER) {
-        r->indexed_ms = due_ms - 1;
-        store_batch_put(changes, STORE_STATE, stage_chunk_due_key(r->c, key, r->indexed_ms),
-                        (struct slice){"", 0});
-    }
-}
-
-static int write_state(struct readings *r, struct error *e)
-{
-    struct store_batch *changes = shard_changes(r->c->task);
-    size_t before = store_batch_bytes(changes);
-    uint64_t due_ms = meter_due(&r->meter, &r->state);
-    struct slice key = stage_chunk_state_key(r->c, buffer_slice(&r->key));
-    move_entry(r, due_ms);
-    if (due_ms != METER_NEVER) {
-        meter_state_write(&r->meter, &r->state, r->indexed_ms, &r->value);
-        store_batch_put(changes, STORE_STATE, key, buffer_slice(&r->value));
-    } else if (r->stored.size > 0) {
-        store_batch_remove(changes, STORE_STATE, key);
-    }
-    return shard_check_changes(r->c->task, before, e);
+    meter_state_write(&r->meter, &r->state, &r->value);
+    state_values_put(&r->values, buffer_slice(&r->key), &r->stored, &r->value, due_ms - 1);
 }
 
 /* The end of the input is no gap. Only what records have brought the watermark past is one. */
@@ -270,9 +243,9 @@ static int end_key(struct readings *r, struct error *e)
     if (is_end) {
         meter_finish(&r->meter, &r->state);
     }
-    int rc = r->rc == 0 ? write_state(r, e) : r->rc;
+    write_state(r);
     buffer_clear(&r->key);
-    return rc == 0 && stage_chunk_is_full(r->c) ? stage_chunk_flush(r->c, e) : rc;
+    return r->rc == 0 && stage_chunk_is_full(r->c) ? stage_chunk_flush(r->c, e) : r->rc;
 }
 
 /* @return false: the value at *at is no number */
@@ -360,18 +333,18 @@ static int release_singles(struct readings *r, const struct held_release *releas
     return rc;
 }
 
-static int run_shard(struct readings *r, struct mill_shuffle *marks, struct error *e)
+static int run_shard(struct readings *r, struct error *e)
 {
     const struct stage_task *t = r->c->task;
     struct held_release release = {
         .until_ms = r->at.held_ms,
         .has_times = true,
         .is_last = r->at.held_ms == METER_NEVER,
-        .own = marks,
+        .own = &r->values.marks,
         .take = take_entry,
         .context = r,
     };
-    int rc = r->at.due_ms > 0 ? shard_mark_due(t, r->at.due_ms, marks, "a key of readings", e) : 0;
+    int rc = state_values_begin(&r->values, r->at.due_ms, NULL, e);
     /* A cluster's topic may have bundles of an earlier script. */
     bool has_bundles =
         settings_flag(&r->c->stage->settings, "has_bundles") || r->c->h->graph->cluster.count > 0;
@@ -380,6 +353,7 @@ static int run_shard(struct readings *r, struct mill_shuffle *marks, struct erro
     }
     rc = rc == 0 ? run_keys_before(r, NULL, e) : rc;
     rc = rc == 0 ? stage_chunk_flush(r->c, e) : rc;
+    rc = rc == 0 ? state_values_end(&r->values, e) : rc;
     return rc == 0 ? meter_counts_add(t, r->counts, e) : rc;
 }
 
@@ -393,22 +367,19 @@ static int run(struct stage_chunk *c, struct error *e)
         .tells_complete = settings_flag(&c->stage->settings, "tells_complete"),
         .passes_records = settings_flag(&c->stage->settings, "passes_records"),
         .key.max = LIMIT_KEY_BYTES_MAX + KIB,
-        .stored.max = STATE_BYTES_MAX,
         .value.max = STATE_BYTES_MAX,
     };
-    struct mill_shuffle marks;
     r.bundles = (struct bundles){.task = c->task, .meter = &r.meter, .until_ms = r.at.held_ms};
     read_rules(c, &r.meter);
-    shuffle_init(&marks, c->h->options.spill_folder, OWN_BYTES_MAX);
-    int rc = run_shard(&r, &marks, e);
+    state_values_init(&r.values, c, &meter_value_type, 1);
+    int rc = run_shard(&r, e);
     int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
     if (r.meter.reached_ms > 0 && (int64_t)r.meter.reached_ms > *end_ms) {
         *end_ms = (int64_t)r.meter.reached_ms;
     }
     bundles_deinit(&r.bundles);
-    shuffle_deinit(&marks);
+    state_values_deinit(&r.values);
     buffer_deinit(&r.key);
-    buffer_deinit(&r.stored);
     buffer_deinit(&r.value);
     return rc;
 }
@@ -418,7 +389,8 @@ static int run(struct stage_chunk *c, struct error *e)
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct horizon at = horizon_of(stage, t);
-    return !held_has_due(t, at.held_ms) && !shard_has_due(t, at.due_ms);
+    return !held_has_due(t, at.held_ms) &&
+           !state_values_are_due(t, &meter_value_type, at.due_ms, NULL);
 }
 
 static bool waits_for_end(const struct stage_task *t)

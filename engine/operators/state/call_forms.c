@@ -11,20 +11,6 @@
 
 #define AREAS (AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_HELD))
 
-int call_forms_follow(struct state_change *c, const struct key_state *k, bool is_put,
-                      struct error *e)
-{
-    struct state_value v;
-    if (k->items[0].area != AREA_VALUE) {
-        return 0;
-    }
-    int rc = state_value_read(k->items[0].value, &v, e);
-    if (rc == 0) {
-        state_change_index(c, k, AREA_PANE, v.indexed_ms, is_put);
-    }
-    return rc;
-}
-
 /* --- map_with_state, drop_duplicates --- */
 
 /* @return false if the timers are damaged */
@@ -89,7 +75,7 @@ static const struct state_form form_of_calls = {.areas = AREAS,
                                                 .has_values = true,
                                                 .show = show_calls,
                                                 .set = set_calls,
-                                                .follow = call_forms_follow};
+                                                .values = &state_value_type};
 
 /* --- join_latest --- */
 
@@ -210,7 +196,7 @@ static const struct state_form form_of_latest = {.areas = AREAS,
                                                  .has_values = true,
                                                  .show = show_latest,
                                                  .detach = detach_latest,
-                                                 .follow = call_forms_follow};
+                                                 .values = &state_value_type};
 
 /* --- which form --- */
 

@@ -3,8 +3,8 @@
  * that epoch.
  *
  *     map_with_state ─► states that changed ─┐
- *     states in slices ──────────────────────┤
- *     states in STATE ───────────────────────┴─by key─► a group for each key ─► segments
+ *     states that were written in bulk ──────┤
+ *     the other states ──────────────────────┴─by key─► a group for each key ─► segments
  *
  * The store has the states from before the epoch. So map_with_state sends its changes through this
  * stage's shuffle. The results of its function also arrive here, as with any stream, but are not
@@ -19,10 +19,9 @@
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/shard_expiring.h"
 #include "pipeline/stage/stage_chunk.h"
 #include "pipeline/stage/state_scan.h"
-#include "pipeline/state/expiring/expiring_walk.h"
+#include "pipeline/stage/types/state_values.h"
 
 #define SLICED_BYTES_MAX (8 * MIB) /* in memory; more goes to disk */
 
@@ -144,7 +143,7 @@ struct sliced {
     struct mill_shuffle states;
 };
 
-static int add_sliced(void *context, const struct expiring_entry *entry, struct error *e)
+static int add_sliced(void *context, const struct key_item *entry, struct error *e)
 {
     struct sliced *s = context;
     struct state_value value;
@@ -164,10 +163,8 @@ static int run(struct stage_chunk *c, struct error *e)
         return 0;
     }
     struct sliced sliced = {.c = c};
-    struct expiring_place place = shard_expiring_place(c->task);
-    struct expiring_keys all = {.to_group = KEY_GROUP_COUNT};
     shuffle_init(&sliced.states, c->h->options.spill_folder, SLICED_BYTES_MAX);
-    int rc = expiring_each_value(&place, &all, add_sliced, &sliced, e);
+    int rc = state_values_each_in_bulk(STATE_OF(c->task), add_sliced, &sliced, e);
     rc = rc == 0 ? shard_read(c->task, &sliced.states, run_told, c, e) : rc;
     shuffle_deinit(&sliced.states);
     return rc;
@@ -176,8 +173,7 @@ static int run(struct stage_chunk *c, struct error *e)
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
-    struct expiring_time all = {UINT64_MAX, 0};
-    return !t->is_due || !(state_scan_finds_any(t) || shard_expiring_has_due(t, all));
+    return !t->is_due || !state_values_exist(STATE_OF(t), ~t->ignored_shards);
 }
 
 const struct stage_ops stage_snapshots = {

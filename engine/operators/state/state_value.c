@@ -13,6 +13,8 @@ enum {
     FLAGS_END = 32
 };
 
+const struct value_type state_value_type = {.indexed_at = sizeof(uint64_t)};
+
 static const char extension[] = {'\xc1', 0, 0};
 
 static void read_extension(struct reader *in, struct key_times *times)

@@ -1,7 +1,7 @@
 /*
  * The stored value of a key of map_with_state:
  *
- *     deadline u64, indexed u64, [extension], state
+ *     deadline u64, the type's u64, [extension], state
  *
  *     extension   0xc1 0x00 0x00, flags u8, then for each flag that is set:
  *                 1 latest u64;  2 timeout u64;  4 named timers, as a string (timers.h).
@@ -17,6 +17,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "pipeline/stage/types/value_type.h"
 
 /** A reload may switch between timer and timeout. Releases before 0.3.0 did not store the kind. */
 enum deadline_kind { DEADLINE_UNKNOWN, DEADLINE_OF_TIMER, DEADLINE_OF_TIMEOUT };
@@ -30,11 +31,11 @@ struct key_times {
     struct slice named;  /**< borrowed */
 };
 
-#define STATE_VALUE_INDEXED_AT sizeof(uint64_t)
+extern const struct value_type state_value_type;
 
 struct state_value {
     struct key_times times;
-    uint64_t indexed_ms; /**< of the key's entry by time (pipeline/state/keys.h); 0: no entry */
+    uint64_t indexed_ms; /**< value_type.indexed_at */
     struct slice state;  /**< with its version; borrowed */
 };
 

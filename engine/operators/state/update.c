@@ -17,29 +17,26 @@
 #include "pipeline/state/value_version.h"
 
 /* Write what the loop decided about the state of each group. */
-static int write_state(struct stage_chunk *c, struct error *e)
+static void write_state(struct stage_chunk *c)
 {
-    struct store_batch *batch = shard_changes(c->task);
-    size_t before = store_batch_bytes(batch);
     struct buffer *value = &c->h->value;
     for (uint32_t i = 0; i < c->group_count; i++) {
         const struct mill_group *g = &c->h->chunk.groups[i];
         if ((g->changed & (GROUP_CHANGED | GROUP_INITIAL)) == 0) {
             continue;
         }
-        struct slice at = stage_chunk_state_key(c, stage_group_key(g));
+        struct key_item item = key_item_at(AREA_VALUE, 0, stage_group_key(g));
         buffer_clear(value);
         /* An initial state that could not be converted. */
         bool is_old = (g->changed & GROUP_OLD) != 0;
         stage_chunk_add_version(c, value, is_old ? c->task->initial_version : 0);
         bool is_changed = (g->changed & GROUP_CHANGED) != 0;
         if (cell_add_msgpack(is_changed ? &g->after : &g->state, value)) {
-            store_batch_put(batch, STORE_STATE, at, buffer_slice(value));
+            state_put(STATE_OF(c->task), item, buffer_slice(value));
         } else {
-            store_batch_remove(batch, STORE_STATE, at);
+            state_remove(STATE_OF(c->task), item);
         }
     }
-    return shard_check_changes(c->task, before, e);
 }
 
 static int flush(struct stage_chunk *c, struct error *e)
@@ -49,7 +46,9 @@ static int flush(struct stage_chunk *c, struct error *e)
     }
     int rc = stage_chunk_report_lost(c, e);
     rc = rc == 0 ? stage_chunk_run(c, e) : rc;
-    rc = rc == 0 ? write_state(c, e) : rc;
+    if (rc == 0) {
+        write_state(c);
+    }
     stage_chunk_clear(c);
     return rc;
 }
@@ -107,8 +106,6 @@ static int run_records(void *context, struct merge *m, struct error *e)
 /* Store a new operator's initial states unchanged, because its input comes only later. */
 static int keep_initials(struct stage_chunk *c, struct error *e)
 {
-    struct store_batch *batch = shard_changes(c->task);
-    size_t before = store_batch_bytes(batch);
     struct state_scan scan;
     state_scan_open(&scan, c->task);
     int rc = state_scan_next(&scan, e);
@@ -118,12 +115,10 @@ static int keep_initials(struct stage_chunk *c, struct error *e)
         stage_chunk_add_version(c, value, c->task->initial_version);
         rc = buffer_append(value, scan.value.data, scan.value.size);
         check(rc == 0);
-        store_batch_put(batch, STORE_STATE, stage_chunk_state_key(c, scan.key),
-                        buffer_slice(value));
+        state_put(STATE_OF(c->task), key_item_at(AREA_VALUE, 0, scan.key), buffer_slice(value));
     }
     state_scan_close(&scan);
-    arena_reset(&c->h->arena);
-    return rc == 0 ? shard_check_changes(c->task, before, e) : rc;
+    return rc;
 }
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -141,7 +136,7 @@ static int run(struct stage_chunk *c, struct error *e)
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;
-    return !t->is_due || !state_scan_finds_any(t);
+    return !t->is_due || !state_has_any(STATE_OF(t), ~t->ignored_shards, state_area(AREA_VALUE));
 }
 
 /* --- the form (pipeline/stage/state_form.h) --- */

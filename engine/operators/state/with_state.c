@@ -1,17 +1,14 @@
 /*
  * map_with_state: the function is called for each record, and for timers and timeouts that are due.
  * Other keys of the store are not read. in_time_order is the same without a function or a state.
- * In place of the calls, join_latest has latest.h, and drop_duplicates has duplicates.h. New keys
- * may be in slices (pipeline/stage/timed_keys.h). with_state.h lets other rooms run this stage.
+ * In place of the calls, join_latest has latest.h, and drop_duplicates has duplicates.h.
+ * with_state.h lets other rooms run this stage.
  *
  *     shuffles of all workers ─► held.h, in the order of time ─┐
  *     keys with a due timer ───────────────────────────────────┴─by key─► calls.h ─► state delta
  *                                             states, looked up in key order ┘
  *
- * state_value.h has what is stored for a key. Its entry by time (pipeline/state/keys.h) is at or
- * before its first timer. The entry moves only when that time has come, so a key that is touched in
- * every epoch writes one entry per timeout. An entry whose time differs from the time in the key's
- * value is a leftover, and is removed when it is found.
+ * state_value.h has what is stored for a key. Its deadline is that of its first timer.
  *
  * When the input ends, an operator in the order of time runs twice. The first pass runs all held
  * records, and hands on each key that has timers left. The second pass runs these keys up to the
@@ -33,28 +30,25 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
 #include "pipeline/stage/state_scan.h"
-#include "pipeline/stage/timed_keys.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/stage/types/state_values.h"
 #include "pipeline/state/value_version.h"
 
-#define OWN_BYTES_MAX   (8 * MIB)               /* in memory; more goes to disk */
 #define RECORDS_MAX     LIMIT_CHUNK_RECORDS_MAX /* collected at once, like the next two */
 #define KEYS_MAX        STAGE_CHUNK_GROUPS_MAX
 #define BYTES_WANTED    (256 * KIB) /* of records, which then stay in the processor's cache */
 #define VALUE_BYTES_MAX (LIMIT_STATE_VALUE_BYTES_MAX + TIMERS_NAMED_BYTES_MAX + KIB)
 #define SMALL_BYTES     KIB /* only a smaller state is written again just to note a later record */
-#define STORED_KEY      "a key of map_with_state"
+
+/* The only timer of a key of drop_duplicates removes it. */
+static const struct value_type type_of_duplicates = {.indexed_at = sizeof(uint64_t),
+                                                     .goes_unseen = true};
 
 /* What the stage knows of a key, beside its struct call_key. */
 struct stored_key {
     bool is_loaded;
-    bool exists;     /* in the store */
-    bool is_changed; /* its state differs from the stored state */
-    uint64_t indexed_ms;
-    uint64_t slice_ms;      /* as pipeline/stage/timed_keys.h has it */
-    struct slice handed_on; /* in the second pass: its value */
+    bool is_changed;         /* its state differs from the stored state */
+    struct stored_value old; /* in the second pass: what the first has handed on */
 };
 
 struct with_state {
@@ -62,15 +56,13 @@ struct with_state {
     struct calls calls;
     struct latest latest;
     struct duplicates duplicates;
-    struct timed_keys timed;
+    struct state_values values;
     bool joins_latest;
     bool drops_duplicates;
-    bool has_values;     /* else the stage only sorts */
-    bool is_sorted;      /* records come through held.h */
-    bool has_spilled;    /* some new records are on disk */
-    bool hands_on;       /* this is the first of two passes */
-    uint64_t scanned_ms; /* the entries by time before this time were removed */
-    struct mill_shuffle own;
+    bool has_values;  /* else the stage only sorts */
+    bool is_sorted;   /* records come through held.h */
+    bool has_spilled; /* some new records are on disk */
+    bool hands_on;    /* this is the first of two passes */
 
     /* The keys that were collected. */
     struct call_key *keys;
@@ -80,7 +72,6 @@ struct with_state {
     uint32_t record_count;
     size_t borrowed_bytes; /* of the records that are not in the arena */
     struct arena arena;
-    struct state_lookup lookup;
 
     struct buffer last_key;   /* whose records go on among the next keys */
     struct buffer last_state; /* of a key whose calls go on in the next round */
@@ -99,6 +90,11 @@ static bool is_by_time(const struct graph_stage *stage)
 static bool drops_duplicates(const struct graph_stage *stage)
 {
     return settings_flag(&stage->settings, "drops_duplicates");
+}
+
+static const struct value_type *type_of(const struct graph_stage *stage)
+{
+    return drops_duplicates(stage) ? &type_of_duplicates : &state_value_type;
 }
 
 static uint64_t not_negative(int64_t time_ms)
@@ -174,8 +170,6 @@ static int read_value(const struct with_state *w, uint32_t i, struct slice bytes
     rc = rc == 0 ? stage_chunk_take_version(w->c, &value.state, &k->old_version, e) : rc;
     k->state = cell_of_msgpack(value.state);
     k->times = value.times;
-    w->stored[i].exists = true;
-    w->stored[i].indexed_ms = value.indexed_ms;
     return rc;
 }
 
@@ -197,15 +191,15 @@ static int load(struct with_state *w, struct error *e)
     uint32_t first = w->stored[0].is_loaded ? 1 : 0;
     uint32_t count = w->has_values && !w->c->task->is_second_pass ? w->key_count - first : 0;
     for (uint32_t i = 0; i < count; i++) {
-        w->lookup.keys[i] = stage_chunk_state_key(w->c, w->keys[first + i].key);
+        state_values_want(&w->values, w->keys[first + i].key);
     }
-    int rc = count > 0 ? shard_expiring_lookup(&w->timed.expiring, &w->lookup, count, e) : 0;
+    int rc = count > 0 ? state_values_look_up(&w->values, e) : 0;
     for (uint32_t i = first; i < w->key_count && rc == 0; i++) {
-        struct slice value = count > 0 ? w->lookup.found[i - first] : w->stored[i].handed_on;
-        w->stored[i].is_loaded = true;
-        w->stored[i].slice_ms = count > 0 ? w->timed.expiring.times[i - first] : EXPIRING_NONE;
-        if (value.data != NULL) {
-            rc = read_value(w, i, value, e);
+        struct stored_key *s = &w->stored[i];
+        s->is_loaded = true;
+        s->old = count > 0 ? state_values_found(&w->values, i - first) : s->old;
+        if (s->old.exists) {
+            rc = read_value(w, i, s->old.bytes, e);
         } else {
             read_initial(w, i);
         }
@@ -215,46 +209,34 @@ static int load(struct with_state *w, struct error *e)
 
 /* --- writing states --- */
 
-static struct slice pack_value(struct with_state *w, const struct call_key *k, uint64_t indexed_ms)
+static struct buffer *pack_value(struct with_state *w, const struct call_key *k)
 {
     buffer_clear(&w->value);
-    state_value_begin(&k->times, indexed_ms, &w->value);
+    state_value_begin(&k->times, k->earliest_ms, &w->value);
     stage_chunk_add_version(w->c, &w->value, k->old_version);
     bool is_value = cell_add_msgpack(&k->state, &w->value);
     check(is_value && !w->value.failed);
-    return buffer_slice(&w->value);
+    return &w->value;
 }
 
-static void put(struct with_state *w, const struct call_key *k, uint64_t indexed_ms,
-                uint64_t slice_ms)
+static uint64_t deadline_of(const struct call_key *k)
 {
-    timed_keys_put(&w->timed, k->key, pack_value(w, k, indexed_ms), slice_ms);
+    return k->earliest_ms == 0 ? NO_DEADLINE : k->earliest_ms;
 }
 
-/* Give the key an entry at or before its first timer. @return the entry's time; 0: no timer */
-static uint64_t keep_entry(struct with_state *w, const struct call_key *k, uint64_t indexed_ms)
-{
-    bool has_entry = indexed_ms != 0 && indexed_ms >= w->scanned_ms;
-    if (k->earliest_ms == 0 || (has_entry && indexed_ms <= k->earliest_ms)) {
-        return k->earliest_ms == 0 ? 0 : indexed_ms;
-    }
-    store_batch_put(shard_changes(w->c->task), STORE_STATE,
-                    stage_chunk_due_key(w->c, k->key, k->earliest_ms), (struct slice){"", 0});
-    return k->earliest_ms;
-}
-
-/* Write a key without an entry, and give it to the second pass. */
-static int hand_on(struct with_state *w, const struct call_key *k, struct error *e)
+/* Write a key without a deadline, and give it to the second pass. */
+static int hand_on(struct with_state *w, const struct call_key *k, const struct stored_value *old,
+                   struct error *e)
 {
     struct host_second_pass *second = &w->c->h->stages[w->c->task->stage].second_pass;
-    put(w, k, 0, EXPIRING_NONE); /* all slices go in this epoch */
+    state_values_put(&w->values, k->key, old, pack_value(w, k), NO_DEADLINE);
     struct mill_cell value = cell_bytes(MILL_PACKED, buffer_slice(&w->value));
     int rc = shuffle_add(&second->shuffle, k->key, &value, 0);
     if (rc == MILL_ELIMIT) {
         log_warn("%s: a state and its timers are larger than 16 MiB, so these timers wait for the "
                  "next run; keep less for one key",
                  dead_letter_label(w->c->h, w->c->stage->operator_id));
-        put(w, k, keep_entry(w, k, 0), EXPIRING_NONE);
+        state_values_put(&w->values, k->key, old, &w->value, deadline_of(k));
         return 0;
     }
     if (rc != 0) {
@@ -272,27 +254,18 @@ static int show(const struct with_state *w, const struct call_key *k, struct err
     return w->shown_by == SNAPSHOTS_NONE ? 0 : snapshots_tell(w->c->h, w->shown_by, &change, e);
 }
 
-static bool put_in_slice(struct with_state *w, const struct call_key *k, const struct stored_key *s)
+static bool must_put(const struct with_state *w, const struct call_key *k,
+                     const struct stored_key *s)
 {
-    if (k->earliest_ms == 0 || w->drops_duplicates ||
-        !timed_keys_wants(&w->timed, s->exists, s->slice_ms, k->earliest_ms)) {
-        return false;
-    }
-    (void)pack_value(w, k, 0);
-    struct timed_key v = {k->key, &w->value, STATE_VALUE_INDEXED_AT, k->earliest_ms};
-    return timed_keys_offer(&w->timed, &v);
-}
-
-static void put_in_state(struct with_state *w, const struct call_key *k, const struct stored_key *s)
-{
-    /* Timers of an earlier script stay in the store until the state changes. */
     bool has_timers = w->calls.rules.has_timers || w->calls.rules.timeout_ms > 0;
-    uint64_t indexed_ms = keep_entry(w, k, s->indexed_ms);
     bool is_small = !cell_has_bytes(&k->state) || k->state.len < SMALL_BYTES;
-    if (s->is_changed || (has_timers && (k->has_new_timers || indexed_ms != s->indexed_ms)) ||
-        (k->has_later_record && is_small) || timed_keys_is_leaving(&w->timed, s->slice_ms)) {
-        put(w, k, indexed_ms, s->slice_ms);
+    if (s->is_changed || (has_timers && k->has_new_timers) || (k->has_later_record && is_small)) {
+        return true;
     }
+    /* Timers of an earlier script stay in the store until the state changes. */
+    bool is_as_before = !has_timers && k->earliest_ms == 0 &&
+                        !(s->old.is_in_slice && w->c->task->migration.max > 0);
+    return !is_as_before && state_values_must_put(&w->values, &s->old, deadline_of(k));
 }
 
 /* Write or remove a key after its last call. */
@@ -301,13 +274,11 @@ static int write_key(struct with_state *w, const struct call_key *k, const struc
 {
     int rc = 0;
     if (k->state.kind == MILL_EMPTY) {
-        if (s->exists) {
-            timed_keys_remove(&w->timed, k->key, s->slice_ms);
-        }
+        state_values_remove(&w->values, k->key, &s->old);
     } else if (w->hands_on && k->latest_ms > 0) {
-        rc = hand_on(w, k, e);
-    } else if (!put_in_slice(w, k, s)) {
-        put_in_state(w, k, s);
+        rc = hand_on(w, k, &s->old, e);
+    } else if (must_put(w, k, s)) {
+        state_values_put(&w->values, k->key, &s->old, pack_value(w, k), deadline_of(k));
     }
     return rc == 0 && s->is_changed ? show(w, k, e) : rc;
 }
@@ -346,7 +317,6 @@ static void keep_state(struct with_state *w, struct call_key *k)
 /* @return 1: the keys have more calls; 0; or an error */
 static int run_round(struct with_state *w, struct error *e)
 {
-    size_t before = store_batch_bytes(shard_changes(w->c->task));
     uint32_t i = w->calls.key;
     int rc = calls_run_round(&w->calls, e);
     for (; i <= w->calls.key && i < w->key_count && rc == 0; i++) {
@@ -359,7 +329,6 @@ static int run_round(struct with_state *w, struct error *e)
     }
     bool is_full = w->c->group_count == STAGE_CHUNK_GROUPS_MAX;
     stage_chunk_clear(w->c);
-    rc = rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
     return rc == 0 && is_full ? 1 : rc;
 }
 
@@ -375,7 +344,6 @@ static int run_calls(struct with_state *w, struct error *e)
 
 static int run_latest(struct with_state *w, struct error *e)
 {
-    size_t before = store_batch_bytes(shard_changes(w->c->task));
     int rc = 0;
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
         struct call_key *k = &w->keys[i];
@@ -383,35 +351,24 @@ static int run_latest(struct with_state *w, struct error *e)
         w->stored[i].is_changed = k->has_new_state;
         rc = rc == 0 && k->is_complete ? write_key(w, k, &w->stored[i], e) : rc;
     }
-    rc = rc == 0 ? stage_chunk_flush(w->c, e) : rc;
-    return rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
+    return rc == 0 ? stage_chunk_flush(w->c, e) : rc;
 }
 
-/* A new key that its timer will remove is an expiring entry, and needs no entry by time. One that
- * comes again goes to STATE, or each of its times would stay for as long as records may be late. */
-static int write_duplicate(struct with_state *w, const struct call_key *k, struct stored_key *s,
-                           struct error *e)
+/* A new key is offered even in a small state: it is seldom read again. A key that was taken, and
+ * has not changed, goes by itself. */
+static int write_duplicate(struct with_state *w, const struct call_key *k,
+                           const struct stored_key *s, struct error *e)
 {
-    struct expiring *x = &w->timed.expiring.entries;
-    if (s->slice_ms != EXPIRING_NONE) {
-        if (!s->is_changed) {
-            return 0;
-        }
-        expiring_remove(x, k->key, s->slice_ms, shard_changes(w->c->task));
-        *s = (struct stored_key){.is_changed = true, .slice_ms = EXPIRING_NONE};
-    } else if (!s->exists && k->earliest_ms != 0) {
-        struct expiring_entry entry = {k->key, pack_value(w, k, k->earliest_ms), k->earliest_ms};
-        if (expiring_takes(x, &entry, EXPIRING_NONE)) {
-            expiring_put(x, &entry, EXPIRING_NONE, shard_changes(w->c->task));
-            return 0;
-        }
-    }
-    return write_key(w, k, s, e);
+    bool is_done = s->old.exists
+                       ? s->old.is_in_slice && !s->is_changed
+                       : k->earliest_ms != 0 &&
+                             state_values_offer(&w->values, k->key, &s->old,
+                                                buffer_slice(pack_value(w, k)), k->earliest_ms);
+    return is_done ? 0 : write_key(w, k, s, e);
 }
 
 static int run_duplicates(struct with_state *w, struct error *e)
 {
-    size_t before = store_batch_bytes(shard_changes(w->c->task));
     int rc = 0;
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
         struct call_key *k = &w->keys[i];
@@ -419,8 +376,7 @@ static int run_duplicates(struct with_state *w, struct error *e)
         w->stored[i].is_changed = w->stored[i].is_changed || k->has_new_state;
         rc = rc == 0 && k->is_complete ? write_duplicate(w, k, &w->stored[i], e) : rc;
     }
-    rc = rc == 0 ? stage_chunk_flush(w->c, e) : rc;
-    return rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
+    return rc == 0 ? stage_chunk_flush(w->c, e) : rc;
 }
 
 static int run_keys(struct with_state *w, struct error *e)
@@ -488,7 +444,7 @@ static void add_record(struct with_state *w, const struct shuffle_entry *entry)
     } else if (rules->has_event_time) {
         r->value = held_take_time(entry, rules->earliest_ms, &r->time_ms);
     }
-    if (cell_has_bytes(&r->value) && (w->has_spilled || w->own.run_count > 0)) {
+    if (cell_has_bytes(&r->value) && (w->has_spilled || w->values.marks.run_count > 0)) {
         r->value.ptr = arena_copy(&w->arena, r->value.ptr, r->value.len);
     } else if (cell_has_bytes(&r->value)) {
         w->borrowed_bytes += r->value.len;
@@ -506,14 +462,15 @@ static int add_entry(void *context, const struct shuffle_entry *entry, struct er
     }
     bool is_full = w->record_count == RECORDS_MAX ||
                    w->arena.bytes + w->borrowed_bytes >= BYTES_WANTED ||
-                   (!is_same && w->key_count >= w->lookup.wanted);
+                   (!is_same && w->key_count >= w->values.lookup.wanted);
     int rc = is_full ? flush(w, is_same, e) : 0;
     if (!is_same) {
         add_key(w, key);
     }
     if (w->c->task->is_second_pass) {
         const char *value = arena_copy(&w->arena, entry->cell.ptr, entry->cell.len);
-        w->stored[w->key_count - 1].handed_on = (struct slice){value, entry->cell.len};
+        w->stored[w->key_count - 1].old =
+            (struct stored_value){{value, entry->cell.len}, .exists = true};
     } else if (!shard_is_mark(entry)) {
         add_record(w, entry);
     }
@@ -539,7 +496,6 @@ static int keep_initials(struct with_state *w, struct error *e)
 {
     const struct stage_task *t = w->c->task;
     const struct call_rules *r = &w->calls.rules;
-    size_t before = store_batch_bytes(shard_changes(t));
     int rc = 0;
     for (uint32_t n = 0; n < t->initial_count && rc == 0; n++) {
         const struct stage_initial *i = &t->initial[n];
@@ -555,21 +511,20 @@ static int keep_initials(struct with_state *w, struct error *e)
             .times.kind = DEADLINE_OF_TIMEOUT,
             .earliest_ms = deadline_ms,
         };
-        rc = write_key(w, &k, &(struct stored_key){.is_changed = true, .slice_ms = EXPIRING_NONE},
-                       e);
+        rc = write_key(w, &k, &(struct stored_key){.is_changed = true}, e);
     }
     arena_reset(&w->c->h->arena);
-    return rc == 0 ? shard_check_changes(t, before, e) : rc;
+    return rc;
 }
 
 /* Mark a stored key for a call if its state has another version than the script's. */
-static int add_migrating(void *context, struct slice entry, struct slice bytes, struct error *e)
+static int add_migrating(void *context, const struct key_item *item, struct error *e)
 {
     struct with_state *w = context;
     struct state_value value;
-    int rc = state_value_read(bytes, &value, e);
+    int rc = state_value_read(item->value, &value, e);
     bool is_old = rc == 0 && value_version_take(&value.state) != w->c->stage->version;
-    return is_old ? shard_mark(&w->own, entry, STATE_KEY_HEADER_BYTES, STORED_KEY, e) : rc;
+    return is_old ? shard_mark(&w->values.marks, item->key, e) : rc;
 }
 
 /* Whether any shard has had a record since the input last ended. If not, timers keep waiting. */
@@ -599,7 +554,7 @@ struct held_release with_state_release(const struct graph_stage *stage, const st
 static int release(struct with_state *w, struct error *e)
 {
     struct held_release r = with_state_release(w->c->stage, w->c->task);
-    r.own = &w->own;
+    r.own = &w->values.marks;
     r.take = add_entry;
     r.context = w;
     int rc = held_release(w->c, &r, e);
@@ -612,18 +567,15 @@ static int run_first_pass(struct with_state *w, struct error *e)
     w->is_sorted = w->calls.rules.is_by_time || held_has_note(t, 1u << t->shard);
     w->hands_on = t->watermark_ms == WATERMARK_END &&
                   settings_flag(&w->c->stage->settings, "ends_with_timers") && has_new_input(t);
-    w->scanned_ms = w->hands_on ? UINT64_MAX : uses_time(w->c->stage) ? w->calls.rules.due_ms : 0;
+    uint64_t due_ms = w->hands_on ? UINT64_MAX : uses_time(w->c->stage) ? w->calls.rules.due_ms : 0;
     struct migration migration;
     int rc = migration_begin(&migration, w->c, add_migrating, w, e);
-    uint64_t due_ms = w->calls.rules.due_ms;
-    int64_t passed_ms = due_ms < WATERMARK_END ? (int64_t)due_ms : WATERMARK_END;
-    struct timed_keys_options timed = {&w->lookup, w->scanned_ms, passed_ms, &w->own, STORED_KEY};
-    rc = rc == 0 ? timed_keys_begin(&w->timed, w->c, &timed, e) : rc;
+    rc = rc == 0 ? state_values_begin(&w->values, due_ms, NULL, e) : rc;
     if (rc == 0) {
-        rc = w->is_sorted ? release(w, e) : shard_read(t, &w->own, run_entries, w, e);
+        rc = w->is_sorted ? release(w, e) : shard_read(t, &w->values.marks, run_entries, w, e);
     }
     rc = rc == 0 ? keep_initials(w, e) : rc;
-    rc = rc == 0 ? timed_keys_end(&w->timed, e) : rc;
+    rc = rc == 0 ? state_values_end(&w->values, e) : rc;
     migration_end(&migration);
     return rc;
 }
@@ -658,7 +610,6 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     struct call_rules rules = rules_of(c);
     struct with_state w = {
         .c = c,
-        .timed.c = c,
         .joins_latest = settings_flag(&c->stage->settings, "joins_latest"),
         .drops_duplicates = drops_duplicates(c->stage),
         .has_spilled = shard_has_spilled(c->task),
@@ -680,15 +631,12 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     latest_init(&w.latest, c, &rules);
     duplicates_init(&w.duplicates, c, &rules);
     arena_init(&w.arena);
-    state_lookup_init(&w.lookup, KEYS_MAX);
-    shuffle_init(&w.own, c->h->options.spill_folder, OWN_BYTES_MAX);
+    state_values_init(&w.values, c, type_of(c->stage), KEYS_MAX);
     int rc = c->task->is_second_pass ? shard_read(c->task, NULL, run_entries, &w, e)
                                      : run_first_pass(&w, e);
     report(&w);
-    shuffle_deinit(&w.own);
-    state_lookup_deinit(&w.lookup);
     arena_deinit(&w.arena);
-    timed_keys_deinit(&w.timed);
+    state_values_deinit(&w.values);
     latest_deinit(&w.latest);
     calls_deinit(&w.calls);
     buffer_deinit(&w.last_key);
@@ -711,9 +659,7 @@ static int run(struct stage_chunk *c, struct error *e)
 static bool has_due_timers(const struct graph_stage *stage, const struct stage_task *t,
                            uint64_t due_ms)
 {
-    return uses_time(stage) && (shard_has_due(t, due_ms) ||
-                                (drops_duplicates(stage) &&
-                                 shard_expiring_has_due(t, (struct expiring_time){due_ms, 0})));
+    return uses_time(stage) && state_values_are_due(t, type_of(stage), due_ms, NULL);
 }
 
 bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task *t)

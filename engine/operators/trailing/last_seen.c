@@ -2,13 +2,25 @@
 
 #include "base/hash.h"
 
-#define VALUES_MAX  (PART_BYTES_MAX / 64) /* each takes about so many bytes in tables */
-#define VALUES_KEPT 1024                  /* clearing a larger table would slow down other keys */
+#define VALUES_MAX  (STATE_LIST_BYTES_MAX / 64) /* each takes about so many bytes in tables */
+#define VALUES_KEPT 1024 /* clearing a larger table would slow down other keys */
+
+#define MEMBER_LETTER 'm'
 
 struct sighting {
     uint64_t time_ms; /* NEVER_SEEN: the value has left */
     bool is_member;   /* in the store */
 };
+
+int trail_damaged(struct error *e)
+{
+    return error_set(e, MILL_ECORRUPT, "a trailing window in the data directory is damaged");
+}
+
+static struct key_item member_of(struct state_tag *s, struct slice value)
+{
+    return state_tag_item(s, MEMBER_LETTER, value);
+}
 
 void last_seen_deinit(struct last_seen *l)
 {
@@ -23,34 +35,33 @@ void last_seen_clear(struct last_seen *l)
     l->found.max = KIB;
     if (l->values.buckets == NULL || l->values.count > VALUES_KEPT) {
         keyset_deinit(&l->values);
-        keyset_init(&l->values, VALUES_MAX, PART_BYTES_MAX);
+        keyset_init(&l->values, VALUES_MAX, STATE_LIST_BYTES_MAX);
     } else if (l->values.count > 0) {
         keyset_clear(&l->values);
     }
 }
 
 /* Read when a value came last before this epoch, if it is a member. */
-static int read_member(struct last_seen *l, struct part_store *s, struct slice value,
+static int read_member(struct last_seen *l, struct state_tag *s, struct slice value,
                        uint64_t *time_ms, struct error *e)
 {
     *time_ms = NEVER_SEEN;
-    buffer_clear(&l->found);
-    int rc = l->has_members ? part_store_get(s, LETTER_MEMBER, value, &l->found, e) : MILL_ENOENT;
-    if (rc != 0) {
-        return rc == MILL_ENOENT ? 0 : rc;
+    int rc = l->has_members ? state_get(&s->at, member_of(s, value), &l->found, e) : 0;
+    if (rc != 1) {
+        return rc;
     }
     if (l->found.size != sizeof *time_ms) {
-        return part_store_damaged(e);
+        return trail_damaged(e);
     }
     *time_ms = bytes_get_u64(l->found.data);
     return 0;
 }
 
-int last_seen_add(struct last_seen *l, struct part_store *s, struct timed_value v,
-                  uint64_t start_ms, uint64_t *before_ms, struct error *e)
+int last_seen_add(struct last_seen *l, struct state_tag *s, struct timed_value v, uint64_t start_ms,
+                  uint64_t *before_ms, struct error *e)
 {
     if (v.value.size == 0) {
-        return part_store_damaged(e);
+        return trail_damaged(e);
     }
     uint32_t count = l->values.count;
     uint32_t number = keyset_add(&l->values, hash_key(v.value.data, v.value.size),
@@ -71,11 +82,10 @@ int last_seen_add(struct last_seen *l, struct part_store *s, struct timed_value 
     return rc;
 }
 
-int last_seen_leave(struct last_seen *l, struct part_store *s, struct timed_value v,
-                    struct error *e)
+int last_seen_leave(struct last_seen *l, struct state_tag *s, struct timed_value v, struct error *e)
 {
     if (v.value.size == 0) {
-        return part_store_damaged(e);
+        return trail_damaged(e);
     }
     uint32_t number = keyset_find(&l->values, hash_key(v.value.data, v.value.size),
                                   (uint8_t)v.value.data[0], v.value.data + 1, v.value.size - 1);
@@ -88,25 +98,23 @@ int last_seen_leave(struct last_seen *l, struct part_store *s, struct timed_valu
     uint64_t time_ms = 0;
     int rc = read_member(l, s, v.value, &time_ms, e);
     if (rc != 0 || time_ms != v.time_ms) {
-        return rc == 0 && time_ms == NEVER_SEEN ? part_store_damaged(e) : rc;
+        return rc == 0 && time_ms == NEVER_SEEN ? trail_damaged(e) : rc;
     }
-    rc = part_store_remove(s, LETTER_MEMBER, v.value, e);
-    return rc == 0 ? 1 : rc;
+    state_remove(&s->at, member_of(s, v.value));
+    return 1;
 }
 
-int last_seen_store(struct last_seen *l, struct part_store *s, struct error *e)
+void last_seen_store(struct last_seen *l, struct state_tag *s)
 {
-    int rc = 0;
     l->has_members = true;
-    for (uint32_t i = 0; i < l->values.count && rc == 0; i++) {
+    for (uint32_t i = 0; i < l->values.count; i++) {
         struct slice value = {l->values.keys[i + 1].bytes, l->values.keys[i + 1].size};
         char time[sizeof(uint64_t)];
         bytes_put_u64(time, l->sightings[i].time_ms);
         if (l->sightings[i].time_ms != NEVER_SEEN) {
-            rc = part_store_put(s, LETTER_MEMBER, value, (struct slice){time, sizeof time}, e);
+            state_put(&s->at, member_of(s, value), (struct slice){time, sizeof time});
         } else if (l->sightings[i].is_member) {
-            rc = part_store_remove(s, LETTER_MEMBER, value, e);
+            state_remove(&s->at, member_of(s, value));
         }
     }
-    return rc;
 }

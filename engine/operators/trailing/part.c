@@ -13,7 +13,7 @@ static bool has_total(const struct trail_part *p)
 
 void trail_part_deinit(struct trail_part *p)
 {
-    time_queue_deinit(&p->queue);
+    state_list_deinit(&p->queue);
     total_deinit(&p->total);
     last_seen_deinit(&p->seen);
 }
@@ -22,7 +22,7 @@ void trail_part_clear(struct trail_part *p)
 {
     p->count = 0;
     p->mean = p->weight = 0;
-    time_queue_clear(&p->queue);
+    state_list_clear(&p->queue);
     if (has_total(p)) {
         (void)total_read(&p->total, no_bytes);
     } else if (p->kind == TRAIL_DISTINCT) {
@@ -51,8 +51,8 @@ static int see_queue(struct trail_part *p, struct error *e)
 {
     struct timed_value v;
     uint64_t before_ms = 0;
-    int rc = time_queue_has_pages(&p->queue) ? part_store_damaged(e) : 0;
-    for (size_t at = 0; rc == 0 && time_queue_next(&p->queue, &at, &v);) {
+    int rc = state_list_has_pages(&p->queue) ? trail_damaged(e) : 0;
+    for (size_t at = 0; rc == 0 && state_list_next(&p->queue, &at, &v);) {
         rc = last_seen_add(&p->seen, NULL, v, 0, &before_ms, e);
     }
     return rc;
@@ -63,7 +63,7 @@ int trail_part_read(struct trail_part *p, struct slice stored, struct error *e)
     struct reader in;
     reader_init(&in, stored.data, stored.size);
     p->count = reader_u64(&in);
-    time_queue_read(&p->queue, &in);
+    state_list_read(&p->queue, &in);
     if (has_total(p)) {
         bool is_sound = total_read(&p->total, reader_bytes(&in, reader_left(&in)));
         in.failed = in.failed || !is_sound;
@@ -75,41 +75,41 @@ int trail_part_read(struct trail_part *p, struct slice stored, struct error *e)
         p->weight = read_double(&in);
     }
     if (in.failed || reader_left(&in) > 0) {
-        return part_store_damaged(e);
+        return trail_damaged(e);
     }
     return p->kind == TRAIL_DISTINCT && !p->seen.has_members ? see_queue(p, e) : 0;
 }
 
 bool trail_part_has_entries(const struct trail_part *p)
 {
-    return time_queue_has_pages(&p->queue) || p->seen.has_members;
+    return state_list_has_pages(&p->queue) || p->seen.has_members;
 }
 
-int trail_part_write(struct trail_part *p, struct part_store *s, struct buffer *into,
-                     struct error *e)
+void trail_part_write(struct trail_part *p, struct state_tag *s, struct buffer *into)
 {
-    int rc = time_queue_cut(&p->queue, s, e);
+    state_list_cut(&p->queue, s);
     (void)!bytes_add_u64(into, p->count);
-    time_queue_write(&p->queue, into);
+    state_list_write(&p->queue, into);
     if (has_total(p)) {
         total_write(&p->total, into);
     } else if (p->kind == TRAIL_DISTINCT) {
-        rc = rc == 0 && trail_part_has_entries(p) ? last_seen_store(&p->seen, s, e) : rc;
+        if (trail_part_has_entries(p)) {
+            last_seen_store(&p->seen, s);
+        }
         (void)!buffer_append_byte(into, p->seen.has_members);
     } else if (p->kind == TRAIL_EWMA) {
         write_double(into, p->mean);
         write_double(into, p->weight);
     }
-    return rc;
 }
 
 /* --- values leave --- */
 
-static int take_back(struct trail_part *p, struct part_store *s, struct timed_value v,
+static int take_back(struct trail_part *p, struct state_tag *s, struct timed_value v,
                      struct error *e)
 {
     if (has_total(p) && !total_change(&p->total, v.value, false)) {
-        return part_store_damaged(e);
+        return trail_damaged(e);
     }
     int gone = p->kind == TRAIL_DISTINCT ? last_seen_leave(&p->seen, s, v, e)
                                          : p->kind == TRAIL_COUNT || has_total(p);
@@ -117,16 +117,16 @@ static int take_back(struct trail_part *p, struct part_store *s, struct timed_va
         return gone;
     }
     p->count -= (uint64_t)gone;
-    return time_queue_pop_front(&p->queue, s, e);
+    return state_list_pop_front(&p->queue, s, e);
 }
 
-int trail_part_move(struct trail_part *p, struct part_store *s, const struct trail_step *step,
+int trail_part_move(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
                     struct error *e)
 {
     struct timed_value v;
     int rc = 0;
     p->weight *= step->decay;
-    while (rc == 0 && time_queue_front(&p->queue, &v) && v.time_ms < step->start_ms) {
+    while (rc == 0 && state_list_front(&p->queue, &v) && v.time_ms < step->start_ms) {
         rc = take_back(p, s, v, e);
     }
     return rc;
@@ -134,19 +134,19 @@ int trail_part_move(struct trail_part *p, struct part_store *s, const struct tra
 
 /* --- values come --- */
 
-static int add_extreme(struct trail_part *p, struct part_store *s, struct timed_value v,
+static int add_extreme(struct trail_part *p, struct state_tag *s, struct timed_value v,
                        struct error *e)
 {
     struct timed_value last;
     int rc = 0;
-    while (rc == 0 && time_queue_back(&p->queue, &last) &&
+    while (rc == 0 && state_list_back(&p->queue, &last) &&
            arithmetic_outdoes(v.value, last.value, p->kind == TRAIL_MAX)) {
-        rc = time_queue_pop_back(&p->queue, s, e);
+        rc = state_list_pop_back(&p->queue, s, e);
     }
-    return rc == 0 ? time_queue_push(&p->queue, v) : rc;
+    return rc == 0 ? state_list_push(&p->queue, v) : rc;
 }
 
-static int add_distinct(struct trail_part *p, struct part_store *s, const struct trail_step *step,
+static int add_distinct(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
                         struct slice value, struct error *e)
 {
     struct mill_cell key = cell_of_msgpack(value);
@@ -158,7 +158,7 @@ static int add_distinct(struct trail_part *p, struct part_store *s, const struct
         return rc;
     }
     p->count += before_ms == NEVER_SEEN;
-    return time_queue_push(&p->queue, v);
+    return state_list_push(&p->queue, v);
 }
 
 /* Rounding must not take the mean beyond its two sources: equal numbers leave it as it is. */
@@ -172,7 +172,7 @@ static void add_weighted(struct trail_part *p, struct slice value)
     p->weight = weight;
 }
 
-int trail_part_add(struct trail_part *p, struct part_store *s, const struct trail_step *step,
+int trail_part_add(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
                    struct slice value, struct error *e)
 {
     struct timed_value v = {step->time_ms, value};
@@ -180,24 +180,24 @@ int trail_part_add(struct trail_part *p, struct part_store *s, const struct trai
     switch (p->kind) {
     case TRAIL_COUNT:
         p->count++;
-        return time_queue_push(&p->queue, (struct timed_value){v.time_ms, no_bytes});
+        return state_list_push(&p->queue, (struct timed_value){v.time_ms, no_bytes});
     case TRAIL_SUM:
     case TRAIL_AVG:
         p->count++;
-        return total_change(&p->total, value, true) ? time_queue_push(&p->queue, v)
-                                                    : part_store_damaged(e);
+        return total_change(&p->total, value, true) ? state_list_push(&p->queue, v)
+                                                    : trail_damaged(e);
     case TRAIL_MIN:
     case TRAIL_MAX:
         return add_extreme(p, s, v, e);
     case TRAIL_DISTINCT:
         return add_distinct(p, s, step, value, e);
     case TRAIL_FIRST:
-        return time_queue_back(&p->queue, &last) && last.time_ms == v.time_ms
+        return state_list_back(&p->queue, &last) && last.time_ms == v.time_ms
                    ? 0
-                   : time_queue_push(&p->queue, v);
+                   : state_list_push(&p->queue, v);
     case TRAIL_LAST:
-        time_queue_clear(&p->queue);
-        return time_queue_push(&p->queue, v);
+        state_list_clear(&p->queue);
+        return state_list_push(&p->queue, v);
     case TRAIL_EWMA:
         add_weighted(p, value);
         break;
@@ -214,7 +214,7 @@ struct mill_cell trail_part_result(struct trail_part *p)
     if (p->kind == TRAIL_EWMA) {
         return cell_number(p->mean);
     }
-    if (!time_queue_front(&p->queue, &v)) {
+    if (!state_list_front(&p->queue, &v)) {
         return (struct mill_cell){.kind = MILL_EMPTY};
     }
     return has_total(p) ? total_result(&p->total, p->kind == TRAIL_AVG ? p->count : 0)

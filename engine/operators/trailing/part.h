@@ -35,7 +35,7 @@ enum trail_kind {
 struct trail_part {
     enum trail_kind kind;
     uint64_t count; /**< of count, sum and avg: values; of distinct: different ones */
-    struct time_queue queue;
+    struct state_list queue;
     struct total total;
     struct last_seen seen;
     double mean;
@@ -55,15 +55,14 @@ void trail_part_clear(struct trail_part *p);
 /** The bytes are copied. */
 int trail_part_read(struct trail_part *p, struct slice stored, struct error *e);
 /** Change the part's entries, and append the rest. It must be read again before further use. */
-int trail_part_write(struct trail_part *p, struct part_store *s, struct buffer *into,
-                     struct error *e);
+void trail_part_write(struct trail_part *p, struct state_tag *s, struct buffer *into);
 bool trail_part_has_entries(const struct trail_part *p);
 
 /** Take back the values before the window's start. */
-int trail_part_move(struct trail_part *p, struct part_store *s, const struct trail_step *step,
+int trail_part_move(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
                     struct error *e);
 /** @param value  msgpack, not nil; of distinct a string with an encoded key */
-int trail_part_add(struct trail_part *p, struct part_store *s, const struct trail_step *step,
+int trail_part_add(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
                    struct slice value, struct error *e);
 /** @return borrowed until the part changes; MILL_EMPTY: there is no result */
 struct mill_cell trail_part_result(struct trail_part *p);

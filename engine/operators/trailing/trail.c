@@ -5,17 +5,18 @@
 #include "base/check.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
-#include "pipeline/stage/shard.h"
 
 #define ENTRIES_FLAG_AT (2 * sizeof(uint64_t)) /* in a key's value */
+
+const struct value_type trail_value_type = {.indexed_at = 0};
 
 bool trail_value_read(struct slice stored, struct trail_value *v)
 {
     reader_init(&v->parts, stored.data, stored.size);
-    v->indexed_ms = reader_u64(&v->parts);
+    uint64_t indexed_ms = reader_u64(&v->parts);
     v->time_ms = reader_u64(&v->parts);
     v->has_entries = reader_u8(&v->parts) != 0;
-    return !v->parts.failed && v->indexed_ms > 0;
+    return !v->parts.failed && indexed_ms > 0;
 }
 
 bool trail_value_next(struct trail_value *v, struct slice *tag, struct slice *bytes)
@@ -43,7 +44,7 @@ static enum trail_kind kind_of_aggregate(enum summary_kind kind)
     return kinds[kind];
 }
 
-void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms)
+void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms, uint32_t keys_max)
 {
     const struct summary_schema *schema = c->stage->summary;
     *t = (struct trail){
@@ -54,10 +55,11 @@ void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms)
         .part_count = schema->count,
         .parts = memory_zero(schema->count, sizeof *t->parts),
         .tags = memory_zero(schema->count, sizeof *t->tags),
-        .store.task = c->task,
+        .store.at = *STATE_OF(c->task),
         .value.max = SIZE_MAX / 2,
         .key.max = SIZE_MAX / 2,
     };
+    state_values_init(&t->values, c, &trail_value_type, keys_max);
     for (uint32_t i = 0; i < schema->count; i++) {
         struct slice name = schema->parts[i].name;
         char *tag = arena_alloc(&t->arena, 1 + name.size);
@@ -69,16 +71,6 @@ void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms)
     }
 }
 
-void trail_begin_changes(struct trail *t)
-{
-    t->store.checked = store_batch_bytes(shard_changes(t->c->task));
-}
-
-int trail_end_changes(struct trail *t, struct error *e)
-{
-    return shard_check_after(t->c->task, &t->store.checked, 0, e);
-}
-
 void trail_deinit(struct trail *t)
 {
     for (uint32_t i = 0; i < t->part_count; i++) {
@@ -86,14 +78,14 @@ void trail_deinit(struct trail *t)
     }
     memory_free(t->parts);
     memory_free(t->tags);
-    timed_keys_deinit(&t->timed);
+    state_values_deinit(&t->values);
     arena_deinit(&t->arena);
-    buffer_deinit(&t->store.entry);
+    buffer_deinit(&t->store.name);
     buffer_deinit(&t->value);
     buffer_deinit(&t->key);
 }
 
-static struct part_store *store_of(struct trail *t, struct slice tag)
+static struct state_tag *store_of(struct trail *t, struct slice tag)
 {
     t->store.tag = tag;
     return &t->store;
@@ -108,7 +100,7 @@ static void clear_parts(struct trail *t)
 
 static int remove_entries(struct trail *t, struct error *e)
 {
-    int rc = t->has_entries ? part_store_remove_all(store_of(t, (struct slice){"", 0}), e) : 0;
+    int rc = t->has_entries ? state_tag_remove_all(store_of(t, (struct slice){"", 0}), e) : 0;
     t->has_entries = false;
     return rc;
 }
@@ -123,23 +115,21 @@ static int read_part(struct trail *t, struct slice tag, struct slice bytes, stru
         }
     }
     t->is_changed = true;
-    return t->has_entries ? part_store_remove_all(store_of(t, tag), e) : 0;
+    return t->has_entries ? state_tag_remove_all(store_of(t, tag), e) : 0;
 }
 
-int trail_open(struct trail *t, struct slice key, struct slice stored, uint64_t slice_ms,
-               struct error *e)
+int trail_open(struct trail *t, struct slice key, struct stored_value stored, struct error *e)
 {
     struct trail_value v = {0};
-    if (stored.data != NULL && !trail_value_read(stored, &v)) {
-        return part_store_damaged(e);
+    if (stored.exists && !trail_value_read(stored.bytes, &v)) {
+        return trail_damaged(e);
     }
     buffer_clear(&t->key);
     int rc = buffer_append(&t->key, key.data, key.size);
     t->store.key = buffer_slice(&t->key);
     t->step.time_ms = v.time_ms;
-    t->indexed_ms = v.indexed_ms;
-    t->slice_ms = slice_ms;
-    t->is_empty = stored.data == NULL;
+    t->stored = stored;
+    t->is_empty = !stored.exists;
     t->has_entries = v.has_entries;
     t->is_changed = false;
     clear_parts(t);
@@ -148,7 +138,7 @@ int trail_open(struct trail *t, struct slice key, struct slice stored, uint64_t 
     while (rc == 0 && !t->is_empty && trail_value_next(&v, &tag, &bytes)) {
         rc = read_part(t, tag, bytes, e);
     }
-    return rc == 0 && v.parts.failed ? part_store_damaged(e) : rc;
+    return rc == 0 && v.parts.failed ? trail_damaged(e) : rc;
 }
 
 int trail_move(struct trail *t, uint64_t time_ms, struct error *e)
@@ -186,78 +176,36 @@ int trail_add(struct trail *t, struct slice values, struct error *e)
     return rc;
 }
 
-static int write_parts(struct trail *t, struct error *e)
+static void write_parts(struct trail *t)
 {
     struct buffer *into = &t->value;
     bool has_entries = false;
-    int rc = 0;
     buffer_clear(into);
-    (void)!bytes_add_u64(into, 0); /* keep_key sets the time of its entry */
+    (void)!bytes_add_u64(into, 0);
     (void)!bytes_add_u64(into, t->step.time_ms);
     (void)!buffer_append_byte(into, 0);
-    for (uint32_t i = 0; i < t->part_count && rc == 0; i++) {
+    for (uint32_t i = 0; i < t->part_count; i++) {
         (void)!bytes_add_string(into, t->tags[i].data, t->tags[i].size);
         (void)!bytes_add_u32(into, 0);
         size_t begin = into->size;
-        rc = trail_part_write(&t->parts[i], store_of(t, t->tags[i]), into, e);
+        trail_part_write(&t->parts[i], store_of(t, t->tags[i]), into);
         bytes_put_u32(into->data + begin - sizeof(uint32_t), (uint32_t)(into->size - begin));
         has_entries = has_entries || trail_part_has_entries(&t->parts[i]);
     }
     check(into->size <= LIMIT_STATE_VALUE_BYTES_MAX); /* a part has two values and two pages */
     into->data[ENTRIES_FLAG_AT] = (char)has_entries;
-    return rc;
-}
-
-static bool has_entry(const struct trail *t)
-{
-    return t->indexed_ms > 0 && t->indexed_ms >= t->freed_ms;
-}
-
-/* Give the key an entry at or before a time. @param end_ms  0: it needs none */
-static void index_key(struct trail *t, uint64_t end_ms)
-{
-    struct store_batch *changes = shard_changes(t->c->task);
-    struct slice key = buffer_slice(&t->key);
-    if (has_entry(t) && t->indexed_ms <= end_ms) {
-        return;
-    }
-    if (has_entry(t)) {
-        store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(t->c, key, t->indexed_ms));
-    }
-    if (end_ms > 0) {
-        store_batch_put(changes, STORE_STATE, stage_chunk_due_key(t->c, key, end_ms),
-                        (struct slice){"", 0});
-    }
-    t->indexed_ms = end_ms;
-}
-
-static int keep_key(struct trail *t, uint64_t end_ms, struct error *e)
-{
-    if (!t->is_changed && has_entry(t) && t->indexed_ms <= end_ms &&
-        !timed_keys_is_leaving(&t->timed, t->slice_ms)) {
-        return 0;
-    }
-    int rc = write_parts(t, e);
-    struct timed_key v = {buffer_slice(&t->key), &t->value, 0, end_ms};
-    if (!timed_keys_wants(&t->timed, t->indexed_ms > 0, t->slice_ms, end_ms) ||
-        !timed_keys_offer(&t->timed, &v)) {
-        index_key(t, end_ms);
-        bytes_put_u64(t->value.data, t->indexed_ms);
-        timed_keys_put(&t->timed, v.key, buffer_slice(&t->value), t->slice_ms);
-    }
-    return rc;
 }
 
 int trail_close(struct trail *t, struct error *e)
 {
     uint64_t end_ms = t->step.time_ms + t->size_ms; /* of the last window with its latest record */
-    int rc = 0;
-    if (!t->is_empty && end_ms >= t->freed_ms) {
-        rc = keep_key(t, end_ms, e);
-    } else if (t->indexed_ms > 0) {
-        index_key(t, 0);
-        rc = remove_entries(t, e);
-        timed_keys_remove(&t->timed, buffer_slice(&t->key), t->slice_ms);
+    if (t->is_empty || end_ms < t->freed_ms) {
+        state_values_remove(&t->values, buffer_slice(&t->key), &t->stored);
+        return remove_entries(t, e);
     }
-    return rc == 0 ? part_store_check(&t->store, e) : rc;
+    if (t->is_changed || state_values_must_put(&t->values, &t->stored, end_ms)) {
+        write_parts(t);
+        state_values_put(&t->values, buffer_slice(&t->key), &t->stored, &t->value, end_ms);
+    }
+    return 0;
 }

@@ -1,23 +1,23 @@
 /*
  * The trailing window of one key, while an epoch gives it records in the order of time.
  *
- *     the key's value   the time of its entry by time u64, that of its latest record u64, whether
- *                       its parts have entries u8; then for each part, tag and bytes as strings
+ *     the key's value   the type's u64, the time of its latest record u64, whether its parts have
+ *                       items u8; then for each part, tag and bytes as strings
  *
  * A part that the script no longer has is removed when its key is next read, and a new one begins
- * empty. The entry by time (pipeline/state/keys.h) moves only when its time has come.
+ * empty. The key's deadline is the end of the last window that has its latest record.
  *
  * Functions return as those of last_seen.h. @thread the host's worker; trail_value_*: any
  */
 #pragma once
 
 #include "operators/trailing/part.h"
-#include "pipeline/stage/stage_chunk.h"
-#include "pipeline/stage/timed_keys.h"
+#include "pipeline/stage/types/state_values.h"
+
+extern const struct value_type trail_value_type;
 
 /** A stored value. */
 struct trail_value {
-    uint64_t indexed_ms;
     uint64_t time_ms;
     bool has_entries;
     struct reader parts;
@@ -37,31 +37,24 @@ struct trail {
     struct trail_part *parts; /**< in the order of the script's aggregates, like the tags */
     struct slice *tags;
     struct arena arena; /**< of the tags */
-    struct part_store store;
+    struct state_tag store;
     struct buffer value;
-    struct timed_keys timed; /**< the stage begins and ends it */
+    struct state_values values; /**< the stage begins and ends it */
 
     /* Of the key. */
     struct buffer key;
     struct trail_step step; /**< to its latest record */
-    uint64_t indexed_ms;    /**< 0: the store does not have the key */
-    uint64_t slice_ms;      /**< as pipeline/stage/timed_keys.h has it */
+    struct stored_value stored;
     bool is_empty;
     bool has_entries;
     bool is_changed;
 };
 
-/** @param freed_ms  the entries by time before it were removed */
-void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms);
+void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms, uint32_t keys_max);
 void trail_deinit(struct trail *t);
 
-/* The functions below come between these two, where nothing else changes the shard's state. */
-void trail_begin_changes(struct trail *t);
-int trail_end_changes(struct trail *t, struct error *e);
-
-/** Key and value are copied. @param stored  data NULL: the key is new */
-int trail_open(struct trail *t, struct slice key, struct slice stored, uint64_t slice_ms,
-               struct error *e);
+/** Key and value are copied. */
+int trail_open(struct trail *t, struct slice key, struct stored_value stored, struct error *e);
 /** Let the window end at a time. At an earlier one than before, it begins empty. */
 int trail_move(struct trail *t, uint64_t time_ms, struct error *e);
 /** Add a record of that time. @param values  msgpack, one for each part; nil does not count */

@@ -15,7 +15,7 @@ static int show_part(struct slice tag, struct slice bytes, const struct slice *n
         if (name != NULL) {
             mill_pack_string(into, name->data, name->size);
         }
-        rc = cell_add_msgpack(&result, into) ? 1 : part_store_damaged(e);
+        rc = cell_add_msgpack(&result, into) ? 1 : trail_damaged(e);
     }
     trail_part_deinit(&part);
     return rc;
@@ -52,27 +52,13 @@ static int show_trail(const struct state_subject *s, const struct key_state *k,
     return v.parts.failed || (!is_row && count > 1) ? state_form_damaged(s, e) : 0;
 }
 
-static int follow_trail(struct state_change *c, const struct key_state *k, bool is_put,
-                        struct error *e)
-{
-    struct trail_value v;
-    if (k->items[0].area != AREA_VALUE) {
-        return 0;
-    }
-    if (!trail_value_read(k->items[0].value, &v)) {
-        return state_form_damaged(c->subject, e);
-    }
-    state_change_index(c, k, AREA_PANE, v.indexed_ms, is_put);
-    return 0;
-}
-
 const struct state_form *trailing_form_of(const char *kind)
 {
     static const struct state_form form = {
         .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_GROWING) | AREA_BIT(AREA_HELD),
         .has_values = true,
         .show = show_trail,
-        .follow = follow_trail,
+        .values = &trail_value_type,
     };
     return text_starts_with(kind, "over_") || strcmp(kind, "ewma") == 0 ? &form : NULL;
 }

@@ -18,12 +18,9 @@
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
 
-#define MARKS_BYTES_MAX (8 * MIB)              /* in memory; more goes to disk */
-#define ARRIVALS_MAX    STAGE_CHUNK_GROUPS_MAX /* collected at once, like the next */
-#define ARRIVAL_BYTES   MIB
-#define STORED_KEY      "a key of a trailing window"
+#define ARRIVALS_MAX  STAGE_CHUNK_GROUPS_MAX /* collected at once, like the next */
+#define ARRIVAL_BYTES MIB
 
 /* A record that is due, or the mark of a key. */
 struct arrival {
@@ -44,7 +41,6 @@ struct trailing {
     uint32_t arrival_count;
     uint32_t first_count; /* of those with is_first */
     struct arena arena;
-    struct state_lookup lookup;
     struct buffer last_key; /* that was collected */
     uint32_t record_count;  /* of that key */
 
@@ -160,34 +156,32 @@ static int read_values(struct trailing *t, struct error *e)
 
 static int look_up_keys(struct trailing *t, struct error *e)
 {
-    uint32_t count = 0;
     for (uint32_t i = 0; i < t->arrival_count; i++) {
         if (t->arrivals[i].is_first) {
-            t->lookup.keys[count++] = stage_chunk_state_key(t->c, t->arrivals[i].key);
+            state_values_want(&t->trail.values, t->arrivals[i].key);
         }
     }
-    return shard_expiring_lookup(&t->trail.timed.expiring, &t->lookup, count, e);
+    return state_values_look_up(&t->trail.values, e);
 }
 
 /* @param is_last  else the last key may have more records */
 static int run_arrivals(struct trailing *t, bool is_last, struct error *e)
 {
-    const struct slice *found = t->lookup.found;
-    const uint64_t *slice_ms = t->trail.timed.expiring.times;
+    uint32_t found = 0;
     int rc = t->reads_values ? read_values(t, e) : 0;
     rc = rc == 0 ? look_up_keys(t, e) : rc;
-    trail_begin_changes(&t->trail);
     for (uint32_t i = 0; i < t->arrival_count && rc == 0; i++) {
         const struct arrival *a = &t->arrivals[i];
         if (a->is_first) {
             rc = end_key(t, e);
-            rc = rc == 0 ? trail_open(&t->trail, a->key, *found++, *slice_ms++, e) : rc;
+            rc = rc == 0 ? trail_open(&t->trail, a->key,
+                                      state_values_found(&t->trail.values, found++), e)
+                         : rc;
             t->is_open = true;
         }
         rc = rc == 0 && a->values.size > 0 ? add_to_trail(t, a, e) : rc;
     }
     rc = rc == 0 && is_last ? end_key(t, e) : rc;
-    rc = rc == 0 ? trail_end_changes(&t->trail, e) : rc;
     t->arrival_count = t->first_count = 0;
     arena_reset(&t->arena);
     return rc == 0 ? stage_chunk_flush(t->c, e) : rc;
@@ -199,7 +193,7 @@ static int collect(void *context, const struct shuffle_entry *entry, struct erro
     struct slice key = {entry->key, entry->key_size};
     bool is_first = !slice_equal(buffer_slice(&t->last_key), key);
     bool is_full = t->arrival_count == ARRIVALS_MAX || t->arena.bytes >= ARRIVAL_BYTES ||
-                   (is_first && t->first_count >= t->lookup.wanted);
+                   (is_first && t->first_count >= t->trail.values.lookup.wanted);
     int rc = is_full ? run_arrivals(t, false, e) : 0;
     if (is_first) {
         buffer_clear(&t->last_key);
@@ -256,26 +250,20 @@ static int run_trailing(struct stage_chunk *c, struct error *e)
         .reads_values = settings_flag(&c->stage->settings, "reads_values"),
         .arrivals = memory_alloc(ARRIVALS_MAX * sizeof *t.arrivals),
         .last_key.max = SIZE_MAX / 2,
-        .peers.max = PART_BYTES_MAX,
+        .peers.max = STATE_LIST_BYTES_MAX,
     };
-    struct mill_shuffle marks;
     struct held_release release = with_state_release(c->stage, c->task);
     uint64_t freed_ms = with_state_timers_due(c->stage, c->task);
-    release.own = &marks;
+    release.own = &t.trail.values.marks;
     release.take = collect;
     release.context = &t;
-    shuffle_init(&marks, c->h->options.spill_folder, MARKS_BYTES_MAX);
-    state_lookup_init(&t.lookup, ARRIVALS_MAX);
-    trail_init(&t.trail, c, freed_ms);
-    struct timed_keys_options timed = {&t.lookup, freed_ms, (int64_t)freed_ms, &marks, STORED_KEY};
-    int rc = timed_keys_begin(&t.trail.timed, c, &timed, e);
+    trail_init(&t.trail, c, freed_ms, ARRIVALS_MAX);
+    int rc = state_values_begin(&t.trail.values, freed_ms, NULL, e);
     rc = rc == 0 ? held_release(c, &release, e) : rc;
     rc = rc == 0 ? run_arrivals(&t, true, e) : rc;
-    rc = rc == 0 ? timed_keys_end(&t.trail.timed, e) : rc;
+    rc = rc == 0 ? state_values_end(&t.trail.values, e) : rc;
     report_shard(&t);
     trail_deinit(&t.trail);
-    state_lookup_deinit(&t.lookup);
-    shuffle_deinit(&marks);
     arena_deinit(&t.arena);
     buffer_deinit(&t.last_key);
     buffer_deinit(&t.peers);

@@ -1,63 +1,20 @@
 #include "operators/windows/corrections.h"
 
+#include "base/min_max.h"
 #include "pipeline/script/dead_letter.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/stage/types/state_note.h"
 
-#define NOTE_BYTES 17
-
-static int64_t later(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-/* --- the note --- */
-
-static struct slice note_key(const struct stage_task *t, char key[STATE_KEY_HEADER_BYTES])
-{
-    store_state_header(key, t->operator_number, (uint16_t)(STORE_KEPT_GROUP + t->shard));
-    return (struct slice){key, STATE_KEY_HEADER_BYTES};
-}
-
-static int read_note(struct corrections *k, struct error *e)
-{
-    char key[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
-    int rc = store_get(k->task.store, STORE_STATE, note_key(&k->task, key), &value, e);
-    if (rc != 0) {
-        return rc == MILL_ENOENT ? 0 : rc;
-    }
-    if (value.size != NOTE_BYTES) {
-        return shard_damaged_window(e);
-    }
-    k->has_note = true;
-    k->note = (struct correction_note){
-        .gone_ms = (int64_t)bytes_get_u64(value.data),
-        .given_ms = (int64_t)bytes_get_u64(value.data + 8),
-        .has_ended = value.data[16] != 0,
-    };
-    return 0;
-}
+static const struct note_type note_type = {NOTE_OF_KEPT, .numbers = 2, .has_byte = true};
 
 void corrections_write(const struct corrections *k)
 {
-    char key[STATE_KEY_HEADER_BYTES];
-    char value[NOTE_BYTES];
-    if (!k->is_on) {
-        if (k->has_note) {
-            store_batch_remove(shard_changes(&k->task), STORE_STATE, note_key(&k->task, key));
-        }
-        return;
+    bool is_same = k->has_note && k->note.gone_ms == k->next.gone_ms &&
+                   k->note.given_ms == k->next.given_ms && k->note.has_ended == k->next.has_ended;
+    if (k->is_on && !is_same) {
+        state_note_write(STATE_OF(&k->task), &note_type, &k->next);
+    } else if (!k->is_on && k->has_note) {
+        state_note_remove(STATE_OF(&k->task), &note_type);
     }
-    if (k->has_note && k->note.gone_ms == k->next.gone_ms && k->note.given_ms == k->next.given_ms &&
-        k->note.has_ended == k->next.has_ended) {
-        return;
-    }
-    bytes_put_u64(value, (uint64_t)k->next.gone_ms);
-    bytes_put_u64(value + 8, (uint64_t)k->next.given_ms);
-    value[16] = k->next.has_ended ? 1 : 0;
-    store_batch_put(shard_changes(&k->task), STORE_STATE, note_key(&k->task, key),
-                    (struct slice){value, sizeof value});
 }
 
 /* --- the times of an epoch --- */
@@ -65,7 +22,7 @@ void corrections_write(const struct corrections *k)
 static int64_t expired_at(const struct corrections *k, int64_t earned_ms)
 {
     int64_t until_ms = window_kept_after(&k->stage->window, earned_ms, k->stage->correct_ms);
-    return later(k->gone_ms, until_ms);
+    return max_i64(k->gone_ms, until_ms);
 }
 
 int corrections_read(struct corrections *k, const struct graph_stage *stage,
@@ -80,19 +37,21 @@ int corrections_read(struct corrections *k, const struct graph_stage *stage,
         .expired_before_ms = t->before_ms,
         .expired_ms = t->final_ms,
     };
-    int rc = graph_stage_has_ends(stage) ? read_note(k, e) : 0;
+    int rc =
+        graph_stage_has_ends(stage) ? state_note_read(STATE_OF(t), &note_type, &k->note, e) : 0;
+    k->has_note = rc == 1;
     k->gone_ms = t->before_ms < k->note.gone_ms ? t->before_ms : k->note.gone_ms;
     k->next = k->note;
     k->next.has_ended = t->watermark_ms == WATERMARK_END;
     if (k->note.has_ended && k->next.has_ended) {
-        k->task.before_ms = later(t->before_ms, k->note.given_ms);
+        k->task.before_ms = max_i64(t->before_ms, k->note.given_ms);
     }
     if (k->is_on) {
         k->expired_before_ms = expired_at(k, t->earned_before_ms);
-        k->expired_ms = later(k->expired_before_ms, expired_at(k, t->earned_ms));
+        k->expired_ms = max_i64(k->expired_before_ms, expired_at(k, t->earned_ms));
         k->next.gone_ms = k->expired_ms;
     }
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 int64_t corrections_gone_until(const struct graph_stage *stage, const struct stage_task *t)
@@ -133,7 +92,7 @@ void corrections_note_result(struct corrections *k, struct stage_chunk *c, struc
     }
     g->left = result;
     g->row = result == RESULT_WITHDRAWN ? MILL_ROW_GONE : 0;
-    k->next.given_ms = later(k->next.given_ms, end_ms);
+    k->next.given_ms = max_i64(k->next.given_ms, end_ms);
     bool is_update = k->updates && end_ms > k->task.before_ms;
     c->h->counts.heads[c->task->stage].corrections += result != RESULT_FIRST && !is_update;
 }

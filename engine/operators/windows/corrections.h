@@ -5,11 +5,10 @@
  *            expired                                    watermark
  *
  * `expired` is the watermark that records have earned, minus correct_for. A script may raise
- * correct_for, and a removed window does not come back. So each shard has a note in the store
- * (pipeline/state/keys.h) that says which windows have been removed: struct correction_note, as two
- * u64 and a u8. Without a note, all closed windows are gone. A stage without correct_for removes
- * the note. If the watermark is taken back, `gone_ms` moves back too: the windows after the
- * watermark are open again.
+ * correct_for, and a removed window does not come back. So each shard has a note that says which
+ * windows have been removed: struct correction_note. Without a note, all closed windows are gone. A
+ * stage without correct_for removes the note. If the watermark is taken back, `gone_ms` moves back
+ * too: the windows after the watermark are open again.
  *
  * All times are on the scale of window_scaled.
  *
@@ -33,7 +32,7 @@ struct correction_note {
      * The input had ended, so all windows have given their results. The watermark may still be
      * before the windows of records that are ahead of the clock.
      */
-    bool has_ended;
+    uint8_t has_ended;
 };
 
 /** The state of corrections for one shard in one epoch. */

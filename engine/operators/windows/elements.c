@@ -9,7 +9,7 @@
  * window does not depend on the number of batches. A list is in the Lua heap only when its window
  * closes.
  *
- * The store has, at (operator, shard, pane, key group + 0x8000, key as an element):
+ * The items of a pane and key, in AREA_ELEMENT, have these names and values:
  *
  *     distinct    the encoded value                 -> nothing
  *     list        epoch u64, number of the part u32 -> [place, u32 size, value as msgpack]...
@@ -29,7 +29,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "operators/windows/element_counts.h"
 #include "operators/windows/element_old.h"
 #include "operators/windows/fill_store.h"
@@ -45,13 +44,11 @@
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
-#include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
 #define CLOSING_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 #define PART_BYTES        (64 * KIB)          /* of list() in the store; one value may be larger */
-#define DELTA_BYTES       MIB                 /* of changes, after which their size is checked */
-#define KEY_BYTES_MAX     (ELEMENT_KEY_BYTES_MAX + DEADLINE_KEY_HEADER_BYTES)
+#define KEY_BYTES_MAX     (ELEMENT_KEY_BYTES_MAX + KIB)
 
 struct element_run {
     struct stage_chunk *c;
@@ -66,13 +63,15 @@ struct element_run {
     struct mill_shuffle closing;
     struct mill_shuffle *windows; /* gets the elements of windows: `closing`, or of `unchanged` */
     struct unchanged unchanged;
-    struct buffer owner; /* of the current elements: time, key group, and the key as an element */
-    struct buffer key;   /* for a new entry */
-    struct buffer part;  /* of list(), on its way to the store */
+    struct buffer owner;  /* of the current elements: time, key group, and the key as an element */
+    struct key_item home; /* the same as an item without a name */
+    struct buffer home_key;
+    struct buffer key;  /* for a new entry */
+    struct buffer part; /* of list(), on its way to the store */
     uint32_t part_number;
-    size_t delta_bytes; /* size of all changes at the last check */
     struct idle_keys idle;
-    uint64_t last_ms; /* of the owner's records */
+    struct idle_key old; /* of the owner, if it has records */
+    uint64_t last_ms;    /* of the owner's records */
     struct corrections corrections;
     struct late_panes late;
     struct element_counts counts;
@@ -84,11 +83,6 @@ struct element_run {
 enum { INPUT_TIME, INPUT_ELEMENT = UNCHANGED_FIRST_INPUT };
 
 static const struct mill_cell one = {.kind = MILL_NUMBER, .len = 1, .num = 1};
-
-static int check_delta(struct element_run *w, size_t more, struct error *e)
-{
-    return shard_check_after(w->c->task, &w->delta_bytes, more, e);
-}
 
 static bool gives_unchanged(const struct element_run *w)
 {
@@ -114,22 +108,38 @@ static bool is_owner(const struct element_run *w, const struct shuffle_entry *en
            memcmp(entry->key, w->owner.data, w->owner.size) == 0;
 }
 
-static void set_owner(struct element_run *w, int64_t time_ms, uint16_t group, struct slice key)
+static void set_home(struct element_run *w)
 {
+    w->home = (struct key_item){buffer_slice(&w->home_key), pane_header_group(w->owner.data),
+                                AREA_ELEMENT, pane_header_time(w->owner.data), .rest = {"", 0}};
+}
+
+/* @param of  has the owner's time and key */
+static void set_owner(struct element_run *w, const struct key_item *of)
+{
+    if (w->owner.size > 0 && w->home.time_ms == of->time_ms && slice_equal(w->home.key, of->key)) {
+        return;
+    }
     char header[PANE_HEADER_BYTES];
-    pane_header_put(header, (uint64_t)time_ms, group);
+    pane_header_put(header, of->time_ms, of->group);
     buffer_clear(&w->owner);
     append(&w->owner, header, sizeof header);
-    append(&w->owner, key.data, key.size);
+    key_add_as_element(&w->owner, of->key);
+    buffer_clear(&w->home_key);
+    append(&w->home_key, of->key.data, of->key.size);
+    set_home(w);
 }
 
 static void set_owner_of_entry(struct element_run *w, const struct shuffle_entry *entry)
 {
     struct slice rest = {entry->key + PANE_HEADER_BYTES, entry->key_size - PANE_HEADER_BYTES};
     size_t size = key_element_size(rest);
-    check(size > 0);
     buffer_clear(&w->owner);
     append(&w->owner, entry->key, PANE_HEADER_BYTES + size);
+    buffer_clear(&w->home_key);
+    int rc = key_of_element(owner_key(w), &w->home_key);
+    check(size > 0 && rc == 0);
+    set_home(w);
 }
 
 /* --- what an element adds to windows that close --- */
@@ -139,7 +149,7 @@ static int add_closing(struct element_run *w, int64_t end_ms, struct slice eleme
                        struct shuffle_entry *entry, struct error *e)
 {
     char header[PANE_HEADER_BYTES];
-    pane_header_put(header, (uint64_t)end_ms, pane_header_group(w->owner.data));
+    pane_header_put(header, (uint64_t)end_ms, w->home.group);
     buffer_clear(&w->key);
     append(&w->key, header, sizeof header);
     append(&w->key, owner_key(w).data, owner_key(w).size);
@@ -158,7 +168,7 @@ static int contribute(struct element_run *w, struct slice element, const struct 
                       struct error *e)
 {
     const struct window_shape *s = w->shape;
-    int64_t pane_ms = (int64_t)pane_header_time(w->owner.data);
+    int64_t pane_ms = (int64_t)w->home.time_ms;
     int64_t last = window_last(s, pane_ms);
     int rc = 0;
     for (int64_t start = window_first(s, pane_ms); start <= last && rc == 0; start += s->slide_ms) {
@@ -173,42 +183,27 @@ static int contribute(struct element_run *w, struct slice element, const struct 
 
 /* --- the store --- */
 
-/* Begin the key of an owner's entry in the store. The caller appends the element or part number. */
-static void begin_stored_key(struct element_run *w)
+static void put(const struct element_run *w, struct slice name, struct slice value)
 {
-    char header[DEADLINE_KEY_HEADER_BYTES];
-    store_element_header(header, w->c->task->operator_number, pane_header_group(w->owner.data),
-                         pane_header_time(w->owner.data));
-    buffer_clear(&w->key);
-    append(&w->key, header, sizeof header);
-    append(&w->key, owner_key(w).data, owner_key(w).size);
+    state_put(STATE_OF(w->c->task), key_item_named(w->home, name), value);
 }
 
-static void put(struct element_run *w, struct slice rest, struct slice value)
-{
-    begin_stored_key(w);
-    append(&w->key, rest.data, rest.size);
-    store_batch_put(shard_changes(w->c->task), STORE_STATE, buffer_slice(&w->key), value);
-}
-
-static int finish_part(struct element_run *w, struct error *e)
+static void finish_part(struct element_run *w)
 {
     if (w->part.size > 0) {
-        char rest[sizeof(uint64_t) + sizeof(uint32_t)];
-        bytes_put_u64(rest, w->c->h->epoch.number);
-        bytes_put_u32(rest + sizeof(uint64_t), w->part_number++);
-        put(w, (struct slice){rest, sizeof rest}, buffer_slice(&w->part));
+        char name[sizeof(uint64_t) + sizeof(uint32_t)];
+        bytes_put_u64(name, w->c->h->epoch.number);
+        bytes_put_u32(name + sizeof(uint64_t), w->part_number++);
+        put(w, (struct slice){name, sizeof name}, buffer_slice(&w->part));
         buffer_clear(&w->part);
     }
-    return check_delta(w, DELTA_BYTES, e);
 }
 
-static int keep(struct element_run *w, struct slice element, const struct mill_cell *value,
-                struct error *e)
+static void keep(struct element_run *w, struct slice element, const struct mill_cell *value)
 {
     if (!w->is_list) {
-        put(w, element, (struct slice){"", 0});
-        return check_delta(w, DELTA_BYTES, e);
+        put(w, element, STATE_EMPTY);
+        return;
     }
     struct buffer *packed = &w->c->h->value;
     buffer_clear(packed);
@@ -218,25 +213,28 @@ static int keep(struct element_run *w, struct slice element, const struct mill_c
     append(&w->part, element.data, element.size);
     int rc = bytes_add_string(&w->part, packed->data, packed->size);
     check(rc == 0);
-    return w->part.size >= PART_BYTES ? finish_part(w, e) : 0;
+    if (w->part.size >= PART_BYTES) {
+        finish_part(w);
+    }
 }
 
 static bool is_needed(const struct element_run *w)
 {
-    return (int64_t)pane_header_time(w->owner.data) >= w->needed_from;
+    return (int64_t)w->home.time_ms >= w->needed_from;
 }
 
 /* Store an element of the batch if its pane is needed, and add the element to its windows. */
 static int add_element(struct element_run *w, struct slice element, const struct mill_cell *value,
                        struct error *e)
 {
-    int rc = is_needed(w) ? keep(w, element, value, e) : 0;
-    return rc == 0 ? contribute(w, element, value, e) : rc;
+    if (is_needed(w)) {
+        keep(w, element, value);
+    }
+    return contribute(w, element, value, e);
 }
 
-static int add_new(void *context, struct slice entry, struct slice element, struct error *e)
+static int add_new(void *context, struct slice element, struct error *e)
 {
-    (void)entry;
     return add_element(context, element, &one, e);
 }
 
@@ -271,75 +269,41 @@ static int contribute_part(struct element_run *w, struct slice value, struct err
     return rc;
 }
 
-/* An entry of the store is an element, their number, a part of a list, or a value of an older
- * version. */
-static int contribute_stored(struct element_run *w, struct slice key, struct slice value,
-                             struct error *e)
+/* An item is an element, their number, a part of a list, or a value of an older version. */
+static int contribute_stored(void *context, const struct key_item *item, struct error *e)
 {
-    int64_t pane_ms = (int64_t)bytes_get_u64(key.data + 4);
-    uint16_t group = bytes_get_u16(key.data + 12);
-    struct slice rest = {key.data + DEADLINE_KEY_HEADER_BYTES,
-                         key.size - DEADLINE_KEY_HEADER_BYTES};
-    if ((group & STORE_ELEMENT_GROUP) == 0) {
-        buffer_clear(&w->key);
-        key_add_as_element(&w->key, rest);
-        set_owner(w, pane_ms, group, buffer_slice(&w->key));
-        return element_old_each(w->is_list, value, contribute_old, w, e);
+    struct element_run *w = context;
+    set_owner(w, item);
+    if (item->area == AREA_PANE) {
+        return element_old_each(w->is_list, item->value, contribute_old, w, e);
     }
-    size_t size = key_element_size(rest);
-    if (size == 0) {
-        return shard_damaged_window(e);
-    }
-    set_owner(w, pane_ms, group & (uint16_t)~STORE_ELEMENT_GROUP, (struct slice){rest.data, size});
-    struct slice element = {rest.data + size, rest.size - size};
     if (w->is_list) {
-        return contribute_part(w, value, e);
+        return contribute_part(w, item->value, e);
     }
-    return element.size == 0 ? 0 : contribute(w, element, &one, e);
-}
-
-static int contribute_all_stored(struct element_run *w, struct error *e)
-{
-    begin_stored_key(w);
-    struct store_iterator *i = shard_iterate_all(w->c->task, buffer_slice(&w->key));
-    struct slice key;
-    struct slice value;
-    int rc = store_next(i, &key, &value, e);
-    while (rc == 1) {
-        rc = contribute_stored(w, key, value, e);
-        rc = rc == 0 ? store_next(i, &key, &value, e) : rc;
-    }
-    store_iterate_end(i);
-    arena_reset(&w->c->h->arena);
-    return rc < 0 ? rc : 0;
+    return item->rest.size == 0 ? 0 : contribute(w, item->rest, &one, e);
 }
 
 /* Add the elements of the owner's value in the old format (element_old.h), if there is one. */
 static int contribute_old_stored(struct element_run *w, struct error *e)
 {
-    const struct stage_task *t = w->c->task;
-    char header[DEADLINE_KEY_HEADER_BYTES];
-    store_deadline_header(header, t->operator_number, pane_header_group(w->owner.data),
-                          pane_header_time(w->owner.data));
-    buffer_clear(&w->key);
-    append(&w->key, header, sizeof header);
-    int rc = key_of_element(owner_key(w), &w->key);
-    check(rc == 0);
     OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX + KIB};
-    rc = store_get(t->store, STORE_STATE, buffer_slice(&w->key), &value, e);
-    rc = rc == 0 ? element_old_each(w->is_list, buffer_slice(&value), contribute_old, w, e) : rc;
-    return rc == MILL_ENOENT ? 0 : rc;
+    struct key_item pane = w->home;
+    pane.area = AREA_PANE;
+    int rc = state_get(STATE_OF(w->c->task), pane, &value, e);
+    return rc == 1 ? element_old_each(w->is_list, buffer_slice(&value), contribute_old, w, e) : rc;
 }
 
 /* Add all stored elements of the owner's pane and key. */
 static int recall_owner(struct element_run *w, struct error *e)
 {
-    if ((int64_t)pane_header_time(w->owner.data) > w->c->task->stored_until_ms) {
+    if ((int64_t)w->home.time_ms > w->c->task->stored_until_ms) {
         return 0;
     }
     w->are_stored = true;
     int rc = contribute_old_stored(w, e);
-    rc = rc == 0 ? contribute_all_stored(w, e) : rc;
+    rc = rc == 0 ? state_each(STATE_OF(w->c->task), state_names(w->home), contribute_stored, w, e)
+                 : rc;
+    arena_reset(&w->c->h->arena);
     w->are_stored = false;
     return rc;
 }
@@ -348,8 +312,7 @@ static int recall_owner(struct element_run *w, struct error *e)
 static int recall_or_count(struct element_run *w, struct error *e)
 {
     uint64_t count = 0;
-    begin_stored_key(w);
-    int rc = element_counts_get(&w->counts, buffer_slice(&w->key), &count, e);
+    int rc = element_counts_get(&w->counts, w->home, &count, e);
     if (rc != 0 || count == 0) {
         return rc == 0 ? recall_owner(w, e) : rc;
     }
@@ -362,28 +325,20 @@ static int recall_or_count(struct element_run *w, struct error *e)
 
 /* --- panes with records --- */
 
-static struct slice owner_user_key(const struct element_run *w)
-{
-    struct buffer *key = &w->c->h->key;
-    buffer_clear(key);
-    int rc = key_of_element(owner_key(w), key);
-    check(rc == 0);
-    return buffer_slice(key);
-}
-
 /* With correct_for: note a pane with late records. */
 static int note_late(struct element_run *w, struct error *e)
 {
-    int64_t pane_ms = (int64_t)pane_header_time(w->owner.data);
+    int64_t pane_ms = (int64_t)w->home.time_ms;
     if (pane_ms < window_needed_from(w->shape, w->corrections.expired_before_ms)) {
-        return corrections_refuse(w->c, owner_user_key(w), e);
+        return corrections_refuse(w->c, w->home.key, e);
     }
-    return w->updates ? 0 : late_panes_add(&w->late, owner_user_key(w), pane_ms, e);
+    return w->updates ? 0 : late_panes_add(&w->late, w->home.key, pane_ms, e);
 }
 
 static int note_time(struct element_run *w, struct error *e)
 {
-    uint64_t last_ms = idle_keys_note_element(&w->idle, owner_key(w), w->last_ms);
+    uint64_t last_ms = idle_keys_time(&w->idle, &w->old, w->last_ms);
+    idle_keys_put(&w->idle, w->home.key, &w->old, last_ms, STATE_EMPTY);
     if (!w->keeps_time) {
         return 0;
     }
@@ -397,7 +352,8 @@ static int finish_owner(struct element_run *w, struct error *e)
     rc = rc == 0 && w->is_counted ? new_elements_flush(&w->new, e) : rc;
     w->last_ms = 0;
     w->is_counted = false;
-    return rc == 0 ? finish_part(w, e) : rc;
+    finish_part(w);
+    return rc;
 }
 
 static int begin_touched(struct element_run *w, const struct shuffle_entry *entry, struct error *e)
@@ -405,10 +361,10 @@ static int begin_touched(struct element_run *w, const struct shuffle_entry *entr
     int rc = finish_owner(w, e);
     set_owner_of_entry(w, entry);
     w->part_number = 0;
-    rc = rc == 0 ? idle_keys_lookup_element(&w->idle, owner_key(w), e) : rc;
+    rc = rc == 0 ? idle_keys_get(&w->idle, w->home.key, &w->old, e) : rc;
     rc = rc == 0 && w->corrections.is_on ? note_late(w, e) : rc;
     /* With a row for each change, a change needs all elements of the pane and key. */
-    bool needs_all = w->updates && !idle_keys_is_expired(&w->idle, 0);
+    bool needs_all = w->updates && !w->old.is_expired;
     return rc == 0 && needs_all ? recall_or_count(w, e) : rc;
 }
 
@@ -425,8 +381,7 @@ static int read_touched(void *context, struct merge *m, struct error *e)
         uint64_t time_ms = w->is_list ? bytes_get_u64(element.data) : entry->origin;
         w->last_ms = time_ms > w->last_ms ? time_ms : w->last_ms;
         if (rc == 0 && w->is_counted) {
-            begin_stored_key(w);
-            rc = new_elements_add(&w->new, buffer_slice(&w->key), element, e);
+            rc = new_elements_add(&w->new, key_item_named(w->home, element), e);
         } else if (rc == 0) {
             rc = add_element(w, element, &entry->cell, e);
         }
@@ -439,20 +394,11 @@ static int read_touched(void *context, struct merge *m, struct error *e)
 
 /* --- panes in the store that close --- */
 
-static int take_stored(void *context, struct slice key, struct slice value, struct error *e)
+static int take_stored(void *context, const struct key_item *item, struct error *e)
 {
     struct element_run *w = context;
-    if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
-        return shard_damaged_window(e);
-    }
-    if (w->updates) {
-        panes_note_closed(&w->corrections, w->c, key);
-    }
-    int rc = w->updates ? 0 : contribute_stored(w, key, value, e);
-    if ((int64_t)bytes_get_u64(key.data + 4) < w->needed_from && !w->corrections.is_on) {
-        store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
-    }
-    return rc == 0 ? check_delta(w, DELTA_BYTES, e) : rc;
+    panes_close(&w->corrections, w->c, item, w->needed_from);
+    return w->updates ? 0 : contribute_stored(w, item, e);
 }
 
 static int scan_closing(struct element_run *w, struct error *e)
@@ -466,30 +412,30 @@ static int scan_closing(struct element_run *w, struct error *e)
 static int recall_run(void *context, const struct late_run *run, struct error *e)
 {
     struct element_run *w = context;
-    OWNED_BUFFER key = {.max = ELEMENT_KEY_BYTES_MAX};
-    key_add_as_element(&key, run->key);
-    uint16_t group = key_group_of(hash_key(run->key.data, run->key.size));
     w->ends = late_run_ends(run, w->shape);
     int rc = 0;
     for (int64_t ms = run->panes_from_ms; ms < run->panes_to_ms && rc == 0;
          ms += w->shape->pane_ms) {
-        set_owner(w, ms, group, buffer_slice(&key));
+        struct key_item pane = key_item_at(AREA_PANE, (uint64_t)ms, run->key);
+        set_owner(w, &pane);
         rc = recall_owner(w, e);
     }
     return rc;
 }
 
-/* Check that an entry's values have the current format. All values of a part are of one epoch. */
-static int check_version(void *context, struct slice key, struct slice value, struct error *e)
+/* Check that an item's values have the current format. All values of a part are of one epoch. */
+static int check_version(void *context, const struct key_item *item, struct error *e)
 {
     const struct element_run *w = context;
-    bool is_part = (bytes_get_u16(key.data + 12) & STORE_ELEMENT_GROUP) != 0;
     struct reader in;
     (void)e;
-    reader_init(&in, value.data, value.size);
+    if (item->area == AREA_VALUE) {
+        return 0; /* the time of a key */
+    }
+    reader_init(&in, item->value.data, item->value.size);
     reader_bytes(&in, ELEMENT_PLACE_BYTES);
     struct slice first = reader_string(&in);
-    uint16_t version = is_part ? value_version_take(&first) : 1;
+    uint16_t version = item->area == AREA_ELEMENT ? value_version_take(&first) : 1;
     return version == w->c->stage->version ? 0 : MIGRATION_WAITS;
 }
 
@@ -498,7 +444,7 @@ static int check_version(void *context, struct slice key, struct slice value, st
 static struct mill_group *begin_window(struct element_run *w, const struct shuffle_entry *entry)
 {
     set_owner_of_entry(w, entry);
-    struct slice key = owner_user_key(w);
+    struct slice key = w->home.key;
     struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
     stage_chunk_set_window(w->c, g, (int64_t)pane_header_time(entry->key));
     return g;
@@ -527,29 +473,26 @@ static int drop_window(struct element_run *w, const struct mill_group *g, struct
     return stage_chunk_drop_last(w->c, message, e);
 }
 
-/* Store the count of a window's elements. Changes the owner from the window to its pane. */
-static int keep_count(struct element_run *w, double count, struct error *e)
+/* Store the count of a window's elements in its pane. */
+static void keep_count(struct element_run *w, double count)
 {
-    uint64_t pane_ms = pane_header_time(w->owner.data) - (uint64_t)w->shape->size_ms;
-    pane_header_put(w->owner.data, pane_ms, pane_header_group(w->owner.data));
-    if (is_needed(w)) {
-        begin_stored_key(w);
-        element_counts_put(&w->counts, buffer_slice(&w->key), (uint64_t)count);
+    struct key_item pane = w->home;
+    pane.time_ms -= (uint64_t)w->shape->size_ms;
+    if ((int64_t)pane.time_ms >= w->needed_from) {
+        element_counts_put(&w->counts, pane, (uint64_t)count);
     }
-    return check_delta(w, DELTA_BYTES, e);
 }
 
 static int note_result(struct element_run *w, struct mill_group *g, bool was_stored,
                        struct error *e)
 {
     struct corrections *k = &w->corrections;
-    int64_t end_ms = (int64_t)pane_header_time(w->owner.data);
+    int64_t end_ms = (int64_t)w->home.time_ms;
     corrections_note_result(k, w->c, g, end_ms, panes_result(k, end_ms, was_stored));
-    int rc =
-        w->c->gives_all ? unchanged_leave_out(&w->unchanged, stage_group_key(g), end_ms, e) : 0;
-    return rc == 0 && w->updates && !w->is_list
-               ? keep_count(w, w->c->h->chunk.cells[g->first].num, e)
-               : rc;
+    if (w->updates && !w->is_list) {
+        keep_count(w, w->c->h->chunk.cells[g->first].num);
+    }
+    return w->c->gives_all ? unchanged_leave_out(&w->unchanged, stage_group_key(g), end_ms, e) : 0;
 }
 
 static int read_window(void *context, struct merge *m, const struct shuffle_entry **entry,
@@ -605,17 +548,11 @@ static int read_windows(void *context, struct merge *m, struct error *e)
     return stage_chunk_run_merged(w->c, m, w->is_single ? read_single : read_window, w, e);
 }
 
-static int take_given(void *context, struct slice key, struct slice value, struct error *e)
-{
-    return key.size > DEADLINE_KEY_HEADER_BYTES ? contribute_stored(context, key, value, e)
-                                                : shard_damaged_window(e);
-}
-
 static int give_unchanged(struct element_run *w, struct error *e)
 {
     w->ends = panes_given_ends(&w->corrections);
     w->windows = &w->unchanged.parts;
-    int rc = panes_each_given(&w->corrections, take_given, w, e);
+    int rc = panes_each_given(&w->corrections, contribute_stored, w, e);
     return rc == 0 ? unchanged_give(&w->unchanged, &w->idle, read_window, w, e) : rc;
 }
 
@@ -658,25 +595,22 @@ static int run(struct stage_chunk *c, struct error *e)
     w.needed_from = window_needed_from(w.shape, w.corrections.expired_ms);
     late_panes_init(&w.late, &w.corrections, c->h->options.spill_folder);
     buffer_init(&w.owner, ELEMENT_KEY_BYTES_MAX);
+    buffer_init(&w.home_key, ELEMENT_KEY_BYTES_MAX);
     buffer_init(&w.key, KEY_BYTES_MAX);
     buffer_init(&w.part, PART_BYTES + LIMIT_RECORD_BYTES_MAX + KIB);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     w.windows = &w.closing;
     unchanged_init(&w.unchanged, c, true);
-    new_elements_init(&w.new, c->task->store, add_new, &w);
+    new_elements_init(&w.new, STATE_OF(c->task), add_new, &w);
     struct migration migration;
     rc = migration_begin(&migration, c, check_version, &w, e);
     migration_end(&migration);
-    rc = rc == 0 ? idle_keys_begin(&w.idle, c, true, e) : rc;
-    w.delta_bytes = store_batch_bytes(shard_changes(c->task));
+    rc = rc == 0 ? idle_keys_begin(&w.idle, c, IDLE_ONLY_ELEMENTS, e) : rc;
     rc = rc == 0 ? shard_read(c->task, NULL, read_touched, &w, e) : rc;
     rc = rc == 0 ? scan_closing(&w, e) : rc;
-    rc = rc == 0 ? check_delta(&w, 0, e) : rc;
     rc = rc == 0 ? late_panes_each(&w.late, recall_run, &w, e) : rc;
     rc = rc == 0 ? panes_expire(&w.corrections, e) : rc;
-    w.delta_bytes = store_batch_bytes(shard_changes(c->task));
     rc = rc == 0 ? shard_read_own(c->task, &w.closing, read_windows, &w, e) : rc;
-    rc = rc == 0 ? check_delta(&w, 0, e) : rc;
     rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     rc = idle_keys_end(&w.idle, rc, e);
     corrections_write(&w.corrections);
@@ -686,6 +620,7 @@ static int run(struct stage_chunk *c, struct error *e)
     late_panes_deinit(&w.late);
     shuffle_deinit(&w.closing);
     buffer_deinit(&w.owner);
+    buffer_deinit(&w.home_key);
     buffer_deinit(&w.key);
     buffer_deinit(&w.part);
     return rc;

@@ -317,10 +317,11 @@ static int find_neighbours(struct fill_run *f, int64_t end_ms, struct error *e)
     return 0;
 }
 
-static int keep_earlier(struct fill_run *f, struct fill_result r, struct error *e)
+static void keep_earlier(struct fill_run *f, struct fill_result r)
 {
-    bool is_needed = f->rule.correct_ms > 0 && r.end_ms > f->next.expired_ms;
-    return is_needed ? fill_earlier_write(&f->store, f->stored.key, r, e) : 0;
+    if (f->rule.correct_ms > 0 && r.end_ms > f->next.expired_ms) {
+        fill_earlier_write(&f->store, f->stored.key, r);
+    }
 }
 
 /* Give the rows after `fresh`, when `fresh` is not the key's latest result. */
@@ -330,7 +331,8 @@ static int leave_fresh(struct fill_run *f, int64_t next_ms, struct error *e)
         return 0;
     }
     int rc = fill_after(f, f->fresh, true, earlier(next_ms, f->around.right_ms), e);
-    return rc == 0 ? keep_earlier(f, f->fresh, e) : rc;
+    keep_earlier(f, f->fresh);
+    return rc;
 }
 
 /* @param bytes  a result, as operators/windows/fill.lua encodes it */
@@ -354,7 +356,7 @@ static int take_result(struct fill_run *f, struct slice bytes, struct error *e)
         rc = fill_after(f, left, false, r.end_ms, e);
     }
     if (rc == 0 && stored->end_ms > f->fresh.end_ms && stored->end_ms < r.end_ms) {
-        rc = keep_earlier(f, *stored, e);
+        keep_earlier(f, *stored);
     }
     bool replaces_filled = was_filled(f, r.end_ms);
     if (replaces_filled) {
@@ -399,11 +401,14 @@ static int end_key(struct fill_run *f, bool is_stored, struct error *e)
     }
     f->next.due_ms = earlier(f->next.due_ms, due_ms);
     if (rc == 0 && due_ms == NEVER) {
-        rc = keep_earlier(f, latest.result, e);
+        keep_earlier(f, latest.result);
         latest.result.end_ms = NONE;
     }
     bool has_changed = due_ms == NEVER ? is_stored : is_fresh;
-    return rc == 0 && has_changed ? fill_latest_write(&f->store, &latest, e) : rc;
+    if (rc == 0 && has_changed) {
+        fill_latest_write(&f->store, &latest);
+    }
+    return rc;
 }
 
 /* --- a shard --- */

@@ -1,10 +1,11 @@
 /*
  * The stored state of fill.c. It is part of the state of the windows that are filled, under their
- * number (pipeline/state/keys.h), so it is renamed, moved and dropped with them.
+ * number, so it is renamed, moved and dropped with them.
  *
- *     note      for each shard: struct fill_note, as five u64 and a u8
- *     latest    for each key that may still get rows: the end of its last result u64, and the value
- *     earlier   with correct_for, by end and key: the values of the other results
+ *     note      for each shard: struct fill_note
+ *     latest    AREA_FILLED, for each key that may still get rows: the end of its last result u64,
+ *               and the value
+ *     earlier   AREA_EARLIER, with correct_for: the values of the other results, by their ends
  *
  * Ends are on the scale of window_scaled, and values are msgpack.
  *
@@ -13,6 +14,7 @@
 #pragma once
 
 #include "pipeline/stage/stage.h"
+#include "pipeline/stage/types/state_map.h"
 
 struct fill_note {
     int64_t began_ms;  /**< windows up to here had closed before the script had fill */
@@ -21,15 +23,15 @@ struct fill_note {
     int64_t due_ms;    /**< scan the latest results at this end; WATERMARK_END: never */
     /** Earlier results up to here are gone; WATERMARK_NONE: no earlier results are kept. */
     int64_t expired_ms;
-    bool gaps_only;
+    uint8_t gaps_only;
 };
 
 /** Access to the stored state of one shard in one epoch. */
 struct fill_store {
-    struct stage_task task; /**< of the windows' stage, which owns the changes */
-    struct buffer key;
+    struct state_place at; /**< of the windows' stage, which owns the changes */
     struct buffer value;
-    struct store_iterator *scan;
+    struct state_cursor scan;
+    bool is_scanning;
 };
 
 /** The result of a key and window. */
@@ -45,7 +47,7 @@ struct fill_latest {
     struct fill_result result;
 };
 
-/* These functions fail with MILL_ECORRUPT or MILL_EIO; those that write, as shard_check_changes. */
+/* These functions fail with MILL_ECORRUPT or MILL_EIO. */
 
 /** @return 1, or 0 if the task's shard has no note */
 int fill_note_read(const struct stage_task *t, struct fill_note *note, struct error *e);
@@ -60,13 +62,13 @@ int fill_latest_next(struct fill_store *s, struct fill_latest *l, struct error *
 int fill_latest_find(struct fill_store *s, struct fill_latest *l, struct buffer *into,
                      struct error *e);
 /** Store the key's latest result, or remove the key if `l` has no result. */
-int fill_latest_write(struct fill_store *s, const struct fill_latest *l, struct error *e);
+void fill_latest_write(struct fill_store *s, const struct fill_latest *l);
 
 /** @param into  out: the value, alone. @return 1; 0: the key has no such result */
 int fill_earlier_find(struct fill_store *s, struct slice key, int64_t end_ms, struct buffer *into,
                       struct error *e);
-int fill_earlier_write(struct fill_store *s, struct slice key, struct fill_result r,
-                       struct error *e);
+/** Store an earlier result, or remove it if its value is empty. */
+void fill_earlier_write(struct fill_store *s, struct slice key, struct fill_result r);
 /** Remove the earlier results whose end is in (after_ms, until_ms]. */
 int fill_earlier_expire(struct fill_store *s, int64_t after_ms, int64_t until_ms, struct error *e);
 

@@ -1,23 +1,20 @@
 #include "operators/windows/idle_keys.h"
 
-#include "base/check.h"
-#include "base/hash.h"
+#include <math.h>
+
 #include "base/log.h"
-#include "pipeline/data/key.h"
+#include "base/min_max.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
 
-#define NOTE_BYTES        16         /* of a key: last record, indexed */
-#define CHECKED_EVERY     MIB        /* of changes */
-#define ENTRIES_BYTES_MAX (16 * MIB) /* in memory; then runs on disk */
-#define DUE_BYTES_MAX     (4 * MIB)  /* likewise */
+const struct value_type idle_value_type = {
+    .indexed_at = sizeof(uint64_t), .goes_unseen = true, .has_panes = true};
+const struct note_type idle_note_type = {NOTE_OF_EARLIER, .has_byte = true};
 
-struct note {
-    uint64_t last_ms;
-    uint64_t indexed_ms;
-};
+/* Keys that have only elements gain nothing from being written in bulk. */
+static const struct value_type type_of_elements = {
+    .indexed_at = sizeof(uint64_t), .keys_recur = true, .has_panes = true};
 
 /* A key without a record for so long is forgotten; 0: never. */
 static int64_t ttl_of(const struct graph_stage *stage)
@@ -32,214 +29,203 @@ static uint64_t since_of(const struct graph_stage *stage, const struct stage_tas
     return ttl_ms > 0 && now_ms > ttl_ms ? (uint64_t)(now_ms - ttl_ms) : 0;
 }
 
-static int damaged(struct error *e)
+/* --- a key --- */
+
+struct key_item idle_keys_pane_of(const struct key_item *value)
 {
-    return error_set(e, MILL_ECORRUPT, "the time of a key of running() is damaged");
+    struct key_item pane = *value;
+    pane.area = AREA_PANE;
+    pane.value = slice_after(value->value, min_u64(value->value.size, IDLE_TIMES_BYTES));
+    return pane;
 }
 
-static int check_changes(struct idle_keys *k, size_t more, struct error *e)
+static int look_up_wanted(struct idle_keys *k, struct error *e)
 {
-    const struct stage_task *t = k->c->task;
-    if (store_batch_bytes(shard_changes(t)) < k->checked + more) {
+    uint32_t count = k->values.lookup.count;
+    int rc = state_values_look_up(&k->values, e);
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        struct slice value = k->values.lookup.found[i];
+        if (value.data != NULL && value.size < IDLE_TIMES_BYTES) {
+            return error_set(e, MILL_ECORRUPT, "the time of a key of running() is damaged");
+        }
+    }
+    return rc;
+}
+
+int idle_keys_look_up(struct idle_keys *k, struct error *e)
+{
+    if (!k->has_values) {
         return 0;
     }
-    int rc = shard_check_changes(t, k->checked, e);
-    k->checked = store_batch_bytes(shard_changes(t));
+    for (uint32_t i = 0; i < k->c->group_count; i++) {
+        state_values_want(&k->values, stage_group_key(&k->c->h->chunk.groups[i]));
+    }
+    return look_up_wanted(k, e);
+}
+
+struct idle_key idle_keys_found(const struct idle_keys *k, uint32_t index)
+{
+    if (!k->has_values) {
+        return (struct idle_key){0};
+    }
+    const struct stage_task *t = k->c->task;
+    int64_t now_ms = t->idle_ms >= 0 ? t->idle_ms : t->largest_ms; /* there may be no watermark */
+    struct idle_key old = {state_values_found(&k->values, index),
+                           .last_ms = (uint64_t)max_i64(now_ms, 0)};
+    if (old.stored.exists) {
+        old.part = slice_after(old.stored.bytes, IDLE_TIMES_BYTES);
+    }
+    if (old.stored.exists && k->is_trusted) {
+        old.last_ms = bytes_get_u64(old.stored.bytes.data);
+        old.is_expired = old.last_ms < k->since_ms;
+    } else {
+        old.stored.indexed_ms = 0;
+    }
+    return old;
+}
+
+int idle_keys_get(struct idle_keys *k, struct slice key, struct idle_key *old, struct error *e)
+{
+    int rc = 0;
+    if (k->has_values) {
+        state_values_want(&k->values, key);
+        rc = look_up_wanted(k, e);
+    }
+    *old = rc == 0 ? idle_keys_found(k, 0) : (struct idle_key){0};
+    return rc;
+}
+
+uint64_t idle_keys_time(const struct idle_keys *k, const struct idle_key *old, uint64_t last_ms)
+{
+    if (!k->is_on) {
+        return 0;
+    }
+    bool is_known = old->stored.exists && k->is_trusted && !old->is_expired;
+    last_ms = k->c->stage->event_count > 0 ? last_ms : (uint64_t)k->c->task->idle_ms;
+    return is_known ? max_u64(last_ms, old->last_ms) : last_ms;
+}
+
+static void put_key(struct idle_keys *k, struct slice key, const struct idle_key *old,
+                    uint64_t last_ms, struct slice part)
+{
+    char times[IDLE_TIMES_BYTES] = {0};
+    bytes_put_u64(times, last_ms);
+    buffer_clear(&k->value);
+    (void)!buffer_append(&k->value, times, sizeof times);
+    (void)!buffer_append(&k->value, part.data, part.size);
+    state_values_put(&k->values, key, &old->stored, &k->value, last_ms);
+}
+
+void idle_keys_put(struct idle_keys *k, struct slice key, const struct idle_key *old,
+                   uint64_t last_ms, struct slice part)
+{
+    bool is_same = k->is_trusted && old->stored.exists && old->last_ms == last_ms &&
+                   part.size == 0 && !old->is_expired;
+    if (k->is_on && !is_same) {
+        put_key(k, key, old, last_ms, part);
+    } else if (!k->is_on && old->stored.exists) {
+        state_values_remove(&k->values, key, &old->stored);
+    }
+}
+
+bool idle_keys_time_group(const struct idle_keys *k, uint32_t index, bool has_records)
+{
+    struct mill_group *g = &k->c->h->chunk.groups[index];
+    struct idle_key old = idle_keys_found(k, index);
+    uint64_t last_ms = has_records ? idle_keys_time(k, &old, (uint64_t)g->end_ms) : old.last_ms;
+    g->state.num = (double)last_ms;
+    return has_records || (g->left == 1 && !old.is_expired);
+}
+
+void idle_keys_put_group(struct idle_keys *k, uint32_t index, struct slice part)
+{
+    const struct mill_group *g = &k->c->h->chunk.groups[index];
+    struct slice key = stage_group_key(g);
+    struct idle_key old = idle_keys_found(k, index);
+    idle_keys_put(k, key, &old, (uint64_t)g->state.num, part);
+    if (!k->is_on) {
+        state_put(STATE_OF(k->c->task), key_item_at(AREA_PANE, 0, key), part);
+    } else if (g->left == 1 && old.part.size == 0) {
+        state_remove(STATE_OF(k->c->task), key_item_at(AREA_PANE, 0, key));
+    }
+}
+
+/* --- keys that are marked --- */
+
+static int forget(struct idle_keys *k, struct slice key, const struct idle_key *old,
+                  struct error *e)
+{
+    const struct state_place *at = STATE_OF(k->c->task);
+    state_values_remove(&k->values, key, &old->stored);
+    if (old->part.size == 0) {
+        state_remove(at, key_item_at(AREA_PANE, 0, key));
+    }
+    int rc = k->has_elements
+                 ? state_remove_all(at, state_names(key_item_at(AREA_ELEMENT, 0, key)), e)
+                 : 0;
+    return rc == 0 ? ledgers_forget(k->c, key, e) : rc;
+}
+
+static int check_key(struct idle_keys *k, struct slice key, const struct idle_key *old,
+                     struct error *e)
+{
+    if (old->is_expired) {
+        return forget(k, key, old, e);
+    }
+    if (k->restarts ||
+        (old->stored.exists && state_values_must_put(&k->values, &old->stored, old->last_ms))) {
+        put_key(k, key, old, old->last_ms, old->part);
+    }
+    return 0;
+}
+
+static int check_wanted(struct idle_keys *k, const struct slice *keys, struct error *e)
+{
+    uint32_t count = k->values.lookup.count;
+    int rc = look_up_wanted(k, e);
+    for (uint32_t i = 0; i < count && rc == 0; i++) {
+        struct idle_key old = idle_keys_found(k, i);
+        rc = check_key(k, keys[i], &old, e);
+    }
     arena_reset(&k->c->h->arena);
     return rc;
 }
 
-/* --- entries of the store --- */
-
-static void put_entry(struct idle_keys *k, struct slice key, uint64_t time_ms)
-{
-    char time[sizeof time_ms];
-    bytes_put_u64(time, time_ms);
-    struct slice full = stage_chunk_key(k->c, (struct slice){time, sizeof time}, key);
-    struct shuffle_entry entry = {
-        .key = full.data,
-        .key_size = (uint32_t)full.size,
-        .key_group = first_group_of_shard(k->c->task->shard),
-        .cell = {.kind = MILL_NUMBER},
-    };
-    (void)shuffle_add_entry(&k->entries, &entry); /* idle_keys_end reports an error */
-}
-
-/* Write the entries in sorted order, in which a memtable takes them much faster. */
-static int write_entries(void *context, struct merge *m, struct error *e)
+static int check_marked(void *context, struct merge *m, struct error *e)
 {
     struct idle_keys *k = context;
-    const struct stage_task *t = k->c->task;
-    const struct shuffle_entry *entry = NULL;
-    char header[IDLE_KEY_HEADER_BYTES];
+    const struct state_lookup *wanted = &k->values.lookup;
+    struct slice keys[STAGE_CHUNK_GROUPS_MAX];
+    const struct shuffle_entry *mark = NULL;
     int rc = 0;
-    k->checked = store_batch_bytes(shard_changes(t));
-    while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
-        struct slice key = {entry->key + sizeof(uint64_t), entry->key_size - sizeof(uint64_t)};
-        store_idle_header(header, t->operator_number, t->shard, bytes_get_u64(entry->key));
-        store_batch_put(shard_changes(t), STORE_STATE,
-                        stage_chunk_key(k->c, (struct slice){header, sizeof header}, key),
-                        (struct slice){"", 0});
-        rc = check_changes(k, CHECKED_EVERY, e);
-    }
-    return rc == 0 ? check_changes(k, 0, e) : rc;
-}
-
-static void put_note(const struct idle_keys *k, struct slice key, const struct note *n)
-{
-    char bytes[NOTE_BYTES];
-    bytes_put_u64(bytes, n->last_ms);
-    bytes_put_u64(bytes + 8, n->indexed_ms);
-    store_batch_put(shard_changes(k->c->task), STORE_STATE, stage_chunk_state_key(k->c, key),
-                    (struct slice){bytes, sizeof bytes});
-}
-
-/* Read the note of key i of the last lookup. @return whether the store has a valid note */
-static bool read_note(const struct idle_keys *k, uint32_t i, struct note *n)
-{
-    struct slice value = k->lookup.found[i];
-    if (!k->is_trusted || value.data == NULL) {
-        return false;
-    }
-    *n = (struct note){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};
-    return true;
-}
-
-int idle_keys_lookup(struct idle_keys *k, uint32_t count, struct error *e)
-{
-    int rc = k->is_on ? state_lookup_run(&k->lookup, k->c->task->store, count, e) : 0;
-    for (uint32_t i = 0; i < count && k->is_on && rc == 0; i++) {
-        struct slice value = k->lookup.found[i];
-        rc = value.data != NULL && value.size != NOTE_BYTES ? damaged(e) : 0;
-    }
-    return rc;
-}
-
-/* --- keys whose time has come --- */
-
-/* Remove a key's elements. The store keys of all these entries begin with the encoded key. */
-static int remove_elements(const struct idle_keys *k, struct slice key, struct error *e)
-{
-    const struct stage_task *t = k->c->task;
-    char header[DEADLINE_KEY_HEADER_BYTES];
-    OWNED_BUFFER from = {.max = DEADLINE_KEY_HEADER_BYTES + 3 * LIMIT_KEY_BYTES_MAX};
-    store_element_header(header, t->operator_number, key_group_of(hash_key(key.data, key.size)), 0);
-    int rc = buffer_append(&from, header, sizeof header);
-    key_add_as_element(&from, key);
-    return rc == 0 ? shard_remove_all(t, buffer_slice(&from), e) : rc;
-}
-
-static int forget(const struct idle_keys *k, struct slice key, struct error *e)
-{
-    struct store_batch *changes = shard_changes(k->c->task);
-    store_batch_remove(changes, STORE_STATE, stage_chunk_state_key(k->c, key));
-    store_batch_remove(changes, STORE_STATE, stage_chunk_due_key(k->c, key, 0));
-    int rc = k->has_elements ? remove_elements(k, key, e) : 0;
-    return rc == 0 ? ledgers_forget(k->c, key, e) : rc;
-}
-
-/* @param i  its note's place in the lookup  @param time_ms  of its entry, which has come */
-static int check_key(struct idle_keys *k, uint32_t i, uint64_t time_ms, struct error *e)
-{
-    struct slice stored = k->lookup.keys[i];
-    struct slice key = {stored.data + STATE_KEY_HEADER_BYTES, stored.size - STATE_KEY_HEADER_BYTES};
-    struct note n;
-    if (!read_note(k, i, &n) || n.indexed_ms != time_ms) {
-        return 0;
-    }
-    if (n.last_ms < k->since_ms) {
-        return forget(k, key, e);
-    }
-    put_entry(k, key, n.last_ms);
-    put_note(k, key, &(struct note){n.last_ms, n.last_ms});
-    return 0;
-}
-
-static struct store_iterator *iterate(const struct stage_task *t, uint32_t shard, uint64_t since_ms)
-{
-    char from[IDLE_KEY_HEADER_BYTES];
-    char to[IDLE_KEY_HEADER_BYTES];
-    store_idle_header(from, t->operator_number, shard, 0);
-    store_idle_header(to, t->operator_number, shard, since_ms);
-    return store_iterate(t->store, STORE_STATE, (struct slice){from, sizeof from},
-                         (struct slice){to, sizeof to});
-}
-
-/* Keys are looked up many at a time, in the store's order. */
-static int check_keys(void *context, struct merge *m, struct error *e)
-{
-    struct idle_keys *k = context;
-    uint64_t times_ms[STAGE_CHUNK_GROUPS_MAX];
-    const struct shuffle_entry *entry = NULL;
-    int more = merge_next(m, &entry, e);
-    int rc = 0;
-    while (more == 1 && rc == 0) {
-        uint32_t count = 0;
-        for (; more == 1 && count < k->lookup.wanted; more = merge_next(m, &entry, e)) {
-            k->lookup.keys[count] =
-                stage_chunk_state_key(k->c, (struct slice){entry->key, entry->key_size});
-            times_ms[count++] = entry->order;
+    while (rc == 0 && (rc = merge_next(m, &mark, e)) == 1) {
+        struct slice key = {mark->key, mark->key_size};
+        rc = 0;
+        if (wanted->count > 0 && slice_equal(keys[wanted->count - 1], key)) {
+            continue;
         }
-        rc = more < 0 ? more : idle_keys_lookup(k, count, e);
-        for (uint32_t i = 0; i < count && rc == 0; i++) {
-            rc = check_key(k, i, times_ms[i], e);
-            rc = rc == 0 ? shard_check_after(k->c->task, &k->checked, CHECKED_EVERY, e) : rc;
-        }
-        arena_reset(&k->c->h->arena);
+        rc = wanted->count >= wanted->wanted ? check_wanted(k, keys, e) : 0;
+        keys[wanted->count] = stage_chunk_key(k->c, STATE_EMPTY, key);
+        state_values_want(&k->values, key);
     }
-    return more < 0 ? more : rc;
+    return rc == 0 && wanted->count > 0 ? check_wanted(k, keys, e) : rc;
 }
 
-/* Remove an entry whose time has come, and mark its key. The mark's order is that time. */
-static int take_entry(struct idle_keys *k, struct slice entry, struct mill_shuffle *due,
-                      struct error *e)
+/* --- a shard --- */
+
+static int mark_item(void *context, const struct key_item *item, struct error *e)
 {
-    if (entry.size <= IDLE_KEY_HEADER_BYTES) {
-        return damaged(e);
-    }
-    store_batch_remove(shard_changes(k->c->task), STORE_STATE, entry);
-    due->order = bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES);
-    int rc = shard_mark(due, entry, IDLE_KEY_HEADER_BYTES, "a key of running()", e);
-    return rc == 0 ? check_changes(k, CHECKED_EVERY, e) : rc;
+    return shard_mark(context, item->key, e);
 }
 
-static int check_entries(struct idle_keys *k, struct error *e)
+static int mark_all(struct idle_keys *k, struct error *e)
 {
-    OWNED_ITERATOR *i = iterate(k->c->task, k->c->task->shard, k->since_ms);
-    struct mill_shuffle due;
-    struct slice entry;
-    struct slice value;
-    int rc = 0;
-    shuffle_init(&due, k->c->h->options.spill_folder, DUE_BYTES_MAX);
-    while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
-        rc = take_entry(k, entry, &due, e);
-    }
-    rc = rc == 0 ? shard_read_own(k->c->task, &due, check_keys, k, e) : rc;
-    shuffle_deinit(&due);
-    return rc;
+    const struct state_place *at = STATE_OF(k->c->task);
+    struct mill_shuffle *marks = &k->values.marks;
+    int rc = state_values_mark_offered(&k->values, 0, UINT64_MAX, e);
+    rc = rc == 0 ? state_each(at, state_area(AREA_VALUE), mark_item, marks, e) : rc;
+    return rc == 0 ? state_each(at, state_times(AREA_PANE, 0, 1), mark_item, marks, e) : rc;
 }
-
-bool idle_keys_none_due(const struct graph_stage *stage, const struct stage_task *t)
-{
-    uint64_t since_ms = since_of(stage, t);
-    FOR_EACH_SHARD (shard, since_ms > 0 ? ~t->ignored_shards : 0) {
-        OWNED_ITERATOR *i = iterate(t, shard, since_ms);
-        struct slice entry;
-        struct slice value;
-        if (store_next(i, &entry, &value, NULL) != 0) {
-            return false; /* the stage meets an error again, and reports it */
-        }
-    }
-    return true;
-}
-
-bool idle_keys_have_expired(const struct graph_stage *stage, const struct stage_task *t)
-{
-    return stage->event_count == 0 && settings_flag(&stage->settings, "withdraws") &&
-           !idle_keys_none_due(stage, t);
-}
-
-/* --- the operator got its ttl, or lost it --- */
 
 static void warn_of_unknown_times(const struct stage_chunk *c)
 {
@@ -253,173 +239,100 @@ static void warn_of_unknown_times(const struct stage_chunk *c)
     }
 }
 
-struct starting {
-    struct idle_keys *k;
-    struct buffer key; /* the previous key */
-    struct buffer next;
-};
-
-static int start_key(void *context, struct slice entry, struct slice value, struct error *e)
-{
-    struct starting *s = context;
-    int64_t now_ms = s->k->c->task->idle_ms;
-    struct slice rest = {entry.data + DEADLINE_KEY_HEADER_BYTES,
-                         entry.size - DEADLINE_KEY_HEADER_BYTES};
-    bool is_element = (bytes_get_u16(entry.data + 12) & STORE_ELEMENT_GROUP) != 0;
-    (void)value;
-    if (s->key.size == 0) {
-        warn_of_unknown_times(s->k->c);
-    }
-    if (now_ms < 0) {
-        return 1; /* there is no watermark yet */
-    }
-    buffer_clear(&s->next);
-    int rc = is_element
-                 ? key_of_element((struct slice){rest.data, key_element_size(rest)}, &s->next)
-                 : buffer_append(&s->next, rest.data, rest.size);
-    if (rc != 0 || slice_equal(buffer_slice(&s->next), buffer_slice(&s->key))) {
-        return rc == 0 ? 0 : shard_damaged_window(e);
-    }
-    struct buffer last = s->key;
-    s->key = s->next;
-    s->next = last;
-    put_entry(s->k, buffer_slice(&s->key), (uint64_t)now_ms);
-    put_note(s->k, buffer_slice(&s->key), &(struct note){(uint64_t)now_ms, (uint64_t)now_ms});
-    return check_changes(s->k, CHECKED_EVERY, e);
-}
-
-static int start_all(struct idle_keys *k, struct slice at, uint8_t by, struct error *e)
-{
-    struct starting s = {.k = k};
-    buffer_init(&s.key, LIMIT_KEY_BYTES_MAX + KIB);
-    buffer_init(&s.next, LIMIT_KEY_BYTES_MAX + KIB);
-    int rc = shard_each_due(k->c->task, 1, start_key, &s, e);
-    if (rc == 0) {
-        store_batch_put(shard_changes(k->c->task), STORE_STATE, at,
-                        (struct slice){(const char *)&by, 1});
-    }
-    buffer_deinit(&s.key);
-    buffer_deinit(&s.next);
-    return rc < 0 ? rc : 0;
-}
-
-static int begin(struct idle_keys *k, struct error *e)
+/* Find out whether the stored times count, and note whether they will. */
+static int follow_script(struct idle_keys *k, struct error *e)
 {
     const struct stage_task *t = k->c->task;
-    uint8_t by = k->c->stage->event_count > 0 ? 2 : 1;
-    char at[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER found = {.max = KIB};
-    store_state_header(at, t->operator_number, (uint16_t)(STORE_IDLE_GROUP | t->shard));
-    int rc = store_get(t->store, STORE_STATE, (struct slice){at, sizeof at}, &found, e);
-    if (rc != 0 && rc != MILL_ENOENT) {
+    const struct state_place *at = STATE_OF(t);
+    uint8_t by = k->c->stage->event_count > 0 ? IDLE_BY_EVENTS : IDLE_BY_CLOCK;
+    uint8_t stored = 0;
+    int rc = state_note_read(at, &idle_note_type, &stored, e);
+    if (rc < 0) {
         return rc;
     }
-    k->is_trusted = k->is_on && rc == 0 && found.size == 1 && (uint8_t)found.data[0] == by;
+    k->is_trusted = k->is_on && stored == by;
+    k->has_panes = !k->is_on || state_has_any(at, 1u << t->shard, state_times(AREA_PANE, 0, 1));
     if (k->is_trusted) {
-        return check_entries(k, e);
+        return 0;
     }
-    if (!k->is_on && rc == 0) {
-        store_batch_remove(shard_changes(t), STORE_STATE, (struct slice){at, sizeof at});
+    bool has_times = state_values_exist(at, 1u << t->shard);
+    if (!k->is_on) {
+        k->has_values = has_times;
+        if (stored != 0) {
+            state_note_remove(at, &idle_note_type);
+        }
+        return 0;
     }
-    return k->is_on ? start_all(k, (struct slice){at, sizeof at}, by, e) : 0;
+    bool has_keys = has_times || k->has_panes;
+    if (has_keys) {
+        warn_of_unknown_times(k->c);
+        k->since_ms = 0;
+    }
+    k->restarts = has_keys && t->idle_ms >= 0; /* else there is no watermark yet */
+    if (k->restarts || !has_keys) {
+        state_note_write(at, &idle_note_type, &by);
+    }
+    return 0;
 }
 
-int idle_keys_begin(struct idle_keys *k, struct stage_chunk *c, bool has_elements, struct error *e)
+static int mark_keys(struct idle_keys *k, struct error *e)
 {
-    *k = (struct idle_keys){
-        .c = c,
-        .is_on = ttl_of(c->stage) > 0 || settings_flag(&c->stage->settings, "keeps_time"),
-        .has_elements = has_elements,
-        .since_ms = since_of(c->stage, c->task),
-        .checked = store_batch_bytes(shard_changes(c->task)),
-    };
-    if (k->is_on) {
-        state_lookup_init(&k->lookup, STAGE_CHUNK_GROUPS_MAX);
-        shuffle_init(&k->entries, c->h->options.spill_folder, ENTRIES_BYTES_MAX);
+    static const struct value_life none_stays = {.due_ms = UINT64_MAX};
+    int rc = state_values_begin(&k->values, k->since_ms, k->restarts ? &none_stays : NULL, e);
+    if (ttl_of(k->c->stage) == 0) {
+        k->values.far_ms = (double)INFINITY;
     }
-    int rc = c->stage->is_endless ? begin(k, e) : 0;
-    return rc == 0 ? check_changes(k, 0, e) : rc;
+    if (rc != 0 || k->restarts) {
+        return rc == 0 ? mark_all(k, e) : rc;
+    }
+    bool must_see_all = k->has_elements || k->c->ledgers != NULL;
+    return must_see_all ? state_values_mark_offered(&k->values, 0, k->since_ms, e) : 0;
+}
+
+int idle_keys_begin(struct idle_keys *k, struct stage_chunk *c, enum idle_elements elements,
+                    struct error *e)
+{
+    bool is_on = ttl_of(c->stage) > 0 || settings_flag(&c->stage->settings, "keeps_time");
+    *k = (struct idle_keys){
+        .is_on = is_on,
+        .has_panes = true,
+        .c = c,
+        .has_values = is_on,
+        .has_elements = elements != IDLE_NO_ELEMENTS,
+        .since_ms = since_of(c->stage, c->task),
+        .value.max = SIZE_MAX / 2,
+    };
+    check(c->stage->is_endless || !is_on);
+    int rc = c->stage->is_endless ? follow_script(k, e) : 0;
+    if (!k->has_values) {
+        return rc;
+    }
+    state_values_init(&k->values, c,
+                      elements == IDLE_ONLY_ELEMENTS ? &type_of_elements : &idle_value_type,
+                      STAGE_CHUNK_GROUPS_MAX);
+    rc = rc == 0 ? mark_keys(k, e) : rc;
+    return rc == 0 ? shard_read_own(c->task, &k->values.marks, check_marked, k, e) : rc;
 }
 
 int idle_keys_end(struct idle_keys *k, int rc, struct error *e)
 {
-    if (!k->is_on) {
+    if (!k->has_values) {
         return rc;
     }
-    if (rc == 0 && k->entries.error.code != 0) {
-        *e = k->entries.error;
-        rc = e->code;
-    }
-    rc = rc == 0 ? shard_read_own(k->c->task, &k->entries, write_entries, k, e) : rc;
-    shuffle_deinit(&k->entries);
-    state_lookup_deinit(&k->lookup);
+    rc = rc == 0 ? state_values_end(&k->values, e) : rc;
+    state_values_deinit(&k->values);
+    buffer_deinit(&k->value);
     return rc;
 }
 
-/* --- keys with records --- */
-
-bool idle_keys_is_expired(const struct idle_keys *k, uint32_t i)
+bool idle_keys_none_due(const struct graph_stage *stage, const struct stage_task *t)
 {
-    struct note n;
-    return k->is_on && read_note(k, i, &n) && n.last_ms < k->since_ms;
+    uint64_t since_ms = since_of(stage, t);
+    return since_ms == 0 || !state_values_are_due(t, &idle_value_type, since_ms, NULL);
 }
 
-uint64_t idle_keys_last_ms(const struct idle_keys *k, uint32_t i)
+bool idle_keys_have_expired(const struct graph_stage *stage, const struct stage_task *t)
 {
-    const struct stage_task *t = k->c->task;
-    struct note n;
-    if (read_note(k, i, &n)) {
-        return n.last_ms;
-    }
-    /* As start_key notes it. Without a watermark, take the latest time that is known. */
-    int64_t now_ms = t->idle_ms >= 0 ? t->idle_ms : t->largest_ms;
-    return now_ms > 0 ? (uint64_t)now_ms : 0;
-}
-
-uint64_t idle_keys_note(struct idle_keys *k, uint32_t i, struct slice key, uint64_t last_ms)
-{
-    struct note old;
-    if (!k->is_on) {
-        return 0;
-    }
-    bool is_known = read_note(k, i, &old) && old.last_ms >= k->since_ms;
-    struct note new = {.last_ms =
-                           k->c->stage->event_count > 0 ? last_ms : (uint64_t)k->c->task->idle_ms};
-    if (!is_known) {
-        new.indexed_ms = new.last_ms;
-        put_entry(k, key, new.last_ms);
-        put_note(k, key, &new);
-        return new.last_ms;
-    }
-    /* If the time of the key's index entry has come, idle_keys_begin has moved that entry. */
-    new.indexed_ms = old.indexed_ms < k->since_ms ? old.last_ms : old.indexed_ms;
-    new.last_ms = new.last_ms > old.last_ms ? new.last_ms : old.last_ms;
-    if (new.last_ms != old.last_ms) {
-        put_note(k, key, &new);
-    }
-    return new.last_ms;
-}
-
-/* @return borrowed until the next key */
-static struct slice key_of(const struct idle_keys *k, struct slice element)
-{
-    struct buffer *key = &k->c->h->key;
-    buffer_clear(key);
-    int rc = key_of_element(element, key);
-    check(rc == 0);
-    return buffer_slice(key);
-}
-
-int idle_keys_lookup_element(struct idle_keys *k, struct slice element, struct error *e)
-{
-    if (!k->is_on) {
-        return 0;
-    }
-    k->lookup.keys[0] = stage_chunk_state_key(k->c, key_of(k, element));
-    return idle_keys_lookup(k, 1, e);
-}
-
-uint64_t idle_keys_note_element(struct idle_keys *k, struct slice element, uint64_t last_ms)
-{
-    return k->is_on ? idle_keys_note(k, 0, key_of(k, element), last_ms) : 0;
+    return stage->event_count == 0 && settings_flag(&stage->settings, "withdraws") &&
+           !idle_keys_none_due(stage, t);
 }

@@ -1,10 +1,9 @@
 /*
  * Sessions that have given their result, and stay for late records (corrections.h). Each has
- * entries of its own in the store (pipeline/state/keys.h), so a key's punctual records read no kept
- * session:
+ * items of its own, so a key's punctual records read no kept session:
  *
- *     by key    key as an element, last u64 (ms)  ->  first u64, part (window_part.h)
- *     by time   last u64, key                 ->  nothing
+ *     AREA_KEPT      key, last u64 (ms)  ->  first u64, part (window_part.h)
+ *     AREA_EARLIER   last, key           ->  nothing
  *
  * A record is late by the session that it would make alone, and may touch a session that ends a gap
  * earlier. So a session is removed one gap after it has expired, and is never missed.
@@ -14,7 +13,7 @@
 #pragma once
 
 #include "operators/windows/corrections.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/state_map.h"
 
 /** Keep a session of a key, unless it would leave in this epoch. @return 0, MILL_ELIMIT */
 int kept_sessions_put(const struct corrections *k, const struct stage_chunk *c, struct slice key,
@@ -31,20 +30,14 @@ int kept_sessions_each(const struct corrections *k, struct slice key,
                        const struct window_span *span, kept_session_fn fn, void *context,
                        struct error *e);
 
-/** Call `fn` for the entry by key of each kept session. @return as shard_each_due */
-int kept_sessions_each_entry(const struct corrections *k, shard_due_fn fn, void *context,
-                             struct error *e);
-
 /**
  * Remove the expired sessions, or all kept sessions if the stage has lost its correct_for.
- * @return 0, MILL_ECORRUPT, MILL_EIO, as shard_check_changes
+ * @return 0, MILL_ECORRUPT, MILL_EIO
  */
 int kept_sessions_expire(const struct corrections *k, struct error *e);
 /** Whether no kept session is due for removal. */
 bool kept_sessions_are_idle(const struct corrections *k);
 
-/** Whether an entry of the store is a kept session's entry by key. */
-bool kept_sessions_has_entry(struct slice entry);
-/** Read an entry by key. @param key  out: appended. @return 0, MILL_ECORRUPT */
-int kept_sessions_read(struct slice entry, struct slice value, struct buffer *key,
-                       struct window_span *span, struct slice *part, struct error *e);
+/** Read an item of AREA_KEPT. @return 0, MILL_ECORRUPT */
+int kept_sessions_read(const struct key_item *item, struct window_span *span, struct slice *part,
+                       struct error *e);

@@ -2,15 +2,15 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
-#include "pipeline/data/key.h"
+#include "base/min_max.h"
 #include "pipeline/data/keyset.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
 
 /* Keys whose newest pane is remembered; a window of any further key may count twice. */
 #define KEYS_MAX ((uint32_t)1 << 22)
 
-uint64_t panes_closing_until(const struct graph_stage *stage, const struct stage_task *t)
+/* Panes that start before the returned time are in a window that closes in this epoch. Returns 0 if
+ * no window closes. */
+static uint64_t closing_until(const struct graph_stage *stage, const struct stage_task *t)
 {
     int64_t open_from = window_open_from(&stage->window, t->watermark_ms);
     bool is_same = open_from == window_open_from(&stage->window, t->before_ms);
@@ -24,21 +24,32 @@ static uint64_t needed_from(const struct corrections *k, int64_t watermark_ms)
     return from_ms < 0 ? 0 : (uint64_t)from_ms;
 }
 
-int panes_each_closing(const struct corrections *k, shard_due_fn fn, void *context, struct error *e)
+static struct state_range closing_panes(const struct corrections *k)
 {
     uint64_t from = k->is_on ? needed_from(k, k->task.before_ms) : 0;
-    uint64_t until = panes_closing_until(k->stage, &k->task);
-    return from >= until ? 0 : shard_each_between(&k->task, from, until, fn, context, e);
+    return state_times(AREA_PANE, from, closing_until(k->stage, &k->task));
 }
 
-void panes_note_closed(struct corrections *k, const struct stage_chunk *c, struct slice entry)
+int panes_each_closing(const struct corrections *k, state_item_fn fn, void *context,
+                       struct error *e)
 {
+    return state_each(STATE_OF(&k->task), closing_panes(k), fn, context, e);
+}
+
+void panes_close(struct corrections *k, const struct stage_chunk *c, const struct key_item *item,
+                 int64_t needed_from_ms)
+{
+    if ((int64_t)item->time_ms < needed_from_ms && !k->is_on) {
+        state_remove(STATE_OF(c->task), *item);
+    }
+    if (!k->updates) {
+        return;
+    }
     const struct window_shape *s = &c->stage->window;
     int64_t *last = &c->h->stages[c->task->stage].window_end;
-    int64_t end_ms = (int64_t)bytes_get_u64(entry.data + 4) + s->size_ms;
-    k->next.given_ms = end_ms > k->next.given_ms ? end_ms : k->next.given_ms;
-    end_ms = window_time(s, end_ms);
-    *last = end_ms > *last ? end_ms : *last;
+    int64_t end_ms = (int64_t)item->time_ms + s->size_ms;
+    k->next.given_ms = max_i64(k->next.given_ms, end_ms);
+    *last = max_i64(*last, window_time(s, end_ms));
 }
 
 struct window_ends panes_given_ends(const struct corrections *k)
@@ -48,39 +59,27 @@ struct window_ends panes_given_ends(const struct corrections *k)
     return (struct window_ends){k->gone_ms, k->updates ? WATERMARK_END : last_ms};
 }
 
-int panes_each_given(const struct corrections *k, shard_due_fn fn, void *context, struct error *e)
+int panes_each_given(const struct corrections *k, state_item_fn fn, void *context, struct error *e)
 {
     struct window_ends ends = panes_given_ends(k);
     uint64_t from = needed_from(k, ends.after_ms);
     int64_t until = window_open_from(&k->stage->window, ends.until_ms);
-    return until <= (int64_t)from
-               ? 0
-               : shard_each_between(&k->task, from, (uint64_t)until, fn, context, e);
+    struct state_range given = state_times(AREA_PANE, from, (uint64_t)max_i64(until, 0));
+    return state_each(STATE_OF(&k->task), given, fn, context, e);
 }
 
-/* Call `fn` for each expired pane, including all kept panes if the script has lost correct_for. */
-static int each_expired(const struct corrections *k, shard_due_fn fn, void *context,
-                        struct error *e)
+/* The expired panes include all kept panes if the script has lost correct_for. */
+static struct state_range expired_panes(const struct corrections *k)
 {
     bool is_first = k->is_on && !k->has_note;
     uint64_t from = is_first ? 0 : needed_from(k, k->note.gone_ms);
     uint64_t until = k->is_on || k->has_note ? needed_from(k, k->expired_ms) : 0;
-    return from >= until ? 0 : shard_each_between(&k->task, from, until, fn, context, e);
-}
-
-static int remove_entry(void *context, struct slice key, struct slice value, struct error *e)
-{
-    const struct stage_task *t = context;
-    size_t before = store_batch_bytes(shard_changes(t));
-    (void)value;
-    store_batch_remove(shard_changes(t), STORE_STATE, key);
-    return shard_check_changes(t, before, e);
+    return state_times(AREA_PANE, from, until);
 }
 
 int panes_expire(const struct corrections *k, struct error *e)
 {
-    struct stage_task t = k->task;
-    return each_expired(k, remove_entry, &t, e);
+    return state_remove_all(STATE_OF(&k->task), expired_panes(k), e);
 }
 
 enum window_result panes_result(const struct corrections *k, int64_t end_ms, bool was_stored)
@@ -90,18 +89,11 @@ enum window_result panes_result(const struct corrections *k, int64_t end_ms, boo
                : RESULT_FIRST;
 }
 
-static int stop(void *context, struct slice key, struct slice value, struct error *e)
-{
-    (void)context;
-    (void)key;
-    (void)value;
-    (void)e;
-    return 1;
-}
-
 static bool shard_is_idle(const struct corrections *k)
 {
-    return panes_each_closing(k, stop, NULL, NULL) == 0 && each_expired(k, stop, NULL, NULL) == 0;
+    const struct state_place *at = STATE_OF(&k->task);
+    return !state_has_any(at, 1u << at->shard, closing_panes(k)) &&
+           !state_has_any(at, 1u << at->shard, expired_panes(k));
 }
 
 bool panes_are_idle(const struct graph_stage *stage, const struct stage_task *t)
@@ -117,7 +109,6 @@ struct counting {
     struct keyset keys;
     int64_t *newest; /* by number of the key: the last pane seen */
     uint32_t capacity;
-    struct buffer user; /* the user's key of the current pane */
     uint64_t count;
 };
 
@@ -143,28 +134,11 @@ static uint64_t count_pane(struct counting *c, int64_t pane_ms, struct slice key
     return first > last ? 0 : (uint64_t)((last - first) / c->shape->slide_ms + 1);
 }
 
-/* Extract the user's key from the store key of a pane or of an element. */
-static bool find_key(struct slice key, struct buffer *user)
-{
-    struct slice rest = {key.data + DEADLINE_KEY_HEADER_BYTES,
-                         key.size - DEADLINE_KEY_HEADER_BYTES};
-    buffer_clear(user);
-    if ((bytes_get_u16(key.data + 12) & STORE_ELEMENT_GROUP) == 0) {
-        return buffer_append(user, rest.data, rest.size) == 0;
-    }
-    rest.size = key_element_size(rest);
-    return rest.size > 0 && key_of_element(rest, user) == 0;
-}
-
-static int add_pane(void *context, struct slice key, struct slice value, struct error *e)
+static int add_pane(void *context, const struct key_item *item, struct error *e)
 {
     struct counting *c = context;
-    (void)value;
     (void)e;
-    if (key.size > DEADLINE_KEY_HEADER_BYTES && find_key(key, &c->user)) {
-        struct slice user = {c->user.data, c->user.size};
-        c->count += count_pane(c, (int64_t)bytes_get_u64(key.data + 4), user);
-    }
+    c->count += count_pane(c, (int64_t)item->time_ms, item->key);
     return 0;
 }
 
@@ -173,14 +147,10 @@ uint64_t panes_open_windows(const struct graph_stage *stage, const struct stage_
     struct counting c = {.shape = &stage->window,
                          .open_from = window_needed_from(&stage->window, t->watermark_ms)};
     keyset_init(&c.keys, KEYS_MAX, SIZE_MAX / 2);
-    buffer_init(&c.user, LIMIT_KEY_BYTES_MAX);
-    struct stage_task shard = *t;
-    FOR_EACH_SHARD (i, ~t->ignored_shards) {
-        shard.shard = i;
-        (void)shard_each_between(&shard, c.open_from < 0 ? 0 : (uint64_t)c.open_from, UINT64_MAX,
-                                 add_pane, &c, NULL);
+    struct state_range open = state_times(AREA_PANE, (uint64_t)max_i64(c.open_from, 0), UINT64_MAX);
+    FOR_EACH_SHARD (shard, ~t->ignored_shards) {
+        (void)state_each(STATE_IN(t, shard), open, add_pane, &c, NULL);
     }
-    buffer_deinit(&c.user);
     keyset_deinit(&c.keys);
     memory_free(c.newest);
     return c.count;

@@ -8,30 +8,28 @@
 #include <stdint.h>
 
 #include "operators/windows/late_panes.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/state_map.h"
 
 /**
- * Panes that start before the returned time are in a window that closes in this epoch. Returns 0 if
- * no window closes.
+ * Call `fn` for each item of the closing panes, except panes that are only kept for late records.
+ * @return as state_each
  */
-uint64_t panes_closing_until(const struct graph_stage *stage, const struct stage_task *t);
-
-/**
- * Call `fn` for each entry of the closing panes, except panes that are only kept for late records.
- * @return as shard_each_due
- */
-int panes_each_closing(const struct corrections *k, shard_due_fn fn, void *context,
+int panes_each_closing(const struct corrections *k, state_item_fn fn, void *context,
                        struct error *e);
-/** Windows with emit = "update" give nothing when they close. Tell the coordinator that the window
- * of an entry has closed, as a result does. */
-void panes_note_closed(struct corrections *k, const struct stage_chunk *c, struct slice entry);
+/**
+ * Take an item of a closing pane out of the store, unless it is kept. Windows with emit = "update"
+ * give nothing when they close, so this tells the coordinator of them, as a result does.
+ * @param needed_from_ms  panes from here on are in open windows too
+ */
+void panes_close(struct corrections *k, const struct stage_chunk *c, const struct key_item *item,
+                 int64_t needed_from_ms);
 /** The windows that are in the store before the epoch, and have given a result. */
 struct window_ends panes_given_ends(const struct corrections *k);
-/** Call `fn` for each entry of the panes of these windows. @return as shard_each_due */
-int panes_each_given(const struct corrections *k, shard_due_fn fn, void *context, struct error *e);
+/** Call `fn` for each item of the panes of these windows. @return as state_each */
+int panes_each_given(const struct corrections *k, state_item_fn fn, void *context, struct error *e);
 /**
  * With correct_for: remove the panes whose windows have all expired.
- * @return 0, MILL_ECORRUPT, MILL_EIO, as shard_check_changes
+ * @return 0, MILL_ECORRUPT, MILL_EIO
  */
 int panes_expire(const struct corrections *k, struct error *e);
 /**

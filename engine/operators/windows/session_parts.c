@@ -4,16 +4,13 @@
 #include "operators/windows/set_parts.h"
 #include "operators/windows/window_part.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack_short.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
+#include "pipeline/stage/types/state_map.h"
 
 #define VALUE_BYTES     (2 * KIB) /* a larger value becomes a part */
 #define GROWTH          3         /* parts may grow by this multiple of the merged bytes... */
 #define ADDED_BYTES_MIN (16 * KIB)
 #define ADDED_BYTES_MAX (LIMIT_RECORD_BYTES_MAX / 2) /* ...but must fit in memory together */
-#define KEY_BYTES_MAX   (ELEMENT_KEY_BYTES_MAX + KIB)
 
 void session_parts_add(struct session_parts *p, const struct session_parts *other)
 {
@@ -31,42 +28,22 @@ bool session_parts_are_due(const struct stage_chunk *c, const struct session_par
     return added > ADDED_BYTES_MAX || (added > ADDED_BYTES_MIN && added > GROWTH * p->merged_bytes);
 }
 
-static struct slice write_key(const struct stage_task *t, struct slice key, int64_t time_ms,
-                              uint32_t number, struct buffer *into)
+/* @param names  gets the bytes of the range */
+static struct state_range parts_within(struct slice key, const struct window_span *span,
+                                       char names[2][sizeof(uint64_t)])
 {
-    char header[STATE_KEY_HEADER_BYTES];
-    store_state_header(header, t->operator_number, (uint16_t)(STORE_GROWING_GROUP + t->shard));
-    int rc = buffer_append(into, header, sizeof header);
-    key_add_as_element(into, key);
-    rc = rc == 0 ? bytes_add_u64(into, (uint64_t)time_ms) : rc;
-    rc = rc == 0 ? bytes_add_u32(into, number) : rc;
-    check(rc == 0);
-    return buffer_slice(into);
+    bytes_put_u64(names[0], (uint64_t)span->first_ms);
+    bytes_put_u64(names[1], (uint64_t)span->last_ms);
+    struct slice first = {names[0], sizeof names[0]};
+    return (struct state_range){key_item_named(key_item_at(AREA_GROWING, 0, key), first),
+                                .last = {names[1], sizeof names[1]}};
 }
 
-static int each_part(struct stage_chunk *c, struct slice key, const struct window_span *span,
-                     shard_due_fn fn, struct error *e)
-{
-    OWNED_BUFFER from = {.max = KEY_BYTES_MAX};
-    OWNED_BUFFER to = {.max = KEY_BYTES_MAX};
-    OWNED_ITERATOR *i = store_iterate(c->task->store, STORE_STATE,
-                                      write_key(c->task, key, span->first_ms, 0, &from),
-                                      write_key(c->task, key, span->last_ms + 1, 0, &to));
-    struct slice entry;
-    struct slice value;
-    int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
-        rc = fn(c, entry, value, e);
-    }
-    return rc;
-}
-
-static int recall_part(void *context, struct slice entry, struct slice value, struct error *e)
+static int recall_part(void *context, const struct key_item *item, struct error *e)
 {
     struct stage_chunk *c = context;
     struct mill_cell cell;
-    (void)entry;
-    int rc = window_part_get(c, value, &cell, e);
+    int rc = window_part_get(c, item->value, &cell, e);
     if (rc == 0) {
         stage_chunk_add_cell(c, &cell, true);
     }
@@ -76,22 +53,15 @@ static int recall_part(void *context, struct slice entry, struct slice value, st
 int session_parts_recall(struct stage_chunk *c, struct slice key, const struct window_span *span,
                          struct error *e)
 {
-    return each_part(c, key, span, recall_part, e);
-}
-
-static int remove_part(void *context, struct slice entry, struct slice value, struct error *e)
-{
-    const struct stage_chunk *c = context;
-    (void)value;
-    (void)e;
-    store_batch_remove(shard_changes(c->task), STORE_STATE, entry);
-    return 0;
+    char names[2][sizeof(uint64_t)];
+    return state_each(STATE_OF(c->task), parts_within(key, span, names), recall_part, c, e);
 }
 
 int session_parts_remove(struct stage_chunk *c, struct slice key, const struct window_span *span,
                          struct error *e)
 {
-    return each_part(c, key, span, remove_part, e);
+    char names[2][sizeof(uint64_t)];
+    return state_remove_all(STATE_OF(c->task), parts_within(key, span, names), e);
 }
 
 /* The numbers of summarize{} stay in the session, so that they are added in the same order. */
@@ -134,12 +104,14 @@ void session_parts_take(struct stage_chunk *c, struct slice key, const struct wi
     if (!split(c, value, &part)) {
         return;
     }
-    OWNED_BUFFER entry = {.max = KEY_BYTES_MAX};
+    char name[sizeof(uint64_t) + sizeof(uint32_t)];
     OWNED_BUFFER bytes = {.max = SIZE_MAX / 2};
     bool is_put = window_part_put(c, &part, &bytes);
     check(is_put);
-    store_batch_put(shard_changes(c->task), STORE_STATE,
-                    write_key(c->task, key, span->first_ms, p->count++, &entry),
-                    buffer_slice(&bytes));
+    bytes_put_u64(name, (uint64_t)span->first_ms);
+    bytes_put_u32(name + sizeof(uint64_t), p->count++);
+    state_put(STATE_OF(c->task),
+              key_item_named(key_item_at(AREA_GROWING, 0, key), (struct slice){name, sizeof name}),
+              buffer_slice(&bytes));
     p->bytes += part.len;
 }

@@ -3,8 +3,8 @@
  * summarize{}. A large value leaves its session (open_sessions.h) as a *part*, and the next batches
  * begin with an empty value. So a batch reads and writes about as much as it adds.
  *
- *     operator, shard + 0x7000, key as an element (pipeline/data/key.h), time u64, u32 number
- *         -> window_part.h
+ * A part is an item of AREA_GROWING. Its name is a time u64 and a number u32, and window_part.h has
+ * its value.
  *
  * The time is the start of the session that wrote the part. So the parts of a session are those
  * within its span, and no part moves when sessions merge.

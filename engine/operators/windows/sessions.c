@@ -17,7 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/hash.h"
 #include "operators/windows/kept_sessions.h"
 #include "operators/windows/open_sessions.h"
 #include "operators/windows/session_parts.h"
@@ -29,14 +28,10 @@
 #include "pipeline/flow/merge.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
-#include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
-#define DUE_BYTES_MAX    ((size_t)(4 * MIB)) /* in memory; more goes to disk */
-#define KEYS_MAX         512                 /* looked up at once */
-#define STRETCHES_WANTED 8192                /* at this many stretches, no more keys are added */
-#define STORED_KEY       "the key of a session in the data directory"
+#define KEYS_MAX         512  /* looked up at once */
+#define STRETCHES_WANTED 8192 /* at this many stretches, no more keys are added */
 
 enum stretch_kind {
     STRETCH_NEW,
@@ -57,8 +52,7 @@ struct session_key {
     struct slice key;
     uint32_t first; /* index of its first stretch with records; they are in order of time */
     uint32_t count;
-    uint64_t indexed;  /* the stored `indexed`; 0: the key is not stored */
-    uint64_t slice_ms; /* as pipeline/stage/timed_keys.h has it */
+    struct stored_value stored;
 };
 
 /* The session of a group of the chunk. */
@@ -76,8 +70,7 @@ struct session_run {
     struct stage_chunk *c;
     const struct window_shape *shape;
     int64_t now_ms;
-    struct mill_shuffle due; /* keys whose entries have come */
-    struct arena arena;      /* of keys and stretches */
+    struct arena arena; /* of keys and stretches */
     struct session_key *keys;
     uint32_t key_count;
     struct stretch *stretches; /* the stretches of `keys` that have records */
@@ -86,69 +79,57 @@ struct session_run {
     struct stretch *line; /* all stretches of one key, by time */
     uint32_t line_count;
     uint32_t line_capacity;
-    struct session *sessions; /* by group of the chunk */
-    struct state_lookup lookup;
+    struct session *sessions;  /* by group of the chunk */
     struct open_sessions open; /* of the key that is being written */
     struct corrections corrections;
     struct unchanged unchanged;
-    struct arena recalled;     /* values in the chunk that `lookup` does not own */
+    struct arena recalled;     /* values in the chunk that no lookup owns */
     struct mill_group *merged; /* the chunk's groups, while it is filled with results */
 };
 
 /* --- keys whose time has come --- */
 
 /* Mark a kept session that has an old format. The mark has input 1 and the session's span. */
-static int add_migrating_kept(struct session_run *w, struct slice entry, struct slice value,
-                              struct error *e)
+static int add_migrating_kept(struct session_run *w, const struct key_item *item, struct error *e)
 {
-    struct buffer *key = &w->c->h->key;
+    struct mill_shuffle *marks = &w->open.values.marks;
     struct window_span span;
     struct slice part;
-    buffer_clear(key);
-    int rc = kept_sessions_read(entry, value, key, &span, &part, e);
+    int rc = kept_sessions_read(item, &span, &part, e);
     if (rc != 0 || value_version_take(&part) == w->c->stage->version) {
         return rc;
     }
     struct shuffle_entry mark = {
-        .key = key->data,
-        .key_size = (uint32_t)key->size,
-        .key_group = key_group_of(hash_key(key->data, key->size)),
+        .key = item->key.data,
+        .key_size = (uint32_t)item->key.size,
+        .key_group = item->group,
         .input = 1,
         .order = (uint64_t)span.first_ms,
         .origin = (uint64_t)span.last_ms,
         .cell = {.kind = MILL_NUMBER},
     };
-    rc = shuffle_add_entry(&w->due, &mark);
+    rc = shuffle_add_entry(marks, &mark);
     if (rc != 0) {
-        *e = w->due.error;
+        *e = marks->error;
     }
     return rc;
 }
 
 /* Mark a key whose sessions may have values of an old format. */
-static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
+static int add_migrating(void *context, const struct key_item *item, struct error *e)
 {
     struct session_run *w = context;
-    if (kept_sessions_has_entry(entry)) {
-        return add_migrating_kept(w, entry, value, e);
-    }
-    return shard_mark(&w->due, entry, STATE_KEY_HEADER_BYTES, STORED_KEY, e);
+    return item->area == AREA_KEPT ? add_migrating_kept(w, item, e)
+                                   : shard_mark(&w->open.values.marks, item->key, e);
 }
 
-/* Entries before the returned time are due in this epoch. Returns 0 if no entry is due. */
+/* Sessions that end before the returned time are closed. */
 static uint64_t due_until(const struct stage_task *t)
 {
-    if (t->watermark_ms == t->before_ms || t->watermark_ms < 0) {
+    if (t->watermark_ms < 0) {
         return 0;
     }
     return t->watermark_ms == WATERMARK_END ? UINT64_MAX : (uint64_t)t->watermark_ms + 1;
-}
-
-static int collect_due(struct session_run *w, struct error *e)
-{
-    struct timed_keys_options o = {&w->lookup, due_until(w->c->task), w->now_ms, &w->due,
-                                   STORED_KEY};
-    return timed_keys_begin(&w->open.timed, w->c, &o, e);
 }
 
 /* --- sessions in the store --- */
@@ -159,12 +140,11 @@ static struct stretch *append(struct stretch **list, uint32_t *count, uint32_t *
     return &(*list)[(*count)++];
 }
 
-static int read_stored(struct session_run *w, struct session_key *k, struct slice value,
-                       struct error *e)
+static int read_stored(struct session_run *w, struct slice value, struct error *e)
 {
     struct reader in;
     reader_init(&in, value.data, value.size);
-    k->indexed = reader_u64(&in);
+    uint64_t indexed_ms = reader_u64(&in);
     int rc = 0;
     struct stretch p = {.kind = STRETCH_OPEN};
     struct slice part;
@@ -178,7 +158,7 @@ static int read_stored(struct session_run *w, struct session_key *k, struct slic
         p.is_old = is_adopted || p.cell.known != 0;
         *append(&w->line, &w->line_count, &w->line_capacity) = p;
     }
-    bool good = !in.failed && k->indexed > 0 && w->line_count > 0;
+    bool good = !in.failed && indexed_ms > 0 && w->line_count > 0;
     return rc != 0 || good
                ? rc
                : error_set(e, MILL_ECORRUPT, "a session in the data directory is damaged");
@@ -233,11 +213,10 @@ static int recall_touched(struct session_run *w, const struct session_key *k, st
 }
 
 /* Put all stretches of a key in order of time. */
-static int line_up(struct session_run *w, struct session_key *k, struct slice stored,
-                   struct error *e)
+static int line_up(struct session_run *w, const struct session_key *k, struct error *e)
 {
     w->line_count = 0;
-    int rc = stored.data == NULL ? 0 : read_stored(w, k, stored, e);
+    int rc = k->stored.exists ? read_stored(w, k->stored.bytes, e) : 0;
     if (rc == 0 && w->corrections.is_on && k->count > 0) {
         if (w->c->task->migration.max > 0) { /* marks come after records */
             qsort(&w->stretches[k->first], k->count, sizeof *w->stretches, compare_stretches);
@@ -379,7 +358,7 @@ static int settle_all(struct session_run *w, struct error *e)
         const struct session *s = &w->sessions[i];
         rc = settle(w, s, &w->merged[i], null, e);
         if (s->ends_key && rc == 0) {
-            open_sessions_write(&w->open, s->key->key, s->key->indexed, s->key->slice_ms);
+            open_sessions_write(&w->open, s->key->key, &s->key->stored);
         }
     }
     return rc == 0 ? run_results(w, e) : rc;
@@ -390,11 +369,10 @@ static int flush(struct session_run *w, struct error *e)
     if (w->c->group_count == 0) {
         return 0;
     }
-    size_t before = store_batch_bytes(shard_changes(w->c->task));
     int rc = window_part_merge(w->c, e);
     rc = rc == 0 ? settle_all(w, e) : rc;
     stage_chunk_clear(w->c);
-    return rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
+    return rc;
 }
 
 /* --- stretches into sessions --- */
@@ -459,12 +437,12 @@ static int run_key(struct session_run *w, struct session_key *k, struct error *e
 static int run_keys(struct session_run *w, struct error *e)
 {
     for (uint32_t i = 0; i < w->key_count; i++) {
-        w->lookup.keys[i] = stage_chunk_state_key(w->c, w->keys[i].key);
+        state_values_want(&w->open.values, w->keys[i].key);
     }
-    int rc = shard_expiring_lookup(&w->open.timed.expiring, &w->lookup, w->key_count, e);
+    int rc = state_values_look_up(&w->open.values, e);
     for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
-        w->keys[i].slice_ms = w->open.timed.expiring.times[i];
-        rc = line_up(w, &w->keys[i], w->lookup.found[i], e);
+        w->keys[i].stored = state_values_found(&w->open.values, i);
+        rc = line_up(w, &w->keys[i], e);
         rc = rc == 0 ? run_key(w, &w->keys[i], e) : rc;
         if (rc == 0 && w->recalled.bytes >= MIB) {
             rc = flush(w, e);
@@ -492,8 +470,8 @@ static bool is_same_key(const struct session_run *w, const struct shuffle_entry 
 
 static int begin_key(struct session_run *w, const struct shuffle_entry *entry, struct error *e)
 {
-    bool is_full = w->key_count >= w->lookup.wanted || w->stretch_count >= STRETCHES_WANTED ||
-                   w->arena.bytes >= MIB;
+    bool is_full = w->key_count >= w->open.values.lookup.wanted ||
+                   w->stretch_count >= STRETCHES_WANTED || w->arena.bytes >= MIB;
     int rc = is_full ? run_keys(w, e) : 0;
     const char *bytes = arena_copy(&w->arena, entry->key, entry->key_size);
     w->keys[w->key_count++] = (struct session_key){
@@ -542,18 +520,16 @@ static int run_entries(void *context, struct merge *m, struct error *e)
 
 /* --- a refresh --- */
 
-static int add_kept(void *context, struct slice entry, struct slice value, struct error *e)
+static int add_kept(void *context, const struct key_item *item, struct error *e)
 {
     struct session_run *w = context;
-    struct buffer *key = &w->c->h->key;
     struct window_span span;
     struct slice part;
     struct mill_cell cell;
-    buffer_clear(key);
     arena_reset(&w->c->h->arena);
-    int rc = kept_sessions_read(entry, value, key, &span, &part, e);
+    int rc = kept_sessions_read(item, &span, &part, e);
     rc = rc == 0 ? window_part_get(w->c, part, &cell, e) : rc;
-    return rc == 0 ? unchanged_add(&w->unchanged, buffer_slice(key), window_end(w->shape, &span),
+    return rc == 0 ? unchanged_add(&w->unchanged, item->key, window_end(w->shape, &span),
                                    (uint64_t)span.first_ms, &cell, e)
                    : rc;
 }
@@ -575,7 +551,7 @@ static int read_kept(void *context, struct merge *m, const struct shuffle_entry 
 
 static int give_unchanged(struct session_run *w, struct error *e)
 {
-    int rc = kept_sessions_each_entry(&w->corrections, add_kept, w, e);
+    int rc = state_each(STATE_OF(w->c->task), state_area(AREA_KEPT), add_kept, w, e);
     return rc == 0 ? unchanged_give(&w->unchanged, NULL, read_kept, w, e) : rc;
 }
 
@@ -592,15 +568,13 @@ static int run(struct stage_chunk *c, struct error *e)
     struct migration migration;
     arena_init(&w.recalled);
     arena_init(&w.arena);
-    state_lookup_init(&w.lookup, KEYS_MAX);
-    open_sessions_init(&w.open, c);
+    open_sessions_init(&w.open, c, KEYS_MAX);
     unchanged_init(&w.unchanged, c, false);
-    shuffle_init(&w.due, c->h->options.spill_folder, DUE_BYTES_MAX);
     int rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? corrections_read(&w.corrections, c->stage, c->task, e) : rc;
-    rc = rc == 0 ? collect_due(&w, e) : rc;
-    rc = rc == 0 ? shard_read(c->task, &w.due, run_entries, &w, e) : rc;
-    rc = rc == 0 ? timed_keys_end(&w.open.timed, e) : rc;
+    rc = rc == 0 ? state_values_begin(&w.open.values, due_until(c->task), NULL, e) : rc;
+    rc = rc == 0 ? shard_read(c->task, &w.open.values.marks, run_entries, &w, e) : rc;
+    rc = rc == 0 ? state_values_end(&w.open.values, e) : rc;
     rc = rc == 0 ? kept_sessions_expire(&w.corrections, e) : rc;
     rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     if (rc == 0) {
@@ -608,8 +582,6 @@ static int run(struct stage_chunk *c, struct error *e)
     }
     migration_end(&migration);
     unchanged_deinit(&w.unchanged);
-    shuffle_deinit(&w.due);
-    state_lookup_deinit(&w.lookup);
     open_sessions_deinit(&w.open);
     arena_deinit(&w.arena);
     arena_deinit(&w.recalled);
@@ -625,8 +597,8 @@ static int run(struct stage_chunk *c, struct error *e)
 
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
-    uint64_t until = due_until(t);
-    return (until == 0 || !shard_has_due(t, until)) &&
+    bool has_moved = t->watermark_ms != t->before_ms;
+    return !(has_moved && state_values_are_due(t, &open_sessions_type, due_until(t), NULL)) &&
            corrections_are_idle(stage, t, kept_sessions_are_idle);
 }
 

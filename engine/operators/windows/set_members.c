@@ -1,58 +1,34 @@
 #include "operators/windows/set_members.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "operators/windows/new_elements.h"
 #include "operators/windows/set_parts.h"
-#include "pipeline/data/key.h"
-#include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
 
 #define TAG           0xff
 #define SET_BYTES_MIN (8 * KIB) /* a smaller set stays in the value */
 #define SET_BYTES_MAX (4 * MIB) /* a larger set always becomes members */
 #define MEMBER_COST   16        /* one lookup costs about as much as merging this many values */
 
-bool set_members_has_entry(struct slice entry)
+bool set_members_has_item(const struct key_item *item)
 {
-    if ((bytes_get_u16(entry.data + DEADLINE_KEY_HEADER_BYTES - 2) & STORE_ELEMENT_GROUP) == 0) {
-        return false;
-    }
-    struct slice rest = {entry.data + DEADLINE_KEY_HEADER_BYTES,
-                         entry.size - DEADLINE_KEY_HEADER_BYTES};
-    size_t size = key_element_size(rest);
-    return size > 0 && size < rest.size && (uint8_t)rest.data[size] == TAG;
+    return item->rest.size > 0 && (uint8_t)item->rest.data[0] == TAG;
 }
 
 /* The members of one aggregate. */
 struct members {
-    struct stage_chunk *c;
-    struct buffer prefix; /* of the members' entries */
+    const struct state_place *at;
+    struct key_item pane;
     bool is_kept;
     double count;
 };
 
-static void write_prefix(struct members *m, const struct mill_group *g, struct slice name)
-{
-    char header[DEADLINE_KEY_HEADER_BYTES];
-    struct slice key = stage_group_key(g);
-    store_element_header(header, m->c->task->operator_number,
-                         key_group_of(hash_key(key.data, key.size)), (uint64_t)g->start_ms);
-    int rc = buffer_append(&m->prefix, header, sizeof header);
-    key_add_as_element(&m->prefix, key);
-    rc = rc == 0 ? bytes_add_u8(&m->prefix, TAG) : rc;
-    rc = rc == 0 ? bytes_add_string(&m->prefix, name.data, name.size) : rc;
-    check(rc == 0);
-}
-
-static int add_member(void *context, struct slice entry, struct slice element, struct error *e)
+static int add_member(void *context, struct slice name, struct error *e)
 {
     struct members *m = context;
-    (void)element;
     (void)e;
     m->count++;
     if (m->is_kept) {
-        store_batch_put(shard_changes(m->c->task), STORE_STATE, entry, (struct slice){"", 0});
+        state_put(m->at, key_item_named(m->pane, name), STATE_EMPTY);
     }
     return 0;
 }
@@ -61,24 +37,31 @@ static int settle_part(struct stage_chunk *c, const struct mill_group *g, struct
                        uint32_t i, bool is_kept, struct error *e)
 {
     const struct summary_schema *form = c->stage->summary;
-    bool has_members = summary_has_outside(&s->columns[i]);
-    struct members m = {c, {.max = SIZE_MAX / 2}, is_kept, summary_outside(&s->columns[i])};
-    write_prefix(&m, g, form->parts[i].name);
-    int rc = has_members ? 0 : shard_remove_all(c->task, buffer_slice(&m.prefix), e);
+    struct members m = {STATE_OF(c->task),
+                        key_item_at(AREA_ELEMENT, (uint64_t)g->start_ms, stage_group_key(g)),
+                        is_kept, summary_outside(&s->columns[i])};
+    OWNED_BUFFER name = {.max = SIZE_MAX / 2};
+    (void)!bytes_add_u8(&name, TAG);
+    (void)!bytes_add_string(&name, form->parts[i].name.data, form->parts[i].name.size);
+    size_t prefix_size = name.size;
     struct new_elements found;
     struct reader in;
     struct element element;
-    new_elements_init(&found, has_members ? c->task->store : NULL, add_member, &m);
+    new_elements_init(&found, m.at, add_member, &m);
+    found.is_empty = !summary_has_outside(&s->columns[i]);
+    struct state_range all = state_names(key_item_named(m.pane, buffer_slice(&name)));
+    int rc = found.is_empty ? state_remove_all(m.at, all, e) : 0;
     reader_init(&in, s->set.data, s->set.size);
     while (rc == 0 && element_set_next(&in, form->width, &element)) {
         if ((element.bits >> form->parts[i].bit & 1) != 0) {
-            rc = new_elements_add(&found, buffer_slice(&m.prefix), element.value, e);
+            name.size = prefix_size;
+            (void)!buffer_append(&name, element.value.data, element.value.size);
+            rc = new_elements_add(&found, key_item_named(m.pane, buffer_slice(&name)), e);
         }
     }
     rc = rc == 0 ? new_elements_flush(&found, e) : rc;
     summary_set_outside(&s->columns[i], m.count);
     new_elements_deinit(&found);
-    buffer_deinit(&m.prefix);
     return rc;
 }
 

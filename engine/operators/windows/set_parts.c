@@ -1,64 +1,30 @@
 #include "operators/windows/set_parts.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "operators/windows/summary_adopt.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
 
 #define SET_BYTES  512       /* in a pane's value */
 #define PART_BYTES (8 * MIB) /* larger parts are not united before their window closes */
 #define BASE_BITS  3
 #define BEFORE     ((1u << BASE_BITS) - 1) /* earlier parts that the last part of a level absorbs */
 
-bool set_parts_find_key(const struct stage_chunk *c, struct slice entry, struct slice *key)
+/* @param name  gets the bytes of the part's name */
+static struct key_item part_of(const struct mill_group *g, uint32_t number,
+                               char name[sizeof(uint32_t)])
 {
-    if ((bytes_get_u16(entry.data + DEADLINE_KEY_HEADER_BYTES - 2) & STORE_ELEMENT_GROUP) == 0) {
-        return false;
-    }
-    struct slice rest = {entry.data + DEADLINE_KEY_HEADER_BYTES,
-                         entry.size - DEADLINE_KEY_HEADER_BYTES};
-    rest.size = key_element_size(rest);
-    buffer_clear(&c->h->key);
-    int rc = rest.size == 0 ? MILL_ECORRUPT : key_of_element(rest, &c->h->key);
-    *key = rc == 0 ? buffer_slice(&c->h->key) : (struct slice){0};
-    return true;
+    bytes_put_u32(name, number);
+    return key_item_named(key_item_at(AREA_ELEMENT, (uint64_t)g->start_ms, stage_group_key(g)),
+                          (struct slice){name, sizeof number});
 }
 
-static void write_key(const struct stage_chunk *c, const struct mill_group *g, uint32_t number,
-                      struct buffer *key)
-{
-    char header[DEADLINE_KEY_HEADER_BYTES];
-    struct slice own = stage_group_key(g);
-    store_element_header(header, c->task->operator_number,
-                         key_group_of(hash_key(own.data, own.size)), (uint64_t)g->start_ms);
-    buffer_clear(key);
-    int rc = buffer_append(key, header, sizeof header);
-    key_add_as_element(key, own);
-    rc = rc == 0 ? bytes_add_u32(key, number) : rc;
-    check(rc == 0);
-}
-
-int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_ms, shard_due_fn fn,
+int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_ms, state_item_fn fn,
                    void *context, struct error *e)
 {
-    const struct mill_group g = {
-        .key = key.data, .key_len = (uint32_t)key.size, .start_ms = (double)pane_ms};
-    OWNED_BUFFER from = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
-    OWNED_BUFFER to = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
-    write_key(c, &g, 0, &from);
-    write_key(c, &g, INT32_MAX, &to);
-    OWNED_ITERATOR *i =
-        store_iterate(c->task->store, STORE_STATE, buffer_slice(&from), buffer_slice(&to));
-    struct slice entry;
-    struct slice part;
-    int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &entry, &part, e)) == 1) {
-        rc = fn(context, entry, part, e);
-    }
-    return rc;
+    struct state_range parts = {key_item_at(AREA_ELEMENT, (uint64_t)pane_ms, key),
+                                .last = {"\x7f", 1}}; /* members follow */
+    return state_each(STATE_OF(c->task), parts, fn, context, e);
 }
 
 /* Parts of one level that are being merged into a new part. */
@@ -82,20 +48,19 @@ static void free_taken(struct taken *t)
 static int read_parts(struct stage_chunk *c, const struct mill_group *g, uint32_t number,
                       uint32_t step, struct taken *t, struct error *e)
 {
-    OWNED_BUFFER key = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    char name[sizeof(uint32_t)];
     int rc = 0;
     for (uint32_t i = 0; i < BEFORE && rc == 0; i++) {
         struct summary s;
         t->values[i].max = SIZE_MAX / 2;
         t->adopted[i].max = SIZE_MAX / 2;
-        write_key(c, g, number - (i + 1) * step, &key);
-        rc = store_get(c->task->store, STORE_STATE, buffer_slice(&key), &t->values[i], e);
-        if (rc == MILL_ENOENT) {
-            rc = 0;
+        rc = state_get(STATE_OF(c->task), part_of(g, number - (i + 1) * step, name), &t->values[i],
+                       e);
+        if (rc != 1) {
             continue;
         }
         struct slice value = buffer_slice(&t->values[i]);
-        rc = rc == 0 ? summary_adopt(c->stage->summary, &value, &t->adopted[i]) : rc;
+        rc = summary_adopt(c->stage->summary, &value, &t->adopted[i]);
         if (rc == MILL_ECORRUPT || (rc == 0 && !summary_read(c->stage->summary, value, &s))) {
             return shard_damaged_window(e);
         }
@@ -111,7 +76,7 @@ static int read_parts(struct stage_chunk *c, const struct mill_group *g, uint32_
 static void unite(struct stage_chunk *c, const struct mill_group *g, uint32_t number, uint32_t step,
                   struct taken *t, struct buffer *set)
 {
-    OWNED_BUFFER key = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    char name[sizeof(uint32_t)];
     OWNED_BUFFER own = *set; /* takes over the bytes of *set */
     t->sets[t->count++] = buffer_slice(&own);
     struct slice all =
@@ -120,8 +85,7 @@ static void unite(struct stage_chunk *c, const struct mill_group *g, uint32_t nu
     int rc = buffer_append(set, all.data, all.size);
     check(rc == 0);
     for (uint32_t i = 1; i <= BEFORE; i++) {
-        write_key(c, g, number - i * step, &key);
-        store_batch_remove(shard_changes(c->task), STORE_STATE, buffer_slice(&key));
+        state_remove(STATE_OF(c->task), part_of(g, number - i * step, name));
     }
 }
 
@@ -188,7 +152,7 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
         return 0;
     }
     OWNED_BUFFER set = {.max = SIZE_MAX / 2};
-    OWNED_BUFFER key = {.max = ELEMENT_KEY_BYTES_MAX + KIB};
+    char name[sizeof(uint32_t)];
     OWNED_BUFFER value = {.max = SIZE_MAX / 2};
     uint32_t number = next_number(form, &s);
     set_next_number(form, &s, number + 1);
@@ -198,9 +162,8 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
         return rc;
     }
     struct summary part = {.set = buffer_slice(&set)};
-    write_key(c, g, number, &key);
     summary_write(form, &part, &value);
-    store_batch_put(shard_changes(c->task), STORE_STATE, buffer_slice(&key), buffer_slice(&value));
+    state_put(STATE_OF(c->task), part_of(g, number, name), buffer_slice(&value));
     s.set = (struct slice){0};
     *kept = set_parts_cell(c, &s);
     return 0;
@@ -212,8 +175,9 @@ struct returning {
 };
 
 /* Move the elements of a part into a set. */
-static int return_part(void *context, struct slice entry, struct slice part, struct error *e)
+static int return_part(void *context, const struct key_item *item, struct error *e)
 {
+    struct slice part = item->value;
     const struct returning *r = context;
     struct stage_chunk *c = r->c;
     const struct summary_schema *form = c->stage->summary;
@@ -222,7 +186,7 @@ static int return_part(void *context, struct slice entry, struct slice part, str
     if (summary_adopt(form, &part, &adopted) != 0 || !summary_read(form, part, &s)) {
         return shard_damaged_window(e);
     }
-    store_batch_remove(shard_changes(c->task), STORE_STATE, entry);
+    state_remove(STATE_OF(c->task), *item);
     OWNED_BUFFER own = *r->set;
     struct slice sets[] = {buffer_slice(&own), s.set};
     struct slice all = element_set_unite(sets, 2, form->width, &c->space.elements);

@@ -4,8 +4,7 @@
  * is moved out of the value as a *part*, and the next batches begin a new set. So a batch writes
  * its own elements, and does not read earlier elements.
  *
- *     operator, shard, pane, key group + 0x8000, key as an element (pipeline/data/key.h),
- *         u32 number -> value
+ * A part is an item of AREA_ELEMENT, whose name is its number, u32.
  *
  * Values are those of pipeline/data/aggregate/summary.h, with a set only. A part whose number ends
  * in 7 (in 77, ...) in base 8 absorbs the parts since the last such part. So an element is written
@@ -16,8 +15,8 @@
 
 #include <stdbool.h>
 
-#include "pipeline/stage/shard.h"
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/types/state_map.h"
 
 /**
  * Take the set out of a pane's value if it is large.
@@ -40,12 +39,6 @@ int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct m
 /** Encode a summary as a cell, in the arena of the chunk. */
 struct mill_cell set_parts_cell(const struct stage_chunk *c, struct summary *s);
 
-/** Call `fn` for each part of a key's pane. @return as shard_each_due */
-int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_ms, shard_due_fn fn,
+/** Call `fn` for each part of a key's pane. @return as state_each */
+int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_ms, state_item_fn fn,
                    void *context, struct error *e);
-
-/**
- * Whether an entry by time is a part of a set.
- * @param key  out: if so, the user's key; borrowed from h->key
- */
-bool set_parts_find_key(const struct stage_chunk *c, struct slice entry, struct slice *key);

@@ -103,13 +103,13 @@ static int skip_window(struct giving *g, struct merge *m, const struct shuffle_e
 static int follow_idle(struct stage_chunk *c, struct idle_keys *idle, struct error *e)
 {
     struct mill_group *last = &c->h->chunk.groups[c->group_count - 1];
-    idle->lookup.keys[0] = stage_chunk_state_key(c, stage_group_key(last));
-    int rc = idle_keys_lookup(idle, 1, e);
+    struct idle_key old;
+    int rc = idle_keys_get(idle, stage_group_key(last), &old, e);
     if (rc != 0) {
         return rc;
     }
-    last->state.num = (double)idle_keys_last_ms(idle, 0);
-    if (idle_keys_is_expired(idle, 0)) {
+    last->state.num = (double)old.last_ms;
+    if (old.is_expired) {
         c->cell_count = last->first;
         c->group_count--;
     }

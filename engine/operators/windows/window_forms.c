@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-#include "base/hash.h"
 #include "base/text.h"
+#include "operators/windows/idle_keys.h"
 #include "operators/windows/open_sessions.h"
 #include "operators/windows/window_places.h"
 #include "operators/windows/window_value.h"
@@ -16,13 +16,10 @@
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/flow/batch_window.h"
-#include "pipeline/state/keys.h"
 
-#define BYTES_MAX       (SIZE_MAX / 2)
-#define TIME_BYTES      sizeof(uint64_t)
-#define TIME_MAX        ((uint64_t)1 << 48)
-#define IDLE_NOTE_BYTES 16 /* operators/windows/idle_keys.h */
-#define IDLE_BY_EVENTS  2
+#define BYTES_MAX  (SIZE_MAX / 2)
+#define TIME_BYTES sizeof(uint64_t)
+#define TIME_MAX   ((uint64_t)1 << 48)
 
 /* --- the size of the windows, from the detail of their identity --- */
 
@@ -321,15 +318,44 @@ const struct state_form form_of_windows = {
 
 /* --- running --- */
 
-static int show_running(const struct state_subject *s, const struct key_state *k,
+/* Returns a key whose running value is in a pane, also if the store has it beside the key's time.
+ */
+static struct key_state split_running(const struct key_state *k, struct key_items *into)
+{
+    if (k->count == 0 || k->items[0].area != AREA_VALUE ||
+        k->items[0].value.size <= IDLE_TIMES_BYTES) {
+        return *k;
+    }
+    struct key_item pane = idle_keys_pane_of(k->items);
+    key_items_add(into, &pane);
+    for (uint32_t i = 0; i < k->count; i++) {
+        struct key_item p = k->items[i];
+        p.value.size = i == 0 ? IDLE_TIMES_BYTES : p.value.size;
+        key_items_add(into, &p);
+    }
+    return key_items_sort(into, k);
+}
+
+static int detach_running(const struct state_subject *s, const struct key_state *stored,
+                          struct key_items *into, struct error *e)
+{
+    OWNED_ITEMS items = {0};
+    struct key_state k = split_running(stored, &items);
+    return window_places_detach(s, &k, into, e);
+}
+
+static int show_running(const struct state_subject *s, const struct key_state *stored,
                         struct state_shown *into, struct error *e)
 {
+    OWNED_ITEMS items = {0};
+    const struct key_state split = split_running(stored, &items);
+    const struct key_state *k = &split;
     struct key_state panes = key_state_in(k, AREA_PANE);
     struct key_state elements = key_state_in(k, AREA_ELEMENT);
     bool has_note = k->items[0].area == AREA_VALUE;
     struct window_value v = take_pane(&panes, &elements, 0);
     if (panes.count + elements.count > 0 ||
-        (has_note && k->items[0].value.size != IDLE_NOTE_BYTES)) {
+        (has_note && k->items[0].value.size != IDLE_TIMES_BYTES)) {
         return state_form_damaged(s, e);
     }
     if (v.own.size == 0 && v.elements.count == 0) {
@@ -346,15 +372,13 @@ static int show_running(const struct state_subject *s, const struct key_state *k
 static int add_idle_note(const struct state_subject *s, const struct key_state *k,
                          struct key_items *into, struct error *e)
 {
-    char key[STATE_KEY_HEADER_BYTES];
-    char note[IDLE_NOTE_BYTES];
-    OWNED_BUFFER by = {.max = KIB};
-    store_state_header(key, s->number, (uint16_t)(STORE_IDLE_GROUP | shard_of_group(k->group)));
-    int rc = store_get(s->store, STORE_STATE, (struct slice){key, sizeof key}, &by, e);
-    if (rc != 0 || by.size != 1) {
-        return rc == MILL_ENOENT ? 0 : rc;
+    char note[IDLE_TIMES_BYTES];
+    uint8_t by = 0;
+    int rc = state_note_read(STATE_OF_SUBJECT(s, k->group), &idle_note_type, &by, e);
+    if (rc != 1) {
+        return rc;
     }
-    int64_t now_ms = by.data[0] == IDLE_BY_EVENTS ? s->watermark_ms : s->clock_ms;
+    int64_t now_ms = by == IDLE_BY_EVENTS ? s->watermark_ms : s->clock_ms;
     if (now_ms > 0) {
         bytes_put_u64(note, (uint64_t)now_ms);
         bytes_put_u64(note + TIME_BYTES, (uint64_t)now_ms);
@@ -364,24 +388,14 @@ static int add_idle_note(const struct state_subject *s, const struct key_state *
     return 0;
 }
 
-static int set_running(const struct state_subject *s, const struct key_state *k, struct slice value,
-                       struct key_items *into, struct error *e)
+static int set_running(const struct state_subject *s, const struct key_state *stored,
+                       struct slice value, struct key_items *into, struct error *e)
 {
-    int rc = add_pane(s, k, 0, value, into, e);
-    keep_area(k, AREA_VALUE, into);
-    return rc == 0 && key_state_in(k, AREA_VALUE).count == 0 ? add_idle_note(s, k, into, e) : rc;
-}
-
-static int follow_running(struct state_change *c, const struct key_state *k, bool is_put,
-                          struct error *e)
-{
-    const struct key_item *note = &k->items[0];
-    (void)e;
-    if (note->area == AREA_VALUE && note->value.size == IDLE_NOTE_BYTES) {
-        state_change_index(c, k, AREA_EARLIER, bytes_get_u64(note->value.data + TIME_BYTES),
-                           is_put);
-    }
-    return 0;
+    OWNED_ITEMS items = {0};
+    struct key_state k = split_running(stored, &items);
+    int rc = add_pane(s, &k, 0, value, into, e);
+    keep_area(&k, AREA_VALUE, into);
+    return rc == 0 && key_state_in(&k, AREA_VALUE).count == 0 ? add_idle_note(s, &k, into, e) : rc;
 }
 
 static bool is_number(const struct state_subject *s)
@@ -392,11 +406,11 @@ static bool is_number(const struct state_subject *s)
 
 static const struct state_form form_of_running = {
     .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_PANE) | AREA_BIT(AREA_ELEMENT),
+    .values = &idle_value_type,
     .show = show_running,
     .shows_rows = is_number,
-    .detach = window_places_detach,
+    .detach = detach_running,
     .set = set_running,
-    .follow = follow_running,
 };
 
 /* --- sessions --- */
@@ -465,12 +479,8 @@ static int follow_sessions(struct state_change *c, const struct key_state *k, bo
 {
     (void)e;
     for (const struct key_item *p = k->items; p < k->items + k->count; p++) {
-        if (p->area == AREA_VALUE && p->value.size >= TIME_BYTES) {
-            state_change_index(c, k, AREA_PANE, bytes_get_u64(p->value.data), is_put);
-        } else if (p->area == AREA_KEPT) {
-            struct key_item entry =
-                key_state_item(k, AREA_EARLIER, time_in_rest(p), (struct slice){"", 0});
-            key_item_change(&entry, c->subject->number, is_put, c->batch);
+        if (p->area == AREA_KEPT) {
+            state_change_index(c, key_item_at(AREA_EARLIER, time_in_rest(p), k->key), is_put);
         }
     }
     return 0;
@@ -478,6 +488,7 @@ static int follow_sessions(struct state_change *c, const struct key_state *k, bo
 
 static const struct state_form form_of_sessions = {
     .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_KEPT) | AREA_BIT(AREA_GROWING),
+    .values = &open_sessions_type,
     .show = show_sessions,
     .detach = window_places_detach,
     .follow = follow_sessions,

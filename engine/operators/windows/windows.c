@@ -5,7 +5,7 @@
  *     panes in the store ──────┴─merge by pane and key──┤
  *     panes in the store that close ────────────────────┴─► closing ─sorted─► windows ─► segments
  *
- * The store has a key's part of each pane among the entries by time (pipeline/state/keys.h), so the
+ * The store has a key's part of each pane in AREA_PANE, which is sorted by time. So the
  * panes that a watermark closes are one range. A pane with new records is looked up and merged.
  * What a pane adds to a window that closes goes into `closing`, a shuffle of this shard. There the
  * parts of a window come together, by end, key group and key.
@@ -26,6 +26,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/min_max.h"
 #include "operators/windows/fill_store.h"
 #include "operators/windows/idle_keys.h"
 #include "operators/windows/late_panes.h"
@@ -43,8 +44,6 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
-#include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
 #define CLOSING_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
@@ -61,13 +60,13 @@ struct window_run {
     /* Windows overlap, and C combines their panes: operators/windows/pane_queue.h. */
     bool slides;
     bool has_run;                  /* a window gave a result */
-    size_t checked;                /* bytes of the shard's changes, while panes close */
     struct mill_shuffle migrating; /* panes in the store whose parts get another format */
     struct mill_shuffle closing;
     struct mill_shuffle slid;     /* the windows made of `closing`, if they overlap */
     struct mill_shuffle *windows; /* gets the parts of windows: one of these, or of `unchanged` */
     struct unchanged unchanged;
-    struct state_lookup lookup; /* of panes with records */
+    struct state_lookup lookup;                  /* of panes with records */
+    uint16_t key_groups[STAGE_CHUNK_GROUPS_MAX]; /* of the chunk's panes */
     struct idle_keys idle;
     struct corrections corrections;
     struct late_panes late;
@@ -178,16 +177,28 @@ static bool has_set_parts(const struct window_run *w)
 
 /* --- panes with records --- */
 
-/* The key of such a group is the end of its key in the store. */
-static struct slice stored_key_of(const struct mill_group *g)
+static struct key_item pane_of(const struct window_run *w, uint32_t i)
 {
-    return (struct slice){g->key - DEADLINE_KEY_HEADER_BYTES,
-                          DEADLINE_KEY_HEADER_BYTES + g->key_len};
+    const struct mill_group *g = &w->c->h->chunk.groups[i];
+    return (struct key_item){stage_group_key(g), w->key_groups[i], AREA_PANE,
+                             .time_ms = (uint64_t)g->start_ms};
 }
 
 static bool may_be_stored(const struct window_run *w, const struct mill_group *g)
 {
-    return (int64_t)g->start_ms <= w->c->task->stored_until_ms;
+    return w->idle.has_panes && (int64_t)g->start_ms <= w->c->task->stored_until_ms;
+}
+
+static int look_up(struct window_run *w, struct error *e)
+{
+    state_lookup_clear(&w->lookup);
+    for (uint32_t i = 0; i < w->c->group_count; i++) {
+        if (may_be_stored(w, &w->c->h->chunk.groups[i])) {
+            (void)state_lookup_add(&w->lookup, pane_of(w, i));
+        }
+    }
+    int rc = idle_keys_look_up(&w->idle, e);
+    return rc == 0 ? state_lookup_run(&w->lookup, e) : rc;
 }
 
 /*
@@ -197,24 +208,17 @@ static bool may_be_stored(const struct window_run *w, const struct mill_group *g
 static int load(struct window_run *w, struct error *e)
 {
     struct host *h = w->c->h;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < w->c->group_count; i++) {
-        const struct mill_group *g = &h->chunk.groups[i];
-        if (may_be_stored(w, g)) {
-            w->lookup.keys[count++] = stored_key_of(g);
-        }
-        if (w->idle.is_on) {
-            w->idle.lookup.keys[i] = stage_chunk_state_key(w->c, stage_group_key(g));
-        }
-    }
-    int rc = idle_keys_lookup(&w->idle, w->c->group_count, e);
-    rc = rc == 0 ? state_lookup_run(&w->lookup, w->c->task->store, count, e) : rc;
+    int rc = look_up(w, e);
     uint32_t at = 0;
     for (uint32_t i = 0; i < w->c->group_count && rc == 0; i++) {
         struct mill_group *g = &h->chunk.groups[i];
         struct slice value = may_be_stored(w, g) ? w->lookup.found[at++] : (struct slice){0};
-        bool is_expired = (g->changed & GROUP_WAITS) == 0 && idle_keys_is_expired(&w->idle, i);
-        if (value.data != NULL && !is_expired) {
+        if (w->idle.has_values) {
+            struct idle_key old = idle_keys_found(&w->idle, i);
+            value = old.part.size > 0 ? old.part : value;
+            value.data = old.is_expired && (g->changed & GROUP_WAITS) == 0 ? NULL : value.data;
+        }
+        if (value.data != NULL) {
             struct mill_cell *stored = &h->chunk.cells[g->first];
             g->left = 1;
             rc = window_part_get(w->c, value, stored, e);
@@ -228,8 +232,9 @@ static int load(struct window_run *w, struct error *e)
     return rc;
 }
 
-static int put(struct window_run *w, const struct mill_group *g, struct error *e)
+static int put(struct window_run *w, uint32_t i, struct error *e)
 {
+    const struct mill_group *g = &w->c->h->chunk.groups[i];
     struct buffer *value = &w->c->h->value;
     struct mill_cell kept = g->after;
     int rc = w->updates ? 0 : set_parts_take(w->c, g, &kept, e);
@@ -241,7 +246,11 @@ static int put(struct window_run *w, const struct mill_group *g, struct error *e
         return error_set(e, MILL_ELIMIT, "%s: a window's value is larger than 16 MiB",
                          dead_letter_label(w->c->h, w->c->stage->operator_id));
     }
-    store_batch_put(shard_changes(w->c->task), STORE_STATE, stored_key_of(g), buffer_slice(value));
+    if (w->idle.has_values) {
+        idle_keys_put_group(&w->idle, i, buffer_slice(value));
+    } else {
+        state_put(&w->lookup.at, pane_of(w, i), buffer_slice(value));
+    }
     return 0;
 }
 
@@ -249,11 +258,11 @@ static int keep(struct window_run *w, uint32_t i, struct error *e)
 {
     struct mill_group *g = &w->c->h->chunk.groups[i];
     bool waits = (g->changed & GROUP_WAITS) != 0;
-    if ((g->changed & GROUP_CHANGED) == 0 || (waits && idle_keys_is_expired(&w->idle, i))) {
+    if ((g->changed & GROUP_CHANGED) == 0) {
         return 0; /* the group is a dead letter, and the store stays as it is */
     }
-    if (!waits) {
-        g->state.num = (double)idle_keys_note(&w->idle, i, stage_group_key(g), (uint64_t)g->end_ms);
+    if (w->idle.has_values && !idle_keys_time_group(&w->idle, i, !waits)) {
+        return 0;
     }
     const struct corrections *k = &w->corrections;
     struct pane_part p = {(int64_t)g->start_ms, stage_group_key(g), g->after, PART_NEW, g->left};
@@ -263,7 +272,7 @@ static int keep(struct window_run *w, uint32_t i, struct error *e)
     bool is_kept = p.pane_ms >= w->needed_from;
     int rc = set_members_settle(w->c, g, w->updates, is_kept, e);
     p.cell = g->after;
-    rc = rc == 0 && is_kept ? put(w, g, e) : rc;
+    rc = rc == 0 && is_kept ? put(w, i, e) : rc;
     if (rc != 0 || waits) {
         return rc != 0 || w->updates ? rc : contribute(w, &p, closing_ends(w), e);
     }
@@ -314,7 +323,6 @@ static int flush_touched(struct window_run *w, struct error *e)
     if (w->c->group_count == 0) {
         return 0;
     }
-    size_t before = store_batch_bytes(shard_changes(w->c->task));
     int rc = load(w, e);
     rc = rc == 0 ? window_part_merge(w->c, e) : rc;
     for (uint32_t i = 0; i < w->c->group_count && rc == 0; i++) {
@@ -322,7 +330,7 @@ static int flush_touched(struct window_run *w, struct error *e)
     }
     rc = rc == 0 && w->merged_count > 0 ? run_merged(w, e) : rc;
     stage_chunk_clear(w->c);
-    return rc == 0 ? shard_check_changes(w->c->task, before, e) : rc;
+    return rc;
 }
 
 static struct mill_group *begin_group(struct window_run *w, const struct shuffle_entry *entry)
@@ -335,17 +343,6 @@ static struct mill_group *begin_group(struct window_run *w, const struct shuffle
     return g;
 }
 
-static struct mill_group *begin_touched(struct window_run *w, const struct shuffle_entry *entry)
-{
-    struct mill_group *g = begin_group(w, entry);
-    char head[DEADLINE_KEY_HEADER_BYTES];
-    store_deadline_header(head, w->c->task->operator_number, pane_header_group(entry->key),
-                          (uint64_t)g->start_ms);
-    g->key = stage_chunk_key(w->c, (struct slice){head, sizeof head}, stage_group_key(g)).data +
-             sizeof head;
-    return g;
-}
-
 static bool is_of(const struct mill_group *g, const struct shuffle_entry *entry)
 {
     return g->start_ms == (double)pane_header_time(entry->key) &&
@@ -353,21 +350,20 @@ static bool is_of(const struct mill_group *g, const struct shuffle_entry *entry)
            memcmp(g->key, entry->key + PANE_HEADER_BYTES, g->key_len) == 0;
 }
 
-static int add_migrating(void *context, struct slice entry, struct slice value, struct error *e)
+static int add_migrating(void *context, const struct key_item *item, struct error *e)
 {
     struct window_run *w = context;
-    if (value_version_take(&value) == w->c->stage->version) {
+    struct key_item pane = item->area == AREA_VALUE ? idle_keys_pane_of(item) : *item;
+    if (pane.value.size == 0 || value_version_take(&pane.value) == w->c->stage->version) {
         return 0;
     }
     char header[PANE_HEADER_BYTES];
     /* With the header, the key may exceed the limit for keys. */
     struct buffer *key = &w->c->h->value;
-    pane_header_put(header, bytes_get_u64(entry.data + 4), bytes_get_u16(entry.data + 12));
+    pane_header_put(header, pane.time_ms, pane.group);
     buffer_clear(key);
     int rc = buffer_append(key, header, sizeof header);
-    rc = rc == 0 ? buffer_append(key, entry.data + DEADLINE_KEY_HEADER_BYTES,
-                                 entry.size - DEADLINE_KEY_HEADER_BYTES)
-                 : rc;
+    rc = rc == 0 ? buffer_append(key, pane.key.data, pane.key.size) : rc;
     check(rc == 0);
     struct shuffle_entry mark = {
         /* only makes the stored part get the new format */
@@ -387,7 +383,8 @@ static int read_touched(void *context, struct merge *m, struct error *e)
     size_t chunk_bytes = 0;
     int rc = merge_next(m, &entry, e);
     while (rc == 1) {
-        struct mill_group *g = begin_touched(w, entry);
+        w->key_groups[w->c->group_count] = pane_header_group(entry->key);
+        struct mill_group *g = begin_group(w, entry);
         size_t bytes = 0;
         stage_chunk_add_cell(w->c, &stored, false);
         while (rc == 1 && is_of(g, entry)) {
@@ -404,8 +401,9 @@ static int read_touched(void *context, struct merge *m, struct error *e)
         g->count = w->c->cell_count - g->first;
         g->changed = g->count == 1 ? GROUP_WAITS : 0;
         chunk_bytes += bytes;
-        bool is_full = stage_chunk_is_full(w->c) || w->c->group_count >= w->lookup.wanted ||
-                       chunk_bytes > BYTES_WANTED;
+        uint32_t wanted = w->idle.is_on ? w->idle.values.lookup.wanted : w->lookup.wanted;
+        bool is_full = stage_chunk_is_full(w->c) || chunk_bytes > BYTES_WANTED ||
+                       w->c->group_count >= min_u64(wanted, w->lookup.wanted);
         if (rc >= 0 && is_full) {
             chunk_bytes = 0;
             int flushed = flush_touched(w, e);
@@ -417,60 +415,41 @@ static int read_touched(void *context, struct merge *m, struct error *e)
 
 /* --- panes in the store that close --- */
 
-static int damaged_key(struct error *e)
-{
-    return error_set(e, MILL_ECORRUPT, "the key of a window in the data directory is damaged");
-}
-
-/* Add an entry of the store to the windows that close. */
-static int contribute_stored(void *context, struct slice key, struct slice value, struct error *e)
+/* Add an item of the store to the windows that close. */
+static int contribute_stored(void *context, const struct key_item *item, struct error *e)
 {
     struct window_run *w = context;
-    if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
-        return damaged_key(e);
+    struct pane_part p = {(int64_t)item->time_ms, item->key,
+                          .from = item->area == AREA_ELEMENT ? PART_SET : PART_STORED};
+    if (set_members_has_item(item)) {
+        return 0;
     }
-    struct pane_part p = {
-        .pane_ms = (int64_t)bytes_get_u64(key.data + 4),
-        .key = {key.data + DEADLINE_KEY_HEADER_BYTES, key.size - DEADLINE_KEY_HEADER_BYTES},
-    };
-    p.from = set_parts_find_key(w->c, key, &p.key) ? PART_SET : PART_STORED;
-    int rc = p.key.size == 0 ? shard_damaged_window(e) : 0;
-    if (rc == 0 && !set_members_has_entry(key)) {
-        rc = window_part_get(w->c, value, &p.cell, e);
-        rc = rc == 0 ? contribute(w, &p, closing_ends(w), e) : rc;
-    }
+    int rc = window_part_get(w->c, item->value, &p.cell, e);
+    rc = rc == 0 ? contribute(w, &p, closing_ends(w), e) : rc;
     if (w->c->h->arena.bytes > MIB) {
         arena_reset(&w->c->h->arena);
     }
     return rc;
 }
 
-static int take_stored(void *context, struct slice key, struct slice value, struct error *e)
+static int contribute_running(void *context, const struct key_item *item, struct error *e)
+{
+    struct key_item pane = idle_keys_pane_of(item);
+    return pane.value.size > 0 ? contribute_stored(context, &pane, e) : 0;
+}
+
+static int take_stored(void *context, const struct key_item *item, struct error *e)
 {
     struct window_run *w = context;
-    if (key.size <= DEADLINE_KEY_HEADER_BYTES) {
-        return damaged_key(e);
-    }
-    if (w->updates) {
-        panes_note_closed(&w->corrections, w->c, key);
-    }
-    int rc = w->updates ? 0 : contribute_stored(w, key, value, e);
-    if ((int64_t)bytes_get_u64(key.data + 4) < w->needed_from && !w->corrections.is_on) {
-        store_batch_remove(shard_changes(w->c->task), STORE_STATE, key);
-    }
-    return rc == 0 ? shard_check_after(w->c->task, &w->checked, MIB, e) : rc;
+    panes_close(&w->corrections, w->c, item, w->needed_from);
+    return w->updates ? 0 : contribute_stored(w, item, e);
 }
 
 static int scan_closing(struct window_run *w, struct error *e)
 {
-    const struct stage_task *t = w->c->task;
-    if (panes_closing_until(w->c->stage, t) == 0) {
-        return 0;
-    }
-    w->checked = store_batch_bytes(shard_changes(t));
     int rc = panes_each_closing(&w->corrections, take_stored, w, e);
     arena_reset(&w->c->h->arena);
-    return rc == 0 ? shard_check_after(w->c->task, &w->checked, 0, e) : rc;
+    return rc;
 }
 
 /* --- panes in the store that are in windows with late records --- */
@@ -481,12 +460,15 @@ struct recalling {
     struct pane_part part;
 };
 
-static int recall_part(void *context, struct slice entry, struct slice value, struct error *e)
+static int recall_part(struct recalling *r, struct slice value, struct error *e)
 {
-    struct recalling *r = context;
-    (void)entry;
     int rc = window_part_get(r->w->c, value, &r->part.cell, e);
     return rc == 0 ? contribute(r->w, &r->part, r->ends, e) : rc;
+}
+
+static int recall_set(void *context, const struct key_item *item, struct error *e)
+{
+    return recall_part(context, item->value, e);
 }
 
 /* Look up the next panes of a run, starting at *pane_ms, and advance *pane_ms. */
@@ -494,20 +476,21 @@ static int recall_panes(struct window_run *w, const struct late_run *run, int64_
                         struct error *e)
 {
     struct recalling r = {w, late_run_ends(run, w->shape), {.pane_ms = *pane_ms, .key = run->key}};
-    uint32_t count = 0;
-    for (; *pane_ms < run->panes_to_ms && count < w->lookup.wanted; *pane_ms += w->shape->pane_ms) {
-        w->lookup.keys[count++] = stage_chunk_due_key(w->c, run->key, (uint64_t)*pane_ms);
+    struct state_lookup *l = &w->lookup;
+    state_lookup_clear(l);
+    for (; *pane_ms < run->panes_to_ms && l->count < l->wanted; *pane_ms += w->shape->pane_ms) {
+        (void)state_lookup_add(l, key_item_at(AREA_PANE, (uint64_t)*pane_ms, run->key));
     }
-    int rc = state_lookup_run(&w->lookup, w->c->task->store, count, e);
-    for (uint32_t i = 0; i < count && rc == 0; i++, r.part.pane_ms += w->shape->pane_ms) {
+    int rc = state_lookup_run(l, e);
+    for (uint32_t i = 0; i < l->count && rc == 0; i++, r.part.pane_ms += w->shape->pane_ms) {
         if (w->lookup.found[i].data == NULL) {
             continue;
         }
         r.part.from = PART_STORED;
-        rc = recall_part(&r, w->lookup.keys[i], w->lookup.found[i], e);
+        rc = recall_part(&r, w->lookup.found[i], e);
         r.part.from = PART_SET;
         if (rc == 0 && has_set_parts(w)) {
-            rc = set_parts_each(w->c, run->key, r.part.pane_ms, recall_part, &r, e);
+            rc = set_parts_each(w->c, run->key, r.part.pane_ms, recall_set, &r, e);
         }
     }
     arena_reset(&w->c->h->arena);
@@ -717,9 +700,24 @@ static int give_unchanged(struct window_run *w, struct error *e)
     shuffle_deinit(&w->closing);
     shuffle_init(&w->closing, w->c->h->options.spill_folder, CLOSING_BYTES_MAX);
     int rc = panes_each_given(&w->corrections, contribute_stored, w, e);
+    if (rc == 0 && w->idle.has_values) {
+        rc = state_values_each(STATE_OF(w->c->task), contribute_running, w, e);
+    }
     arena_reset(&w->c->h->arena);
     rc = rc == 0 && w->slides ? shard_read_own(w->c->task, &w->closing, slide_all, w, e) : rc;
     return rc == 0 ? unchanged_give(&w->unchanged, &w->idle, read_window, w, e) : rc;
+}
+
+/* A migration's scan does not see the values that were written in bulk. */
+static int begin_running(struct window_run *w, struct error *e)
+{
+    const struct stage_task *t = w->c->task;
+    int rc =
+        idle_keys_begin(&w->idle, w->c, has_sets(w) ? IDLE_SOME_ELEMENTS : IDLE_NO_ELEMENTS, e);
+    if (rc != 0 || !w->idle.has_values || t->migration.max == 0) {
+        return rc;
+    }
+    return state_values_each_in_bulk(STATE_OF(t), add_migrating, w, e);
 }
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -741,7 +739,7 @@ static int run(struct stage_chunk *c, struct error *e)
     w.before_ms = w.corrections.task.before_ms;
     w.needed_from = window_needed_from(w.shape, w.corrections.expired_ms);
     late_panes_init(&w.late, &w.corrections, c->h->options.spill_folder);
-    state_lookup_init(&w.lookup, STAGE_CHUNK_GROUPS_MAX);
+    state_lookup_init(&w.lookup, STATE_OF(c->task), STAGE_CHUNK_GROUPS_MAX);
     shuffle_init(&w.closing, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.slid, c->h->options.spill_folder, CLOSING_BYTES_MAX);
     shuffle_init(&w.migrating, c->h->options.spill_folder, CLOSING_BYTES_MAX);
@@ -749,7 +747,7 @@ static int run(struct stage_chunk *c, struct error *e)
     unchanged_init(&w.unchanged, c, false);
     struct migration migration;
     rc = migration_begin(&migration, c, add_migrating, &w, e);
-    rc = rc == 0 ? idle_keys_begin(&w.idle, c, has_sets(&w), e) : rc;
+    rc = rc == 0 ? begin_running(&w, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.migrating, read_touched, &w, e) : rc;
     rc = rc == 0 ? scan_closing(&w, e) : rc;
     rc = rc == 0 ? late_panes_each(&w.late, recall_run, &w, e) : rc;

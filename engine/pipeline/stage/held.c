@@ -5,14 +5,15 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/min_max.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/stage/held_store.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/state/keys.h"
 
-#define BLOCK_BYTES      (4 * KIB) /* an epoch writes a shard's first block again */
+#define BLOCK_BYTES      (4 * KIB) /* an epoch reads all blocks that have begun */
+#define READS_MAX        32        /* a block that would be read in more epochs is written again */
 #define BLOCK_BYTES_MAX  (BLOCK_BYTES + LIMIT_KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX + KIB)
 #define LATER_BYTES_MAX  (8 * MIB) /* in memory; more goes to disk */
 #define HEAD_BYTES       16        /* time, number */
@@ -22,6 +23,7 @@
 struct sorting {
     struct stage_chunk *c;
     const struct held_release *release;
+    struct held_note stored;
     struct held_note note;
     bool takes_new;
     struct mill_shuffle later;            /* a key is the time and number, then the record's key */
@@ -73,41 +75,22 @@ struct mill_cell held_take_time(const struct shuffle_entry *entry, uint64_t othe
 
 /* --- the note --- */
 
-static int write_note(const struct sorting *s, struct error *e)
-{
-    const struct stage_task *t = s->c->task;
-    char key[STATE_KEY_HEADER_BYTES];
-    size_t before = store_batch_bytes(shard_changes(t));
-    held_note_key(key, t->operator_number, t->shard);
-    if (s->release->is_last) {
-        store_batch_remove(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key});
-    } else {
-        held_put_note(shard_changes(t), key, &s->note);
-    }
-    return shard_check_changes(t, before, e);
-}
-
 bool held_has_note(const struct stage_task *t, uint32_t shards)
 {
     struct held_note n;
     FOR_EACH_SHARD (shard, shards) {
-        if (held_read_note(t->store, t->operator_number, shard, &n, NULL) != MILL_ENOENT) {
+        if (held_read_note(STATE_IN(t, shard), &n, NULL) != 0) {
             return true; /* the stage meets an error again, and reports it */
         }
     }
     return false;
 }
 
-struct stage_held held_count(struct store *store, uint16_t operator_number)
+struct stage_held held_count(const struct state_place *at)
 {
-    struct stage_held sum = {0};
-    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
-        struct held_note n;
-        (void)held_read_note(store, operator_number, shard, &n, NULL);
-        sum.records += n.held.records;
-        sum.bytes += n.held.bytes;
-    }
-    return sum;
+    struct held_note sum = {0};
+    state_note_sum(at, SHARDS_ALL, &held_note_type, &sum);
+    return sum.held;
 }
 
 /* --- dividing --- */
@@ -158,56 +141,81 @@ static int add_new(void *context, struct merge *m, struct error *e)
     return rc;
 }
 
-static int add_block(struct sorting *s, struct slice block, struct error *e)
+/* Take the records before a time out of a block. @param in  is left at the first other record */
+static int take_records(struct sorting *s, struct reader *in, uint64_t until_ms, struct error *e)
 {
-    struct reader in;
-    int rc = 0;
-    reader_init(&in, block.data, block.size);
-    s->note.held.bytes -= block.size;
+    struct reader next = *in;
     struct held_record r;
-    while (rc == 0 && (rc = held_next_record(&in, &r, e)) == 1) {
-        struct shuffle_entry record = {
-            .key = r.key.data,
-            .key_size = (uint32_t)r.key.size,
-            .key_group = key_group_of(hash_key(r.key.data, r.key.size)),
-            .order = r.time_ms,
-            .origin = r.number,
-            .cell = cell_of_msgpack(r.value),
-            .position = r.position,
-        };
-        s->note.held.records--;
-        rc = add_record(s, record, e);
+    int rc = 0;
+    while (rc == 0 && (rc = held_next_record(&next, &r, e)) == 1 && r.time_ms < until_ms) {
+        rc = 0;
+        if (r.time_ms >= s->stored.released_ms) {
+            struct shuffle_entry record = {
+                .key = r.key.data,
+                .key_size = (uint32_t)r.key.size,
+                .key_group = key_group_of(hash_key(r.key.data, r.key.size)),
+                .order = r.time_ms,
+                .origin = r.number,
+                .cell = cell_of_msgpack(r.value),
+                .position = r.position,
+            };
+            s->note.held.records--;
+            s->note.held.bytes -= held_record_bytes(in, &next);
+            rc = add_record(s, record, e);
+        }
+        *in = next;
     }
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
-/* Take the blocks whose first record is due out of the store, and divide their records. */
+/* Whether the rest of a block is all due within READS_MAX epochs. */
+static bool ends_soon(const struct sorting *s, struct reader rest)
+{
+    struct held_record r;
+    uint64_t last_ms = 0;
+    while (held_next_record(&rest, &r, NULL) == 1) {
+        last_ms = r.time_ms;
+    }
+    return (last_ms - s->release->until_ms) / READS_MAX <= stage_chunk_pace_ms(s->c);
+}
+
+/* If the time has gone back, new records may be earlier than released ones. Then no block may
+ * keep released records. */
+static int add_block(struct sorting *s, const struct state_cursor *block, struct error *e)
+{
+    uint64_t until_ms = s->release->until_ms;
+    struct reader in;
+    reader_init(&in, block->item.value.data, block->item.value.size);
+    int rc = take_records(s, &in, until_ms, e);
+    if (rc == 0 && reader_left(&in) > 0 && until_ms >= s->stored.released_ms && ends_soon(s, in)) {
+        s->note.first_ms = min_u64(s->note.first_ms, reader_u64(&in));
+        s->note.from_ms = min_u64(s->note.from_ms, block->item.time_ms);
+        s->note.released_ms = until_ms;
+        return 0;
+    }
+    held_remove_block(STATE_OF(s->c->task), block);
+    return rc == 0 ? take_records(s, &in, UINT64_MAX, e) : rc;
+}
+
+/* Divide the records of the blocks that have begun. */
 static int add_stored(struct sorting *s, struct error *e)
 {
-    const struct stage_task *t = s->c->task;
-    char from[IDLE_KEY_HEADER_BYTES];
-    char to[IDLE_KEY_HEADER_BYTES];
-    store_idle_header(from, t->operator_number, t->shard, s->note.first_ms);
-    store_idle_header(to, t->operator_number, t->shard, UINT64_MAX);
-    OWNED_ITERATOR *i = store_iterate(t->store, STORE_STATE, (struct slice){from, sizeof from},
-                                      (struct slice){to, sizeof to});
-    struct slice key;
-    struct slice block;
+    uint64_t until_ms = s->release->until_ms;
+    if (s->stored.first_ms >= until_ms && s->stored.released_ms <= until_ms) {
+        return 0;
+    }
+    OWNED_CURSOR blocks;
     int rc = 0;
-    s->note.first_ms = UINT64_MAX;
-    while (rc == 0 && (rc = store_next(i, &key, &block, e)) == 1) {
-        if (key.size != HELD_BLOCK_KEY_BYTES) {
-            return held_damaged(e);
-        }
-        uint64_t time_ms = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES);
-        if (time_ms >= s->release->until_ms) {
-            s->note.first_ms = time_ms;
+    state_cursor_open(&blocks, STATE_OF(s->c->task), held_blocks(&s->stored));
+    s->note.first_ms = s->note.from_ms = UINT64_MAX;
+    s->note.released_ms = 0;
+    while (rc == 0 && (rc = state_cursor_next(&blocks, e)) == 1) {
+        if (blocks.item.time_ms >= max_u64(until_ms, s->stored.released_ms)) {
+            s->note.first_ms = min_u64(s->note.first_ms, blocks.item.time_ms);
+            s->note.from_ms = min_u64(s->note.from_ms, blocks.item.time_ms);
             return 0;
         }
-        size_t before = store_batch_bytes(shard_changes(t));
-        store_batch_remove(shard_changes(t), STORE_STATE, key);
-        rc = add_block(s, block, e);
-        rc = rc == 0 ? shard_check_changes(t, before, e) : rc;
+        rc = add_block(s, &blocks, e);
     }
     return rc;
 }
@@ -216,8 +224,7 @@ bool held_has_due(const struct stage_task *t, uint64_t until_ms)
 {
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         struct held_note n;
-        int rc = held_read_note(t->store, t->operator_number, shard, &n, NULL);
-        if (rc != MILL_ENOENT && (rc != 0 || n.first_ms < until_ms)) {
+        if (held_read_note(STATE_IN(t, shard), &n, NULL) < 0 || n.first_ms < until_ms) {
             return true; /* the stage meets an error again, and reports it */
         }
     }
@@ -323,20 +330,10 @@ static int give_due(struct sorting *s, struct error *e)
 
 /* --- writing blocks --- */
 
-static int write_block(struct sorting *s, struct error *e)
+static void write_block(struct sorting *s)
 {
-    const struct stage_task *t = s->c->task;
-    char key[HELD_BLOCK_KEY_BYTES];
-    uint64_t time_ms = bytes_get_u64(s->bytes.data);
-    size_t before = store_batch_bytes(shard_changes(t));
-    store_idle_header(key, t->operator_number, t->shard, time_ms);
-    bytes_put_u64(key + IDLE_KEY_HEADER_BYTES, bytes_get_u64(s->bytes.data + sizeof(uint64_t)));
-    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
-                    buffer_slice(&s->bytes));
-    s->note.held.bytes += s->bytes.size;
-    s->note.first_ms = time_ms < s->note.first_ms ? time_ms : s->note.first_ms;
+    held_put_block(STATE_OF(s->c->task), buffer_slice(&s->bytes), &s->note);
     buffer_clear(&s->bytes);
-    return shard_check_changes(t, before, e);
 }
 
 static void add_to_block(struct buffer *block, const struct shuffle_entry *entry)
@@ -360,15 +357,20 @@ static int write_blocks(void *context, struct merge *m, struct error *e)
     const struct shuffle_entry *entry = NULL;
     int rc = 0;
     buffer_clear(&s->bytes);
-    while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
+    while ((rc = merge_next(m, &entry, e)) == 1) {
         /* A large record gets a block of its own, so that it is not written again with others. */
         size_t size =
             POSITION_BYTES + entry->key_size + (cell_has_bytes(&entry->cell) ? entry->cell.len : 0);
-        rc = s->bytes.size > 0 && s->bytes.size + size > BLOCK_BYTES ? write_block(s, e) : 0;
+        if (s->bytes.size > 0 && s->bytes.size + size > BLOCK_BYTES) {
+            write_block(s);
+        }
         add_to_block(&s->bytes, entry);
         s->note.held.records++;
     }
-    return rc == 0 && s->bytes.size > 0 ? write_block(s, e) : rc;
+    if (rc == 0 && s->bytes.size > 0) {
+        write_block(s);
+    }
+    return rc;
 }
 
 int held_release(struct stage_chunk *c, const struct held_release *r, struct error *e)
@@ -376,20 +378,20 @@ int held_release(struct stage_chunk *c, const struct held_release *r, struct err
     const struct stage_task *t = c->task;
     struct sorting s = {.c = c, .release = r};
     check(!r->is_last || r->until_ms == UINT64_MAX);
-    int rc = held_read_note(t->store, t->operator_number, t->shard, &s.note, e);
-    bool had_note = rc == 0;
-    struct held_note before = s.note;
+    int rc = held_read_note(STATE_OF(t), &s.stored, e);
+    bool had_note = rc == 1;
+    s.note = s.stored;
     s.takes_new = !(r->ignores_new && had_note);
     shuffle_init(&s.later, c->h->options.spill_folder, LATER_BYTES_MAX);
     buffer_init(&s.bytes, BLOCK_BYTES_MAX);
-    rc = rc == MILL_ENOENT ? 0 : rc;
-    rc = rc == 0 && before.first_ms < r->until_ms ? add_stored(&s, e) : rc;
+    rc = rc >= 0 ? add_stored(&s, e) : rc;
     rc = rc == 0 && s.takes_new && shard_has_spilled(t) ? shard_read(t, NULL, add_new, &s, e) : rc;
     rc = rc == 0 ? give_due(&s, e) : rc;
     rc = rc == 0 ? shard_read_own(t, &s.later, write_blocks, &s, e) : rc;
-    bool is_changed = s.note.next != before.next || s.note.held.records != before.held.records;
-    if (rc == 0 && (r->is_last ? had_note : is_changed)) {
-        rc = write_note(&s, e);
+    if (r->is_last && had_note) {
+        state_note_remove(STATE_OF(t), &held_note_type);
+    } else if (!r->is_last && memcmp(&s.note, &s.stored, sizeof s.note) != 0) {
+        state_note_write(STATE_OF(t), &held_note_type, &s.note);
     }
     shuffle_deinit(&s.later);
     buffer_deinit(&s.bytes);
@@ -402,18 +404,10 @@ int held_release(struct stage_chunk *c, const struct held_release *r, struct err
 uint64_t held_first_block_end(const struct stage_task *t)
 {
     struct held_note n;
-    if (held_read_note(t->store, t->operator_number, t->shard, &n, NULL) != 0 ||
-        n.held.records == 0) {
+    if (held_read_note(STATE_OF(t), &n, NULL) != 1 || n.held.records == 0) {
         return UINT64_MAX;
     }
-    OWNED_ITERATOR *i = held_iterate_blocks(t->store, t->operator_number, t->shard, &n);
-    struct slice key;
-    struct slice block;
-    while (store_next(i, &key, &block, NULL) == 1 && key.size == HELD_BLOCK_KEY_BYTES) {
-        uint64_t time_ms = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES);
-        if (time_ms > n.first_ms) {
-            return time_ms;
-        }
-    }
-    return UINT64_MAX;
+    OWNED_CURSOR later;
+    state_cursor_open(&later, STATE_OF(t), state_times(AREA_EARLIER, n.first_ms + 1, UINT64_MAX));
+    return state_cursor_next(&later, NULL) == 1 ? later.item.time_ms : UINT64_MAX;
 }

@@ -5,16 +5,18 @@
  *     blocks that have begun ┴─by their time┴─ the others ─► sorted by time ─► blocks
  *
  * The store has the records of a shard in *blocks* of about 4 KiB, each under the time of its first
- * record (pipeline/state/keys.h). So an epoch reads only the blocks that the watermark has reached.
- * It merges their remaining records with its new records, which makes blocks that are dense in
- * time. Both sorts spill, so a key may hold more than fits into memory. New records come sorted by
- * key already: if they are all in memory, the due records are not copied, and are sorted only
- * within each key.
+ * record. So an epoch reads only the blocks that the watermark has reached. A block is written
+ * once: it stays as it is until all its records are released, and the shard's note says how far
+ * that has come. Only a block that would be read for many more epochs is merged with the new
+ * records, which makes blocks that are dense in time.
+ *
+ * Both sorts spill, so a key may hold more than fits into memory. New records come sorted by key
+ * already: if they are all in memory, the due records are not copied, and are sorted only within
+ * each key.
  *
  *     block   for each record: time u64, number u64, position if the number's highest bit is set,
  *             key and msgpack, each as a string
- *     note    the next number u64; how many records are held u64, their bytes u64; and the time of
- *             the first record u64, where reading begins: removed keys make reads slow
+ *     note    struct held_note
  *
  * Numbers ascend as records arrive, and order those with equal positions
  * (pipeline/flow/position.h). A shard has a note from its first record until the input ends.
@@ -63,15 +65,14 @@ bool held_has_due(const struct stage_task *t, uint64_t until_ms);
  */
 uint64_t held_first_block_end(const struct stage_task *t);
 /** As stage_ops.count_held. */
-struct stage_held held_count(struct store *store, uint16_t operator_number);
+struct stage_held held_count(const struct state_place *at);
 
 /* --- for inspecting or editing a state between two epochs. @thread any --- */
 
 /** @return 0 to go on */
 typedef int (*held_record_fn)(void *context, const struct held_record *record, struct error *e);
 /** Visit a shard's records, in no order. @return 0, what `fn` gave, MILL_ECORRUPT, MILL_EIO */
-int held_each(struct store *store, uint16_t operator_number, uint32_t shard, held_record_fn fn,
-              void *context, struct error *e);
+int held_each(const struct state_place *at, held_record_fn fn, void *context, struct error *e);
 
 struct held_edit {
     /** Whether the stored records of a key are to be removed. */
@@ -82,6 +83,5 @@ struct held_edit {
     bool wants_note; /**< the shard counts as having had records */
 };
 
-/** Add the changes of a shard to a batch. @return 0, MILL_ECORRUPT, MILL_EIO */
-int held_edit(struct store *store, uint16_t operator_number, uint32_t shard,
-              const struct held_edit *edit, struct store_batch *batch, struct error *e);
+/** @return 0, MILL_ECORRUPT, MILL_EIO */
+int held_edit(const struct state_place *at, const struct held_edit *edit, struct error *e);

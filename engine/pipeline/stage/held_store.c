@@ -1,53 +1,37 @@
 #include "pipeline/stage/held_store.h"
 
-#define NOTE_BYTES 32
+#include "base/min_max.h"
+#include "pipeline/stage/types/place_changes.h"
+#include "pipeline/state/keys.h"
+
+const struct note_type held_note_type = {NOTE_OF_EARLIER, .numbers = 6, .added = 2};
 
 int held_damaged(struct error *e)
 {
     return error_set(e, MILL_ECORRUPT, "a held record in the data directory is damaged");
 }
 
-void held_note_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_number, uint32_t shard)
+int held_read_note(const struct state_place *at, struct held_note *n, struct error *e)
 {
-    store_state_header(key, operator_number, (uint16_t)(STORE_IDLE_GROUP | shard));
+    *n = (struct held_note){.next = 1, .first_ms = UINT64_MAX, .from_ms = UINT64_MAX};
+    int rc = state_note_read(at, &held_note_type, n, e);
+    n->from_ms = min_u64(n->from_ms, n->first_ms); /* a note of 0.4.0 lacks it */
+    return rc;
 }
 
-int held_read_note(struct store *store, uint16_t operator_number, uint32_t shard,
-                   struct held_note *n, struct error *e)
+void held_put_block(const struct state_place *at, struct slice block, struct held_note *n)
 {
-    char key[STATE_KEY_HEADER_BYTES];
-    OWNED_BUFFER value = {.max = KIB};
-    held_note_key(key, operator_number, shard);
-    *n = (struct held_note){.next = 1, .first_ms = UINT64_MAX};
-    int rc = store_get(store, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
-    if (rc != 0 || value.size != NOTE_BYTES) {
-        return rc != 0 ? rc : held_damaged(e);
-    }
-    n->next = bytes_get_u64(value.data);
-    n->held = (struct stage_held){bytes_get_u64(value.data + 8), bytes_get_u64(value.data + 16)};
-    n->first_ms = bytes_get_u64(value.data + 24);
-    return 0;
+    char key[IDLE_KEY_HEADER_BYTES + sizeof(uint64_t)];
+    uint64_t time_ms = bytes_get_u64(block.data);
+    store_idle_header(key, at->operator_number, at->shard, time_ms);
+    memcpy(key + IDLE_KEY_HEADER_BYTES, block.data + sizeof time_ms, sizeof(uint64_t));
+    place_change(at, STORE_STATE, (struct slice){key, sizeof key}, block);
+    n->held.bytes += block.size;
+    n->first_ms = min_u64(n->first_ms, time_ms);
+    n->from_ms = min_u64(n->from_ms, time_ms);
 }
 
-void held_put_note(struct store_batch *batch, const char key[STATE_KEY_HEADER_BYTES],
-                   const struct held_note *n)
+void held_remove_block(const struct state_place *at, const struct state_cursor *c)
 {
-    char value[NOTE_BYTES];
-    bytes_put_u64(value, n->next);
-    bytes_put_u64(value + 8, n->held.records);
-    bytes_put_u64(value + 16, n->held.bytes);
-    bytes_put_u64(value + 24, n->first_ms);
-    store_batch_put(batch, STORE_STATE, (struct slice){key, STATE_KEY_HEADER_BYTES},
-                    (struct slice){value, sizeof value});
-}
-
-struct store_iterator *held_iterate_blocks(struct store *store, uint16_t operator_number,
-                                           uint32_t shard, const struct held_note *n)
-{
-    char from[IDLE_KEY_HEADER_BYTES];
-    char to[IDLE_KEY_HEADER_BYTES];
-    store_idle_header(from, operator_number, shard, n->first_ms);
-    store_idle_header(to, operator_number, shard, UINT64_MAX);
-    return store_iterate(store, STORE_STATE, (struct slice){from, sizeof from},
-                         (struct slice){to, sizeof to});
+    place_change(at, STORE_STATE, c->stored, PLACE_REMOVAL);
 }

@@ -7,9 +7,8 @@
 #include <stdint.h>
 
 #include "pipeline/stage/stage_chunk.h"
-#include "pipeline/state/keys.h"
-
-#define HELD_BLOCK_KEY_BYTES (IDLE_KEY_HEADER_BYTES + sizeof(uint64_t))
+#include "pipeline/stage/types/state_map.h"
+#include "pipeline/stage/types/state_note.h"
 
 #define HELD_HAS_POSITION ((uint64_t)1 << 63) /* a bit of a stored number */
 
@@ -25,7 +24,9 @@ struct held_record {
 struct held_note {
     uint64_t next;
     struct stage_held held;
-    uint64_t first_ms; /* UINT64_MAX: no record is held */
+    uint64_t first_ms;    /**< of the earliest record that is held; UINT64_MAX: none is */
+    uint64_t from_ms;     /**< of the first block. Reading begins here: removed keys are slow */
+    uint64_t released_ms; /**< earlier records are not held, though a block may have them */
 };
 
 /** @return MILL_ECORRUPT */
@@ -51,13 +52,24 @@ static inline int held_next_record(struct reader *in, struct held_record *r, str
     return is_sound ? 1 : held_damaged(e);
 }
 
-void held_note_key(char key[STATE_KEY_HEADER_BYTES], uint16_t operator_number, uint32_t shard);
-/** @param n  out: an empty note after a failure. @return 0, MILL_ENOENT, MILL_ECORRUPT, MILL_EIO */
-int held_read_note(struct store *store, uint16_t operator_number, uint32_t shard,
-                   struct held_note *n, struct error *e);
-void held_put_note(struct store_batch *batch, const char key[STATE_KEY_HEADER_BYTES],
-                   const struct held_note *n);
+/** The bytes that a record of a block has, by the reader before and after it. */
+static inline size_t held_record_bytes(const struct reader *before, const struct reader *after)
+{
+    return reader_left(before) - reader_left(after);
+}
 
-/** Iterate over a shard's blocks, by time. @owns the caller, until store_iterate_end */
-struct store_iterator *held_iterate_blocks(struct store *store, uint16_t operator_number,
-                                           uint32_t shard, const struct held_note *n);
+extern const struct note_type held_note_type;
+
+/** @param n  out: an empty note if there is none. @return as state_note_read */
+int held_read_note(const struct state_place *at, struct held_note *n, struct error *e);
+
+/** A shard's blocks, by time. */
+static inline struct state_range held_blocks(const struct held_note *n)
+{
+    return state_times(AREA_EARLIER, n->from_ms, UINT64_MAX);
+}
+
+/** Put a block, and count its bytes and its time in the note. */
+void held_put_block(const struct state_place *at, struct slice block, struct held_note *n);
+/** @param c  is at the block */
+void held_remove_block(const struct state_place *at, const struct state_cursor *c);

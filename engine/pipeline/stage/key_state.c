@@ -6,14 +6,12 @@
 #include "pipeline/data/key.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/held.h"
+#include "pipeline/stage/types/item_key.h"
 #include "pipeline/state/expiring/expiring_walk.h"
-#include "pipeline/state/keys.h"
 
 #define GROUPS_OF_SHARD (KEY_GROUP_COUNT / SHARD_COUNT)
 #define READ_BYTES      ((size_t)(4 * MIB)) /* the span grows while less is read */
 #define READ_BYTES_MAX  ((size_t)2 << 30)
-#define FILLED_TAG      2 /* operators/windows/fill_store.c */
-#define FILLED_BYTES    (STATE_KEY_HEADER_BYTES + 3)
 
 static int compare_slices(struct slice a, struct slice b)
 {
@@ -106,86 +104,12 @@ struct key_item key_state_item(const struct key_state *k, enum key_area area, ui
     return (struct key_item){k->key, k->group, (uint8_t)area, time_ms, {"", 0}, value};
 }
 
-/* --- keys of the store --- */
-
-static bool has_key_as_element(enum key_area area)
-{
-    return area == AREA_ELEMENT || area == AREA_KEPT || area == AREA_GROWING || area == AREA_GROUP;
-}
-
-/* Write the bytes that precede the encoded key in a store key. @return their number */
-static size_t write_head(char head[DEADLINE_KEY_HEADER_BYTES], uint16_t number,
-                         const struct key_item *p)
-{
-    uint32_t shard = shard_of_group(p->group);
-    switch ((enum key_area)p->area) {
-    case AREA_PANE:
-        store_deadline_header(head, number, p->group, p->time_ms);
-        return DEADLINE_KEY_HEADER_BYTES;
-    case AREA_ELEMENT:
-    case AREA_GROUP:
-        store_element_header(head, number, p->group, p->time_ms);
-        return DEADLINE_KEY_HEADER_BYTES;
-    case AREA_KEPT:
-        store_state_header(head, number, (uint16_t)(STORE_KEPT_GROUP + shard));
-        return STATE_KEY_HEADER_BYTES;
-    case AREA_GROWING:
-        store_state_header(head, number, (uint16_t)(STORE_GROWING_GROUP + shard));
-        return STATE_KEY_HEADER_BYTES;
-    case AREA_FILLED:
-        store_state_header(head, number, (uint16_t)(STORE_KEPT_GROUP + shard));
-        head[STATE_KEY_HEADER_BYTES] = FILLED_TAG;
-        bytes_put_u16(head + STATE_KEY_HEADER_BYTES + 1, p->group);
-        return FILLED_BYTES;
-    case AREA_EARLIER:
-        store_idle_header(head, number, shard, p->time_ms);
-        return IDLE_KEY_HEADER_BYTES;
-    case AREA_VALUE:
-    case AREA_HELD:
-    case AREA_COUNT:
-        break;
-    }
-    check(p->area == AREA_VALUE);
-    store_state_header(head, number, p->group);
-    return STATE_KEY_HEADER_BYTES;
-}
-
-static void write_key(const struct key_item *p, uint16_t number, struct buffer *into)
-{
-    char head[DEADLINE_KEY_HEADER_BYTES];
-    (void)!buffer_append(into, head, write_head(head, number, p));
-    if (has_key_as_element(p->area)) {
-        key_add_as_element(into, p->key);
-    } else {
-        (void)!buffer_append(into, p->key.data, p->key.size);
-    }
-    (void)!buffer_append(into, p->rest.data, p->rest.size);
-    check(!into->failed);
-}
-
-void key_item_change(const struct key_item *item, uint16_t operator_number, bool is_put,
-                     struct store_batch *batch)
-{
-    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
-    write_key(item, operator_number, &key);
-    if (is_put) {
-        store_batch_put(batch, STORE_STATE, buffer_slice(&key), item->value);
-    } else {
-        store_batch_remove(batch, STORE_STATE, buffer_slice(&key));
-    }
-}
-
 /* --- reading some groups of one shard --- */
-
-static int damaged(struct error *e)
-{
-    return error_set(e, MILL_ECORRUPT, "a key of a state in the data directory is damaged");
-}
 
 static int add_item(struct key_reader *r, struct key_item *p, struct error *e)
 {
     if (p->key.size == 0) {
-        return damaged(e);
+        return item_key_damaged(e);
     }
     p->group = key_state_of(p->key).group;
     if (p->group < r->from || p->group >= r->to ||
@@ -199,39 +123,15 @@ static int add_item(struct key_reader *r, struct key_item *p, struct error *e)
                            "a key has more than 2 GiB of state, which is too much to show");
 }
 
-static int add_entry(struct key_reader *r, enum key_area area, size_t head_size, struct slice entry,
+static int add_entry(struct key_reader *r, enum key_area area, struct slice entry,
                      struct slice value, struct error *e)
 {
-    if (entry.size <= head_size) {
+    if (entry.size == STATE_KEY_HEADER_BYTES) {
         return 0; /* a note of the shard */
     }
-    bool is_by_time =
-        area == AREA_PANE || area == AREA_ELEMENT || area == AREA_EARLIER || area == AREA_GROUP;
-    struct key_item p = {
-        .key = {entry.data + head_size, entry.size - head_size},
-        .area = (uint8_t)area,
-        .time_ms = is_by_time ? bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES) : 0,
-        .value = value,
-    };
-    if (has_key_as_element(area)) {
-        size_t size = key_element_size(p.key);
-        buffer_clear(&r->entry_key);
-        if (size == 0 || key_of_element((struct slice){p.key.data, size}, &r->entry_key) != 0) {
-            return damaged(e);
-        }
-        p.rest = (struct slice){p.key.data + size, p.key.size - size};
-        p.key = buffer_slice(&r->entry_key);
-    }
-    return add_item(r, &p, e);
-}
-
-/* Turn `prefix` into the first key after all keys that begin with it. */
-static void step_over(struct buffer *prefix)
-{
-    while ((uint8_t)prefix->data[prefix->size - 1] == UINT8_MAX) {
-        prefix->size--;
-    }
-    prefix->data[prefix->size - 1]++;
+    struct key_item p = {.area = (uint8_t)area, .value = value};
+    int rc = item_key_read(entry, &p, &r->entry_key, e);
+    return rc == 0 ? add_item(r, &p, e) : rc;
 }
 
 /* Return the size of the key of the group that an entry of AREA_GROUP belongs to. */
@@ -243,25 +143,24 @@ static size_t group_key_size(struct slice entry)
 }
 
 /* A group may have any number of rows, so the walk leaps over them. */
-static int read_range(struct key_reader *r, enum key_area area, size_t head_size,
-                      struct buffer *from, struct slice to, struct error *e)
+static int read_range(struct key_reader *r, enum key_area area, struct slice from, struct slice to,
+                      struct error *e)
 {
-    OWNED_ITERATOR *i = store_iterate(r->store, STORE_STATE, buffer_slice(from), to);
+    OWNED_ITERATOR *i = store_iterate(r->store, STORE_STATE, from, to);
     struct slice entry;
     struct slice value;
     int rc = 0;
     while (rc == 0 && (rc = store_next(i, &entry, &value, e)) == 1) {
         size_t size = area == AREA_GROUP ? group_key_size(entry) : entry.size;
         if (size == entry.size) {
-            rc = add_entry(r, area, head_size, entry, value, e);
-        } else if (size <= head_size) {
-            rc = damaged(e);
+            rc = add_entry(r, area, entry, value, e);
+        } else if (size <= DEADLINE_KEY_HEADER_BYTES) {
+            rc = item_key_damaged(e);
         } else {
-            buffer_clear(from);
-            rc = buffer_append(from, entry.data, size);
-            step_over(from);
+            OWNED char *next = memcpy(memory_alloc(size), entry.data, size);
             store_iterate_end(i);
-            i = store_iterate(r->store, STORE_STATE, buffer_slice(from), to);
+            i = store_iterate(r->store, STORE_STATE,
+                              (struct slice){next, item_key_step_over(next, size)}, to);
         }
     }
     return rc;
@@ -270,28 +169,20 @@ static int read_range(struct key_reader *r, enum key_area area, size_t head_size
 /* Read the entries of an area at one time; for AREA_EARLIER, at all times. */
 static int read_area(struct key_reader *r, enum key_area area, uint64_t time_ms, struct error *e)
 {
-    char head[DEADLINE_KEY_HEADER_BYTES];
-    struct key_item first = {{"", 0}, (uint16_t)r->from, (uint8_t)area, time_ms, {"", 0}, {"", 0}};
+    struct slice key = area == AREA_EARLIER ? STATE_EMPTY : r->only;
+    struct key_item first = {key, (uint16_t)r->from, (uint8_t)area, time_ms, .rest = {"", 0}};
     struct key_item last = first;
-    OWNED_BUFFER from = {.max = SIZE_MAX / 2};
-    OWNED_BUFFER to = {.max = SIZE_MAX / 2};
-    size_t head_size = write_head(head, r->operator_number, &first);
     last.group = (uint16_t)(r->to - 1);
     last.time_ms = area == AREA_EARLIER ? UINT64_MAX : time_ms;
-    if (r->only.size > 0 && area != AREA_EARLIER) {
-        first.key = r->only;
-        write_key(&first, r->operator_number, &from);
-        write_key(&first, r->operator_number, &to);
+    ITEM_KEY(room);
+    OWNED char *end = memory_alloc(item_key_bytes_max(&last) + 1);
+    struct slice to = item_key_write(end, r->operator_number, &last);
+    if (key.size > 0 && !item_key_has_name(area)) {
+        end[to.size++] = 0;
     } else {
-        (void)!buffer_append(&from, head, head_size);
-        (void)!buffer_append(&to, head, write_head(head, r->operator_number, &last));
+        to.size = item_key_step_over(end, to.size);
     }
-    if (first.key.size > 0 && !has_key_as_element(area)) {
-        (void)!buffer_append_byte(&to, 0);
-    } else {
-        step_over(&to);
-    }
-    return read_range(r, area, head_size, &from, buffer_slice(&to), e);
+    return read_range(r, area, item_key_make(&room, r->operator_number, &first), to, e);
 }
 
 /* Find the shard's first pane at or after *time_ms, and set *time_ms to its time. @return 1; 0: no
@@ -309,7 +200,7 @@ static int find_pane(const struct key_reader *r, uint64_t *time_ms, struct error
     struct slice value;
     int rc = store_next(i, &entry, &value, e);
     if (rc == 1 && entry.size < DEADLINE_KEY_HEADER_BYTES) {
-        return damaged(e);
+        return item_key_damaged(e);
     }
     *time_ms = rc == 1 ? bytes_get_u64(entry.data + STATE_KEY_HEADER_BYTES) : 0;
     return rc;
@@ -381,6 +272,7 @@ static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struc
 {
     uint32_t shard = shard_of_group(from);
     uint32_t end = (shard + 1) * GROUPS_OF_SHARD;
+    struct state_place at = {r->store, r->operator_number, .shard = shard};
     int rc = 0;
     key_items_clear(&r->read);
     r->at = 0;
@@ -397,7 +289,7 @@ static int read_groups(struct key_reader *r, uint32_t from, uint32_t span, struc
         rc = area == AREA_PANE    ? read_panes(r, e)
              : area == AREA_VALUE ? read_values(r, shard, e)
              : area == AREA_GROUP ? read_changing_groups(r, e)
-             : area == AREA_HELD  ? held_each(r->store, r->operator_number, shard, add_held, r, e)
+             : area == AREA_HELD  ? held_each(&at, add_held, r, e)
                                   : read_area(r, area, 0, e);
     }
     sort(&r->read);

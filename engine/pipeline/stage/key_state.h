@@ -1,7 +1,9 @@
 /*
- * All that the store has of a key of an operator, as *items*: entries without the operator's
- * number. The store has them in several areas (pipeline/state/keys.h), most of them by time. A
- * reader brings them together, some key groups at a time.
+ * All that the store has of a key of an operator, as *items* (types/key_item.h). They are in
+ * several areas, most of them by time. A reader brings them together, some key groups at a time.
+ *
+ * A group of changing rows is an item, but the rows that are stored after it are not. An operator
+ * with AREA_GROUP has no other area.
  *
  * Entries that only say when to look at a key are not items: they follow from the items.
  *
@@ -10,34 +12,7 @@
 #pragma once
 
 #include "base/memory.h"
-#include "pipeline/state/store.h"
-
-/** Exports have these numbers. */
-enum key_area {
-    AREA_VALUE,   /**< under the key alone */
-    AREA_PANE,    /**< by time */
-    AREA_ELEMENT, /**< by time; `rest` tells them apart */
-    AREA_KEPT,    /**< a session that has given its result; `rest` has its time */
-    AREA_GROWING, /**< a part of a session; `rest` has its time and number */
-    AREA_FILLED,  /**< the latest result, of fill */
-    AREA_EARLIER, /**< an earlier result, by time */
-    AREA_HELD,    /**< a record that waits, by time; `rest` is its position and number */
-    /** A group of changing rows, by the end of its window; `rest` has the start. The rows that are
-     *  stored after it are not items. An operator with this area has no other. */
-    AREA_GROUP,
-    AREA_COUNT
-};
-
-#define AREA_BIT(area) (1u << (area))
-
-struct key_item {
-    struct slice key; /**< encoded */
-    uint16_t group;
-    uint8_t area;
-    uint64_t time_ms; /**< 0 in areas that are not by time */
-    struct slice rest;
-    struct slice value;
-};
+#include "pipeline/stage/types/state_map.h"
 
 /** The items of one key, by area, time and rest. Borrowed. */
 struct key_state {
@@ -70,10 +45,6 @@ struct key_state key_state_in(const struct key_state *k, enum key_area area);
 /** An item of the key, without `rest`. */
 struct key_item key_state_item(const struct key_state *k, enum key_area area, uint64_t time_ms,
                                struct slice value);
-
-/** Put an item into the store, or remove it. Not of AREA_HELD. */
-void key_item_change(const struct key_item *item, uint16_t operator_number, bool is_put,
-                     struct store_batch *batch);
 
 struct key_reader {
     struct store *store;

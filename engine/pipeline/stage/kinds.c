@@ -6,6 +6,7 @@
 #include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/state/delta.h"
 
 #define FORGOTTEN_BYTES_MAX ((size_t)(4 * MIB)) /* of a shard, in memory */
 

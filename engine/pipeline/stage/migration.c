@@ -3,9 +3,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "pipeline/flow/share.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/place_changes.h"
 #include "pipeline/state/keys.h"
-#include "pipeline/state/meta.h"
 
 #define POSITION_BYTES_MAX (LIMIT_KEY_BYTES_MAX + KIB)
 #define BYTES_OF_KEY       256 /* a larger state counts like several keys */
@@ -62,50 +61,20 @@ static void write_place(const struct migration *s)
     check(rc == 0);
     char key[STATE_KEY_HEADER_BYTES];
     store_migration_key(key, t->operator_number, t->shard);
-    store_batch_put(shard_changes(t), STORE_STATE, (struct slice){key, sizeof key},
-                    buffer_slice(&bytes));
+    place_change(STATE_OF(t), STORE_STATE, (struct slice){key, sizeof key}, buffer_slice(&bytes));
 }
 
 /* --- going through a shard --- */
 
-/* Set the bounds of the entries that have states: by key, or for windows by time.
- * @param is_second  the sessions that are kept for late records, which come after the other
- * entries */
-static void set_bounds(const struct stage_chunk *c, bool is_second, struct store_key *from,
-                       struct store_key *to)
+/* Returns the area of the key at which a scan continues. */
+static enum key_area area_of_position(struct slice next)
 {
-    uint16_t number = c->task->operator_number;
-    uint16_t group = first_group_of_shard(c->task->shard);
-    *from = *to = (struct store_key){.size = STATE_KEY_HEADER_BYTES};
-    if (is_second) {
-        store_state_header(from->bytes, number, (uint16_t)(STORE_KEPT_GROUP + c->task->shard));
-        store_state_header(to->bytes, number, (uint16_t)(STORE_KEPT_GROUP + c->task->shard + 1));
-        from->size++; /* after the shard's note */
-    } else if (c->stage->has_windows && c->stage->window.kind != WINDOW_SESSION) {
-        store_deadline_header(from->bytes, number, group, 0);
-        store_deadline_header(to->bytes, number, group, UINT64_MAX);
-        from->size = to->size = DEADLINE_TIME_END;
-    } else {
-        store_state_header(from->bytes, number, group);
-        store_state_header(to->bytes, number, first_group_of_shard(c->task->shard + 1));
+    if (next.size <= STATE_KEY_HEADER_BYTES) {
+        return AREA_COUNT;
     }
-}
-
-static bool is_kept_session(struct slice key)
-{
-    return key.size > STATE_KEY_HEADER_BYTES && bytes_get_u16(key.data) < STORE_DEADLINE_OPERATOR &&
-           bytes_get_u16(key.data + 2) >= STORE_KEPT_GROUP;
-}
-
-static struct store_iterator *iterate(const struct migration *s, bool is_second)
-{
-    struct store_key from;
-    struct store_key to;
-    set_bounds(s->chunk, is_second, &from, &to);
-    struct slice next = {s->next.data, s->next.size};
-    bool goes_on = next.size > 0 && is_kept_session(next) == is_second;
-    return store_iterate(s->chunk->task->store, STORE_STATE,
-                         goes_on ? next : store_key_slice(&from), store_key_slice(&to));
+    return bytes_get_u16(next.data) >= STORE_DEADLINE_OPERATOR ? AREA_PANE
+           : bytes_get_u16(next.data + 2) >= STORE_KEPT_GROUP  ? AREA_KEPT
+                                                               : AREA_VALUE;
 }
 
 /* Make the scan continue after `key`: the next possible key is `key` followed by a zero byte. */
@@ -116,39 +85,42 @@ static int go_on_after(struct migration *s, struct slice key)
     return rc == 0 ? buffer_append_byte(&s->next, 0) : rc;
 }
 
-static int give_range(struct migration *s, bool is_second, migration_fn give, void *context,
-                      struct error *e)
+static int give_area(struct migration *s, enum key_area area, state_item_fn give, void *context,
+                     struct error *e)
 {
-    struct store_iterator *i = iterate(s, is_second);
-    struct slice key;
-    struct slice value;
+    const struct stage_task *t = s->chunk->task;
+    struct slice next = buffer_slice(&s->next);
+    OWNED_CURSOR c;
     uint64_t done = 0;
-    int rc = store_next(i, &key, &value, e);
-    while (rc == 1 && done < s->chunk->task->migration.max) {
-        done += 1 + value.size / BYTES_OF_KEY;
-        rc = give(context, key, value, e);
+    state_cursor_resume(&c, STATE_OF(t), area, area_of_position(next) == area ? next : STATE_EMPTY);
+    int rc = state_cursor_next(&c, e);
+    while (rc == 1 && done < t->migration.max) {
+        done += 1 + c.item.value.size / BYTES_OF_KEY;
+        rc = give(context, &c.item, e);
         if (rc == MIGRATION_WAITS) {
             break;
         }
-        rc = rc == 0 ? go_on_after(s, key) : rc;
-        rc = rc == 0 ? store_next(i, &key, &value, e) : rc;
+        rc = rc == 0 ? go_on_after(s, c.stored) : rc;
+        rc = rc == 0 ? state_cursor_next(&c, e) : rc;
         s->has_moved = true;
     }
-    store_iterate_end(i);
     s->is_over = rc == 0;
     return rc < 0 ? rc : 0;
 }
 
-static int give_next(struct migration *s, migration_fn give, void *context, struct error *e)
+/* Windows have their states by time, and other stages by key. Two kinds have a second area. */
+static int give_next(struct migration *s, state_item_fn give, void *context, struct error *e)
 {
     const struct graph_stage *stage = s->chunk->stage;
-    bool has_second = stage->correct_ms > 0 && stage->window.kind == WINDOW_SESSION;
-    s->is_over = is_kept_session(buffer_slice(&s->next));
-    int rc = s->is_over ? 0 : give_range(s, false, give, context, e);
-    return rc == 0 && s->is_over && has_second ? give_range(s, true, give, context, e) : rc;
+    bool has_panes = stage->has_windows && stage->window.kind != WINDOW_SESSION;
+    bool has_second = has_panes ? stage->is_endless : stage->correct_ms > 0;
+    enum key_area second = has_panes ? AREA_VALUE : AREA_KEPT;
+    s->is_over = area_of_position(buffer_slice(&s->next)) == second;
+    int rc = s->is_over ? 0 : give_area(s, has_panes ? AREA_PANE : AREA_VALUE, give, context, e);
+    return rc == 0 && s->is_over && has_second ? give_area(s, second, give, context, e) : rc;
 }
 
-int migration_begin(struct migration *s, const struct stage_chunk *c, migration_fn give,
+int migration_begin(struct migration *s, const struct stage_chunk *c, state_item_fn give,
                     void *context, struct error *e)
 {
     const struct stage_task *t = c->task;
@@ -191,12 +163,11 @@ void migration_end(struct migration *s)
 static uint32_t groups_done(const struct position *p, uint32_t shard)
 {
     uint32_t all = KEY_GROUP_COUNT / SHARD_COUNT;
-    if (p->is_over || is_kept_session(p->next)) {
+    enum key_area area = area_of_position(p->next);
+    if (p->is_over || area == AREA_KEPT) {
         return all;
     }
-    bool is_by_key = p->next.size > STATE_KEY_HEADER_BYTES &&
-                     (bytes_get_u16(p->next.data) & STORE_DEADLINE_OPERATOR) == 0;
-    return is_by_key ? bytes_get_u16(p->next.data + 2) - first_group_of_shard(shard) : 0;
+    return area == AREA_VALUE ? bytes_get_u16(p->next.data + 2) - first_group_of_shard(shard) : 0;
 }
 
 struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,

@@ -24,6 +24,7 @@
 
 #include "base/buffer.h"
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/types/state_map.h"
 
 #define MIGRATION_WAITS 1
 
@@ -37,17 +38,14 @@ struct migration {
     struct buffer next;     /**< the key at which the scan continues; empty: the first */
 };
 
-/** @param key, value  of an entry, borrowed. @return 0 to go on; MIGRATION_WAITS: the entry keeps
- * its format until it is removed, and the scan comes back to it */
-typedef int (*migration_fn)(void *context, struct slice key, struct slice value, struct error *e);
-
 /**
- * Passes the shard's next entries to `give`, up to the limit for an epoch. Does nothing if all
+ * Passes the shard's next items to `give`, up to the limit for an epoch. Does nothing if all
  * states have the present format. Call migration_end when the stage has run.
- * @param give NULL: the stage reads all its states anyway
+ * @param give returns 0 to go on, or MIGRATION_WAITS: the item keeps its format until it is
+ * removed, and the scan comes back to it. NULL: the stage reads all its states anyway
  * @return 0, what `give` returned, MILL_ECORRUPT, MILL_EIO
  */
-int migration_begin(struct migration *s, const struct stage_chunk *c, migration_fn give,
+int migration_begin(struct migration *s, const struct stage_chunk *c, state_item_fn give,
                     void *context, struct error *e);
 /** Adds the scan's position to the shard's changes, and frees the scan's memory. */
 void migration_end(struct migration *s);

@@ -28,9 +28,8 @@
 #include "pipeline/flow/catch_up.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/share.h"
-#include "pipeline/state/delta.h"
+#include "pipeline/stage/types/state_place.h"
 #include "pipeline/state/expiring/expiring.h"
-#include "pipeline/state/store.h"
 
 /** A value that an operator starts with; key order within the list. */
 struct stage_initial {
@@ -135,14 +134,6 @@ static inline int64_t stage_timers_ms(const struct stage_task *t)
 struct stage_chunk;
 struct state_form;
 
-/** A state that is being inspected. All fields are borrowed. */
-struct stage_shown {
-    struct store *store;
-    uint16_t operator_number; /**< in the store's keys */
-    struct slice key;
-    struct slice value;
-};
-
 /** Records that wait for the watermark. */
 struct stage_held {
     uint64_t records;
@@ -227,15 +218,14 @@ struct stage_ops {
     /** Whether something that gives rows is due by the clock. NULL counts as false. */
     bool (*has_expired)(const struct graph_stage *stage, const struct stage_task *t);
     /** Counts the records that wait for the watermark. NULL: the stage holds no records. */
-    struct stage_held (*count_held)(struct store *store, uint16_t operator_number);
+    struct stage_held (*count_held)(const struct state_place *at);
     /** Whether a shard that is not ignored holds a record before a time. NULL counts as false. */
     bool (*holds_before)(const struct stage_task *t, uint64_t time_ms);
     /**
      * Appends a name and its value to the operator's map in `stats`. NULL: the stage adds no field.
      * @param shards a bit for each shard to count
      */
-    void (*pack_figures)(struct store *store, uint16_t operator_number, uint32_t shards,
-                         struct buffer *into);
+    void (*pack_figures)(const struct state_place *at, uint32_t shards, struct buffer *into);
 };
 
 /** Ends with NULL: base/kinds.h. */

@@ -4,13 +4,13 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/min_max.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/script/host_lua.h"
 #include "pipeline/script/record_location.h"
 #include "pipeline/script/segment.h"
-#include "pipeline/state/keys.h"
 #include "pipeline/state/value_version.h"
 
 /* Keys and values that are copied for one call. */
@@ -182,19 +182,11 @@ struct slice stage_chunk_key(const struct stage_chunk *c, struct slice head, str
     return (struct slice){full, head.size + key.size};
 }
 
-struct slice stage_chunk_state_key(const struct stage_chunk *c, struct slice key)
+uint64_t stage_chunk_pace_ms(const struct stage_chunk *c)
 {
-    char head[STATE_KEY_HEADER_BYTES];
-    store_state_header(head, c->task->operator_number, key_group_of(hash_key(key.data, key.size)));
-    return stage_chunk_key(c, (struct slice){head, sizeof head}, key);
-}
-
-struct slice stage_chunk_due_key(const struct stage_chunk *c, struct slice key, uint64_t time_ms)
-{
-    char head[DEADLINE_KEY_HEADER_BYTES];
-    store_deadline_header(head, c->task->operator_number,
-                          key_group_of(hash_key(key.data, key.size)), time_ms);
-    return stage_chunk_key(c, (struct slice){head, sizeof head}, key);
+    const struct stage_task *t = c->task;
+    int64_t moved_ms = t->before_ms < 0 ? 0 : t->watermark_ms - t->before_ms;
+    return (uint64_t)max_i64(moved_ms, c->h->graph->options.batch_ms);
 }
 
 static void begin_run(const struct stage_chunk *c)

@@ -89,13 +89,10 @@ int stage_chunk_take_version(const struct stage_chunk *c, struct slice *value, u
  * @param old as in stage_chunk_take_version
  */
 void stage_chunk_add_version(const struct stage_chunk *c, struct buffer *into, uint16_t old);
-/** A key of the store: a head, then the encoded key. It lives in the arena until stage_chunk_clear.
- */
+/** Returns a head followed by a key. It lives in the arena until stage_chunk_clear. */
 struct slice stage_chunk_key(const struct stage_chunk *c, struct slice head, struct slice key);
-/** Like stage_chunk_key: returns the store key of a key's state. */
-struct slice stage_chunk_state_key(const struct stage_chunk *c, struct slice key);
-/** Like stage_chunk_key: returns the store key of a key's entry by time (shard.h). */
-struct slice stage_chunk_due_key(const struct stage_chunk *c, struct slice key, uint64_t time_ms);
+/** Returns about how far the stage's time goes in an epoch. */
+uint64_t stage_chunk_pace_ms(const struct stage_chunk *c);
 /**
  * Marks a group as its key's window that ends at `end_ms`.
  * @param end_ms on the scale of window_scaled

@@ -316,11 +316,11 @@ int state_form_show_versioned(const struct state_subject *s, struct slice stored
     return state_form_add_value(stored, &into->value) ? 0 : state_form_damaged(s, e);
 }
 
-void state_change_index(struct state_change *c, const struct key_state *k, enum key_area area,
-                        uint64_t time_ms, bool is_put)
+void state_change_index(struct state_change *c, struct key_item item, bool is_put)
 {
-    if (time_ms != 0) {
-        struct key_item entry = key_state_item(k, area, time_ms, (struct slice){"", 0});
-        key_item_change(&entry, c->subject->number, is_put, c->batch);
+    if (is_put) {
+        state_put(&c->at, item, STATE_EMPTY);
+    } else {
+        state_remove(&c->at, item);
     }
 }

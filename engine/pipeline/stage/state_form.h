@@ -12,6 +12,7 @@
 
 #include "pipeline/flow/identity.h"
 #include "pipeline/stage/key_state.h"
+#include "pipeline/stage/types/value_type.h"
 
 struct state_form;
 
@@ -44,8 +45,7 @@ struct state_shown {
 /** The change of one shard. */
 struct state_change {
     const struct state_subject *subject;
-    struct store_batch *batch;
-    uint32_t shard;
+    struct state_place at;
     uint64_t epoch;    /**< the number that the change takes */
     int64_t latest_ms; /**< out: raised to the start of the latest pane in event time */
     int64_t tally[4];  /**< the form's own; 0 at first */
@@ -54,8 +54,9 @@ struct state_change {
 /** Functions return 0, MILL_ECORRUPT or MILL_EIO; with MILL_EINVAL they refuse what a user gave. */
 struct state_form {
     uint32_t areas;
-    bool has_values; /**< each key that the script knows has AREA_VALUE */
-    bool is_result;  /**< a key shows as one reduced value, so `state` prefers it to windows */
+    const struct value_type *values; /**< of AREA_VALUE, if these have deadlines; else NULL */
+    bool has_values;                 /**< each key that the script knows has AREA_VALUE */
+    bool is_result; /**< a key shows as one reduced value, so `state` prefers it to windows */
     bool is_cache;
     bool reads_changes; /**< as in the identity. Operators of one kind may have two forms */
     /** Its state must match what ledgers say it has got, so it moves only as a whole
@@ -85,7 +86,7 @@ struct state_form {
     /** Refuse detached items that this store cannot go on with. NULL: all items are accepted. */
     int (*admit)(const struct state_subject *s, const struct key_state *k, struct error *e);
     /** Called when a key's items are put or removed: puts or removes the entries derived from
-     * them. NULL: there are no such entries. */
+     * them, except for deadlines. NULL: there are no such entries. */
     int (*follow)(struct state_change *c, const struct key_state *k, bool is_put, struct error *e);
     /** Called after all keys of the shard were changed. May be NULL. */
     int (*finish)(struct state_change *c, struct error *e);
@@ -145,9 +146,9 @@ void state_form_add_histogram(struct slice sketch, struct buffer *into);
 /** Show a value that may have a version (pipeline/state/value_version.h). */
 int state_form_show_versioned(const struct state_subject *s, struct slice stored,
                               struct state_shown *into, struct error *e);
-/**
- * Put or remove the entry that has the stage look at a key at a time; does nothing for time 0.
- * @param area AREA_PANE or AREA_EARLIER: where the stage has such entries
- */
-void state_change_index(struct state_change *c, const struct key_state *k, enum key_area area,
-                        uint64_t time_ms, bool is_put);
+/** Put an item that only has to exist, or remove it. */
+void state_change_index(struct state_change *c, struct key_item item, bool is_put);
+
+/** The shard of a subject that has a key group, to be read. It lives until the end of the block. */
+#define STATE_OF_SUBJECT(s, group)                                                                 \
+    (&(const struct state_place){(s)->store, (s)->number, shard_of_group(group), 0, NULL, NULL})

@@ -2,31 +2,18 @@
 
 #include "base/hash.h"
 #include "pipeline/data/key.h"
-#include "pipeline/state/keys.h"
-
-static struct store_iterator *iterate(const struct stage_task *task, uint32_t first, uint32_t end)
-{
-    char from[STATE_KEY_HEADER_BYTES];
-    char to[STATE_KEY_HEADER_BYTES];
-    store_state_header(from, task->operator_number, first_group_of_shard(first));
-    store_state_header(to, task->operator_number, first_group_of_shard(end));
-    return store_iterate(task->store, STORE_STATE, (struct slice){from, sizeof from},
-                         (struct slice){to, sizeof to});
-}
 
 void state_scan_open(struct state_scan *s, const struct stage_task *task)
 {
     *s = (struct state_scan){.task = task};
     if (task->initial == NULL) {
-        s->iterator = iterate(task, task->shard, task->shard + 1);
+        state_cursor_open(&s->stored, STATE_OF(task), state_area(AREA_VALUE));
     }
 }
 
 void state_scan_close(struct state_scan *s)
 {
-    if (s->iterator != NULL) {
-        store_iterate_end(s->iterator);
-    }
+    state_cursor_close(&s->stored);
     *s = (struct state_scan){0};
 }
 
@@ -47,20 +34,14 @@ static int next_initial(struct state_scan *s)
 
 int state_scan_next(struct state_scan *s, struct error *e)
 {
-    if (s->iterator == NULL) {
+    if (s->task->initial != NULL) {
         return next_initial(s);
     }
-    struct slice key;
-    int rc = store_next(s->iterator, &key, &s->value, e);
-    if (rc != 1) {
-        return rc;
-    }
-    if (key.size <= STATE_KEY_HEADER_BYTES) {
-        return error_set(e, MILL_ECORRUPT, "a key of the state is damaged");
-    }
-    s->key_group = bytes_get_u16(key.data + 2);
-    s->key = (struct slice){key.data + STATE_KEY_HEADER_BYTES, key.size - STATE_KEY_HEADER_BYTES};
-    return 1;
+    int rc = state_cursor_next(&s->stored, e);
+    s->key_group = s->stored.item.group;
+    s->key = s->stored.item.key;
+    s->value = s->stored.item.value;
+    return rc;
 }
 
 static int compare(const struct state_scan *s, const struct shuffle_entry *entry)
@@ -75,19 +56,6 @@ int state_scan_order(const struct state_scan *s, int has_state, const struct shu
                      int has_entry)
 {
     return has_entry == 0 ? 1 : has_state == 0 ? -1 : compare(s, entry);
-}
-
-bool state_scan_finds_any(const struct stage_task *task)
-{
-    FOR_EACH_SHARD (shard, ~task->ignored_shards) {
-        OWNED_ITERATOR *i = iterate(task, shard, shard + 1);
-        struct slice key;
-        struct slice value;
-        if (store_next(i, &key, &value, NULL) != 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static int compare_initial(const struct stage_initial *i, uint16_t key_group, struct slice key)

@@ -8,10 +8,10 @@
 #include "base/error.h"
 #include "pipeline/flow/shuffle.h"
 #include "pipeline/stage/stage.h"
-#include "pipeline/state/store.h"
+#include "pipeline/stage/types/state_map.h"
 
 struct state_scan {
-    struct store_iterator *iterator; /**< NULL when the operator is new */
+    struct state_cursor stored; /**< closed when the operator is new */
     const struct stage_task *task;
     uint32_t at;        /**< in task->initial */
     uint16_t key_group; /**< of the current key */
@@ -34,7 +34,3 @@ int state_scan_order(const struct state_scan *s, int has_state, const struct shu
 
 /** Returns the state that a new operator starts with for a key, or NULL. */
 const struct stage_initial *state_initial_find(const struct stage_task *task, struct slice key);
-
-/** Whether the store has a state of any shard of the stage, or cannot be read. @thread coordinator
- */
-bool state_scan_finds_any(const struct stage_task *task);

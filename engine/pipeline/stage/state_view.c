@@ -6,6 +6,7 @@
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/stage/state_form.h"
+#include "pipeline/state/meta.h"
 
 #define JSON_BYTES_MAX ((size_t)1 << 30)
 
@@ -144,4 +145,9 @@ int state_view_find(struct state_view *v, struct slice key, struct state_entry *
     set_place(v, &k);
     v->was_found = true;
     return rc == 0 ? give(v, &k, entry, e) : rc;
+}
+
+bool state_view_is_of_cluster(struct store *store)
+{
+    return meta_has(store, META_CLUSTER, NULL) == 1;
 }

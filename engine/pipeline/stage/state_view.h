@@ -54,3 +54,6 @@ int state_view_next(struct state_view *v, struct state_entry *entry, struct erro
  */
 int state_view_find(struct state_view *v, struct slice key, struct state_entry *entry,
                     struct error *e);
+
+/** Whether a store is the cache of an instance of a cluster, and so may lack shards. */
+bool state_view_is_of_cluster(struct store *store);

@@ -13,12 +13,13 @@
 #define FRAGMENT_BYTES (2 * MIB) /* of a fragment: it is in memory several times */
 #define SHARD_SHARE    4         /* one shard has at most 1 / SHARD_SHARE of the budget */
 #define LATER_SHARE    64        /* likewise, once there are fragments */
+#define COUNTED_SHARE  256       /* a shard counts its bytes whenever it has added this share */
 #define KIND_BYTES     3u        /* of a key: they tell its operator and kind of entry */
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max)
 {
     *d = (struct delta){.store = store, .stage_count = stage_count, .bytes_max = bytes_max};
-    d->batches = memory_zero((size_t)stage_count * SHARD_COUNT + 1, sizeof(struct store_batch *));
+    d->shards = memory_zero((size_t)stage_count * SHARD_COUNT + 1, sizeof *d->shards);
     pthread_mutex_init(&d->lock, NULL);
 }
 
@@ -26,8 +27,8 @@ void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size
  * many fragments. */
 static void forget_batch(struct delta *d, uint32_t index)
 {
-    store_batch_destroy(d->batches[index]);
-    d->batches[index] = NULL;
+    store_batch_destroy(d->shards[index].batch);
+    d->shards[index] = (struct delta_shard){0};
 }
 
 static void forget_batches(struct delta *d)
@@ -42,7 +43,7 @@ void delta_deinit(struct delta *d)
 {
     forget_batches(d);
     fragment_list_clear(&d->sorted);
-    memory_free(d->batches);
+    memory_free(d->shards);
     pthread_mutex_destroy(&d->lock);
     *d = (struct delta){0};
 }
@@ -60,8 +61,6 @@ int delta_begin(struct delta *d, uint64_t epoch, struct error *e)
 {
     forget_batches(d);
     int rc = d->fragment_count > 0 ? remove_fragments(d->store, d->epoch + 1, e) : 0;
-    rc = rc == 0 && d->is_ahead ? parts_forget(d->store, epoch - 1, e) : rc;
-    d->is_ahead = d->is_ahead && rc != 0;
     d->has_failed = false;
     d->epoch = epoch;
     d->fragment_count = 0;
@@ -72,7 +71,7 @@ int delta_begin(struct delta *d, uint64_t epoch, struct error *e)
 
 struct store_batch *delta_batch(struct delta *d, uint32_t stage, uint32_t shard)
 {
-    struct store_batch **batch = &d->batches[stage * SHARD_COUNT + shard];
+    struct store_batch **batch = &d->shards[stage * SHARD_COUNT + shard].batch;
     if (*batch == NULL) {
         *batch = store_batch_create();
     }
@@ -172,71 +171,87 @@ static bool is_in_fragments(const struct delta *d)
     return d->fragment_count > 0 || d->bytes > d->bytes_max;
 }
 
-static int move_to_redo(struct delta *d, uint32_t index, struct error *e)
+static size_t bytes_of(const struct delta_shard *s)
 {
-    size_t bytes = d->batches[index] == NULL ? 0 : store_batch_bytes(d->batches[index]);
-    int rc = bytes > 0 ? write_fragments(d, d->batches[index], e) : 0;
-    forget_batch(d, index); /* an epoch that fails from here on computes it again */
-    d->bytes -= bytes < d->bytes ? bytes : d->bytes;
-    return rc;
+    return s->batch == NULL ? 0 : store_batch_bytes(s->batch);
 }
 
-int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, struct error *e)
+static void count_bytes(struct delta *d, struct delta_shard *s)
 {
-    struct store_batch *batch = delta_batch(d, stage, shard);
-    size_t bytes = store_batch_bytes(batch);
+    d->bytes += bytes_of(s) - s->counted;
+    s->counted = bytes_of(s);
+}
+
+static void move_to_redo(struct delta *d, uint32_t index)
+{
+    struct delta_shard *s = &d->shards[index];
+    if (bytes_of(s) > 0 && !d->has_failed) {
+        d->has_failed = write_fragments(d, s->batch, &d->failure) != 0;
+    }
+    d->bytes -= s->counted;
+    forget_batch(d, index); /* an epoch that fails from here on computes it again */
+}
+
+static int tell_failure(const struct delta *d, struct error *e)
+{
+    if (d->has_failed && e != NULL) {
+        *e = d->failure;
+    }
+    return d->has_failed ? d->failure.code : 0;
+}
+
+/* A buffer that grows is copied, so a shard with a hot key must not fill the budget alone. */
+static void check_shard(struct delta *d, uint32_t index)
+{
+    struct delta_shard *s = &d->shards[index];
+    count_bytes(d, s);
+    if (s->counted > d->bytes_max / (is_in_fragments(d) ? LATER_SHARE : SHARD_SHARE)) {
+        move_to_redo(d, index);
+    }
+}
+
+void delta_added(struct delta *d, uint32_t stage, uint32_t shard)
+{
+    uint32_t index = stage * SHARD_COUNT + shard;
+    struct delta_shard *s = &d->shards[index];
+    if (bytes_of(s) - s->counted <= d->bytes_max / COUNTED_SHARE) {
+        return;
+    }
     if (d->forgets) {
-        if (bytes > d->bytes_max) {
-            forget_batch(d, stage * SHARD_COUNT + shard);
-        }
-        return 0;
+        forget_batch(d, index);
+        return;
     }
     LOCKED(&d->lock);
-    d->bytes += bytes - before;
-    /* A buffer that grows is copied, so a shard with a hot key must not fill the budget alone. */
-    bool is_full = bytes > d->bytes_max / (is_in_fragments(d) ? LATER_SHARE : SHARD_SHARE);
-    return is_full ? move_to_redo(d, stage * SHARD_COUNT + shard, e) : 0;
+    check_shard(d, index);
 }
 
 int delta_end_shard(struct delta *d, uint32_t stage, uint32_t shard, struct error *e)
 {
     LOCKED(&d->lock);
-    int rc = 0;
-    for (uint32_t i = 0; i <= stage && rc == 0 && is_in_fragments(d); i++) {
-        rc = move_to_redo(d, i * SHARD_COUNT + shard, e);
-    }
-    return rc;
-}
-
-int delta_write_ahead(struct delta *d, struct store_batch *parts, struct error *e)
-{
-    int rc = 0;
     if (!d->forgets) {
-        rc = store_write(d->store, parts, false, e);
-        LOCKED(&d->lock);
-        d->is_ahead = true;
-        d->has_failed = d->has_failed || rc != 0;
+        check_shard(d, stage * SHARD_COUNT + shard);
     }
-    store_batch_clear(parts);
-    return rc;
+    for (uint32_t i = 0; i <= stage && is_in_fragments(d); i++) {
+        move_to_redo(d, i * SHARD_COUNT + shard);
+    }
+    return tell_failure(d, e);
 }
 
 int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_record *record,
                       struct error *e)
 {
     bool in_fragments = is_in_fragments(d);
-    int rc = 0;
-    for (uint32_t i = 0; i < d->stage_count * SHARD_COUNT && rc == 0; i++) {
+    for (uint32_t i = 0; i < d->stage_count * SHARD_COUNT; i++) {
         if (in_fragments) {
-            rc = move_to_redo(d, i, e);
-        } else if (d->batches[i] != NULL) {
-            store_batch_move(batch, d->batches[i]);
+            move_to_redo(d, i);
+        } else if (d->shards[i].batch != NULL) {
+            store_batch_move(batch, d->shards[i].batch);
             forget_batch(d, i);
         }
     }
     record->redo_fragments = d->fragment_count;
     record->redo_checksum = d->checksum;
-    return rc;
+    return tell_failure(d, e);
 }
 
 int delta_read_fragment(struct store *store, uint64_t epoch, uint32_t fragment,
@@ -310,7 +325,6 @@ static int finish_fragments(struct store *store, uint64_t epoch, struct error *e
 int delta_committed(struct delta *d, const struct epoch_record *record, struct error *e)
 {
     int rc = 0;
-    d->is_ahead = false;
     if (record->redo_fragments > 0 && d->store->viewed == NULL) {
         rc = apply_fragments(d->store, record, &d->sorted, e);
         rc = rc == 0 ? finish_fragments(d->store, record->number, e) : rc;

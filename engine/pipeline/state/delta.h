@@ -11,7 +11,7 @@
  * delta_recover, on opening: fragments that the newest commit names are applied, perhaps a second
  * time, which does no harm. All other fragments are removed.
  *
- * @thread delta_add: any worker, each its own (stage, shard); the rest: the coordinator
+ * @thread delta_batch: any worker, each its own (stage, shard); the rest: the coordinator
  */
 #pragma once
 
@@ -24,12 +24,17 @@
 #include "pipeline/state/fragment_merge.h"
 #include "pipeline/state/store.h"
 
+/** The changes of one shard of a stage. */
+struct delta_shard {
+    struct store_batch *batch; /**< NULL until used */
+    size_t counted;            /**< of its bytes, in delta.bytes */
+};
+
 struct delta {
     struct store *store;
     uint64_t epoch;
-    struct store_batch **batches; /**< [stage * SHARD_COUNT + shard]; NULL until used */
-    bool forgets;                 /**< it is never committed, and keeps no large change */
-    bool is_logged;               /**< it goes to changelogs, so nothing is written ahead */
+    struct delta_shard *shards; /**< [stage * SHARD_COUNT + shard] */
+    bool forgets;               /**< it is never committed, and keeps no large change */
     uint32_t stage_count;
     size_t bytes_max;            /**< LIMIT_DELTA_BYTES; tests make it small */
     pthread_mutex_t lock;        /**< protects the fields below */
@@ -37,8 +42,8 @@ struct delta {
     uint32_t fragment_count;     /**< written to REDO */
     uint64_t checksum;           /**< over the fragments' checksums, in order */
     struct fragment_list sorted; /**< the fragments that have only changes of STATE */
-    bool is_ahead;               /**< delta_write_ahead has written something */
-    bool has_failed;             /**< writing ahead failed: reopen the store before delta_begin */
+    bool has_failed;             /**< in writing a fragment: reopen the store before delta_begin */
+    struct error failure;
 };
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max);
@@ -47,19 +52,16 @@ void delta_deinit(struct delta *d);
 /** Begin an epoch (again): forget all changes, and remove the fragments in REDO. */
 int delta_begin(struct delta *d, uint64_t epoch, struct error *e);
 
-/** Where the changes of a shard are added; keys ascending. Valid until delta_check or
+/** Where the changes of a shard are added; keys ascending. Valid until delta_added or
  *  delta_end_shard. */
 struct store_batch *delta_batch(struct delta *d, uint32_t stage, uint32_t shard);
-/** Call this after adding changes: it writes fragments if the shard's batch is too large.
- * @param before  bytes of the batch before the changes were added */
-int delta_check(struct delta *d, uint32_t stage, uint32_t shard, size_t before, struct error *e);
+/** Call this after adding changes: it writes fragments if the shard's batch is too large. If that
+ *  fails, it drops all further changes, and the next two functions return the error.
+ *  @thread as delta_batch */
+void delta_added(struct delta *d, uint32_t stage, uint32_t shard);
 /** Call this when a stage has finished a shard. If the change goes to REDO, so does all that this
  *  stage and the earlier ones hold for the shard. @thread as delta_batch */
 int delta_end_shard(struct delta *d, uint32_t stage, uint32_t shard, struct error *e);
-
-/** Write new values of STORE_PARTS now, and clear the batch `parts`: state/parts.h. @thread as
- *  delta_batch */
-int delta_write_ahead(struct delta *d, struct store_batch *parts, struct error *e);
 
 /** At the end of the epoch, add the change to the epoch's batch, or write the rest of the change to
  * REDO. Sets the fragments' count and checksum in `record`. */

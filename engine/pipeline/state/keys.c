@@ -38,13 +38,6 @@ void store_deadline_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t oper
     bytes_put_u16(header + 12, key_group);
 }
 
-void store_element_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t operator_id,
-                          uint16_t key_group, uint64_t time_ms)
-{
-    store_deadline_header(header, operator_id, key_group, time_ms);
-    bytes_put_u16(header + 12, (uint16_t)(key_group | STORE_ELEMENT_GROUP));
-}
-
 void store_list_key(char key[STORE_LIST_KEY_BYTES], uint16_t operator_id, uint32_t shard,
                     uint64_t time_ms, uint64_t epoch, uint32_t number)
 {

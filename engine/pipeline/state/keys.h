@@ -2,45 +2,37 @@
  * Keys of the store: one function for each, so that the layout stands in one place. meta.h has the
  * keys of META, and the functions for those of OUTBOX and REDO.
  *
- * STATE   operator u16, key group u16, encoded key
- *         0 u16, key group u16, name: a note of a shard (state/shard_notes.h)
- *         operator u16, shard u16 + 0x4000: the position of a migration (stage/migration.h)
- *         operator u16, shard u16 + 0x5000: up to where windows that correct their results have
- *             expired (windows/corrections.h)
- *         the same, key as in a list, time u64: a session that has given its result, by its last
- *             record (windows/kept_sessions.h)
- *         the same with a tag u8: the note of fill, and the latest results of its keys
- *             (windows/fill_store.h)
- *         operator u16, shard u16 + 0x6000, time u64, encoded key: of running() that forgets keys,
- *             by their last record (stage/idle_keys.h); such sessions and results of fill likewise
- *         the same with a number u64 in place of the key: records that wait for the watermark; and
- *             without time and key, how many there are (stage/held.h)
- *         operator u16, shard u16 + 0x7000, key as in a list, time u64, u32: a part of a session
- *             (windows/session_parts.h); and without these, the note of distinct()
- *             (windows/element_counts.h)
- *         operator u16, shard u16 + 0x7800, time u64, encoded key: a key of an alert that fires or
- *             is silent; and without time and key, how many do (alerts/alert_store.h)
- *         operator u16, shard u16 + 0x7900: what readings have counted (meters/meter_store.h)
- *         operator u16, shard u16 + 0x7a00, slot u8: the note of a ledger; and with an id after it,
- *             what that row has given the operator (stage/changes/ledger.h)
- *         operator u16, shard u16 + 0x7b00: the note of a producer (stage/changes/ledger_note.h)
- *         operator u16, shard u16 + 0x7c00: the note of groups of rows (changes/group_note.h)
- *         operator u16, shard u16 + 0x7d00: the note of expiring entries; and with time u64 and
- *             number u64, the directory of a slice (state/expiring/expiring_format.h)
- *         operator u16 + 0x8000, shard u16, time u64, 0x1000 u16, epoch u64, u32: keys at which a
- *             join looks at that time (stage/due_lists.h)
- *         operator u16 + 0x8000, shard u16, time u64, key group u16, encoded key: map_with_state
- *             looks at the key at that time; sessions likewise; of other windows a pane's start,
- *             and the key's part of it
- *         the same with key group + 0x8000, key as in a list (data/key.h), element: of windows
- *             that keep elements one by one (operators/windows/elements.c), and of large sets of
- *             summarize{}, as parts or members (operators/windows/set_parts.h, set_members.h).
- *             Groups of changing rows likewise (operators/changes/groups.h)
- * OUTBOX  epoch u64, output u16
- * REDO    epoch u64, fragment u32
- * PARTS   operator u16, number u64, key group u16, encoded key: records of a join
- *             (operators/joins/join_kept.h). Numbers ascend with the epochs
- *         the same with 0xff and a number u64 in place of the key: a block of expiring entries
+ * Each key of STATE begins with an operator's number, u16. Most are those of items, whose areas
+ * stage/types/item_key.c lays out. The four bytes of an area alone are the key of a note
+ * (stage/types/state_note.h).
+ *
+ *     key group u16, key                                  AREA_VALUE
+ *     shard + 0x4000                                      a migration (stage/migration.h)
+ *     shard + 0x5000, key as in a list, name              AREA_KEPT
+ *     shard + 0x5000, 2 u8, key group u16, key            AREA_FILLED; its note has 1 u8 alone
+ *     shard + 0x6000, time u64, key                       AREA_EARLIER
+ *     shard + 0x6000, time u64, number u64                a block of held records (stage/held.h)
+ *     shard + 0x6000, time u64, 0xff00, epoch u64, u32    a list of keys (stage/types/due_lists.h)
+ *     shard + 0x7000, key as in a list, name              AREA_GROWING
+ *     shard + 0x7800, time u64, key                       AREA_INDEX
+ *     shard + 0x7900, or + 0x7c00                         only notes
+ *     shard + 0x7a00, slot u8, [a row's id]               a ledger (stage/changes/ledger.h)
+ *     shard + 0x7b00                                      a producer (stage/changes/ledger_note.h)
+ *     shard + 0x7d00, [time u64, number u64]              slices (expiring/expiring_format.h)
+ *
+ * With the number plus 0x8000:
+ *
+ *     shard u16, time u64, key group u16, key             AREA_PANE
+ *     shard u16, time u64, 0x1000 u16, epoch u64, u32     a list of keys (stage/types/due_lists.h)
+ *     shard u16, time u64, key group + 0x8000,            AREA_ELEMENT, AREA_GROUP
+ *         key as in a list (data/key.h), name
+ *
+ * No script has an operator with the number 0. Its keys are key group u16, name (shard_notes.h).
+ *
+ * The keys of PARTS begin with an operator's number, and a number u64 that ascends with the epochs:
+ *
+ *     key group u16, key                                  AREA_PART
+ *     key group u16, 0xff, number u64                     a block of a slice
  */
 #pragma once
 
@@ -57,7 +49,8 @@
  * 6   0.3.0. It adds held records, named timers, and windows that stay for corrections
  * 7   0.4.0. It adds ledgers, states of changing rows under the kinds of states of events, and
  *     expiring entries
- * 8   0.5.0. It adds a mark of large sums (data/msgpack.h), and of outputs that keep a history */
+ * 8   0.5.0. It adds a mark of large sums (data/msgpack.h), and of outputs that keep a history;
+ *     blocks of held records that are partly released, and values of running() beside their time */
 #define STORE_FORMAT_VERSION 8
 
 #define STATE_KEY_HEADER_BYTES 4
@@ -79,7 +72,8 @@ void store_idle_header(char header[IDLE_KEY_HEADER_BYTES], uint16_t operator_id,
 
 #define STORE_GROWING_GROUP 0x7000u /**< plus the shard */
 
-#define STORE_ALERT_GROUP 0x7800u /**< plus the shard */
+#define STORE_INDEX_GROUP  0x7800u /**< plus the shard, like the next */
+#define STORE_COUNTS_GROUP 0x7900u
 
 /* Of changing rows; each plus the shard. */
 #define STORE_LEDGER_GROUP   0x7a00u
@@ -87,6 +81,14 @@ void store_idle_header(char header[IDLE_KEY_HEADER_BYTES], uint16_t operator_id,
 #define STORE_CHANGES_GROUP  0x7c00u
 
 #define STORE_EXPIRING_GROUP 0x7d00u /**< plus the shard */
+
+/** All of the above that are followed by a shard. */
+#define STORE_SHARD_GROUPS                                                                         \
+    {                                                                                              \
+        STORE_MIGRATION_GROUP, STORE_KEPT_GROUP, STORE_IDLE_GROUP, STORE_GROWING_GROUP,            \
+            STORE_INDEX_GROUP, STORE_COUNTS_GROUP, STORE_LEDGER_GROUP, STORE_PRODUCER_GROUP,       \
+            STORE_CHANGES_GROUP, STORE_EXPIRING_GROUP                                              \
+    }
 
 #define PART_KEY_HEADER_BYTES 12
 /** Write the header of a part's key; the encoded key follows. */
@@ -111,6 +113,3 @@ void store_list_key(char key[STORE_LIST_KEY_BYTES], uint16_t operator_id, uint32
 
 /** Added to the key group in the key of an element. Key groups have smaller values. */
 #define STORE_ELEMENT_GROUP 0x8000u
-/** Like store_deadline_header, for an element. */
-void store_element_header(char header[DEADLINE_KEY_HEADER_BYTES], uint16_t operator_id,
-                          uint16_t key_group, uint64_t time_ms);

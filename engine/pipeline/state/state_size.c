@@ -21,10 +21,12 @@
 #define GROUP_OF_PART 10
 #define GROUP_OF_PANE DEADLINE_TIME_END
 
+#define TIMES_BYTES 16 /* of a key of LAYOUT_RUNNING */
+
 struct sum {
     uint64_t entries;
     uint64_t bytes;
-    uint64_t groups; /* of the entries, if they are of LAYOUT_GROUPS */
+    uint64_t states; /* of the entries: those that people count */
 };
 
 struct tally {
@@ -49,9 +51,11 @@ static bool is_group(struct slice key)
     return key_element_size(rest) + (has_window ? sizeof(uint64_t) : 0) == rest.size;
 }
 
-static uint64_t entries_of(const struct tally *t, const struct sum *sum)
+static bool is_state(enum state_layout layout, struct slice key, struct slice value)
 {
-    return t->layout == LAYOUT_GROUPS ? sum->groups : sum->entries;
+    return layout == LAYOUT_GROUPS    ? is_group(key)
+           : layout == LAYOUT_RUNNING ? value.size > TIMES_BYTES
+                                      : true;
 }
 
 /* Count entries from a key on, up to `max` of them, as long as the bytes before the key group stay
@@ -83,7 +87,7 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
             t->whole = t->all;
         }
         t->all.entries++;
-        t->all.groups += t->layout == LAYOUT_GROUPS && is_group(key);
+        t->all.states += is_state(t->layout, key, value);
         t->all.bytes += key.size + value.size;
     }
     store_iterate_end(i);
@@ -97,7 +101,7 @@ static void add(struct state_size *size, const struct tally *t, uint32_t groups)
     bool is_known = !t->has_ended && t->whole.entries > 0 && t->group > 0;
     const struct sum *sum = is_known ? &t->whole : &t->all;
     double factor = is_known ? (double)groups / t->group : 1;
-    size->entries += (double)entries_of(t, sum) * factor;
+    size->entries += (double)sum->states * factor;
     size->bytes += (double)sum->bytes * factor;
     if (!t->has_ended) {
         size->kind = !is_known || size->kind == SIZE_AT_LEAST ? SIZE_AT_LEAST : SIZE_ESTIMATED;
@@ -174,12 +178,12 @@ static int add_kept(struct store *s, uint16_t operator_id, struct state_size *si
     return rc;
 }
 
-static int measure_keys(struct store *s, uint16_t operator_id, struct state_size *result,
-                        struct error *e)
+static int measure_keys(struct store *s, uint16_t operator_id, enum state_layout layout,
+                        struct state_size *result, struct error *e)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    struct tally t = {.layout = LAYOUT_KEYS};
+    struct tally t = {.layout = layout};
     store_state_header(from, operator_id, 0);
     store_state_header(to, operator_id, STORE_MIGRATION_GROUP);
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
@@ -243,18 +247,38 @@ static int measure_panes(struct store *s, uint16_t operator_id, enum state_layou
         result->bytes *= SHARD_COUNT;
     }
     /* A few keys may have all entries. */
-    if (rc == 0 && result->entries < (double)entries_of(&t, &t.all)) {
-        *result = (struct state_size){(double)entries_of(&t, &t.all), (double)t.all.bytes,
+    if (rc == 0 && result->entries < (double)t.all.states) {
+        *result = (struct state_size){(double)t.all.states, (double)t.all.bytes,
                                       t.has_ended ? SIZE_EXACT : SIZE_AT_LEAST};
     }
     return rc;
 }
 
+static bool is_by_key(enum state_layout layout)
+{
+    return layout == LAYOUT_KEYS || layout == LAYOUT_RUNNING;
+}
+
+static void add_size(struct state_size *sum, const struct state_size *more)
+{
+    sum->entries += more->entries;
+    sum->bytes += more->bytes;
+    sum->kind = more->kind > sum->kind ? more->kind : sum->kind;
+}
+
 int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layout,
                   struct state_size *result, struct error *e)
 {
-    return layout == LAYOUT_KEYS ? measure_keys(s, operator_id, result, e)
-                                 : measure_panes(s, operator_id, layout, result, e);
+    if (!is_by_key(layout)) {
+        return measure_panes(s, operator_id, layout, result, e);
+    }
+    struct state_size panes = {.kind = SIZE_EXACT};
+    int rc = measure_keys(s, operator_id, layout, result, e);
+    if (rc == 0 && layout == LAYOUT_RUNNING) {
+        rc = measure_panes(s, operator_id, LAYOUT_PANES, &panes, e);
+    }
+    add_size(result, &panes);
+    return rc;
 }
 
 /* --- some shards --- */
@@ -284,7 +308,7 @@ static int measure_shard(struct store *s, uint16_t operator_id, enum state_layou
                          uint32_t shard, struct state_size *size, struct error *e)
 {
     *size = (struct state_size){.kind = SIZE_EXACT};
-    if (layout == LAYOUT_KEYS) {
+    if (is_by_key(layout)) {
         struct group_span keys = {shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD};
         struct group_span kept = {STORE_KEPT_GROUP + shard, 1};
         int rc = add_groups(s, operator_id, layout, keys, size, e);
@@ -303,16 +327,19 @@ static int measure_shard(struct store *s, uint16_t operator_id, enum state_layou
 int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layout layout,
                          uint32_t shards, struct state_size *result, struct error *e)
 {
-    bool has_panes = layout != LAYOUT_KEYS;
+    bool has_panes = !is_by_key(layout);
     int rc = 0;
     *result = (struct state_size){.kind = SIZE_EXACT};
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
         struct state_size one;
-        if ((shards >> shard & 1) != 0) {
-            rc = measure_shard(s, operator_id, layout, shard, &one, e);
-            result->entries += one.entries;
-            result->bytes += one.bytes;
-            result->kind = one.kind > result->kind ? one.kind : result->kind;
+        if ((shards >> shard & 1) == 0) {
+            continue;
+        }
+        rc = measure_shard(s, operator_id, layout, shard, &one, e);
+        add_size(result, &one);
+        if (rc == 0 && layout == LAYOUT_RUNNING) {
+            rc = measure_shard(s, operator_id, LAYOUT_PANES, shard, &one, e);
+            add_size(result, &one);
         }
     }
     rc = rc == 0 && !has_panes ? add_expiring(s, operator_id, shards, result, e) : rc;

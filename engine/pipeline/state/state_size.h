@@ -21,9 +21,10 @@ struct state_size {
 };
 
 enum state_layout {
-    LAYOUT_KEYS,  /**< an entry for each key */
-    LAYOUT_PANES, /**< an entry for each pane and key */
-    LAYOUT_GROUPS /**< of changing rows. Their rows and deadlines add only to the bytes */
+    LAYOUT_KEYS,    /**< an entry for each key */
+    LAYOUT_PANES,   /**< an entry for each pane and key */
+    LAYOUT_RUNNING, /**< as LAYOUT_PANES, or as LAYOUT_KEYS if the entry has more than times */
+    LAYOUT_GROUPS   /**< of changing rows. Their rows and deadlines add only to the bytes */
 };
 
 /** @return 0, MILL_ECORRUPT, MILL_EIO */

@@ -62,6 +62,9 @@ enum state_layout stats_layout_of(const struct job *job, const struct identity *
     if (form != NULL && (form->areas & AREA_BIT(AREA_GROUP)) != 0) {
         return LAYOUT_GROUPS;
     }
+    if (stage->is_endless) {
+        return LAYOUT_RUNNING;
+    }
     return stage->has_windows && stage->window.kind != WINDOW_SESSION ? LAYOUT_PANES : LAYOUT_KEYS;
 }
 
@@ -126,9 +129,9 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
                     (stage->gives_corrections || (stage->has_windows && stage->correct_ms > 0));
     bool adds_rows = stage != NULL && stage->adds_rows;
     const struct stage_ops *ops = state == NULL ? NULL : stage_ops_of(&g->stages[state->index]);
+    struct state_place at = {job->data->store, .operator_number = ops != NULL ? state->number : 0};
     bool holds = ops != NULL && ops->count_held != NULL;
-    struct stage_held held =
-        holds ? ops->count_held(job->data->store, state->number) : (struct stage_held){0};
+    struct stage_held held = holds ? ops->count_held(&at) : (struct stage_held){0};
     bool has_order = holds || lost.out_of_order > 0;
     bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
     bool has_figures = ops != NULL && ops->pack_figures != NULL;
@@ -175,7 +178,7 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     }
     if (has_figures) {
         uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
-        ops->pack_figures(job->data->store, state->number, shards, b);
+        ops->pack_figures(&at, shards, b);
     }
     pack_code(s, id, b);
     if (state != NULL) {

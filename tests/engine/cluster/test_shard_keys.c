@@ -22,7 +22,7 @@ static void put_all(struct store_batch *b, uint16_t number, uint16_t group)
     store_migration_key(keys[2], number, shard_of_group(group));
     store_idle_header(keys[3], number, shard_of_group(group), 5);
     store_deadline_header(keys[4], number, group, 5);
-    store_element_header(keys[5], number, group, 5);
+    store_state_header(keys[5], number, (uint16_t)(STORE_COUNTS_GROUP + shard_of_group(group)));
     store_list_key(keys[6], number, shard_of_group(group), 5, 99, 0);
     for (int i = 0; i < 7; i++) {
         put(b, i == 0 ? STORE_PARTS : STORE_STATE, keys[i], group);

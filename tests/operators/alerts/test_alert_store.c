@@ -11,7 +11,6 @@ static struct alert_state state_of(bool is_by_clock, bool has_window, bool has_b
         .key = {.status = ALERT_FIRING, .last_ms = 30, .since_ms = 10, .told_ms = 20},
         .is_by_clock = is_by_clock,
         .offset_ms = is_by_clock ? -7 : 0,
-        .indexed_ms = 40,
     };
     s.key.latest =
         (struct alert_sample){{"\x05", 1}, has_window * 21, has_window * 31, 0, has_window};
@@ -46,7 +45,7 @@ static void a_state_is_read_as_it_was_written(void **unused)
         assert_int_equal(read.key.status, ALERT_FIRING);
         assert_true(read.key.last_ms == 30 && read.key.since_ms == 10 && read.key.told_ms == 20);
         assert_true(read.is_by_clock == s.is_by_clock && read.offset_ms == s.offset_ms);
-        assert_true(read.indexed_ms == 40 && read.key.is_between == s.key.is_between);
+        assert_true(read.key.is_between == s.key.is_between);
         assert_true(read.key.is_clearing == s.key.is_clearing && read.key.good_ms == s.key.good_ms);
         assert_true(read.key.is_listed == s.key.is_listed);
         assert_true(read.key.is_awaited == s.key.is_awaited);

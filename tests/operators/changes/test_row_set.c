@@ -3,7 +3,8 @@
 #include <string.h>
 
 #include "operators/changes/row_set.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/stage.h"
+#include "pipeline/state/delta.h"
 #include "testing.h"
 
 enum { NAMES = 200, TIED = 8 }; /* so many names in a row have the same first byte */
@@ -48,9 +49,7 @@ static void run_epoch(struct set_world *w, uint32_t end, uint32_t changed, uint3
 {
     struct epoch_record record = {.number = w->delta.epoch + 1};
     struct buffer next = {.max = MIB};
-    size_t checked = 0;
     assert_int_equal(delta_begin(&w->delta, record.number, NULL), 0);
-    w->place.checked = &checked;
     assert_int_equal(row_writer_open(&w->writer, &w->place, buffer_slice(&w->set), w->wants, NULL),
                      0);
     for (uint32_t i = 0; i < end; i++) {
@@ -59,7 +58,6 @@ static void run_epoch(struct set_world *w, uint32_t end, uint32_t changed, uint3
         }
     }
     assert_int_equal(row_writer_close(&w->writer, 0, &next, NULL), 0);
-    w->place.checked = NULL;
     buffer_deinit(&w->set);
     w->set = next;
     struct store_batch *batch = store_batch_create();
@@ -104,8 +102,7 @@ static void assert_counts(const struct set_world *w)
     assert_true(row_head_read(buffer_slice(&w->set), &head));
     assert_true(head.count >= wanted);
     assert_int_equal(row_set_size(buffer_slice(&w->set)), count);
-    assert_int_equal(store_has_any(w->task.store, STORE_STATE, (struct slice){"g", 1},
-                                   (struct slice){"h", 1}, NULL),
+    assert_int_equal(store_has_any(w->task.store, STORE_STATE, STATE_EMPTY, STATE_EMPTY, NULL),
                      head.others > 0);
 }
 
@@ -114,7 +111,9 @@ static void try_a_set(uint64_t seed)
     static const uint32_t percents[] = {1, 10, 50, 90, 100};
     struct set_world w = {.chance = {seed}, .task.store = store_create_memory()};
     w.task.delta = &w.delta;
-    w.place = (struct row_place){.task = &w.task, .group = {"group", 5}, .tag = {"t\n", 2}};
+    w.place = (struct row_place){STATE_OF(&w.task),
+                                 .group = key_item_at(AREA_GROUP, 0, (struct slice){" group", 6}),
+                                 .tag = {"t\n", 2}};
     w.wants = (struct row_wants){.tie_size = seed % 3 == 1, .is_counted = seed % 3 == 2};
     delta_init(&w.delta, w.task.store, 1, LIMIT_DELTA_BYTES);
     for (uint32_t epoch = 0; epoch < 30; epoch++) {

@@ -12,7 +12,7 @@ static void shows(struct slice value, const char *text, size_t size)
 {
     struct buffer into;
     buffer_init(&into, 1000);
-    join_show(&(struct stage_shown){.value = value}, &into);
+    join_show(value, 10, &into);
     assert_false(into.failed);
     assert_int_equal(into.size, size);
     assert_memory_equal(into.data, text, size);
@@ -29,7 +29,6 @@ static void records_stand_on_their_sides(void **state)
     };
     struct buffer b;
     buffer_init(&b, 1000);
-    assert_int_equal(join_header_add(&b, &(struct join_header){.closed_ms = 10}), 0);
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(join_record_add(&b, &records[i]), 0);
     }
@@ -38,7 +37,7 @@ static void records_stand_on_their_sides(void **state)
     /* cut short */
     struct buffer into;
     buffer_init(&into, 1000);
-    join_show(&(struct stage_shown){.value = {b.data, b.size - 1}}, &into);
+    join_show((struct slice){b.data, b.size - 1}, 10, &into);
     assert_true(into.failed);
     buffer_deinit(&into);
     buffer_deinit(&b);

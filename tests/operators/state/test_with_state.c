@@ -66,13 +66,13 @@ static void a_key_has_one_deadline_however_often_it_is_touched(void **state)
     assert_stored(j, 0, 0);
 }
 
-static void a_deadline_that_was_left_over_goes_when_it_comes(void **state)
+static void a_deadline_goes_with_its_key(void **state)
 {
     struct job_world *j = *state;
     job_make(j, counting);
     job_epoch(j, "[[\"a\",1]]");
     job_epoch(j, "[[\"a\",-1]]");
-    assert_stored(j, 0, 1);
+    assert_stored(j, 0, 0);
     job_epoch(j, "[[\"b\",-1],[\"b\",1]]");
     assert_stored(j, 1, 1);
     job_epoch(j, "[[\"a\",1],[\"a\",-1],[\"a\",7]]");
@@ -187,7 +187,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(a_key_has_one_deadline_however_often_it_is_touched),
-        TEST(a_deadline_that_was_left_over_goes_when_it_comes),
+        TEST(a_deadline_goes_with_its_key),
         TEST(a_deadline_that_comes_behind_a_full_chunk_is_the_key_s),
         TEST(a_key_of_many_chunks_has_one_state),
         TEST(a_state_that_is_only_read_is_not_written),

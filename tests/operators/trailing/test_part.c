@@ -1,7 +1,8 @@
 /* Goal: a part gives the aggregate of its window whatever the epochs, its bytes stay small, and it
  * leaves no entry behind. Method: random numbers and a store in memory, against a plain loop. */
 #include "operators/trailing/part.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/stage.h"
+#include "pipeline/state/delta.h"
 #include "testing.h"
 
 #define TRAIL_TIMES   3000
@@ -11,7 +12,7 @@
 struct part_world {
     struct delta delta;
     struct stage_task task;
-    struct part_store store;
+    struct state_tag store;
     struct trail_part part;
     struct buffer stored;
     uint32_t numbers[TRAIL_TIMES]; /* by time */
@@ -20,7 +21,6 @@ struct part_world {
 static void begin_part_epoch(struct part_world *w)
 {
     delta_init(&w->delta, w->task.store, 1, SIZE_MAX / 2);
-    w->store.checked = store_batch_bytes(shard_changes(&w->task));
     if (w->stored.size > 0) {
         assert_int_equal(trail_part_read(&w->part, buffer_slice(&w->stored), NULL), 0);
     }
@@ -29,8 +29,8 @@ static void begin_part_epoch(struct part_world *w)
 static void end_part_epoch(struct part_world *w)
 {
     buffer_clear(&w->stored);
-    assert_int_equal(trail_part_write(&w->part, &w->store, &w->stored, NULL), 0);
-    assert_int_equal(store_write(w->task.store, shard_changes(&w->task), true, NULL), 0);
+    trail_part_write(&w->part, &w->store, &w->stored);
+    assert_int_equal(store_write(w->task.store, delta_batch(&w->delta, 0, 0), true, NULL), 0);
     assert_true(w->stored.size < 3 * KIB);
     delta_deinit(&w->delta);
 }
@@ -79,7 +79,7 @@ static void run_part(enum trail_kind kind, struct chance *chance)
 {
     struct part_world w = {.part.kind = kind, .stored.max = MIB};
     w.task = (struct stage_task){.store = store_create_memory(), .delta = &w.delta};
-    w.store = (struct part_store){.task = &w.task, .key = {" k", 2}, .tag = {"t", 1}};
+    w.store = (struct state_tag){*STATE_OF(&w.task), .key = {" k", 2}, .tag = {"t", 1}};
     bool had_entries = false;
     trail_part_clear(&w.part);
     begin_part_epoch(&w);
@@ -100,7 +100,7 @@ static void run_part(enum trail_kind kind, struct chance *chance)
     assert_false(has_part_entries(&w));
     trail_part_deinit(&w.part);
     buffer_deinit(&w.stored);
-    buffer_deinit(&w.store.entry);
+    buffer_deinit(&w.store.name);
     store_close(w.task.store);
 }
 
@@ -122,7 +122,7 @@ static void a_part_that_is_cut_is_damage(void **unused)
     OWNED_BUFFER bytes = {.max = KIB};
     trail_part_clear(&part);
     assert_int_equal(trail_part_add(&part, NULL, &step, (struct slice){"\x07", 1}, NULL), 0);
-    assert_int_equal(trail_part_write(&part, NULL, &bytes, NULL), 0);
+    trail_part_write(&part, NULL, &bytes);
     assert_int_equal(trail_part_read(&part, buffer_slice(&bytes), NULL), 0);
     for (size_t size = 0; size < bytes.size; size++) {
         assert_int_equal(trail_part_read(&part, (struct slice){bytes.data, size}, NULL),

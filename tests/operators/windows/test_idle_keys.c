@@ -54,7 +54,7 @@ static void leaves_nothing(struct job_world *j, const char *running, uint32_t en
 
 static void a_forgotten_key_leaves_nothing_in_the_store(void **state)
 {
-    leaves_nothing(*state, "{ttl = '2s'}:sum()", 2 + 2 * 2);
+    leaves_nothing(*state, "{ttl = '2s'}:sum()", 2 * 2);
 }
 
 static void not_even_its_elements(void **state)
@@ -105,7 +105,7 @@ static void another_ttl_counts_at_once(void **state)
     make(j, "{ttl = '2s'}:count()");
     job_epoch(j, "[\"a\"]");
     assert_string_equal(job_rows(j, 0), "[\"a\",1]\n");
-    assert_int_equal(count_stored(j), 3);
+    assert_int_equal(count_stored(j), 2);
 }
 
 static void it_rests_until_a_key_is_due(void **state)

@@ -24,16 +24,17 @@ static uint64_t write_sessions(struct job_world *j, const int64_t *firsts, uint6
         .operator_number = 1, .store = j->store, .delta = &j->delta, .watermark_ms = watermark_ms};
     struct stage_chunk c = {.h = j->hosts[0], .task = &task, .stage = &j->graph.stages[0]};
     struct open_sessions o;
-    open_sessions_init(&o, &c);
+    open_sessions_init(&o, &c, 1);
     for (; *firsts != 0; firsts++) {
         struct window_span span = {*firsts, *firsts + 3};
         assert_int_equal(open_sessions_add(&o, &span, &one, &(struct session_parts){0}, NULL), 0);
     }
-    open_sessions_write(&o, key, indexed, EXPIRING_NONE);
+    open_sessions_write(&o, key,
+                        &(struct stored_value){.exists = indexed > 0, .indexed_ms = indexed});
     open_sessions_deinit(&o);
     job_commit(j);
     uint64_t time_ms = 1;
-    while (time_ms < 1000 && !shard_has_due(&task, time_ms + 1)) {
+    while (time_ms < 1000 && !state_values_are_due(&task, &open_sessions_type, time_ms + 1, NULL)) {
         time_ms++;
     }
     return time_ms < 1000 ? time_ms : 0;

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "job_world.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/types/state_map.h"
 #include "pipeline/state/keys.h"
 
 #define RUNNING                                                                                    \
@@ -42,11 +42,10 @@ static void a_function_brings_stored_values_into_their_present_form(void **state
     assert_string_equal(job_rows(j, 0), "[1,[[1,7,\"new\"],[1,6]]]\n");
 }
 
-static int damage(void *context, struct slice key, struct slice value, struct error *e)
+static int damage(void *context, const struct key_item *item, struct error *e)
 {
-    (void)value;
     (void)e;
-    store_batch_put(context, STORE_STATE, key, (struct slice){"\x91\x91\x07", 3});
+    state_put(context, *item, (struct slice){"\x91\x91\x07", 3});
     return 0;
 }
 
@@ -57,8 +56,8 @@ static void damage_is_found(void **state)
     job_epoch(j, "[[1,5]]");
     struct store_batch *batch = store_batch_create();
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
-        struct stage_task t = {.store = j->store, .shard = shard, .operator_number = 1};
-        assert_int_equal(shard_each_due(&t, UINT64_MAX, damage, batch, &j->error), 0);
+        struct state_place at = {j->store, 1, shard, .batch = batch};
+        assert_int_equal(state_each(&at, state_area(AREA_PANE), damage, &at, &j->error), 0);
     }
     assert_int_equal(store_write(j->store, batch, false, &j->error), 0);
     store_batch_destroy(batch);

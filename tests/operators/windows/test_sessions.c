@@ -112,7 +112,7 @@ static void chunks_do_not_part_keys(void **state)
     assert_int_equal(buffer_append_byte(&json, ']'), 0);
     assert_int_equal(buffer_append_byte(&json, 0), 0);
     epoch(j, 0, json.data);
-    assert_stored(j, 2500, 2500);
+    assert_stored(j, 2500, SHARD_COUNT + 1); /* the keys of a large epoch share lists */
     epoch(j, WATERMARK_END, "[[\"a\",20005]]");
     uint32_t rows = 0;
     for (const char *at = strchr(job_rows(j, 0), '\n'); at != NULL; at = strchr(at + 1, '\n')) {

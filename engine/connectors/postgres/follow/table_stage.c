@@ -237,7 +237,8 @@ static int run(struct stage_chunk *c, struct error *e)
 uint64_t pg_table_generation(struct store *store, uint16_t operator_number)
 {
     struct group_note note;
-    (void)group_note_read(store, operator_number, 0, &note, NULL); /* the stage reports damage */
+    struct state_place first = {store, operator_number, .shard = 0};
+    (void)group_note_read(&first, &note, NULL); /* the stage reports damage */
     return (uint64_t)note.bound_ms;
 }
 

@@ -9,7 +9,8 @@
 #include "pipeline/stage/changes/ledger_entry.h"
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/shard.h"
-#include "pipeline/stage/state_lookup.h"
+#include "pipeline/stage/types/place_changes.h"
+#include "pipeline/stage/types/state_map.h"
 
 #define IDS_MAX        STAGE_CHUNK_GROUPS_MAX
 #define SEEN_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
@@ -26,7 +27,6 @@ struct ledger {
     bool is_stale;
     bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
     uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
-    size_t checked;        /* bytes of the reader's changes when they were last checked */
 };
 
 /* An id, as in the keys of a ledger. */
@@ -67,21 +67,9 @@ static struct store_batch *changes_of(const struct ledgers *all, const struct le
     return delta_batch(all->c->task->delta, l->plan->reader, all->c->task->shard);
 }
 
-static int check_changes(const struct ledgers *all, struct ledger *l, size_t more, struct error *e)
+static void note_changes(const struct ledgers *all, const struct ledger *l)
 {
-    const struct stage_task *t = all->c->task;
-    if (store_batch_bytes(changes_of(all, l)) < l->checked + more) {
-        return 0;
-    }
-    int rc = delta_check(t->delta, l->plan->reader, t->shard, l->checked, e);
-    l->checked = store_batch_bytes(changes_of(all, l));
-    return rc;
-}
-
-/* Several ledgers may write to one batch, so each notes its size before it begins to write. */
-static void begin_changes(const struct ledgers *all, struct ledger *l)
-{
-    l->checked = store_batch_bytes(changes_of(all, l));
+    delta_added(all->c->task->delta, l->plan->reader, all->c->task->shard);
 }
 
 /* --- sending --- */
@@ -152,6 +140,7 @@ static void write_entry(struct ledgers *all, struct ledger *l, struct slice key,
     }
     if (new.size == 0) {
         store_batch_remove(changes_of(all, l), STORE_STATE, key);
+        note_changes(all, l);
         return;
     }
     uint64_t end_ms = bytes_get_u64(key.data + LEDGER_PREFIX_BYTES);
@@ -159,6 +148,7 @@ static void write_entry(struct ledgers *all, struct ledger *l, struct slice key,
     l->note.entries++;
     l->note.bytes += key.size + new.size;
     store_batch_put(changes_of(all, l), STORE_STATE, key, new);
+    note_changes(all, l);
 }
 
 static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
@@ -346,7 +336,6 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
                     struct error *e)
 {
     int rc = 0;
-    begin_changes(all, l);
     for (uint32_t at = 0; at < list->count && rc == 0;) {
         const struct row_id *taken[IDS_MAX];
         uint32_t count = 0;
@@ -361,7 +350,8 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
                 all->lookup.keys[asked++] = key_of(all, l, id->bytes);
             }
         }
-        rc = state_lookup_run(&all->lookup, all->c->task->store, asked, e);
+        all->lookup.count = asked;
+        rc = state_lookup_run(&all->lookup, e);
         for (uint32_t i = 0, found = 0; i < count && rc == 0; i++) {
             if (may_have_entry(l, taken[i])) {
                 rc = take_row(all, l, taken[i], all->lookup.keys[found], all->lookup.found[found],
@@ -374,7 +364,7 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
         }
         arena_reset(&all->keys);
     }
-    return rc == 0 ? check_changes(all, l, 0, e) : rc;
+    return rc;
 }
 
 static int note_seen(struct ledgers *all, struct slice id, uint16_t input, struct error *e)
@@ -561,7 +551,6 @@ static int settle_old(struct ledgers *all, struct ledger *l, uint64_t until_ms, 
     int rc = 0;
     while (rc == 0 && (rc = next_entry(i, &key, &entry, e)) == 1) {
         rc = settle(all, l, key, entry, e);
-        rc = rc == 0 ? check_changes(all, l, MIB, e) : rc;
     }
     return rc;
 }
@@ -598,7 +587,6 @@ static int sweep(void *context, struct merge *m, struct error *e)
             bool stays = end_ms != 0 && end_ms <= s->stays_ms;
             rc = stays ? 0 : withdraw(s->all, s->l, key, entry, e);
         }
-        rc = rc == 0 ? check_changes(s->all, s->l, MIB, e) : rc;
     }
     return has_seen < 0 ? has_seen : rc;
 }
@@ -617,13 +605,13 @@ static int take_forgotten(void *context, struct merge *m, struct error *e)
         buffer_clear(&last);
         (void)!buffer_append(&last, id.data, id.size);
         all->lookup.keys[0] = key_of(all, s->l, id);
-        rc = is_gone ? state_lookup_run(&all->lookup, all->c->task->store, 1, e) : 0;
+        all->lookup.count = 1;
+        rc = is_gone ? state_lookup_run(&all->lookup, e) : 0;
         if (rc == 0 && is_gone && all->lookup.found[0].data != NULL) {
             struct slice entry = all->lookup.found[0];
             rc = forget(all, s->l, all->lookup.keys[0], entry, entry, e);
         }
         arena_reset(&all->keys);
-        rc = rc == 0 ? check_changes(all, s->l, MIB, e) : rc;
     }
     return rc;
 }
@@ -649,11 +637,9 @@ static int sweep_later_slots(struct ledgers *all, const struct ledger *last, str
         if (rc != 0 || l.note.hash == 0) {
             break;
         }
-        begin_changes(all, &l);
         rc = sweep(&(struct sweep){all, &l, l.prefix, 0}, NULL, e);
         store_batch_remove(changes_of(all, &l), STORE_STATE,
                            (struct slice){l.prefix, sizeof l.prefix});
-        rc = rc == 0 ? check_changes(all, &l, 0, e) : rc;
     }
     return rc;
 }
@@ -664,7 +650,6 @@ static int finish(struct ledgers *all, struct ledger *l, struct error *e)
     struct sweep s = {all, l, l->prefix, stays_until(all->c, l, settled_ms)};
     bool is_changed = l->note.hash != l->stored.hash;
     int rc = is_changed && l->plan->is_last ? sweep_later_slots(all, l, e) : 0;
-    begin_changes(all, l);
     if (rc == 0 && all->notes_seen && l->stored.entries > 0) {
         rc = read_seen(&s, l->is_refreshed ? sweep : take_forgotten, e);
     }
@@ -675,7 +660,7 @@ static int finish(struct ledgers *all, struct ledger *l, struct error *e)
     if (rc == 0 && !ledger_note_equals(&l->note, &l->stored)) {
         ledger_note_put(changes_of(all, l), l->prefix, &l->note);
     }
-    return rc == 0 ? check_changes(all, l, 0, e) : rc;
+    return rc;
 }
 
 /* --- opening and closing --- */
@@ -718,10 +703,9 @@ static int find_producer(const struct stage_chunk *c, struct producer_note *n, s
     if (rc != 0 || n->birth != 0) {
         return rc;
     }
-    size_t before = store_batch_bytes(shard_changes(t));
     n->birth = (c->h->epoch.number + 1) * LIMIT_STAGES_MAX + t->stage;
-    producer_note_put(shard_changes(t), t->operator_number, t->shard, n);
-    return shard_check_changes(t, before, e);
+    producer_note_put(place_changes(STATE_OF(t)), t->operator_number, t->shard, n);
+    return 0;
 }
 
 int ledgers_open(struct stage_chunk *c, struct error *e)
@@ -741,7 +725,7 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     all->ids.items = memory_alloc(2 * sizeof(struct row_id) * IDS_MAX);
     all->bytes.max = all->id.max = all->scratch.max = SIZE_MAX / 2;
     shuffle_init(&all->seen, c->h->options.spill_folder, SEEN_BYTES_MAX);
-    state_lookup_init(&all->lookup, IDS_MAX);
+    state_lookup_init(&all->lookup, STATE_OF(c->task), IDS_MAX);
     given_rows_clear(&c->h->given);
     c->h->given.is_open = true;
     struct producer_note of;

@@ -1,5 +1,7 @@
 #include "pipeline/stage/changes/ledger_note.h"
 
+#include "pipeline/stage/types/state_values.h"
+
 #define PRODUCER_NOTE_BYTES 16
 #define LEDGER_NOTE_BYTES   49
 
@@ -157,21 +159,13 @@ bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
     return is_edited || n->producer.birth != of->birth || n->producer.edits != of->edits;
 }
 
-static bool has_group(const struct stage_task *t, uint32_t number, uint32_t group)
-{
-    char from[STATE_KEY_HEADER_BYTES];
-    char to[STATE_KEY_HEADER_BYTES];
-    store_state_header(from, (uint16_t)number, (uint16_t)group);
-    store_state_header(to, (uint16_t)number, (uint16_t)(group + 1));
-    return store_has_any(t->store, STORE_STATE, (struct slice){from, sizeof from},
-                         (struct slice){to, sizeof to}, NULL) != 0;
-}
-
 /* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
 static bool has_rows(const struct stage_task *t, uint32_t shard)
 {
-    return has_group(t, t->operator_number | STORE_DEADLINE_OPERATOR, shard) ||
-           has_group(t, t->operator_number, STORE_KEPT_GROUP + shard);
+    const struct state_place *at = STATE_OF(t);
+    return state_has_any(at, 1u << shard, state_area(AREA_PANE)) ||
+           state_has_any(at, 1u << shard, state_area(AREA_KEPT)) ||
+           state_values_exist(at, 1u << shard);
 }
 
 static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage_task *t,

@@ -117,11 +117,29 @@ static int make_state(struct changing *c, struct slice text, struct key_state *k
 
 /* --- the store --- */
 
+static void change_deadline(struct changing *c, const struct key_item *value, bool is_put)
+{
+    const struct value_type *type = c->of->subject.form->values;
+    uint64_t time_ms = type != NULL ? value_type_indexed_ms(type, value->value) : 0;
+    if (time_ms != 0) {
+        struct key_item index = key_item_at(value_type_index(type), time_ms, value->key);
+        state_change_index(&c->change, index, is_put);
+    }
+}
+
 static int change_items(struct changing *c, const struct key_state *k, bool is_put, struct error *e)
 {
     const struct state_subject *s = &c->of->subject;
-    for (uint32_t i = 0; i < k->count && k->items[i].area != AREA_HELD; i++) {
-        key_item_change(&k->items[i], s->number, is_put, c->change.batch);
+    for (const struct key_item *p = k->items; p < k->items + k->count && p->area != AREA_HELD;
+         p++) {
+        if (is_put) {
+            state_put(&c->change.at, *p, p->value);
+        } else {
+            state_remove(&c->change.at, *p);
+        }
+        if (p->area == AREA_VALUE) {
+            change_deadline(c, p, is_put);
+        }
     }
     return k->count > 0 && s->form->follow != NULL ? s->form->follow(&c->change, k, is_put, e) : 0;
 }
@@ -180,7 +198,6 @@ static bool is_changed(const void *context, struct slice key)
 
 static int change_held(struct changing *c, bool wants_note, struct error *e)
 {
-    const struct state_subject *s = &c->of->subject;
     if (c->held.count == 0 && c->changed.count == 0 && !wants_note) {
         return 0;
     }
@@ -190,13 +207,13 @@ static int change_held(struct changing *c, bool wants_note, struct error *e)
         added[i] = (struct held_record){p->key, p->time_ms, .value = p->value};
     }
     struct held_edit edit = {is_changed, &c->changed, added, c->held.count, wants_note};
-    return held_edit(s->store, s->number, c->change.shard, &edit, c->lines->batch, e);
+    return held_edit(&c->change.at, &edit, e);
 }
 
 static int erase_expiring(struct changing *c, struct error *e)
 {
     const struct state_subject *s = &c->of->subject;
-    struct expiring_place place = {s->store, s->number, c->change.shard};
+    struct expiring_place place = {s->store, s->number, c->change.at.shard};
     OWNED struct slice *keys = memory_zero((size_t)c->erased.count + 1, sizeof *keys);
     for (uint32_t i = 0; i < c->erased.count; i++) {
         keys[i] = c->erased.items[i].key;
@@ -214,7 +231,7 @@ static int take_note(struct changing *c, struct slice name, struct slice value, 
     (void)!bytes_add_u16(&key, s->number);
     (void)!buffer_append(&key, name.data, name.size);
     int rc = store_get(s->store, STORE_STATE, buffer_slice(&key), &own, e);
-    uint32_t group = bytes_get_u16(name.data) - c->change.shard;
+    uint32_t group = bytes_get_u16(name.data) - c->change.at.shard;
     bool is_of_windows = group == STORE_KEPT_GROUP || group == STORE_CHANGES_GROUP;
     if (group == STORE_PRODUCER_GROUP) {
         c->producer.birth = value.size >= sizeof(uint64_t) ? bytes_get_u64(value.data) : 0;
@@ -230,12 +247,12 @@ static int note_edit(struct changing *c, bool has_keys, struct error *e)
 {
     const struct state_subject *s = &c->of->subject;
     struct producer_note n;
-    int rc = producer_note_read(s->store, s->number, c->change.shard, &n, e);
+    int rc = producer_note_read(s->store, s->number, c->change.at.shard, &n, e);
     bool is_changed = n.birth != 0 ? has_keys : c->producer.birth != 0;
     if (rc == 0 && is_changed) {
         n.birth = n.birth != 0 ? n.birth : c->producer.birth;
         n.edits = n.edits < c->change.epoch ? c->change.epoch : n.edits + 1;
-        producer_note_put(c->lines->batch, s->number, c->change.shard, &n);
+        producer_note_put(c->lines->batch, s->number, c->change.at.shard, &n);
     }
     c->producer.birth = 0;
     return rc;
@@ -253,7 +270,7 @@ static int end_shard(struct changing *c, bool has_keys, struct error *e)
         struct slice name = reader_string(&in);
         struct slice value = reader_string(&in);
         uint32_t group = name.size == 2 || name.size == 3 ? bytes_get_u16(name.data) : 0;
-        if (group >= STORE_KEPT_GROUP && group % SHARD_COUNT == c->change.shard) {
+        if (group >= STORE_KEPT_GROUP && group % SHARD_COUNT == c->change.at.shard) {
             wants_note = holds;
             rc = holds ? 0 : take_note(c, name, value, e);
         }
@@ -279,7 +296,7 @@ static int change_shard(struct changing *c, uint16_t operator_index, uint32_t *a
     uint32_t first = *at;
     int rc = 0;
     for (; rc == 0 && *at < l->key_count && l->keys[*at].operator_index == operator_index &&
-           shard_of_group(l->keys[*at].group) == c->change.shard;
+           shard_of_group(l->keys[*at].group) == c->change.at.shard;
          ++*at) {
         const struct edit_key *k = &l->keys[*at];
         rc = *at > 0 && is_same_key(k - 1, k)
@@ -360,7 +377,8 @@ int edit_keys_change(struct edit_lines *l, uint16_t operator_index, int64_t *lat
     state_shown_init(&c.shown);
     rc = s->form->follows_input ? change_follower(&c, operator_index, at, e) : 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0 && !s->form->follows_input; shard++) {
-        c.change = (struct state_change){s, l->batch, shard, l->record->number, *latest_ms, {0}};
+        struct state_place place = {s->store, s->number, shard, .batch = l->batch};
+        c.change = (struct state_change){s, place, l->record->number, *latest_ms, {0}};
         rc = change_shard(&c, operator_index, &at, e);
         *latest_ms = c.change.latest_ms;
     }

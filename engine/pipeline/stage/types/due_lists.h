@@ -1,9 +1,10 @@
 /*
- * Schedules when a stage visits keys that get no records. shard_mark_due reads the lists.
+ * Schedules when keys are marked, for state_values.h.
  *
  * The keys of a shard that come up at about the same time are in one list, whose key has that time
  * (pipeline/state/keys.h). So an epoch writes some lists, and not an entry for each key. A list may
- * come too early for some of its keys; these keys then go into another list.
+ * come too early for some of its keys; these keys then go into another list. Lists are sorted among
+ * the items by time, each of which schedules one key and has no value.
  *
  * @thread as stage_ops.run
  */
@@ -12,7 +13,9 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
-#include "pipeline/stage/stage.h"
+#include "pipeline/flow/shuffle.h"
+#include "pipeline/stage/types/key_item.h"
+#include "pipeline/stage/types/state_place.h"
 
 #define DUE_LISTS_MAX 128
 
@@ -22,19 +25,23 @@ struct due_list {
 };
 
 struct due_lists {
-    const struct stage_task *task;
+    const struct state_place *at; /**< borrowed */
+    enum key_area area;           /**< AREA_PANE or AREA_EARLIER */
     uint64_t epoch;
-    int64_t due_ms; /**< lists up to here have come; below 0: there is no watermark */
-    double pace_ms; /**< about how far that time goes in an epoch */
+    uint64_t due_ms; /**< lists before this time have come; 0: time has not begun */
+    double pace_ms;  /**< about how far that time goes in an epoch */
     uint32_t written;
     uint32_t count;
     struct due_list lists[DUE_LISTS_MAX];
 };
 
-/** @param batch_ms  the job's interval */
-void due_lists_init(struct due_lists *t, const struct stage_task *task, uint64_t epoch,
-                    int64_t due_ms, int64_t batch_ms);
+void due_lists_init(struct due_lists *t, const struct state_place *at, enum key_area area,
+                    uint64_t epoch, uint64_t due_ms, double pace_ms);
 void due_lists_deinit(struct due_lists *t);
+
+/** Mark the keys whose time has come, and remove their lists and items.
+ *  @return 0, MILL_ECORRUPT, MILL_EIO, as shuffle_add */
+int due_lists_mark(const struct due_lists *t, struct mill_shuffle *marks, struct error *e);
 
 /**
  * Return the time of the list for a key.

@@ -43,7 +43,9 @@ static bool is_wanted(const struct walk *w, const char *groups, struct slice has
 /* List the blocks that are newer than those of the last call. */
 static int list_blocks(struct walk *w, struct error *e)
 {
-    OWNED_ITERATOR *i = expiring_directories(w->place, w->times[0], UINT64_MAX);
+    bool is_bounded = w->note.spread_ms < UINT64_MAX - w->times[1];
+    OWNED_ITERATOR *i = expiring_directories(
+        w->place, w->times[0], is_bounded ? w->times[1] + w->note.spread_ms : UINT64_MAX);
     uint64_t from = w->next_part;
     struct expiring_directory d;
     struct expiring_block block;

@@ -23,7 +23,7 @@
 #define FILE_BYTES_MIN   (1 * MIB)
 #define WRITE_BYTES      (128 * KIB) /* of a file, written at a time */
 #define PACKED_BYTES_MIN (2 * KIB)
-#define PACKED_BYTES_MAX (256 * KIB) /* a job with larger changes has no time to spare */
+#define PACKED_BYTES_MAX (1 * MIB) /* a job with larger changes has no time to spare */
 
 #define IS_REMOVAL   0x80000000u
 #define HEADER_BYTES (2 * sizeof(uint32_t))

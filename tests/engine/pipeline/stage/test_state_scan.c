@@ -131,9 +131,9 @@ static void an_operator_without_state_has_none(void **state)
     put(x, OPERATOR - 1, &x->initial[KEYS - 1]);
     put(x, OPERATOR + 1, &x->initial[0]);
     scan_all(x, NULL, 0);
-    assert_false(state_scan_finds_any(&task));
+    assert_false(state_has_any(STATE_OF(&task), SHARDS_ALL, state_area(AREA_VALUE)));
     put(x, OPERATOR, &x->initial[KEYS - 1]);
-    assert_true(state_scan_finds_any(&task));
+    assert_true(state_has_any(STATE_OF(&task), SHARDS_ALL, state_area(AREA_VALUE)));
 }
 
 static void a_record_is_before_at_or_behind_the_current_key(void **state)

@@ -60,14 +60,17 @@ static int change(struct fixture *x, int key, int value, struct error *e)
     uint32_t stage = (uint32_t)key % STAGES;
     uint32_t shard = (uint32_t)key % SHARD_COUNT;
     struct store_batch *batch = delta_batch(&x->delta, stage, shard);
-    size_t before = store_batch_bytes(batch);
     if (value == 0) {
         store_batch_remove(batch, STORE_STATE, key_of(bytes, key));
     } else {
         char text[2] = {(char)value, 0};
         store_batch_put(batch, STORE_STATE, key_of(bytes, key), (struct slice){text, 1});
     }
-    return delta_check(&x->delta, stage, shard, before, e);
+    delta_added(&x->delta, stage, shard);
+    if (x->delta.has_failed && e != NULL) {
+        *e = x->delta.failure;
+    }
+    return x->delta.has_failed ? x->delta.failure.code : 0;
 }
 
 static uint32_t count(struct fixture *x, enum store_family f)
@@ -198,9 +201,8 @@ static void a_hot_shard_has_small_fragments_that_keep_their_order(void **state)
     assert_int_equal(delta_begin(&x->delta, 1, NULL), 0);
     for (int i = 1; i <= VALUES; i++) {
         struct store_batch *batch = delta_batch(&x->delta, 0, 0);
-        size_t before = store_batch_bytes(batch);
         store_batch_put(batch, STORE_STATE, key_of(key, i), (struct slice){large, VALUE});
-        assert_int_equal(delta_check(&x->delta, 0, 0, before, NULL), 0);
+        delta_added(&x->delta, 0, 0);
         assert_int_equal(change(x, 0, wanted[0] = i, NULL), 0);
     }
     for (int i = 1; i <= VALUES; i++) {
@@ -223,9 +225,8 @@ static void once_there_are_fragments_each_shard_holds_little(void **state)
     for (int i = 0; i < 24; i++) {
         uint32_t shard = i < 16 ? 0 : 1;
         struct store_batch *batch = delta_batch(&x->delta, 0, shard);
-        size_t before = store_batch_bytes(batch);
         store_batch_put(batch, STORE_STATE, key_of(key, i), (struct slice){large, VALUE});
-        assert_int_equal(delta_check(&x->delta, 0, shard, before, NULL), 0);
+        delta_added(&x->delta, 0, shard);
         assert_int_equal(x->delta.fragment_count > 0, i >= 15);
         assert_true(i < 15 || x->delta.bytes <= LIMIT_DELTA_BYTES / SHARD_COUNT);
     }

@@ -73,7 +73,7 @@ static void add_changes(struct fixture *x, uint32_t first, uint32_t span)
             }
         }
     }
-    assert_int_equal(delta_check(&x->delta, 0, 0, 0, NULL), 0);
+    delta_added(&x->delta, 0, 0);
     assert_int_equal(store_write(x->model, plain, true, NULL), 0);
 }
 
@@ -146,7 +146,7 @@ static void many_fragments_become_one_file(void **state)
         char key[KEY_BYTES];
         store_batch_put(delta_batch(&x->delta, 0, 0), STORE_STATE, key_of(key, n * 7 % 40),
                         (struct slice){value, MIB});
-        assert_int_equal(delta_check(&x->delta, 0, 0, 0, NULL), 0);
+        delta_added(&x->delta, 0, 0);
     }
     commit(x);
     assert_int_equal(atomic_load(&disk->bulk_count), 1);

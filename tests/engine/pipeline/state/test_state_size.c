@@ -119,7 +119,8 @@ static void many_entries_of_one_key_are_not_those_of_all(void **state)
         char text[KEY_BYTES + 1];
         char header[DEADLINE_KEY_HEADER_BYTES];
         snprintf(text, sizeof text, "%08u", i);
-        store_element_header(header, OPERATOR, 3000, 5);
+        store_deadline_header(header, OPERATOR, 3000, 5);
+        bytes_put_u16(header + DEADLINE_TIME_END, 3000 | STORE_ELEMENT_GROUP);
         put(&x, header, sizeof header, text);
     }
     struct state_size size = end(&x, true);

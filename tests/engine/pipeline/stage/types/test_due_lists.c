@@ -6,6 +6,7 @@
 
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/types/due_lists.h"
+#include "pipeline/state/delta.h"
 #include "testing.h"
 
 enum { KEYS = 500 };
@@ -15,6 +16,7 @@ struct world {
     struct delta delta;
     struct stage_task task;
     uint64_t epoch;
+    enum key_area area;
 };
 
 static void begin(struct world *w)
@@ -50,7 +52,9 @@ static void look(struct world *w, int64_t due_ms, int64_t came_ms[KEYS])
     struct mill_shuffle own;
     begin(w);
     shuffle_init(&own, "/tmp", MIB);
-    assert_int_equal(shard_mark_due(&w->task, (uint64_t)due_ms + 1, &own, "a key", NULL), 0);
+    struct due_lists t;
+    due_lists_init(&t, STATE_OF(&w->task), w->area, w->epoch, (uint64_t)due_ms + 1, 1000);
+    assert_int_equal(due_lists_mark(&t, &own, NULL), 0);
     for (uint32_t i = 0; i < own.count; i++) {
         assert_true(shard_is_mark(&own.entries[i]));
         came_ms[bytes_get_u32(own.entries[i].key)] = due_ms;
@@ -59,17 +63,17 @@ static void look(struct world *w, int64_t due_ms, int64_t came_ms[KEYS])
     commit(w);
 }
 
-static void keys_come_up_at_their_time(void **state)
+static void try_lists(enum key_area area)
 {
-    (void)state;
     struct world w;
     struct chance chance = {1};
     double times[KEYS];
     int64_t came_ms[KEYS] = {0};
     struct due_lists t;
     open_world(&w);
+    w.area = area;
     begin(&w);
-    due_lists_init(&t, &w.task, w.epoch, 1000, 1000);
+    due_lists_init(&t, STATE_OF(&w.task), area, w.epoch, 1001, 1000);
     for (uint32_t i = 0; i < KEYS; i++) {
         char key[4];
         bytes_put_u32(key, i);
@@ -93,6 +97,13 @@ static void keys_come_up_at_their_time(void **state)
     struct slice none = {"", 0};
     assert_int_equal(store_has_any(w.store, STORE_STATE, none, none, NULL), 0);
     close_world(&w);
+}
+
+static void keys_come_up_at_their_time(void **state)
+{
+    (void)state;
+    try_lists(AREA_PANE);
+    try_lists(AREA_EARLIER);
 }
 
 TEST_SUITE()
