@@ -2,7 +2,7 @@
 
     TIDEMILL_TEST_SLOW=yes             also `make test` in a copy without a room
 
-toy/ has the files of a small connector, at the paths that they would have in the tree.
+toy/ has the files of a small connector and a small operator, at the paths that they would have in the tree.
 """
 import os
 import pathlib
@@ -14,6 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 import pytest
 
 import archives
+import toy_operator
 from harness import DEADLINE_S, DEADLINE_SLOW_S, REPOSITORY, check, check_equal
 
 HALVES = ("engine", "lua/tidemill", "tests", "docs/reference")
@@ -39,7 +40,7 @@ def in_tree(place, command, timeout=DEADLINE_S):
                      cwd=place / "tree", timeout=timeout)
 
 
-def test_a_toy_connector_comes_and_three_rooms_go(place):
+def test_two_toys_come_and_three_rooms_go(place):
     copy_tree(place, "connectors/mqtt", "operators/alerts", "formats/avro")
     shutil.copytree(HERE / "toy", place / "tree", dirs_exist_ok=True)
     in_tree(place, "cmake --preset release -DTIDEMILL_G=-O0 -DTIDEMILL_TESTS=OFF").exits(0)
@@ -55,6 +56,9 @@ def test_a_toy_connector_comes_and_three_rooms_go(place):
     shouting = 'job:queue_stream({ { "tide" }, { "mill" } }):to_shout()'
     check_equal(run_job(shouting, "new").exits(0).out, b"TIDE\nMILL\n", "the rows")
     run("test", "tree/tests/connectors/shout/shout.case").exits(0)
+    run("test", "tree/tests/operators/calm/calm.case").exits(0)
+    toy_operator.check_state_and_reload(place, str(place / "tree/build/tidemill"))
+    toy_operator.check_cluster(place, str(place / "tree/build/tidemill"))
     check(b"How a row is written." in run("help", "to_shout").exits(0).out, "help lacks its option")
 
     pages = [(place / "tree/docs/reference" / name).read_text()
@@ -76,6 +80,12 @@ def test_a_toy_connector_comes_and_three_rooms_go(place):
     open_released("alerts").says("--drop-state alert")
     exported = run("state", "--data", "alerts/.tidemill/job", "--export", "x")
     exported.exits(3).says("no operator alert")
+
+
+def test_the_toy_operator_is_short():
+    files = [path for half in HALVES[:2] for path in (HERE / "toy" / half).glob("operators/calm/*")]
+    check_equal(len(files), 3, "its files")
+    check(sum(len(path.read_text().splitlines()) for path in files) <= 150, "it has over 150 lines")
 
 
 @pytest.mark.slow
