@@ -85,7 +85,12 @@ int review_stored(struct review *x, struct trials *all, struct data_folder *d,
         sample_stored(x, all, &job);
         is_compared = compare_with_store(&job, &refusal) == 0;
     }
-    rc = is_compared ? review_judge(x, &job, e) : x->is_start ? 0 : (*e = refusal).code;
+    if (is_compared) {
+        rc = review_judge(x, &job, e);
+    } else if (!x->is_start) { /* a start compares again, and refuses then */
+        *e = refusal;
+        rc = refusal.code;
+    }
     if (rc == 0 && is_compared && x->is_asked && !x->keeps && x->decided.kept_from > 0) {
         log_info(REVIEW_NOTHING_TO_REBUILD);
     }

@@ -26,6 +26,7 @@ struct trial {
     struct error error;
     bool has_no_input;
     bool closes_windows;
+    const struct trial_inspector *inspector; /* of run_batches */
 };
 
 /* --- the driver's callbacks: all work is done at once, in this thread --- */
@@ -262,6 +263,15 @@ static int judge(const struct trial *t, const struct epoch_record *last, double 
     return rc == 0 ? judge_all(t, max, e) : rc;
 }
 
+/* Call `run` while the trial is in the job's list, so that the job's end can interrupt it. */
+static int run_listed(struct trials *all, struct trial *t,
+                      int (*run)(struct trial *t, struct error *e), struct error *e)
+{
+    t->entry.workers = &t->run.driver.pool;
+    int rc = trials_add(all, &t->entry) ? run(t, e) : 0;
+    return trials_remove(all, &t->entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
+}
+
 static bool migrates(const struct job *job)
 {
     bool does = false;
@@ -288,11 +298,7 @@ int trial_run(struct trials *all, const struct job_options *options,
     if (rc == 0 && options->share != NULL && migrates(&t.run.job)) {
         t.run.job.changes.is_decided = true;
     }
-    if (rc == 0) {
-        t.entry.workers = &t.run.driver.pool;
-        rc = trials_add(all, &t.entry) ? run_epoch(&t, e) : 0;
-        rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
-    }
+    rc = rc == 0 ? run_listed(all, &t, run_epoch, e) : rc;
     if (rc == 0 && inspector->inspect != NULL) {
         inspector->inspect(inspector->context, &t.run.driver);
     } else if (rc == 0) {
@@ -319,9 +325,7 @@ int trial_run_without_input(struct trials *all, const struct job_options *option
     if (rc == 0) {
         t.run.job.changes.is_decided = true; /* so an epoch runs without records */
         t.run.driver.commit.ratio.on_probation = false;
-        t.entry.workers = &t.run.driver.pool;
-        rc = trials_add(all, &t.entry) ? run_epoch(&t, e) : 0;
-        rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "stopped");
+        rc = run_listed(all, &t, run_epoch, e);
     }
     if (rc == 0 && t.run.driver.epochs_run == 0) {
         rc = error_set(e, MILL_EFAILED,
@@ -349,7 +353,7 @@ static void give_times(struct times *t, bool is_last)
     }
 }
 
-static int run_batches(struct trial *t, const struct trial_inspector *inspector, struct error *e)
+static int run_batches(struct trial *t, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 1; i <= EMPTY_BATCHES && rc == 0; i++) {
@@ -357,7 +361,7 @@ static int run_batches(struct trial *t, const struct trial_inspector *inspector,
         give_times(&t->run.driver.commit.times, i == EMPTY_BATCHES);
         rc = run_epoch(t, e);
         if (rc == 0) {
-            inspector->inspect(inspector->context, &t->run.driver);
+            t->inspector->inspect(t->inspector->context, &t->run.driver);
         }
     }
     return rc;
@@ -367,7 +371,7 @@ int trial_run_empty(struct trials *all, const struct job_options *options,
                     const struct slice *records, int64_t batch_ms,
                     const struct trial_inspector *inspector, struct error *e)
 {
-    struct trial t = {.state = TRIAL_RUNS};
+    struct trial t = {.inspector = inspector};
     struct graph graph = *options->graph;
     struct slice batches[LIMIT_SOURCES_MAX][EMPTY_BATCHES];
     struct job_queue queues[LIMIT_SOURCES_MAX];
@@ -386,11 +390,7 @@ int trial_run_empty(struct trials *all, const struct job_options *options,
     }
     int rc = data_folder_open_memory(&t.data, e);
     rc = rc == 0 ? open_run(&t, &own, queues, e) : rc;
-    if (rc == 0) {
-        t.entry.workers = &t.run.driver.pool;
-        rc = trials_add(all, &t.entry) ? run_batches(&t, inspector, e) : 0;
-        rc = trials_remove(all, &t.entry) ? rc : error_set(e, MILL_ESTOPPED, "the job is ending");
-    }
+    rc = rc == 0 ? run_listed(all, &t, run_batches, e) : rc;
     script_run_close(&t.run);
     data_folder_close(&t.data);
     return rc;
