@@ -86,12 +86,9 @@ static int spread_watermarks(const struct job *job, struct store_batch *notes, s
     kafka_exchange_init_watermarks(&x, job, SHARDS_ALL);
     int rc = 0;
     for (uint32_t i = 0; i < job->graph->event_count && rc == 0; i++) {
-        OWNED_BUFFER value = {.max = KIB};
         struct watermark w;
         watermark_init(&w, &(struct watermark_options){0});
-        rc = meta_find(job->data->store, store_key_watermark(number_of(job, IDENTITY_EVENT, i)),
-                       &value, e);
-        rc = rc == 1 ? watermark_decode(&w, buffer_slice(&value), e) : rc;
+        rc = watermark_load(&w, job->data->store, number_of(job, IDENTITY_EVENT, i), e);
         watermark_exchange_spread(&x, i, &w);
         watermark_deinit(&w);
     }

@@ -145,10 +145,8 @@ int times_take_stored(struct times *t, struct error *e)
 {
     int rc = load_gone(t, e);
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
-        OWNED_BUFFER record = {.max = RECORD_BYTES_MAX};
         if (t->marks[i].largest_ms == WATERMARK_NONE && t->marks[i].now_ms == WATERMARK_NONE) {
-            rc = meta_find(t->job->data->store, store_key_watermark(t->numbers[i]), &record, e);
-            rc = rc == 1 ? watermark_decode(&t->marks[i], buffer_slice(&record), e) : rc;
+            rc = watermark_load(&t->marks[i], t->job->data->store, t->numbers[i], e);
         }
     }
     return rc;

@@ -18,7 +18,7 @@
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote_notes.h"
 #include "pipeline/stage/migration.h"
-#include "pipeline/state/meta.h"
+#include "pipeline/stage/state_view.h"
 
 #define META_BYTES_MAX ((size_t)256 << 20)
 
@@ -125,15 +125,6 @@ static int compare_script(struct job *job, struct error *e)
 }
 
 /* --- the script's members --- */
-
-static int load_identities(struct job *job, struct error *e)
-{
-    struct identity_set *before = &job->changes.before;
-    OWNED_BUFFER value = {.max = META_BYTES_MAX};
-    int rc = meta_find(job->data->store, meta_key(META_GRAPH), &value, e);
-    *before = (struct identity_set){.next_number = 1};
-    return rc == 1 ? identity_set_decode(buffer_slice(&value), before, e) : rc;
-}
 
 /* Check the name of --drop-state. In a cluster, another instance may have dropped that state
  * already. */
@@ -410,7 +401,7 @@ static int match_with_catalog(struct job *job, struct error *e)
 static int compare_members(struct job *job, struct error *e)
 {
     struct job_changes *changes = &job->changes;
-    int rc = load_identities(job, e);
+    int rc = state_view_identities(job->data->store, &job->changes.before, e);
     bool is_recalled = false;
     check_migrations(job);
     if (rc == 0 && job->options.basis.catalog != NULL) {
@@ -431,7 +422,7 @@ static int compare_members(struct job *job, struct error *e)
 /* A fork has neither the job's logs nor its outputs, so it cannot tell what may be forgotten. */
 static int compare_recorded_members(struct job *job, struct error *e)
 {
-    int rc = load_identities(job, e);
+    int rc = state_view_identities(job->data->store, &job->changes.before, e);
     check_migrations(job);
     bool is_recalled = rc == 0 && stored_lineages_recall(job);
     bool is_decided = job->changes.is_decided;

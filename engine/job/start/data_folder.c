@@ -90,12 +90,7 @@ void data_folder_committed(struct data_folder *d, const struct epoch_record *rec
 static int read_last_epoch(struct data_folder *d, struct error *e)
 {
     struct epoch_record record;
-    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
-    int rc = meta_find(d->store, meta_key(META_EPOCH), &value, e);
-    if (rc != 1) {
-        return rc;
-    }
-    rc = epoch_record_decode(buffer_slice(&value), &record, e);
+    int rc = epoch_record_load(d->store, &record, e);
     if (rc == 0) {
         data_folder_committed(d, &record);
         epoch_record_deinit(&record);

@@ -8,7 +8,7 @@
 #include "job/start/versions.h"
 #include "pipeline/script/recall.h"
 #include "pipeline/stage/changes/ledger_note.h"
-#include "pipeline/state/meta.h"
+#include "pipeline/stage/state_view.h"
 
 enum last_script { LAST_IS_SAME, LAST_IS_LOADED, LAST_IS_UNKNOWN };
 
@@ -165,10 +165,8 @@ void stored_lineages_inherit(struct job *job)
         mark_ledgers(job, &job->options.basis.catalog->members);
         return;
     }
-    struct identity_set stored = {0}; /* changes.before may have recalled lineages by now */
-    OWNED_BUFFER value = {.max = UINT32_MAX};
-    if (meta_find(job->data->store, meta_key(META_GRAPH), &value, NULL) == 1 &&
-        identity_set_decode(buffer_slice(&value), &stored, NULL) == 0) {
+    struct identity_set stored; /* changes.before may have recalled lineages by now */
+    if (state_view_identities(job->data->store, &stored, NULL) == 0 && stored.count > 0) {
         mark_ledgers(job, &stored);
     }
     identity_set_deinit(&stored);

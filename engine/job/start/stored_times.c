@@ -1,22 +1,15 @@
 #include "job/start/stored_times.h"
 
 #include "pipeline/flow/watermark.h"
-#include "pipeline/state/meta.h"
-
-#define RECORD_BYTES_MAX 256
 
 /* A watermark that cannot be read is left as not known: times_open reports it. */
 static struct stored_times read_event(const struct job *job, const struct graph_stage *s,
                                       uint32_t event)
 {
     uint16_t number = identity_find(&job->identities, IDENTITY_EVENT, event)->number;
-    OWNED_BUFFER record = {.max = RECORD_BYTES_MAX};
-    struct error ignored;
     struct watermark w;
     watermark_init(&w, &(struct watermark_options){0});
-    if (meta_find(job->data->store, store_key_watermark(number), &record, &ignored) == 1) {
-        (void)!watermark_decode(&w, buffer_slice(&record), &ignored);
-    }
+    (void)watermark_load(&w, job->data->store, number, NULL);
     int64_t closed_ms = s->correct_ms > 0  ? w.earned_ms
                         : s->ignores_clock ? watermark_without_clock(&w, w.earned_ms)
                                            : w.now_ms;

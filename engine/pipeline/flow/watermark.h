@@ -46,6 +46,8 @@
 #include "pipeline/flow/jump.h"
 #include "pipeline/flow/window.h"
 
+struct store;
+
 /** idle = "never". */
 #define WATERMARK_NEVER ((int64_t)1 << 53)
 
@@ -304,6 +306,8 @@ int watermark_encode(const struct watermark *w, struct buffer *into)
 /** @return 0, or MILL_ECORRUPT */
 int watermark_decode(struct watermark *w, struct slice bytes, struct error *e)
     __attribute__((warn_unused_result));
+/** Decode the stored record of an event time, if there is one. @return 0, or what the store says */
+int watermark_load(struct watermark *w, struct store *store, uint16_t event, struct error *e);
 /** The short form of a partition's record is its first bytes: the time, and the idle time. */
 #define WATERMARK_PARTITION_SHORT_BYTES 16
 #define WATERMARK_PARTITION_BYTES       64

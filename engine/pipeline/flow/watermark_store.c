@@ -2,7 +2,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "pipeline/flow/watermark.h"
+#include "pipeline/state/meta.h"
 
 #define RECORD_VERSION 2
 #define JUMP_BYTES     24
@@ -113,6 +115,13 @@ int watermark_decode(struct watermark *w, struct slice bytes, struct error *e)
     watermark_abandon(w);
     bool good = known && !in.failed && reader_left(&in) == 0;
     return good ? 0 : error_set(e, MILL_ECORRUPT, "the record of a watermark is damaged");
+}
+
+int watermark_load(struct watermark *w, struct store *store, uint16_t event, struct error *e)
+{
+    OWNED_BUFFER record = {.max = 4 * KIB};
+    int rc = meta_find(store, store_key_watermark(event), &record, e);
+    return rc == 1 ? watermark_decode(w, buffer_slice(&record), e) : rc;
 }
 
 void watermark_partition_encode(const struct watermark_partition *p,

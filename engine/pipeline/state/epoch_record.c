@@ -1,6 +1,7 @@
 #include "pipeline/state/epoch_record.h"
 
 #include "base/memory.h"
+#include "pipeline/state/meta.h"
 
 #define RECORD_VERSION 1
 #define RANGE_BYTES    26
@@ -69,6 +70,14 @@ int epoch_record_decode(struct slice bytes, struct epoch_record *r, struct error
                          "the record of a batch in the data directory is damaged");
     }
     return 0;
+}
+
+int epoch_record_load(struct store *store, struct epoch_record *r, struct error *e)
+{
+    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
+    *r = (struct epoch_record){0};
+    int rc = meta_find(store, meta_key(META_EPOCH), &value, e);
+    return rc == 1 ? epoch_record_decode(buffer_slice(&value), r, e) : rc;
 }
 
 void epoch_record_deinit(struct epoch_record *r)

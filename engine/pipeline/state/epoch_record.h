@@ -15,6 +15,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
+struct store;
+
 /** What an epoch read of one partition. */
 struct epoch_range {
     uint16_t source; /**< the source's number in the store */
@@ -47,4 +49,7 @@ int epoch_record_encode(const struct epoch_record *r, struct buffer *into)
  *  @return 0, or MILL_ECORRUPT */
 int epoch_record_decode(struct slice bytes, struct epoch_record *r, struct error *e)
     __attribute__((warn_unused_result));
+/** Read the newest record of a store. @param r  out, as above; all zero: no epoch is committed
+ *  @return 0, MILL_ECORRUPT, MILL_EIO */
+int epoch_record_load(struct store *store, struct epoch_record *r, struct error *e);
 void epoch_record_deinit(struct epoch_record *r);

@@ -6,8 +6,6 @@
 #include "pipeline/state/keys.h"
 #include "pipeline/state/meta.h"
 
-#define RECORD_BYTES_MAX 4096
-
 struct graft {
     struct store *to;
     struct store *from;
@@ -57,11 +55,9 @@ static int replace_numbered(struct graft *g, enum meta_kind kind, uint16_t numbe
 
 static int read_watermark(struct store *store, uint16_t event, int64_t *ms, struct error *e)
 {
-    OWNED_BUFFER record = {.max = RECORD_BYTES_MAX};
     struct watermark w;
     watermark_init(&w, &(struct watermark_options){0});
-    int rc = meta_find(store, store_key_watermark(event), &record, e);
-    rc = rc == 1 ? watermark_decode(&w, buffer_slice(&record), e) : rc;
+    int rc = watermark_load(&w, store, event, e);
     *ms = w.now_ms;
     watermark_deinit(&w);
     return rc;
@@ -102,11 +98,10 @@ static int take_histories(struct store *fork, struct rebuild_plan *plan, struct 
 
 static int read_last_number(struct store *fork, uint64_t *number, struct error *e)
 {
-    OWNED_BUFFER value = {.max = RECORD_BYTES_MAX};
-    struct epoch_record last = {0};
-    int rc = meta_find(fork, meta_key(META_EPOCH), &value, e);
-    rc = rc == 1 ? epoch_record_decode(buffer_slice(&value), &last, e) : rc;
+    struct epoch_record last;
+    int rc = epoch_record_load(fork, &last, e);
     *number = last.number;
+    epoch_record_deinit(&last);
     return rc;
 }
 

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/flow/identity.h"
+#include "pipeline/stage/state_view.h"
 #include "pipeline/state/meta.h"
 
 #define BLOCK_BYTES     (4 * MIB)
@@ -111,10 +112,8 @@ static int merge_graph(struct store *store, struct slice of_job, struct store_ba
                        struct error *e)
 {
     struct identity_set job = {0};
-    struct identity_set fork = {0};
-    OWNED_BUFFER value = {.max = VALUE_BYTES_MAX};
-    int rc = meta_find(store, meta_key(META_GRAPH), &value, e);
-    rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &fork, e) : rc;
+    struct identity_set fork;
+    int rc = state_view_identities(store, &fork, e);
     rc = rc == 0 ? identity_set_decode(of_job, &job, e) : rc;
     rc = rc == 0 ? put_graph(&job, &fork, batch, e) : rc;
     identity_set_deinit(&job);

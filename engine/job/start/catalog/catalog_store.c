@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/stage/migration.h"
+#include "pipeline/stage/state_view.h"
 #include "pipeline/state/meta.h"
 
 /* Only the votes can say that a migration is over. The instance's shards give an estimate. */
@@ -112,10 +113,8 @@ void catalog_store_find_backs(struct job *job)
 
 int catalog_store_reserve(const struct job *job, struct error *e)
 {
-    struct identity_set stored = {0};
-    OWNED_BUFFER value = {.max = UINT32_MAX};
-    int rc = meta_find(job->data->store, meta_key(META_GRAPH), &value, e);
-    rc = rc == 1 ? identity_set_decode(buffer_slice(&value), &stored, e) : rc;
+    struct identity_set stored;
+    int rc = state_view_identities(job->data->store, &stored, e);
     uint32_t count = stored.count;
     for (uint32_t k = 0; k < job->identities.count && rc == 0; k++) {
         const struct identity *i = &job->identities.items[k];
@@ -125,8 +124,8 @@ int catalog_store_reserve(const struct job *job, struct error *e)
     }
     if (stored.count > count) {
         OWNED_BATCH *batch = store_batch_create();
+        OWNED_BUFFER value = {.max = UINT32_MAX};
         stored.next_number = job->identities.next_number;
-        buffer_clear(&value);
         rc = identity_set_encode(&stored, &value);
         meta_put(batch, meta_key(META_GRAPH), buffer_slice(&value));
         rc = rc == 0 ? store_write(job->data->store, batch, true, e) : rc;
