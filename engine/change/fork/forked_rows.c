@@ -204,14 +204,20 @@ int forked_send_rows(struct forked_out *out, struct commit *c, struct error *e)
     return rc;
 }
 
+static bool has_keys(const struct graph_output *output)
+{
+    struct row_view *view = row_view_create(output);
+    bool has = row_view_has_keys(view);
+    row_view_destroy(view);
+    return has;
+}
+
 int forked_send_keyed_rows(struct forked_out *out, struct commit *c, struct error *e)
 {
     const struct graph *g = c->job->graph;
     int rc = 0;
     for (uint32_t i = 0; i < g->output_count && g->outputs[i].operator_id != 0 && rc == 0; i++) {
-        struct row_view *view = row_view_create(&g->outputs[i]);
-        rc = row_view_has_keys(view) && !g->outputs[i].is_left_out ? send_output(out, c, i, e) : 0;
-        row_view_destroy(view);
+        rc = has_keys(&g->outputs[i]) && !g->outputs[i].is_left_out ? send_output(out, c, i, e) : 0;
     }
     return rc == 0 ? forked_flush(out, e) : rc;
 }
@@ -244,14 +250,8 @@ static int send_correction(struct forked_out *out, struct commit *c, const struc
 
 static bool counts_rows(const struct graph *g, const struct past_section *s)
 {
-    if (s->member == REBUILT_LETTERS || g->outputs[s->member].is_left_out ||
-        g->outputs[s->member].rows_from_ms != 0) {
-        return false;
-    }
-    struct row_view *view = row_view_create(&g->outputs[s->member]);
-    bool has_keys = row_view_has_keys(view);
-    row_view_destroy(view);
-    return !has_keys;
+    return s->member != REBUILT_LETTERS && !g->outputs[s->member].is_left_out &&
+           g->outputs[s->member].rows_from_ms == 0 && !has_keys(&g->outputs[s->member]);
 }
 
 /* A listed row from before the span would seem to be missing, and be sent again. */

@@ -139,8 +139,7 @@ static bool is_left_to_rebuild(const struct job *job, uint32_t stage)
     for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
         compares = compares || strstr(d->lineage.what, signs[i]) != NULL;
     }
-    return compares && state_is_built(d) &&
-           job->options.review->kept_from <= (since > 0 ? since : 1);
+    return compares && state_is_built(d) && job_review_reaches(job->options.review, since);
 }
 
 void sample_run(struct trials *all, const struct job *job, const struct source_text *ran,

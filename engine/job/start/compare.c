@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "job/start/catalog/catalog_store.h"
@@ -307,13 +308,9 @@ static void forget_dropped(struct job *job)
         if (!o->is_dropped || identity_numbered(&job->identities, o->category, o->number) != NULL) {
             continue;
         }
-        struct override *c =
-            overrides_find(job->options.overrides, OVERRIDE_DROP_STATE, o->identity);
-        if (!c->is_taken) { /* a reload compares several times */
-            log_warn("the state of \"%s\" is dropped when the first batch is committed", c->name);
-        }
-        c->is_taken = true;
-        (void)identity_forget(&changes->before, IDENTITY_STATE, c->name);
+        bool is_told = meanings_take_drop(job, o);
+        check(is_told);
+        (void)identity_forget(&changes->before, IDENTITY_STATE, o->identity);
     }
 }
 

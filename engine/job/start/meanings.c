@@ -43,7 +43,7 @@ static int may_have_entries(const struct job *job, uint16_t number, struct error
     return rc == 0 ? has_entries(store, STORE_PARTS, deadlines, e) : rc;
 }
 
-static bool is_told_to_drop(const struct job *job, const struct identity *stored)
+bool meanings_take_drop(const struct job *job, const struct identity *stored)
 {
     struct override *c =
         overrides_find(job->options.overrides, OVERRIDE_DROP_STATE, stored->identity);
@@ -72,9 +72,9 @@ int meanings_renew(struct job *job, struct error *e)
         if (i->former != NULL && has_unknown_past(job)) {
             identity_take_former(i);
         } else if (stored != NULL && stored->reads_changes != i->reads_changes) {
-            rc = is_told_to_drop(job, stored) ? 0
-                 : may_mean_history(job, i)   ? 1
-                                              : may_have_entries(job, stored->number, e);
+            rc = meanings_take_drop(job, stored) ? 0
+                 : may_mean_history(job, i)      ? 1
+                                                 : may_have_entries(job, stored->number, e);
             rc = rc == 0 ? identity_renew(before, &job->identities, i, e) : rc;
         }
     }

@@ -30,6 +30,9 @@ int meanings_renew(struct job *job, struct error *e);
 /** After a match: set `is_legacy` of the outputs that go on keeping a history. */
 void meanings_keep_histories(struct job *job);
 
+/** Whether --drop-state names a stored state. The first call takes that override, and warns. */
+bool meanings_take_drop(const struct job *job, const struct identity *stored);
+
 /** Make job.graph a copy whose stages, segments and outputs may be changed, and return it. */
 struct graph *meanings_own_graph(struct job *job);
 

@@ -229,7 +229,7 @@ static bool is_accepted(const struct deciding *d)
 
 static bool can_fill(const struct deciding *d)
 {
-    return rebuilds(d->job) && d->job->options.review->kept_from > 0 && d->up->has_old_source;
+    return rebuilds(d->job) && d->up->has_old_source;
 }
 
 static enum state_outcome decide_new(const struct deciding *d)
@@ -241,11 +241,15 @@ static enum state_outcome decide_new(const struct deciding *d)
     return has_values ? STATE_REBUILT : can_fill(d) ? STATE_FILLED : STATE_NEW;
 }
 
+static bool differs(const struct deciding *d)
+{
+    return has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
+}
+
 static enum state_outcome decide_kept(const struct deciding *d)
 {
-    bool differs = has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
-    bool is_tried = differs && was_found_same(d);
-    bool has_changed = differs && !is_tried;
+    bool is_tried = differs(d) && was_found_same(d);
+    bool has_changed = differs(d) && !is_tried;
     if ((has_changed || d->state->mixed != NULL) && is_accepted(d)) {
         return STATE_ACCEPTED;
     }
@@ -340,9 +344,8 @@ static int apply(struct deciding *d, struct error *e)
         d->state->mixed = NULL;
         changes->is_decided = true;
     }
-    bool differs = has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
     d->up->has_tried = d->up->has_tried || outcome == STATE_TRIED;
-    d->up->has_changed = d->up->has_changed || (differs && outcome != STATE_TRIED);
+    d->up->has_changed = d->up->has_changed || (differs(d) && outcome != STATE_TRIED);
     d->up->is_built = state_is_built(d->change) || (d->up->is_built && is_cache(d->state));
     int rc = outcome >= STATE_NEW ? begin_again(d, e) : 0;
     const struct job_review *review = d->job->options.review;

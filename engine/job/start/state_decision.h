@@ -37,3 +37,9 @@ static inline bool state_is_built(const struct state_decision *c)
 {
     return c->outcome >= STATE_REBUILT;
 }
+
+/** Whether the past reaches back to the batch from which a state has its input; 0: the first. */
+static inline bool job_review_reaches(const struct job_review *r, uint64_t since)
+{
+    return r->kept_from <= (since > 0 ? since : 1);
+}

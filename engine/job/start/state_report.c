@@ -79,7 +79,7 @@ static void add_rebuild_advice(const struct job *job, uint32_t stage, struct buf
         ADD(into, "The job keeps no past to build it again from.");
     } else if (review->has_failed) {
         ADD(into, "It was not built again.");
-    } else if (review->kept_from <= (since > 0 ? since : 1)) {
+    } else if (job_review_reaches(review, since)) {
         ADD(into,
             "--rebuild builds it again from the past, which reaches back to its first record.");
     } else {
