@@ -201,13 +201,13 @@ static int report_write(const struct journal_writer *w, struct error *e)
     return error_set_system(e, errno, "cannot write to %s/past/" SUBFOLDER, w->data_path);
 }
 
-static void note_blobs(struct journal_writer *w, const struct past_batch *b)
+void journal_add_blobs(struct past_numbers *blobs, const struct past_batch *b)
 {
     struct past_section s;
-    past_numbers_add(&w->blobs, b->script);
+    past_numbers_add(blobs, b->script);
     for (size_t at = 0; past_next_section(b, &at, &s);) {
         if (s.kind == PAST_BLOB && s.bytes.size == sizeof(uint64_t)) {
-            past_numbers_add(&w->blobs, bytes_get_u64(s.bytes.data));
+            past_numbers_add(blobs, bytes_get_u64(s.bytes.data));
         }
     }
 }
@@ -285,7 +285,7 @@ static int add_to_frame(struct journal_writer *w, const struct past_batch *b, st
         return error_set(e, MILL_ELIMIT, "the record of batch %" PRIu64 " has more than %zu MiB",
                          b->number, (size_t)(PAST_RECORD_BYTES_MAX / MIB));
     }
-    note_blobs(w, b);
+    journal_add_blobs(&w->blobs, b);
     return rc;
 }
 
@@ -341,9 +341,9 @@ static int find_end(struct journal_writer *w, struct journal_reader *r, journal_
             if (past_batch_decode(&r->rest, &r->batch) != 0 || r->batch.index != r->next++) {
                 return report_damage(r, e);
             }
-            note_blobs(w, &r->batch);
+            journal_add_blobs(&w->blobs, &r->batch);
         }
-        if (state == FRAME_OFFERED && !judge(context, &r->batch)) {
+        if (state == FRAME_OFFERED && judge != NULL && !judge(context, &r->batch)) {
             break;
         }
         past_batch_copy(last, &r->batch);
@@ -462,7 +462,7 @@ static int cut_file(const char *data_path, uint64_t first, uint64_t index, struc
     w.first = first;
     int rc = 1;
     while (r.next <= index && (rc = journal_next(&r, &b, e)) == 1) {
-        note_blobs(&w, b);
+        journal_add_blobs(&w.blobs, b);
     }
     if (rc == 1) {
         rc = write_shorter(&r, e);

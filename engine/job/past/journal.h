@@ -61,6 +61,9 @@ struct journal_writer {
     uint64_t written;          /**< bytes, since past.c last reset this count */
 };
 
+/** Add the blobs that a batch names to a list. */
+void journal_add_blobs(struct past_numbers *blobs, const struct past_batch *b);
+
 /** Tells whether the store has committed this batch. */
 typedef bool (*journal_judge_fn)(void *context, const struct past_batch *batch);
 
@@ -69,6 +72,7 @@ void journal_writer_init(struct journal_writer *w, const char *data_path);
 void journal_writer_deinit(struct journal_writer *w);
 /**
  * At a start: go on with the newest file. Its end is cut off unless it is committed.
+ * @param judge  NULL: every batch is committed
  * @param last  out: the newest record  @return 1; 0: there is no record; an error
  */
 int journal_recover(struct journal_writer *w, journal_judge_fn judge, void *context,

@@ -206,20 +206,13 @@ static int add_blobs(const struct data_folder *d, struct past_batch *note, struc
     return rc;
 }
 
-static bool is_committed(void *context, const struct past_batch *batch)
-{
-    (void)context;
-    (void)batch;
-    return true;
-}
-
 static int add_to_journal(const struct data_folder *d, struct past_batch *note, struct error *e)
 {
     struct journal_writer w;
     struct past_batch last;
     journal_writer_init(&w, d->path);
     past_batch_init(&last);
-    int rc = journal_recover(&w, is_committed, NULL, &last, e);
+    int rc = journal_recover(&w, NULL, NULL, &last, e);
     if (rc == 1 && last.index + 1 == note->index) {
         rc = add_blobs(d, note, e);
         rc = rc == 0 ? journal_roll(&w, e) : rc;

@@ -28,17 +28,6 @@ static int read_checkpoint(struct checkup *c, const struct checkpoint *point)
     return rc < 0 ? rc : 0;
 }
 
-static void add_blobs(struct past_numbers *blobs, const struct past_batch *b)
-{
-    struct past_section s;
-    past_numbers_add(blobs, b->script);
-    for (size_t at = 0; past_next_section(b, &at, &s);) {
-        if (s.kind == PAST_BLOB && s.bytes.size == sizeof(uint64_t)) {
-            past_numbers_add(blobs, bytes_get_u64(s.bytes.data));
-        }
-    }
-}
-
 static int read_journal(struct checkup *c, uint64_t first, struct past_numbers *blobs)
 {
     struct journal_reader r;
@@ -46,7 +35,7 @@ static int read_journal(struct checkup *c, uint64_t first, struct past_numbers *
     int rc = 0;
     journal_reader_open(&r, c->path, first);
     while (rc == 0 && (rc = journal_next(&r, &b, NULL)) == 1) {
-        add_blobs(blobs, b);
+        journal_add_blobs(blobs, b);
         rc = progress_add(c->progress, 0, c->e);
     }
     if (rc != 0 && rc != MILL_ESTOPPED) {

@@ -132,13 +132,6 @@ int takeover_begin(struct job *job, const struct takeover_plan *plan, uint64_t *
 
 /* --- the batch in the past --- */
 
-static bool is_committed(void *context, const struct past_batch *batch)
-{
-    (void)context;
-    (void)batch;
-    return true;
-}
-
 /* Turn `b`, the last batch, into the takeover's note, which keeps that batch's times. */
 static void make_note(struct past_batch *b, const struct takeover_plan *plan, uint64_t number)
 {
@@ -166,7 +159,7 @@ static int add_note(const char *folder, const struct takeover_plan *plan, uint64
     struct past_batch b;
     journal_writer_init(&w, folder);
     past_batch_init(&b);
-    int rc = journal_recover(&w, is_committed, NULL, &b, e);
+    int rc = journal_recover(&w, NULL, NULL, &b, e);
     if (rc == 1 && b.index == plan->index) {
         make_note(&b, plan, number);
         rc = journal_add(&w, &b, e);
