@@ -6,6 +6,7 @@
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/output/row_view.h"
+#include "pipeline/state/meta.h"
 
 const struct output_ops *output_ops_of(const struct graph_output *graph)
 {
@@ -70,6 +71,23 @@ int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
                        "rows in the data directory wait for an unknown kind of output, %u; run the "
                        "job with a program that has this output, such as the one that wrote them",
                        m->kind);
+    }
+    return rc;
+}
+
+int manifest_each(struct store *store, uint64_t first, manifest_fn fn, void *context,
+                  struct error *e)
+{
+    struct store_key from = store_key_outbox(first, 0);
+    OWNED_ITERATOR *i =
+        store_iterate(store, STORE_OUTBOX, store_key_slice(&from), (struct slice){"", 0});
+    struct slice key;
+    struct slice value;
+    struct manifest m;
+    int rc = 0;
+    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
+        rc = manifest_read(value, &m, e);
+        rc = rc == 0 ? fn(context, &m, e) : rc;
     }
     return rc;
 }

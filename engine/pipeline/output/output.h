@@ -286,6 +286,11 @@ uint64_t manifest_waiting_rows(const struct manifest *m);
 int manifest_read(struct slice bytes, struct manifest *m, struct error *e)
     __attribute__((warn_unused_result));
 
+typedef int (*manifest_fn)(void *context, const struct manifest *m, struct error *e);
+/** Pass the manifests in OUTBOX to `fn`, from an epoch on. @return 0, or the first error */
+int manifest_each(struct store *store, uint64_t first, manifest_fn fn, void *context,
+                  struct error *e);
+
 /**
  * Open an output: claim its folder, and the like.
  * @param env     borrowed until output_close, as is the graph's output

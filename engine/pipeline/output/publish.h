@@ -121,6 +121,8 @@ bool publisher_is_stopped(const struct publisher *p);
 void publisher_commit_into(struct publisher *p, struct store_batch *batch);
 /** Call this after the batch of publisher_commit_into was written. */
 void publisher_committed(struct publisher *p);
+/** Commit what publisher_commit_into adds, if anything, in a synced write of its own. */
+int publisher_write_marks(struct publisher *p, struct store *store, struct error *e);
 /** Let the next commit record the last epoch sent to each target with a long backlog. No thread may
  *  publish until that commit. */
 void publisher_note_sent(struct publisher *p);

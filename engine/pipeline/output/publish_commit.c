@@ -143,3 +143,14 @@ void publisher_note_sent(struct publisher *p)
         }
     }
 }
+
+int publisher_write_marks(struct publisher *p, struct store *store, struct error *e)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    publisher_commit_into(p, batch);
+    int rc = store_batch_bytes(batch) > 0 ? store_write(store, batch, true, e) : 0;
+    if (rc == 0) {
+        publisher_committed(p);
+    }
+    return rc;
+}

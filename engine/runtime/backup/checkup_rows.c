@@ -68,8 +68,10 @@ static void report_rows(const struct reading *r, const struct manifest *m, const
 }
 
 /* A part file that has left its hidden folder is published, so its absence is not damage. */
-static int read_rows(const struct reading *r, const struct manifest *m)
+static int read_rows(void *context, const struct manifest *m, struct error *e)
 {
+    const struct reading *r = context;
+    (void)e; /* progress_add has the checkup's own */
     bool is_part = manifest_ops_of(m)->find_file != NULL;
     bool is_outside = is_part && m->output <= LIMIT_NUMBERS_MAX;
     if (m->file.size == 0 || manifest_ops_of(m)->publish == NULL) {
@@ -83,21 +85,6 @@ static int read_rows(const struct reading *r, const struct manifest *m)
         report_rows(r, m, path, rc);
     }
     return progress_add(r->c->progress, m->byte_count, r->c->e);
-}
-
-static int read_outbox(const struct reading *r, struct error *e)
-{
-    struct slice none = {"", 0};
-    OWNED_ITERATOR *i = store_iterate(r->env.store, STORE_OUTBOX, none, none);
-    struct slice key;
-    struct slice value;
-    int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        struct manifest m;
-        rc = manifest_read(value, &m, e);
-        rc = rc == 0 ? read_rows(r, &m) : rc;
-    }
-    return rc;
 }
 
 /* Checks only the committed bytes of an open file: a start cuts off the rest. */
@@ -263,7 +250,7 @@ int checkup_rows_read(struct checkup *c, const struct data_folder *d)
                         .waiting = entry.exists ? waiting : NULL};
     progress_begin(c->progress, "reading rows and input", 0);
     int rc = target_each(d->store, check_marks, &r, &why);
-    rc = rc == 0 ? read_outbox(&r, &why) : rc;
+    rc = rc == 0 ? manifest_each(d->store, 0, read_rows, &r, &why) : rc;
     rc = rc == 0 ? open_file_each(d->store, read_open_file, &r, &why) : rc;
     rc = rc == 0 ? remote_roll_each(d->store, read_remote_open_file, &r, &why) : rc;
     rc = rc == 0 ? read_logs(&r, &why) : rc;

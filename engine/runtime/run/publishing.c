@@ -76,14 +76,7 @@ static bool may_be_excused(const struct lane *l)
 
 static int write_marks(struct publishing *p, struct error *e)
 {
-    struct publisher *publisher = &p->job->publisher;
-    OWNED_BATCH *batch = store_batch_create();
-    publisher_commit_into(publisher, batch);
-    int rc = store_batch_bytes(batch) > 0 ? store_write(p->job->data->store, batch, true, e) : 0;
-    if (rc == 0) {
-        publisher_committed(publisher);
-    }
-    return rc;
+    return publisher_write_marks(&p->job->publisher, p->job->data->store, e);
 }
 
 int publishing_sync(struct publishing *p, struct error *e)

@@ -42,17 +42,6 @@ static int keep_for_the_job(void *context, const void *bytes, size_t size, struc
     return error_set(e, MILL_EPIPE, "the job does not run");
 }
 
-static int write_marks(struct publisher *p, struct error *e)
-{
-    OWNED_BATCH *batch = store_batch_create();
-    publisher_commit_into(p, batch);
-    int rc = store_batch_bytes(batch) > 0 ? store_write(p->env->store, batch, true, e) : 0;
-    if (rc == 0) {
-        publisher_committed(p);
-    }
-    return rc;
-}
-
 /*
  * Let each lane publish once. A lane that fails is not tried again.
  * @return 1: something was tried; 0: nothing is left to try; or the store's error
@@ -65,7 +54,7 @@ static int publish_some(struct publisher *p, struct error *e)
         rc = publisher_fill(p, p->lanes[i], e);
         needs_commit = needs_commit || lane_needs_commit(p->lanes[i]);
     }
-    rc = rc == 0 && needs_commit ? write_marks(p, e) : rc;
+    rc = rc == 0 && needs_commit ? publisher_write_marks(p, p->env->store, e) : rc;
     for (uint32_t thread = 0; thread < p->thread_count && rc >= 0; thread++) {
         struct lane *lane = NULL;
         struct error why;
@@ -103,7 +92,7 @@ void stopped_publish(struct data_folder *d, const struct job_options *options,
     }
     if (rc == 0) {
         publisher_note_sent(&job.publisher);
-        rc = write_marks(&job.publisher, &e);
+        rc = publisher_write_marks(&job.publisher, job.env.store, &e);
         say_waiting(&job.publisher);
     }
     if (rc != 0) {

@@ -36,25 +36,6 @@ struct listing {
     struct buffer keys;
 };
 
-typedef int (*manifest_fn)(void *context, const struct manifest *m, struct error *e);
-
-static int each_manifest(struct store *store, uint64_t first, manifest_fn fn, void *context,
-                         struct error *e)
-{
-    struct store_key from = store_key_outbox(first, 0);
-    OWNED_ITERATOR *i =
-        store_iterate(store, STORE_OUTBOX, store_key_slice(&from), (struct slice){"", 0});
-    struct slice key;
-    struct slice value;
-    struct manifest m;
-    int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        rc = manifest_read(value, &m, e);
-        rc = rc == 0 ? fn(context, &m, e) : rc;
-    }
-    return rc;
-}
-
 /* @return NULL: the script does not write there, or the output has no backlog */
 static struct waiting *find_output(const struct listing *l, const struct manifest *m)
 {
@@ -197,8 +178,8 @@ int unsent_list(const struct data_folder *d, const char *folder, uint64_t first,
     int rc = read_members(&l, e);
     rc = rc == 0 ? repaired_read(d->store, &repaired, e) : rc;
     first = first > repaired.batch ? first : repaired.batch + 1;
-    rc = rc == 0 ? each_manifest(d->store, 0, find_bounds, &l, e) : rc;
-    rc = rc == 0 ? each_manifest(d->store, first, add_manifest, &l, e) : rc;
+    rc = rc == 0 ? manifest_each(d->store, 0, find_bounds, &l, e) : rc;
+    rc = rc == 0 ? manifest_each(d->store, first, add_manifest, &l, e) : rc;
     rc = rc == 0 ? write_keys(&l, e) : rc;
     for (uint32_t i = 0; i < l.members.count; i++) {
         disk_close(&d->disk, &l.outputs[i].file);
@@ -228,5 +209,5 @@ int unsent_withdraw(const struct data_folder *d, const char *folder, uint64_t fi
     for (size_t at = 0; at + KEY_BYTES <= keys.size; at += KEY_BYTES) {
         store_batch_remove(batch, STORE_OUTBOX, (struct slice){keys.data + at, KEY_BYTES});
     }
-    return rc == 0 ? each_manifest(d->store, first, remove_rejects, batch, e) : rc;
+    return rc == 0 ? manifest_each(d->store, first, remove_rejects, batch, e) : rc;
 }
