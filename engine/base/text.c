@@ -2,6 +2,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -169,6 +170,18 @@ void texts_add(struct texts *list, char *text)
 {
     list->items = memory_grow(list->items, (list->count + 1) * sizeof *list->items);
     list->items[list->count++] = text;
+}
+
+static int compare_texts(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+void texts_sort(struct texts *list)
+{
+    if (list->count > 1) {
+        qsort(list->items, list->count, sizeof *list->items, compare_texts);
+    }
 }
 
 void texts_clear(struct texts *list)

@@ -43,6 +43,8 @@ struct texts {
 
 /** @param text the list takes ownership */
 void texts_add(struct texts *list, char *text);
+/** Sort the texts by their bytes. */
+void texts_sort(struct texts *list);
 /** Free all texts, and the list. */
 void texts_clear(struct texts *list);
 

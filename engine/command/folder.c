@@ -53,11 +53,6 @@ static int add_name(void *context, const char *name)
     return 0;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 /* --- one script --- */
 
 static void on_saved(void *context)
@@ -204,7 +199,7 @@ static int scan_folder(struct folder_runner *f, struct error *e)
     struct texts names = {NULL, 0};
     int rc = disk_list(&f->disk, f->path, add_name, &names, e);
     if (rc == 0) {
-        qsort(names.items, names.count, sizeof *names.items, compare_names);
+        texts_sort(&names);
         follow_all(f, &names);
     }
     if (rc == 0 && f->count == 0 && !f->said_empty) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/min_max.h"
 #include "base/text.h"
 #include "change/reload/rebuild_plan.h"
 #include "job/start/state_changes.h"
@@ -34,16 +35,6 @@ struct scoping {
     struct rows *rows; /* by operator */
 };
 
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 static bool is_built(const struct job *job, uint32_t stage)
 {
     uint32_t owner = stage_state_owner(job->graph, stage);
@@ -64,7 +55,7 @@ static int64_t oldest_open_ms(const char *detail, int64_t closed_ms)
     }
     const char *every = strstr(rest, " every ");
     int64_t slide_ms = every == NULL ? size_ms : strtoll(every + strlen(" every "), NULL, 10);
-    struct window_shape w = window_shape(WINDOW_SLIDING, size_ms, larger(slide_ms, 1));
+    struct window_shape w = window_shape(WINDOW_SLIDING, size_ms, max_i64(slide_ms, 1));
     return window_needed_from(&w, closed_ms);
 }
 
@@ -78,7 +69,7 @@ static int64_t open_from_ms(const struct job *job, uint32_t stage)
     bool has_other_windows =
         old != NULL && graph_stage_has_ends(s) && s->detail == NULL && *old->detail != '\0' &&
         strcmp(old->detail, identity_find(&job->identities, IDENTITY_STATE, stage)->detail) != 0;
-    return larger(has_other_windows ? oldest_open_ms(old->detail, closed_ms) : closed_ms, 0);
+    return max_i64(has_other_windows ? oldest_open_ms(old->detail, closed_ms) : closed_ms, 0);
 }
 
 /* Whether a state had other windows, whatever its `more_detail`. */
@@ -132,7 +123,7 @@ static void follow_stage(struct scoping *x, uint32_t stage, struct rows *r)
         r->right_from_ms = REBUILD_NO_ROWS;
     }
     if (is_own && memory == MEMORY_EVENT_TIME) {
-        r->right_from_ms = larger(r->right_from_ms, right_from_ms(x->job, stage));
+        r->right_from_ms = max_i64(r->right_from_ms, right_from_ms(x->job, stage));
     } else if (is_own && memory != MEMORY_NONE) {
         bool is_all_right = memory == MEMORY_ALL && !state_memory_may_begin_late(s);
         r->right_from_ms = is_all_right ? 0 : REBUILD_NO_ROWS;
@@ -150,7 +141,7 @@ static void follow(struct scoping *x, uint32_t id)
         r->follows = r->follows || in->follows;
         r->has_states = r->has_states || in->has_states;
         r->has_all_past = r->has_all_past || in->has_all_past;
-        r->right_from_ms = larger(r->right_from_ms, in->follows ? in->right_from_ms : 0);
+        r->right_from_ms = max_i64(r->right_from_ms, in->follows ? in->right_from_ms : 0);
     }
     if (o->role == ROLE_STAGE) {
         follow_stage(x, graph_stage_of(g, id), r);
@@ -207,7 +198,7 @@ static bool add_time_need(struct scoping *x, uint32_t stage, struct rows *r)
     bool is_by_clock = state_memory_of(s) == MEMORY_CLOCK;
     int64_t *wanted_ms = &r->wanted_ms[is_by_clock];
     if (is_built(x->job, stage)) {
-        *wanted_ms = smaller(*wanted_ms, open_from_ms(x->job, stage));
+        *wanted_ms = min_i64(*wanted_ms, open_from_ms(x->job, stage));
     }
     if (*wanted_ms == NOT_USED || (!is_by_clock && has_other_times(x, s))) {
         return false;
@@ -231,8 +222,8 @@ static void add_batch_need(struct scoping *x, uint32_t stage, struct rows *r)
         history = old->history;
     }
     struct rebuild_need *need =
-        add_need(x, stage, r, NEED_BATCH, larger((int64_t)history.since, 1));
-    need->born = is_own ? 0 : (uint64_t)larger((int64_t)history.born, 1);
+        add_need(x, stage, r, NEED_BATCH, max_i64((int64_t)history.since, 1));
+    need->born = is_own ? 0 : (uint64_t)max_i64((int64_t)history.born, 1);
     if (state_memory_may_begin_late(s) && !r->is_all_wanted) {
         need->strength = NEED_KEPT_PAST;
     } else if (!is_endless && !r->is_all_wanted) {
@@ -274,8 +265,8 @@ static void trace(struct scoping *x, uint32_t id)
         in->is_run = true;
         in->is_required = in->is_required || r->is_required;
         in->is_all_wanted = in->is_all_wanted || r->is_all_wanted;
-        in->wanted_ms[0] = smaller(in->wanted_ms[0], r->wanted_ms[0]);
-        in->wanted_ms[1] = smaller(in->wanted_ms[1], r->wanted_ms[1]);
+        in->wanted_ms[0] = min_i64(in->wanted_ms[0], r->wanted_ms[0]);
+        in->wanted_ms[1] = min_i64(in->wanted_ms[1], r->wanted_ms[1]);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "cluster/exchange/watermark_exchange.h"
 
 #include "base/memory.h"
+#include "base/min_max.h"
 
 /* The shard table has these rows... */
 enum {
@@ -29,11 +30,6 @@ static uint32_t row_of(const struct watermark_exchange *x, uint32_t kind, uint32
 static uint32_t row_count(const struct watermark_exchange *x)
 {
     return row_of(x, EVENT_WATERMARKS + 2 * x->graph->stage_count, 0);
-}
-
-static int64_t smaller(int64_t a, int64_t t)
-{
-    return a < t ? a : t;
 }
 
 /* --- opening --- */
@@ -133,7 +129,7 @@ static uint32_t level_of(const struct watermark_exchange *x, const struct shard_
     int64_t least = LEVELS;
     FOR_EACH_SHARD (shard, shards) {
         int64_t sent = t->rows[ROW_DRAIN][shard];
-        least = smaller(least, sent / LEVELS == (int64_t)x->drain ? sent % LEVELS : 0);
+        least = min_i64(least, sent / LEVELS == (int64_t)x->drain ? sent % LEVELS : 0);
     }
     return (uint32_t)least;
 }
@@ -143,7 +139,7 @@ static void drain_further(struct watermark_exchange *x)
 {
     FOR_EACH_SHARD (shard, x->shards) {
         uint32_t complete = level_of(x, &x->received[shard].next, SHARDS_ALL);
-        int64_t level = smaller(complete, x->graph->stage_count) + 1;
+        int64_t level = min_i64(complete, x->graph->stage_count) + 1;
         x->sent.next.rows[ROW_DRAIN][shard] = (int64_t)x->drain * LEVELS + level;
     }
 }
@@ -267,7 +263,7 @@ static int64_t pass_stage(struct watermark_exchange *x, uint32_t operator_id, st
     stage = stage_of(x, p, stage);
     shard_table_raise(&x->sent.next, row_of(x, EVENT_WATERMARKS + stage, p.event), p.shards, ms);
     FOR_EACH_SHARD (shard, is_exchanged ? p.shards : 0) {
-        ms = smaller(ms, watermark_exchange_received(x, shard, stage, p.event, true));
+        ms = min_i64(ms, watermark_exchange_received(x, shard, stage, p.event, true));
     }
     return ms;
 }
@@ -280,7 +276,7 @@ static void propagate(struct watermark_exchange *x, struct passage p, int64_t wa
         const struct graph_operator *o = &x->graph->operators[id];
         int64_t ms = watermark_ms;
         for (uint32_t i = 0; i < o->input_count; i++) {
-            ms = smaller(ms, reached[o->inputs[i]]);
+            ms = min_i64(ms, reached[o->inputs[i]]);
         }
         reached[id] = o->role == ROLE_STAGE ? pass_stage(x, id, p, ms) : ms;
     }

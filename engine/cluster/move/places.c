@@ -1,6 +1,7 @@
 #include "cluster/move/places.h"
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/exchange/shard_times.h"
@@ -183,11 +184,6 @@ static int join_source(const struct job *job, uint32_t source, struct store_batc
     return rc;
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* No shard's steady scale may go back, so the job takes the scale that is furthest ahead. */
 static int join_clocks(const struct job *job, const struct changelogs *logs,
                        struct store_batch *batch, struct epoch_record *last, struct error *e)
@@ -204,10 +200,10 @@ static int join_clocks(const struct job *job, const struct changelogs *logs,
             return rc;
         }
         last->number = r.epoch.number > last->number ? r.epoch.number : last->number;
-        last->time_ms = larger(last->time_ms, from.epoch.time_ms);
-        last->clock_ms = larger(last->clock_ms, from.epoch.clock_ms);
+        last->time_ms = max_i64(last->time_ms, from.epoch.time_ms);
+        last->clock_ms = max_i64(last->clock_ms, from.epoch.clock_ms);
         least_ms = from.offset_ms < least_ms ? from.offset_ms : least_ms;
-        most_ms = larger(most_ms, from.offset_ms);
+        most_ms = max_i64(most_ms, from.offset_ms);
     }
     if (most_ms - least_ms > JOB_CLOCK_JUMP_MS) {
         log_warn("the shards have run on machines whose clocks differed, so some timeouts of the "

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/min_max.h"
 
 /* Epochs that are faster than the interval take the batch time ahead of a correct clock. A lead
  * beyond both limits is assumed to come from a wrong clock. */
@@ -10,16 +11,6 @@
 #define LEAD_INTERVALS_MAX 100
 /* Windows whose slides would need a larger common multiple are not realigned after a jump. */
 #define SLIDES_MS_MAX (366LL * 24 * 3600 * 1000)
-
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static int64_t smaller(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* @return in [0, step) */
 static int64_t rest_of(int64_t value, int64_t step)
@@ -34,7 +25,7 @@ static bool is_jump(int64_t difference_ms)
 
 static bool leads_too_far(int64_t time_ms, int64_t now_ms, int64_t interval_ms)
 {
-    return time_ms - now_ms > larger(LEAD_MS_MAX, LEAD_INTERVALS_MAX * interval_ms);
+    return time_ms - now_ms > max_i64(LEAD_MS_MAX, LEAD_INTERVALS_MAX * interval_ms);
 }
 
 /* --- batch times that were used --- */
@@ -49,12 +40,12 @@ static void add_span(struct job_clock_kept *k, struct job_clock_span new)
             *s = new;
             return;
         }
-        int64_t gap_ms = larger(s->from_ms - new.to_ms, new.from_ms - s->to_ms);
+        int64_t gap_ms = max_i64(s->from_ms - new.to_ms, new.from_ms - s->to_ms);
         nearest = gap_ms < least_ms ? s : nearest;
-        least_ms = smaller(gap_ms, least_ms);
+        least_ms = min_i64(gap_ms, least_ms);
     }
-    nearest->from_ms = smaller(nearest->from_ms, new.from_ms);
-    nearest->to_ms = larger(nearest->to_ms, new.to_ms);
+    nearest->from_ms = min_i64(nearest->from_ms, new.from_ms);
+    nearest->to_ms = max_i64(nearest->to_ms, new.to_ms);
 }
 
 static bool was_used(const struct job_clock_kept *k, int64_t time_ms)
@@ -78,7 +69,7 @@ static void move_batch_time(struct job_clock *c, int64_t without_ms, int64_t int
     int64_t expected_ms = epoch_time(last->time_ms, interval_ms, without_ms);
     int64_t next_ms = c->now_ms - rest_of(c->now_ms, interval_ms);
     if (c->now_ms > without_ms) {
-        next_ms = larger(next_ms, expected_ms);
+        next_ms = max_i64(next_ms, expected_ms);
     }
     if (k->first_ms <= last->time_ms) {
         add_span(k, (struct job_clock_span){k->first_ms, last->time_ms});
@@ -109,7 +100,7 @@ static int64_t jump_before_start(const struct job_clock *c, const struct clock_r
     int64_t counted_ms = c->kept.booted_ms + now->since_boot_ms;
     bool is_same_boot = now->boot_id != 0 && now->boot_id == c->kept.boot_id &&
                         counted_ms >= last_ms - JOB_CLOCK_JUMP_MS;
-    int64_t jump_ms = now->now_ms - (is_same_boot ? counted_ms : larger(last_ms, now->now_ms));
+    int64_t jump_ms = now->now_ms - (is_same_boot ? counted_ms : max_i64(last_ms, now->now_ms));
     return is_jump(jump_ms) ? jump_ms : 0;
 }
 
@@ -182,7 +173,7 @@ void job_clock_add_slide(struct job_clock_pace *pace, int64_t slide_ms)
     if (slide_ms <= pace->interval_ms) {
         return;
     }
-    int64_t known_ms = larger(pace->slides_ms, pace->interval_ms);
+    int64_t known_ms = max_i64(pace->slides_ms, pace->interval_ms);
     int64_t divisor = known_ms;
     for (int64_t rest = slide_ms; rest != 0;) {
         int64_t next = divisor % rest;
@@ -192,7 +183,7 @@ void job_clock_add_slide(struct job_clock_pace *pace, int64_t slide_ms)
     if (known_ms / divisor <= SLIDES_MS_MAX / slide_ms) {
         pace->slides_ms = known_ms / divisor * slide_ms;
     }
-    pace->step_ms = pace->step_ms == 0 ? slide_ms : smaller(pace->step_ms, slide_ms);
+    pace->step_ms = pace->step_ms == 0 ? slide_ms : min_i64(pace->step_ms, slide_ms);
 }
 
 /* Windows over batches end at multiples of their slide on both scales, so the shift must be such a
@@ -206,9 +197,9 @@ static int64_t catch_up(int64_t shift_ms, const struct job_clock_pace *pace, int
     if (pace->slides_ms == 0) {
         return odd_ms;
     }
-    int64_t room_ms = larger(0, pace->step_ms - passed_ms - odd_ms);
+    int64_t room_ms = max_i64(0, pace->step_ms - passed_ms - odd_ms);
     room_ms -= room_ms % pace->interval_ms;
-    return odd_ms + smaller(rest_of(shift_ms - odd_ms, pace->slides_ms), room_ms);
+    return odd_ms + min_i64(rest_of(shift_ms - odd_ms, pace->slides_ms), room_ms);
 }
 
 void job_clock_begin(struct job_clock *c, const struct job_clock_pace *pace,
@@ -216,7 +207,7 @@ void job_clock_begin(struct job_clock *c, const struct job_clock_pace *pace,
 {
     struct job_clock_kept *k = &c->kept;
     if (pace->is_virtual) {
-        c->now_ms = epoch_time(larger(last->time_ms, pace->after_ms), pace->interval_ms, 0);
+        c->now_ms = epoch_time(max_i64(last->time_ms, pace->after_ms), pace->interval_ms, 0);
     }
     bool stands_still = pace->once && !pace->is_virtual;
     if (!stands_still || c->once_ms == 0) {
@@ -229,7 +220,7 @@ void job_clock_begin(struct job_clock *c, const struct job_clock_pace *pace,
     next->shift_ms = k->shift_ms;
     next->machine_ms = c->now_ms;
     next->is_time_used = was_used(k, next->time_ms);
-    next->early_ms = smaller(c->early_ms, larger(0, next->time_ms - c->now_ms));
+    next->early_ms = min_i64(c->early_ms, max_i64(0, next->time_ms - c->now_ms));
     next->elapsed_ms = pace->once || pace->is_virtual ? next->clock_ms - last->clock_ms
                                                       : c->awake_ms - c->begun_ms;
     c->early_ms = 0;
@@ -243,15 +234,15 @@ int64_t job_clock_take_shard(struct job_clock *c, uint32_t shard,
                              struct epoch_last *last)
 {
     struct job_clock_shard *s = &c->shards[shard];
-    int64_t steady_ms = larger(c->now_ms - c->kept.offset_ms, last->clock_ms);
+    int64_t steady_ms = max_i64(c->now_ms - c->kept.offset_ms, last->clock_ms);
     int64_t counted_ms = s->is_known ? steady_ms + s->ahead_ms : c->now_ms - from->offset_ms;
     int64_t lead_ms = from->epoch.clock_ms + from->offset_ms - c->now_ms;
     bool is_wrong = lead_ms > JOB_CLOCK_JUMP_MS;
     bool is_news = is_wrong && from->epoch.clock_ms > counted_ms;
-    *s = (struct job_clock_shard){larger(counted_ms, from->epoch.clock_ms) - steady_ms, true};
+    *s = (struct job_clock_shard){max_i64(counted_ms, from->epoch.clock_ms) - steady_ms, true};
     last->number = from->epoch.number > last->number ? from->epoch.number : last->number;
     if (!is_wrong && !leads_too_far(from->epoch.time_ms, c->now_ms, interval_ms)) {
-        last->time_ms = larger(last->time_ms, from->epoch.time_ms);
+        last->time_ms = max_i64(last->time_ms, from->epoch.time_ms);
     }
     return is_news ? lead_ms : 0;
 }

@@ -28,20 +28,12 @@ static int add_name(void *context, const char *name)
     return 0;
 }
 
-/* The numbers of batches have a fixed width in the names. */
-static int compare_names(const void *left, const void *right)
-{
-    return strcmp(*(char *const *)left, *(char *const *)right);
-}
-
 int letter_files_list(const struct data_folder *d, struct texts *names, uint32_t *others,
                       struct error *e)
 {
     struct listing l = {names, 0};
     int rc = disk_list(&d->disk, d->dead_letters, add_name, &l, e);
-    if (names->count > 1) {
-        qsort(names->items, names->count, sizeof *names->items, compare_names);
-    }
+    texts_sort(names); /* the numbers of batches have a fixed width in the names */
     *others = l.others;
     return rc == MILL_ENOENT ? 0 : rc;
 }

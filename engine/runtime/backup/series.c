@@ -91,17 +91,10 @@ static int add_name(void *context, const char *name)
     return 0;
 }
 
-static int compare(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 int series_list(const char *folder, const char *job, struct texts *names, struct error *e)
 {
     int rc = disk_list(&disk_real, folder, add_name, &(struct listing){folder, job, names, e}, e);
-    if (names->count > 0) {
-        qsort(names->items, names->count, sizeof *names->items, compare);
-    }
+    texts_sort(names);
     return rc;
 }
 
