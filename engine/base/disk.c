@@ -319,6 +319,14 @@ static int stop_at_first(void *context, const char *name)
     return 1;
 }
 
+int disk_has(const struct disk *d, const char *folder, const char *name, struct error *e)
+{
+    struct disk_entry entry;
+    OWNED char *path = text_path(folder, name);
+    int rc = disk_stat(d, path, &entry, e);
+    return rc == 0 ? entry.exists : rc;
+}
+
 int disk_has_any(const struct disk *d, const char *path, struct error *e)
 {
     return disk_list(d, path, stop_at_first, NULL, e);

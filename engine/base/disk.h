@@ -129,6 +129,8 @@ int disk_list(const struct disk *d, const char *path, disk_list_fn fn, void *fn_
 int disk_has_any(const struct disk *d, const char *path, struct error *e);
 int disk_stat(const struct disk *d, const char *path, struct disk_entry *entry, struct error *e);
 
+/** @return 1: the folder has a file or a folder of that name; 0; or MILL_EIO */
+int disk_has(const struct disk *d, const char *folder, const char *name, struct error *e);
 /** Write a small file so that it is either whole or absent after a crash: a temporary name in the
  * same folder, sync, rename, sync of the folder. */
 int disk_replace(const struct disk *d, const char *path, const void *bytes, size_t size,

@@ -190,9 +190,7 @@ static int failpoints(lua_State *L)
 /* Whether a job or a command has a data directory. */
 static int is_running(lua_State *L)
 {
-    pid_t pid = 0;
-    int rc = lock_file_holder(luaL_checkstring(L, 1), &pid, NULL);
-    lua_pushboolean(L, rc == MILL_EREFUSED || (rc == 0 && pid != 0));
+    lua_pushboolean(L, lock_file_is_held(luaL_checkstring(L, 1)));
     return 1;
 }
 

@@ -155,14 +155,13 @@ int data_folder_check(const char *path, struct error *e)
 {
     /* A kill may leave the store elsewhere: store_swap.h, restore_swap.h */
     static const char *const stores[] = {"store", "swap/before", "restore/ready"};
-    struct disk_entry entry = {.exists = false};
-    int rc = 0;
-    for (size_t i = 0; i < sizeof stores / sizeof *stores && rc == 0 && !entry.exists; i++) {
-        OWNED char *store = text_path(path, stores[i]);
-        rc = disk_stat(&disk_real, store, &entry, e);
+    for (size_t i = 0; i < sizeof stores / sizeof *stores; i++) {
+        int rc = disk_has(&disk_real, path, stores[i], e);
+        if (rc != 0) {
+            return rc == 1 ? 0 : rc;
+        }
     }
-    return rc != 0 || entry.exists ? rc
-                                   : error_set(e, MILL_EINVAL, "there is no job data in %s", path);
+    return error_set(e, MILL_EINVAL, "there is no job data in %s", path);
 }
 
 struct emptying {

@@ -229,11 +229,9 @@ static int mark_without_store(struct data_folder *d, const char *what, bool keep
  * @param has_rest  some of the store's files are left */
 static int mark_leftovers(struct data_folder *d, bool has_rest, bool may_keep, struct error *e)
 {
-    OWNED char *path = text_path(d->path, PUBLISHED_EPOCH);
-    struct disk_entry entry;
     bool has_logs = disk_has_any(&d->disk, d->received, NULL) == 1;
-    int rc = disk_stat(&d->disk, path, &entry, e);
-    return rc == 0 && (entry.exists || has_logs)
+    int rc = disk_has(&d->disk, d->path, PUBLISHED_EPOCH, e);
+    return rc == 1 || (rc == 0 && has_logs)
                ? mark_without_store(d, "is gone", may_keep && (has_logs || has_rest), e)
                : rc;
 }

@@ -245,3 +245,9 @@ int lock_file_holder(const char *folder, pid_t *pid, struct error *e)
     }
     return rc;
 }
+
+bool lock_file_is_held(const char *folder)
+{
+    pid_t pid = 0;
+    return lock_file_holder(folder, &pid, NULL) == MILL_EREFUSED || pid != 0;
+}

@@ -59,3 +59,5 @@ void lock_file_read(const char *folder, struct lock_status *result);
  * (another container, another machine); MILL_EIO
  */
 int lock_file_holder(const char *folder, pid_t *pid, struct error *e);
+/** Whether a job or a command has the folder, even one that cannot be seen from here. */
+bool lock_file_is_held(const char *folder);

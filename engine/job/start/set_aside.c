@@ -16,18 +16,9 @@
 #define RESULTS_FOLDER    "results"
 #define SPARE_BYTES       (16 * MIB) /* for the new store */
 
-/* @return 1, 0, or a disk error */
-static int has_entry(const struct data_folder *d, const char *name, struct error *e)
-{
-    struct disk_entry entry;
-    OWNED char *path = text_path(d->path, name);
-    int rc = disk_stat(&d->disk, path, &entry, e);
-    return rc == 0 ? entry.exists : rc;
-}
-
 static int remove_entry(struct data_folder *d, const char *name, struct error *e)
 {
-    int rc = has_entry(d, name, e);
+    int rc = disk_has(&d->disk, d->path, name, e);
     if (rc != 1) {
         return rc;
     }
@@ -40,14 +31,13 @@ static int remove_entry(struct data_folder *d, const char *name, struct error *e
 
 static int check_earlier_unused(const struct data_folder *d, struct error *e)
 {
-    pid_t pid = 0;
     OWNED char *path = text_path(d->path, SET_ASIDE_FOLDER);
-    bool is_held = lock_file_holder(path, &pid, NULL) == MILL_EREFUSED || pid != 0;
-    return is_held ? error_set(e, MILL_EREFUSED,
-                               "--fresh would delete %s, but a job or a command uses it; stop that "
-                               "first, and move the folder away if you need it",
-                               path)
-                   : 0;
+    return lock_file_is_held(path)
+               ? error_set(e, MILL_EREFUSED,
+                           "--fresh would delete %s, but a job or a command uses it; stop that "
+                           "first, and move the folder away if you need it",
+                           path)
+               : 0;
 }
 
 /* Results on another file system are copied. */
@@ -92,7 +82,7 @@ int set_aside_begin(struct data_folder *d, const struct set_aside_results *resul
     for (size_t i = 0; i < sizeof shared / sizeof *shared && rc == 0; i++) {
         OWNED char *from = text_path(d->path, shared[i]);
         OWNED char *to = text_path(folder, shared[i]);
-        rc = has_entry(d, shared[i], e);
+        rc = disk_has(&d->disk, d->path, shared[i], e);
         rc = rc == 1 ? tree_copy(from, to, e) : rc;
     }
     return rc == 0 ? disk_sync_folder(&d->disk, d->path, e) : rc;
@@ -100,7 +90,7 @@ int set_aside_begin(struct data_folder *d, const struct set_aside_results *resul
 
 int set_aside_has_begun(const struct data_folder *d, struct error *e)
 {
-    return has_entry(d, UNFINISHED_FOLDER, e);
+    return disk_has(&d->disk, d->path, UNFINISHED_FOLDER, e);
 }
 
 int set_aside_cancel(struct data_folder *d, struct error *e)
@@ -117,7 +107,7 @@ static int move_entries(struct data_folder *d, const char *const *entries, const
     for (; *entries != NULL && rc == 0; entries++) {
         OWNED char *from = text_path(d->path, *entries);
         OWNED char *to = text_path(folder, *entries);
-        rc = has_entry(d, *entries, e);
+        rc = disk_has(&d->disk, d->path, *entries, e);
         if (rc == 1) {
             rc = disk_rename(&d->disk, from, to, e);
             rc = rc == 0 ? FAILPOINT_RESULT(fresh_after_store, e) : rc;
@@ -179,7 +169,7 @@ static void report_moved(const struct data_folder *d, const struct texts *folder
              kept, has_replaced ? "; the earlier copy there is deleted" : "");
     for (uint32_t i = 0; i < names->count; i++) {
         OWNED char *name = text_path(SET_ASIDE_FOLDER, names->items[i]);
-        if (has_entry(d, name, NULL) == 1) {
+        if (disk_has(&d->disk, d->path, name, NULL) == 1) {
             log_warn("--fresh has moved the results in %s to %s/%s", folders->items[i], kept,
                      names->items[i]);
         }
@@ -194,7 +184,7 @@ int set_aside_finish(struct data_folder *d, const char *const *entries,
     OWNED char *kept = text_path(d->path, SET_ASIDE_FOLDER);
     struct texts names = {NULL, 0};
     name_results(&results->folders, &names);
-    bool replaces = has_entry(d, SET_ASIDE_FOLDER, NULL) == 1;
+    bool replaces = disk_has(&d->disk, d->path, SET_ASIDE_FOLDER, NULL) == 1;
     int rc = move_entries(d, entries, folder, e);
     rc = rc == 0 ? move_results(d, results, &names, folder, e) : rc;
     rc = rc == 0 ? remove_entry(d, SET_ASIDE_FOLDER, e) : rc;
@@ -215,14 +205,14 @@ int set_aside_finish(struct data_folder *d, const char *const *entries,
 
 void set_aside_report_earlier(const struct data_folder *d)
 {
-    if (has_entry(d, SET_ASIDE_FOLDER, NULL) == 1) {
+    if (disk_has(&d->disk, d->path, SET_ASIDE_FOLDER, NULL) == 1) {
         log_info("what --fresh has set aside before stays in %s/" SET_ASIDE_FOLDER, d->path);
     }
 }
 
 int set_aside_discard_earlier(struct data_folder *d, struct error *e)
 {
-    int rc = has_entry(d, SET_ASIDE_FOLDER, e);
+    int rc = disk_has(&d->disk, d->path, SET_ASIDE_FOLDER, e);
     if (rc != 1) {
         return rc;
     }

@@ -12,15 +12,6 @@
 #define REPLACED STORE_SWAP_FOLDER "/replaced"
 #define UNUSED   STORE_SWAP_FOLDER "/unused"
 
-/* @return 1, 0, MILL_EIO */
-static int exists(const struct disk *disk, const char *data_path, const char *name, struct error *e)
-{
-    struct disk_entry entry;
-    OWNED char *path = text_path(data_path, name);
-    int rc = disk_stat(disk, path, &entry, e);
-    return rc == 0 ? entry.exists : rc;
-}
-
 /* Rename and sync, so that each step is durable before the next begins. */
 static int move(const struct data_folder *d, const char *from, const char *to, struct error *e)
 {
@@ -69,7 +60,7 @@ int store_swap_begin(struct data_folder *d, struct error *e)
 static int go_back(struct data_folder *d, struct error *e)
 {
     close_store(d);
-    int rc = exists(&d->disk, d->path, OWN, e);
+    int rc = disk_has(&d->disk, d->path, OWN, e);
     rc = rc == 1 ? move(d, OWN, OTHER, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(swap_going_back, e) : rc;
     return rc == 0 ? move(d, BEFORE, OWN, e) : rc;
@@ -77,11 +68,11 @@ static int go_back(struct data_folder *d, struct error *e)
 
 int store_swap_recover(struct data_folder *d, struct error *e)
 {
-    int rc = exists(&d->disk, d->path, REPLACED, e);
+    int rc = disk_has(&d->disk, d->path, REPLACED, e);
     if (rc != 0) {
         return rc == 1 ? 0 : rc;
     }
-    rc = exists(&d->disk, d->path, BEFORE, e);
+    rc = disk_has(&d->disk, d->path, BEFORE, e);
     rc = rc == 1 ? go_back(d, e) : rc;
     return rc == 0 ? remove_folder(d, e) : rc;
 }
@@ -104,7 +95,7 @@ int store_swap_decide(struct data_folder *d, struct error *e)
 
 bool store_swap_is_decided(const struct disk *disk, const char *data_path)
 {
-    return exists(disk, data_path, REPLACED, NULL) == 1;
+    return disk_has(disk, data_path, REPLACED, NULL) == 1;
 }
 
 /* Rename replaced/ first: a half-removed swap/ must not look like a decided swap whose files are

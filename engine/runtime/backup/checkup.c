@@ -25,9 +25,7 @@
 
 static bool has(const char *folder, const char *name)
 {
-    struct disk_entry entry;
-    OWNED char *path = text_path(folder, name);
-    return disk_stat(&disk_real, path, &entry, NULL) == 0 && entry.exists;
+    return disk_has(&disk_real, folder, name, NULL) == 1;
 }
 
 /* --- steps of every check --- */
@@ -254,12 +252,6 @@ static int read_running(struct checkup *c)
     return rc;
 }
 
-static bool is_held(const char *path)
-{
-    pid_t pid = 0;
-    return lock_file_holder(path, &pid, NULL) == MILL_EREFUSED || pid != 0;
-}
-
 /* Whoever takes the lock writes to its file. */
 static struct timespec time_of_lock(const char *path)
 {
@@ -280,7 +272,7 @@ static int read_job(struct checkup *c)
         findings_add(c->findings, FOUND_NOTE, ".", "nothing was read; check it again afterwards");
         return 0;
     }
-    bool is_running = is_held(c->path);
+    bool is_running = lock_file_is_held(c->path);
     int rc = is_running ? read_running(c) : read_data(c);
     rc = rc == 0 ? checkup_past_read(c) : rc;
     struct timespec after = time_of_lock(c->path);

@@ -160,10 +160,8 @@ static int read_once(struct checkup *c)
 /* Skips a past that a decided repair will rewrite, or that an interrupted --fresh will remove. */
 int checkup_past_read(struct checkup *c)
 {
-    struct disk_entry fresh = {.exists = false};
-    OWNED char *path = text_path(c->path, "FRESH");
-    (void)disk_stat(&disk_real, path, &fresh, NULL);
-    int rc = fresh.exists || store_swap_is_decided(&disk_real, c->path) ? 0 : 1;
+    bool is_fresh = disk_has(&disk_real, c->path, "FRESH", NULL) == 1;
+    int rc = is_fresh || store_swap_is_decided(&disk_real, c->path) ? 0 : 1;
     for (int i = 0; i < TRIES && rc == 1; i++) {
         rc = read_once(c);
     }

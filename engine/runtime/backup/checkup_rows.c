@@ -236,10 +236,9 @@ static int check_marks(void *context, const char *folder)
 int checkup_rows_read(struct checkup *c, const struct data_folder *d)
 {
     struct error why;
-    struct disk_entry entry = {.exists = false};
     OWNED char *waiting = text_path(c->path, WAITING_FOLDER);
     OWNED char *working = lock_file_working_folder(c->path, -1);
-    (void)disk_stat(&disk_real, waiting, &entry, NULL);
+    bool has_waiting = disk_has(&disk_real, c->path, WAITING_FOLDER, NULL) == 1;
     struct reading r = {.c = c,
                         .env = {.disk = &disk_real,
                                 .data_folder = c->path,
@@ -247,7 +246,7 @@ int checkup_rows_read(struct checkup *c, const struct data_folder *d)
                                 .store_id = d->store_id,
                                 .store = d->store},
                         .working = working,
-                        .waiting = entry.exists ? waiting : NULL};
+                        .waiting = has_waiting ? waiting : NULL};
     progress_begin(c->progress, "reading rows and input", 0);
     int rc = target_each(d->store, check_marks, &r, &why);
     rc = rc == 0 ? manifest_each(d->store, 0, read_rows, &r, &why) : rc;

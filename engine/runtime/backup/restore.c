@@ -31,8 +31,7 @@ static int check_places(const struct restore_options *o, struct error *e)
     const char *const paths[] = {o->data, o->backup};
     struct disk_entry entries[2] = {0};
     for (size_t i = 0; i < (o->bucket != NULL ? 1U : 2U); i++) {
-        pid_t pid = 0;
-        if (lock_file_holder(paths[i], &pid, NULL) == MILL_EREFUSED || pid != 0) {
+        if (lock_file_is_held(paths[i])) {
             return refuse_running(paths[i], e);
         }
         int rc = disk_stat(&disk_real, paths[i], &entries[i], e);

@@ -267,9 +267,8 @@ void backup_end(struct backup *b)
 
 static void remove_left(const struct data_folder *d)
 {
-    struct disk_entry entry;
     struct backup left = {.folder = text_path(d->path, BACKUP_FOLDER), .lock = -1};
-    if (disk_stat(&d->disk, left.folder, &entry, NULL) == 0 && entry.exists) {
+    if (disk_has(&d->disk, d->path, BACKUP_FOLDER, NULL) == 1) {
         (void)try_lock(&left, NULL);
     }
     backup_end(&left);
@@ -293,17 +292,13 @@ static int remove_contents(const struct data_folder *d, struct error *e)
 
 bool backup_has_contents(const char *path)
 {
-    struct disk_entry entry;
-    OWNED char *contents = text_path(path, BACKUP_CONTENTS);
-    return disk_stat(&disk_real, contents, &entry, NULL) == 0 && entry.exists;
+    return disk_has(&disk_real, path, BACKUP_CONTENTS, NULL) == 1;
 }
 
 int backup_check(const struct data_folder *d, struct error *e)
 {
-    struct disk_entry entry;
-    OWNED char *path = text_path(d->path, BACKUP_UNFINISHED);
-    int rc = disk_stat(&d->disk, path, &entry, e);
-    if (rc == 0 && entry.exists) {
+    int rc = disk_has(&d->disk, d->path, BACKUP_UNFINISHED, e);
+    if (rc == 1) {
         return error_set(e, MILL_EREFUSED,
                          "%s is an incomplete backup: remove it, and make it again", d->path);
     }

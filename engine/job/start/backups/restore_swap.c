@@ -32,14 +32,6 @@ bool restore_swap_is_data(const char *name)
     return false;
 }
 
-/* @return 1, 0, MILL_EIO */
-static int exists(const char *path, struct error *e)
-{
-    struct disk_entry entry;
-    int rc = disk_stat(&disk_real, path, &entry, e);
-    return rc == 0 ? entry.exists : rc;
-}
-
 static int sync_both(const char *one, const char *other, struct error *e)
 {
     int rc = disk_sync_folder(&disk_real, one, e);
@@ -52,7 +44,7 @@ static int move_entries(const char *from, const char *to, struct error *e)
     for (size_t i = 0; i < ENTRY_COUNT && rc == 0; i++) {
         OWNED char *old_path = text_path(from, entries[i]);
         OWNED char *new_path = text_path(to, entries[i]);
-        rc = exists(old_path, e);
+        rc = disk_has(&disk_real, from, entries[i], e);
         if (rc == 1) {
             rc = disk_rename(&disk_real, old_path, new_path, e);
             rc = rc == 0 ? FAILPOINT_RESULT(restore_after_move, e) : rc;
@@ -67,11 +59,9 @@ static char *name_aside(const char *data_path)
         char name[40];
         struct tm utc;
         (void)strftime(name, sizeof name, "replaced-%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-        char *path = text_path(data_path, name);
-        if (exists(path, NULL) != 1) {
-            return path;
+        if (disk_has(&disk_real, data_path, name, NULL) != 1) {
+            return text_path(data_path, name);
         }
-        memory_free(path);
     }
 }
 
@@ -79,7 +69,7 @@ static int set_aside(const char *data_path, char **aside, struct error *e)
 {
     OWNED char *old = text_path(data_path, OLD);
     OWNED char *folder = text_path(data_path, FOLDER);
-    int rc = exists(old, e);
+    int rc = disk_has(&disk_real, data_path, OLD, e);
     if (rc != 1) {
         return rc;
     }
@@ -144,12 +134,11 @@ int restore_swap_run(const char *data_path, char **aside, struct error *e)
 int restore_swap_recover(const char *data_path, struct error *e)
 {
     OWNED char *folder = text_path(data_path, FOLDER);
-    OWNED char *ready = text_path(data_path, RESTORE_READY);
     OWNED char *copy = text_path(data_path, RESTORE_NEW);
     OWNED char *old = text_path(data_path, OLD);
     OWNED char *aside = NULL;
-    int rc = exists(ready, e);
-    if (rc == 0 && exists(folder, NULL) == 1) {
+    int rc = disk_has(&disk_real, data_path, RESTORE_READY, e);
+    if (rc == 0 && disk_has(&disk_real, data_path, FOLDER, NULL) == 1) {
         rc = tree_remove(copy, e);
         (void)rmdir(old); /* it is empty until the decision */
         (void)rmdir(folder);

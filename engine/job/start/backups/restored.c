@@ -59,11 +59,9 @@ static bool is_used(const struct graph *g, const char *folder)
 /* The first start that is not refused removes waiting/. The folders are the job's from then on. */
 int restored_resync_folders(struct job *job, struct error *e)
 {
-    struct disk_entry entry;
     struct texts folders = {NULL, 0};
-    OWNED char *waiting = text_path(job->data->path, WAITING_FOLDER);
-    int rc = disk_stat(&job->data->disk, waiting, &entry, e);
-    rc = rc == 0 && entry.exists ? target_each(job->data->store, add_folder, &folders, e) : rc;
+    int rc = disk_has(&job->data->disk, job->data->path, WAITING_FOLDER, e);
+    rc = rc == 1 ? target_each(job->data->store, add_folder, &folders, e) : rc;
     for (uint32_t i = 0; i < folders.count && rc >= 0; i++) {
         if (is_used(job->graph, folders.items[i])) {
             rc =
