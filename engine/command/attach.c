@@ -10,6 +10,7 @@
 #include "base/tree.h"
 #include "change/fork/fork.h"
 #include "change/fork/priority.h"
+#include "change/reload/own_command.h"
 #include "command/attach/interrupt.h"
 #include "command/attach/row_file.h"
 #include "command/attach/snapshot.h"
@@ -17,7 +18,6 @@
 #include "command/comparing.h"
 #include "job/start/data_folder.h"
 #include "pipeline/data/json/json_exact.h"
-#include "pipeline/receive/process.h"
 #include "pipeline/script/values.h"
 
 #define FILES       "tidemill.past_files"
@@ -185,34 +185,6 @@ static int give_way(lua_State *L)
 
 /* --- other commands --- */
 
-static void on_ended(uv_process_t *process, int64_t code, int signal)
-{
-    *(int *)process->data = signal == 0 ? (int)code : 128 + signal;
-    process_close(process);
-}
-
-/* @return 0, or an errno */
-static int run_child(char **arguments, int *code)
-{
-    uv_loop_t loop;
-    uv_process_t *process = NULL;
-    struct process_options options = {
-        .file = PROCESS_SELF,
-        .arguments = arguments,
-        .output = STDOUT_FILENO,
-        .errors = STDERR_FILENO,
-        .ended = on_ended,
-        .context = code,
-    };
-    int why = -uv_loop_init(&loop);
-    if (why == 0) {
-        why = process_start(&loop, &options, &process);
-        uv_run(&loop, UV_RUN_DEFAULT);
-        (void)uv_loop_close(&loop);
-    }
-    return why;
-}
-
 static int run_command(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
@@ -223,7 +195,7 @@ static int run_command(lua_State *L)
     int code = 0;
     (void)!fflush(stdout);
     struct sigaction before = interrupt_begin();
-    int why = run_child(arguments.items, &code);
+    int why = own_command_run_in_terminal(arguments.items, &code);
     interrupt_end(&before);
     texts_clear(&arguments);
     if (why != 0) {

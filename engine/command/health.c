@@ -48,7 +48,6 @@ static int push_absent(lua_State *L, const char *data)
 
 static int ask(lua_State *L)
 {
-    static const struct control_watcher nobody;
     const char *data = luaL_checkstring(L, 1);
     int64_t wait_ms = (int64_t)luaL_checknumber(L, 2);
     struct error e = {0};
@@ -58,7 +57,7 @@ static int ask(lua_State *L)
     control_request_begin(&request, "status", 0);
     int rc = control_client_open_now(&client, data, &e);
     client.wait_ms = wait_ms;
-    rc = rc == 0 ? control_client_ask(&client, &request, &nobody, &answer, &e) : rc;
+    rc = rc == 0 ? control_client_ask(&client, &request, NULL, &answer, &e) : rc;
     int count = rc == 0 ? push_answer(L, answer)
                 : rc == MILL_ENOENT || rc == MILL_ESTOPPED
                     ? push_absent(L, data)

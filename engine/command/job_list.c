@@ -100,11 +100,10 @@ static void ask(struct listed_job *job)
 
 static void set_status(lua_State *L, struct listed_job *job, int64_t deadline_us)
 {
-    static const struct control_watcher nobody;
     struct slice answer;
     int64_t left_ms = (deadline_us - clock_elapsed_us()) / 1000;
     job->client.wait_ms = left_ms > 0 ? left_ms : 0;
-    if (job->is_asked && control_client_receive(&job->client, &nobody, &answer, NULL) == 0 &&
+    if (job->is_asked && control_client_receive(&job->client, NULL, &answer, NULL) == 0 &&
         values_push_msgpack(L, answer, NULL) == 0) {
         lua_setfield(L, -2, "status");
     }

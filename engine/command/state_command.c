@@ -32,7 +32,6 @@ static int ask_job(const char *data, const struct past_fork_folder *folder,
                    const struct state_edit *edit, struct buffer *answer, struct error *e)
 {
     OWNED_BUFFER request = {.max = LIMIT_CONTROL_REQUEST_BYTES};
-    struct control_watcher nobody = {0};
     control_request_begin(&request, "state_call", edit == NULL ? 1 : 3);
     pack_text(&request, "folder", strrchr(folder->path, '/') + 1);
     if (edit != NULL) {
@@ -40,7 +39,7 @@ static int ask_job(const char *data, const struct past_fork_folder *folder,
         pack_boolean(&request, true);
         pack_slice(&request, "operator", edit->operator_name);
     }
-    return job_request(data, &request, &nobody, NULL, answer, e);
+    return job_request(data, &request, NULL, NULL, answer, e);
 }
 
 /* --- edits --- */

@@ -34,29 +34,32 @@ static void finish(struct child *t)
 }
 
 /* @return 0, and finish must follow; or an errno */
-static int start(struct child *t, const struct texts *words, int output, int extra)
+static int start(struct child *t, struct process_options options)
 {
     int rc = -uv_loop_init(&t->loop);
     if (rc != 0) {
         return rc;
     }
-    char name[] = PROCESS_SELF;
-    OWNED char **arguments = memory_zero(words->count + 2, sizeof *arguments);
-    arguments[0] = name;
-    memcpy(arguments + 1, words->items, words->count * sizeof *arguments);
-    struct process_options options = {
-        .file = PROCESS_SELF,
-        .arguments = arguments,
-        .output = output,
-        .errors = output,
-        .extra = extra,
-        .ended = on_ended,
-        .context = t,
-    };
+    options.file = PROCESS_SELF;
+    options.ended = on_ended;
+    options.context = t;
     rc = process_start(&t->loop, &options, &t->process);
     if (rc != 0) {
         finish(t);
     }
+    return rc;
+}
+
+int own_command_run_in_terminal(char **arguments, int *code)
+{
+    struct child child = {0};
+    int rc = start(&child, (struct process_options){.arguments = arguments,
+                                                    .output = STDOUT_FILENO,
+                                                    .errors = STDERR_FILENO});
+    if (rc == 0) {
+        finish(&child);
+    }
+    *code = child.code;
     return rc;
 }
 
@@ -80,7 +83,13 @@ int own_command_run(struct trials *all, const struct texts *words, int extra, st
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return error_set_system(e, errno, "cannot make a pipe for `tidemill %s`", words->items[0]);
     }
-    int rc = start(&child, words, ends[1], extra);
+    char name[] = PROCESS_SELF;
+    OWNED char **arguments = memory_zero(words->count + 2, sizeof *arguments);
+    arguments[0] = name;
+    memcpy(arguments + 1, words->items, words->count * sizeof *arguments);
+    int rc = start(
+        &child, (struct process_options){
+                    .arguments = arguments, .output = ends[1], .errors = ends[1], .extra = extra});
     close(ends[1]);
     if (rc != 0) {
         close(ends[0]);

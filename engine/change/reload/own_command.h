@@ -19,3 +19,7 @@
  */
 int own_command_run(struct trials *all, const struct texts *words, int extra, struct buffer *output,
                     struct error *e);
+
+/** Run a command that writes to this process's standard output and standard error, and wait for it.
+ *  @param arguments  with the program's name; NULL ends them  @return 0, or an errno */
+int own_command_run_in_terminal(char **arguments, int *code);

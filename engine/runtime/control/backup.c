@@ -39,13 +39,12 @@ static int open_backup(const char *path, struct error *e)
 
 int backup_ask(const char *data_folder, bool may_open, uint64_t *epoch, struct error *e)
 {
-    struct control_watcher nobody = {0};
     OWNED_BUFFER request = {.max = MESSAGE_BYTES};
     OWNED_BUFFER answer = {.max = MESSAGE_BYTES};
     control_request_begin(&request, "backup", 0);
     job_request_reader read = may_open ? take : NULL;
     int rc = may_open && backup_has_contents(data_folder) ? open_backup(data_folder, e) : 0;
-    rc = rc == 0 ? job_request(data_folder, &request, &nobody, read, &answer, e) : rc;
+    rc = rc == 0 ? job_request(data_folder, &request, NULL, read, &answer, e) : rc;
     *epoch = rc == 0 ? pack_read_uint64(buffer_slice(&answer)) : 0;
     return rc;
 }
