@@ -37,8 +37,7 @@ int past_history_list(lua_State *L)
         if (span.gone != NULL) {
             pack_text(&answer, "gone", span.gone);
         }
-        pack_name(&answer, "is_whole");
-        pack_boolean(&answer, span.is_from_start);
+        pack_flag(&answer, "is_whole", span.is_from_start);
         pack_name(&answer, "entries");
         rc = timeline_write(&span, &answer, &e);
     }

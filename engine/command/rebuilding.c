@@ -85,8 +85,7 @@ int rebuilding_from_lua(lua_State *L)
     struct rebuild_plan plan;
     OWNED_BUFFER request = {.max = KIB};
     pack_map(&request, 1);
-    pack_name(&request, "stored");
-    pack_boolean(&request, true);
+    pack_flag(&request, "stored", true);
     if (values_flag(L, 1,
                     "is_of_job")) { /* else it would keep the job's next start from rebuilding */
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -35,8 +35,7 @@ static int ask_job(const char *data, const struct past_fork_folder *folder,
     control_request_begin(&request, "state_call", edit == NULL ? 1 : 3);
     pack_text(&request, "folder", strrchr(folder->path, '/') + 1);
     if (edit != NULL) {
-        pack_name(&request, "edit");
-        pack_boolean(&request, true);
+        pack_flag(&request, "edit", true);
         pack_slice(&request, "operator", edit->operator_name);
     }
     return job_request(data, &request, NULL, NULL, answer, e);

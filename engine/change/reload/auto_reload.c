@@ -73,11 +73,9 @@ static void begin(struct auto_reload *a)
 {
     OWNED_BUFFER request = {.max = KIB};
     pack_map(&request, 1u + a->is_tested); /* all other settings stay as they are */
-    pack_name(&request, "saved");
-    pack_boolean(&request, true);
+    pack_flag(&request, "saved", true);
     if (a->is_tested) {
-        pack_name(&request, "test");
-        pack_boolean(&request, true);
+        pack_flag(&request, "test", true);
     }
     struct reload_watcher watcher = {a, reload_log_line, add_path, on_ended, NULL};
     a->is_running = true;

@@ -134,8 +134,7 @@ static void succeed(struct advance *a, const struct output_backlog *down)
     pack_number(&answer, "late", (double)a->late);
     pack_number(&answer, "unread", (double)(unread.bytes + unread.received_bytes));
     pack_unread_names(a, &answer);
-    pack_name(&answer, "ended");
-    pack_boolean(&answer, a->runner->ending.end == RUNNER_FINISHED);
+    pack_flag(&answer, "ended", a->runner->ending.end == RUNNER_FINISHED);
     if (down->label != NULL) {
         OWNED char *text = text_format("%.1000s: %s", down->label, down->reason);
         pack_text(&answer, "unpublished",

@@ -46,8 +46,7 @@ static void pack_sample(void *context, const struct sample *s, int64_t used_ns)
     pack_text(into, "path", s->place.path);
     pack_number(into, "line", s->place.line);
     pack_number(into, "seconds", (double)used_ns / 1e9);
-    pack_name(into, "is_compiled");
-    pack_boolean(into, s->place.is_compiled);
+    pack_flag(into, "is_compiled", s->place.is_compiled);
 }
 
 static void pack_samples(struct buffer *into)
@@ -105,12 +104,9 @@ static void pack_profile(const struct script_run *run, struct buffer *into)
     pack_text(into, "job", run->job.graph->name);
     pack_number(into, "seconds", (double)(clock_elapsed_us() - profile.begun_us) / 1e6);
     pack_number(into, "records", (double)run->driver.total_records - (double)profile.records);
-    pack_name(into, "has_lines");
-    pack_boolean(into, lua_place_has_lines());
-    pack_name(into, "jit");
-    pack_boolean(into, !run->job.options.jit_off);
-    pack_name(into, "was_reloaded");
-    pack_boolean(into, run->job.script_hash != profile.script_hash);
+    pack_flag(into, "has_lines", lua_place_has_lines());
+    pack_flag(into, "jit", !run->job.options.jit_off);
+    pack_flag(into, "was_reloaded", run->job.script_hash != profile.script_hash);
     pack_rejects(run, into);
     pack_name(into, "texts");
     pack_texts(run->job.options.source, into);

@@ -124,8 +124,7 @@ static void add_operators(const struct identity_set *members, struct buffer *int
         if (state_form_is_listed(i)) {
             pack_map(&list, 2);
             pack_text(&list, "operator", i->identity);
-            pack_name(&list, "is_default");
-            pack_boolean(&list, i == meant);
+            pack_flag(&list, "is_default", i == meant);
             count++;
         }
     }

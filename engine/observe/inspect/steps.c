@@ -126,8 +126,7 @@ static void inspect_steps(void *context, const struct driver *d)
     capture_rows(&d->commit, take_rows, x);
     pack_map(&x->answer, 4u + (x->runner->cluster != NULL));
     if (x->runner->cluster != NULL) {
-        pack_name(&x->answer, "in_cluster");
-        pack_boolean(&x->answer, true);
+        pack_flag(&x->answer, "in_cluster", true);
     }
     pack_holders(g, &x->answer);
     pack_number(&x->answer, "late_by", (double)late_by_ms(d));

@@ -451,8 +451,7 @@ void trouble_pack(const struct trouble *one, struct buffer *into)
     }
     pack_number(into, "count", (double)one->count);
     pack_text(into, "reason", one->reason);
-    pack_name(into, "hinders");
-    pack_boolean(into, one->hinders);
+    pack_flag(into, "hinders", one->hinders);
     if (one->since_us != 0) {
         int64_t age_ms = (clock_elapsed_us() - one->since_us) / 1000;
         pack_number(into, "age", (double)age_ms);

@@ -85,6 +85,12 @@ void pack_slice(struct buffer *b, const char *name, struct slice text)
     pack_string(b, text.data, text.size);
 }
 
+void pack_flag(struct buffer *b, const char *name, bool flag)
+{
+    pack_name(b, name);
+    pack_boolean(b, flag);
+}
+
 void pack_number(struct buffer *b, const char *name, double number)
 {
     pack_name(b, name);

@@ -31,6 +31,7 @@ void pack_name(struct buffer *b, const char *name);
 void pack_text(struct buffer *b, const char *name, const char *text);
 void pack_slice(struct buffer *b, const char *name, struct slice text);
 void pack_number(struct buffer *b, const char *name, double number);
+void pack_flag(struct buffer *b, const char *name, bool flag);
 /** @param value  msgpack already, and copied in as bytes; empty: nil */
 void pack_copy(struct buffer *b, const char *name, struct slice value);
 

@@ -72,8 +72,7 @@ static void add_version(struct buffer *b, const struct source_text *s, uint32_t 
         pack_uint64(b, repair_from);
     }
     if (is_withdrawn) {
-        pack_name(b, "is_withdrawn");
-        pack_boolean(b, true);
+        pack_flag(b, "is_withdrawn", true);
     }
     if (!s->lacks_values) {
         add_all_values(b, s);

@@ -241,8 +241,7 @@ static void pack_loop(const struct graph *g, const struct graph_segment *s,
     pack_step(g, last, into);
     pack_number(into, "records", (double)loop->records);
     pack_number(into, "ns", (double)loop->us * 1e3 / (double)loop->records);
-    pack_name(into, "in_c");
-    pack_boolean(into, s->is_native);
+    pack_flag(into, "in_c", s->is_native);
 }
 
 static void pack_loops(const struct stats *s, const struct graph *g, struct buffer *into)
@@ -306,8 +305,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     }
     if (left.has_messages) {
         pack_number(b, "lag", (double)left.lag);
-        pack_name(b, "connected");
-        pack_boolean(b, !left.is_cut_off);
+        pack_flag(b, "connected", !left.is_cut_off);
     }
     pack_name(b, "unread");
     pack_unread(source, &left, b);

@@ -57,8 +57,7 @@ static int ask(struct held_job *j, struct buffer *request, bool is_final, uint64
 
 static void add_choices(const struct held_job *j, struct buffer *map)
 {
-    pack_name(map, "stored");
-    pack_boolean(map, true);
+    pack_flag(map, "stored", true);
     pack_copy(map, "choices", j->options.choices);
 }
 

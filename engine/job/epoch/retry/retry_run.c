@@ -220,10 +220,8 @@ static void pack_answer(const struct retry_run *x, const struct job *job, struct
     pack_number(into, "other_files", x->other_files);
     pack_number(into, "oldest_batch", (double)x->oldest_batch);
     pack_number(into, "newest_batch", (double)x->newest_batch);
-    pack_name(into, "is_whole");
-    pack_boolean(into, x->has_list && !x->is_over && x->next_file == x->names.count);
-    pack_name(into, "keeps_late");
-    pack_boolean(into, job->graph->options.late == LATE_DEAD_LETTER);
+    pack_flag(into, "is_whole", x->has_list && !x->is_over && x->next_file == x->names.count);
+    pack_flag(into, "keeps_late", job->graph->options.late == LATE_DEAD_LETTER);
     pack_name(into, "reasons");
     rejects_pack(job, &x->reasons, into);
 }
