@@ -1,8 +1,8 @@
 /*
- * Runs a command of this program for a job, in a child process, and waits for it. The end of the
- * job kills the child.
+ * Runs a command of this program in a child process, and waits for it. If it runs for a job, the
+ * end of the job kills the child.
  *
- * @thread one of libuv's pool
+ * @thread one of libuv's pool, or one without an event loop
  */
 #pragma once
 

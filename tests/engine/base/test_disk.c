@@ -637,6 +637,15 @@ static void a_handle_from_before_a_crash_is_a_fault_of_the_test(void **state)
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
 }
 
+static void a_name_is_found_in_its_folder(void **state)
+{
+    struct fixture *x = *state;
+    OWNED char *path = text_path(x->root, "name");
+    assert_int_equal(disk_has(&x->disk, x->root, "name", NULL), 0);
+    assert_int_equal(disk_make_folder(&x->disk, path, NULL), 0);
+    assert_int_equal(disk_has(&x->disk, x->root, "name", NULL), 1);
+}
+
 #define ON_REAL(test) cmocka_unit_test_setup_teardown(test, begin_real, end_real)
 #define ON_FAKE(test) cmocka_unit_test_setup_teardown(test, begin_fake, end_fake)
 #define ON_BOTH(test) ON_REAL(test), ON_FAKE(test)
@@ -659,6 +668,7 @@ TEST_SUITE()
         ON_BOTH(a_folder_can_be_made_safe_twice),
         ON_BOTH(a_folder_without_a_name_is_an_error),
         ON_BOTH(a_list_has_every_name_once),
+        ON_BOTH(a_name_is_found_in_its_folder),
         ON_BOTH(a_look_tells_files_from_folders),
         ON_BOTH(a_small_file_is_replaced),
         ON_FAKE(a_file_in_the_root_is_replaced_too),

@@ -151,6 +151,20 @@ static void a_word_of_a_shell_has_quotes_where_it_needs_them(void **state)
     }
 }
 
+static void texts_are_sorted_by_their_bytes(void **state)
+{
+    (void)state;
+    struct texts list = {NULL, 0};
+    texts_sort(&list);
+    texts_add(&list, memory_text("b"));
+    texts_add(&list, memory_text("a"));
+    texts_add(&list, memory_text("C"));
+    texts_sort(&list);
+    assert_string_equal(list.items[0], "C");
+    assert_string_equal(list.items[2], "b");
+    texts_clear(&list);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -158,6 +172,7 @@ TEST_SUITE()
         cmocka_unit_test(a_path_has_one_slash_between),
         cmocka_unit_test(a_path_is_the_same_however_it_is_written),
         cmocka_unit_test(starts_and_ends_are_found),
+        cmocka_unit_test(texts_are_sorted_by_their_bytes),
         cmocka_unit_test(a_word_of_a_shell_has_quotes_where_it_needs_them),
         cmocka_unit_test(every_short_sequence_is_judged_as_the_standard_does),
         cmocka_unit_test(longer_texts_are_judged_alike_wherever_they_end),
