@@ -166,6 +166,8 @@ local function say_clock(options)
    end
 end
 
+local function mode_of(options) return options.once and "once" or "live" end
+
 --- As launch:run, after the rebuild that the start may ask for. If that fails, the states are kept.
 local function start(launch, options, given)
    local plan, text, stopped, is_withdrawn = launch:run(given)
@@ -202,7 +204,7 @@ local function run_version(options)
    code, text, stopped, is_withdrawn = start(launch, options, {
       rebuild = options.rebuild,
       shuns_withdrawn = shuns_withdrawn(plan, options),
-      mode = options.once and "once" or "live", clock = options.clock,
+      mode = mode_of(options), clock = options.clock,
       data = data, started = started, discard = options.discard,
       fresh = options.fresh, keep_open = options.keep_open, cut_by_time = options.cut == "time",
       clock_start = options.clock_start, jit_off = options.jit == "off",
