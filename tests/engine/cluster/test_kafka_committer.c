@@ -11,7 +11,7 @@ static void expect(struct cluster_world *w, enum commit_result result)
     struct data_folder data = {.store = w->store};
     struct graph graph = {0};
     struct job job = {.options.committer = &x.base, .data = &data, .graph = &graph};
-    struct commit c = {.job = &job};
+    struct commit c = {.job = &job, .record.number = 1};
     OWNED_BATCH *batch = store_batch_create();
     store_batch_put(batch, STORE_STATE, KEY, SLICE("v"));
     kafka_committer_init(&x, &w->share);
