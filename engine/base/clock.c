@@ -1,11 +1,11 @@
 #include "base/clock.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/failpoint.h"
-#include "base/file.h"
 #include "base/hash.h"
 
 #define READING_US_MAX 20000 /* if it takes longer, the thread was held up between two clocks */
@@ -46,9 +46,14 @@ static uint64_t boot_id;
 /* @return 0: it cannot be read */
 static uint64_t hash_file(const char *path)
 {
-    char text[128 + 1];
-    size_t size = file_read_text(path, text, sizeof text);
-    return size > 0 ? hash_bytes(text, size) : 0;
+    char text[128];
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return 0;
+    }
+    ssize_t size = read(fd, text, sizeof text);
+    (void)close(fd);
+    return size > 0 ? hash_bytes(text, (size_t)size) : 0;
 }
 
 /* A container may count from another moment than its machine. */
