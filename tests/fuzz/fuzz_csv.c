@@ -48,9 +48,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .dialect.null = flags & 64 ? (struct slice){"\\N", 2} : (struct slice){NULL, 0},
     };
     check_form(&options, (struct slice){(const char *)data + 1, size - 1});
-    struct csv_scan scan = {.is_quoted = false};
+    struct record_scan scan = {.dialect = &options.dialect};
     struct slice text = {(const char *)data + 1, size - 1};
-    check(csv_scan_record(&scan, text, flags & 1, &options.dialect) <= text.size);
+    check(csv_scan_record(&scan, text, flags & 1) <= text.size);
     check_decoder(csv_decoder_create(&options), data + 1, size - 1);
     return 0;
 }
