@@ -176,12 +176,12 @@ static inline bool take_plain(struct mill_cursor *c, struct mill_cell *cell)
         *cell = other_cell(take_token(c));
         return true;
     }
-    const char *after = start < c->end ? json_end_of_unescaped(start + 1, c->end) : NULL;
-    if (after == NULL) {
+    const char *quote = start < c->end ? scan_to_quote(start + 1, c->end) : c->end;
+    if (quote == c->end || *quote != '"') {
         return false;
     }
-    *cell = cell_bytes(MILL_STRING, (struct slice){start + 1, (size_t)(after - start - 2)});
-    c->at = after;
+    *cell = cell_bytes(MILL_STRING, (struct slice){start + 1, (size_t)(quote - start - 1)});
+    c->at = quote + 1;
     return true;
 }
 
