@@ -164,7 +164,8 @@ static void note_first_lines(struct csv_decoder *c, struct slice text)
     struct slice head = is_seen ? c->form.head : (struct slice){NULL, 0};
     struct slice above = {text.data, head.data == NULL ? 0 : (size_t)(head.data - text.data)};
     csv_repeats_set(&c->repeats, above, head, &c->dialect, c->base.values);
-    c->is_influx = c->names_in_header && slice_starts_with(head, CSV_INFLUX_HEAD);
+    c->is_influx =
+        c->names_in_header && head.data != NULL && slice_starts_with(head, CSV_INFLUX_HEAD);
 }
 
 void csv_head_remark_on_order(struct csv_decoder *c, struct slice line)

@@ -1,6 +1,6 @@
 /*
  * Varints: a number has 7 bits in each byte, the lowest first, and the top bit set in all but its
- * last byte. Stored data has them, and so have Protobuf, Avro, Thrift and MQTT.
+ * last byte. Stored data has them, and so have several formats and protocols.
  *
  * Pure. @thread any
  */
