@@ -15,6 +15,7 @@ local public_names = require("tidemill.tools.completion").public_names
 local questions = require "tidemill.tools.attached.questions"
 local reader_module = require "tidemill.tools.attached.reader"
 local reload = require "tidemill.tools.reload"
+local repl = require "tidemill.tools.repl"
 local session_commands = require "tidemill.tools.session_commands"
 local steps = require "tidemill.compile.steps"
 
@@ -392,7 +393,7 @@ function M.main(options)
    if options.quiet or options.log_level == "error" then
       engine.log_as("warn", options.log_format)
    end
-   code = require("tidemill.tools.repl").converse(world, options)
+   code = repl.converse(world, options)
    for files in pairs(world.attached.open) do files:close() end
    return code
 end

@@ -1,4 +1,5 @@
 --- The command line: parses the words, and calls the module of the command.
+local command_line = require "tidemill.tools.command_line"
 local command_script = require "tidemill.tools.command_script"
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
@@ -13,17 +14,6 @@ local M = {}
 --- @param level string? "error" by default
 local function message(text, level)
    engine.log(level or "error", text)
-end
-
---- Write messages as the options say, from now on.
-local function begin_log(options)
-   if not options.log_level then return end
-   local level = options.quiet and "error" or options.log_level
-   local name = options.supervised and options.script:match("[^/]*$"):gsub("%c", "?")
-   engine.log_as(level, options.log_format, name)
-   -- The status line is for people, and it is of level info.
-   options.shows_status = options.log_format == "text" and (level == "info" or level == "debug")
-      and not options.supervised
 end
 
 local commands = {}
@@ -266,37 +256,10 @@ function commands.failpoints()
    return 0
 end
 
---- Write "--stored" without a number as "--stored=1", so that the next word is not taken for it;
---- likewise "--diff".
-local function with_numbers(args)
-   local result = {}
-   for i, word in ipairs(args) do
-      local takes_number = word == "--stored" or word == "--diff"
-      local is_bare = takes_number and not (args[i + 1] or ""):match("^%d+$")
-      result[i] = is_bare and word .. "=1" or word
-   end
-   return result
-end
-
 --- Run a command. @param args list of strings @return integer exit code
 function M.main(args)
-   local made = parser.make(#engine.failpoints() > 0)
-   local ok, options = made:pparse(with_numbers(args))
-   if not ok then
-      message(options)
-      io.stderr:write("Try `tidemill --help`.\n")
-      return 2
-   end
-   if options.version then
-      print("tidemill " .. engine.version)
-      return 0
-   end
-   if not options.command then
-      print(made:get_help())
-      return 2
-   end
-   options.words = args
-   begin_log(options)
+   local options, code = command_line.read(args)
+   if not options then return code end
    return commands[options.command](options)
 end
 

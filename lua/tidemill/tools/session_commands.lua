@@ -1,6 +1,6 @@
 --- The commands of the prompt of `tidemill repl`: help, save, run, explain. Each is a function that
 --- notes what to do when the entry has ended. A command's bare name runs the command, too.
-local cli = require "tidemill.tools.cli"
+local command_line = require "tidemill.tools.command_line"
 local display = require "tidemill.tools.display"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
@@ -8,6 +8,7 @@ local explain = require "tidemill.tools.explain"
 local launch = require "tidemill.tools.launch"
 local manual = require "tidemill.tools.manual"
 local rooms = require "tidemill.api.rooms"
+local running = require "tidemill.tools.running"
 local saving = require "tidemill.tools.saving"
 local script = require "tidemill.compile.script"
 local seen_rows = require "tidemill.tools.seen_rows"
@@ -165,7 +166,8 @@ local function run(world, ...)
    local path = world.saved or world.is_script and world.name
    if not path then error('save it first: save "job.lua"', 0) end
    io.stdout:flush() -- the job does not write through this buffer
-   local code = cli.main { "run", path, ... }
+   local options, code = command_line.read { "run", path, ... }
+   if options then code = running.main(options) end
    return code ~= 0 and { ("it ended with exit code %d"):format(code) } or {}
 end
 
