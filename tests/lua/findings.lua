@@ -7,7 +7,7 @@ local HEAD = 'local mill = require "tidemill" local job = mill.job("test") '
    .. 'local lines, values = job:text_file_stream("in"), job:queue_stream({}) '
 
 return function(text)
-   local lint, list = require "tidemill.tools.lint", {}
+   local lint, list = require "tidemill.tools.lint_command", {}
    text = HEAD .. text .. " return job"
    local spec = { path = "job.lua", text = text, args = {}, overrides = {} }
    for _, one in ipairs(half.with_own_strings(lint.check, spec)) do

@@ -19,7 +19,7 @@ end
 local commands = {}
 
 for name, module in pairs {
-   explain = "explain", lint = "lint", repl = "repl", run = "running", test = "tester",
+   explain = "explain", lint = "lint_command", repl = "repl", run = "running", test = "tester",
 } do
    commands[name] = function(options) return require("tidemill.tools." .. module).main(options) end
 end

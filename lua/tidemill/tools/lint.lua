@@ -1,16 +1,14 @@
---- `tidemill lint job.lua` tells what a script does that will surprise its author. The script is
---- loaded, but its job does not run. docs/reference/lint.md has a paragraph for each code.
+--- Finds what a loaded script does that will surprise its author: for `tidemill lint`
+--- (lint_command.lua), and for what v2 refuses. docs/reference/lint.md explains each code.
 local attachments = require "tidemill.api.attachments"
 local captured = require "tidemill.tools.lint.captured"
 local changes = require "tidemill.tools.lint.changes"
 local edition = require "tidemill.tools.lint.edition"
 local editions = require "tidemill.api.editions"
-local engine = require "tidemill.engine"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
 local literals = require "tidemill.tools.lint.literals"
 local luacheck = require "tidemill.tools.lint.luacheck"
-local launch = require "tidemill.tools.launch"
 local mistakes = require "tidemill.tools.mistakes"
 local operators = require "tidemill.tools.lint.operators"
 local plans = require "tidemill.compile.script"
@@ -95,10 +93,6 @@ local function find(script, rules, left_out)
    end
    table.sort(found, function(a, b) return a.key < b.key end)
    return found
-end
-
-local function line_of(one)
-   return ("%s:%d: %s: %s"):format(one.path, one.line, one.code, one.text)
 end
 
 --- The functions that workers call for records.
@@ -197,58 +191,33 @@ local function findings_in_v2(spec, first)
    return findings
 end
 
---- @param spec table see command_script.make_spec
---- @param is_moving boolean? find what v2 would change, in place of mistakes
---- @return table list of {path=, line=, code=, text=}, in this order
-function M.check(spec, is_moving)
-   spec.modules, spec.read_file = spec.modules or {}, launch.read_file
-   spec.call = engine.call_loader
-   local script = describe(spec, launch.plan(spec, is_moving))
-   if not is_moving then return find(script, RULES, {}) end
+--- What v2 would change in a script.
+---@param spec table
+---@param plan table
+---@return table[] findings each {path=, line=, code=, text=}, in this order
+function M.find_differences(spec, plan)
+   local script = describe(spec, plan)
    if editions.is_strict(script.job.edition) then return {} end
    script.findings = findings_in_v2(spec, script.plan)
    return find(script, { edition.differences }, {})
 end
 
---- Return the findings for a script that launch.lua has prepared, except those that it warns of.
---- @return table list of lines
-function M.lines(spec, plan)
-   local lines = {}
-   for i, one in ipairs(find(describe(spec, plan), RULES, WARNED)) do
-      lines[i] = line_of(one)
-   end
-   return lines
+--- The findings of all rules, in the form of M.find_differences.
+---@param spec table
+---@param plan table
+---@param read_names fun(source: table): table<string, boolean>? the fields of its first record
+---@param is_started boolean? leave out those that each start warns of
+---@return table[] findings
+function M.find_mistakes(spec, plan, read_names, is_started)
+   local script = describe(spec, plan)
+   script.read_names = read_names
+   return find(script, RULES, is_started and WARNED or {})
 end
 
 --- Report what keeps LuaJIT from compiling some functions, or their prototypes.
 ---@param report function(code, {path=, line=}, text)
 function M.find_uncompiled(list, report)
    functions.patterns({ functions = list }, report)
-end
-
---- Check the script that the options name. @return integer exit code
-local function check_script(options)
-   local spec, err = require("tidemill.tools.command_script").make_spec(options)
-   local ok, found = false, err
-   if spec then ok, found = pcall(M.check, spec, options.edition ~= nil) end
-   if not ok then
-      engine.log("error", tostring(found))
-      return 2
-   end
-   for _, one in ipairs(found) do
-      io.stdout:write(line_of(one), "\n")
-   end
-   return #found == 0 and 0 or 1
-end
-
---- The command. @return integer exit code: 1 if something was found, 2 if a script cannot be loaded
-function M.main(options)
-   local code = 0
-   for _, path in ipairs(options.script) do
-      options.script = path
-      code = math.max(code, check_script(options))
-   end
-   return code
 end
 
 return M

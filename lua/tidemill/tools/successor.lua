@@ -73,7 +73,7 @@ end
 
 --- Add what `tidemill lint` finds to what prepare() has said.
 function M.add_findings(said)
-   said.findings = require("tidemill.tools.lint").lines(spec, planned)
+   said.findings = require("tidemill.tools.lint_command").lines(spec, planned)
 end
 
 --- Whether the script was refused because --run-unsafe was missing.

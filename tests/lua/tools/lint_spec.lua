@@ -46,7 +46,7 @@ it("functions of modules are the script's, too, with their own lines", function(
       modules = { lib = { path = "a/lib.lua", text = "return function(x)\n return pritn(x) end" } },
       text = 'local mill = require "tidemill" local job = mill.job("test") '
          .. 'job:stdin():map(require "lib"):print() return job' }
-   local found = half.with_own_strings(require("tidemill.tools.lint").check, spec)
+   local found = half.with_own_strings(require("tidemill.tools.lint_command").check, spec)
    assert.equal(1, #found)
    assert.same({ "a/lib.lua", 2, "T101" }, { found[1].path, found[1].line, found[1].code })
 end)

@@ -5,54 +5,12 @@ local engine = require "tidemill.engine"
 local field_names = require "tidemill.api.field_names"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
-local formats = require "tidemill.api.formats"
 local graph = require "tidemill.compile.graph"
-local launch = require "tidemill.tools.launch"
 local lineage = require "tidemill.compile.lineage"
-local records = require "tidemill.values.records"
 local step_names = require "tidemill.api.step_names"
 local url = require "tidemill.api.url"
 
 local M = {}
-
--- This script ends at the first record, with an error that names the fields. Without the options
--- `types` and `null`, no field is missing.
-local FIELDS = [[
-local mill = require "tidemill"
-local job = mill.job("lint", { batch_bytes = "4KiB", workers = 1, on_error = "fail" })
-job:file_stream(mill.arg("folder"), mill.json.decode(mill.arg("options")))
-   :map(function(e) error("fields: " .. mill.json.encode(mill.fields(e)), 0) end)
-   :to_stdout()
-return job
-]]
-
---- Read the names from the first record of a source. @return set of names, or nil
-local function read_names(node)
-   local given = node.options
-   local known = formats.field_names(given)
-   if known then return known end
-   local wanted = {
-      format = given.format, columns = given.columns, separator = given.separator,
-      header = given.header, multiline = given.multiline, escape = given.escape,
-      comment = given.comment, files = given.pattern, pattern = given.layout,
-      recursive = given.recursive == true,
-   }
-   local ok, reader = pcall(launch.prepare, { path = "lint", text = FIELDS,
-      args = { folder = node.target, options = records.json.encode(wanted) } })
-   if not ok then return nil end
-   local names
-   pcall(function()
-      reader:open { mode = "sample", jit_off = true }
-      local _, err = reader:step()
-      local found = {}
-      for _, name in ipairs(records.json.decode(err:match("fields: (%[[^\n]*%])"))) do
-         found[name] = true
-      end
-      names = found
-   end)
-   reader:close()
-   return names
-end
 
 --- The fields that an operator reads of its records: list of {name=, path=, line=}.
 local function fields_of(script, node)
@@ -89,7 +47,7 @@ function M.fields(script, report)
       local source = fields.source_of(node)
       if source and source.reads_folder
          and format_kinds.can(source.options.format).has_fixed_fields then
-         if known[source] == nil then known[source] = read_names(source) or false end
+         if known[source] == nil then known[source] = script.read_names(source) or false end
          for _, field in ipairs(known[source] and fields_of(script, node) or {}) do
             if not has_field(known[source], field.name) then
                report("T102", field, ("the records of %s have no field %q; they have %s")

@@ -1,7 +1,7 @@
 -- Goal: `lint --edition 2` lists the lines that would differ, and no others. Method: small scripts.
 local half = require "half"
 require "fake_engine"
-local lint = require "tidemill.tools.lint"
+local lint = require "tidemill.tools.lint_command"
 
 local function found_in(module, options, body)
    local text = ("local job = require(%q).job('j', { %s })\n"):format(module, options)
