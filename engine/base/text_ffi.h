@@ -86,6 +86,8 @@ int32_t mill_utf8_decode(const char *s, size_t size, uint32_t at, uint32_t *next
 int32_t mill_utf8_count(const char *s, size_t size, uint32_t from, uint32_t to);
 /* As utf8.offset, with offsets from 0. @return -1: there is no such character */
 int32_t mill_utf8_offset(const char *s, size_t size, double n, uint32_t at);
+/* The columns that a text takes on a terminal: two for a wide character, one for any other. */
+uint32_t mill_utf8_width(const char *s, size_t size);
 /* @param bytes  out, room for 4  @return how many */
 uint32_t mill_utf8_encode(uint32_t point, char *bytes);
 

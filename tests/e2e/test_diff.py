@@ -246,6 +246,16 @@ WINDOWS = """large:event_time(function(p) return p.amount * 1000 end, {max_delay
    :map_to_pair(function(p) return p.card, 1 end):tumbling("10s"):count():named("windows"):print()"""
 
 
+def test_the_text_aligns_names_with_wide_characters(place):
+    save(place, ALERTS.replace('"alerts"', '"東京"') + "\n" + ALERTS)
+    place.write("in/a", json.dumps({"card": "a", "amount": 900}) + "\n")
+    run(place)
+    check_equal(text(place, code=0), """\
+to_files 東京        1 same
+to_files alerts      1 same
+""", "the text")
+
+
 def test_late_records_other_columns_and_states_that_start_empty_are_told(place):
     save(place, WINDOWS.replace("DELAY", "1s") + "\n" + TOTALS)
     for name, amount in (("a", 1000), ("b", 800)):

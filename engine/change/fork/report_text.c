@@ -1,6 +1,7 @@
 /* The report of a comparison as text for people. */
 #include "base/controls.h"
 #include "base/memory.h"
+#include "base/text_ffi.h"
 #include "base/unicode.h"
 #include "change/fork/report.h"
 #include "change/fork/report_internal.h"
@@ -51,24 +52,15 @@ static int end_line(struct report *r, int colour, struct error *e)
     return rc == 0 ? report_flush(r, 0, e) : rc;
 }
 
-static size_t width_of(const char *name)
-{
-    size_t width = 0;
-    for (; *name != '\0'; name++) {
-        width += !utf8_continues(*name);
-    }
-    return width;
-}
-
 static void widen(struct report *r, const char *name)
 {
-    size_t width = width_of(name);
+    size_t width = mill_utf8_width(name, strlen(name));
     r->name_width = width > r->name_width && width <= NAME_WIDTH_MAX ? width : r->name_width;
 }
 
 static int begin_line(struct report *r, const char *name, bool differs, struct error *e)
 {
-    size_t width = width_of(name);
+    size_t width = mill_utf8_width(name, strlen(name));
     add_outside(r, (struct slice){name, strlen(name)}, false);
     int rc = report_flush(r, differs ? BOLD : 0, e);
     size_t blanks = COLUMN_GAP + (width < r->name_width ? r->name_width - width : 0);

@@ -10,6 +10,7 @@
 ---     options(call)          names of the options that a call takes: see call_with_table
 ---     paths(start)           files and folders whose paths begin with a text
 ---     topics()               names for `?name`
+local columns = require "tidemill.tools.columns"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -254,12 +255,12 @@ end
 --- Names in columns.
 local function show(names, width)
    local widest = 0
-   for _, name in ipairs(names) do widest = math.max(widest, #name + 2) end
+   for _, name in ipairs(names) do widest = math.max(widest, columns.width_of(name) + 2) end
    local count, lines = math.max(1, math.floor(width / widest)), {}
    for i = 1, #names, count do
       local cells = {}
       for j = i, math.min(i + count - 1, #names) do
-         cells[#cells + 1] = names[j] .. (" "):rep(widest - #names[j])
+         cells[#cells + 1] = columns.pad(names[j], widest)
       end
       lines[#lines + 1] = (table.concat(cells):gsub("%s+$", ""))
    end

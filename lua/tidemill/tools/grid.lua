@@ -7,6 +7,7 @@
 ---
 --- A row is a value. The fields of objects become columns. The key of a pair comes before them, and
 --- so does the window of a window's result.
+local columns = require "tidemill.tools.columns"
 local inspect = require "tidemill.tools.inspect"
 local json = require("tidemill.values.records").json
 local units = require "tidemill.api.units"
@@ -32,30 +33,6 @@ function M.fields_in_order(text, object)
    return names
 end
 
---- How many columns of the terminal a text takes. Letters of East Asia and emojis take two.
-local function width_of(text)
-   if not text:find("[\128-\255]") then return #text end
-   local _, count = text:gsub("[^\128-\191]", "")
-   local _, wide = text:gsub("[\227-\233][\128-\191][\128-\191]", "")
-   local _, hangul = text:gsub("[\234-\237][\128-\191][\128-\191]", "")
-   local _, emojis = text:gsub("\240\159[\128-\191][\128-\191]", "")
-   return count + wide + hangul + emojis
-end
-M.width_of = width_of
-
---- The text, cut to a width.
-local function fit(text, width)
-   if width_of(text) <= width then return text end
-   local kept, used = {}, 0
-   for character in text:gmatch("[%z\1-\127\192-\255][\128-\191]*") do
-      used = used + width_of(character)
-      if used > width - 2 then break end
-      kept[#kept + 1] = character
-   end
-   return table.concat(kept) .. (".."):sub(1, width)
-end
-M.fit = fit
-
 --- Strings that could be taken for something else are quoted.
 local QUOTED = { [""] = true, ["null"] = true, ["true"] = true, ["false"] = true }
 
@@ -75,16 +52,16 @@ end
 --- The columns of the rows, in the order in which they come.
 ---@param fields_of function(row) -> names of the row's fields in their order
 local function find_columns(rows, fields_of)
-   local columns, seen = {}, {}
+   local names, seen = {}, {}
    for i, row in ipairs(rows) do
       for _, name in ipairs(fields_of(i, row)) do
          if not seen[name] then
             seen[name] = true
-            columns[#columns + 1] = name
+            names[#names + 1] = name
          end
       end
    end
-   return columns
+   return names
 end
 
 local function window_text(window)
@@ -121,18 +98,18 @@ local function cut_into_cells(rows, shape, fields_of)
       bodies[i] = add_place(cells[i], row, shape)
       all_objects = all_objects and is_object(bodies[i])
    end
-   local columns = all_objects and find_columns(bodies, fields_of) or {}
+   local names = all_objects and find_columns(bodies, fields_of) or {}
    for i, body in ipairs(bodies) do
-      for j, name in ipairs(columns) do cells[i][first + j] = body[name] end
-      if #columns == 0 then cells[i][first + 1] = body end
+      for j, name in ipairs(names) do cells[i][first + j] = body[name] end
+      if #names == 0 then cells[i][first + 1] = body end
    end
-   for j, name in ipairs(columns) do
+   for j, name in ipairs(names) do
       heads[first + j] = name
       for i = 1, first do
          if heads[i] == name then heads[first + j] = "value." .. name end
       end
    end
-   if #columns == 0 then heads[first + 1] = "value" end
+   if #names == 0 then heads[first + 1] = "value" end
    return heads, cells
 end
 
@@ -157,17 +134,13 @@ local function texts_of(heads, cells)
    return texts
 end
 
+--- An empty column still takes one blank.
 ---@param texts string[][]
----@param cell_max number
----@return integer[] widths of the columns
+---@param cell_max number?
+---@return integer[]
 local function widths_of(texts, cell_max)
-   local widths = {}
-   for j = 1, #texts[1] do
-      widths[j] = 1
-      for _, row in ipairs(texts) do
-         widths[j] = math.max(widths[j], math.min(width_of(row[j]), cell_max))
-      end
-   end
+   local widths = columns.widths(texts, cell_max)
+   for j, width in ipairs(widths) do widths[j] = math.max(width, 1) end
    return widths
 end
 
@@ -188,9 +161,8 @@ end
 local function write_row(row, widths, count, is_number)
    local cells = {}
    for j = 1, count do
-      local text = widths[j] < PADDED_MAX and fit(row[j], widths[j]) or row[j]
-      local blanks = (" "):rep(widths[j] - width_of(text))
-      cells[j] = is_number(j) and blanks .. text or text .. blanks
+      local text = widths[j] < PADDED_MAX and columns.fit(row[j], widths[j]) or row[j]
+      cells[j] = columns.pad(text, widths[j], is_number(j))
    end
    return (" " .. table.concat(cells, " | ")):match("^.*%S") or ""
 end
@@ -226,7 +198,7 @@ end
 ---@return string[]? lines nil if it does not fit
 function M.whole_lines(heads, cells, width)
    local texts = texts_of(heads, cells)
-   local widths, used = widths_of(texts, math.huge), -1
+   local widths, used = widths_of(texts), -1
    for j, one in ipairs(widths) do used, widths[j] = used + one + 3, math.min(one, PADDED_MAX) end
    if used > width and #heads > 1 then return nil end
    local lines = write_table(texts, cells, widths, #heads)
@@ -241,14 +213,13 @@ end
 function M.field_lines(heads, cells)
    local texts, lines, width = texts_of(heads, cells), {}, 0
    for _, name in ipairs(texts[1]) do
-      width = math.max(width, math.min(width_of(name), CELL_MAX))
+      width = math.max(width, math.min(columns.width_of(name), CELL_MAX))
    end
    for i, row in ipairs(cells) do
       lines[#lines + 1] = ("-- row %d"):format(i)
       for j, name in ipairs(texts[1]) do
          if row[j] ~= nil then
-            lines[#lines + 1] = (" %s%s | %s"):format(name, (" "):rep(width - width_of(name)),
-               texts[i + 1][j])
+            lines[#lines + 1] = (" %s | %s"):format(columns.pad(name, width), texts[i + 1][j])
          end
       end
    end

@@ -1,4 +1,5 @@
 --- What commands write to standard output: lines for people, and JSON for programs.
+local columns = require "tidemill.tools.columns"
 local engine = require "tidemill.engine"
 
 local M = {}
@@ -30,16 +31,14 @@ end
 
 --- Print rows of texts as columns, each as wide as its widest text.
 function M.columns(rows)
-   local widths = {}
-   for _, row in ipairs(rows) do
-      for i, text in ipairs(row) do widths[i] = math.max(widths[i] or 0, #M.visible(text)) end
+   local shown = {}
+   for i, row in ipairs(rows) do
+      shown[i] = {}
+      for j, text in ipairs(row) do shown[i][j] = M.visible(text) end
    end
-   for _, row in ipairs(rows) do
-      local cells = {}
-      for i, text in ipairs(row) do
-         text = M.visible(text)
-         cells[i] = text .. (" "):rep(i < #row and widths[i] - #text or 0)
-      end
+   local widths = columns.widths(shown)
+   for _, cells in ipairs(shown) do
+      for j = 1, #cells - 1 do cells[j] = columns.pad(cells[j], widths[j]) end
       io.stdout:write(table.concat(cells, "  "), "\n")
    end
 end

@@ -1,5 +1,6 @@
 -- Goal: rows fit into the terminal, and no value is taken for another.
 require "half"
+local columns = require "tidemill.tools.columns"
 local grid = require "tidemill.tools.grid"
 local values = require "tidemill.values.values"
 
@@ -46,7 +47,7 @@ end)
 it("a narrow terminal gets fewer columns, and short texts", function()
    local row = { a = ("x"):rep(100), b = "次次次", c = 3 }
    local text, left_out = show({ row }, "records", 20)
-   for line in text:gmatch("[^\n]+") do assert.truthy(grid.width_of(line) <= 20, line) end
+   for line in text:gmatch("[^\n]+") do assert.truthy(columns.width_of(line) <= 20, line) end
    assert.same({ "b", "c" }, left_out)
    text, left_out = show({ row })
    assert.truthy(text:find("xx.. | 次次次 | 3", 1, true), text)

@@ -1,13 +1,13 @@
 -- Goal: each kind of rows gets its picture, and what is left out is said.
+local columns = require "tidemill.tools.columns"
 local half = require "half"
-local grid = require "tidemill.tools.grid"
 local plot = require "tidemill.tools.plot"
 
 --- The labels of a picture, without what is drawn.
 local function labels(rows, shape, options, is_ordered)
    local words = {}
    for _, line in ipairs(plot.lines(rows, shape, options, 70, is_ordered)) do
-      assert.truthy(grid.width_of(line) <= 70, line)
+      assert.truthy(columns.width_of(line) <= 70, line)
       words[#words + 1] = line:gsub("[\128-\255]", ""):gsub(" +", " "):match("^ ?(%S.-) ?$")
    end
    return table.concat(words, "; ")

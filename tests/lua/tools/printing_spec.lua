@@ -20,6 +20,11 @@ describe("printing", function()
          written(printing.columns, { { "a", "b" }, { "\1", "c" }, { "longer", "d" } }))
    end)
 
+   it("aligns columns with letters of several bytes, and with wide ones", function()
+      assert.equal("café  a\n東京  b\nabc   c\n",
+         written(printing.columns, { { "café", "a" }, { "東京", "b" }, { "abc", "c" } }))
+   end)
+
    it("writes a value as JSON in a line", function()
       assert.equal('{"a":[1,"x"]}\n', written(printing.json, { a = { 1, "x" } }))
    end)

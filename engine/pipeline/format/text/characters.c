@@ -1,6 +1,6 @@
 /*
- * The loops of the library `utf8` of scripts. The contracts are in base/text_ffi.h.
- * Pure. @thread any
+ * The loops of the library `utf8` of scripts, and the width of a text. The contracts are in
+ * base/text_ffi.h. Pure. @thread any
  */
 #include "base/ffi.h"
 #include "base/text_ffi.h"
@@ -74,4 +74,28 @@ int32_t mill_utf8_offset(const char *s, size_t size, double n, uint32_t at)
 uint32_t mill_utf8_encode(uint32_t point, char *bytes)
 {
     return (uint32_t)utf8_put(point, bytes);
+}
+
+/* The scripts of East Asia, their wide forms of other letters, and emojis. */
+static bool is_wide(int32_t point)
+{
+    static const int32_t ranges[][2] = {
+        {0x1100, 0x115f}, {0x2e80, 0xa4cf}, {0xac00, 0xd7a3}, {0xf900, 0xfaff},
+        {0xfe30, 0xfe6f}, {0xff01, 0xff60}, {0xffe0, 0xffe6}, {0x1f000, 0x3ffff},
+    };
+    for (size_t i = 0; i < sizeof ranges / sizeof *ranges && point >= ranges[i][0]; i++) {
+        if (point <= ranges[i][1]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t mill_utf8_width(const char *s, size_t size)
+{
+    uint32_t width = 0;
+    for (uint32_t at = 0; at < size;) {
+        width += is_wide(mill_utf8_decode(s, size, at, &at)) ? 2 : 1;
+    }
+    return width;
 }

@@ -1,5 +1,5 @@
 --- Draws bars and lines with characters. plot.lua decides what is drawn.
-local grid = require "tidemill.tools.grid"
+local columns = require "tidemill.tools.columns"
 
 local M = {}
 
@@ -25,11 +25,6 @@ function M.ends(low, high)
    if low == high or M.number(low) ~= M.number(high) then return M.number(low), M.number(high) end
    return ("%.15g"):format(low), ("%.15g"):format(high)
 end
-
----@param text string
----@param width integer
----@return string
-local function blanks_for(text, width) return (" "):rep(width - grid.width_of(text)) end
 
 --- Where a number is in a range, from 0 to 1. Halves, so that no difference overflows.
 ---@param n number
@@ -61,31 +56,31 @@ function M.add_bars(lines, bars, width)
    local low, high, label_width, number_width = 0, 0, 1, 1
    for _, one in ipairs(bars) do
       low, high = math.min(low, one.y), math.max(high, one.y)
-      label_width = math.max(label_width, grid.width_of(one.label))
+      label_width = math.max(label_width, columns.width_of(one.label))
       number_width = math.max(number_width, #M.number(one.y))
    end
    label_width = math.min(label_width, math.floor(width * 0.4))
    local room = math.max(1, width - label_width - number_width - 5)
    local zero = share(0, low, high) * room
    for _, one in ipairs(bars) do
-      local label, number = grid.fit(one.label, label_width), M.number(one.y)
-      lines[#lines + 1] = (" %s%s %s%s %s"):format(label, blanks_for(label, label_width),
-         blanks_for(number, number_width), number,
+      local label, number = columns.fit(one.label, label_width), M.number(one.y)
+      lines[#lines + 1] = (" %s %s %s"):format(columns.pad(label, label_width),
+         columns.pad(number, number_width, true),
          bar(share(one.y, low, high) * room - zero, math.ceil(zero))):gsub(" +$", "")
    end
 end
 
 --- Set the dots of a straight line. Row 0 is at the top.
----@param cells table<integer, integer> the bits of each character, by row * columns + column
----@param columns integer
+---@param cells table<integer, integer> the bits of each character, by row * width + column
+---@param width integer
 ---@param from integer[] x and y, in dots
 ---@param to integer[]
-local function draw_line(cells, columns, from, to)
+local function draw_line(cells, width, from, to)
    local steps = math.max(1, math.abs(to[1] - from[1]), math.abs(to[2] - from[2]))
    for i = 0, steps do
       local x = math.floor(from[1] + (to[1] - from[1]) * i / steps + 0.5)
       local y = math.floor(from[2] + (to[2] - from[2]) * i / steps + 0.5)
-      local at = math.floor(y / 4) * columns + math.floor(x / 2)
+      local at = math.floor(y / 4) * width + math.floor(x / 2)
       cells[at] = bit.bor(cells[at] or 0, DOTS[x % 2][y % 4])
    end
 end
@@ -124,7 +119,7 @@ function M.add_line(lines, points, frame)
    local labels = { [0] = frame.high > frame.low and high or nil, [frame.rows - 1] = low }
    for row = 0, frame.rows - 1 do
       local label = labels[row] or ""
-      local parts = { blanks_for(label, frame.margin), label, labels[row] and " ┤" or " │" }
+      local parts = { columns.pad(label, frame.margin, true), labels[row] and " ┤" or " │" }
       for column = 0, frame.columns - 1 do
          parts[#parts + 1] = braille(cells[row * frame.columns + column])
       end

@@ -1,6 +1,6 @@
 --- Shows a long result one screen at a time. The lines stay in the terminal's scrollback.
+local columns = require "tidemill.tools.columns"
 local engine = require "tidemill.engine"
-local grid = require "tidemill.tools.grid"
 
 local M = {}
 
@@ -16,7 +16,7 @@ local ONE_LINE = { ["\r"] = true, ["\n"] = true, ["\27[B"] = true }
 local function last_that_fits(lines, shown, rows)
    local width = engine.terminal_width()
    for i = shown + 1, #lines do
-      rows = rows - math.max(1, math.ceil(grid.width_of(lines[i]) / width))
+      rows = rows - math.max(1, math.ceil(columns.width_of(lines[i]) / width))
       if rows < 0 then return math.max(i - 1, shown + 1) end
    end
    return #lines
