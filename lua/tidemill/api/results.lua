@@ -1,6 +1,7 @@
 --- Checks of what the script's functions return. Loops call these when something is wrong; the
 --- message becomes the reason of a dead letter.
 local abi = require "tidemill.abi"
+local characters = require "tidemill.values.characters"
 local integers = require "tidemill.values.integers"
 local numbers = require "tidemill.values.numbers"
 local views = require "tidemill.values.views"
@@ -40,8 +41,7 @@ local SHOWN_BYTES = 40
 --- The value comes after a colon, so that all strings have one reason (flow/reasons.h).
 local function no_number(v)
    if type(v) ~= "string" then error(("needs numbers, not %s"):format(describe(v)), 0) end
-   local shown = #v <= SHOWN_BYTES and v
-      or v:sub(1, SHOWN_BYTES):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+   local shown = characters.shorten(v, SHOWN_BYTES)
    error(('needs numbers, not a string: "%s"; use mill.number, or the option types of CSV')
       :format((shown:gsub("%c", " "))), 0)
 end

@@ -1,5 +1,6 @@
 --- Writes terms (terms.lua) for people, and hashes them for the store.
 local abi = require "tidemill.abi"
+local characters = require "tidemill.values.characters"
 local computed = require "tidemill.compile.computed"
 local rooms = require "tidemill.api.rooms"
 local terms = require "tidemill.compile.terms"
@@ -212,7 +213,7 @@ function Writer:text(term)
    if not self.texts[term] then
       local text, rank = (write[term.op] or write_operator)(self, term)
       if #text > TEXT_MAX then
-         text = text:sub(1, TEXT_MAX - 3):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+         text = characters.head(text, TEXT_MAX - 3) .. "..."
          self.readable[term] = false
       end
       self.texts[term], self.ranks[term] = text:gsub("%c", "?"), rank or ATOM_RANK

@@ -1,5 +1,6 @@
 --- `describe(stream)` at the prompt: the fields of a stream's rows, with their types, nulls,
 --- different values, extremes and examples.
+local characters = require "tidemill.values.characters"
 local display = require "tidemill.tools.display"
 local exact_rows = require "tidemill.tools.exact_rows"
 local grid = require "tidemill.tools.grid"
@@ -138,7 +139,7 @@ end
 local function shorten(value, size)
    if type(value) == "number" and value - value ~= 0 then return inspect.number(value) end
    if type(value) ~= "string" or #value <= size then return value end
-   return value:sub(1, size - 2):gsub("[\192-\255][\128-\191]*$", "") .. ".."
+   return characters.head(value, size - 2) .. ".."
 end
 
 --- The grid would put the text "true" in quotes.

@@ -2,6 +2,7 @@
 --- Tables that contain themselves, texts that are not UTF-8, nulls and 64-bit integers are shown
 --- for what they are. Nothing of the value is called, so no value can do harm by being shown.
 local ffi = require "ffi"
+local characters = require "tidemill.values.characters"
 local field_order = require "tidemill.values.field_order"
 local numbers = require "tidemill.values.numbers"
 local text_tools = require "tidemill.api.text"
@@ -16,29 +17,13 @@ local ESCAPES = { ["\n"] = "\\n", ["\t"] = "\\t", ["\r"] = "\\r", ["\\"] = "\\\\
 
 local function escape(c) return ESCAPES[c] or ("\\x%02X"):format(c:byte()) end
 
-local LENGTHS = {
-   { "^[%z\1-\127]", 1 }, { "^[\194-\223][\128-\191]", 2 },
-   { "^\224[\160-\191][\128-\191]", 3 }, { "^[\225-\236\238\239][\128-\191][\128-\191]", 3 },
-   { "^\237[\128-\159][\128-\191]", 3 }, { "^\240[\144-\191][\128-\191][\128-\191]", 4 },
-   { "^[\241-\243][\128-\191][\128-\191][\128-\191]", 4 },
-   { "^\244[\128-\143][\128-\191][\128-\191]", 4 },
-}
-
---- Return the length of the UTF-8 character at an offset; nil if the bytes there are invalid.
-local function character_length(text, at)
-   for _, rule in ipairs(LENGTHS) do
-      if text:find(rule[1], at) then return rule[2] end
-   end
-end
-
 --- Make a text safe for the terminal: write control characters and invalid UTF-8 as \x1B.
 function M.clean(text)
    if not text:find("[%z\1-\31\127-\255]") then return text end
    local texts, at = {}, 1
    while at <= #text do
       local plain = text:match("^[\32-\126]+", at)
-      local length = plain and #plain or character_length(text, at)
-      local bytes = text:sub(at, at + (length or 1) - 1)
+      local bytes = plain or characters.at(text, at) or text:sub(at, at)
       local is_control = not plain and (#bytes == 1 or bytes:find("^\194[\128-\159]"))
       texts[#texts + 1] = is_control and bytes:gsub(".", escape) or bytes
       at = at + #bytes
@@ -137,11 +122,6 @@ function show(value, depth, above)
 end
 
 --- @return string one line
-function M.show(value)
-   local text = show(value, 1, {})
-   if #text <= TEXT_MAX then return text end
-   local cut = text:sub(1, TEXT_MAX):gsub("[\192-\255][\128-\191]*$", "")
-   return cut .. "..."
-end
+function M.show(value) return characters.shorten(show(value, 1, {}), TEXT_MAX) end
 
 return M

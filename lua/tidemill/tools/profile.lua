@@ -1,6 +1,7 @@
 --- `tidemill profile`: where the processor time of a running job goes, or that of a script which
 --- runs once. engine/observe/inspect/profile.h has the questions and their answer.
 local advice = require "tidemill.tools.profile.advice"
+local characters = require "tidemill.values.characters"
 local engine = require "tidemill.engine"
 local msgpack = require("tidemill.values.records").msgpack
 local printing = require "tidemill.tools.printing"
@@ -64,7 +65,7 @@ end
 
 local function shorten(text)
    if #text <= TEXT_MAX then return text end
-   return text:sub(1, TEXT_MAX - 2):gsub("[\192-\255][\128-\191]*$", "") .. "..."
+   return characters.head(text, TEXT_MAX - 2) .. "..."
 end
 
 local function print_profile(p)

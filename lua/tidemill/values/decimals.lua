@@ -3,6 +3,7 @@
 --- C computes in two structs of this file, and never gets a decimal itself. So LuaJIT allocates a
 --- decimal only if the script keeps it.
 local abi = require "tidemill.abi"
+local characters = require "tidemill.values.characters"
 local integers = require "tidemill.values.integers"
 local longs = require "tidemill.values.longs"
 
@@ -77,7 +78,7 @@ local function describe_misfit(v)
    if type(v) == "string" or longs.is_one(v) then
       local text = tostring(v)
       local why = ffi.string(C.mill_text_decimal(text, #text, right))
-      local shown = text:sub(1, SHOWN_BYTES):gsub("[\192-\255][\128-\191]*$", ""):gsub("%c", " ")
+      local shown = characters.head(text, SHOWN_BYTES):gsub("%c", " ")
       return ('a text is %s: "%s"'):format(why, shown)
    end
    if type(v) ~= "number" then return ("needs a number or its text, not %s"):format(type(v)) end

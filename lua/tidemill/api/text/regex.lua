@@ -3,6 +3,7 @@
 --- without a loop, since a loop would end the trace of the loop over the records.
 local abi = require "tidemill.abi"
 local calls = require "tidemill.api.text.calls"
+local characters = require "tidemill.values.characters"
 local marks = require "tidemill.values.marks"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -20,11 +21,6 @@ local STEPS_DEFAULT = SCHEMA.max_steps.default
 
 local matcher -- made with the first expression
 
-local function shorten(pattern)
-   if #pattern <= SHOWN_BYTES then return pattern end
-   return sub(pattern, 1, SHOWN_BYTES):gsub("[\192-\255][\128-\191]*$", "") .. "..."
-end
-
 -- By enum mill_regex_failure.
 local FAILURES = {
    [-1] = "backtracks too much on this text: more than STEPS steps. Anchor it with ^, avoid a "
@@ -36,7 +32,7 @@ local FAILURES = {
 }
 
 local function fail(self, failure)
-   options.fail("mill.regex: `%s` %s", shorten(self.pattern),
+   options.fail("mill.regex: `%s` %s", characters.shorten(self.pattern, SHOWN_BYTES),
       (FAILURES[failure]:gsub("STEPS", ("%d"):format(self.max_steps))))
 end
 

@@ -4,6 +4,7 @@
 --- Alertmanager knows an alert by its labels. They are made of the key alone, so the row that
 --- resolves an alert has those of the row that began it.
 local abi = require "tidemill.abi"
+local characters = require "tidemill.values.characters"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local views = require "tidemill.values.views"
@@ -105,10 +106,7 @@ local function labels_of(output, key)
 end
 
 local function annotations_of(row)
-   local value = row.value ~= nil and text_of(row.value) or nil
-   if value and #value > VALUE_BYTES_MAX then
-      value = value:sub(1, VALUE_BYTES_MAX):gsub("[\192-\255][\128-\191]*$", "") .. "..."
-   end
+   local value = row.value ~= nil and characters.shorten(text_of(row.value), VALUE_BYTES_MAX) or nil
    return { status = row.status, value = value, reason = row.reason }
 end
 

@@ -1,15 +1,13 @@
 --- What `tidemill state` and `stats` print of alerts (engine/operators/alerts/alert_question.h).
 --- The commands pass `printing`, which is tools/printing.lua.
+local characters = require "tidemill.values.characters"
 local json = require("tidemill.values.records").json
 
 local M = { question = "alerts", state_help = "For an alert, list the keys that are firing." }
 
 local SHOWN_BYTES_MAX = 100
 
-local function shorten(text)
-   if #text <= SHOWN_BYTES_MAX then return text end
-   return text:sub(1, SHOWN_BYTES_MAX):gsub("[\192-\255][\128-\191]*$", "") .. "..."
-end
+local function shorten(text) return characters.shorten(text, SHOWN_BYTES_MAX) end
 
 local function print_alert(printing, alert)
    printing.line(("%s: %s firing, %s silent, %s pending"):format(alert.label,

@@ -1,4 +1,5 @@
 --- Prints the events of a key's story for people.
+local characters = require "tidemill.values.characters"
 local declared = require "tidemill.tools.declared"
 local json = require("tidemill.values.records").json
 local printing = require "tidemill.tools.printing"
@@ -15,8 +16,8 @@ local function show(value)
    if value == nil then return "none" end
    local text = json.encode(value)
    if #text <= SHOWN_MAX then return text end
-   return ("%s... (%s; --json has all)"):format(
-      (text:sub(1, SHOWN_MAX):gsub("[\192-\255][\128-\191]*$", "")), printing.size(#text))
+   return ("%s... (%s; --json has all)"):format(characters.head(text, SHOWN_MAX),
+      printing.size(#text))
 end
 
 --- @return any a copy of a list, with these fields of its items as times of day

@@ -1,27 +1,25 @@
 --- Tells how tests went: as text for people, as TAP, and as a JUnit file.
+local characters = require "tidemill.values.characters"
 local printing = require "tidemill.tools.printing"
 
 local M = {}
 
--- The characters that XML may have, by their bytes in UTF-8.
-local CHARACTERS = {
-   "^[\t\n\r\32-\126]+", "^[\194-\223][\128-\191]", "^\224[\160-\191][\128-\191]",
-   "^[\225-\236\238][\128-\191][\128-\191]", "^\237[\128-\159][\128-\191]",
-   "^\239[\128-\190][\128-\191]", "^\239\191[\128-\189]",
-   "^\240[\144-\191][\128-\191][\128-\191]", "^[\241-\243][\128-\191][\128-\191][\128-\191]",
-   "^\244[\128-\143][\128-\191][\128-\191]",
-}
 local ESCAPES = {
    ["&"] = "&amp;", ["<"] = "&lt;", [">"] = "&gt;", ['"'] = "&quot;",
    ["\t"] = "&#9;", ["\n"] = "&#10;", ["\r"] = "&#13;",
 }
 
---- Escape text for XML. Each byte outside of CHARACTERS becomes U+FFFD.
+--- The characters at a place that XML may have: no control character, U+FFFE or U+FFFF.
+local function allowed_at(text, at)
+   if text:find("^\239\191[\190\191]", at) then return nil end
+   return text:match("^[\t\n\r\32-\126]+", at) or text:byte(at) > 127 and characters.at(text, at)
+end
+
+--- Escape text for XML. Each byte that it may not have becomes U+FFFD.
 local function escape(text)
    local out, at = {}, 1
    while at <= #text do
-      local good
-      for _, pattern in ipairs(CHARACTERS) do good = good or text:match(pattern, at) end
+      local good = allowed_at(text, at)
       out[#out + 1] = good or "\239\191\189"
       at = at + #(good or " ")
    end
