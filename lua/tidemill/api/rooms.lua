@@ -9,6 +9,7 @@
 ---               Data directories store these names, so they never change
 ---     stages    its kinds of stages, each with its code (api/stages.lua): { alerts = "stage" }
 ---     derived   the kinds of operators with a state that its planning adds (flow/identity.h)
+---     stores_rows  the kinds of operators whose stored values are their changing rows
 ---     code      further code that the core asks for, by its purpose: { streams = "methods" }
 ---     groups    options that several methods take, by the group's name: { summary =, page =,
 ---               options =, groups =, choices = those that it adds to options of its methods }

@@ -15,6 +15,7 @@ return {
       receiver = { "postgres" }, statement = { "postgres" },
    },
    stages = { postgres_table = "table_stage" },
+   stores_rows = { "postgres_table" },
    code = { lookup = "database:lookup", query = "database:query" },
    groups = {
       lookup_postgres = {

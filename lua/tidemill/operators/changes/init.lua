@@ -52,6 +52,7 @@ return {
       changing_sessions = "aggregates", latest = "latest", shown = "shown",
    },
    derived = { "current_rows" },
+   stores_rows = { "latest", "debezium" },
    code = { streams = "streams" },
    differences = {
       first_rows = {

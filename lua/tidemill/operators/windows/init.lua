@@ -288,6 +288,9 @@ return {
       },
    },
    stages = { elements = "elements", fill = "fill", sessions = "sessions", windows = "windows" },
+   stores_rows = {
+      "running_sum", "running_count", "running_min", "running_max", "running_avg", "running_reduce",
+   },
    code = { stream_methods = "methods", window_kinds = "methods:KINDS" },
    groups = {
       corrections = {

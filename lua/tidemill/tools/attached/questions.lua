@@ -9,6 +9,7 @@ local overview = require "tidemill.tools.overview"
 local printing = require "tidemill.tools.printing"
 local reader_module = require "tidemill.tools.attached.reader"
 local records = require "tidemill.values.records"
+local rooms = require "tidemill.api.rooms"
 local statements = require "tidemill.tools.attached.statements"
 local states = require "tidemill.tools.states"
 local stats = require "tidemill.tools.stats"
@@ -64,9 +65,10 @@ local function default_operator(self)
 end
 
 -- Operators with changing rows whose stored values are these rows.
-local STORES_ROWS = { latest = true, debezium = true, postgres_table = true, running_sum = true,
-   running_count = true, running_min = true, running_max = true, running_avg = true,
-   running_reduce = true }
+local STORES_ROWS = {}
+for _, room in ipairs(rooms.ALL) do
+   for _, kind in ipairs(room.stores_rows or {}) do STORES_ROWS[kind] = true end
+end
 
 --- @param name string?
 --- @return table? step, table? last the node that gives the step's rows
