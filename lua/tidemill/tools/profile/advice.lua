@@ -24,7 +24,7 @@ local function method_of(label) return (label:match("^[%w_]*"):gsub("^%a+_list$"
 
 local function is_keeper(label)
    for _, word in ipairs(KEEPERS) do
-      if method_of(label):find(word, 1, true) then return true end
+      if method_of(label):find("%f[%w]" .. word .. "%f[%W]") then return true end
    end
    return false
 end

@@ -59,6 +59,7 @@ describe("the advice of a profile", function()
       assert.matches("mill.pick", of("key_by at job.lua:11"))
       assert.matches("mill.pick", of("tumbling_list at job.lua:11"))
       assert.equal("", of("map at job.lua:8"))
+      assert.equal("", of("listen at job.lua:8"))
    end)
 
    it("does not ask for what the script does already", function()
