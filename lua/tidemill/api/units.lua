@@ -54,4 +54,12 @@ function M.format_size(bytes)
    return ("%dB"):format(bytes)
 end
 
+--- A time in ms since 1970 as ISO 8601, in UTC, with a fraction only if it has one.
+---@param ms number
+---@return string
+function M.format_time(ms)
+   local fraction = ms % 1000 > 0 and (".%03d"):format(ms % 1000) or ""
+   return os.date("!%Y-%m-%dT%H:%M:%S", math.floor(ms / 1000)) .. fraction .. "Z"
+end
+
 return M

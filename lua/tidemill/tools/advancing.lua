@@ -3,13 +3,11 @@ local engine = require "tidemill.engine"
 local printing = require "tidemill.tools.printing"
 local units = require "tidemill.api.units"
 
+local counted = printing.counted
+
 local M = {}
 
 local NAMES_SHOWN = 4 -- an answer has one more name if the list goes on
-
-local function counted(n, one, several)
-   return printing.count(n) .. " " .. (n == 1 and one or several)
-end
 
 --- Name the places of the unread input: " of a, b, c and more".
 local function where_unread(names)
@@ -22,7 +20,7 @@ end
 function M.describe(answer)
    local phrases = { "the clock is at " .. printing.time(answer.time) }
    phrases[2] = answer.batches == 0 and "no batch was due" or ("%s ran, with %s"):format(
-      counted(answer.batches, "batch", "batches"), counted(answer.records, "record", "records"))
+      counted(answer.batches, "batch", "batches"), counted(answer.records, "record"))
    if answer.unread > 0 then
       phrases[#phrases + 1] = ("%s%s are not read yet"):format(printing.size(answer.unread),
          where_unread(answer.unread_in))
@@ -35,7 +33,7 @@ end
 local function describe_rejects(answer)
    local phrases = {}
    if answer.failed > 0 then
-      phrases[1] = counted(answer.failed, "record", "records") .. " failed"
+      phrases[1] = counted(answer.failed, "record") .. " failed"
    end
    if answer.late > 0 then
       phrases[#phrases + 1] = counted(answer.late, "record was", "records were") .. " late"

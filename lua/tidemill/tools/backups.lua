@@ -5,6 +5,8 @@ local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
 local s3 = require "tidemill.api.s3"
 
+local counted = printing.counted
+
 local M = {}
 
 local SERVICE_SCRIPTS, SERVICE_USER = "/etc/tidemill", "tidemill"
@@ -41,10 +43,6 @@ local DAMAGE = {
 
 local function path_of(folder, name)
    return name == "." and folder or folder:gsub("/+$", "") .. "/" .. name
-end
-
-local function count_of(number, noun)
-   return ("%s %s%s"):format(printing.count(number), noun, number == 1 and "" or "s")
 end
 
 --- @return table lists `damage` and `notes`
@@ -95,7 +93,7 @@ local function print_report(path, result, sorted)
    if result.damaged == 0 then
       printing.line(("%s is sound, up to batch %d"):format(path, result.batch))
    else
-      printing.line(("%s is not sound: %s%s"):format(path, count_of(result.damaged, "fault"),
+      printing.line(("%s is not sound: %s%s"):format(path, counted(result.damaged, "fault"),
          result.damaged > #sorted.damage and (", of which %d are listed"):format(#sorted.damage)
             or ""))
    end
@@ -193,11 +191,11 @@ local function tell_of_backup(options, made)
       tell("it shares %s of its %s with the backup before", printing.size(made.shared),
          printing.size(made.bytes))
    end
-   if made.removed > 0 then tell("removed %s", count_of(made.removed, "old backup")) end
+   if made.removed > 0 then tell("removed %s", counted(made.removed, "old backup")) end
    if made.others > 0 and options.keep then
       engine.log("warn", ("--keep leaves %s of this name in %s alone: from another data directory, "
          .. "from before --fresh, or without a valid CONTENTS"):format(
-         count_of(made.others, "backup"), options.into))
+         counted(made.others, "backup"), options.into))
    end
 end
 

@@ -16,6 +16,11 @@ local function message(text, level)
    engine.log(level or "error", text)
 end
 
+local function ending(code, text)
+   if text then message(text) end
+   return code
+end
+
 local commands = {}
 
 for name, module in pairs {
@@ -27,18 +32,13 @@ end
 function commands.profile(options)
    local function main() return require("tidemill.tools.profile").main(options, make_spec) end
    local has_job = not options.once and (options.data or not (options.job or ".lua"):find("%.lua$"))
-   local code, text
-   if has_job then code, text = finding.run(options, main) else code, text = main() end
-   if text then message(text) end
-   return code
+   if has_job then return ending(finding.run(options, main)) end
+   return ending(main())
 end
 
 function commands.new(options)
    local text, err = require("tidemill.tools.new").main(options)
-   if not text then
-      message(err)
-      return 2
-   end
+   if not text then return ending(2, err) end
    io.stdout:write(text)
    return 0
 end
@@ -48,12 +48,9 @@ end
 local function with_data(name, f, prepare)
    return function(options)
       if not options.job and not options.data then
-         message(name .. ": name the job, or its data directory with --data")
-         return 2
+         return ending(2, name .. ": name the job, or its data directory with --data")
       end
-      local code, text = finding.run(options, f, prepare)
-      if text then message(text) end
-      return code or 0
+      return ending(finding.run(options, f, prepare)) or 0
    end
 end
 
@@ -104,11 +101,6 @@ end
 
 commands.stop = with_data("stop", function(options) return engine.stop(options.data) end)
 
-local function ending(code, text)
-   if text then message(text) end
-   return code
-end
-
 function commands.backup(options)
    local backups = require "tidemill.tools.backups"
    local verified, err = backups.read_words(options)
@@ -132,10 +124,7 @@ function commands.retry(options)
    if options.job and options.job:match("%.lua$") then
       local data, err = stored_data { script = options.job, data = options.data, set = {},
          option = {}, allow = {}, command = "retry" }
-      if not data then
-         message(err)
-         return 2
-      end
+      if not data then return ending(2, err) end
       options.script, options.job, options.data = options.job, nil, data
    end
    return with_data("retry", require("tidemill.tools.retrying").main, function()
@@ -182,10 +171,7 @@ local function with_request(name, module, options)
    if options.job and not options.script and options.job:match("%.lua$") then
       local data, err = stored_data { script = options.job, data = options.data, set = options.set,
          option = options.option, allow = {}, command = name }
-      if not data then
-         message(err)
-         return 2
-      end
+      if not data then return ending(2, err) end
       options.script, options.data = options.job, data
    end
    local request, err = reload_request(options)
@@ -197,10 +183,7 @@ end
 function commands.reload(options)
    if options.plan then return ending(require("tidemill.tools.rebuild").from_file(options)) end
    local stray = not options.since and require("tidemill.tools.repair").stray(options, "--since")
-   if stray then
-      message(stray)
-      return 2
-   end
+   if stray then return ending(2, stray) end
    return with_request("reload", options.since and "repair" or "reload", options)
 end
 
@@ -243,8 +226,7 @@ function commands.help(options)
    local command = parser.find(parser.make(#engine.failpoints() > 0), options.name)
    local lines = #options.name == 1 and manual.lines(options.name[1], true)
    if not (command or lines) then
-      message(manual.not_found(table.concat(options.name, " ")))
-      return 2
+      return ending(2, manual.not_found(table.concat(options.name, " ")))
    end
    if command then print(command:get_help() .. (lines and "\n" or "")) end
    if lines then print(table.concat(lines, "\n")) end

@@ -44,7 +44,9 @@ local function cell_text(value)
    return ("%s... (%d bytes)"):format(inspect.clean(value:sub(1, STRING_MAX)), #value)
 end
 
-local function is_object(value)
+---@param value any decoded from JSON
+---@return boolean
+function M.is_object(value)
    return type(value) == "table" and value ~= values.null
       and (next(value) == nil or not values.list_length(value))
 end
@@ -69,20 +71,13 @@ local function window_text(window)
    return ("%s +%s"):format(os.date("!%Y-%m-%d %H:%M:%S", window.start_ms / 1000), length)
 end
 
----@param ms number
----@return string
-local function iso_time(ms)
-   return os.date("!%Y-%m-%dT%H:%M:%S", math.floor(ms / 1000))
-      .. (ms % 1000 == 0 and "Z" or (".%03dZ"):format(ms % 1000))
-end
-
 --- Add the cells before the value: the key, and the window. Returns the value.
 local function add_place(cells, row, shape)
    if shape == "records" then return row end
    cells[1] = row[1]
    if shape == "windows" then cells[2] = window_text(row[3]) end
    if shape == "bounds" then
-      cells[2], cells[3] = iso_time(row[3].start_ms), iso_time(row[3].end_ms)
+      cells[2], cells[3] = units.format_time(row[3].start_ms), units.format_time(row[3].end_ms)
    end
    return row[2]
 end
@@ -96,7 +91,7 @@ local function cut_into_cells(rows, shape, fields_of)
    for i, row in ipairs(rows) do
       cells[i] = {}
       bodies[i] = add_place(cells[i], row, shape)
-      all_objects = all_objects and is_object(bodies[i])
+      all_objects = all_objects and M.is_object(bodies[i])
    end
    local names = all_objects and find_columns(bodies, fields_of) or {}
    for i, body in ipairs(bodies) do

@@ -10,7 +10,7 @@ local M = {}
 
 local function rows_of(step)
    if step.count == 0 then return "nothing" end
-   local rows = step.count == 1 and "1 row" or count(step.count) .. " rows"
+   local rows = printing.counted(step.count, "row")
    if #step.rows == 0 then return rows end
    return rows .. (step.count > #step.rows and ", the first %d:" or ":"):format(#step.rows)
 end

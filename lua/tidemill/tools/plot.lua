@@ -12,6 +12,8 @@ local json = require("tidemill.values.records").json
 local times = require "tidemill.api.times"
 local values = require "tidemill.values.values"
 
+local is_object = grid.is_object
+
 local M = {}
 
 --- How many rows a plot can take.
@@ -46,12 +48,6 @@ local function read_options(given)
    return options
 end
 
----@param value any
----@return boolean
-local function is_record(value)
-   return type(value) == "table" and value ~= values.null and value[1] == nil
-end
-
 --- `past` gives the result of a window as a record.
 ---@param text string
 ---@param shape string
@@ -60,7 +56,7 @@ local function read_row(text, shape)
    local row = json.decode(text)
    if shape ~= "records" then
       return { key = row[1], value = row[2], window = row[3], text = text }
-   elseif is_record(row) and is_record(row.window) and row.window.start_ms then
+   elseif is_object(row) and is_object(row.window) and row.window.start_ms then
       return { key = row.key, value = row.value or row, window = row.window, text = text }
    end
    return { value = row, text = text }
@@ -71,10 +67,10 @@ end
 ---@return any
 local function field_of(row, name)
    local value = row.value
-   if is_record(value) and value[name] ~= nil then return value[name] end
+   if is_object(value) and value[name] ~= nil then return value[name] end
    if name == "key" or name == "value" then return row[name] end
    for step in name:gmatch("[^.]+") do
-      if not is_record(value) then return nil end
+      if not is_object(value) then return nil end
       value = value[step]
    end
    return value
@@ -99,7 +95,7 @@ end
 
 ---@param value any
 ---@return boolean
-local function is_histogram(value) return is_record(value) and number_of(value.le_inf) ~= nil end
+local function is_histogram(value) return is_object(value) and number_of(value.le_inf) ~= nil end
 
 ---@param value any
 ---@return string
@@ -122,7 +118,7 @@ local function find_fields(rows, except)
       if seen[field] then return end
       if list then
          seen[field], list[#list + 1] = true, field
-      elseif is_record(value) then
+      elseif is_object(value) then
          for _, inner in ipairs(grid.fields_in_order(row.text, value)) do
             add(row, name and name .. "." .. inner or inner, value[inner])
          end

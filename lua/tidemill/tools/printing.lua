@@ -45,6 +45,12 @@ end
 
 function M.count(number) return ("%.0f"):format(number) end
 
+--- A count with its noun: "1 row", "2 rows".
+---@param several string? the plural, unless it only adds an s
+function M.counted(number, one, several)
+   return M.count(number) .. " " .. (number == 1 and one or several or one .. "s")
+end
+
 function M.size(bytes)
    for _, unit in ipairs { "B", "KiB", "MiB" } do
       if bytes < 1024 then return ("%.4g %s"):format(bytes, unit) end

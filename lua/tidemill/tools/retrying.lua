@@ -21,7 +21,7 @@ local LEFT = {
    { "foreign", "these lines are not dead letters. Remove them" },
 }
 
-local function letters(n) return n == 1 and "1 dead letter" or count(n) .. " dead letters" end
+local function letters(n) return printing.counted(n, "dead letter") end
 
 local function left_of(answer)
    local left = 0

@@ -1,10 +1,11 @@
 --- `tidemill state` with --set, --delete, --import or --export. The first three are edits: lines of
 --- JSON that the engine applies in one batch (engine/command/state_command.h).
 local engine = require "tidemill.engine"
-local json = require("tidemill.values.records").json
-local decimals = require "tidemill.values.decimals"
 local printing = require "tidemill.tools.printing"
+local records = require "tidemill.values.records"
 local states = require "tidemill.tools.states"
+
+local json = records.json
 
 local M = {}
 
@@ -27,17 +28,6 @@ local function on_one_line(text)
    return (text:gsub("[\r\n]", " "))
 end
 
---- A key as an export has it.
----@param key any
----@return string
-local function exact_json(key)
-   if decimals.is_one(key) then return ('{"$decimal":"%s"}'):format(tostring(key)) end
-   if type(key) ~= "table" then return json.encode(key) end
-   local parts = {}
-   for i, part in ipairs(key) do parts[i] = exact_json(part) end
-   return "[" .. table.concat(parts, ",") .. "]"
-end
-
 --- Return the key as JSON. As in states.lua, the typed text is the key if that text has a state.
 --- @return string? key, string? err, integer? code
 local function find_key(options)
@@ -48,7 +38,7 @@ local function find_key(options)
    if not found then return nil, err, code end
    if found[1] then return as_text end
    local exact = states.decimal_key(options, options.key)
-   return exact and exact_json(exact) or on_one_line(options.key)
+   return exact and engine.exact_json(records.pack_request(exact)) or on_one_line(options.key)
 end
 
 local function report(answer, options, say)

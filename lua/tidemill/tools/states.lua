@@ -31,19 +31,21 @@ local function printed_key(text, are_decimals)
    return text
 end
 
+--- @param with_held boolean? a key that has only held records counts too
+local function has_state(options, key, with_held)
+   local answer = engine.ask(options.data, "state",
+      { operator = options.operator, key = key, held = with_held })
+   return answer and answer[1]
+end
+
 --- The key of a text whose numbers are decimals, if that has a state and the numbers have none.
 ---@param options table
 ---@param text string
 ---@return any
 function M.decimal_key(options, text)
-   local function has_state(key)
-      local answer = engine.ask(options.data, "state",
-         { operator = options.operator, key = key, held = true })
-      return answer and answer[1]
-   end
    local key = printed_key(text, true)
-   return exact_rows.has_decimal(key) and not has_state(printed_key(text)) and has_state(key)
-      and key or nil
+   return exact_rows.has_decimal(key) and not has_state(options, printed_key(text), true)
+      and has_state(options, key, true) and key or nil
 end
 
 --- Ask the job. An instance of a cluster warns if the list lacks the keys of other instances.
@@ -56,14 +58,11 @@ end
 
 --- The key of --after. `42` is the number, unless only the text "42" has a state.
 local function key_after(options)
-   local function has_state(key)
-      local answer = engine.ask(options.data, "state", { operator = options.operator, key = key })
-      return answer and answer[1]
-   end
    local text = options.after
    local key = M.decimal_key(options, text) or printed_key(text)
-   if type(key) ~= "string" and not has_state(key) and has_state(text) then return text end
-   return key
+   local is_text = type(key) ~= "string" and not has_state(options, key)
+      and has_state(options, text)
+   return is_text and text or key
 end
 
 --- Ask for the state of the key as typed. If that has no state, read the key as JSON and ask again.

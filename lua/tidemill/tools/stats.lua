@@ -43,7 +43,7 @@ local function operator_rows(operators)
 end
 
 local function print_order(operators)
-   local function records(n) return n == 1 and "1 record" or count(n) .. " records" end
+   local function records(n) return printing.counted(n, "record") end
    for _, o in ipairs(operators) do
       if (o.held or 0) > 0 then
          printing.line(("%s: %s %s for the watermark"):format(printing.step(o), records(o.held),
@@ -62,7 +62,7 @@ local function print_order(operators)
 end
 
 local function print_changes(operators)
-   local function rows(n) return n == 1 and "1 row" or count(n) .. " rows" end
+   local function rows(n) return printing.counted(n, "row") end
    for _, o in ipairs(operators) do
       local c = o.changes
       if c and c.ledger_rows + c.fan_out > 0 then
@@ -97,15 +97,15 @@ local function print_corrections(operators)
    for _, o in ipairs(operators) do
       if o.filled then
          printing.line(("%s: %s filled"):format(printing.step(o),
-            o.filled == 1 and "1 row" or count(o.filled) .. " rows"))
+            printing.counted(o.filled, "row")))
       end
       if (o.cut_gaps or 0) > 0 then
          printing.line(("%s: %s reached the limit of fill_for"):format(printing.step(o),
-            o.cut_gaps == 1 and "1 gap" or count(o.cut_gaps) .. " gaps"))
+            printing.counted(o.cut_gaps, "gap")))
       end
       if o.corrections then
          printing.line(("%s: %s corrected"):format(printing.step(o),
-            o.corrections == 1 and "1 result" or count(o.corrections) .. " results"))
+            printing.counted(o.corrections, "result")))
       end
    end
 end

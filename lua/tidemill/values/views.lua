@@ -634,9 +634,6 @@ function M.is_readable(v)
       or C.mill_json_is_plain(text, size) or is_readable(text, size, 1, false)
 end
 
---- A view as a string, which takes less memory than a table; nil if to_table() would fail.
-function M.to_text(v) return M.is_readable(v) and str(text_of(v)) or nil end
-
 --- The table of a record's text.
 function M.table_at(text, size) return (marshal.read_json(text, size)) end
 

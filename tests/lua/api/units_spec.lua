@@ -84,3 +84,8 @@ describe("the shortest text", function()
       end
    end)
 end)
+
+it("a time has a fraction only if it needs one", function()
+   assert.equal("1970-01-01T00:00:01Z", units.format_time(1000))
+   assert.equal("1969-12-31T23:59:59.995Z", units.format_time(-5))
+end)

@@ -140,11 +140,12 @@ it("its text gives the same table, unless that cannot be made", function()
       "{}", '{"a":null,"a":1,"b":2,"b":null}', '{"a":[1,null,[{"b":"\\u0041"}]],"c":{"d":[]}}',
       ('{"a":'):rep(63) .. "{}" .. ("}"):rep(63),
    } do
-      assert.same(views.to_table(of(text)), views.table_at(views.to_text(of(text)), #text))
+      assert.is_true(views.is_readable(of(text)))
+      assert.same(views.to_table(of(text)), views.table_at(text, #text))
    end
    for _, text in ipairs { '{"a":1e999}', '{"a":[{"b":nul}]}', '{"\\u00":1}' } do
       assert.is_false(pcall(views.to_table, of(text)))
-      assert.is_nil(views.to_text(of(text)))
+      assert.is_false(views.is_readable(of(text)))
    end
 end)
 

@@ -7,6 +7,7 @@ local field_order = require "tidemill.values.field_order"
 local null = require("tidemill.values.marks").null
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
+local units = require "tidemill.api.units"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -124,13 +125,6 @@ local function members_of(b, record)
    return abi.ffi.string(C.mill_buffer_data(b), C.mill_buffer_size(b)):match("^%s*.%s*(.*)[]}]")
 end
 
----@param ms integer
----@return string
-local function time_text(ms)
-   local fraction = ms % 1000 > 0 and (".%03d"):format(ms % 1000) or ""
-   return os.date("!%Y-%m-%dT%H:%M:%S", math.floor(ms / 1000)) .. fraction .. "Z"
-end
-
 local OWN_NAMES = { "key", "window_start", "window_end" }
 
 --- Make a function that returns any row as a record: the key, the window's bounds, and the fields
@@ -155,8 +149,8 @@ function M.flattener(node)
       C.mill_buffer_clear(b)
       if node.keyed then add("key", k) end
       if w then
-         add("window_start", time_text(w.start_ms))
-         add("window_end", time_text(w.end_ms))
+         add("window_start", units.format_time(w.start_ms))
+         add("window_end", units.format_time(w.end_ms))
       end
       if M.is_record(v) and not clashes(v, w and 3 or 1) then
          local members = members_of(inner, v)

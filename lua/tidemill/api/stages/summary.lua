@@ -31,6 +31,7 @@ local M = {}
 ---     add     adds X
 ---     result  an expression, in which R is its result as a cell
 ---     needs   where it stands alone: refuses an X that is nil or false, as avg() does
+---     takes_numbers  X must be a number, so a text that is none makes the record lacking
 local KINDS = {}
 M.KINDS = KINDS
 
@@ -39,7 +40,7 @@ local FOUND = "R.kind ~= 0 and R.num or nil"
 
 KINDS.count = { add = "if X then A.count = A.count + 1 end", result = "R.num" }
 KINDS.sum = {
-   read = NUMBER, result = "number_of(R)",
+   read = NUMBER, takes_numbers = true, result = "number_of(R)",
    add = ("if X then A.count = A.count + 1 if %s then A.value = A.value + X "
       .. "else add_to(C.mill_summary_sum(S, COLUMN), X) end end")
       :format((folds.ADDS_EXACTLY:gsub("SUM", "A.value"))),
@@ -47,7 +48,7 @@ KINDS.sum = {
 KINDS.avg = KINDS.sum
 for name, sign in pairs { min = "<", max = ">" } do
    KINDS[name] = {
-      read = NUMBER,
+      read = NUMBER, takes_numbers = true,
       add = ("if type(X) == 'number' and A.count > 0 then if X %s A.value then A.value = X end "
          .. "elseif type(X) == 'number' and A.count == 0 then A.count, A.value = 1, X "
          .. "elseif X then C.mill_summary_extreme(S, COLUMN, to_cell(X), %s) end")
@@ -74,20 +75,20 @@ local NO_NAN = "if X and (type(X) ~= 'number' or X ~= X) then X = to_measure(X) 
 local NEEDS_NUMBER = "to_number(X)"
 
 KINDS.percentile = {
-   read = NO_NAN, needs = NEEDS_NUMBER, result = "ASKED(R)",
+   read = NO_NAN, needs = NEEDS_NUMBER, takes_numbers = true, result = "ASKED(R)",
    add = "if X then A.count = A.count + 1 C.mill_sketch_percentile(S, COLUMN, X) end",
 }
 KINDS.histogram = {
-   read = NO_NAN, needs = NEEDS_NUMBER, result = "ASKED(R)",
+   read = NO_NAN, needs = NEEDS_NUMBER, takes_numbers = true, result = "ASKED(R)",
    add = "if X then A.count = A.count + 1 C.mill_sketch_histogram(S, COLUMN, X, bounds[I], N) end",
 }
 KINDS.stddev = {
    read = "if X and (type(X) ~= 'number' or X - X ~= 0) then X = to_measure(X, true) end",
    add = "if X then A.count = A.count + 1 C.mill_sketch_stddev(S, COLUMN, X) end",
-   needs = NEEDS_NUMBER, result = FOUND,
+   needs = NEEDS_NUMBER, takes_numbers = true, result = FOUND,
 }
 KINDS.exact_percentile = {
-   read = KINDS.stddev.read, needs = NEEDS_NUMBER, result = "ASKED(R)",
+   read = KINDS.stddev.read, needs = NEEDS_NUMBER, takes_numbers = true, result = "ASKED(R)",
    add = "if X then A.count = A.count + 1 C.mill_sketch_exact_percentile(S, COLUMN, X) end",
 }
 KINDS.approx_distinct = {
@@ -108,10 +109,8 @@ local function names_of(aggregate, i, bit, count)
    }
 end
 
-local NEED_NUMBERS = {
-   sum = true, avg = true, min = true, max = true, percentile = true, histogram = true,
-   exact_percentile = true, stddev = true,
-}
+--- Rooms have further kinds, which are not in KINDS.
+local function takes_numbers(kind) return KINDS[kind] and KINDS[kind].takes_numbers end
 
 --- The code that gives x1, x2 and so on what an aggregate takes of the record. An aggregate passes
 --- over nil; but if a text that is no number was the reason, the record counts as lacking.
@@ -126,7 +125,7 @@ function M.take(node, aggregate, i, f)
       return code .. " " .. conditions.code("check_condition", aggregate.fn, "x" .. i, "v",
          conditions.place(node, not node.is_single and aggregate.name or nil))
    end
-   if not (aggregate.fn and aggregate.name and NEED_NUMBERS[aggregate.kind]) or node.is_single then
+   if not (aggregate.fn and aggregate.name and takes_numbers(aggregate.kind)) or node.is_single then
       return code
    end
    local label = ("%s at %s"):format(step_names.of(node), node.line)

@@ -7,6 +7,8 @@ local printing = require "tidemill.tools.printing"
 local steps = require "tidemill.compile.steps"
 local timing = require "tidemill.api.timing"
 
+local counted = printing.counted
+
 local M = {}
 
 --- Lua text that makes the stream of such a folder, in each Lua state.
@@ -170,20 +172,16 @@ local function write_state(self, name, has_details, found)
    return must(self.snapshot:write_keys(found.folder, name, has_details)), own
 end
 
-local function plural(count, noun)
-   return ("%s %s%s"):format(printing.count(count), noun, count == 1 and "" or "s")
-end
-
 local function report(self, name, counts)
-   engine.log("info", ("state %q: %s after batch %.0f"):format(name, plural(counts.rows, "row"),
+   engine.log("info", ("state %q: %s after batch %.0f"):format(name, counted(counts.rows, "row"),
       self.batch))
    if counts.only_held > 0 then
       engine.log("warn", ("left out: %s without a value, whose records wait for the watermark; see "
-         .. "state_details(%q)"):format(plural(counts.only_held, "key"), name))
+         .. "state_details(%q)"):format(counted(counts.only_held, "key"), name))
    end
    if counts.failed > 0 then
       engine.log("warn", ("left out: %s for which a function of the script failed; "
-         .. "state_details(%q) has what is stored"):format(plural(counts.failed, "row"), name))
+         .. "state_details(%q) has what is stored"):format(counted(counts.failed, "row"), name))
    end
 end
 

@@ -34,18 +34,24 @@ local function table_of_class(mill, class)
    return class == "mill" and mill or rawget(mill, class:match("^mill%.(.*)") or "")
 end
 
+--- The declaration of a function of `mill`, or of a method of streams.
+---@param mill table
+---@param f any
+---@return table? method
+local function find_function(mill, f)
+   for _, method in ipairs(f ~= nil and declared.methods() or {}) do
+      local owner = table_of_class(mill, method.class)
+      if type(owner) == "table" and rawequal(rawget(owner, method.name), f) then return method end
+   end
+end
+
 --- The name under which the manual has what help() was given: a name, a function or a method.
 ---@param about any
 ---@return string?
 function M:topic_of(about)
    if about == nil or type(about) == "string" then return about end
-   for _, method in ipairs(declared.methods()) do
-      local owner = table_of_class(self.mill, method.class)
-      if type(owner) == "table" and rawequal(rawget(owner, method.name), about) then
-         return method.class == "Stream" and method.name or declared.full_name(method)
-      end
-   end
-   error("help needs a name, as in ?filter", 0)
+   local method = find_function(self.mill, about) or error("help needs a name, as in ?filter", 0)
+   return method.class == "Stream" and method.name or declared.full_name(method)
 end
 
 --- Files and folders whose paths begin with a text. A folder ends with a slash.
@@ -82,14 +88,6 @@ function M:methods(value, text)
    return names
 end
 
---- The declaration of a function of `mill`. mill.file takes the options of file_stream.
-local function find_function(mill, f)
-   if f == mill.file then return rooms.METHODS.Job.file_stream end
-   for name, method in pairs(rooms.METHODS.mill) do
-      if f ~= nil and mill[name] == f then return method end
-   end
-end
-
 --- The class of an unfinished object: the result of a stream's method that has a certain method.
 ---@param name string of that method
 local function unfinished_class(name)
@@ -118,7 +116,9 @@ local OPTIONS_OF_PROMPT = {
 --- The names of the options that a call takes. Nothing of the call is run.
 function M:options(call)
    if OPTIONS_OF_PROMPT[call.method] then return OPTIONS_OF_PROMPT[call.method] end
-   local method = call.method and find_method(call) or find_function(self.mill, call.value)
+   local method = call.method and find_method(call)
+      or call.value == self.mill.file and rooms.METHODS.Job.file_stream -- it takes those options
+      or find_function(self.mill, call.value)
    return method and declared.option_names(method, call.position) or {}
 end
 

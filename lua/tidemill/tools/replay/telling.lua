@@ -154,10 +154,7 @@ local function count(story, event)
 end
 
 local function sum_up(counts)
-   local function some(kind, noun)
-      local n = counts[kind] or 0
-      return ("%s %s%s"):format(printing.count(n), noun, n == 1 and "" or "s")
-   end
+   local function some(kind, noun) return printing.counted(counts[kind] or 0, noun) end
    local phrases = { some("record", "record"), some("row", "row") }
    for _, kind in ipairs { "failed", "late" } do
       if counts[kind] then phrases[#phrases + 1] = printing.count(counts[kind]) .. " " .. kind end
