@@ -2,8 +2,8 @@
 local places = require "places"
 
 local RANK = {
-   abi = 0, values = 1, init = 2, api = 2, connectors = 2, formats = 2, operators = 2,
-   compile = 3, tools = 4,
+   abi = 0, values = 1, analysis = 2, init = 3, api = 3, connectors = 3, formats = 3, operators = 3,
+   compile = 4, tools = 5,
 }
 
 --- Modules that C or tools/embed.lua makes, and who may require them.

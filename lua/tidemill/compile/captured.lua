@@ -4,7 +4,7 @@
 ---
 --- A *slot* names a variable and the keys that lead into it. Each part ends with "/". The key "#"
 --- is a position in a list, and "*" is any other computed key.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local lists = require "tidemill.values.lists"
 
 local M = {}

@@ -8,7 +8,7 @@
 --- (engine/pipeline/data/packed_map.c). So the record becomes neither a table nor strings. In all
 --- other cases mill.with is called.
 local abi = require "tidemill.abi"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local constructors = require "tidemill.compile.constructors"
 local encoded = require "tidemill.values.encoded"
 local field_names = require "tidemill.api.field_names"

@@ -9,7 +9,7 @@
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local arithmetic = require "tidemill.values.arithmetic"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fingerprint = require "tidemill.compile.fingerprint"
 local jutil = require "jit.util"

@@ -7,7 +7,7 @@
 --- instead of a table (here: 0.9 * e.price). Members that only copy a field of the record are not
 --- computed at all: C writes them from the field's column (engine/pipeline/data/members.c). The
 --- script's function may return a key before the object.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local records = require "tidemill.values.records"
 local rewriting = require "tidemill.compile.rewriting"

@@ -5,7 +5,7 @@
 --- It knows members with constant names, assignments to computed names, tests, `type`, `emit`,
 --- table.insert at the end, and the script's local functions. All else lets a value escape.
 local arithmetic = require "tidemill.values.arithmetic"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local lists = require "tidemill.values.lists"
 local records = require "tidemill.values.records"

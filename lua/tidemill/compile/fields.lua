@@ -1,6 +1,6 @@
 --- Finds the names of fields that a script's functions read, from their bytecode. The engine finds
 --- the line of a CSV file that has them, and reports which of them a file lacks.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local formats = require "tidemill.api.formats"
 local operators = require "tidemill.api.operators"

@@ -4,7 +4,7 @@
 --- A node has `changes` if its rows change, and a stage has `reads_changes` if it takes rows back.
 --- `computes` lists the values and functions, beside `fn`, on which a node's rows depend.
 --- `forgets` says for each input of a stage whether it tells expired rows from withdrawn ones.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local computed = require "tidemill.compile.computed"
 local field_names = require "tidemill.api.field_names"
 

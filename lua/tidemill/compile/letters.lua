@@ -1,6 +1,6 @@
 --- What loops do for dead letters, so that `tidemill retry` can feed them in again
 --- (engine/pipeline/script/letters). Each variant of a segment is a segment too, for codegen.lua.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 
 local M = {}
 

@@ -1,7 +1,7 @@
 --- Checks the patterns and networks that a script's functions spell out, as in
 --- `mill.regex("(a"):test(s)`. Otherwise a mistake in a pattern would show only when a record
 --- reaches it.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local tools = require "tidemill.api.text"
 

@@ -2,7 +2,7 @@
 --- filter("x"). Such a test is wrong for an empty field of CSV.
 ---
 --- Fields are known by name, from the bytecode. If the script may handle "", the field is left out.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fields = require "tidemill.compile.fields"
 local jutil = require "jit.util"

@@ -1,6 +1,6 @@
 --- Warns of `math.floor(x / c) * c` with a large x. The quotient is a Lua number, so that it can be
 --- an index or the limit of a loop, and the product of two Lua numbers is rounded.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local doubts = require "tidemill.api.doubts"
 local integers = require "tidemill.values.integers"
 local jutil = require "jit.util"

@@ -1,6 +1,6 @@
 --- Where the values in a function's registers come from: the instructions that may have been the
 --- last to write to a register, on any path to a place.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 
 local M = {}
 

@@ -1,6 +1,6 @@
 --- Changes single instructions of a script's function. The result is a new function, with the same
 --- captured variables, lines and names; the script's own stays as it is.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local ffi = require "ffi"
 local jutil = require "jit.util"
 

@@ -3,7 +3,7 @@
 ---
 --- A function with a loop or a closure is not followed: its result is a call of that function,
 --- which stands for its code and all that it has captured.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local jutil = require "jit.util"
 local lists = require "tidemill.values.lists"

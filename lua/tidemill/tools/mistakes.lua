@@ -1,7 +1,7 @@
 --- Finds options and patterns that a script has in the wrong place or language. They are allowed,
 --- but have no effect, so the job would silently give wrong results or no results.
 local attachments = require "tidemill.api.attachments"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"

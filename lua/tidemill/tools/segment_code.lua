@@ -1,5 +1,5 @@
 --- The functions of the script that a segment calls, and the marks that LuaJIT has left in them.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local vmdef = require "jit.vmdef"
 

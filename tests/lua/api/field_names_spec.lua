@@ -1,5 +1,5 @@
 local half = require "half" -- first: it loads the modules under their own names
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 
 it("a function of the script stays what it is", function()

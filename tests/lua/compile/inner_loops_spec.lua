@@ -1,6 +1,6 @@
 -- Goal: a loop that searches a list becomes a looping trace, whichever turn is recorded first.
 -- Method: the same search, made hot after each of several numbers of turns.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local inner_loops = require "tidemill.compile.inner_loops"
 local jutil = require "jit.util"
 

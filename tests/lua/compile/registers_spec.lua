@@ -1,7 +1,7 @@
 -- Goal: all instructions that may have written to a register are found, and no others.
 -- Method: the writers of what small functions return.
 require "half"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local registers = require "tidemill.compile.registers"
 
 local function writers_of_result(body)

@@ -2,7 +2,7 @@
 -- its lines, the functions in it.
 -- Method: small functions.
 require "half"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local rewriting = require "tidemill.compile.rewriting"
 
 local function compile(text) return assert(loadstring(text, "@job.lua")) end

@@ -1,5 +1,5 @@
 --- Tells from a term (terms.lua) whether a column gets a time.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local marks = require "tidemill.values.marks"
 local shapes = require "tidemill.compile.columns.shapes"

@@ -3,7 +3,7 @@
 ---     scratch   no call reads what an earlier call has left
 ---     a cache   a lookup has missed, and the value is computed from the lookup's key alone
 ---     a setup   the same without a key
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
 
 local M = {}

@@ -1,5 +1,5 @@
 --- The lint rules for the functions of a script.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
 local mistakes = require "tidemill.tools.mistakes"
 

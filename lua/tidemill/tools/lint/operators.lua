@@ -1,5 +1,5 @@
 --- The lint rules for the operators of a job.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local field_names = require "tidemill.api.field_names"

@@ -1,5 +1,5 @@
 --- The lint rules for records that are kept after their call. Such a record is a view of bytes.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.tools.lint.captured"
 local fields = require "tidemill.compile.fields"
 

@@ -1,6 +1,6 @@
 --- Finds functions that take a parameter for something else: the key for the value, or a list
 --- for what `==` could match. Lua then gives nil or false, and no error.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 
 local M = {}

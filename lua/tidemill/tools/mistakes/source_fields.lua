@@ -1,6 +1,6 @@
 --- Finds functions that expect something else of a source's records than its options give: another
 --- field, or another type. Lua then gives nil, false or a rounded number, and no error.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"

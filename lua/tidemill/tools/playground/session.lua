@@ -3,7 +3,7 @@
 --- A function must keep the `_` that it was typed with. So each result that is used gets a variable
 --- of its own, such as _3, and that name replaces `_` in the entry. A result that nobody uses only
 --- keeps its lines, which are blank.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}

@@ -1,5 +1,5 @@
 --- Searches the texts of a script and its modules for a profile's advice. Nothing is run.
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local shares = require "tidemill.tools.profile.shares"
 

@@ -1,7 +1,7 @@
 -- Goal: a script's functions are read as they are written, at every optimization of the compiler.
 -- Method: small functions.
 require "half"
-local bytecode = require "tidemill.compile.bytecode"
+local bytecode = require "tidemill.analysis.bytecode"
 
 local function compile(text) return assert(loadstring(text, "@job.lua")) end
 
