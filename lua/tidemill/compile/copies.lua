@@ -6,6 +6,7 @@
 --- table.insert at the end, and the script's local functions. All else lets a value escape.
 local arithmetic = require "tidemill.values.arithmetic"
 local bytecode = require "tidemill.analysis.bytecode"
+local dumps = require "tidemill.analysis.dumps"
 local jutil = require "jit.util"
 local lists = require "tidemill.values.lists"
 local records = require "tidemill.values.records"
@@ -112,7 +113,7 @@ end
 --- A captured variable, as Run:constant gives it. One that is assigned is unknown.
 local function captured(f, number)
    local name, value = debug.getupvalue(f, number)
-   local is_immutable = rewriting.is_immutable(f, number)
+   local is_immutable = dumps.is_immutable(f, number)
    return is_immutable ~= false and value or nil, name, is_immutable
 end
 

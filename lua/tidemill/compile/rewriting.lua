@@ -1,6 +1,7 @@
 --- Changes single instructions of a script's function. The result is a new function, with the same
 --- captured variables, lines and names; the script's own stays as it is.
 local bytecode = require "tidemill.analysis.bytecode"
+local dumps = require "tidemill.analysis.dumps"
 local ffi = require "ffi"
 local jutil = require "jit.util"
 
@@ -10,8 +11,6 @@ local M = {}
 
 local SLOTS_MAX = 250 -- LJ_MAX_SLOTS
 local UPVALUES_MAX = 60 -- LJ_MAX_UPVAL
--- The high byte of an upvalue: PROTO_UV_LOCAL, and that with PROTO_UV_IMMUTABLE.
-local IS_LOCAL, IS_CONSTANT = 0x80, 0xc0
 
 -- Kinds of operands that are registers: dst, base, var and rbase of LuaJIT's lj_bc.h.
 local function is_register(kind) return kind >= 1 and kind <= 4 end
@@ -56,84 +55,28 @@ function M.move_registers(f, pc, ins, above, by)
    return M.encode(ins.op, moved(a, ins.a), rest)
 end
 
---- A number as bytecode has it, seven bits to a byte. @return number, where it goes on
-local function read_number(code, at)
-   local value, weight = 0, 1
-   while true do
-      local byte = code:byte(at)
-      value, at = value + byte % 128 * weight, at + 1
-      if byte < 128 then return value, at end
-      weight = weight * 128
-   end
-end
-
 local function write_number(value)
    if value < 128 then return string.char(value) end
    return string.char(value % 128 + 128) .. write_number(math.floor(value / 128))
 end
 
---- The places of the pieces of a dumped function; it comes after the functions in it.
----@param code string
----@return table {size, frame, debug_size, lines, instructions, upvalues, upvalue_names}
-local function find_pieces(code)
-   local _, at = read_number(code, 5) -- flags
-   local pieces, size = {}
-   size, at = read_number(code, at)
-   at = at + size -- the chunk's name
-   while code:byte(at) ~= 0 do
-      pieces.size = at
-      size, at = read_number(code, at)
-      pieces.frame, at = at + 2, at + size
-   end
-   local last, count, debug_size = at
-   at = pieces.frame + 2
-   for _ = 1, 3 do count, at = read_number(code, at) end -- constants, numbers, instructions
-   pieces.debug_size = at
-   debug_size, at = read_number(code, at)
-   pieces.lines = at
-   if debug_size > 0 then
-      size, at = read_number(code, select(2, read_number(code, at))) -- how many lines it has
-      local line_bytes = size < 2 ^ 8 and 1 or size < 2 ^ 16 and 2 or 4
-      pieces.upvalue_names = last - debug_size + count * line_bytes
-   end
-   pieces.instructions, pieces.upvalues = at, at + 4 * count
-   return pieces
-end
-
---- @return string? the bytecode of a function, if this module knows its form
-local function dump(f)
-   local code = string.dump(f)
-   return code:sub(1, 4) == "\27LJ\2" and ffi.abi("le") and code or nil
-end
-
---- Whether a captured variable is never assigned.
----@param f function
----@param number integer of the upvalue
----@return boolean? nil: unknown, since the function around it has captured it too
-function M.is_immutable(f, number)
-   local code = dump(f)
-   local flags = code and code:byte(find_pieces(code).upvalues + 2 * number - 1) or 0
-   if flags < IS_LOCAL then return nil end
-   return flags >= IS_CONSTANT
-end
-
 --- Give a dumped function one more upvalue, after the others. @return string
 local function add_upvalue(code, name)
-   local at = find_pieces(code)
+   local at = dumps.find_pieces(code)
    local count, name_at = code:byte(at.frame + 1), at.upvalue_names
    for _ = 1, count do name_at = code:find("\0", name_at, true) + 1 end
    local body = table.concat {
       code:sub(at.frame - 2, at.frame), string.char(count + 1),
       code:sub(at.frame + 2, at.debug_size - 1),
-      write_number(read_number(code, at.debug_size) + #name + 1),
-      code:sub(at.lines, at.upvalues + 2 * count - 1), string.char(0, IS_CONSTANT),
+      write_number(dumps.read_number(code, at.debug_size) + #name + 1),
+      code:sub(at.lines, at.upvalues + 2 * count - 1), string.char(0, dumps.IS_CONSTANT),
       code:sub(at.upvalues + 2 * count, name_at - 1), name, "\0", code:sub(name_at, -2),
    }
    return code:sub(1, at.size - 1) .. write_number(#body) .. body .. "\0"
 end
 
 local function load_changed(f, code, changes, more)
-   local at = find_pieces(code)
+   local at = dumps.find_pieces(code)
    if code:byte(at.frame) + more > SLOTS_MAX then return nil end
    local bytes = ffi.new("uint8_t[?]", #code + 1, code) -- and a zero
    bytes[at.frame - 1] = bytes[at.frame - 1] + more
@@ -150,7 +93,7 @@ end
 ---@param more integer how many registers it needs more
 ---@return function? nil if this cannot be done
 function M.rewrite(f, changes, more)
-   local code = dump(f)
+   local code = dumps.of(f)
    return code and load_changed(f, code, changes, more)
 end
 
@@ -159,8 +102,8 @@ end
 ---@param constants {pc: integer, name: string, value: any}[] the name is for tracebacks
 ---@return function? nil if this cannot be done
 function M.load_constants(f, constants)
-   local code, count, changes = dump(f), debug.getinfo(f, "u").nups, {}
-   if not code or not find_pieces(code).upvalue_names or count + #constants > UPVALUES_MAX then
+   local code, count, changes = dumps.of(f), debug.getinfo(f, "u").nups, {}
+   if not code or not dumps.find_pieces(code).upvalue_names or count + #constants > UPVALUES_MAX then
       return nil
    end
    for i, constant in ipairs(constants) do

@@ -1,0 +1,75 @@
+--- Reads what string.dump makes of a function. Only a dump tells where an upvalue comes from.
+local ffi = require "ffi"
+
+local M = {}
+
+---@alias tidemill.Code function|userdata a function, or the prototype of one
+
+-- The high byte of an upvalue: PROTO_UV_LOCAL, and that with PROTO_UV_IMMUTABLE.
+local IS_LOCAL, IS_CONSTANT = 0x80, 0xc0
+M.IS_CONSTANT = IS_CONSTANT
+
+--- A number as bytecode has it, seven bits to a byte.
+---@param code string
+---@param at integer
+---@return integer value
+---@return integer after where the code goes on
+local function read_number(code, at)
+   local value, weight = 0, 1
+   while true do
+      local byte = code:byte(at)
+      value, at = value + byte % 128 * weight, at + 1
+      if byte < 128 then return value, at end
+      weight = weight * 128
+   end
+end
+M.read_number = read_number
+
+--- The places of the pieces of a dumped function; it comes after the functions in it.
+---@param code string
+---@return table<string, integer> pieces {size, frame, debug_size, lines, instructions,
+---   upvalues, upvalue_names}
+function M.find_pieces(code)
+   local _, at = read_number(code, 5) -- flags
+   local pieces, size = {}, nil
+   size, at = read_number(code, at)
+   at = at + size -- the chunk's name
+   while code:byte(at) ~= 0 do
+      pieces.size = at
+      size, at = read_number(code, at)
+      pieces.frame, at = at + 2, at + size
+   end
+   local last, count, debug_size = at, nil, nil
+   at = pieces.frame + 2
+   for _ = 1, 3 do count, at = read_number(code, at) end -- constants, numbers, instructions
+   pieces.debug_size = at
+   debug_size, at = read_number(code, at)
+   pieces.lines = at
+   if debug_size > 0 then
+      size, at = read_number(code, select(2, read_number(code, at))) -- how many lines it has
+      local line_bytes = size < 2 ^ 8 and 1 or size < 2 ^ 16 and 2 or 4
+      pieces.upvalue_names = last - debug_size + count * line_bytes
+   end
+   pieces.instructions, pieces.upvalues = at, at + 4 * count
+   return pieces
+end
+
+---@param f tidemill.Code
+---@return string? code the bytecode of a function, if this module knows its form
+function M.of(f)
+   local code = string.dump(f --[[@as function]])
+   return code:sub(1, 4) == "\27LJ\2" and ffi.abi("le") and code or nil
+end
+
+--- Whether a captured variable is never assigned.
+---@param f function
+---@param number integer of the upvalue
+---@return boolean? nil: unknown, since the function around it has captured it too
+function M.is_immutable(f, number)
+   local code = M.of(f)
+   local flags = code and code:byte(M.find_pieces(code).upvalues + 2 * number - 1) or 0
+   if flags < IS_LOCAL then return nil end
+   return flags >= IS_CONSTANT
+end
+
+return M
