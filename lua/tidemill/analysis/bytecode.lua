@@ -1,10 +1,28 @@
---- Reads the bytecode of a script's functions, without running them.
+--- Decodes the bytecode of functions, without running them. No other module reads instructions.
 local jutil = require "jit.util"
 local vmdef = require "jit.vmdef"
 
 local band, rshift = bit.band, bit.rshift
 
 local M = {}
+
+---@class tidemill.Instruction
+---@field op string
+---@field a integer
+---@field b integer
+---@field c integer
+---@field d integer the wide operand, in place of b and c
+---@field at integer its number in the function
+---@field path string
+---@field line integer
+---@field constant any the name of a global or a field, the text that it loads, or a prototype
+---@field literal any any other constant: a number, a text to compare with, the template of a table
+---@field goal integer? the instruction that it may jump to
+---@field registers table<string, true> the operands that name registers, such as "a"
+---@field reads integer[] the registers that it reads. An indexed table or a callee comes first
+---@field is_open boolean? the last of `reads` stands for all results of a call
+---@field first integer? the first register that it writes
+---@field last integer? the last one; a call overwrites all above its own
 
 local NAMES = {}
 for name in vmdef.bcnames:gmatch("......") do NAMES[#NAMES + 1] = name:match("%S+") end
@@ -13,49 +31,156 @@ for name in vmdef.bcnames:gmatch("......") do NAMES[#NAMES + 1] = name:match("%S
 M.NUMBERS = {}
 for i, name in ipairs(NAMES) do M.NUMBERS[name] = i - 1 end
 
--- Instructions whose D names a constant of the function; in TGETS and TSETS it is C.
-local CONSTANT = { FNEW = true, GGET = true, GSET = true, KSTR = true }
+-- Kinds of operands, of LuaJIT's lj_bc.h. Those from DST to RBASE are registers.
+local NONE, DST, VAR, RBASE, NUM, STR, JUMP = 0, 1, 3, 4, 9, 10, 13
+local REGISTER_MAX = 255
 
---- The instructions of a function, or of a prototype.
----@return table list of {op=, a=, b=, c=, d=, constant=, path=, line=, at = its number}
-function M.instructions(f)
-   local source = jutil.funcinfo(f).source
-   if not source then return {} end -- a function of C
-   local list, pc, path = {}, 1, source:sub(2)
-   while true do
-      local ins = jutil.funcbc(f, pc)
-      if not ins then return list end
-      local op = NAMES[band(ins, 0xff) + 1]
-      local d = rshift(ins, 16)
-      local one = {
-         op = op, a = band(rshift(ins, 8), 0xff), b = rshift(ins, 24), c = band(d, 0xff),
-         d = d, path = path, line = jutil.funcinfo(f, pc).currentline, at = pc,
-      }
-      if CONSTANT[op] then one.constant = jutil.funck(f, -d - 1) end
-      if op == "TGETS" or op == "TSETS" then one.constant = jutil.funck(f, -one.c - 1) end
-      list[pc] = one
-      pc = pc + 1
+--- @param text string words
+---@return table<string, true>
+function M.set_of(text)
+   local set = {}
+   for word in text:gmatch("%S+") do set[word] = true end
+   return set
+end
+
+local set_of = M.set_of
+local HAS_CONSTANT = set_of "FNEW GGET GSET KSTR TGETS TSETS"
+local IS_OPEN = set_of "CALLM CALLMT RETM TSETM"
+local GIVES_MANY = set_of "CALL CALLM ITERC ITERN VARG"
+local RETURNS = set_of "RET RET0 RET1 RETM CALLT CALLMT"
+local ALWAYS_JUMPS = set_of "JMP UCLO ISNEXT"
+local TESTS = set_of "ISLT ISGE ISLE ISGT ISEQV ISNEV ISEQS ISNES ISEQN ISNEN ISEQP ISNEP \z
+   ISTC ISFC IST ISF"
+
+--- The registers in a row that an instruction reads without naming each.
+---@param ins tidemill.Instruction
+---@return integer first
+---@return integer last
+local function range_read(ins)
+   local op, a = ins.op, ins.a
+   if op:find("^CALL") then return a + 2, a + ins.c + (ins.is_open and 2 or 0) end
+   if op:find("^RET") then return a, a + ins.d - (ins.is_open and 0 or 2) end
+   if op == "CAT" then return ins.b, ins.c end
+   if op == "TSETM" then return a - 1, a end
+   if op == "FORI" then return a, a + 2 end
+   if op == "ITERC" or op == "ITERN" then return a - 3, a - 1 end
+   return 1, 0
+end
+
+---@param ins tidemill.Instruction
+---@return integer? first register that it writes without naming each
+---@return integer? last
+local function range_written(ins)
+   if GIVES_MANY[ins.op] then return ins.a, REGISTER_MAX end
+   if ins.op == "KNIL" then return ins.a, ins.d end
+   if ins.op == "FORI" then return ins.a + 3, ins.a + 3 end
+   return nil, nil
+end
+
+---@param f tidemill.Code
+---@param ins tidemill.Instruction
+---@param name string of an operand
+---@param kind integer
+local function add_operand(f, ins, name, kind)
+   local value = ins[name]
+   if kind == DST then ins.first, ins.last = value, value end
+   if kind == VAR then table.insert(ins.reads, value) end
+   if kind == JUMP then
+      ins.goal = ins.at + 1 + value - 0x8000
+   elseif kind >= NUM then
+      local constant = jutil.funck(f, kind >= STR and -value - 1 or value)
+      ins[HAS_CONSTANT[ins.op] and "constant" or "literal"] = constant
+   elseif kind >= DST and kind <= RBASE then
+      ins.registers[name] = true
    end
+end
+
+---@param f tidemill.Code
+---@param at integer
+---@param path string
+---@return tidemill.Instruction
+local function decode(f, at, path)
+   local word, mode = assert(jutil.funcbc(f, at))
+   local op, d, kind_b = NAMES[band(word, 0xff) + 1], rshift(word, 16), band(rshift(mode, 3), 15)
+   local ins = {
+      op = op, a = band(rshift(word, 8), 0xff), b = rshift(word, 24), c = band(d, 0xff), d = d,
+      at = at, path = path, line = jutil.funcinfo(f, at).currentline, is_open = IS_OPEN[op],
+      registers = {}, reads = {},
+   }
+   if op:find("^CALL") then ins.reads[1] = ins.a end
+   ins.first, ins.last = range_written(ins)
+   add_operand(f, ins, "b", kind_b)
+   add_operand(f, ins, "a", band(mode, 7))
+   add_operand(f, ins, kind_b == NONE and "d" or "c", band(rshift(mode, 7), 15))
+   local first, last = range_read(ins)
+   for register = first, last do table.insert(ins.reads, register) end
+   return ins
+end
+
+--- The places at which LuaJIT has patched a function, since it compiled a trace there or gave up.
+---@param f tidemill.Code
+---@return {at: integer, trace: integer?}[] marks `at` is 0 for the function's head
+function M.marks(f)
+   local list = {}
+   for at = 0, (jutil.funcinfo(f).bytecodes or 0) - 1 do
+      local word = assert(jutil.funcbc(f, at))
+      local mark, op = NAMES[band(word, 0xff) + 1]:match("^([IJ])(.*)")
+      if op == "FORL" or op == "ITERL" or op == "LOOP" or op == "FUNCF" or op == "FUNCV" then
+         list[#list + 1] = { at = at, trace = mark == "J" and rshift(word, 16) or nil }
+      end
+   end
+   return list
+end
+
+--- The instructions of a function with LuaJIT's patches. Stored hashes are made of these.
+---@param f tidemill.Code
+---@return tidemill.Instruction[] list empty for a function of C
+function M.as_patched(f)
+   local info, list = jutil.funcinfo(f), {}
+   for at = 1, (info.bytecodes or 0) - 1 do list[at] = decode(f, at, info.source:sub(2)) end
+   return list
+end
+
+--- The instructions of a function as it was compiled, whether or not it has run since.
+---@param f tidemill.Code
+---@return tidemill.Instruction[] list a new one; empty for a function of C
+function M.instructions(f)
+   local unpatched = M.marks(f)[1] and loadstring(string.dump(f --[[@as function]]))
+   return M.as_patched(unpatched or f)
 end
 
 --- Call visit(instructions) for a function and all functions that are written inside of it.
-function M.each_function(f, visit)
-   local list = M.instructions(f)
+---@param f tidemill.Code
+---@param visit fun(list: tidemill.Instruction[])
+---@param read function? M.as_patched; by default M.instructions
+function M.each_function(f, visit, read)
+   local list = (read or M.instructions)(f)
    visit(list)
    for _, ins in ipairs(list) do
-      if ins.op == "FNEW" then M.each_function(ins.constant, visit) end
+      if ins.op == "FNEW" then M.each_function(ins.constant, visit, read) end
    end
 end
 
-local function is_of_script(value)
-   return type(value) == "function" and debug.getinfo(value, "S").source:sub(1, 1) == "@"
+--- Whether a function itself has a text among its constants. Nothing is decoded for that.
+---@param f function
+---@param text string
+---@return boolean
+function M.has_constant(f, text)
+   for i = 1, jutil.funcinfo(f).gcconsts or 0 do
+      if jutil.funck(f, -i) == text then return true end
+   end
+   return false
 end
 
 --- Returns a list of f and all functions of the script that it captured, directly or not.
----@param seen table? functions that are left out; the found ones are added
+---@param f any
+---@param seen table<function, true>? functions that are left out; the found ones are added
+---@param list function[]? is continued
+---@return function[]
 function M.reach(f, seen, list)
    seen, list = seen or {}, list or {}
-   if not is_of_script(f) or seen[f] then return list end
+   local is_in_file = type(f) == "function" and debug.getinfo(f, "S").source:sub(1, 1) == "@"
+   if not is_in_file or seen[f] then return list end
    seen[f] = true
    list[#list + 1] = f
    for i = 1, debug.getinfo(f, "u").nups do
@@ -64,180 +189,44 @@ function M.reach(f, seen, list)
    return list
 end
 
--- These do not write to register A.
-local KEEPS_A = {
-   GSET = true, JMP = true, LOOP = true, ILOOP = true, JLOOP = true, UCLO = true, ISF = true,
-   IST = true, TSETV = true, TSETS = true, TSETB = true, TSETM = true, TSETR = true, USETV = true,
-   USETS = true, USETN = true, USETP = true, RET = true, RET0 = true, RET1 = true, RETM = true,
-}
-
---- Whether an instruction gives its register A a value.
-function M.writes(ins)
-   return not (KEEPS_A[ins.op] or ins.op:find("^IS[LGEN]") or ins.op:find("^FUNC"))
-end
-
---- The last instruction before number i that wrote to a register.
-function M.writer_of(list, i, register)
-   repeat i = i - 1 until i < 1 or list[i].a == register and M.writes(list[i])
-   return list[i]
-end
-
---- Like M.writer_of, but copies are passed over.
----@param list table[]
----@param ins table
+--- Whether an instruction may give a register a value.
+---@param ins tidemill.Instruction
 ---@param register integer
----@return table? writer nil for a parameter
----@return integer register that the writer, or the parameter, has
-function M.origin(list, ins, register)
-   local writer = M.writer_of(list, ins.at, register)
-   if writer and writer.op == "MOV" then return M.origin(list, writer, writer.d) end
-   return writer, register
+---@return boolean
+function M.writes(ins, register)
+   return ins.first ~= nil and ins.first <= register and register <= ins.last
 end
 
----@param jump table
----@return integer number of the instruction that it jumps to
-function M.goal_of(jump) return jump.at + 1 + jump.d - 0x8000 end
-
----@param ins table
+---@param ins tidemill.Instruction
 ---@return boolean
-function M.returns(ins) return ins.op:find("^RET") ~= nil or ins.op:find("^CALLM?T") ~= nil end
+function M.returns(ins) return RETURNS[ins.op] == true end
 
 --- Whether an instruction decides if the jump after it is taken.
----@param ins table
+---@param ins tidemill.Instruction
 ---@return boolean
-function M.is_test(ins) return ins.op:find("^IS[LGENTF]") ~= nil and ins.op ~= "ISNEXT" end
+function M.is_test(ins) return TESTS[ins.op] == true end
 
---- The instructions that can run right after one. A numeric loop counts as running at least once.
----@param ins table
+---@param ins tidemill.Instruction?
+---@return boolean
+function M.makes_table(ins) return ins ~= nil and (ins.op == "TNEW" or ins.op == "TDUP") end
+
+--- Whether an instruction fetches a method, as in `s:lower()`, and not a field.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@return boolean
+function M.gets_method(list, ins)
+   local move = list[ins.at - 1] or ins
+   return ins.op == "TGETS" and move.op == "MOV" and move.d == ins.b and move.a > ins.a
+end
+
+--- The instructions that can run right after one.
+---@param ins tidemill.Instruction
 ---@return integer[]
 function M.successors(ins)
-   local op = ins.op
-   if op == "JMP" or op == "UCLO" or op == "ISNEXT" then return { M.goal_of(ins) } end
-   if op:find("FORL$") or op:find("ITERL$") then return { ins.at + 1, M.goal_of(ins) } end
-   if M.is_test(ins) then return { ins.at + 1, ins.at + 2 } end
-   return M.returns(ins) and {} or { ins.at + 1 }
-end
-
----@param ins table
----@param register integer
----@return boolean
-local function fills(ins, register)
-   local op = ins.op
-   if op == "KNIL" then return register >= ins.a and register <= ins.d end
-   if op:find("FOR[IL]$") then return op:find("I$") ~= nil and register == ins.a + 3 end
-   if op:find("^CALL") or op:find("^ITER[CN]") or op == "VARG" then return register >= ins.a end
-   return ins.a == register and M.writes(ins) and not op:find("ITERL$")
-end
-
---- Give each instruction those that can run right before it, as `before`.
----@param list table[]
-local function link(list)
-   for _, ins in ipairs(list) do ins.before = {} end
-   for _, ins in ipairs(list) do
-      for _, at in ipairs(M.successors(ins)) do
-         if list[at] then table.insert(list[at].before, ins) end
-      end
-   end
-end
-
---- Where a register's value is before an instruction, given the one that runs next.
----@param ins table
----@param after table
----@param register integer
----@return integer? register nil if the instruction makes the value
-local function register_before(ins, after, register)
-   -- ISTC and ISFC copy only if they jump.
-   local copies = ins.op == "MOV" or ins.op:find("^IS[TF]C") and after.at == ins.at + 1
-   if copies and ins.a == register then return ins.d end
-   return (M.is_test(ins) or not fills(ins, register)) and register or nil
-end
-
---- Like M.origin, but for all ways through the function.
----@param list table[]
----@param ins table
----@param register integer
----@return table[] writers; a parameter is {op = "PARAM", a = its register, at = 0}
-function M.origins(list, ins, register)
-   if not ins.before then link(list) end
-   local found, seen, waiting = {}, {}, { { ins, register } }
-   while waiting[1] do
-      local after, wanted = unpack(table.remove(waiting))
-      if after.at == 1 then found[#found + 1] = { op = "PARAM", a = wanted, at = 0 } end
-      for _, one in ipairs(after.before) do
-         local earlier = register_before(one, after, wanted)
-         local key = earlier and one.at * 256 + earlier or one
-         if not seen[key] then
-            seen[key] = true
-            table.insert(earlier and waiting or found, earlier and { one, earlier } or one)
-         end
-      end
-   end
-   return found
-end
-
--- Which parts of an instruction name the registers that it reads. The first match counts.
-local READS = {
-   { "^TSETM", "" }, { "^TGETV", "bc" }, { "^TGET", "b" }, { "^TSETV", "bac" },
-   { "^TSET", "ba" }, { "^POW", "bc" },
-   { "^...VV$", "bc" }, { "^[ASMD]..[VN][VN]$", "b" },
-   { "^MOV", "d" }, { "^NOT", "d" }, { "^UNM", "d" }, { "^LEN", "d" }, { "^USETV", "d" },
-   { "^IS[TF]C?$", "d" }, { "^IS[LG]", "ad" }, { "^IS..V$", "ad" }, { "^IS..[SNP]$", "a" },
-   { "^GSET", "a" }, { "^CALL", "a" },
-}
-
---- The registers in a row that an instruction reads. With M, the results of a call are the last.
----@param ins table
----@return integer first
----@return integer last
-local function range_of(ins)
-   local op, a = ins.op, ins.a
-   if op:find("^CALL") then return a + 2, a + ins.c + (op:find("M") and 2 or 0) end
-   if op:find("^RET") then return a, a + ins.d - (op == "RETM" and 0 or 2) end
-   if op == "CAT" then return ins.b, ins.c end
-   if op:find("FORI$") then return a, a + 2 end
-   if op:find("^ITER[CN]") then return a - 3, a - 1 end
-   return 1, 0
-end
-
---- The registers that an instruction reads. A table that is indexed comes first.
----@param ins table
----@return integer[]
-function M.operands(ins)
-   local list = {}
-   for _, reads in ipairs(READS) do
-      if ins.op:find(reads[1]) then
-         for part in reads[2]:gmatch(".") do list[#list + 1] = ins[part] end
-         break
-      end
-   end
-   local first, last = range_of(ins)
-   for register = first, last do list[#list + 1] = register end
-   return list
-end
-
---- The fields that a function reads of its first parameter: list of {name=, path=, line=}. The list
---- is empty if the function also assigns to the parameter.
-function M.fields_read(f)
-   local found = {}
-   for _, ins in ipairs(M.instructions(f)) do
-      if ins.op == "TGETS" and ins.b == 0 then
-         found[#found + 1] = { name = ins.constant, path = ins.path, line = ins.line }
-      end
-      if ins.a == 0 and M.writes(ins) then return {} end
-   end
-   return found
-end
-
---- The loops `for k, v in next, t`: list of {place = the first instruction, from =, to =}.
-function M.loops_of_next(list)
-   local loops = {}
-   for i, ins in ipairs(list) do
-      local iterator = ins.op == "ISNEXT" and M.writer_of(list, i, ins.a - 3)
-      if iterator and iterator.op == "GGET" and iterator.constant == "next" then
-         loops[#loops + 1] = { place = ins, from = i + 1, to = M.goal_of(ins) - 1 }
-      end
-   end
-   return loops
+   if RETURNS[ins.op] then return {} end
+   if ALWAYS_JUMPS[ins.op] then return { ins.goal } end
+   if TESTS[ins.op] then return { ins.at + 1, ins.at + 2 } end
+   return { ins.at + 1, ins.op ~= "LOOP" and ins.goal or nil }
 end
 
 return M

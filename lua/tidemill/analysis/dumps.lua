@@ -31,20 +31,20 @@ M.read_number = read_number
 ---   upvalues, upvalue_names}
 function M.find_pieces(code)
    local _, at = read_number(code, 5) -- flags
-   local pieces, size = {}, nil
-   size, at = read_number(code, at)
-   at = at + size -- the chunk's name
+   local size, name_at = read_number(code, at) -- of the chunk
+   local pieces = {}
+   at = name_at + size
    while code:byte(at) ~= 0 do
       pieces.size = at
       size, at = read_number(code, at)
       pieces.frame, at = at + 2, at + size
    end
-   local last, count, debug_size = at, nil, nil
+   local last, count = at, 0
    at = pieces.frame + 2
    for _ = 1, 3 do count, at = read_number(code, at) end -- constants, numbers, instructions
    pieces.debug_size = at
-   debug_size, at = read_number(code, at)
-   pieces.lines = at
+   local debug_size, lines_at = read_number(code, at)
+   pieces.lines, at = lines_at, lines_at
    if debug_size > 0 then
       size, at = read_number(code, select(2, read_number(code, at))) -- how many lines it has
       local line_bytes = size < 2 ^ 8 and 1 or size < 2 ^ 16 and 2 or 4

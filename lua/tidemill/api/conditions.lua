@@ -1,8 +1,8 @@
 --- In a condition, every text is true. But files and devices write "false", "OFF" or "0", and all
 --- fields of CSV are texts. So a condition that gives such a text gets a warning.
+local bytecode = require "tidemill.analysis.bytecode"
 local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
-local jutil = require "jit.util"
 local marshal = require "tidemill.values.marshal"
 local step_names = require "tidemill.api.step_names"
 local views = require "tidemill.values.views"
@@ -119,12 +119,7 @@ end
 --- Whether a function calls `match`, whose result is the text that was found: "0" is a success.
 ---@param f function
 ---@return boolean
-local function searches(f)
-   for i = 1, jutil.funcinfo(f).gcconsts or 0 do
-      if jutil.funck(f, -i) == "match" then return true end
-   end
-   return false
-end
+local function searches(f) return bytecode.has_constant(f, "match") end
 
 ---@param text string?
 ---@return string code on one line

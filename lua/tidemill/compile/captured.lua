@@ -5,6 +5,7 @@
 --- A *slot* names a variable and the keys that lead into it. Each part ends with "/". The key "#"
 --- is a position in a list, and "*" is any other computed key.
 local bytecode = require "tidemill.analysis.bytecode"
+local flow = require "tidemill.analysis.flow"
 local lists = require "tidemill.values.lists"
 
 local M = {}
@@ -28,7 +29,7 @@ local FIRST_ARGUMENT = 2 -- registers after the function
 ---@param register integer
 ---@return tidemill.Access?
 function M.load_of(list, ins, register)
-   for _, origin in ipairs(bytecode.origins(list, ins, register)) do
+   for _, origin in ipairs(flow.origins(list, ins, register)) do
       if origin.slot and not origin.how then return origin end
    end
    return nil
@@ -43,10 +44,10 @@ local function gives_position(list, ins, register)
    if ins.op == "KSHORT" or ins.op:find("FORI$") then return true end
    if ins.a ~= register then return false end
    if ins.op == "ADDVN" then
-      return ins.b == register and (bytecode.origin(list, ins, register) or ins).op == "KSHORT"
+      return ins.b == register and (flow.origin(list, ins, register) or ins).op == "KSHORT"
    end
-   local call = ins.op == "ITERC" and bytecode.origins(list, ins, register - 3)[1] or ins
-   return call ~= ins and (bytecode.writer_of(list, call.at, call.a) or call).constant == "ipairs"
+   local call = ins.op == "ITERC" and flow.origins(list, ins, register - 3)[1] or ins
+   return call ~= ins and (flow.writer(list, call, call.a) or call).constant == "ipairs"
 end
 
 ---@param list table[]
@@ -54,7 +55,7 @@ end
 ---@return string
 local function key_of(list, ins)
    if ins.constant then return "." .. ins.constant:gsub("[/*#]", "_") end
-   for _, origin in ipairs(ins.op:find("V$") and bytecode.origins(list, ins, ins.c) or {}) do
+   for _, origin in ipairs(ins.op:find("V$") and flow.origins(list, ins, ins.c) or {}) do
       if not gives_position(list, origin, ins.c) then return "*" end
    end
    return "#"
@@ -66,7 +67,7 @@ end
 ---@param call table
 ---@return string?
 local function change_by(f, list, call)
-   local callee = bytecode.origin(list, call, call.a) or call
+   local callee = flow.origin(list, call, call.a) or call
    local name
    if callee.op == "TGETS" then
       name = callee.name == "table" and callee.constant

@@ -12,6 +12,7 @@ local bytecode = require "tidemill.analysis.bytecode"
 local constructors = require "tidemill.compile.constructors"
 local encoded = require "tidemill.values.encoded"
 local field_names = require "tidemill.api.field_names"
+local flow = require "tidemill.analysis.flow"
 local joined = require "tidemill.values.joined"
 local marshal = require "tidemill.values.marshal"
 local operators = require "tidemill.api.operators"
@@ -27,17 +28,11 @@ local M = {}
 
 local VALUE_MAX, KEY_MAX = 2 ^ 20, 64 * 2 ^ 10 -- a larger record becomes a table
 
-local function last_writer(list, register)
-   local pc = #list
-   repeat pc = pc - 1 until pc < 1 or list[pc].a == register and bytecode.writes(list[pc])
-   return pc
-end
-
 --- What the last instruction calls, if that is a captured function, or one of a captured table.
 ---@return any callee, integer? from, integer? to: the instructions that fetch it
 local function find_callee(f, list)
    local register = list[#list].a
-   local to = last_writer(list, register)
+   local to = (flow.writer(list, list[#list], register) or flow.parameter(list, register)).at
    local is_member = to > 1 and list[to].op == "TGETS" and list[to].b == register
    local from = is_member and to - 1 or to
    if from < 1 or list[from].op ~= "UGET" or list[from].a ~= register then return nil end
@@ -49,15 +44,10 @@ end
 --- Whether a function always ends with its last instruction, and never jumps over instruction
 --- `from`.
 local function always_passes(list, from)
-   for pc = 1, #list - 1 do
-      local op = list[pc].op
-      local is_other = op:find("^RET") or op:find("^CALLM?T") or op:find("^J[FIL]")
-         or op == "FNEW" or op == "UCLO"
-      if is_other or op == "JMP" and pc < from and pc + 1 + list[pc].d - 0x8000 > from then
-         return false
-      end
+   for pc = 1, from - 1 do
+      if list[pc].op == "JMP" and list[pc].goal > from then return false end
    end
-   return true
+   return constructors.has_one_end(list)
 end
 
 --- Rewrite a function that ends with `return mill.with(a, b)` to return a and b; nil for others.

@@ -48,7 +48,7 @@ local function hash_of(f)
          for _, ins in ipairs(list) do
             texts[#texts + 1] = is_of_loop(ins.op) and "-" or ins.op .. ins.a .. "," .. ins.d
          end
-      end)
+      end, bytecode.as_patched)
       add_constants(texts, reached)
       for i = 1, debug.getinfo(reached, "u").nups do
          texts[#texts + 1] = text_of((select(2, debug.getupvalue(reached, i))))
@@ -82,7 +82,7 @@ local function read_code(f)
             or ins.op .. ins.a .. "," .. ins.d
          if ins.op == "GGET" then values[ins.constant] = rawget(globals, ins.constant) end
       end
-   end)
+   end, bytecode.as_patched)
    collect_constants(values, f)
    return table.concat(texts, " "), values
 end

@@ -8,6 +8,7 @@
 --- computed at all: C writes them from the field's column (engine/pipeline/data/members.c). The
 --- script's function may return a key before the object.
 local bytecode = require "tidemill.analysis.bytecode"
+local flow = require "tidemill.analysis.flow"
 local jutil = require "jit.util"
 local records = require "tidemill.values.records"
 local rewriting = require "tidemill.compile.rewriting"
@@ -19,31 +20,12 @@ local M = {}
 local VALUES_MAX = 40
 local RECORD = 0 -- the register of the first parameter
 
--- These leave the function, make other functions, or were changed by the compiler.
-local function is_unfit(op)
-   return op:find("^RET") or op:find("^CALLM?T") or op:find("^J[FIL]") or op == "FNEW"
-      or op == "UCLO"
-end
-
--- These write to the registers after A, too.
-local FILLS = { CALL = true, CALLM = true, ITERC = true, ITERN = true, KNIL = true, VARG = true }
-
--- Their A only names the first free register.
-local NAMES_FREE = { JMP = true, LOOP = true, ILOOP = true }
-
---- Where an instruction jumps to; nil if it does not.
-local function target_of(pc, ins)
-   local jumps = ins.op == "JMP" or ins.op:find("^I?FOR[IL]") or ins.op:find("^I?ITERL")
-      or ins.op == "ISNEXT" or ins.op:find("^I?LOOP")
-   return jumps and pc + 1 + ins.d - 0x8000 or nil
-end
-
 --- Returns the set of instructions that may be jumped over, or to; nil if a jump enters the middle
 --- of the code from `first` on, or leaves that code.
 local function find_jumped(list, first)
    local jumped = {}
    for pc, ins in ipairs(list) do
-      local target = target_of(pc, ins)
+      local target = ins.goal
       if target and (pc >= first) ~= (target >= first) and target ~= first then return nil end
       for at = pc + 1, target or 0 do jumped[at] = true end
    end
@@ -87,40 +69,11 @@ end
 local Finder = {}
 Finder.__index = Finder
 
---- What an instruction does with the value in a register.
----@return string? "reads", "ends", or "ends if it jumps"
-function Finder:use_of(pc, register)
-   local ins = self.list[pc]
-   if ins.op == "KNIL" then return ins.a <= register and register <= ins.d and "ends" or nil end
-   if NAMES_FREE[ins.op] or not rewriting.uses(self.f, pc, ins, register) then return nil end
-   local operands = { b = ins.b, c = ins.c, d = ins.d }
-   if rewriting.uses(self.f, pc, operands, register) or not bytecode.writes(ins) then
-      return "reads"
-   end
-   return ins.op:find("^IS[TF]C") and "ends if it jumps" or "ends"
-end
-
---- Whether the value that a register has after an instruction may be read, on any path from there.
-function Finder:is_read_again(pc, register)
-   local waiting, seen = { pc + 1 }, {}
-   while #waiting > 0 do
-      local at = table.remove(waiting)
-      local use = (seen[at] or at > #self.list) and "ends" or self:use_of(at, register)
-      seen[at] = true
-      if use == "reads" then return true end
-      if use ~= "ends" then
-         waiting[#waiting + 1] = use and at + 2 or at + 1
-         waiting[#waiting + 1] = target_of(at, self.list[at])
-      end
-   end
-   return false
-end
-
 --- Whether variables above a table's register have values already: `local t, x = nil, 1; t = {}`.
 --- Those registers cannot move.
 function Finder:has_values_above(first)
    for register = self.list[first].a + 1, jutil.funcinfo(self.f).stackslots - 1 do
-      if self:is_read_again(first, register) then return true end
+      if flow.is_live(self.list, first, register) then return true end
    end
    return false
 end
@@ -130,7 +83,7 @@ function Finder:copied_field(pc, register)
    local before, value = self.list[pc - 1], self.list[pc].a
    local copies = self.of_view and before.op == "TGETS" and before.b == RECORD
       and before.a == value and value == register + 1 and not self.jumped[pc]
-      and not self:is_read_again(pc, value)
+      and not flow.is_live(self.list, pc, value)
    return copies and before.constant or nil
 end
 
@@ -144,7 +97,7 @@ end
 --- The members that stand in the constructor itself.
 function Finder:add_constants(ins)
    if ins.op ~= "TDUP" then return ins.op == "TNEW" end
-   for name, value in pairs(jutil.funck(self.f, -ins.d - 1)) do
+   for name, value in pairs(ins.literal) do
       if type(name) ~= "string" then return false end
       -- In some releases of LuaJIT a table stands for a value that is set later.
       if type(value) ~= "table" then self:add { name = name, constant = value } end
@@ -153,10 +106,9 @@ function Finder:add_constants(ins)
 end
 
 --- Whether an instruction does something else with the table in a register than to set a member.
-function Finder:is_other_use(pc, ins, register)
-   return rewriting.uses(self.f, pc, ins, register)
+local function is_other_use(ins, register)
+   return rewriting.uses(ins, register) or bytecode.writes(ins, register)
       or ins.op == "TSETM" and ins.a == register + 1 -- {f()}: the table is before A
-      or ins.a < register and FILLS[ins.op]
 end
 
 --- Read the constructor that begins at an instruction and ends before the last one.
@@ -174,7 +126,7 @@ function Finder:read_constructor(first)
             member.value = self.count
          end
          if not self:add(member) then return false end
-      elseif self:is_other_use(pc, ins, register) then
+      elseif is_other_use(ins, register) then
          return false
       end
    end
@@ -215,7 +167,7 @@ function Finder:return_values(first)
    local register, count, last = self.list[first].a, self.count, #self.list
    local more = math.max(count - 1, 0)
    for pc = first + 1, last - 1 do
-      self.changes[pc] = rewriting.move_registers(self.f, pc, self.list[pc], register, more)
+      self.changes[pc] = rewriting.move_registers(self.list[pc], register, more)
    end
    for _, member in ipairs(self.members) do self:change_member(member, register, more) end
    self.changes[first] = count < 2 and encode("KPRI", register, 0)
@@ -224,17 +176,11 @@ function Finder:return_values(first)
    return more
 end
 
---- The place of the last instruction that gives a register a value; 0 if there is none.
-function Finder:find_writer(register)
-   local list, pc = self.list, #self.list
-   repeat pc = pc - 1 until pc < 1 or list[pc].a == register and bytecode.writes(list[pc])
-   return pc
-end
-
 --- `return { ... }`
 function Finder:read_table()
    local list = self.list
-   local first = self:find_writer(self.key and self.key + 1 or list[#list].a)
+   local made = flow.writer(list, list[#list], self.key and self.key + 1 or list[#list].a)
+   local first = made and made.at or 0
    self.first = first
    self.jumped = first > 0 and find_jumped(list, first)
    if not self.jumped or not self:read_constructor(first) or #self.members == 0 then return nil end
@@ -290,8 +236,8 @@ function Finder:drop_key()
    local pc = self.first - 1
    local ins = self.of_view and self.list[pc]
    if not ins or ins.op ~= "TGETS" or ins.a ~= self.key or ins.b ~= RECORD then return nil end
-   for at, other in ipairs(self.list) do
-      if target_of(at, other) == self.first then return nil end
+   for _, other in ipairs(self.list) do
+      if other.goal == self.first then return nil end
    end
    self:drop(pc, pc, self.key)
    return ins.constant
@@ -312,15 +258,15 @@ local function take_key(list)
    return last.a
 end
 
---- Whether all instructions but the last can be rewritten, and the record stays in its register.
-local function is_fit(list)
-   for pc, ins in ipairs(list) do
-      if pc < #list and is_unfit(ins.op) or ins.a == RECORD and bytecode.writes(ins) then
-         return false
-      end
+--- Whether a function can be rewritten: it makes no closure, and ends at its last instruction.
+function M.has_one_end(list)
+   for at, ins in ipairs(list) do
+      if at < #list and (bytecode.returns(ins) or ins.op == "FNEW") then return false end
    end
    return true
 end
+
+local function is_fit(list) return M.has_one_end(list) and not flow.is_assigned(list, RECORD) end
 
 --- The names of the fields that a function reads of its first parameter, if it does nothing else
 --- with it; else nil.
@@ -328,9 +274,9 @@ function M.fields_only(f)
    local info = debug.getinfo(f, "uS")
    if info.what ~= "Lua" or info.isvararg or info.nparams == 0 then return nil end
    local names = {}
-   for pc, ins in ipairs(bytecode.instructions(f)) do
+   for _, ins in ipairs(bytecode.instructions(f)) do
       if ins.op == "FNEW" then return nil end
-      if rewriting.uses(f, pc, ins, RECORD) then
+      if rewriting.uses(ins, RECORD) then
          if ins.op ~= "TGETS" or ins.b ~= RECORD or ins.a == RECORD then return nil end
          names[#names + 1] = ins.constant
       end
@@ -359,13 +305,13 @@ function M.returned_field(f)
 end
 
 --- Whether nothing is done with the table that an instruction makes, but to set [1] and [2].
-function Finder:sets_only_two(first)
-   local register = self.list[first].a
-   for pc = first + 1, #self.list - 1 do
-      local ins = self.list[pc]
+local function sets_only_two(list, first)
+   local register = list[first].a
+   for pc = first + 1, #list - 1 do
+      local ins = list[pc]
       local sets = ins.op == "TSETB" and ins.b == register and ins.a ~= register
          and (ins.c == 1 or ins.c == 2)
-      if not sets and self:is_other_use(pc, ins, register) then return false end
+      if not sets and is_other_use(ins, register) then return false end
    end
    return true
 end
@@ -374,11 +320,11 @@ end
 function M.returns_list_of_two(f)
    if debug.getinfo(f, "S").what ~= "Lua" then return false end
    local list = bytecode.instructions(f)
-   local self, last = setmetatable({ f = f, list = list }, Finder), list[#list]
-   local first = self:find_writer(last.a)
-   local made = is_fit(list) and (last.op == "RET1" or last.op == "RET") and list[first]
-   if not made or made.op ~= "TNEW" or not find_jumped(list, first) then return false end
-   return self:sets_only_two(first)
+   local last = list[#list]
+   local made = is_fit(list) and (last.op == "RET1" or last.op == "RET")
+      and flow.writer(list, last, last.a)
+   if not made or made.op ~= "TNEW" or not find_jumped(list, made.at) then return false end
+   return sets_only_two(list, made.at)
 end
 
 --- @param of_view boolean whether the first argument is a view of the running chunk

@@ -7,14 +7,13 @@
 local arithmetic = require "tidemill.values.arithmetic"
 local bytecode = require "tidemill.analysis.bytecode"
 local dumps = require "tidemill.analysis.dumps"
-local jutil = require "jit.util"
+local flow = require "tidemill.analysis.flow"
 local lists = require "tidemill.values.lists"
 local records = require "tidemill.values.records"
-local registers = require "tidemill.compile.registers"
 local rewriting = require "tidemill.compile.rewriting"
 local usage = require "tidemill.compile.usage"
 
-local ANY, ENTRY, has = usage.ANY, registers.ENTRY, usage.has
+local ANY, has, set_of = usage.ANY, usage.has, bytecode.set_of
 
 local M = {}
 
@@ -24,19 +23,11 @@ local NESTING_MAX = 3 -- of the calls that are followed
 
 local PARTIAL = { [records.copy] = records.partial_copy, [records.with] = records.partial_with }
 
-local function set_of(text)
-   local set = {}
-   for op in text:gmatch("%S+") do set[op] = true end
-   return set
-end
-
--- These give the same for a partial table as for the whole one, or read no register.
-local HARMLESS = set_of [[IST ISF NOT LEN ISEQP ISNEP ISEQS ISNES ISEQN ISNEN KNIL JMP LOOP ILOOP
-   ISNEXT ITERL IITERL FORI FORL IFORL]]
+-- These give the same for a partial table as for the whole one.
+local HARMLESS = set_of "IST ISF NOT LEN ISEQP ISNEP ISEQS ISNES ISEQN ISNEN FORI"
 local GIVES_NO_TABLE = set_of "KPRI KNIL KSTR KNUM KSHORT NOT"
 local MOVES = set_of "MOV ISTC ISFC"
 local CALLS = set_of "CALL CALLM CALLT CALLMT"
-local CONSTRUCTORS = set_of "TNEW TDUP"
 local MAKES = set_of "TNEW TDUP TGETS"
 
 --- One call of a function. Its `results` is a usage with the members 1 to RESULTS_MAX.
@@ -51,7 +42,7 @@ function Run:written(pc, register)
    local set, ins, key = self.set, self.list[pc], pc * 256 + register
    if not self.usages[key] then
       local op = ins and ins.op
-      if pc == ENTRY then
+      if not ins then -- a parameter
          self.usages[key] = self.arguments[register + 1] or set:foreign()
       elseif CALLS[op] then
          self.usages[key] = self:result(pc, register - ins.a + 1)
@@ -86,28 +77,42 @@ end
 ---@return Usage
 function Run:found(pc, register)
    local u = self.set:new()
-   for _, from in ipairs(self.writers(pc, register)) do
-      u = self.set:join(self:written(from, register), u)
+   for _, from in ipairs(flow.writers(self.list, self.list[pc], register)) do
+      u = self.set:join(self:written(from.at, register), u)
    end
    return u
 end
 
---- The usages of some registers. @param is_open boolean? the results of the call before follow them
----@return Usage[]
-function Run:range(pc, from, to, is_open)
-   local list = {}
-   for register = from, to do list[#list + 1] = self:found(pc, register) end
-   for n = 1, is_open and RESULTS_MAX or 0 do list[#list + 1] = self:result(pc - 1, n) end
+--- @param pc integer of a call
+---@param list Usage[] gets its results
+function Run:add_results(pc, list)
+   for n = 1, RESULTS_MAX do list[#list + 1] = self:result(pc, n) end
    return list
 end
 
---- The only instruction that may have made what is in a register; copies are passed over.
----@return integer? place, integer? the register that it wrote to
+--- The usages of what an instruction reads.
+---@param from integer the first of its `reads` that counts
+---@return Usage[]
+function Run:operands(ins, from)
+   local list = {}
+   for i = from, #ins.reads - (ins.is_open and 1 or 0) do
+      list[#list + 1] = self:found(ins.at, ins.reads[i])
+   end
+   return ins.is_open and self:add_results(ins.at - 1, list) or list
+end
+
+--- The only instruction that may have written a register.
+---@return tidemill.Instruction?
+function Run:writer(pc, register)
+   local writers = flow.writers(self.list, self.list[pc], register)
+   return #writers == 1 and writers[1] or nil
+end
+
+--- Like Run:writer, but moves are passed over.
 function Run:origin(pc, register)
-   local writers = self.writers(pc, register)
-   local ins = #writers == 1 and self.list[writers[1]]
-   if ins and ins.op == "MOV" then return self:origin(writers[1], ins.d) end
-   if #writers == 1 then return writers[1], register end
+   local ins = self:writer(pc, register)
+   if ins and ins.op == "MOV" then return self:origin(ins.at, ins.d) end
+   return ins
 end
 
 --- A captured variable, as Run:constant gives it. One that is assigned is unknown.
@@ -129,10 +134,10 @@ end
 --- What is in a register, if that is a global or a captured variable, or a member of one.
 ---@return any value, string? its name, boolean? whether it is known to stay the same
 function Run:constant(pc, register)
-   local at = self:origin(pc, register)
-   local ins = self.list[at or ENTRY] or {}
+   local ins = self:origin(pc, register) or {}
    if ins.op == "UGET" then return captured(self.f, ins.d + 1) end
-   local t = ins.op == "GGET" and getfenv(self.f) or ins.op == "TGETS" and self:constant(at, ins.b)
+   local t = ins.op == "GGET" and getfenv(self.f)
+      or ins.op == "TGETS" and self:constant(ins.at, ins.b)
    if type(t) ~= "table" then return nil end
    local value = rawget(t, ins.constant)
    if type(value) == "function" and not is_of_library(t, ins.constant, value) then return nil end
@@ -164,7 +169,7 @@ end
 --- Note that the callee of a call may be replaced.
 ---@param site table {run =} for a function of the script, or {make =, result =}
 function Run:add_site(pc, name, site)
-   site.pc, site.name = self.writers(pc, self.list[pc].a)[1], name
+   site.ins, site.name = self:writer(pc, self.list[pc].a), name
    table.insert(self.sites, site)
 end
 
@@ -172,11 +177,10 @@ function Run:copy(pc, callee, name, values)
    local site = { make = PARTIAL[callee], record = values[1], result = self:result(pc, 1) }
    if callee == records.with then
       local ins = self.list[pc]
-      local fixed = ins.op:find("T$") and ins.d or ins.c
-      local has_two = fixed - (ins.op:find("^CALLM") and 0 or 1) >= 2
-      local made = has_two and self.list[self:origin(pc, ins.a + 3) or ENTRY]
+      local has_two = #ins.reads - (ins.is_open and 2 or 1) >= 2
+      local made = has_two and self:origin(pc, ins.a + 3) or nil
       site.fields = values[2] or self.set:foreign()
-      if not (made and CONSTRUCTORS[made.op]) then self.set:escape(site.fields) end
+      if not bytecode.makes_table(made) then self.set:escape(site.fields) end
    end
    self.set:mark(site.result, "is_made")
    self:add_site(pc, name, site)
@@ -185,16 +189,15 @@ end
 
 --- @return boolean whether a call is `emit(...)`
 function Run:calls_emit(pc)
-   local writers = self.writers(pc, self.list[pc].a)
-   local ins = #writers == 1 and self.list[writers[1]]
+   local ins = self:writer(pc, self.list[pc].a)
    return ins and ins.op == "MOV" and ins.d == self.emit
 end
 
 --- If more is done with `emit` than to call it, anything may be emitted.
 function Run:check_emit()
    local uses = 0
-   for pc, ins in ipairs(self.list) do
-      if rewriting.uses(self.f, pc, ins, self.emit) then uses = uses + 1 end
+   for _, ins in ipairs(self.list) do
+      if rewriting.uses(ins, self.emit) then uses = uses + 1 end
    end
    if uses ~= self.emit_calls then self.set:join(self.emitted, self.set:foreign()) end
 end
@@ -236,15 +239,13 @@ function Run:inserts_last(pc, values)
 end
 
 function Run:call(pc, ins)
-   local is_tail, is_open = ins.op:find("T$"), ins.op:find("^CALLM")
-   local last = ins.a + (is_tail and ins.d or ins.c) + (is_open and 1 or 0)
-   local values = self:range(pc, ins.a + 2, last, is_open)
+   local values = self:operands(ins, 2)
    self.set:escape(self:found(pc, ins.a))
    if not self:follow_call(pc, values) then
       self:escape(values)
       self.set:join(self:results_of(pc), self.set:foreign())
    end
-   if is_tail then self:give(self:range(pc + 1, 1, 0, true)) end
+   if bytecode.returns(ins) then self:give(self:add_results(pc, {})) end
 end
 
 --- What instructions do, by their names.
@@ -268,35 +269,26 @@ function STEPS.TSETV(run, pc, ins)
 end
 
 function STEPS.TSETM(run, pc, ins)
-   for _, value in ipairs(run:range(pc, 1, 0, true)) do
+   for _, value in ipairs(run:operands(ins, 2)) do
       run:store(run:found(pc, ins.a - 1), ANY, value)
    end
 end
 
 function STEPS.TDUP(run, pc, ins)
-   for name in next, jutil.funck(run.f, -ins.d - 1) do
+   for name in next, ins.literal do
       run.set:member(run:written(pc, ins.a), type(name) == "string" and name or ANY)
    end
 end
 
-function STEPS.RET0() end
-function STEPS.RET1(run, pc, ins) run:give(run:range(pc, ins.a, ins.a)) end
-function STEPS.RET(run, pc, ins) run:give(run:range(pc, ins.a, ins.a + ins.d - 2)) end
-function STEPS.RETM(run, pc, ins) run:give(run:range(pc, ins.a, ins.a + ins.d - 1, true)) end
-function STEPS.CAT(run, pc, ins) run:escape(run:range(pc, ins.b, ins.c)) end
-
-function STEPS.ITERC(run, pc, ins) run:escape(run:range(pc, ins.a - 3, ins.a - 1)) end
-STEPS.ITERN = STEPS.ITERC
+function STEPS.RET(run, _, ins) run:give(run:operands(ins, 1)) end
+STEPS.RET1, STEPS.RETM = STEPS.RET, STEPS.RET
 
 for op in next, CALLS do STEPS[op] = Run.call end
 for op in next, MOVES do STEPS[op] = STEPS.MOV end
 
 function Run:step(pc, ins)
    if STEPS[ins.op] then return STEPS[ins.op](self, pc, ins) end
-   if HARMLESS[ins.op] then return end
-   for _, register in ipairs(rewriting.operands(self.f, pc, ins)) do
-      self.set:escape(self:found(pc, register))
-   end
+   if not HARMLESS[ins.op] then self:escape(self:operands(ins, 1)) end
 end
 
 --- The function, with callees that give partial tables; nil if it has none.
@@ -306,7 +298,7 @@ function Run:rewrite()
    for _, site in ipairs(self.sites) do
       local shape = site.make and usage.shape(site.result)
       local callee = shape and site.make(shape) or site.run and site.run:rewrite()
-      if callee then callees[#callees + 1] = { pc = site.pc, name = site.name, value = callee } end
+      callees[#callees + 1] = callee and { ins = site.ins, name = site.name, value = callee } or nil
    end
    return callees[1] and rewriting.load_constants(self.f, callees)
 end
@@ -326,7 +318,7 @@ local function read(f)
    if info.what ~= "Lua" or info.isvararg then return nil end
    local list = bytecode.instructions(f)
    for _, ins in ipairs(list) do
-      if ins.op == "FNEW" or ins.op == "UCLO" or ins.op:find("^J[FIL]") then return nil end
+      if ins.op == "FNEW" then return nil end
    end
    return list
 end
@@ -341,7 +333,7 @@ function All:run(f, arguments, how)
    if not list or self.size + #list > INSTRUCTIONS_MAX then return nil end
    self.size = self.size + #list
    local run = setmetatable({
-      all = self, set = self.set, f = f, list = list, writers = registers.writers(list),
+      all = self, set = self.set, f = f, list = list,
       arguments = arguments, results = self.set:new(), emitted = self.set:new(), usages = {},
       calls = {}, sites = {}, emit = how.emit, emit_calls = 0, nesting = how.nesting or 0,
    }, Run)
@@ -388,12 +380,10 @@ end
 ---@return boolean
 function M.may_copy(f)
    for _, one in ipairs(bytecode.reach(f)) do
-      local info = jutil.funcinfo(one)
-      for i = 1, info.gcconsts do
-         local constant = jutil.funck(one, -i)
-         if constant == "copy" or constant == "with" then return true end
+      if bytecode.has_constant(one, "copy") or bytecode.has_constant(one, "with") then
+         return true
       end
-      for i = 1, info.upvalues do
+      for i = 1, debug.getinfo(one, "u").nups do
          local _, value = debug.getupvalue(one, i)
          if PARTIAL[value] then return true end
       end

@@ -2,6 +2,7 @@
 --- the line of a CSV file that has them, and reports which of them a file lacks.
 local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
+local flow = require "tidemill.analysis.flow"
 local formats = require "tidemill.api.formats"
 local operators = require "tidemill.api.operators"
 
@@ -62,8 +63,16 @@ local function sorted(set)
    return list
 end
 
-local function is_in_lua(f)
-   return type(f) == "function" and debug.getinfo(f, "S").what == "Lua"
+--- The fields that a function reads of its first parameter: list of {name=, path=, line=}. The list
+--- is empty if the function also assigns to the parameter.
+function M.read_by(f)
+   local found, list = {}, type(f) == "function" and bytecode.instructions(f) or {}
+   for _, ins in ipairs(flow.is_assigned(list, 0) and {} or list) do
+      if ins.op == "TGETS" and ins.b == 0 then
+         found[#found + 1] = { name = ins.constant, path = ins.path, line = ins.line }
+      end
+   end
+   return found
 end
 
 --- The fields that the operators after a source read of its records.
@@ -72,8 +81,7 @@ function M.read_of(job, source)
    for _, node in ipairs(job.nodes) do
       if M.source_of(node) == source then
          if type(node.field) == "string" then names[node.field] = true end
-         local reads = is_in_lua(node.fn) and not node.gets_batches
-         for _, field in ipairs(reads and bytecode.fields_read(node.fn) or {}) do
+         for _, field in ipairs(not node.gets_batches and M.read_by(node.fn) or {}) do
             names[field.name] = true
          end
       end
@@ -82,20 +90,18 @@ function M.read_of(job, source)
 end
 
 --- Whether an instruction reads a field of a value, and not a function of a library or a method.
-local function is_field(list, i)
-   local ins, before = list[i], list[i - 1]
-   if ins.op ~= "TGETS" then return false end
-   local is_method = before and before.op == "MOV" and before.d == ins.b and before.a > ins.a
-   local from = bytecode.writer_of(list, i, ins.b)
-   return not is_method and not (from and (from.op == "GGET" or from.op == "UGET"))
+local function is_field(list, ins)
+   if ins.op ~= "TGETS" or bytecode.gets_method(list, ins) then return false end
+   local from = flow.writer(list, ins, ins.b)
+   return not (from and (from.op == "GGET" or from.op == "UGET"))
 end
 
 --- All names of fields that the job's functions read, of any value: as the script spells them.
 function M.spelled(job)
    local names = {}
    local function visit(list)
-      for i in ipairs(list) do
-         if is_field(list, i) then names[list[i].constant] = true end
+      for _, ins in ipairs(list) do
+         if is_field(list, ins) then names[ins.constant] = true end
       end
    end
    for _, f in ipairs(M.functions_of(job)) do bytecode.each_function(f, visit) end
@@ -112,7 +118,7 @@ function M.aggregated(job)
    for _, node in ipairs(job.nodes) do
       for _, part in ipairs(node.parts or {}) do
          if part.field then names[part.field] = true end
-         for _, field in ipairs(is_in_lua(part.fn) and bytecode.fields_read(part.fn) or {}) do
+         for _, field in ipairs(M.read_by(part.fn)) do
             names[field.name] = true
          end
       end

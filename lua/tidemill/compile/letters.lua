@@ -1,6 +1,7 @@
 --- What loops do for dead letters, so that `tidemill retry` can feed them in again
 --- (engine/pipeline/script/letters). Each variant of a segment is a segment too, for codegen.lua.
 local bytecode = require "tidemill.analysis.bytecode"
+local flow = require "tidemill.analysis.flow"
 
 local M = {}
 
@@ -40,8 +41,8 @@ local function may_change_tables(f)
    local found = false
    for _, reached in ipairs(bytecode.reach(f)) do
       bytecode.each_function(reached, function(list)
-         for i, ins in ipairs(list) do
-            local maker = ins.op:find("^TSET[VSB]") and (bytecode.writer_of(list, i, ins.b) or ins)
+         for _, ins in ipairs(list) do
+            local maker = ins.op:find("^TSET[VSB]") and (flow.writer(list, ins, ins.b) or ins)
             found = found or maker and maker.op ~= "TNEW" and maker.op ~= "TDUP"
          end
       end)

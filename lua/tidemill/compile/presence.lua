@@ -5,7 +5,7 @@
 local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fields = require "tidemill.compile.fields"
-local jutil = require "jit.util"
+local flow = require "tidemill.analysis.flow"
 
 local M = {}
 
@@ -21,26 +21,6 @@ local EXAMINES = { tonumber = true, number = true, match = true, gmatch = true, 
    len = true, starts_with = true, ends_with = true, contains = true }
 
 local FIRST_ARGUMENT = 2 -- registers after the function
-
---- The instruction that made the value which a register has before instruction i.
----@param list table[]
----@param i integer
----@param register integer
----@return table instruction empty for a parameter
-local function origin(list, i, register)
-   for at = i - 1, 1, -1 do
-      local ins = list[at]
-      if ins.a == register and bytecode.writes(ins) then
-         -- In `a > 1 and e.x`, a jump over the comparison's false and true follows the read.
-         local is_skipped = ins.op == "KPRI" and at > 4 and list[at - 2].op == "KPRI"
-            and list[at - 3].op == "JMP" and list[at - 4].op == "TGETS"
-         if is_skipped then return list[at - 4] end
-         if ins.op ~= "MOV" then return ins end
-         register = ins.d
-      end
-   end
-   return {}
-end
 
 --- The register that an instruction tests for nil, if any.
 ---@param ins table
@@ -62,8 +42,8 @@ local function handled_by(list, i)
    if ins.op == "IST" or ins.op == "ISTC" then
       return list[i + 2].constant == "" and ins.d or nil
    end
-   local examines = ins.op:find("^CALL") and EXAMINES[origin(list, i, ins.a).constant]
-   return examines and ins.a + FIRST_ARGUMENT or nil
+   local callee = ins.op:find("^CALL") and flow.origin(list, ins, ins.a)
+   return callee and EXAMINES[callee.constant] and ins.a + FIRST_ARGUMENT or nil
 end
 
 --- The instruction that read a register's value from a field, if one did.
@@ -72,7 +52,12 @@ end
 ---@param register integer?
 ---@return table?
 local function read_of(list, i, register)
-   local ins = register and origin(list, i, register)
+   local ins = register and flow.origin(list, list[i], register)
+   -- In `a > 1 and e.x`, a jump over the comparison's false and true follows the read.
+   if ins and ins.op == "KPRI" and ins.at > 4 and list[ins.at - 2].op == "KPRI"
+      and list[ins.at - 3].op == "JMP" then
+      ins = list[ins.at - 4]
+   end
    return ins and ins.op == "TGETS" and ins or nil
 end
 
@@ -101,7 +86,7 @@ local function scan(search, f, how)
       local handled = read_of(list, i, handled_by(list, i))
       if handled then search.handled[handled.constant] = true end
       if ins.op == "ISEQS" or ins.op == "ISNES" then
-         note_comparison(search, compared, read_of(list, i, ins.a), jutil.funck(f, -ins.d - 1))
+         note_comparison(search, compared, read_of(list, i, ins.a), ins.literal)
       elseif ins.op == "FNEW" then
          scan(search, ins.constant, {})
       end

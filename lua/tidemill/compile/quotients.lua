@@ -2,6 +2,7 @@
 --- an index or the limit of a loop, and the product of two Lua numbers is rounded.
 local bytecode = require "tidemill.analysis.bytecode"
 local doubts = require "tidemill.api.doubts"
+local flow = require "tidemill.analysis.flow"
 local integers = require "tidemill.values.integers"
 local jutil = require "jit.util"
 
@@ -13,7 +14,7 @@ local SHIFTS = { ADDVN = true, ADDNV = true, SUBVN = true }
 --- What a register holds: the name of a variable or field, else its instruction or parameter.
 ---@return string|table
 local function name_of(f, list, ins, register)
-   local writer, first = bytecode.origin(list, ins, register)
+   local writer, first = flow.origin(list, ins, register)
    if not writer then return "parameter " .. first end
    return writer.op == "UGET" and jutil.funcuvname(f, writer.d) or writer.constant or writer
 end
@@ -21,7 +22,7 @@ end
 --- The division whose quotient, perhaps rounded, is in a register.
 ---@return table?
 local function division_in(f, list, ins, register)
-   local writer = bytecode.origin(list, ins, register)
+   local writer = flow.origin(list, ins, register)
    if not writer or writer.op:find("^DIVV") then return writer end
    if SHIFTS[writer.op] then return division_in(f, list, writer, writer.b) end
    if writer.op ~= "CALL" or not ROUNDS[name_of(f, list, writer, writer.a)] then return nil end
@@ -39,8 +40,7 @@ function M.multiplies_back(f, line, divisor)
       local division = division_in(f, list, ins, quotient)
       if not division or division.line ~= line then return false end
       if ins.op ~= "MULVV" then
-         return division.op == "DIVVN" and division.c == factor
-            and jutil.funck(f, factor) == divisor
+         return division.op == "DIVVN" and division.c == factor and ins.literal == divisor
       end
       return division.op == "DIVVV"
          and name_of(f, list, ins, factor) == name_of(f, list, division, division.c)

@@ -3,42 +3,18 @@
 local bytecode = require "tidemill.analysis.bytecode"
 local dumps = require "tidemill.analysis.dumps"
 local ffi = require "ffi"
-local jutil = require "jit.util"
-
-local band, rshift = bit.band, bit.rshift
 
 local M = {}
 
 local SLOTS_MAX = 250 -- LJ_MAX_SLOTS
 local UPVALUES_MAX = 60 -- LJ_MAX_UPVAL
 
--- Kinds of operands that are registers: dst, base, var and rbase of LuaJIT's lj_bc.h.
-local function is_register(kind) return kind >= 1 and kind <= 4 end
-
---- Which operands of an instruction are registers: a, b, c, or the wide d instead of b and c.
----@return boolean a, boolean b, boolean c, boolean d
-local function registers_of(f, pc)
-   local _, mode = jutil.funcbc(f, pc)
-   local b, c = band(rshift(mode, 3), 15), is_register(band(rshift(mode, 7), 15))
-   return is_register(band(mode, 7)), is_register(b), b ~= 0 and c, b == 0 and c
-end
-
 --- Whether an instruction has a register as an operand.
-function M.uses(f, pc, ins, register)
-   local a, b, c, d = registers_of(f, pc)
-   return a and ins.a == register or b and ins.b == register or c and ins.c == register
-      or d and ins.d == register
-end
-
---- The registers that an instruction reads, if it names each of them.
----@return integer[]
-function M.operands(f, pc, ins)
-   local a, b, c, d = registers_of(f, pc)
-   local list = {}
-   if a and not bytecode.writes(ins) then list[1] = ins.a end
-   if b then list[#list + 1] = ins.b end
-   if c or d then list[#list + 1] = c and ins.c or ins.d end
-   return list
+function M.uses(ins, register)
+   for name in pairs(ins.registers) do
+      if ins[name] == register then return true end
+   end
+   return false
 end
 
 --- An instruction as a number.
@@ -47,12 +23,11 @@ function M.encode(op, a, d)
 end
 
 --- The same instruction, with the registers above `above` moved up.
-function M.move_registers(f, pc, ins, above, by)
-   local a, b, c, d = registers_of(f, pc)
-   local function moved(is_one, value) return is_one and value > above and value + by or value end
-   local rest = moved(d, ins.d)
-   if not d then rest = moved(b, ins.b) * 2 ^ 8 + moved(c, ins.c) end
-   return M.encode(ins.op, moved(a, ins.a), rest)
+function M.move_registers(ins, above, by)
+   local function moved(name)
+      return ins.registers[name] and ins[name] > above and ins[name] + by or ins[name]
+   end
+   return M.encode(ins.op, moved "a", ins.registers.d and moved "d" or moved "b" * 256 + moved "c")
 end
 
 local function write_number(value)
@@ -99,17 +74,15 @@ end
 
 --- Let instructions give their register A a constant value, whatever they gave it before.
 ---@param f function
----@param constants {pc: integer, name: string, value: any}[] the name is for tracebacks
+---@param constants {ins: tidemill.Instruction, name: string, value: any}[] tracebacks show the name
 ---@return function? nil if this cannot be done
 function M.load_constants(f, constants)
    local code, count, changes = dumps.of(f), debug.getinfo(f, "u").nups, {}
-   if not code or not dumps.find_pieces(code).upvalue_names or count + #constants > UPVALUES_MAX then
-      return nil
-   end
+   local has_names = code and dumps.find_pieces(code).upvalue_names
+   if not has_names or count + #constants > UPVALUES_MAX then return nil end
    for i, constant in ipairs(constants) do
       code = add_upvalue(code, constant.name:match("^[^%z]*"))
-      local register = band(rshift(jutil.funcbc(f, constant.pc), 8), 0xff)
-      changes[constant.pc] = M.encode("UGET", register, count + i - 1)
+      changes[constant.ins.at] = M.encode("UGET", constant.ins.a, count + i - 1)
    end
    local made = load_changed(f, code, changes, 0)
    for i, constant in ipairs(made and constants or {}) do

@@ -5,7 +5,6 @@
 --- which stands for its code and all that it has captured.
 local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
-local jutil = require "jit.util"
 local lists = require "tidemill.values.lists"
 local records = require "tidemill.values.records"
 local terms = require "tidemill.compile.terms"
@@ -144,15 +143,9 @@ end
 -- function. A frame has f, registers, pc, and `many`: the results of the last call.
 local step = {}
 
----@param frame table
----@param index integer
+---@param ins tidemill.Instruction
 ---@return table term
-local function number_at(frame, index) return constant(jutil.funck(frame.f, index)) end
-
----@param frame table
----@param index integer
----@return any
-local function object_at(frame, index) return jutil.funck(frame.f, -index - 1) end
+local function literal(ins) return constant(ins.literal) end
 
 --- Add two tests: the jump that follows is taken if the condition holds, or if it does not.
 ---@param yes string
@@ -171,25 +164,27 @@ local function add_tests(yes, no, condition)
 end
 
 ---@param sign string
----@param read fun(frame: table, index: integer): table the second operand
+---@param read fun(ins: tidemill.Instruction, frame: table): table the second operand
 ---@return function
 local function comparing(sign, read)
-   return function(way, frame, ins) return way:apply(sign, frame[ins.a], read(frame, ins.d)) end
+   return function(way, frame, ins) return way:apply(sign, frame[ins.a], read(ins, frame)) end
 end
 
-add_tests("ISLT", "ISGE", comparing("<", rawget))
-add_tests("ISLE", "ISGT", comparing("<=", rawget))
-add_tests("ISEQV", "ISNEV", comparing("==", rawget))
-add_tests("ISEQN", "ISNEN", comparing("==", number_at))
-add_tests("ISEQS", "ISNES", comparing("==", function(f, d) return constant(object_at(f, d)) end))
-add_tests("ISEQP", "ISNEP", comparing("==", function(_, d) return PRIMITIVES[d] end))
+local function in_d(ins, frame) return frame[ins.d] end
+
+add_tests("ISLT", "ISGE", comparing("<", in_d))
+add_tests("ISLE", "ISGT", comparing("<=", in_d))
+add_tests("ISEQV", "ISNEV", comparing("==", in_d))
+add_tests("ISEQN", "ISNEN", comparing("==", literal))
+add_tests("ISEQS", "ISNES", comparing("==", literal))
+add_tests("ISEQP", "ISNEP", comparing("==", function(ins) return PRIMITIVES[ins.d] end))
 add_tests("IST", "ISF", function(_, frame, ins) return frame[ins.d] end)
 add_tests("ISTC", "ISFC", function(_, frame, ins) return frame[ins.d] end)
 
 for name, sign in pairs { ADD = "+", SUB = "-", MUL = "*", DIV = "/", MOD = "%" } do
    step[name .. "VV"] = function(way, r, i) r[i.a] = way:apply(sign, r[i.b], r[i.c]) end
-   step[name .. "VN"] = function(way, r, i) r[i.a] = way:apply(sign, r[i.b], number_at(r, i.c)) end
-   step[name .. "NV"] = function(way, r, i) r[i.a] = way:apply(sign, number_at(r, i.c), r[i.b]) end
+   step[name .. "VN"] = function(way, r, i) r[i.a] = way:apply(sign, r[i.b], literal(i)) end
+   step[name .. "NV"] = function(way, r, i) r[i.a] = way:apply(sign, literal(i), r[i.b]) end
 end
 for op, sign in pairs { NOT = "not ", UNM = "-", LEN = "#" } do
    step[op] = function(way, r, i) r[i.a] = terms.make("unary", sign, { way:term(r[i.d]) }) end
@@ -203,13 +198,13 @@ function step.CAT(way, r, i)
    r[i.a] = text
 end
 
-function step.JMP(_, r, i) r.pc = r.pc + i.d - 0x8000 end
+function step.JMP(_, r, i) r.pc = i.goal end
 function step.MOV(_, r, i) r[i.a] = r[i.d] end
-function step.KSTR(_, r, i) r[i.a] = constant(object_at(r, i.d)) end
+function step.KSTR(_, r, i) r[i.a] = constant(i.constant) end
 function step.KSHORT(_, r, i) r[i.a] = constant(i.d < 0x8000 and i.d or i.d - 0x10000) end
-function step.KNUM(_, r, i) r[i.a] = number_at(r, i.d) end
+function step.KNUM(_, r, i) r[i.a] = literal(i) end
 function step.KPRI(_, r, i) r[i.a] = PRIMITIVES[i.d] end
-step.KCDATA = step.KSTR
+step.KCDATA = step.KNUM
 
 function step.KNIL(_, r, i)
    for at = i.a, i.d do r[at] = NIL end
@@ -225,7 +220,7 @@ function step.TNEW(_, r, i) r[i.a] = { fields = {} } end
 
 function step.TDUP(_, r, i)
    local fields = {}
-   for key, value in next, object_at(r, i.d) do
+   for key, value in next, i.literal do
       if type(key) ~= "boolean" and type(value) ~= "table" then fields[key] = constant(value) end
    end
    r[i.a] = { fields = fields }
@@ -239,7 +234,7 @@ function step.TSETS(way, r, i) way:set(r[i.b], constant(i.constant), r[i.a]) end
 function step.TSETB(way, r, i) way:set(r[i.b], constant(i.c), r[i.a]) end
 
 function step.TSETM(way, r, i)
-   local first = number_at(r, i.d).value % 2 ^ 32
+   local first = literal(i).value % 2 ^ 32
    for k, value in ipairs(r.many) do way:set(r[i.a - 1], constant(first + k - 1), value) end
 end
 
@@ -252,36 +247,29 @@ local function nth(results, n)
    return terms.make("index", "result", { results.rest, constant(n - #results + 1) })
 end
 
+--- The values that an instruction reads.
 ---@param r table a frame
----@param first integer
----@param count integer
----@param has_many boolean? the results of the last call follow
+---@param ins tidemill.Instruction
+---@param from integer the first of its `reads` that counts
 ---@return table values
-local function take(r, first, count, has_many)
-   local list = {}
-   for k = 1, count do list[k] = r[first + k - 1] end
-   for k, value in ipairs(has_many and r.many or {}) do list[count + k] = value end
-   list.rest = has_many and r.many.rest or nil
+local function take(r, ins, from)
+   local list, count = {}, #ins.reads - from + (ins.is_open and 0 or 1)
+   for k = 1, count do list[k] = r[ins.reads[from + k - 1]] end
+   for k, value in ipairs(ins.is_open and r.many or {}) do list[count + k] = value end
+   list.rest = ins.is_open and r.many.rest or nil
    return list
 end
 
 function step.CALL(way, r, i)
-   local has_many = i.op == "CALLM"
-   r.many = way:call(r[i.a], take(r, i.a + 2, has_many and i.c or i.c - 1, has_many))
+   r.many = way:call(r[i.a], take(r, i, 2))
+   if bytecode.returns(i) then return true end
    for k = 1, i.b - 1 do r[i.a + k - 1] = nth(r.many, k) end
    return way.has_failed
 end
-step.CALLM = step.CALL
-
-function step.CALLT(way, r, i)
-   local has_many = i.op == "CALLMT"
-   r.many = way:call(r[i.a], take(r, i.a + 2, has_many and i.d or i.d - 1, has_many))
-   return true
-end
-step.CALLMT = step.CALLT
+step.CALLM, step.CALLT, step.CALLMT = step.CALL, step.CALL, step.CALL
 
 function step.RET(_, r, i)
-   r.many = i.op == "RETM" and take(r, i.a, i.d, true) or take(r, i.a, i.d - 1)
+   r.many = take(r, i, 1)
    return true
 end
 step.RET0, step.RET1, step.RETM = step.RET, step.RET, step.RET
@@ -293,10 +281,9 @@ local code_by_function = setmetatable({}, { __mode = "k" })
 ---@return table|false
 local function code_of(f)
    if code_by_function[f] == nil then
-      local list = debug.getinfo(f, "S").what ~= "C" and jutil.funcinfo(f).source
-         and bytecode.instructions(f) or false
+      local list = debug.getinfo(f, "S").what ~= "C" and bytecode.as_patched(f)
       for _, ins in ipairs(list or {}) do
-         if not step[ins.op] or ins.op == "JMP" and ins.d < 0x8000 then list = false end
+         if not step[ins.op] or ins.op == "JMP" and ins.goal <= ins.at then list = false end
       end
       code_by_function[f] = list
    end

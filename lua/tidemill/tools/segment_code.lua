@@ -1,21 +1,7 @@
 --- The functions of the script that a segment calls, and the marks that LuaJIT has left in them.
 local bytecode = require "tidemill.analysis.bytecode"
-local jutil = require "jit.util"
-local vmdef = require "jit.vmdef"
 
 local M = {}
-
-local band = bit.band
-
--- Marks by opcode. J: LuaJIT has compiled a trace here, whose number is in the instruction.
--- I: LuaJIT gave up here.
-local MARKS = {}
-for i = 0, #vmdef.bcnames / 6 - 1 do
-   local name = vmdef.bcnames:sub(i * 6 + 1, i * 6 + 6)
-   MARKS[i] = name:match("^([IJ])FORL") or name:match("^([IJ])ITERL") or name:match("^([IJ])LOOP")
-      or name:match("^(J)FUNCF")
-end
-M.MARKS = MARKS
 
 --- The functions of a node that run for records.
 function M.functions_of(node)
@@ -39,11 +25,8 @@ function M.nodes_of(plan, segment)
 end
 
 local function has_trace(f)
-   local pc, ins = 0, jutil.funcbc(f, 0)
-   while ins do
-      if MARKS[band(ins, 0xff)] == "J" then return true end
-      pc = pc + 1
-      ins = jutil.funcbc(f, pc)
+   for _, mark in ipairs(bytecode.marks(f)) do
+      if mark.trace then return true end
    end
    return false
 end

@@ -1,5 +1,6 @@
 --- Reports what LuaJIT compiled of a job: which loops, and which functions of the script kept a
 --- loop from being compiled. `explain` prints the report, and tests check it.
+local bytecode = require "tidemill.analysis.bytecode"
 local inner_loops = require "tidemill.compile.inner_loops"
 local jutil = require "jit.util"
 local segment_code = require "tidemill.tools.segment_code"
@@ -7,8 +8,6 @@ local vmdef = require "jit.vmdef"
 local views = require "tidemill.values.views"
 
 local M = {}
-
-local band = bit.band
 
 --- What was noted since start().
 local state
@@ -55,19 +54,12 @@ local function on_trace(what, trace, func, pc, other, extra)
    end
 end
 
---- Byte codes of loops that LuaJIT has given up on.
-local BLACKLISTED = { IFORL = true, IITERL = true, ILOOP = true, IFUNCF = true, IFUNCV = true }
-
+--- Whether LuaJIT has given up on a function, or on one of its loops.
 local function is_blacklisted(f)
-   if not jutil.funcinfo(f).proto then return false end
-   local pc = 0
-   while true do
-      local ins = jutil.funcbc(f, pc)
-      if not ins then return false end
-      local op = vmdef.bcnames:sub(band(ins, 255) * 6 + 1, band(ins, 255) * 6 + 6):gsub("%s+$", "")
-      if BLACKLISTED[op] then return true end
-      pc = pc + 1
+   for _, mark in ipairs(bytecode.marks(f)) do
+      if not mark.trace then return true end
    end
+   return false
 end
 
 --- Begin to note what LuaJIT does. @param plan table the plan of this Lua state

@@ -1,31 +1,9 @@
 -- Goal: a script's functions are read as they are written, at every optimization of the compiler.
 -- Method: small functions.
-require "half"
+local half = require "half"
 local bytecode = require "tidemill.analysis.bytecode"
 
 local function compile(text) return assert(loadstring(text, "@job.lua")) end
-
-local function fields_of(text)
-   local list = {}
-   for i, field in ipairs(bytecode.fields_read(compile("return " .. text)())) do
-      list[i] = field.name .. ":" .. field.line
-   end
-   return table.concat(list, " ")
-end
-
-describe("fields_read", function()
-   it("finds the fields of the first parameter, with their lines", function()
-      assert.equal("a:1 b:2", fields_of "function(e, x) return e.a + x.y,\n e.b.c end")
-      assert.equal("a:1 b:1", fields_of "function(e) if e.a == 'x' then return e.b end end")
-      assert.equal("a:1", fields_of "function(e) do local e = {} e.x = e.y end return e.a end")
-   end)
-
-   it("finds none where the parameter becomes something else", function()
-      assert.equal("", fields_of "function(e) e = e.a return e.b end")
-      assert.equal("", fields_of "function(e) if e.a then e = {} end return e.b end")
-      assert.equal("", fields_of "function(e) e = f() return e.b end")
-   end)
-end)
 
 it("functions inside of functions are visited", function()
    local globals = {}
@@ -47,4 +25,25 @@ it("functions are reached through what they captured, once each", function()
    assert.same({}, bytecode.reach(print))
    assert.same({}, bytecode.reach(nil))
    assert.same({ f, g }, bytecode.reach(f, { [h] = true }))
+end)
+
+it("an instruction tells which registers it reads", function()
+   local function reads(body, op)
+      for _, ins in ipairs(bytecode.instructions(compile("local a, b, c = ... " .. body))) do
+         if ins.op == op then return ins.reads end
+      end
+   end
+   assert.same({ 1, 0, 2 }, reads("b[c] = a", "TSETV"))
+   assert.same({ 3, 5, 6 }, reads("a(b, c)", "CALL"))
+   assert.same({ 3, 5, 6 }, reads("return a(b, ...)", "CALLMT"))
+   assert.same({ 0, 2 }, reads("return a & c", "BAND"))
+end)
+
+it("a function is read as it was written, also after LuaJIT has compiled its loop", function()
+   local f = compile "local n = 0 for i = 1, 1000 do n = n + i end return n"
+   local before = bytecode.instructions(f)
+   half.compile_afresh(f)
+   assert.is_number(bytecode.marks(f)[1].trace)
+   assert.are_not.same(before, bytecode.as_patched(f))
+   assert.same(before, bytecode.instructions(f))
 end)

@@ -1,5 +1,5 @@
 local half = require "half" -- first: it loads the modules under their own names
-local bytecode = require "tidemill.analysis.bytecode"
+local fields = require "tidemill.compile.fields"
 local field_names = require "tidemill.api.field_names"
 
 it("a function of the script stays what it is", function()
@@ -10,7 +10,7 @@ end)
 
 it("the bytecode of a name shows the fields that it reads", function()
    local f = field_names.check("key_by", { "user", "shop" }, { is_key = true })
-   local read = bytecode.fields_read(f)
+   local read = fields.read_by(f)
    assert.same({ "user", "shop" }, { read[1].name, read[2].name })
    assert.same({ "user", "shop" }, field_names.of(f))
    assert.same({ "ann", 1 }, f { user = "ann", shop = 1 })

@@ -29,3 +29,25 @@ it("functions spell the fields that they read, also of tables and of kept record
          :print()]]
    assert.equal("Key ad name", spelled)
 end)
+
+local function fields_of(text)
+   local list = {}
+   for i, field in ipairs(fields.read_by(half.as_script("return " .. text))) do
+      list[i] = field.name .. ":" .. field.line
+   end
+   return table.concat(list, " ")
+end
+
+describe("read_by", function()
+   it("finds the fields of the first parameter, with their lines", function()
+      assert.equal("a:1 b:2", fields_of "function(e, x) return e.a + x.y,\n e.b.c end")
+      assert.equal("a:1 b:1", fields_of "function(e) if e.a == 'x' then return e.b end end")
+      assert.equal("a:1", fields_of "function(e) do local e = {} e.x = e.y end return e.a end")
+   end)
+
+   it("finds none where the parameter becomes something else", function()
+      assert.equal("", fields_of "function(e) e = e.a return e.b end")
+      assert.equal("", fields_of "function(e) if e.a then e = {} end return e.b end")
+      assert.equal("", fields_of "function(e) e = f() return e.b end")
+   end)
+end)

@@ -13,7 +13,7 @@ end]]
 ---@param f function
 ---@return string? how the trace of its loop ends
 local function link_of(f)
-   for _, ins in ipairs(bytecode.instructions(f)) do
+   for _, ins in ipairs(bytecode.as_patched(f)) do
       if ins.op == "JFORL" then return jutil.traceinfo(ins.d).linktype end
    end
 end

@@ -46,9 +46,9 @@ end)
 it("registers above another one move up, and no other operand", function()
    local f = compile "local a, b, c, d = ... a = b.x d = d[c] c = a(b, d) return 200"
    local function moved(op)
-      for pc, ins in ipairs(bytecode.instructions(f)) do
+      for _, ins in ipairs(bytecode.instructions(f)) do
          if ins.op == op then
-            local word = rewriting.move_registers(f, pc, ins, 1, 10)
+            local word = rewriting.move_registers(ins, 1, 10)
             return ("%08x"):format(word), ("%08x"):format(rewriting.encode(op, ins.a, ins.d))
          end
       end

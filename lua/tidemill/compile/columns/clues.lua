@@ -56,7 +56,7 @@ local function may_give(f, name)
    for _, ins in ipairs(bytecode.instructions(f)) do
       local op = ins.op
       if ins.constant == name and op ~= "TGETS" or COPIES[ins.constant]
-         or op == "TDUP" and rawget(jutil.funck(f, -ins.d - 1), name) ~= nil
+         or op == "TDUP" and rawget(ins.literal, name) ~= nil
          or op == "RET1" and ins.a < jutil.funcinfo(f).params
          or op == "FNEW" and may_give(ins.constant, name) then
          return true

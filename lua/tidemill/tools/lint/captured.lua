@@ -5,10 +5,11 @@
 ---     a setup   the same without a key
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
+local flow = require "tidemill.analysis.flow"
 
 local M = {}
 
-local origins = bytecode.origins
+local makes_table, origins = bytecode.makes_table, flow.origins
 
 local LOOP_ENDS = { FORI = "FORL", ISNEXT = "ITERN" }
 
@@ -17,30 +18,19 @@ local LOOP_ENDS = { FORI = "FORL", ISNEXT = "ITERN" }
 ---@return boolean
 local function begins(text, start) return text:sub(1, #start) == start end
 
----@param ins table
----@return boolean
-local function makes_table(ins) return ins.op == "TNEW" or ins.op == "TDUP" end
-
 ---@param slot string
 ---@return boolean
 local function has_key(slot) return slot:find("[*#]/") ~= nil end
 
---- The instructions that can run from one on.
+--- Like flow.reached, but a numeric loop counts as running at least once.
 ---@param list table[]
 ---@param first integer
 ---@param goes_on fun(ins: table, to: integer): boolean
 ---@return table<integer, true>
 local function reached(list, first, goes_on)
-   local set, waiting = { [first] = true }, { first }
-   while waiting[1] do
-      local ins = list[table.remove(waiting)]
-      for _, to in ipairs(bytecode.successors(ins)) do
-         if list[to] and not set[to] and goes_on(ins, to) then
-            set[to], waiting[#waiting + 1] = true, to
-         end
-      end
-   end
-   return set
+   return flow.reached(list, first, function(ins, to)
+      return not (ins.op == "FORI" and to == ins.goal) and goes_on(ins, to)
+   end)
 end
 
 --- The instructions that may have made the value of a write.
@@ -78,7 +68,7 @@ local function describe(f, list)
       if ins.how then mark_clearing(list, ins) end
       if ins.op == "UGET" then ins.value = select(2, debug.getupvalue(f, ins.d + 1)) end
       ins.takes = {}
-      for i, register in ipairs(ins.op == "MOV" and {} or bytecode.operands(ins)) do
+      for i, register in ipairs(ins.op == "MOV" and {} or ins.reads) do
          local is_indexed = i == 1 and ins.op:find("^T[GS]ET")
          ins.takes[#ins.takes + 1] = not is_indexed and captured.load_of(list, ins, register) or nil
       end
@@ -196,11 +186,11 @@ end
 ---@param known table<string, true>
 ---@param is_in_call boolean?
 local function add_key(list, ins, known, is_in_call)
-   for _, register in ipairs(bytecode.operands(ins)) do
+   for _, register in ipairs(ins.reads) do
       for _, origin in ipairs(origins(list, ins, register)) do
          local input = input_of(list, origin)
          -- One call may return both a key and a value.
-         local name = input or origin.at .. ":" .. select(2, bytecode.origin(list, ins, register))
+         local name = input or origin.at .. ":" .. select(2, flow.origin(list, ins, register))
          if not known[name] and not (is_in_call and origin.op == "PARAM") then
             known[name] = true
             if not input then add_key(list, origin, known, is_in_call or may_lose(list, origin)) end
@@ -216,10 +206,10 @@ end
 ---@return boolean
 local function uses_only(list, ins, known)
    if input_of(list, ins) then return true end -- its use decides
-   for _, register in ipairs(bytecode.operands(ins)) do
+   for _, register in ipairs(ins.reads) do
       for _, origin in ipairs(origins(list, ins, register)) do
          local input = input_of(list, origin)
-         local name = input or origin.at .. ":" .. select(2, bytecode.origin(list, ins, register))
+         local name = input or origin.at .. ":" .. select(2, flow.origin(list, ins, register))
          while input and not known[name] and name:find(".", 1, true) do
             name = name:match("^(.*)%.")
          end
@@ -251,9 +241,9 @@ end
 local function gets_filled(list, write, made)
    for _, ins in ipairs(list) do
       if ins.how and ins.slot ~= write.slot and begins(ins.slot, write.slot)
-         or ins.op:find("^TSET[VSB]") and bytecode.origin(list, ins, ins.b) == made
+         or ins.op:find("^TSET[VSB]") and flow.origin(list, ins, ins.b) == made
          or ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant == "insert"
-         and bytecode.origin(list, ins, ins.a + 2) == made then
+         and flow.origin(list, ins, ins.a + 2) == made then
          return true
       end
    end
@@ -412,7 +402,7 @@ local function sets_up(lists, f, write)
    local list, info = lists[f], debug.getinfo(f, "u")
    if info.nparams > 0 or info.isvararg then return false end
    return not builds_on_old(lists, list, write, 1)
-      and stores_result(list, write, reached(list, 1, function() return true end))
+      and stores_result(list, write, flow.reached(list, 1))
 end
 
 ---@param lists table<function, table[]>

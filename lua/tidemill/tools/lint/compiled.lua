@@ -1,30 +1,26 @@
 --- Tells what LuaJIT made of the loops of a running job, for `tidemill stats`. It reads the loops'
 --- bytecode, in which LuaJIT leaves marks; nothing is noted while they run.
+local bytecode = require "tidemill.analysis.bytecode"
 local jutil = require "jit.util"
 local functions = require "tidemill.tools.lint.functions"
 local segment_code = require "tidemill.tools.segment_code"
 
 local M = {}
 
-local band, rshift = bit.band, bit.rshift
-
 -- enum code_kind of script/host_code.h
 local UNKNOWN, IN_C, COMPILED, IN_PIECES, INTERPRETED = 0, 1, 2, 3, 4
 
 local function look_at(f)
-   local found, pc, ins = jit.status() and UNKNOWN or INTERPRETED, 1, jutil.funcbc(f, 1)
-   while ins do
-      local mark = segment_code.MARKS[band(ins, 0xff)]
-      if mark == "J" then
-         local trace = jutil.traceinfo(rshift(ins, 16))
+   local found = jit.status() and UNKNOWN or INTERPRETED
+   for _, mark in ipairs(bytecode.marks(f)) do
+      if mark.at > 0 and mark.trace then
+         local trace = jutil.traceinfo(mark.trace)
          if trace and trace.linktype == "root" then trace = jutil.traceinfo(trace.link) end
          if trace and trace.linktype ~= "stitch" then return COMPILED end
          found = IN_PIECES
-      elseif mark == "I" and found == UNKNOWN then
+      elseif mark.at > 0 and found == UNKNOWN then
          found = INTERPRETED
       end
-      pc = pc + 1
-      ins = jutil.funcbc(f, pc)
    end
    return found
 end

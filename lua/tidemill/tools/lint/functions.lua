@@ -1,6 +1,7 @@
 --- The lint rules for the functions of a script.
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
+local flow = require "tidemill.analysis.flow"
 local mistakes = require "tidemill.tools.mistakes"
 
 local M = {}
@@ -93,7 +94,7 @@ end
 local function extends_text(list, i)
    local ins = list[i]
    for register = ins.b, ins.op == "CAT" and ins.c or -1 do
-      local part = bytecode.writer_of(list, i, register)
+      local part = flow.writer(list, ins, register)
       if part and part.op == "MOV" and part.d == ins.a then return true end
    end
    return false
@@ -114,9 +115,11 @@ function M.orders(script, report)
    for _, f in ipairs(script.functions) do
       local list, sorts = bytecode.instructions(f), false
       for _, ins in ipairs(list) do sorts = sorts or ins.constant == "sort" end
-      for _, loop in ipairs(sorts and {} or bytecode.loops_of_next(list)) do
-         if appends(list, loop.from, loop.to) then
-            report("T108", loop.place, "next goes through a table in no fixed order, and this loop "
+      for _, ins in ipairs(sorts and {} or list) do
+         local iterator = ins.op == "ISNEXT" and flow.writer(list, ins, ins.a - 3)
+         if iterator and iterator.op == "GGET" and iterator.constant == "next"
+            and appends(list, ins.at + 1, ins.goal - 1) then
+            report("T108", ins, "next goes through a table in no fixed order, and this loop "
                .. "makes a list or a string from it; write `in pairs(t)`, which has an order")
          end
       end

@@ -20,7 +20,7 @@ local function fields_of(script, node)
       list[i].name = name
    end
    if list[1] then return list end
-   return type(node.fn) == "function" and bytecode.fields_read(node.fn) or {}
+   return fields.read_by(node.fn)
 end
 
 local function names_in(set)

@@ -2,6 +2,7 @@
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.tools.lint.captured"
 local fields = require "tidemill.compile.fields"
+local flow = require "tidemill.analysis.flow"
 
 local M = {}
 
@@ -17,9 +18,9 @@ local function is_store(ins) return ins.op:find("^TSET") ~= nil end
 --- Find where a function puts its first parameter into a captured variable or a captured table.
 local function find_kept(f)
    local list, found = bytecode.instructions(f), {}
-   for i, ins in ipairs(list) do
-      if ins.a == 0 and bytecode.writes(ins) then break end -- it is no longer the record
-      local into = is_store(ins) and ins.a == 0 and bytecode.writer_of(list, i, ins.b)
+   for _, ins in ipairs(list) do
+      if bytecode.writes(ins, 0) then break end -- it is no longer the record
+      local into = is_store(ins) and ins.a == 0 and flow.writer(list, ins, ins.b)
       if ins.op == "USETV" and ins.d == 0 or into and into.op == "UGET" then
          found[#found + 1] = ins
       end
@@ -56,8 +57,8 @@ end
 --- Whether a function gives its record as the value of a pair: `return e.user, e`.
 local function gives_record(f)
    local list = bytecode.instructions(f)
-   for i, ins in ipairs(list) do
-      local value = ins.op == "RET" and ins.d == 3 and bytecode.writer_of(list, i, ins.a + 1)
+   for _, ins in ipairs(list) do
+      local value = ins.op == "RET" and ins.d == 3 and flow.writer(list, ins, ins.a + 1)
       if value and value.op == "MOV" and value.d == 0 then return true end
    end
    return false
@@ -74,7 +75,7 @@ end
 local function is_loop(list, i)
    local ins, argument = list[i], list[i - 1]
    if ins.op ~= "CALL" or argument.op ~= "MOV" or argument.d ~= 0 then return false end
-   local iterator = bytecode.writer_of(list, i, ins.a)
+   local iterator = flow.writer(list, ins, ins.a)
    return iterator ~= nil and iterator.constant == "ipairs"
 end
 
@@ -84,7 +85,7 @@ local function find_in_update(f)
    local is_value = {} -- by register
    for i, ins in ipairs(list) do
       if is_store(ins) and ins.b == 1 and is_value[ins.a] then found[#found + 1] = ins end
-      if bytecode.writes(ins) then
+      if bytecode.writes(ins, ins.a) then
          is_value[ins.a] = (ins.op == "TGETV" or ins.op == "TGETB") and ins.b == 0
             or ins.op == "MOV" and is_value[ins.d]
       end
@@ -96,11 +97,11 @@ end
 --- Where f(key, value, state) puts its value into a table that it gives to state:update.
 local function find_in_state(f)
    local list, tables, found = bytecode.instructions(f), {}, {}
-   for i, ins in ipairs(list) do
+   for _, ins in ipairs(list) do
       if is_store(ins) and ins.a == 1 then tables[ins.b] = ins end
-      local method = ins.op == "CALL" and bytecode.writer_of(list, i, ins.a)
+      local method = ins.op == "CALL" and flow.writer(list, ins, ins.a)
       if method and method.constant == "update" and method.b == 2 then
-         local argument = bytecode.writer_of(list, i, ins.a + 3)
+         local argument = flow.writer(list, ins, ins.a + 3)
          local register = argument and argument.op == "MOV" and argument.d or ins.a + 3
          found[#found + 1] = tables[register]
       end

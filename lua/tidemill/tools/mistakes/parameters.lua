@@ -2,8 +2,11 @@
 --- for what `==` could match. Lua then gives nil or false, and no error.
 local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
+local flow = require "tidemill.analysis.flow"
 
 local M = {}
+
+local makes_table = bytecode.makes_table
 
 local KEY_FIRST = { filter = true, map = true, flat_map = true, map_to_pair = true, key_by = true,
    map_keys = true }
@@ -18,12 +21,8 @@ local MAKES_KEY = { key_by = true, map_keys = true, map_to_pair = true }
 local function uses_of(f, register)
    if not bytecode.reach(f)[1] or debug.getinfo(f, "u").nparams <= register then return {} end
    local list = bytecode.instructions(f)
-   return bytecode.writer_of(list, #list + 1, register) and {} or list
+   return flow.is_assigned(list, register) and {} or list
 end
-
----@param ins table?
----@return boolean
-local function makes_table(ins) return ins ~= nil and (ins.op == "TNEW" or ins.op == "TDUP") end
 
 --- Whether a source, or a function on the way to some pairs, makes a table that may be their key.
 ---@param node table
@@ -44,10 +43,10 @@ end
 ---@return string? name of a field that the function reads of it, and does not call
 local function field_read(f, register)
    local list = uses_of(f, register)
-   for i, ins in ipairs(list) do
-      local before = list[i - 1] or {}
-      local is_method = before.op == "MOV" and before.d == register and before.a > ins.a
-      if ins.op == "TGETS" and ins.b == register and not is_method then return ins.constant end
+   for _, ins in ipairs(list) do
+      if ins.op == "TGETS" and ins.b == register and not bytecode.gets_method(list, ins) then
+         return ins.constant
+      end
    end
    return nil
 end
@@ -74,9 +73,9 @@ end
 ---@return boolean whether its first result is always a new table
 local function returns_table(f)
    local list = bytecode.reach(f)[1] and bytecode.instructions(f) or {}
-   for i, ins in ipairs(list) do
+   for _, ins in ipairs(list) do
       if ins.op:find("^CALLM?T") then return false end
-      if ins.op:find("^RET") and not makes_table(bytecode.writer_of(list, i, ins.a)) then
+      if ins.op:find("^RET") and not makes_table(flow.writer(list, ins, ins.a)) then
          return false
       end
    end

@@ -3,6 +3,7 @@
 local bytecode = require "tidemill.analysis.bytecode"
 local field_names = require "tidemill.api.field_names"
 local fields = require "tidemill.compile.fields"
+local flow = require "tidemill.analysis.flow"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local jutil = require "jit.util"
@@ -28,11 +29,8 @@ local COMPUTES = { ADD = true, SUB = true, MUL = true, DIV = true, MOD = true }
 ---@param register integer
 ---@return boolean
 local function is_field_of(list, ins, register)
-   local before = list[ins.at - 1] or ins
-   local is_method = ins.op == "TGETS" and before.op == "MOV" and before.d == ins.b
-      and before.a > ins.a
-   if is_method or not ins.op:find("^T[GS]ETS") then return false end
-   local from = bytecode.origins(list, ins, ins.b)
+   if bytecode.gets_method(list, ins) or not ins.op:find("^T[GS]ETS") then return false end
+   local from = flow.origins(list, ins, ins.b)
    return #from == 1 and from[1].op == "PARAM" and from[1].a == register
 end
 
@@ -72,7 +70,7 @@ end
 ---@return string? name
 ---@return string? type
 local function field_in(reader, ins, register)
-   local from = reader.types and bytecode.origins(reader.list, ins, register) or {}
+   local from = reader.types and flow.origins(reader.list, ins, register) or {}
    local name = #from == 1 and from[1].field or nil
    return name, name and (reader.types[plain(name)] or "string")
 end
@@ -83,7 +81,7 @@ end
 ---@param register integer
 ---@return any
 local function constant_in(reader, ins, register)
-   local from = bytecode.origins(reader.list, ins, register)
+   local from = flow.origins(reader.list, ins, register)
    local op = #from == 1 and from[1].op
    if op == "UGET" then return (select(2, debug.getupvalue(reader.f, from[1].d + 1))) end
    return (op == "KSHORT" or op == "KNUM") and 0 or op == "KSTR" and from[1].constant or nil
@@ -100,7 +98,7 @@ local function compared_by(reader, ins)
    if not (op:find("^IS[LG]") or op:find("^IS..[VSN]$")) then return nil end
    local name, kind = field_in(reader, ins, ins.a)
    if op:find("^IS..N$") then return name, kind, 0 end
-   if op:find("^IS..S$") then return name, kind, jutil.funck(reader.f, -ins.d - 1) end
+   if op:find("^IS..S$") then return name, kind, ins.literal end
    if name then return name, kind, constant_in(reader, ins, ins.d) end
    name, kind = field_in(reader, ins, ins.d)
    return name, kind, name and constant_in(reader, ins, ins.a)
@@ -151,8 +149,7 @@ end
 local function expects_nil(reader, name)
    for _, ins in ipairs(reader.list) do
       local tests = ins.op:find("^IS[TF]") or ins.op:find("^IS..P$") or ins.op == "NOT"
-      for _, from in ipairs(tests and bytecode.origins(reader.list, ins, bytecode.operands(ins)[1])
-         or {}) do
+      for _, from in ipairs(tests and flow.origins(reader.list, ins, ins.reads[1]) or {}) do
          if from.field == name then return true end
       end
    end
@@ -170,7 +167,7 @@ local function check_values(reader, report)
          report("T117", ins, ('an empty field is nil, but %q is compared with ""; put the field in '
             .. '(... or ""), or give the source null = false'):format(name))
       end
-      for _, register in ipairs(COMPUTES[ins.op:sub(1, 3)] and bytecode.operands(ins) or {}) do
+      for _, register in ipairs(COMPUTES[ins.op:sub(1, 3)] and ins.reads or {}) do
          local operand, kind = field_in(reader, ins, register)
          if operand and kind == "string" then
             report("T117", ins, ("the field %q is a text, so arithmetic loses the digits of a long "

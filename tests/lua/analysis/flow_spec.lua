@@ -2,14 +2,14 @@
 -- Method: the writers of what small functions return.
 require "half"
 local bytecode = require "tidemill.analysis.bytecode"
-local registers = require "tidemill.compile.registers"
+local flow = require "tidemill.analysis.flow"
 
-local function writers_of_result(body)
+local function writers_of_result(body, find)
    local f = assert(loadstring("return function(a, b) " .. body .. " end"))()
    local list = bytecode.instructions(f)
    local names = {}
-   for i, pc in ipairs(registers.writers(list)(#list, list[#list].a)) do
-      names[i] = pc == registers.ENTRY and "entry" or list[pc].op
+   for i, ins in ipairs((find or flow.writers)(list, list[#list], list[#list].a)) do
+      names[i] = ins.at == 0 and "entry" or ins.op
    end
    table.sort(names)
    return table.concat(names, " ")
@@ -27,4 +27,17 @@ end)
 
 it("a test that copies writes only if it jumps", function()
    assert.equal("ISTC TNEW", writers_of_result "local x = 1 x = a or {} return x")
+end)
+
+it("origins pass over copies", function()
+   assert.equal("TNEW entry", writers_of_result("local x = a or {} b = x return b", flow.origins))
+end)
+
+it("a value is live until each path has overwritten it", function()
+   local function is_live(body)
+      local f = assert(loadstring("return function(a, b) a = 1 " .. body .. " end"))()
+      return flow.is_live(bytecode.instructions(f), 1, 0)
+   end
+   assert.is_true(is_live "if b then a = 2 end return a")
+   assert.is_false(is_live "if b then a = 2 else a = 3 end return a")
 end)

@@ -1,0 +1,167 @@
+--- The data flow in one function: which instructions may have made the value that another reads.
+--- All paths count. A `list` is a result of bytecode.instructions, and keeps what was found in it.
+local bytecode = require "tidemill.analysis.bytecode"
+
+local M = {}
+
+local COPIES = bytecode.set_of "MOV ISTC ISFC"
+
+--- Whether an instruction only copies a register. ISTC and ISFC test it too.
+---@param ins tidemill.Instruction
+---@return boolean
+function M.copies(ins) return COPIES[ins.op] == true end
+
+--- Whether an instruction overwrites a register on its way to another. A test does so if it jumps.
+---@param ins tidemill.Instruction
+---@param register integer
+---@param to integer
+---@return boolean
+local function overwrites(ins, register, to)
+   return bytecode.writes(ins, register) and (to == ins.at + 1 or not bytecode.is_test(ins))
+end
+
+--- The instructions that can run from one on.
+---@param list tidemill.Instruction[]
+---@param first integer
+---@param goes_on (fun(ins: tidemill.Instruction, to: integer): boolean)? whether a step is taken
+---@return table<integer, true>
+function M.reached(list, first, goes_on)
+   local set, waiting = { [first] = true }, { first }
+   while waiting[1] do
+      local ins = list[table.remove(waiting)]
+      for _, to in ipairs(bytecode.successors(ins)) do
+         if list[to] and not set[to] and (not goes_on or goes_on(ins, to)) then
+            set[to], waiting[#waiting + 1] = true, to
+         end
+      end
+   end
+   return set
+end
+
+---@class tidemill.Flow
+---@field before tidemill.Instruction[][] by instruction, those that can run right before it
+---@field writers table<integer, tidemill.Instruction[]> by instruction and register
+---@field parameters table<integer, tidemill.Instruction> by register
+
+---@param list table the instructions
+---@return tidemill.Flow
+local function flow_of(list)
+   if list.flow then return list.flow end
+   local before = {}
+   for at in ipairs(list) do before[at] = {} end
+   for _, ins in ipairs(list) do
+      for _, to in ipairs(bytecode.successors(ins)) do
+         if before[to] then table.insert(before[to], ins) end
+      end
+   end
+   list.flow = { before = before, writers = {}, parameters = {} }
+   return list.flow
+end
+
+--- What stands for the writer of a parameter: an instruction "PARAM" with the number 0.
+---@param list tidemill.Instruction[]
+---@param register integer
+---@return tidemill.Instruction
+function M.parameter(list, register)
+   local known = flow_of(list).parameters
+   known[register] = known[register] or { op = "PARAM", a = register, at = 0, reads = {} }
+   return known[register]
+end
+
+--- The instructions that may have been the last to write a register before another one.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return tidemill.Instruction[] writers in the order of the code; the caller must not change it
+function M.writers(list, ins, register)
+   local flow, key = flow_of(list), ins.at * 256 + register
+   if flow.writers[key] then return flow.writers[key] end
+   local found, waiting, seen = {}, { ins.at }, { [ins.at] = true }
+   while waiting[1] do
+      local to = table.remove(waiting)
+      if to == 1 then found[#found + 1] = M.parameter(list, register) end
+      for _, from in ipairs(flow.before[to]) do
+         if overwrites(from, register, to) then
+            found[#found + 1] = from
+         elseif not seen[from.at] then
+            seen[from.at], waiting[#waiting + 1] = true, from.at
+         end
+      end
+   end
+   table.sort(found, function(a, b) return a.at < b.at end)
+   flow.writers[key] = found
+   return found
+end
+
+--- Like M.writers, but copies are passed over.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return tidemill.Instruction[] origins
+function M.origins(list, ins, register)
+   local found, seen = {}, {}
+   local function add(writers)
+      for _, writer in ipairs(writers) do
+         if not seen[writer] then
+            seen[writer] = true
+            if COPIES[writer.op] then add(M.writers(list, writer, writer.d)) end
+            found[#found + 1] = not COPIES[writer.op] and writer or nil
+         end
+      end
+   end
+   add(M.writers(list, ins, register))
+   return found
+end
+
+--- Of the writers, the one that stands nearest above the instruction.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return tidemill.Instruction? writer nil for a parameter
+function M.writer(list, ins, register)
+   local nearest
+   for _, writer in ipairs(M.writers(list, ins, register)) do
+      if writer.at > 0 and writer.at < ins.at then nearest = writer end
+   end
+   return nearest
+end
+
+--- Like M.writer, but moves are passed over.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return tidemill.Instruction? writer nil for a parameter
+---@return integer register that the writer, or the parameter, has
+function M.origin(list, ins, register)
+   local writer = M.writer(list, ins, register)
+   if writer and writer.op == "MOV" then return M.origin(list, writer, writer.d) end
+   return writer, register
+end
+
+--- Whether the value that a register has after an instruction may be read, on any path from there.
+---@param list tidemill.Instruction[]
+---@param at integer of an instruction that is followed by the next
+---@param register integer
+---@return boolean
+function M.is_live(list, at, register)
+   local function keeps(ins, to) return not overwrites(ins, register, to) end
+   for reached in pairs(M.reached(list, at + 1, keeps)) do
+      for _, read in ipairs(list[reached].reads) do
+         if read == register then return true end
+      end
+   end
+   return false
+end
+
+--- Whether any instruction assigns to a parameter.
+---@param list tidemill.Instruction[]
+---@param register integer
+---@return boolean
+function M.is_assigned(list, register)
+   for _, ins in ipairs(list) do
+      if bytecode.writes(ins, register) then return true end
+   end
+   return false
+end
+
+return M
