@@ -32,7 +32,7 @@ local function is_block(node, i)
    return i == #node and (tag == "Function" or tag == "While" or tag == "Fornum" or tag == "Forin")
 end
 
---- The line of such a function counts where it is defined. api/upvalues.lua reads their bytecode.
+--- The line of such a function counts where it is defined. The analysis reads their bytecode.
 local function is_one_line_function(node)
    return node.tag == "Function" and node.line == node.end_range.line
 end

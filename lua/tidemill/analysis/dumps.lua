@@ -61,15 +61,22 @@ function M.of(f)
    return code:sub(1, 4) == "\27LJ\2" and ffi.abi("le") and code or nil
 end
 
---- Whether a captured variable is never assigned.
----@param f function
----@param number integer of the upvalue
----@return boolean? nil: unknown, since the function around it has captured it too
-function M.is_immutable(f, number)
-   local code = M.of(f)
-   local flags = code and code:byte(M.find_pieces(code).upvalues + 2 * number - 1) or 0
-   if flags < IS_LOCAL then return nil end
-   return flags >= IS_CONSTANT
+---@class tidemill.Upvalue where a function's upvalue comes from, in the function around it
+---@field register integer? of a local
+---@field upvalue integer? or the number of an upvalue, from 1
+---@field is_immutable boolean? the local is never assigned; nil for an upvalue
+
+---@param f tidemill.Code
+---@return tidemill.Upvalue[]
+function M.upvalues(f)
+   local code, list = assert(M.of(f), "a dump has an unknown form"), {}
+   local pieces = M.find_pieces(code)
+   for i = 1, code:byte(pieces.frame + 1) do
+      local number, flags = code:byte(pieces.upvalues + 2 * i - 2, pieces.upvalues + 2 * i - 1)
+      list[i] = flags < IS_LOCAL and { upvalue = number + 1 }
+         or { register = number, is_immutable = flags >= IS_CONSTANT }
+   end
+   return list
 end
 
 return M

@@ -268,22 +268,6 @@ end
 
 local function is_fit(list) return M.has_one_end(list) and not flow.is_assigned(list, RECORD) end
 
---- The names of the fields that a function reads of its first parameter, if it does nothing else
---- with it; else nil.
-function M.fields_only(f)
-   local info = debug.getinfo(f, "uS")
-   if info.what ~= "Lua" or info.isvararg or info.nparams == 0 then return nil end
-   local names = {}
-   for _, ins in ipairs(bytecode.instructions(f)) do
-      if ins.op == "FNEW" then return nil end
-      if rewriting.uses(ins, RECORD) then
-         if ins.op ~= "TGETS" or ins.b ~= RECORD or ins.a == RECORD then return nil end
-         names[#names + 1] = ins.constant
-      end
-   end
-   return names
-end
-
 local function short_code(f)
    local info = debug.getinfo(f, "uS")
    local is_known = info.what == "Lua" and not info.isvararg and info.nparams > 0

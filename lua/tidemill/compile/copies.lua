@@ -118,7 +118,7 @@ end
 --- A captured variable, as Run:constant gives it. One that is assigned is unknown.
 local function captured(f, number)
    local name, value = debug.getupvalue(f, number)
-   local is_immutable = dumps.is_immutable(f, number)
+   local is_immutable = dumps.upvalues(f)[number].is_immutable
    return is_immutable ~= false and value or nil, name, is_immutable
 end
 

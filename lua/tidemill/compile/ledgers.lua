@@ -4,9 +4,9 @@
 --- A node has `changes` if its rows change, and a stage has `reads_changes` if it takes rows back.
 --- `computes` lists the values and functions, beside `fn`, on which a node's rows depend.
 --- `forgets` says for each input of a stage whether it tells expired rows from withdrawn ones.
-local bytecode = require "tidemill.analysis.bytecode"
 local computed = require "tidemill.compile.computed"
 local field_names = require "tidemill.api.field_names"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
@@ -113,15 +113,7 @@ local function is_closed(value)
       return true
    end
    if type(value) ~= "function" or field_names.of(value)[1] then return true end
-   local info = debug.getinfo(value, "Su")
-   if info.what == "C" or info.nups > 0 then return false end
-   local has_globals = false
-   bytecode.each_function(value, function(list)
-      for _, ins in ipairs(list) do
-         has_globals = has_globals or ins.op == "GGET" or ins.op == "GSET"
-      end
-   end)
-   return not has_globals
+   return summary.of(value):is_closed()
 end
 
 ---@param ledger table

@@ -1,7 +1,6 @@
 --- What loops do for dead letters, so that `tidemill retry` can feed them in again
 --- (engine/pipeline/script/letters). Each variant of a segment is a segment too, for codegen.lua.
-local bytecode = require "tidemill.analysis.bytecode"
-local flow = require "tidemill.analysis.flow"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
@@ -36,20 +35,6 @@ function M.place(plan, segment, depth, before)
    return place
 end
 
---- Whether a function of the script sets a member of a table that it has not just made.
-local function may_change_tables(f)
-   local found = false
-   for _, reached in ipairs(bytecode.reach(f)) do
-      bytecode.each_function(reached, function(list)
-         for _, ins in ipairs(list) do
-            local maker = ins.op:find("^TSET[VSB]") and (flow.writer(list, ins, ins.b) or ins)
-            found = found or maker and maker.op ~= "TNEW" and maker.op ~= "TDUP"
-         end
-      end)
-   end
-   return found
-end
-
 --- The last reader of a tee gets its tables as they are. Returns whether the operators up to
 --- `operator_id` may have changed the tables, or the tables are bytes already
 --- (operators/state/waiting.lua).
@@ -57,7 +42,9 @@ local function spoils_tables(segment, operator_id)
    local has_function = false
    for _, operator in ipairs(segment.operators) do
       local node = operator.node
-      if node.id <= operator_id and may_change_tables(node.fn) then return true end
+      if node.id <= operator_id and summary.of(node.fn):effects().changes_tables then
+         return true
+      end
       has_function = has_function or node.kind ~= "emitted"
    end
    return not has_function

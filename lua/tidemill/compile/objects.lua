@@ -14,6 +14,7 @@ local numbers = require "tidemill.values.numbers"
 local records = require "tidemill.values.records"
 local row_writers = require "tidemill.compile.row_writers"
 local spelling = require "tidemill.values.spelling"
+local summary = require "tidemill.analysis.summary"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -197,11 +198,14 @@ local function make_put(linker, object, make)
       unpack(cells, 1, count)), members
 end
 
+--- The fields that a filter reads of its record, as a set; nil if it does anything else with it.
+local function fields_of(node) return summary.of(node.fn):argument(1).fields end
+
 --- Whether all operators after a map can do without its table, and the records go to an output.
 local function is_read_only(segment, from)
    for i = from, #segment.operators do
       local node = segment.operators[i].node
-      if node.kind ~= "filter" or not constructors.fields_only(node.fn) then return false end
+      if node.kind ~= "filter" or not fields_of(node) then return false end
    end
    return segment.terminal.kind == "output" and not segment.terminal.has_writer
 end
@@ -256,8 +260,7 @@ end
 --- The function gets a table of the members that it reads, which LuaJIT need not allocate.
 local function write_filter(w, node)
    local object, entries = w.object, {}
-   local read = {}
-   for _, name in ipairs(constructors.fields_only(node.fn)) do read[name] = true end
+   local read = fields_of(node)
    for _, member in ipairs(object.found.members) do
       if read[member.name] then
          local constant = member.constant ~= nil

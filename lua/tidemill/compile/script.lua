@@ -10,6 +10,7 @@ local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
 local job_module = require "tidemill.api.job"
+local library = require "tidemill.analysis.library"
 local literals = require "tidemill.compile.literals"
 local old_names = require "tidemill.api.old_names"
 local quotients = require "tidemill.compile.quotients"
@@ -187,6 +188,8 @@ function M.load(spec)
    old_names.set_script(chunk, spec.text)
    local mill = api.make(spec)
    local env = environment.make(spec, mill)
+   library.learn(env, "")
+   library.learn(mill, "mill.")
    environment.set_string_methods(env)
    if steps.is_question(spec.steps) then env.print = function() end end
    spec.env = env

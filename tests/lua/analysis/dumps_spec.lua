@@ -4,11 +4,11 @@ local dumps = require "tidemill.analysis.dumps"
 
 it("a captured variable is immutable if nothing assigns to it", function()
    local f = half.as_script "local a, b = 1, 2 b = 3 return function() return a, b end"
-   assert.is_true(dumps.is_immutable(f, 1))
-   assert.is_false(dumps.is_immutable(f, 2))
+   assert.same({ { register = 0, is_immutable = true }, { register = 1, is_immutable = false } },
+      dumps.upvalues(f))
 end)
 
 it("that is unknown if the function around it has captured it too", function()
    local make = half.as_script "local a return function() return function() return a end end"
-   assert.is_nil(dumps.is_immutable(make(), 1))
+   assert.same({ { upvalue = 1 } }, dumps.upvalues(make()))
 end)

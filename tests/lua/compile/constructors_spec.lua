@@ -140,20 +140,6 @@ describe("an object after a key", function()
    end)
 end)
 
-it("a function that only reads fields is told from others", function()
-   local only = constructors.fields_only
-   assert.same({ "a", "b" }, only(compile "function(e) return e.a and e.b.c end"))
-   assert.same({}, only(compile "function(e) return true end"))
-   for _, text in ipairs {
-      "function(e) return e end", "function(e) return e.a == e end", "function(e) e.a = 1 end",
-      "function(e) return mill.twice(e) end", "function(e) return e[side] end",
-      "function(e) return function() return e.a end end", "function(...) return ... end",
-      "function(e) e = e.a return e end", "function() return true end",
-   } do
-      assert.is_nil(only(compile(text)), text)
-   end
-end)
-
 it("a function that always returns a new list of two is told from others", function()
    local function is_one(body)
       return constructors.returns_list_of_two(compile("function(e) " .. body .. " end"))

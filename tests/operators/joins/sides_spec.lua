@@ -2,6 +2,7 @@
 -- of both kinds, with what they do to each side.
 require "half"
 local sides = require "tidemill.operators.joins.sides"
+local summary = require "tidemill.analysis.summary"
 
 local kept = {}
 
@@ -34,7 +35,7 @@ local CASES = {
 
 it("what a function does with each side is found, or it counts as anything", function()
    for i, case in ipairs(CASES) do
-      local uses, also = sides.uses(case[3], 1), case[4]
+      local uses, also = sides.uses(summary.of(case[3]), 2), case[4]
       assert.is_true(uses.left == case[1] or also ~= nil and uses.left == also, "left of " .. i)
       assert.is_true(uses.right == case[2] or also ~= nil and uses.right == also, "right of " .. i)
    end

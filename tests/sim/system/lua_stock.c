@@ -31,12 +31,10 @@ WRAP(void, script_state_close, struct script_state *s)
     *s = (struct script_state){0};
 }
 
-/* is_tame takes long, and only permits shortcuts in generated code. */
 void lua_stock_fill(void)
 {
     static const char load[] = "require 'tidemill.compile.script' "
                                "require 'tidemill.compile.segments' "
-                               "require('tidemill.api.upvalues').is_tame = function() end "
                                "collectgarbage('stop')";
     const struct lua_options options = {.modules = embedded_modules, .jit_off = true};
     for (; count < STOCK_MAX; count++) {

@@ -5,9 +5,9 @@ local field_names = require "tidemill.api.field_names"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local step_names = require "tidemill.api.step_names"
+local summary = require "tidemill.analysis.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local units = require "tidemill.api.units"
-local upvalues = require "tidemill.api.upvalues"
 
 local M = {}
 
@@ -84,7 +84,7 @@ end
 ---@param value any
 ---@return boolean is_known, any result
 local function try(f, value)
-   if not (upvalues.is_pure(f) or field_names.only(f)) then return false end
+   if not (summary.of(f):is_pure() or field_names.only(f)) then return false end
    return pcall(f, value)
 end
 

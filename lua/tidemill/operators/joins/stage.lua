@@ -8,9 +8,9 @@ local joined = require "tidemill.values.joined"
 local options = require "tidemill.api.options"
 local pair_order = require "tidemill.operators.joins.pair_order"
 local panes = require "tidemill.api.stages.panes"
-local reading = require "tidemill.operators.state.reading"
 local records = require "tidemill.values.records"
 local sides = require "tidemill.operators.joins.sides"
+local summary = require "tidemill.analysis.summary"
 local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
 local values = require "tidemill.values.values"
@@ -93,7 +93,7 @@ local function drops_key(after)
    local node = first.node
    if node and node.kind == "join_nulls" then node = second.node end
    return node and (node.kind == "map" or node.kind == "map_to_pair")
-      and reading.use_of(node.fn, 0) == "none"
+      and summary.of(node.fn):argument(1).use == "none"
 end
 
 local HEAD = {

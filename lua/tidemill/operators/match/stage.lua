@@ -10,9 +10,9 @@ local new_table = require "table.new"
 local options = require "tidemill.api.options"
 local packed = require "tidemill.values.packed"
 local pattern_steps = require "tidemill.operators.match.steps"
-local reading = require "tidemill.operators.state.reading"
 local records = require "tidemill.values.records"
 local rooms = require "tidemill.api.rooms"
+local summary = require "tidemill.analysis.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
@@ -83,8 +83,7 @@ local function ignores_key(plan, node)
       if first and first.node.stands_for == node then
          local f = second and (second.node.kind == "map" or second.node.kind == "map_to_pair")
             and second.node.fn
-         if not f or reading.use_of(f, 0) == "any" then return false end
-         local names = pattern_steps.names_read(f, 0)
+         local names = summary.of(f):argument(1).fields
          if not names or names.key then return false end
          readers = readers + 1
       end
@@ -162,9 +161,8 @@ end
 --- Whether each step looks at a record once, and only reads its fields.
 local function only_reads(node)
    for _, step in ipairs(node.steps) do
-      if not pattern_steps.ignores_match(step) or reading.use_of(step.f, 0) == "any" then
-         return false
-      end
+      local use = summary.of(step.f):argument(1).use
+      if not pattern_steps.ignores_match(step) or use == "any" then return false end
    end
    return true
 end

@@ -1,12 +1,9 @@
 --- The steps of match: checks them, and finds out which steps' records a function looks at.
 local field_names = require "tidemill.api.field_names"
-local jutil = require "jit.util"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local similar = require "tidemill.api.similar"
-local vmdef = require "jit.vmdef"
-
-local band, rshift = bit.band, bit.rshift
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
@@ -16,38 +13,6 @@ local FORM = '{ "cart", function(e, m) return e.kind == "cart" end }'
 local OF_ROWS = { key = true, timed_out = true, reached = true }
 
 local OPTIONS = rooms.group("step")
-
-local DST, VAR = 1, 3 -- kinds of operands, of LuaJIT's lj_bc.h
-local M_REGISTER = 1
-
---- In which operands an instruction has a register.
----@return boolean in_b, boolean elsewhere, integer c
-local function find_register(ins, mode, register)
-   local kind_a, kind_b = band(mode, 7), band(rshift(mode, 3), 15)
-   local c = kind_b == 0 and rshift(ins, 16) or band(rshift(ins, 16), 0xff)
-   local in_a = (kind_a == DST or kind_a == VAR) and band(rshift(ins, 8), 0xff) == register
-   local in_c = band(rshift(mode, 7), 15) == VAR and c == register
-   return kind_b == VAR and rshift(ins, 24) == register, in_a or in_c, c
-end
-
---- The names that a function reads of a parameter, as a set; nil if it does anything else with it.
----@param register integer of the parameter, from 0 on
-local function names_read(f, register)
-   local info = debug.getinfo(f, "Su")
-   if info.what == "C" or info.isvararg then return nil end
-   local names, pc = {}, 1
-   while info.nparams > register do
-      local ins, mode = jutil.funcbc(f, pc)
-      if not ins then break end
-      local op = vmdef.bcnames:match("%S+", 6 * band(ins, 0xff) + 1):sub(1, 6)
-      local in_b, elsewhere, c = find_register(ins, mode, register)
-      if elsewhere or op == "FNEW" or in_b and op ~= "TGETS" then return nil end
-      if in_b then names[jutil.funck(f, -c - 1)] = true end
-      pc = pc + 1
-   end
-   return names
-end
-M.names_read = names_read
 
 local function is_count(n, least)
    return type(n) == "number" and n >= least and n <= TIMES_MAX and n % 1 == 0
@@ -91,7 +56,7 @@ local function check_step(number, given, steps)
    end
    local step = options.check(what, OPTIONS, named)
    step.name, step.f = given[1], field_names.check_condition(what, given[2])
-   step.reads, step.least, step.most = names_read(step.f, M_REGISTER), 1, 1
+   step.reads, step.least, step.most = summary.of(step.f):argument(2).fields, 1, 1
    if step.times ~= nil then
       step.least, step.most = check_times(what, step.times)
       if step.least == 0 then step.least, step.optional = 1, true end

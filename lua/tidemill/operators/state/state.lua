@@ -168,8 +168,8 @@ end
 ---@param rt table functions that read and write states: state_of, set_state; and key_of
 ---@param shared table {control=, trial=, input=, key=} of the worker
 ---@param captured table|false the tables that the function can reach; false if a state may change
----   between its calls (upvalues.lua)
----@param how table? is_frank: the function updates each table that it changed (reading.lua);
+---   between its calls, since the function is not tame (analysis/summary.lua)
+---@param how table? is_frank: the function updates each table that it changed;
 ---   is_quiet: nobody sees it if a call runs twice; has_timers; migration: brings old states into
 ---   their present form (migration.lua)
 ---@return function begin(groups, i, last, key): returns the state object for the key of group i.

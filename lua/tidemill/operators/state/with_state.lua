@@ -7,14 +7,13 @@ local inputs = require "tidemill.api.inputs"
 local latest = require "tidemill.operators.state.latest"
 local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
-local reading = require "tidemill.operators.state.reading"
 local results = require "tidemill.api.results"
 local rooms = require "tidemill.api.rooms"
 local state = require "tidemill.operators.state.state"
+local summary = require "tidemill.analysis.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
-local upvalues = require "tidemill.api.upvalues"
 local waiting = require "tidemill.operators.state.waiting"
 
 local C, str, type = abi.C, abi.ffi.string, type
@@ -22,13 +21,27 @@ local NUMBER, STRING_KEY = abi.NUMBER, state.STRING_KEY
 
 local OPTIONS = rooms.options("Stream", "map_with_state")
 
+--- The state as an argument. A call that only reads a state costs nothing more, if the function is
+--- *frank*: it calls update() or remove() whenever it may have changed the table from get().
+local PROTOCOL = {
+   object = 3, callback = 4,
+   methods = { get = "lends", exists = "lends", wake_at = "lends", update = "commits",
+      remove = "commits" },
+   properties = { timing_out = true, woke_at = true, woke_for = true, time = true },
+}
+
+--- What a node's function allows: {captured=, is_quiet=, is_frank=}, as state.make takes them.
+local function shortcuts(node)
+   local known = summary.of(node.fn)
+   local captured, is_quiet = known:tame()
+   return { captured = captured or false, is_quiet = is_quiet, is_frank = known:commits(PROTOCOL) }
+end
+
 --- One state object for all calls in a worker: {begin=, save=, forget=}.
 local function make_state(linker, node)
-   local is_tame, captured = upvalues.is_tame(node.fn)
-   local made = {}
-   made.begin, made.save, made.forget = state.make(linker.runtime, linker, is_tame and captured, {
-      is_frank = reading.updates_what_it_writes(node.fn), has_timers = node.has_timers,
-      is_quiet = is_tame and not reading.may_print(node.fn, captured),
+   local made, can = {}, shortcuts(node)
+   made.begin, made.save, made.forget = state.make(linker.runtime, linker, can.captured, {
+      is_frank = can.is_frank, is_quiet = can.is_quiet, has_timers = node.has_timers,
       migration = migration.of(linker, node),
    })
    return made
@@ -66,8 +79,8 @@ local function make_steps(linker, node)
    local input, ctl, rt = linker.input, linker.control, linker.runtime
    local call, value_of, key_of = input.call, rt.make_reader(), rt.key_of
    local head = linker.heads[linker.plan.stage_of[node] - 1]
-   local key_use = node.migration and "any" or reading.use_of(node.fn, 0)
-   local reads_key, shares_key = key_use ~= "none", key_use == "fields"
+   local key_use = node.migration and "any" or summary.of(node.fn):argument(1).use
+   local reads_key, shares_key = key_use ~= "none", key_use == "members"
    local made, key = {}, nil
 
    --- The calls of a key share it, unless it has a list that the function may change or keep.
@@ -130,7 +143,7 @@ local function call(w, node)
       emit = ", " .. w:made(name, node, make_emitter, "emit")
       w:add("%s()", w:made(name .. "_take", node, make_emitter, "take")) -- of a call that failed
    end
-   if reading.use_of(node.fn, 1) == "none" then
+   if summary.of(node.fn):argument(2).use == "none" then
       w:add("local r")
    else -- last, since LuaJIT allocates a view that is read after a call of C
       w:add("local r = %s(i)", w:made("record_of", node, make_steps, "record_of"))
@@ -186,10 +199,7 @@ local HEAD = {
    end,
 }
 
-local function names_wake_at(f)
-   local ran, code = pcall(string.dump, f, true)
-   return ran and code:find("wake_at", 1, true) ~= nil
-end
+local function names_wake_at(f) return summary.of(f):mentions("wake_at") end
 
 --- Whether a function sets timers, or one of the local functions that it uses.
 local function sets_timers(f, seen)
@@ -246,6 +256,7 @@ end
 return {
    methods = methods,
    lineage = lineage,
+   shortcuts = shortcuts,
 
    describe = function(node)
       return {

@@ -2,18 +2,21 @@
 -- at it, or updates it on that way. Method: functions of each kind.
 -- luacheck: ignore 241 311 312 331
 require "half"
-local reading = require "tidemill.operators.state.reading"
+local summary = require "tidemill.analysis.summary"
 
 local ENV = { math = math, string = string, table = table, ipairs = ipairs, tostring = tostring }
 
+local PROTOCOL = { object = 3, callback = 4, properties = { time = true },
+   methods = { get = "lends", update = "commits", remove = "commits" } }
+
 local function good(f)
-   return reading.updates_what_it_writes(f == print and f or setfenv(f, ENV))
+   return summary.of(f == print and f or setfenv(f, ENV)):commits(PROTOCOL)
 end
 local helper = function(t) t.n = 1 end
 local function beats(a, b) return math.max(a.n, 0) > #tostring(b.n) end
 setfenv(beats, ENV)
 local function passes_on(t) return beats(t, t) and helper(t) end
-local function again(t) return again(t) end
+local function again(t) return t.inner and again(t.inner) or helper(t) end
 
 it("a function that looks, or updates on each way that writes, is good", function()
    for i, f in ipairs {
@@ -98,20 +101,5 @@ it("a function that may write into a state that it does not update is not", func
       print,
    } do
       assert.is_false(good(f), i)
-   end
-end)
-
-it("a parameter is not used, only looked into, or used in any way", function()
-   for wanted, list in pairs {
-      none = { function() end, function(_, v) helper(v) end, function(_, v) return v, v end,
-         function(_, v) return function() return v end end },
-      fields = { function(k, v) return k[1], k.x, k[v] end },
-      any = { print, function(...) return ... end, function(k) return k end,
-         function(k, v) return k, v end, function(k) k[1] = 1 end, function(k) helper(k) end,
-         function(k) return { k } end, function(k, v) return v[k] end,
-         function(k) return k .. "" end, function(k) if k then return 1 end end,
-         function(k) return function() return function() return k end end end },
-   } do
-      for i, f in ipairs(list) do assert.equal(wanted, reading.use_of(f, 0), wanted .. i) end
    end
 end)

@@ -1,0 +1,96 @@
+--- What a call of a function does beside giving results, with all that it calls (frames.lua).
+local frames = require "tidemill.analysis.frames"
+local library = require "tidemill.analysis.library"
+
+local M = {}
+
+---@class tidemill.OuterChange of a captured or global variable, or of a table in one
+---@field how "assigns to"|"writes into"
+---@field name string of the variable
+---@field is_global boolean?
+---@field path string
+---@field line integer
+
+---@class tidemill.Effects
+---@field outer tidemill.OuterChange[] the first change of each variable, in the order of the calls
+---@field changes table<integer, true> the arguments, from 1, whose tables it may change
+---@field keeps table<integer, true> those that it may put into a variable, whole or in part
+---@field changes_tables boolean? it may change a table that it has not made
+---@field reads_clock boolean?
+---@field reads_side_table boolean?
+---@field prints boolean?
+---@field frames tidemill.Frame[] for analyses that need more; none for a function of the library
+
+--- Describe a change at the innermost call that names the variable. For a helper that changes its
+--- argument, that is the call of the helper.
+---@param site tidemill.Site that has a change
+---@param variable tidemill.Variable
+---@return tidemill.OuterChange
+function M.describe(site, variable)
+   local named = site --[[@as tidemill.Site?]]
+   while named and not named.frame.loads[variable] do named = named.frame.caller end
+   local ins = (named or site).ins
+   return { how = site.change.how, name = variable.name, is_global = variable.is_global,
+      path = ins.path, line = ins.line }
+end
+
+--- Note the arguments that are among some objects, or inside them.
+---@param keeps table<integer, true>
+---@param objects tidemill.Set
+---@param seen table<tidemill.Object, true>
+local function note_kept(keeps, objects, seen)
+   for _, object in ipairs(objects) do
+      if object.argument then keeps[object.argument] = true end
+      if not seen[object] and not object.variable then
+         seen[object] = true
+         for _, set in pairs(object.stored) do note_kept(keeps, set, seen) end
+         for _, set in ipairs(object.callee and object.callee.upvalues or {}) do
+            note_kept(keeps, set, seen)
+         end
+      end
+   end
+end
+
+---@param effects tidemill.Effects
+---@param site tidemill.Site that has a change
+---@param seen table<tidemill.Variable, true>
+local function note_change(effects, site, seen)
+   for _, target in ipairs(site.change.targets) do
+      local variable = target.variable
+      effects.changes_tables = effects.changes_tables
+         or site.change.how == "writes into" and not target.is_new
+      if target.argument then effects.changes[target.argument] = true end
+      if variable then note_kept(effects.keeps, site.change.values, {}) end
+      if variable and not seen[variable] then
+         effects.outer[#effects.outer + 1], seen[variable] = M.describe(site, variable), true
+      end
+   end
+end
+
+--- A function counts as soon as it is loaded: it may be called in a way that is not followed.
+---@param effects tidemill.Effects
+---@param object tidemill.Object
+local function note_loaded(effects, object)
+   effects.reads_side_table = effects.reads_side_table or object.is_side_table
+   for _, value in ipairs(object.values) do
+      local effect = library.effect_of(value)
+      effects.reads_clock = effects.reads_clock or effect.reads_clock
+      effects.prints = effects.prints or effect.prints
+   end
+end
+
+---@param f function
+---@return tidemill.Effects
+function M.of(f)
+   local effects, seen = { outer = {}, changes = {}, keeps = {} }, {}
+   effects.frames = library.is_of_script(f) and frames.of(f) or {}
+   for _, frame in ipairs(effects.frames) do
+      for _, site in ipairs(frame.sites) do
+         if site.change then note_change(effects, site, seen) end
+         for _, object in ipairs(site.results[1] or {}) do note_loaded(effects, object) end
+      end
+   end
+   return effects
+end
+
+return M

@@ -1,0 +1,186 @@
+--- The objects that effects.lua follows. An *object* stands for all values that come from one
+--- place: a constructor, an argument, a call that is not followed, or a captured variable.
+---
+--- The script has run, so the values of captured variables are known. That tells which function a
+--- call such as `handlers[e.kind](e)` or `counter:add(e)` may reach.
+local library = require "tidemill.analysis.library"
+local null = require("tidemill.values.marks").null
+
+local M = {}
+
+local DEPTH_MAX = 3 -- members of an argument that lie deeper share an object
+local MEMBERS_MAX = 1000 -- that are looked at in a captured table
+local INHERITANCE_MAX = 8 -- steps along __index
+
+--- The key of all members whose keys are computed.
+local ANY = {}
+M.ANY = ANY
+
+---@class tidemill.Variable a captured or global one
+---@field id string the same in all functions that share it
+---@field name string
+---@field is_global boolean?
+
+---@class tidemill.Object
+---@field stored table<any, tidemill.Set> what the function puts into it, by key
+---@field members table<any, tidemill.Object> what it had before, by key
+---@field inherits tidemill.Set the __index of the metatables that the function gives it
+---@field values tidemill.Set the tables and functions that it is known to be
+---@field depth integer
+---@field is_new boolean? the function has made it
+---@field callee tidemill.Callee? if it is a closure that the function has made
+---@field argument integer? it is this argument, or a part of it
+---@field variable tidemill.Variable? it is the value of this variable, or a part of it
+---@field may_be_table boolean? with a variable
+---@field is_side_table boolean?
+---@field parent tidemill.Object? with a variable: the object that it was first read from
+---@field site tidemill.Site? where that happened
+
+--- A list without repeats, in which each element is also a key. Sets only grow.
+---@alias tidemill.Set table
+
+--- Counts how often anything has grown. An analysis is complete when a pass leaves it unchanged.
+M.growth = 0
+
+---@param set tidemill.Set
+---@param element table|function
+function M.add(set, element)
+   if set[element] then return end
+   set[element], set[#set + 1], M.growth = true, element, M.growth + 1
+end
+
+---@param set tidemill.Set
+---@param other tidemill.Set?
+function M.add_all(set, other)
+   for _, element in ipairs(other or {}) do M.add(set, element) end
+end
+
+---@param object table the fields that are not empty
+---@return tidemill.Object
+function M.new(object)
+   object.stored, object.members, object.inherits, object.values = {}, {}, {}, {}
+   object.depth = object.depth or 0
+   return object
+end
+
+--- Note a value that an object of a variable may be. Other code may put a table in place of nil.
+---@param object tidemill.Object
+---@param value any
+function M.note(object, value)
+   local is_table = type(value) == "table" and not rawequal(value, null)
+   if is_table or type(value) == "function" then M.add(object.values, value) end
+   if (is_table or value == nil) and not object.may_be_table then
+      object.may_be_table, M.growth = true, M.growth + 1
+   end
+   object.is_side_table = object.is_side_table or library.is_side_table(value)
+end
+
+---@param value any
+---@param name string
+---@return any
+function M.metamethod(value, name)
+   local metatable = debug.getmetatable(value)
+   return metatable and rawget(metatable, name)
+end
+
+--- Note what `t[key]` gives now. ANY gives nil only if the table is empty.
+---@param part tidemill.Object
+---@param t table
+---@param key any
+---@return boolean is_found
+local function note_member(part, t, key)
+   local count = 0
+   for _, value in next, key == ANY and t or { rawget(t, key) } do
+      M.note(part, value)
+      count = count + 1
+      if count == MEMBERS_MAX then break end
+   end
+   return count > 0
+end
+
+--- Like note_member, with the tables that `t` inherits from.
+---@param part tidemill.Object
+---@param t any
+---@param key any
+---@return boolean is_found
+---@return function? handler the script's __index that may be called
+local function look_up(part, t, key)
+   local is_found = false
+   for _ = 1, INHERITANCE_MAX do
+      if type(t) ~= "table" then break end
+      is_found = note_member(part, t, key) or is_found
+      if is_found and key ~= ANY then return true end
+      t = M.metamethod(t, "__index")
+   end
+   return is_found, library.is_of_script(t) and t or nil
+end
+
+--- Read a member of a variable's object. Each site has one object for each variable.
+---@param site tidemill.Site
+---@param object tidemill.Object
+---@param key any
+---@param into tidemill.Set
+---@param is_inherited boolean? then a missing member is none
+local function read_part(site, object, key, into, is_inherited)
+   local part = site.parts[object.variable]
+      or M.new { variable = object.variable, parent = object, site = site }
+   site.parts[object.variable] = part
+   local has_any = false
+   for _, value in ipairs(object.values) do
+      local is_found, handler = look_up(part, value, key)
+      if handler then M.add(site.handlers, handler) end
+      has_any = has_any or is_found
+   end
+   if is_inherited and not has_any then return end
+   if object.may_be_table and not has_any then M.note(part, nil) end
+   M.add(into, part)
+end
+
+--- Read what the function has stored in an object. If it has set a member by its name, as after
+--- copying defaults in a loop, that counts as replacing a captured table.
+---@param object tidemill.Object
+---@param key any
+---@param into tidemill.Set
+local function read_stored(object, key, into)
+   for stored_key, set in next, object.stored do
+      local may_be_same = key == ANY or stored_key == ANY or stored_key == key
+      local is_replaced = stored_key == ANY and key ~= ANY and object.stored[key]
+      for _, member in ipairs(may_be_same and set or {}) do
+         if not (is_replaced and member.variable) then M.add(into, member) end
+      end
+   end
+end
+
+--- Add what a member of some objects may be to a set. The site gets the `handlers` of __index.
+---@param site tidemill.Site
+---@param objects tidemill.Set
+---@param key any
+---@param into tidemill.Set
+function M.read(site, objects, key, into)
+   for _, object in ipairs(objects) do
+      if object.variable then
+         read_part(site, object, key, into)
+      elseif not object.is_new then
+         object.members[key] = object.members[key] or object.depth == DEPTH_MAX and object
+            or M.new { argument = object.argument, depth = object.depth + 1 }
+         M.add(into, object.members[key])
+      end
+      read_stored(object, key, into)
+      for _, parent in ipairs(object.inherits) do
+         if parent.variable then read_part(site, parent, key, into, true) end
+         read_stored(parent, key, into)
+      end
+   end
+end
+
+---@param objects tidemill.Set
+---@param key any
+---@param values tidemill.Set?
+function M.store(objects, key, values)
+   for _, object in ipairs(objects) do
+      object.stored[key] = object.stored[key] or {}
+      M.add_all(object.stored[key], values)
+   end
+end
+
+return M

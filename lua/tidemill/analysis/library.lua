@@ -1,0 +1,96 @@
+--- What the functions of the library do with their arguments. A function that is not listed may
+--- call the functions that it gets, and no optimization assumes more of it.
+local ffi = require("tidemill.abi").ffi
+
+local M = {}
+
+local side_table_type = ffi.typeof("struct mill_lookup")
+
+---@class tidemill.LibraryEffect
+---@field changes integer? the argument whose table it changes; the first, if that one is missing
+---@field key string? where: "#" at positions that it fills or rearranges, "*" at any key
+---@field appends boolean? the change builds on what the table had
+---@field rearranges boolean? the table keeps its members
+---@field clears boolean? it empties the table
+---@field stores "arguments"|"members"|"metatable"? what it puts there, of the other arguments
+---@field gives "changed"|"members"|"iterator"|"arguments"|"any argument"? default: a new value
+---@field passes integer? it calls its first argument with the arguments from this one on
+---@field calls_back boolean? it calls the functions that it gets with members of the first argument
+---@field reads_clock boolean?
+---@field prints boolean? a person would notice if it ran twice
+---@field is_unknown boolean?
+
+local NONE, CLOCK, PRINTS = {}, { reads_clock = true }, { prints = true, is_unknown = true }
+local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator" }
+
+--- The effect of a function that nothing is known of.
+M.UNKNOWN = { calls_back = true, is_unknown = true }
+
+--- By the names that a script uses. "math.*" stands for the other functions of that table.
+---@type table<string, tidemill.LibraryEffect>
+local EFFECTS = {
+   ["table.insert"] = { changes = 1, key = "*", appends = true, stores = "arguments" },
+   ["table.remove"] = { changes = 1, key = "*", appends = true, gives = "members" },
+   ["table.sort"] = { changes = 1, key = "#", rearranges = true, calls_back = true },
+   ["table.move"] = { changes = 5, key = "#", stores = "members", gives = "changed" },
+   ["table.clear"] = { changes = 1, clears = true },
+   rawset = { changes = 1, key = "*", appends = true, stores = "arguments", gives = "changed" },
+   setmetatable = { changes = 1, key = "metatable", stores = "metatable", gives = "changed" },
+
+   next = MEMBERS, rawget = MEMBERS, unpack = MEMBERS, getmetatable = MEMBERS,
+   pairs = ITERATOR, ipairs = ITERATOR,
+   assert = { gives = "arguments" }, select = { gives = "any argument" },
+   pcall = { passes = 2 }, xpcall = { passes = 3, calls_back = true },
+   ["string.gsub"] = { calls_back = true },
+
+   error = NONE, rawequal = NONE, tonumber = NONE, tostring = NONE, type = NONE,
+   ["table.concat"] = NONE, ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE,
+   ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
+
+   ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,
+   print = PRINTS, ["io.*"] = PRINTS, ["os.execute"] = PRINTS,
+}
+
+local known = setmetatable({}, { __mode = "k" })
+
+--- Note the functions of a library's table. Each run of a script has its own copies of some.
+---@param functions table<string, any> as it is before a script can change it
+---@param prefix string its name and a dot; "" for the globals, whose tables are noted too
+function M.learn(functions, prefix)
+   for name, value in next, functions do
+      if type(value) == "function" then
+         known[value] = EFFECTS[prefix .. name] or EFFECTS[prefix .. "*"] or known[value]
+            or M.UNKNOWN
+      elseif type(value) == "table" and prefix == "" and name ~= "package" and name ~= "_G" then
+         known[value] = EFFECTS[name .. ".*"]
+         M.learn(value, name .. ".")
+      end
+   end
+end
+
+M.learn(_G, "")
+
+--- Whether a value is a function that was written in a script or in one of its modules.
+---@param value any
+---@return boolean
+function M.is_of_script(value)
+   if type(value) ~= "function" or known[value] then return false end
+   local info = debug.getinfo(value, "S")
+   return info.what ~= "C" and not info.source:find("^=tidemill%f[.%z]")
+end
+
+--- Whether a value is a mill.table.
+---@param value any
+---@return boolean
+function M.is_side_table(value) return ffi.istype(side_table_type, value) end
+
+--- The effect of a function of the library, or of all functions of one of its tables.
+---@param value function|table
+---@return tidemill.LibraryEffect
+function M.effect_of(value)
+   -- LuaJIT adds table.clear when it is first required.
+   return known[value] or rawequal(value, rawget(table, "clear")) and EFFECTS["table.clear"]
+      or M.UNKNOWN
+end
+
+return M

@@ -1,0 +1,168 @@
+--- What is known of a function without running it. Rooms ask this module, and see no instruction.
+--- Each answer is computed when it is asked for. In doubt, it is the one that allows no shortcut.
+local arguments = require "tidemill.analysis.arguments"
+local bytecode = require "tidemill.analysis.bytecode"
+local commits = require "tidemill.analysis.commits"
+local effects = require "tidemill.analysis.effects"
+local flow = require "tidemill.analysis.flow"
+local lengths = require "tidemill.analysis.lengths"
+local library = require "tidemill.analysis.library"
+
+local set_of = bytecode.set_of
+
+local M = {}
+
+local VALUES_MAX = 10000 -- functions and tables that Summary:tame looks at
+
+local ASSIGNS = set_of "USETV USETN USETS USETP GSET"
+local IMPURE = set_of "GGET FNEW LOOP" -- a loop may never end
+local SCALARS = set_of "number string boolean"
+local PRINTING = set_of "print io execute"
+
+---@class tidemill.Summary
+---@field f function? nil: nothing is known of it
+---@field found tidemill.Effects?
+local Summary = {}
+Summary.__index = Summary
+
+---@param f any
+---@return tidemill.Summary
+function M.of(f) return setmetatable({ f = type(f) == "function" and f or nil }, Summary) end
+
+--- What it does with an argument: whether it uses it, and which fields it reads.
+---@param n integer from 1
+---@return tidemill.Argument
+function Summary:argument(n) return arguments.of(self.f, n) end
+
+--- The arguments that it changes or keeps, the variables that it changes, and whether it reads the
+--- clock or a side table. The calls that cannot be followed are taken to do none of this.
+---@return tidemill.Effects
+function Summary:effects()
+   self.found = self.found or effects.of(self.f)
+   return self.found
+end
+
+--- Whether it commits each change of a table that an argument lends it. The answer holds only for a
+--- tame function.
+---@param protocol tidemill.Protocol
+---@return boolean
+function Summary:commits(protocol)
+   local info = library.is_of_script(self.f) and debug.getinfo(self.f, "u")
+   if not info or info.isvararg or info.nparams < protocol.object then return false end
+   return commits.always(self:effects().frames[1], protocol)
+end
+
+--- Whether a function itself assigns to a variable, or sets a member of a variable's own table.
+---@param f function
+---@return boolean
+local function changes_variable(f)
+   local list = bytecode.instructions(f)
+   for _, ins in ipairs(list) do
+      local base = ins.op:find("^TSET[SVB]") and flow.writer(list, ins, ins.b)
+      if ASSIGNS[ins.op] or base and base.op:find("^[UG]GET") then return true end
+   end
+   return false
+end
+
+--- The values that a function or a table leads to. A function of the library leads to none.
+---@param value function|table
+---@return table
+local function reached_by(value)
+   if type(value) == "table" then return value end
+   if not library.is_of_script(value) then return {} end
+   local list = { getfenv(value) }
+   for i = 1, debug.getinfo(value, "u").nups do
+      list[i + 1] = select(2, debug.getupvalue(value, i))
+   end
+   return list
+end
+
+--- The tables and functions that a function can reach; nil if they are too many.
+---@param f function
+---@return table<table|function, true>?
+local function reach(f)
+   local waiting, seen = { f }, { [f] = true }
+   for i, value in ipairs(waiting) do
+      if i > VALUES_MAX then return nil end
+      for _, member in next, reached_by(value) do
+         local kind = type(member)
+         if (kind == "function" or kind == "table") and not seen[member] then
+            seen[member], waiting[#waiting + 1] = true, member
+         end
+      end
+   end
+   return seen
+end
+
+--- Whether a function, or one written inside it, names something that prints.
+---@param f function
+---@return boolean
+local function names_print(f)
+   local found = false
+   bytecode.each_function(f, function(list)
+      for _, ins in ipairs(list) do
+         found = found or ins.op ~= "KSTR" and ins.op ~= "TSETS" and PRINTING[ins.constant] or false
+      end
+   end)
+   return found
+end
+
+--- A function is *tame* if it changes no variable. Then its arguments and results do not change
+--- between its calls. No function that it can reach may change one directly either, since the
+--- analysis relies on the present values of variables, and follows only some metamethods.
+---@return table<table|function, true>? reached all that it can reach; nil if it is not tame
+---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
+function Summary:tame()
+   local reached, prints = self.f and reach(self.f), false
+   if not reached then return nil end
+   for value in pairs(reached) do
+      if library.is_of_script(value) then
+         if changes_variable(value) then return nil end
+         prints = prints or names_print(value)
+      end
+   end
+   if self:effects().outer[1] then return nil end
+   return reached, not (prints or self:effects().prints)
+end
+
+--- Whether it has one parameter, and uses nothing else but constants, and captured numbers, strings
+--- and booleans that it does not change.
+---@return boolean
+function Summary:is_pure()
+   local info = library.is_of_script(self.f) and debug.getinfo(self.f, "u")
+   if not info or info.nparams ~= 1 or info.isvararg then return false end
+   for i = 1, info.nups do
+      if not SCALARS[type(select(2, debug.getupvalue(self.f, i)))] then return false end
+   end
+   for _, ins in ipairs(bytecode.instructions(self.f)) do
+      if ASSIGNS[ins.op] or IMPURE[ins.op] then return false end
+   end
+   return true
+end
+
+--- Whether it can reach nothing but its arguments: no captured variable and no global.
+---@return boolean
+function Summary:is_closed()
+   local info = self.f and debug.getinfo(self.f, "Su")
+   local is_closed = info ~= nil and info.what ~= "C" and info.nups == 0
+   if not is_closed then return false end
+   bytecode.each_function(self.f, function(list)
+      for _, ins in ipairs(list) do is_closed = is_closed and not ins.op:find("^G[GS]ET") end
+   end)
+   return is_closed
+end
+
+--- How many elements the list has that it returns first, as lengths.lua counts them.
+---@return integer? count
+---@return boolean? is_exact
+function Summary:list_length() return lengths.of(self.f and bytecode.instructions(self.f) or {}) end
+
+--- Whether a text occurs in its constants, or in those of the functions written inside it.
+---@param text string
+---@return boolean
+function Summary:mentions(text)
+   local is_dumped, code = pcall(string.dump, self.f, true)
+   return is_dumped and code:find(text, 1, true) ~= nil
+end
+
+return M

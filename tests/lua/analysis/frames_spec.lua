@@ -1,0 +1,18 @@
+-- Goal: following calls ends soon, whatever the code. effects_spec.lua has what is found.
+local half = require "half"
+local frames = require "tidemill.analysis.frames"
+
+local function count(text) return #frames.of(half.as_script(text)) end
+
+it("each call has a frame, and a recursion shares one", function()
+   assert.equal(3, count "local function g() end return function() g() g() end")
+   assert.equal(1, count "local function g(...) return g({}, ...) end return g")
+end)
+
+it("a tree of calls that doubles at each level gets few frames", function()
+   local lines = { "local function f0(t) t.n = 1 return t.next end" }
+   for i = 1, 40 do
+      lines[i + 1] = ("local function f%d(t) return f%d(f%d(t)) end"):format(i, i - 1, i - 1)
+   end
+   assert.is_true(count(table.concat(lines, " ") .. " return f40") < 2000)
+end)

@@ -1,0 +1,62 @@
+-- Goal: a function is tame only if nothing that it can call keeps anything.
+local half = require "half"
+local summary = require "tidemill.analysis.summary"
+
+local seen = {} -- luacheck: ignore 241
+
+local function is_tame(f) return summary.of(f):tame() ~= nil end
+
+--- A function that sees only some of the globals: those of the specs are many, and not tame.
+local function compile(text)
+   local env = { table = table, print = print, io = io, os = os }
+   return setfenv(assert(loadstring(text, "@job.lua")), env)()
+end
+
+describe("a function is tame", function()
+   local limit = { n = 5 }
+   local function keep(v) seen[1] = v end
+   local function count(v) return #v + limit.n end
+
+   it("when neither it nor what it calls keeps anything", function()
+      assert.is_true(is_tame(function(v) v.n = count(v) return v end))
+      assert.is_true(is_tame(print))
+   end)
+
+   it("and is not when something that it can call does", function()
+      assert.is_false(is_tame(keep))
+      assert.is_false(is_tame(function(v) keep(v) end))
+      assert.is_false(is_tame(function(v) kept = v end)) -- luacheck: ignore 111
+      assert.is_false(is_tame(function(v) table.kept = v end)) -- luacheck: ignore 142
+      local helpers = { deep = { keep = keep } }
+      assert.is_false(is_tame(function(v) helpers.deep.keep(v) end))
+   end)
+
+   it("and is not when it keeps something in another way than by an assignment", function()
+      assert.is_true(is_tame(compile "local t = {} return function(v) table.insert(v, #t) end"))
+      for _, body in ipairs {
+         "table.insert(t, v)", "t.list[1] = v", "local mine = t mine[1] = v", "put(t, v)",
+      } do
+         assert.is_false(is_tame(compile("local t = { list = {} } local function put(into, v) "
+            .. "into[1] = v end return function(v) " .. body .. " end")), body)
+      end
+   end)
+end)
+
+it("a function is quiet unless it may print", function()
+   local function is_quiet(text) return select(2, summary.of(compile(text)):tame()) end
+   assert.is_true(is_quiet "return function(v) return v .. 'print' end")
+   for _, text in ipairs {
+      "return function(v) print(v) end", "local say = print return function(v) say(v) end",
+      "local out = io return function(v) out.write(v) end", "return function() os.execute '' end",
+   } do
+      assert.is_false(is_quiet(text), text)
+   end
+end)
+
+it("a pure function has only constants, and a closed one only its arguments", function()
+   local function of(text) return summary.of(half.as_script(text)) end
+   assert.is_true(of("local n = 5 return function(v) return v > n end"):is_pure())
+   assert.is_false(of("local t = {} return function(v) return v > t.n end"):is_pure())
+   assert.is_true(of("return function(v) return v.n end"):is_closed())
+   assert.is_false(of("return function(v) return function() return n end end"):is_closed())
+end)
