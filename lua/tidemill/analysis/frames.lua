@@ -221,7 +221,8 @@ end
 ---@param arguments tidemill.Tuple
 ---@return tidemill.Set targets
 local function apply_change(site, effect, arguments)
-   local targets = arguments[effect.changes] or arguments[1]
+   if not arguments[effect.changes] then return apply_change(site, effect.in_place, arguments) end
+   local targets = arguments[effect.changes]
    local change = note_change(site, "writes into", targets,
       effect.stores == "members" and site.members or nil)
    change.effect = effect

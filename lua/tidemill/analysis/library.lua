@@ -7,10 +7,11 @@ local M = {}
 local side_table_type = ffi.typeof("struct mill_lookup")
 
 ---@class tidemill.LibraryEffect
----@field changes integer? the argument whose table it changes; the first, if that one is missing
+---@field changes integer? the argument whose table it changes
+---@field in_place tidemill.LibraryEffect? applies instead, if that argument is missing
 ---@field key string? where: "#" at positions that it fills or rearranges, "*" at any key
 ---@field appends boolean? the change builds on what the table had
----@field rearranges boolean? the table keeps its members
+---@field rearranges boolean? the table keeps its members, in other places
 ---@field clears boolean? it empties the table
 ---@field stores "arguments"|"members"|"metatable"? what it puts there, of the other arguments
 ---@field gives "changed"|"members"|"iterator"|"arguments"|"any argument"? default: a new value
@@ -32,7 +33,8 @@ local EFFECTS = {
    ["table.insert"] = { changes = 1, key = "*", appends = true, stores = "arguments" },
    ["table.remove"] = { changes = 1, key = "*", appends = true, gives = "members" },
    ["table.sort"] = { changes = 1, key = "#", rearranges = true, calls_back = true },
-   ["table.move"] = { changes = 5, key = "#", stores = "members", gives = "changed" },
+   ["table.move"] = { changes = 5, key = "#", stores = "members", gives = "changed",
+      in_place = { changes = 1, key = "#", rearranges = true, gives = "changed" } },
    ["table.clear"] = { changes = 1, clears = true },
    rawset = { changes = 1, key = "*", appends = true, stores = "arguments", gives = "changed" },
    setmetatable = { changes = 1, key = "metatable", stores = "metatable", gives = "changed" },

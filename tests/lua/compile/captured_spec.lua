@@ -3,6 +3,7 @@
 local half = require "half"
 local captured = require "tidemill.compile.captured"
 
+local table = table -- the globals of a spec are behind a metamethod
 local total, seen = 0, {} -- luacheck: ignore 231
 
 local function changes(f)
@@ -120,6 +121,25 @@ describe("a plan", function()
          local function add(acc, v) n = n + v end
          values:event_time("t"):map_to_pair(print):tumbling("1s"):aggregate{init = init, add = add,
             merge = init}:print()]])
+   end)
+
+   it("has one for what a helper changes, at the line that names the variable", function()
+      assert.same({
+         'map at job.lua:4 writes into the captured variable "t" (line 4)' .. REST,
+         'filter at job.lua:5 assigns to the captured variable "n" (line 3)' .. REST,
+      }, check [[local n, t = 0, {}
+         local function put(into, v) into[v] = true end
+         local function count() n = n + 1 end
+         values:map(function(v) put(t, v) return v end)
+            :filter(function() count() end):print()]])
+   end)
+
+   it("has one for a table in a global, and for the function of a built-in aggregate", function()
+      assert.same({
+         'tumbling_summarize at job.lua:2 writes into the captured variable "t" (line 3)' .. REST,
+      }, check [[t = {}
+         values:event_time("t"):map_to_pair(print):tumbling("1s"):summarize { n = mill.sum(
+            function(v) table.insert(t, v) return 1 end) }:print()]])
    end)
 
    it("has none for what runs in C, nor for for_each_batch, which runs in one state", function()

@@ -22,5 +22,6 @@ end
 
 it("captures a table unless a function sets members of it", function()
    assert.is_true(refuses_tables("r.n = 1 return r"))
+   assert.is_true(refuses_tables("table.insert(r, 1) return r"))
    assert.falsy(refuses_tables("local t = {} t.n = r.n return t"))
 end)

@@ -3,15 +3,20 @@
 ---     scratch   no call reads what an earlier call has left
 ---     a cache   a lookup has missed, and the value is computed from the lookup's key alone
 ---     a setup   the same without a key
+local accesses = require "tidemill.tools.lint.accesses"
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
 local flow = require "tidemill.analysis.flow"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
+
+---@alias tidemill.Accesses table<tidemill.Frame, tidemill.Access[]> of all calls
 
 local makes_table, origins = bytecode.makes_table, flow.origins
 
 local LOOP_ENDS = { FORI = "FORL", ISNEXT = "ITERN" }
+local CLEARS = { clears = true }
 
 ---@param text string
 ---@param start string
@@ -47,30 +52,17 @@ end
 ---@param write table
 local function mark_clearing(list, write)
    local at = write.at
-   local head = list[at - 3] or write
+   local load = list[at - 2] or write -- of the table, unless that is in a register
+   local head = load.op:find("GET$") and list[at - 3] or load
    local is_body = LOOP_ENDS[head.op] == list[at + 1].op
    if not (is_body and list[at - 1].op == "KPRI" and list[at - 1].d == 0) then return end
-   for i = head.at - 1, 2, -1 do
-      local ins, before = list[i], list[i - 1]
-      if (ins.op == "LEN" or ins.op == "CALL") and before.slot == list[at - 2].slot then
-         ins.slot, ins.name, ins.how, ins.clears = before.slot, write.name, write.how, true
-         write.slot, write.how = nil, nil
+   local slot = write.slot:match("^(.*/).-/$")
+   for i = head.at - 1, 1, -1 do
+      local ins, taken = list[i], list[i].takes[#list[i].takes]
+      if (ins.op == "LEN" or ins.op == "CALL") and taken and taken.slot == slot then
+         ins.slot, ins.write, ins.effect = slot, write.write, CLEARS
+         write.slot, write.write = nil, nil
          return
-      end
-   end
-end
-
---- Give each access of a function `takes`: the loads whose values it uses as a whole.
----@param f function
----@param list table[]
-local function describe(f, list)
-   for _, ins in ipairs(list) do
-      if ins.how then mark_clearing(list, ins) end
-      if ins.op == "UGET" then ins.value = select(2, debug.getupvalue(f, ins.d + 1)) end
-      ins.takes = {}
-      for i, register in ipairs(ins.op == "MOV" and {} or ins.reads) do
-         local is_indexed = i == 1 and ins.op:find("^T[GS]ET")
-         ins.takes[#ins.takes + 1] = not is_indexed and captured.load_of(list, ins, register) or nil
       end
    end
 end
@@ -82,8 +74,8 @@ end
 ---@param write table
 ---@return boolean
 local function sees(ins, write)
-   if ins.slot == write.slot and not ins.how then return true end
-   if ins.clears or ins.op:find("^ITER") or bytecode.is_test(ins) then return false end
+   if ins.slot == write.slot and not ins.write then return true end
+   if ins.effect.clears or ins.op:find("^ITER") or bytecode.is_test(ins) then return false end
    for _, load in ipairs(ins.takes) do
       if load.slot ~= write.slot and begins(write.slot, load.slot) then return true end
    end
@@ -94,12 +86,13 @@ end
 ---@param list table[]
 ---@param ins table
 ---@param write table
+---@param in_helper table? what meets it in a function that the instruction calls
 ---@return boolean
-local function meets(list, ins, write)
+local function meets(list, ins, write, in_helper)
    -- A loop that fills a list may not run at all, but then the function knows its length.
    local is_filled = write.slot:find("#/$") and list[write.at] == write and ins.at > write.at
       and ins.slot ~= write.slot
-   return ins == write or sees(ins, write) and not is_filled
+   return ins == write or (in_helper ~= nil or sees(ins, write)) and not is_filled
 end
 
 --- Whether an instruction replaces what a write has left. Another computed key does not.
@@ -107,11 +100,12 @@ end
 ---@param write table
 ---@return boolean
 local function replaces(ins, write)
-   return ins.how ~= nil and begins(write.slot, ins.slot) and not ins.slot:find("%*/$")
+   return ins.write ~= nil and begins(write.slot, ins.slot) and not ins.slot:find("%*/$")
+      and not ins.effect.rearranges
 end
 
 --- Whether a function, from an instruction on, may meet what a write has left in an earlier call.
----@param lists table<function, table[]> of all functions
+---@param lists tidemill.Accesses
 ---@param list table[]
 ---@param write table
 ---@param first integer
@@ -122,11 +116,15 @@ local function find_old_read(lists, list, write, first, open)
    local found, may_keep = nil, false
    local function goes_on(ins)
       if replaces(ins, write) then return false end
-      local helper, reads, has_replaced = lists[ins.value], nil, nil
-      if helper and not open[helper] then
-         reads, has_replaced = find_old_read(lists, helper, write, 1, open)
+      local reads, has_replaced = nil, ins.helpers[1] ~= nil
+      for _, helper in ipairs(ins.helpers) do
+         local read, always
+         if not open[lists[helper]] then
+            read, always = find_old_read(lists, lists[helper], write, 1, open)
+         end
+         reads, has_replaced = reads or read, has_replaced and always
       end
-      if ins.at >= first and (reads or meets(list, ins, write)) then
+      if ins.at >= first and meets(list, ins, write, reads) then
          found = found and found.at < ins.at and found or ins
       end
       return not has_replaced
@@ -139,13 +137,12 @@ local function find_old_read(lists, list, write, first, open)
    return found, not may_keep
 end
 
----@param lists table<function, table[]>
----@param roots table<function, table[]> the same, of those that no other function captures
+---@param lists tidemill.Accesses
 ---@param write table
 ---@return boolean
-local function is_scratch(lists, roots, write)
-   for _, list in pairs(roots) do
-      if find_old_read(lists, list, write, 1, {}) then return false end
+local function is_scratch(lists, write)
+   for frame, list in pairs(lists) do
+      if not frame.caller and find_old_read(lists, list, write, 1, {}) then return false end
    end
    -- What no worker reads is meant for another Lua state, which will not see it.
    for _, list in pairs(lists) do
@@ -158,11 +155,13 @@ end
 
 -- --- caches and setups ---
 
---- The name of the parameter, or of its field, that an instruction gives.
+--- The name of the parameter, or of its field, that an instruction gives. A captured table is no
+--- input, even if it is passed as an argument.
 ---@param list table[]
 ---@param ins table
 ---@return string?
 local function input_of(list, ins)
+   if ins.slot then return nil end
    if ins.op == "PARAM" or ins.op == "VARG" then return ins.op .. ins.a end
    local from = ins.op == "TGETS" and origins(list, ins, ins.b) or {}
    local base = #from == 1 and input_of(list, from[1])
@@ -223,14 +222,14 @@ local function uses_only(list, ins, known)
 end
 
 --- Whether a write, or the code from `first` up to it, uses what an earlier call has written.
----@param lists table<function, table[]>
+---@param lists tidemill.Accesses
 ---@param list table[]
 ---@param write table
 ---@param first integer
 ---@return boolean
 local function builds_on_old(lists, list, write, first)
    local read = find_old_read(lists, list, write, first, {})
-   return read ~= nil and (read.at < write.at or read == write and write.appends == true)
+   return read ~= nil and (read.at < write.at or read == write and write.effect.appends == true)
 end
 
 --- Whether a function fills the new table that a write stores. If not, other code will change it.
@@ -240,7 +239,7 @@ end
 ---@return boolean
 local function gets_filled(list, write, made)
    for _, ins in ipairs(list) do
-      if ins.how and ins.slot ~= write.slot and begins(ins.slot, write.slot)
+      if ins.write and ins.slot ~= write.slot and begins(ins.slot, write.slot)
          or ins.op:find("^TSET[VSB]") and flow.origin(list, ins, ins.b) == made
          or ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant == "insert"
          and flow.origin(list, ins, ins.a + 2) == made then
@@ -290,7 +289,7 @@ end
 local function runs_once(list, flag, branch)
    local has_call = false
    for at, ins in ipairs(list) do
-      if ins ~= flag and ins.slot == flag.slot and not ins.how
+      if ins ~= flag and ins.slot == flag.slot and not ins.write
          or branch[at] and bytecode.returns(ins) and ins.op ~= "RET0" then
          return false
       end
@@ -301,7 +300,7 @@ end
 
 --- The writes of a branch that may fill what a test has missed. There are none unless one of them
 --- writes the slot of the test.
----@param lists table<function, table[]>
+---@param lists tidemill.Accesses
 ---@param list table[]
 ---@param load table that is tested
 ---@param branch table<integer, true>
@@ -310,7 +309,7 @@ end
 local function writes_of(lists, list, load, branch, first)
    local writes, is_stored = {}, false
    for _, ins in ipairs(list) do
-      if ins.how and (has_key(ins.slot) or not has_key(load.slot)) and belongs(list, ins, branch)
+      if ins.write and (has_key(ins.slot) or not has_key(load.slot)) and belongs(list, ins, branch)
          and not builds_on_old(lists, list, ins, first) then
          writes[#writes + 1], is_stored = ins, is_stored or ins.slot == load.slot
       end
@@ -334,7 +333,7 @@ local function is_pure(list, test, branch, last)
 end
 
 --- Mark the writes with which one branch of a test fills a cache, or sets something up.
----@param lists table<function, table[]>
+---@param lists tidemill.Accesses
 ---@param list table[]
 ---@param test table
 ---@param first integer the instruction with which the branch begins
@@ -370,7 +369,7 @@ end
 ---@param write table
 ---@return boolean
 local function evicts(list, write)
-   if not (write.clears or makes_table(values_of(list, write)[1] or write)) then return false end
+   if not (write.effect.clears or makes_table(values_of(list, write)[1])) then return false end
    for _, ins in ipairs(list) do
       if ins.fills and ins.slot ~= write.slot and begins(ins.slot, write.slot) then return true end
    end
@@ -384,72 +383,74 @@ end
 local function counts_entries(list, write)
    local has_limit = false
    for at, ins in ipairs(list) do
-      has_limit = has_limit or ins.how and evicts(list, ins)
+      has_limit = has_limit or ins.write and evicts(list, ins)
       for _, load in ipairs(ins.takes) do
          local counts = ins.op == "ADDVN" and list[at + 1].slot == write.slot
          if load.slot == write.slot and not (counts or bytecode.is_test(ins)) then return false end
       end
    end
-   return has_limit and write.how == "assigns to"
+   return has_limit and write.write.how == "assigns to"
 end
 
---- Whether a function without parameters computes a value, as a helper for the setup does.
----@param lists table<function, table[]>
----@param f function
+--- Whether a helper that gets nothing but captured tables computes a value, as for the setup.
+---@param lists tidemill.Accesses
+---@param frame tidemill.Frame
 ---@param write table
 ---@return boolean
-local function sets_up(lists, f, write)
-   local list, info = lists[f], debug.getinfo(f, "u")
-   if info.nparams > 0 or info.isvararg then return false end
+local function sets_up(lists, frame, write)
+   local list, f = lists[frame], frame.callee.code
+   local info = frame.caller and type(f) == "function" and debug.getinfo(f, "u")
+   if not info or info.isvararg then return false end
+   for register = 0, info.nparams - 1 do
+      if input_of(list, flow.parameter(list, register)) then return false end
+   end
    return not builds_on_old(lists, list, write, 1)
       and stores_result(list, write, flow.reached(list, 1))
 end
 
----@param lists table<function, table[]>
----@param roots table<function, table[]>
----@param f function
+---@param lists tidemill.Accesses
+---@param frame tidemill.Frame
 ---@param write table
 ---@return boolean
-local function is_harmless(lists, roots, f, write)
-   return write.fills or write.clears or evicts(lists[f], write) or counts_entries(lists[f], write)
-      or not roots[f] and sets_up(lists, f, write) or is_scratch(lists, roots, write)
+local function is_harmless(lists, frame, write)
+   return write.fills or write.effect.clears or evicts(lists[frame], write)
+      or counts_entries(lists[frame], write) or sets_up(lists, frame, write)
+      or is_scratch(lists, write)
 end
 
---- The writes of one function that keep state: the first one for each variable.
----@param lists table<function, table[]>
----@param roots table<function, table[]>
----@param f function
----@return table[]
-local function states_of(lists, roots, f)
-   local list, found, seen = lists[f], {}, {}
+--- Add the writes of a call that keep state: the first one for each variable.
+---@param found tidemill.OuterChange[]
+---@param lists tidemill.Accesses
+---@param frame tidemill.Frame
+local function add_states(found, lists, frame)
+   local list, seen = lists[frame], {}
    for _, test in ipairs(list) do
       for _, first in ipairs(misses_of(test)) do mark_fills(lists, list, test, first) end
    end
-   for _, write in ipairs(list) do
-      if write.how and not seen[write.name] and not is_harmless(lists, roots, f, write) then
-         found[#found + 1], seen[write.name] = write, true
+   for _, ins in ipairs(list) do
+      if ins.write and not seen[ins.write.name] and not is_harmless(lists, frame, ins) then
+         found[#found + 1], seen[ins.write.name] = ins.write, true
       end
    end
-   return found
 end
 
----@param functions function[] with all that they capture
----@return table<function, tidemill.Access[]?> writes that keep state
+---@param functions function[] that the engine calls
+---@return tidemill.OuterChange[] writes that keep state
 function M.find(functions)
-   local lists, roots, found, has_write = {}, {}, {}, false
+   local frames, lists, found, has_write = {}, {}, {}, false
    for _, f in ipairs(functions) do
-      lists[f] = captured.accesses(f)
-      roots[f] = lists[f]
-      for _, ins in ipairs(lists[f]) do has_write = has_write or ins.how ~= nil end
+      local effects = summary.of(f):effects()
+      has_write = has_write or effects.outer[1] ~= nil
+      for _, frame in ipairs(effects.frames) do frames[#frames + 1] = frame end
    end
    if not has_write then return found end
-   for f, list in pairs(lists) do
-      describe(f, list)
-      for _, ins in ipairs(list) do
-         if lists[ins.value] and ins.value ~= f then roots[ins.value] = nil end
+   for _, frame in ipairs(frames) do
+      lists[frame] = accesses.of(frame)
+      for _, ins in ipairs(lists[frame]) do
+         if ins.write then mark_clearing(lists[frame], ins) end
       end
    end
-   for _, f in ipairs(functions) do found[f] = states_of(lists, roots, f) end
+   for _, frame in ipairs(frames) do add_states(found, lists, frame) end
    return found
 end
 
@@ -457,9 +458,14 @@ end
 ---@param script table of tools/lint.lua
 ---@param report function
 function M.states(script, report)
-   for _, writes in pairs(M.find(script.functions)) do
-      for _, write in ipairs(writes) do report("T103", write, captured.text_of(write)) end
+   local functions = {}
+   for _, operator in ipairs(script.plan.operators) do
+      local runs = operator.needed and not operator.node.source and not operator.node.gets_batches
+      for _, f in ipairs(runs and captured.functions_of(operator.node) or {}) do
+         functions[#functions + 1] = f
+      end
    end
+   for _, write in ipairs(M.find(functions)) do report("T103", write, captured.text_of(write)) end
 end
 
 return M

@@ -49,9 +49,7 @@ end
 
 --- T103: state in a captured variable.
 function M.captured(script, report)
-   for _, f in ipairs(script.functions) do
-      for _, write in ipairs(captured.find(f)) do report("T103", write, captured.text_of(write)) end
-   end
+   captured.each(script.plan, function(change) report("T103", change, captured.text_of(change)) end)
 end
 
 local MAKES = { FNEW = "function", TNEW = "table", TDUP = "table" }

@@ -39,7 +39,7 @@ end
 --- Whether a later call will see a kept record. A variable may only pass it to another function.
 local function outlives_call(f, store)
    if may_copy(f) then return false end
-   return store.op == "TSETV" or (captured.find(bytecode.reach(f))[f] or {})[1] ~= nil
+   return store.op == "TSETV" or captured.find({ f })[1] ~= nil
 end
 
 --- T109: a record that is kept after its call.

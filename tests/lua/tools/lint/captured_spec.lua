@@ -1,5 +1,6 @@
 -- Goal: v2 refuses state in a captured variable, and lets caches and scratch variables pass.
 local v2 = require "refusals"
+require "table.clear"
 
 local function job(body)
    return "local t, n, x = {}, 0 local function f(k) return k end events:map(function(e) " .. body
@@ -63,6 +64,41 @@ end)
 it("a local copy of table.insert is known", function()
    v2.refuses("local t, add = {}, table.insert events:map(function(e) add(t, e.v) return #t end)",
       "T103")
+end)
+
+local HELPERS = [[
+local function put(into, k, v) into[k] = v end
+local function fill(into, e) into[1], into[2] = e.a, e.b end
+local function wipe(list) for k in pairs(list) do list[k] = nil end end
+local object = { n = 0, known = {}, parse = string.upper }
+function object:count() self.n = self.n + 1 end
+function object:lookup(k)
+   if not self.known[k] then self.known[k] = self.parse(k) end
+   return self.known[k]
+end
+function object:prepare() self.pattern = mill.regex("a") end
+]]
+
+it("state is refused, however the table is reached", function()
+   for _, body in ipairs {
+      "put(t, e.k, e.v) f(t)", "object:count()", "pcall(table.insert, t, e.v)",
+      "for _, row in pairs(t) do row.n = row.n + 1 end", "table.sort(t) f(t[1]) t[1] = e.v",
+      "table.move(t, 1, 2, 2)", "pcall(function() x = f(e.v) end)",
+      "e.text:gsub('.', function(c) t[c] = true end)",
+   } do
+      v2.refuses(HELPERS .. job(body), "add -- lint: ignore T103")
+   end
+end)
+
+it("caches and scratch tables pass, however they are reached", function()
+   for _, body in ipairs {
+      "f(object:lookup(e.k))", "if not object.pattern then object:prepare() end",
+      "fill(t, e) f(table.concat(t))", "fill(t, e) table.sort(t) f(t[1])",
+      "wipe(t) put(t, e.k, 1) f(t)", "local own = {} put(own, e.k, t) f(own)",
+      "t = {} e.text:gsub('.', function(c) t[#t + 1] = c end) f(t)",
+   } do
+      v2.passes(HELPERS .. job(body))
+   end
 end)
 
 it("a variable that functions share is judged as a whole", function()

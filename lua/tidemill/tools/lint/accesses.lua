@@ -1,0 +1,127 @@
+--- Marks the instructions of a call that load or write a *slot*, for captured.lua. A slot names a
+--- variable and the keys that lead into it. Each part ends with "/". The key "#" is a position in a
+--- list, and "*" is any other computed key.
+local bytecode = require "tidemill.analysis.bytecode"
+local effects = require "tidemill.analysis.effects"
+local flow = require "tidemill.analysis.flow"
+
+local M = {}
+
+---@class tidemill.Access: tidemill.Instruction
+---@field slot string? that it loads or writes
+---@field write tidemill.OuterChange? if it writes
+---@field effect tidemill.LibraryEffect if the library writes; else empty
+---@field takes tidemill.Access[] the loads whose values it uses as a whole
+---@field helpers tidemill.Frame[] of the script's functions that it calls
+
+--- Whether an instruction gives a register the index of a loop, or a count that each call begins.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return boolean
+local function gives_position(list, ins, register)
+   if ins.op == "KSHORT" or ins.op:find("FORI$") then return true end
+   if ins.a ~= register then return false end
+   if ins.op == "ADDVN" then
+      return ins.b == register and (flow.origin(list, ins, register) or ins).op == "KSHORT"
+   end
+   local call = ins.op == "ITERC" and flow.origins(list, ins, register - 3)[1] or ins
+   return call ~= ins and (flow.writer(list, call, call.a) or call).constant == "ipairs"
+end
+
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction that indexes a table
+---@return string
+local function key_of(list, ins)
+   if ins.constant then return "." .. ins.constant:gsub("[/*#]", "_") end
+   for _, origin in ipairs(ins.op:find("V$") and flow.origins(list, ins, ins.c) or {}) do
+      if not gives_position(list, origin, ins.c) then return "*" end
+   end
+   return "#"
+end
+
+---@param objects tidemill.Set?
+---@return tidemill.Object? object the first that belongs to a variable
+local function first_captured(objects)
+   for _, object in ipairs(objects or {}) do
+      if object.variable then return object end
+   end
+   return nil
+end
+
+---@param site tidemill.Site that reads or writes a member
+---@param effect tidemill.LibraryEffect?
+---@return string
+local function key_at(site, effect)
+   if effect then return effect.key and effect.key .. "/" or "" end
+   return (site.ins.op:find("^T[GS]ET") and key_of(site.frame.list, site.ins) or "*") .. "/"
+end
+
+---@param object tidemill.Object?
+---@return string?
+local function slot_of(object)
+   if not object then return nil end
+   return object.site and slot_of(object.parent) .. key_at(object.site) or object.variable.id .. "/"
+end
+
+---@param ins tidemill.Access
+---@param site tidemill.Site
+local function mark_slot(ins, site)
+   local change = site.change
+   local target = change and first_captured(change.targets)
+   if change and target then
+      ins.write, ins.effect = effects.describe(site, target.variable), change.effect or {}
+      local key = change.how == "assigns to" and "" or key_at(site, change.effect)
+      ins.slot = slot_of(target) .. key
+   elseif ins.op:find("^[UGT]GET") then
+      ins.slot = slot_of(first_captured(site.results[1]))
+   end
+end
+
+--- The instruction or parameter that may have loaded a register from a slot.
+---@param list tidemill.Access[]
+---@param ins tidemill.Access
+---@param register integer
+---@return tidemill.Access?
+local function load_of(list, ins, register)
+   for _, origin in ipairs(flow.origins(list, ins, register) --[[@as tidemill.Access[] ]]) do
+      if origin.slot and not origin.write then return origin end
+   end
+   return nil
+end
+
+--- The loads that an instruction takes. A helper's own instructions tell what it does with them.
+---@param list tidemill.Access[]
+---@param ins tidemill.Access
+---@param site tidemill.Site
+---@return tidemill.Access[]
+local function taken_by(list, ins, site)
+   local takes, is_passed_on = {}, ins.op == "MOV" or ins.helpers[1] and not site.members
+   for i, register in ipairs(is_passed_on and {} or ins.reads) do
+      local is_indexed = i == 1 and ins.op:find("^T[GS]ET")
+      takes[#takes + 1] = not is_indexed and load_of(list, ins, register) or nil
+   end
+   return takes
+end
+
+--- The instructions of a frame, with their marks. A parameter has a slot too, if it is given one.
+---@param frame tidemill.Frame
+---@return tidemill.Access[]
+function M.of(frame)
+   local list = bytecode.instructions(frame.callee.code) --[[@as tidemill.Access[] ]]
+   for n, objects in ipairs(frame.arguments) do
+      local parameter = flow.parameter(list, n - 1) --[[@as tidemill.Access]]
+      parameter.slot = slot_of(first_captured(objects))
+   end
+   for at, ins in ipairs(list) do
+      ins.effect, ins.helpers = {}, {}
+      mark_slot(ins, frame.sites[at])
+      for _, helper in pairs(ins.op ~= "FNEW" and frame.sites[at].called or {}) do
+         table.insert(ins.helpers, helper)
+      end
+   end
+   for at, ins in ipairs(list) do ins.takes = taken_by(list, ins, frame.sites[at]) end
+   return list
+end
+
+return M
