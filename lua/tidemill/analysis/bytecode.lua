@@ -145,7 +145,7 @@ end
 ---@param f tidemill.Code
 ---@return tidemill.Instruction[] list a new one; empty for a function of C
 function M.instructions(f)
-   local unpatched = M.marks(f)[1] and loadstring(string.dump(f --[[@as function]]))
+   local unpatched = M.marks(f)[1] and loadstring(string.dump(f))
    return M.as_patched(unpatched or f)
 end
 

@@ -3,7 +3,7 @@ local ffi = require "ffi"
 
 local M = {}
 
----@alias tidemill.Code function|userdata a function, or the prototype of one
+---@alias tidemill.Code function or the prototype of one, which jit.util takes in its place
 
 -- The high byte of an upvalue: PROTO_UV_LOCAL, and that with PROTO_UV_IMMUTABLE.
 local IS_LOCAL, IS_CONSTANT = 0x80, 0xc0
@@ -57,7 +57,7 @@ end
 ---@param f tidemill.Code
 ---@return string? code the bytecode of a function, if this module knows its form
 function M.of(f)
-   local code = string.dump(f --[[@as function]])
+   local code = string.dump(f)
    return code:sub(1, 4) == "\27LJ\2" and ffi.abi("le") and code or nil
 end
 

@@ -11,7 +11,7 @@ local M = {}
 ---@field path string
 ---@field line integer
 
----@class tidemill.Effects
+---@class tidemill.CallEffects
 ---@field outer tidemill.OuterChange[] the first change of each variable, in the order of the calls
 ---@field changes table<integer, true> the arguments, from 1, whose tables it may change
 ---@field keeps table<integer, true> those that it may put into a variable, whole or in part
@@ -51,7 +51,7 @@ local function note_kept(keeps, objects, seen)
    end
 end
 
----@param effects tidemill.Effects
+---@param effects tidemill.CallEffects
 ---@param site tidemill.Site that has a change
 ---@param seen table<tidemill.Variable, true>
 local function note_change(effects, site, seen)
@@ -68,7 +68,7 @@ local function note_change(effects, site, seen)
 end
 
 --- A function counts as soon as it is loaded: it may be called in a way that is not followed.
----@param effects tidemill.Effects
+---@param effects tidemill.CallEffects
 ---@param object tidemill.Object
 local function note_loaded(effects, object)
    effects.reads_side_table = effects.reads_side_table or object.is_side_table
@@ -80,7 +80,7 @@ local function note_loaded(effects, object)
 end
 
 ---@param f function
----@return tidemill.Effects
+---@return tidemill.CallEffects
 function M.of(f)
    local effects, seen = { outer = {}, changes = {}, keeps = {} }, {}
    effects.frames = library.is_of_script(f) and frames.of(f) or {}

@@ -21,13 +21,25 @@ local PRINTING = set_of "print io execute"
 
 ---@class tidemill.Summary
 ---@field f function? nil: nothing is known of it
----@field found tidemill.Effects?
+---@field found tidemill.CallEffects?
 local Summary = {}
 Summary.__index = Summary
 
 ---@param f any
 ---@return tidemill.Summary
 function M.of(f) return setmetatable({ f = type(f) == "function" and f or nil }, Summary) end
+
+--- Whether a node's job takes the optimizations that rest on the analysis: its option `optimize`.
+---@param node table
+---@return boolean
+function M.may_optimize(node) return not node.job or node.job.options.optimize end
+
+--- The summary for an optimization. It knows nothing if the job takes none. An answer that decides
+--- rows or stored state must come from M.of.
+---@param node table
+---@param f function? one of the node's functions; by default its `fn`
+---@return tidemill.Summary
+function M.to_optimize(node, f) return M.of(M.may_optimize(node) and (f or node.fn)) end
 
 --- What it does with an argument: whether it uses it, and which fields it reads.
 ---@param n integer from 1
@@ -36,7 +48,7 @@ function Summary:argument(n) return arguments.of(self.f, n) end
 
 --- The arguments that it changes or keeps, the variables that it changes, and whether it reads the
 --- clock or a side table. The calls that cannot be followed are taken to do none of this.
----@return tidemill.Effects
+---@return tidemill.CallEffects
 function Summary:effects()
    self.found = self.found or effects.of(self.f)
    return self.found
@@ -79,9 +91,10 @@ end
 
 --- The tables and functions that a function can reach; nil if they are too many.
 ---@param f function
----@return table<table|function, true>?
+---@return table<any, true>?
 local function reach(f)
-   local waiting, seen = { f }, { [f] = true }
+   local waiting = { f } ---@type any[]
+   local seen = { [f] = true }
    for i, value in ipairs(waiting) do
       if i > VALUES_MAX then return nil end
       for _, member in next, reached_by(value) do
@@ -110,7 +123,7 @@ end
 --- A function is *tame* if it changes no variable. Then its arguments and results do not change
 --- between its calls. No function that it can reach may change one directly either, since the
 --- analysis relies on the present values of variables, and follows only some metamethods.
----@return table<table|function, true>? reached all that it can reach; nil if it is not tame
+---@return table<any, true>? reached all that it can reach; nil if it is not tame
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
    local reached, prints = self.f and reach(self.f), false

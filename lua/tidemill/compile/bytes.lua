@@ -13,6 +13,7 @@ local encoded = require "tidemill.values.encoded"
 local field_names = require "tidemill.api.field_names"
 local objects = require "tidemill.compile.objects"
 local results = require "tidemill.api.results"
+local summary = require "tidemill.analysis.summary"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
@@ -85,12 +86,17 @@ local function write_other_keys(w, node, write, k)
    w:add("end")
 end
 
+--- The field that is the key of a key_by, if its function does nothing else.
+local function key_field(node)
+   return field_names.only(node.fn)
+      or summary.may_optimize(node) and constructors.returned_field(node.fn)
+end
+
 local writers = {}
 
 function writers.key_by(w, node, write)
    local is_own, value = w.value == w.own_view, w.value
-   local name = not w.keyed and (is_own or w.stage)
-      and (field_names.only(node.fn) or constructors.returned_field(node.fn))
+   local name = not w.keyed and (is_own or w.stage) and key_field(node)
    if not name then return false end
    local k = w:fresh("k")
    w:enter(node)
@@ -129,7 +135,7 @@ local function write_pack(w, object, v)
 end
 
 local function find_object(w, node, of_view, is_pair)
-   local found = constructors.find(node.fn, of_view, is_pair)
+   local found = summary.may_optimize(node) and constructors.find(node.fn, of_view, is_pair)
    if not found then return nil end
    local object = { found = found, node = node, of_view = of_view, variables = {} }
    for i = 1, found.count do object.variables[i] = w:fresh("v") end
@@ -205,7 +211,9 @@ function M.write_lists(w, segment)
    local node = #operators == 1 and operators[1].node
    local passes = node and node.kind == "flat_map_values" and from.kind == "groups"
       and from.head.begin_list and not from.node.migration and is_taken(w)
-   if not passes or not constructors.returns_first(node.fn) then return false end
+   if not (passes and summary.may_optimize(node) and constructors.returns_first(node.fn)) then
+      return false
+   end
    w:upvalue("inp", { kind = "input" })
    w.before_loop = "local groups, cells = inp.groups, inp.cells"
    w.first_op = from.node.id

@@ -19,6 +19,7 @@ local operators = require "tidemill.api.operators"
 local records = require "tidemill.values.records"
 local rewriting = require "tidemill.compile.rewriting"
 local spelling = require "tidemill.values.spelling"
+local summary = require "tidemill.analysis.summary"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
@@ -85,7 +86,7 @@ end
 function M.find(after)
    local found = after.takes_bytes == true and after.operators[1]
       and find_operators(after.operators)
-   local compute = found and giving_arguments(found.node.fn)
+   local compute = found and summary.may_optimize(found.node) and giving_arguments(found.node.fn)
    if not compute then return nil end
    found.compute = compute
    return found

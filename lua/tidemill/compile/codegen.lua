@@ -19,6 +19,7 @@ local messages = require "tidemill.values.messages"
 local objects = require "tidemill.compile.objects"
 local operators = require "tidemill.api.operators"
 local stages = require "tidemill.api.stages"
+local summary = require "tidemill.analysis.summary"
 local writer = require "tidemill.compile.writer"
 
 local M = {}
@@ -262,7 +263,7 @@ end
 local function makes_keys_of_two(segment)
    local last = segment.operators[#segment.operators]
    local kind = last and (last.node.replaces or last.node.kind)
-   return (kind == "key_by" or kind == "map_to_pair")
+   return (kind == "key_by" or kind == "map_to_pair") and summary.may_optimize(last.node)
       and constructors.returns_list_of_two(last.node.fn)
 end
 

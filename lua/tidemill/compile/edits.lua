@@ -12,6 +12,7 @@ local copies = require "tidemill.compile.copies"
 local field_names = require "tidemill.api.field_names"
 local marshal = require "tidemill.values.marshal"
 local stages = require "tidemill.api.stages"
+local summary = require "tidemill.analysis.summary"
 local usage = require "tidemill.compile.usage"
 
 local M = {}
@@ -124,7 +125,8 @@ local function may_copy(w)
    if w.checked or w.story or segment.input.kind == "letter" then return false end
    if segment.terminal.kind == "capture" then return false end
    for _, operator in ipairs(segment.operators) do
-      if operator.node.fn and copies.may_copy(operator.node.fn) then return true end
+      local node = operator.node
+      if summary.may_optimize(node) and copies.may_copy(node.fn) then return true end
    end
    return false
 end

@@ -103,17 +103,18 @@ function M.mark_skips(plan)
 end
 
 --- Whether each function in a value, or in lists of values, can reach only its arguments.
+---@param node table of the same job
 ---@param value any
 ---@return boolean
-local function is_closed(value)
+local function is_closed(node, value)
    if type(value) == "table" then
       for i = 1, table.maxn(value) do
-         if not is_closed(value[i]) then return false end
+         if not is_closed(node, value[i]) then return false end
       end
       return true
    end
    if type(value) ~= "function" or field_names.of(value)[1] then return true end
-   return summary.of(value):is_closed()
+   return summary.to_optimize(node, value):is_closed()
 end
 
 ---@param ledger table
@@ -132,7 +133,8 @@ end
 local function mark_repeats(plan)
    local is_seen = {}
    for _, ledger in ipairs(plan.ledgers) do
-      is_seen[ledger.producer] = is_seen[ledger.producer] or not is_closed(functions_of(ledger))
+      is_seen[ledger.producer] = is_seen[ledger.producer]
+         or not is_closed(ledger.nodes[1], functions_of(ledger))
    end
    for _, segment in ipairs(plan.ledgers[1] and plan.segments or {}) do
       local path = not segment.ledger and segment.terminal.kind ~= "tee" and path_to(plan, segment)

@@ -239,7 +239,9 @@ end
 
 local function write_map(w, segment, i)
    local node = segment.operators[i].node
-   if w.checked or not is_read_only(segment, i + 1) then return false end
+   if w.checked or not summary.may_optimize(node) or not is_read_only(segment, i + 1) then
+      return false
+   end
    local of_view = w.new_view ~= nil and w.value == "r" and w.depth == 0 and not w.keyed
    local found = constructors.find(node.fn, of_view)
    if not found then return false end

@@ -60,3 +60,32 @@ it("a pure function has only constants, and a closed one only its arguments", fu
    assert.is_true(of("return function(v) return v.n end"):is_closed())
    assert.is_false(of("return function(v) return function() return n end end"):is_closed())
 end)
+
+it("with optimize = false, no loop depends on the code of a function", function()
+   local codegen = require "tidemill.compile.codegen"
+   local function loops(chain, optimize)
+      local plan, texts = half.plan('job:file_stream("in", { format = "json" })' .. chain
+         .. ":to_stdout()", { overrides = { optimize = optimize } }), {}
+      for i, segment in ipairs(plan.segments) do
+         texts[i] = table.concat(codegen.generate(plan, segment, false).lines, " ")
+      end
+      return table.concat(texts)
+   end
+   -- A function that makes a closure of its parameters gets no optimization.
+   local OPAQUE = "local _ = function() return a, b end "
+   for _, chain in ipairs {
+      ":map(function(a, b) $ return { x = a.x } end)",
+      ":map(function(a, b) $ local t = mill.copy(a) t.x = 1 return t end)",
+      ":key_by(function(a, b) $ return a.k end):group_by_key()",
+      ":key_by('k'):map_values(function(a, b) $ return { x = a.x } end):group_by_key()",
+      ":key_by('k'):map_values(function(a, b) $ return mill.with(a, { x = 1 }) end):group_by_key()",
+      ":key_by(function(a, b) $ return { a.k, a.x } end):running():count()",
+      ":key_by('k'):map_with_state(function(a, b) $ return 1 end)",
+      ":event_time('t'):key_by('k'):match({ { 'one', function(a, b) $ return a.x end } }, "
+         .. "{ within = '1m' })",
+   } do
+      local plain, opaque = chain:gsub("%$", ""), chain:gsub("%$", OPAQUE)
+      assert.are_not.equal(loops(opaque, "true"), loops(plain, "true"), chain)
+      assert.equal(loops(opaque, "false"), loops(plain, "false"), chain)
+   end
+end)

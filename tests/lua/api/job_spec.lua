@@ -34,6 +34,7 @@ describe("a job's options", function()
          late = "dead_letter", deadline = 5000, max_strikes = 3, memory_max = 2 ^ 28, allow = {},
          shuffle_memory = 2 ^ 26, state_cache = 2 ^ 24, collect_max = 2 ^ 28,
          dead_letters_max = 2 ^ 30, received_max = 10 * 2 ^ 30, keep = 3600000, keep_max = 2 ^ 31,
+         optimize = true,
       }, job_module.new("a").options)
    end)
 
@@ -83,7 +84,7 @@ describe("a job's options", function()
       local known = "known are: allow, batch, batch_bytes, cluster, collect_max, "
          .. "dead_letters_max, deadline, "
          .. "keep, keep_max, late, max_error_ratio, max_outage, max_strikes, memory_max, nulls, "
-         .. "on_change, on_error, received_max, shuffle_memory, state_cache, workers"
+         .. "on_change, on_error, optimize, received_max, shuffle_memory, state_cache, workers"
       assert.equal('mill.job: unknown option "bach"; ' .. known,
          half.failure(job_module.new, "a", { bach = "1s" }))
       assert.equal('--option: unknown option "bach"; ' .. known,

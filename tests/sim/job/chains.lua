@@ -40,6 +40,36 @@ amounts:map_with_state(function(user, amount, state)
 end, { order = "time" })]] },
 }
 
+--- Functions of the forms that are optimized (docs/internals/compiler.md).
+local OPTIMIZED = {
+   { "map_with_state", [[
+amounts:map_with_state(function(user, amount, state)
+   local s = state:get() or { n = 0, last = {} }
+   if (amount or 0) % 3 == 0 then return { user, s.n, #s.last } end
+   s.n = (s.n * 7 + amount) % 1009
+   table.insert(s.last, amount)
+   if amount % 5 ~= 0 then state:update(s) end
+   return { user, s.n }
+end)]] },
+   { "map_with_state", [[
+events:map_to_pair(function(e) return e.user, { id = e.id, twice = 2 * e.temperature } end)
+   :map_with_state(function(_, v, state)
+      local before = state:get()
+      state:update({ id = v.id })
+      return { before and before.id or 0, v.twice }
+   end)]] },
+   { "map_with_state", [[
+events:map(function(e) return mill.with(e, { odd = e.id % 2 }) end):key_by("user")
+   :map_with_state(function(_, e) return { e.id, e.odd, e.url } end)]] },
+   { "map_with_state", [[
+events:key_by("user"):map_values(function(e) local t = mill.copy(e) t.url = nil return t end)
+   :map_with_state(function(_, e) return mill.copy(e) end)]] },
+   { "count", 'events:key_by(function(e) return { e.device, e.url } end):running():count()' },
+   { "join", [[
+events:key_by("user"):join(others:latest())
+   :map(function(_, pair) return { id = pair.left.id, other = pair.right } end)]] },
+}
+
 local WINDOWS = {
    'tumbling("1m")', 'tumbling("10s")', 'sliding("1m", "20s")', 'session("20s")', "running()",
    'running { ttl = "1h" }', 'tumbling("1m", { emit = "update" })',
@@ -76,6 +106,7 @@ for _, method in ipairs(declared.methods()) do add_method(method) end
 for _, step in ipairs(MORE) do
    for _ = 1, 3 do steps[#steps + 1] = step end
 end
+for _, step in ipairs(OPTIMIZED) do steps[#steps + 1] = step end
 
 --- @return table? the plan; nil: the script is refused
 local function plan(case, body)

@@ -1,4 +1,5 @@
 --- Runs a case twice: in one batch with --once, and live in its history. The rows must be the same.
+--- Only one of the two runs has the optimizations that rest on the analysis of functions.
 local histories = require "histories"
 local script = require "script"
 local world = require "world"
@@ -59,7 +60,9 @@ end
 
 local function deploy(case, machine, options)
    local file = assert(io.open(machine .. "/job.lua", "w"))
-   assert(file:write(script.text(case, setmetatable({ machine = machine }, { __index = options }))))
+   local optimize = (machine == "once") == (case.seed % 4 == 0)
+   local given = { machine = machine, job = ("optimize = %s, %s"):format(optimize, options.job) }
+   assert(file:write(script.text(case, setmetatable(given, { __index = options }))))
    assert(file:close())
 end
 

@@ -65,6 +65,9 @@ local JOB_OPTIONS = {
       help = "What a start or a reload does with [a state whose meaning has "
          .. 'changed](rebuilding.md): `"keep"` keeps using it and warns, `"rebuild"` rebuilds '
          .. 'it from the past, and `"refuse"` refuses the script.' },
+   optimize = { type = "boolean", default = true,
+      help = "`false` turns off the optimizations that rest on an analysis of the script's "
+         .. "functions, to rule them out as the cause of a problem. The results stay the same." },
    cluster = { type = "table", fields = "cluster", otherwise = "the job runs alone",
       fixed = "a reload that adds or removes it, or changes its `id`, is refused; other changes "
          .. "take effect when an instance starts",

@@ -31,7 +31,7 @@ local function uses_of_end(node)
    if not node or node.make_writer then return {} end
    if node.output then return PLACED end
    local keeps_bytes = node.window and node.built_in == "top" and node.fn
-   return keeps_bytes and M.uses(summary.of(node.fn), 1) or {}
+   return keeps_bytes and M.uses(summary.to_optimize(node), 1) or {}
 end
 
 --- The same of an operator. Only an output may get what it places in a row.
@@ -39,7 +39,7 @@ local function uses_of_operator(operator, next_node)
    local node = operator.node
    if node.kind == "join_nulls" then return READ end
    if not PAIR_IS[node.kind] then return {} end
-   local uses = M.uses(summary.of(node.fn), PAIR_IS[node.kind])
+   local uses = M.uses(summary.to_optimize(node), PAIR_IS[node.kind])
    local makes_row = (node.kind == "map" or node.kind == "map_values") and next_node
       and next_node.output and not next_node.make_writer
    if makes_row then return uses end
@@ -52,7 +52,7 @@ end
 local function uses_of_changed(changed, node)
    if not changed or changed.node ~= node then return nil end
    changed.has_sides = true
-   return M.uses(summary.of(changed.compute), PAIR_IS[node.kind])
+   return M.uses(summary.to_optimize(node, changed.compute), PAIR_IS[node.kind])
 end
 
 --- What the operators after a join do with its pairs.

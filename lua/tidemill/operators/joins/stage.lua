@@ -93,7 +93,7 @@ local function drops_key(after)
    local node = first.node
    if node and node.kind == "join_nulls" then node = second.node end
    return node and (node.kind == "map" or node.kind == "map_to_pair")
-      and summary.of(node.fn):argument(1).use == "none"
+      and summary.to_optimize(node):argument(1).use == "none"
 end
 
 local HEAD = {

@@ -81,9 +81,8 @@ local function ignores_key(plan, node)
    for _, segment in ipairs(plan.segments) do
       local first, second = segment.operators[1], segment.operators[2]
       if first and first.node.stands_for == node then
-         local f = second and (second.node.kind == "map" or second.node.kind == "map_to_pair")
-            and second.node.fn
-         local names = summary.of(f):argument(1).fields
+         local is_map = second and (second.node.kind == "map" or second.node.kind == "map_to_pair")
+         local names = is_map and summary.to_optimize(second.node):argument(1).fields
          if not names or names.key then return false end
          readers = readers + 1
       end
@@ -147,7 +146,7 @@ local function ask(w, node, i)
       return conditions.write(w, node, step.f, ("%s(%s)"):format(f, arguments),
          { record = "r", role = "step " .. step.name })
    end
-   if pattern_steps.ignores_match(step) then
+   if pattern_steps.ignores_match(step) and summary.may_optimize(node) then
       w:add("if band(wanted, %d) ~= 0 then", bit)
       w:add("if %s then fits, is_taken = fits + %d, true end end", fits("r"), bit)
    else
@@ -161,7 +160,7 @@ end
 --- Whether each step looks at a record once, and only reads its fields.
 local function only_reads(node)
    for _, step in ipairs(node.steps) do
-      local use = summary.of(step.f):argument(1).use
+      local use = summary.to_optimize(node, step.f):argument(1).use
       if not pattern_steps.ignores_match(step) or use == "any" then return false end
    end
    return true

@@ -32,7 +32,7 @@ local PROTOCOL = {
 
 --- What a node's function allows: {captured=, is_quiet=, is_frank=}, as state.make takes them.
 local function shortcuts(node)
-   local known = summary.of(node.fn)
+   local known = summary.to_optimize(node)
    local captured, is_quiet = known:tame()
    return { captured = captured or false, is_quiet = is_quiet, is_frank = known:commits(PROTOCOL) }
 end
@@ -79,7 +79,7 @@ local function make_steps(linker, node)
    local input, ctl, rt = linker.input, linker.control, linker.runtime
    local call, value_of, key_of = input.call, rt.make_reader(), rt.key_of
    local head = linker.heads[linker.plan.stage_of[node] - 1]
-   local key_use = node.migration and "any" or summary.of(node.fn):argument(1).use
+   local key_use = node.migration and "any" or summary.to_optimize(node):argument(1).use
    local reads_key, shares_key = key_use ~= "none", key_use == "members"
    local made, key = {}, nil
 
@@ -143,7 +143,7 @@ local function call(w, node)
       emit = ", " .. w:made(name, node, make_emitter, "emit")
       w:add("%s()", w:made(name .. "_take", node, make_emitter, "take")) -- of a call that failed
    end
-   if summary.of(node.fn):argument(2).use == "none" then
+   if summary.to_optimize(node):argument(2).use == "none" then
       w:add("local r")
    else -- last, since LuaJIT allocates a view that is read after a call of C
       w:add("local r = %s(i)", w:made("record_of", node, make_steps, "record_of"))

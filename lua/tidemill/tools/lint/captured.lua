@@ -122,7 +122,7 @@ local function find_old_read(lists, list, write, first, open)
          if not open[lists[helper]] then
             read, always = find_old_read(lists, lists[helper], write, 1, open)
          end
-         reads, has_replaced = reads or read, has_replaced and always
+         reads, has_replaced = reads or read, has_replaced and always == true
       end
       if ins.at >= first and meets(list, ins, write, reads) then
          found = found and found.at < ins.at and found or ins

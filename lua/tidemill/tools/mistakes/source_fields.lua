@@ -16,10 +16,13 @@ local COMPUTES = { ADD = true, SUB = true, MUL = true, DIV = true, MOD = true }
 
 ---@alias tidemill.TypesOf fun(options: table): table<string, string> by the fields' plain names
 
+---@class tidemill.Instruction
+---@field field string? of the record, if it reads one
+
 --- A function that gets the records of a source unchanged.
 ---@class tidemill.RecordReader
 ---@field f function
----@field list table[] its instructions; one that reads a field of the record has it as `field`
+---@field list table[] its instructions
 ---@field given table the options of the source
 ---@field types table<string, string>? nil unless fields without a type are texts
 
