@@ -71,25 +71,26 @@ local function has_view_values(node)
    return node and node.kind == "map_to_pair" and gets_views(node) and gives_record(node.fn)
 end
 
---- Whether an instruction is the call in `for _, v in ipairs(first parameter)`.
-local function is_loop(list, i)
-   local ins, argument = list[i], list[i - 1]
-   if ins.op ~= "CALL" or argument.op ~= "MOV" or argument.d ~= 0 then return false end
-   local iterator = flow.writer(list, ins, ins.a)
-   return iterator ~= nil and iterator.constant == "ipairs"
+--- Whether an instruction gives a register an element of the first parameter: `values[i]`, or the v
+--- of `for _, v in ipairs(values)`.
+local function gives_element(list, ins, register)
+   if ins.op == "TGETV" or ins.op == "TGETB" then return ins.b == 0 end
+   local call = ins.op == "ITERC" and register == ins.a + 1 and flow.writer(list, ins, ins.a - 3)
+   if not call or call.op ~= "CALL" then return false end
+   local argument = list[call.at - 1]
+   return argument.op == "MOV" and argument.d == 0
+      and (flow.writer(list, call, call.a) or call).constant == "ipairs"
 end
 
 --- Where f(values, state) puts one of its values into its state.
 local function find_in_update(f)
    local list, found = bytecode.instructions(f), {}
-   local is_value = {} -- by register
-   for i, ins in ipairs(list) do
-      if is_store(ins) and ins.b == 1 and is_value[ins.a] then found[#found + 1] = ins end
-      if bytecode.writes(ins, ins.a) then
-         is_value[ins.a] = (ins.op == "TGETV" or ins.op == "TGETB") and ins.b == 0
-            or ins.op == "MOV" and is_value[ins.d]
+   for _, ins in ipairs(list) do
+      if is_store(ins) and ins.b == 1 then
+         local nearest, register = flow.origin(list, ins, ins.a)
+         local origin = nearest or flow.origins(list, ins, ins.a)[1] or ins -- a loop's is below it
+         found[#found + 1] = gives_element(list, origin, register) and ins or nil
       end
-      if is_loop(list, i) then is_value[ins.a + 4] = true end -- v is four registers after ipairs
    end
    return found
 end
