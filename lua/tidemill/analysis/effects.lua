@@ -19,6 +19,7 @@ local M = {}
 ---@field reads_clock boolean?
 ---@field reads_side_table boolean?
 ---@field prints boolean?
+---@field is_complete boolean otherwise the code is too large, and the call may do more
 ---@field frames tidemill.Frame[] for analyses that need more; none for a function of the library
 
 --- Describe a change at the innermost call that names the variable. For a helper that changes its
@@ -82,8 +83,10 @@ end
 ---@param f function
 ---@return tidemill.CallEffects
 function M.of(f)
-   local effects, seen = { outer = {}, changes = {}, keeps = {} }, {}
-   effects.frames = library.is_of_script(f) and frames.of(f) or {}
+   local effects = { outer = {}, changes = {}, keeps = {}, frames = {}, is_complete = true }
+   local seen = {}
+   if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end
+   effects.changes_tables = not effects.is_complete
    for _, frame in ipairs(effects.frames) do
       for _, site in ipairs(frame.sites) do
          if site.change then note_change(effects, site, seen) end

@@ -13,7 +13,9 @@ local ANY, add, add_all = heap.ANY, heap.add, heap.add_all
 
 local M = {}
 
-local SITES_MAX = 4000 -- beyond this, the calls of a function share a frame
+local SHARING_FROM = 2000 -- sites; with more, the calls of a function share a frame
+local SITES_MAX = 6000 -- with more, further functions are not followed
+local WORK_MAX = 1e6 -- of heap.work; after that, only the first frame finishes its pass
 local VALUES_MAX = 32 -- arguments or results; a recursion with `...` could add them without end
 local OPEN_VALUES = 4 -- stand for an unknown number of values
 
@@ -35,7 +37,8 @@ local OPEN_VALUES = 4 -- stand for an unknown number of values
 ---@field shared {register: integer, from: integer, to: integer, set: tidemill.Set}[] the locals
 ---   that closures can assign to, and the instructions in their scope
 ---@field loads table<tidemill.Variable, true> the variables that it names
----@field may_change boolean? true if it is for a site
+---@field is_copy boolean its result is taken for a deep copy
+---@field may_change boolean? one of its sites may
 
 ---@class tidemill.Site an instruction in a frame
 ---@field frame tidemill.Frame
@@ -60,6 +63,8 @@ local OPEN_VALUES = 4 -- stand for an unknown number of values
 ---@class tidemill.Run
 ---@field frames tidemill.Frame[] the first is that of the function itself
 ---@field size integer the number of sites
+---@field work_max number the heap.work at which it gives up
+---@field is_cut boolean? it has left out a function
 ---@field lists table<tidemill.Code, tidemill.Instruction[]>
 ---@field callees table<function, tidemill.Callee>
 ---@field variables table<string, tidemill.Set>
@@ -141,39 +146,6 @@ end
 
 -- --- calls of the script's functions ---
 
----@param callee tidemill.Callee
----@param caller tidemill.Site?
----@return tidemill.Frame
-function Run:new_frame(callee, caller)
-   local list = self.lists[callee.code] or bytecode.instructions(callee.code)
-   local frame = { callee = callee, list = list, sites = {}, caller = caller, arguments = {},
-      results = {}, shared = {}, loads = {} }
-   for at, ins in ipairs(list) do
-      frame.sites[at] = { frame = frame, ins = ins, operands = {}, results = {}, called = {},
-         parts = {}, handlers = {} }
-   end
-   self.lists[callee.code], self.size, callee.frame = list, self.size + #list, frame
-   table.insert(self.frames, frame)
-   return frame
-end
-
---- Give a call its arguments. A recursive call shares the frame of the outer one.
----@param site tidemill.Site
----@param callee tidemill.Callee
----@param arguments tidemill.Tuple
----@return tidemill.Frame
-function Run:enter(site, callee, arguments)
-   local outer = site --[[@as tidemill.Site?]]
-   while outer and outer.frame.callee ~= callee do outer = outer.frame.caller end
-   local known = site.called[callee] or outer and outer.frame
-      or self.size > SITES_MAX and callee.frame
-   local frame = known or self:new_frame(callee, site)
-   site.called[callee] = frame
-   pass(frame.arguments, 1, arguments)
-   if not known then self:step_through(frame) end
-   return frame
-end
-
 --- Whether a function looks like a deep copy: it tests for "table", loops, and makes a table. Such
 --- a function returns its argument too, but only if that is no table.
 ---@param list tidemill.Instruction[]
@@ -187,15 +159,52 @@ local function copies_deeply(list)
    return tests and loops and makes
 end
 
+---@param callee tidemill.Callee
+---@param caller tidemill.Site?
+---@return tidemill.Frame
+function Run:new_frame(callee, caller)
+   local list = self.lists[callee.code] or bytecode.instructions(callee.code)
+   local frame = { callee = callee, list = list, sites = {}, caller = caller, arguments = {},
+      results = {}, shared = {}, loads = {}, is_copy = copies_deeply(list) }
+   for at, ins in ipairs(list) do
+      frame.sites[at] = { frame = frame, ins = ins, operands = {}, results = {}, called = {},
+         parts = {}, handlers = {} }
+   end
+   self.lists[callee.code], self.size, callee.frame = list, self.size + #list, frame
+   table.insert(self.frames, frame)
+   return frame
+end
+
+--- Give a call its arguments. A recursive call shares the frame of the outer one.
+---@param site tidemill.Site
+---@param callee tidemill.Callee
+---@param arguments tidemill.Tuple
+---@return tidemill.Frame? frame nil if there is too much code
+function Run:enter(site, callee, arguments)
+   local outer = site --[[@as tidemill.Site?]]
+   while outer and outer.frame.callee ~= callee do outer = outer.frame.caller end
+   local known = site.called[callee] or outer and outer.frame
+      or self.size > SHARING_FROM and callee.frame
+   if not known and self.size > SITES_MAX then
+      self.is_cut = true
+      return nil
+   end
+   local frame = known or self:new_frame(callee, site)
+   site.called[callee] = frame
+   pass(frame.arguments, 1, arguments)
+   if not known then self:step_through(frame) end
+   return frame
+end
+
 ---@param site tidemill.Site
 ---@param callee tidemill.Callee
 ---@param arguments tidemill.Tuple
 ---@param results tidemill.Tuple? nil: they are dropped
 function Run:follow(site, callee, arguments, results)
    local frame = self:enter(site, callee, arguments)
-   if frame.may_change then mark_may_change(site) end
+   if not frame or frame.may_change then mark_may_change(site) end
    if not results then return end
-   if copies_deeply(frame.list) then return give_unknown(site, results) end
+   if not frame or frame.is_copy then return give_unknown(site, results) end
    pass(results, 1, frame.results)
 end
 
@@ -433,6 +442,7 @@ end
 ---@param frame tidemill.Frame
 function Run:step_through(frame)
    for _, site in ipairs(frame.sites) do
+      if frame.caller and heap.work > self.work_max then return end
       if STEPS[site.ins.op] then
          read_operands(site)
          STEPS[site.ins.op](self, site, site.ins)
@@ -446,19 +456,22 @@ end
 --- Follow a call with arguments of which nothing is known.
 ---@param f function of the script
 ---@return tidemill.Frame[] frames the first is that of f
+---@return boolean is_complete otherwise a limit was reached, and they show only a part
 function M.of(f)
    local run = setmetatable({ frames = {}, size = 0, lists = {}, callees = {}, variables = {},
-      iterator = { heap.new {} } }, Run)
-   add(run.iterator[1].values, next)
+      iterator = { heap.new {} }, work_max = heap.work + WORK_MAX }, Run)
+   heap.note(run.iterator[1], next)
    local first, info = run:new_frame(run:callee_of(f)), debug.getinfo(f, "u")
    for n = 1, info.nparams + (info.isvararg and OPEN_VALUES or 0) do
       add(nth(first.arguments, n), heap.new { argument = n })
    end
+   local overflows = heap.overflows
    repeat
       local before = heap.growth
       for _, frame in ipairs(run.frames) do run:step_through(frame) end
+      if heap.work > run.work_max then return run.frames, false end
    until heap.growth == before
-   return run.frames
+   return run.frames, heap.overflows == overflows and not run.is_cut
 end
 
 return M

@@ -10,6 +10,7 @@ local M = {}
 
 local DEPTH_MAX = 3 -- members of an argument that lie deeper share an object
 local MEMBERS_MAX = 1000 -- that are looked at in a captured table
+local SET_MAX = 16 -- objects; those of variables may be twice as many
 local INHERITANCE_MAX = 8 -- steps along __index
 
 --- The key of all members whose keys are computed.
@@ -39,14 +40,23 @@ M.ANY = ANY
 --- A list without repeats, in which each element is also a key. Sets only grow.
 ---@alias tidemill.Set table
 
---- Counts how often anything has grown. An analysis is complete when a pass leaves it unchanged.
-M.growth = 0
+--- These count how often an object was offered to a set, how often anything has grown, and how
+--- often a set was too full. An analysis ends when a pass leaves `growth` unchanged.
+M.work, M.growth, M.overflows = 0, 0, 0
 
 ---@param set tidemill.Set
 ---@param element table|function
-function M.add(set, element)
+local function insert(set, element)
    if set[element] then return end
    set[element], set[#set + 1], M.growth = true, element, M.growth + 1
+end
+
+---@param set tidemill.Set
+---@param object tidemill.Object
+function M.add(set, object)
+   M.work = M.work + 1
+   if #set < (object.variable and 2 * SET_MAX or SET_MAX) then return insert(set, object) end
+   if not set[object] then M.overflows = M.overflows + 1 end
 end
 
 ---@param set tidemill.Set
@@ -68,7 +78,7 @@ end
 ---@param value any
 function M.note(object, value)
    local is_table = type(value) == "table" and not rawequal(value, null)
-   if is_table or type(value) == "function" then M.add(object.values, value) end
+   if is_table or type(value) == "function" then insert(object.values, value) end
    if (is_table or value == nil) and not object.may_be_table then
       object.may_be_table, M.growth = true, M.growth + 1
    end
@@ -93,7 +103,7 @@ local function note_member(part, t, key)
    for _, value in next, key == ANY and t or { rawget(t, key) } do
       M.note(part, value)
       count = count + 1
-      if count == MEMBERS_MAX then break end
+      if count == MEMBERS_MAX or #part.values >= MEMBERS_MAX then break end
    end
    return count > 0
 end
@@ -128,7 +138,7 @@ local function read_part(site, object, key, into, is_inherited)
    local has_any = false
    for _, value in ipairs(object.values) do
       local is_found, handler = look_up(part, value, key)
-      if handler then M.add(site.handlers, handler) end
+      if handler then insert(site.handlers, handler) end
       has_any = has_any or is_found
    end
    if is_inherited and not has_any then return end
@@ -151,6 +161,21 @@ local function read_stored(object, key, into)
    end
 end
 
+--- Read what an object gets from the __index of its metatable. A computed key is taken to give no
+--- table of a captured class: the class is a member of itself, so each list with methods would.
+---@param site tidemill.Site
+---@param parent tidemill.Object
+---@param key any
+---@param into tidemill.Set
+local function read_inherited(site, parent, key, into)
+   read_stored(parent, key, into)
+   if parent.variable and key ~= ANY then return read_part(site, parent, key, into, true) end
+   if parent.is_new then return end
+   parent.members[key] = parent.members[key]
+      or M.new { argument = parent.argument, depth = DEPTH_MAX }
+   M.add(into, parent.members[key])
+end
+
 --- Add what a member of some objects may be to a set. The site gets the `handlers` of __index.
 ---@param site tidemill.Site
 ---@param objects tidemill.Set
@@ -166,10 +191,7 @@ function M.read(site, objects, key, into)
          M.add(into, object.members[key])
       end
       read_stored(object, key, into)
-      for _, parent in ipairs(object.inherits) do
-         if parent.variable then read_part(site, parent, key, into, true) end
-         read_stored(parent, key, into)
-      end
+      for _, parent in ipairs(object.inherits) do read_inherited(site, parent, key, into) end
    end
 end
 

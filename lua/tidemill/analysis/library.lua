@@ -19,7 +19,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field calls_back boolean? it calls the functions that it gets with members of the first argument
 ---@field reads_clock boolean?
 ---@field prints boolean? a person would notice if it ran twice
----@field is_unknown boolean?
+---@field is_unknown boolean? no optimization may rely on what it leaves unchanged
 
 local NONE, CLOCK, PRINTS = {}, { reads_clock = true }, { prints = true, is_unknown = true }
 local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator" }
@@ -37,7 +37,8 @@ local EFFECTS = {
       in_place = { changes = 1, key = "#", rearranges = true, gives = "changed" } },
    ["table.clear"] = { changes = 1, clears = true },
    rawset = { changes = 1, key = "*", appends = true, stores = "arguments", gives = "changed" },
-   setmetatable = { changes = 1, key = "metatable", stores = "metatable", gives = "changed" },
+   setmetatable = { changes = 1, key = "metatable", stores = "metatable", gives = "changed",
+      is_unknown = true },
 
    next = MEMBERS, rawget = MEMBERS, unpack = MEMBERS, getmetatable = MEMBERS,
    pairs = ITERATOR, ipairs = ITERATOR,

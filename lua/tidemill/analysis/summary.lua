@@ -61,7 +61,7 @@ end
 function Summary:commits(protocol)
    local info = library.is_of_script(self.f) and debug.getinfo(self.f, "u")
    if not info or info.isvararg or info.nparams < protocol.object then return false end
-   return commits.always(self:effects().frames[1], protocol)
+   return self:effects().is_complete and commits.always(self:effects().frames[1], protocol)
 end
 
 --- Whether a function itself assigns to a variable, or sets a member of a variable's own table.
@@ -134,7 +134,7 @@ function Summary:tame()
          prints = prints or names_print(value)
       end
    end
-   if self:effects().outer[1] then return nil end
+   if self:effects().outer[1] or not self:effects().is_complete then return nil end
    return reached, not (prints or self:effects().prints)
 end
 

@@ -4,7 +4,8 @@
 require "half"
 local summary = require "tidemill.analysis.summary"
 
-local ENV = { math = math, string = string, table = table, ipairs = ipairs, tostring = tostring }
+local ENV = { math = math, string = string, table = table, ipairs = ipairs, tostring = tostring,
+   setmetatable = setmetatable }
 
 local PROTOCOL = { object = 3, callback = 4, properties = { time = true },
    methods = { get = "lends", update = "commits", remove = "commits" } }
@@ -96,6 +97,13 @@ it("a function that may write into a state that it does not update is not", func
          set()
          s = state:get()
          t.n = s
+      end,
+      function(_, v, state) setmetatable({}, { __newindex = state:get() }).n = v end,
+      function(_, v, state)
+         local meta = {}
+         local view = setmetatable({}, meta)
+         meta.__index = state:get()
+         view.list[1] = v
       end,
       function(_, v) return v end,
       print,

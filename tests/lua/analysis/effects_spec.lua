@@ -90,6 +90,7 @@ it("reading a captured table, or changing a copy, is no change", function()
       "local a = {} for k, v in pairs(LIMITS) do a[k] = v end put(a.list, 1)",
       "local a = {} for k, v in pairs(t) do a[k] = v end a.list = {} put(a.list, 1)",
       "local a = setmetatable({}, { __index = t }) a.n = 1 a.own = {} a.own.n = 1",
+      "local a = Counter.new() a[#a + 1] = {} a[#a].n = 1",
       "local a = t a = {} a.n = 1", "local a = {} each(t.rows, function(row) put(a, row) end)",
       "e.rows[#e.rows + 1] = t.rows[1] e.counts[e.k] = 1", "e[1] = mill.null e[e.k].n = 1",
       "local s = other:get() s.rows[e.k] = t.rows[1] s.sums[e.k].n = 1 other:update(s)",

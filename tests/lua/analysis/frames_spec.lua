@@ -16,3 +16,15 @@ it("a tree of calls that doubles at each level gets few frames", function()
    end
    assert.is_true(count(table.concat(lines, " ") .. " return f40") < 2000)
 end)
+
+it("too much code, or too many tables in one place, give an incomplete answer", function()
+   local function is_complete(text) return select(2, frames.of(half.as_script(text))) end
+   local function calls(n)
+      return "local all = { " .. ("function(t) t.a, t.b, t.c, t.d = 1, 2, 3, 4 end, "):rep(n)
+         .. "} return function(e) all[e.k](e) end"
+   end
+   assert.is_true(is_complete(calls(50)))
+   assert.is_false(is_complete(calls(900)))
+   assert.is_false(is_complete("return function(e) local t " .. ("if e then t = {} end "):rep(40)
+      .. "t.n = 1 end"))
+end)

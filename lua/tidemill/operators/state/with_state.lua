@@ -34,7 +34,8 @@ local PROTOCOL = {
 local function shortcuts(node)
    local known = summary.to_optimize(node)
    local captured, is_quiet = known:tame()
-   return { captured = captured or false, is_quiet = is_quiet, is_frank = known:commits(PROTOCOL) }
+   if not captured then return { captured = false } end
+   return { captured = captured, is_quiet = is_quiet, is_frank = known:commits(PROTOCOL) }
 end
 
 --- One state object for all calls in a worker: {begin=, save=, forget=}.

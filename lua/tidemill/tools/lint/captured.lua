@@ -47,15 +47,23 @@ local function values_of(list, write)
    return write.op:find("^[TG]SET") and origins(list, write, write.a) or {}
 end
 
+--- The first instruction of a loop whose body is only a write of nil; else nil.
+---@param list table[]
+---@param write table
+---@return table?
+local function head_of_clearing(list, write)
+   local load, value, after = list[write.at - 2], list[write.at - 1], list[write.at + 1]
+   if not (load and after and value.op == "KPRI" and value.d == 0) then return nil end
+   local head = load.op:find("GET$") and list[write.at - 3] or load -- a local table needs no load
+   return LOOP_ENDS[head.op] == after.op and head or nil
+end
+
 --- Mark a loop that only sets each element to nil as a table.clear at its beginning.
 ---@param list table[]
 ---@param write table
 local function mark_clearing(list, write)
-   local at = write.at
-   local load = list[at - 2] or write -- of the table, unless that is in a register
-   local head = load.op:find("GET$") and list[at - 3] or load
-   local is_body = LOOP_ENDS[head.op] == list[at + 1].op
-   if not (is_body and list[at - 1].op == "KPRI" and list[at - 1].d == 0) then return end
+   local head = head_of_clearing(list, write)
+   if not head then return end
    local slot = write.slot:match("^(.*/).-/$")
    for i = head.at - 1, 1, -1 do
       local ins, taken = list[i], list[i].takes[#list[i].takes]
@@ -109,31 +117,29 @@ end
 ---@param list table[]
 ---@param write table
 ---@param first integer
----@param open table<table, true> the functions that are being followed
+---@param known table<table, table> the results for helpers; empty while one is being followed
 ---@return table? instruction the first that does
 ---@return boolean? always_replaces
-local function find_old_read(lists, list, write, first, open)
+local function find_old_read(lists, list, write, first, known)
    local found, may_keep = nil, false
    local function goes_on(ins)
       if replaces(ins, write) then return false end
       local reads, has_replaced = nil, ins.helpers[1] ~= nil
       for _, helper in ipairs(ins.helpers) do
-         local read, always
-         if not open[lists[helper]] then
-            read, always = find_old_read(lists, lists[helper], write, 1, open)
-         end
-         reads, has_replaced = reads or read, has_replaced and always == true
+         local own = lists[helper]
+         local result = known[own] or { find_old_read(lists, own, write, 1, known) }
+         known[own] = result
+         reads, has_replaced = reads or result[1], has_replaced and result[2] == true
       end
       if ins.at >= first and meets(list, ins, write, reads) then
          found = found and found.at < ins.at and found or ins
       end
       return not has_replaced
    end
-   open[list] = true
+   known[list] = {}
    for at in pairs(reached(list, first, goes_on)) do
       if bytecode.returns(list[at]) then may_keep = goes_on(list[at]) or may_keep end
    end
-   open[list] = nil
    return found, not may_keep
 end
 

@@ -61,6 +61,10 @@ it("caches, setup on first use, and scratch variables pass", function()
    end
 end)
 
+it("a write may be the last call of a function", function()
+   v2.refuses("local t = {} events:map(function() return table.remove(t) end)", "T103")
+end)
+
 it("a local copy of table.insert is known", function()
    v2.refuses("local t, add = {}, table.insert events:map(function(e) add(t, e.v) return #t end)",
       "T103")
