@@ -38,6 +38,9 @@ local function is_segment(where) return where:find("^segment%d") ~= nil end
 --- harm: the loop gets its own traces, which contain the function's code.
 local function came_back(root, where) return is_segment(where) and not is_segment(root) end
 
+--- The analysis of functions runs once, before the first record.
+local function is_analysis(where) return where:find("^tidemill%.analysis%.") ~= nil end
+
 local function on_trace(what, trace, func, pc, other, extra)
    if what == "start" then
       local where = place(jutil.funcinfo(func, pc))
@@ -48,7 +51,7 @@ local function on_trace(what, trace, func, pc, other, extra)
       state.roots[trace] = state.starting.root
    elseif what == "abort" then
       local where = place(jutil.funcinfo(func, pc))
-      if came_back(state.starting.root, where) then return end
+      if came_back(state.starting.root, where) or is_analysis(where) then return end
       local key = where .. ": " .. reason(other, extra)
       state.aborts[key] = (state.aborts[key] or 0) + 1
    end
