@@ -27,7 +27,7 @@ local STRINGS_MAX = 8192
 ---@return boolean
 local function keeps_time(node) return node.window.is_endless and node.keeps_time or false end
 
---- Add the settings of engine/pipeline/stage/idle_keys.h to those of a node's stage.
+--- Add the settings of engine/operators/windows/idle_keys.h to those of a node's stage.
 ---@param settings table
 ---@param node table
 ---@param plan table
