@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/overrides.h"
 #include "base/text.h"
+#include "pipeline/state/meta.h"
 
 #define NOTES_BYTES       32
 #define SHORT_NOTES_BYTES 16
@@ -61,14 +62,28 @@ int remote_notes_open(struct store *store, const char *target, struct remote_not
     return rc;
 }
 
+static struct store_iterator *iterate_notes(struct store *store)
+{
+    return store_iterate(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1});
+}
+
+/* Other kinds of keys begin with the same letter. @return as store_next */
+static int next_notes(struct store_iterator *i, struct slice *key, struct error *e)
+{
+    struct slice value;
+    int rc = 0;
+    do {
+        rc = store_next(i, key, &value, e);
+    } while (rc == 1 && meta_kind_of(*key) != META_REMOTE);
+    return rc;
+}
+
 bool remote_notes_have(struct store *store, const char *target, struct buffer *names)
 {
-    OWNED_ITERATOR *i =
-        store_iterate(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1});
+    OWNED_ITERATOR *i = iterate_notes(store);
     struct slice key;
-    struct slice value;
     bool is_found = false;
-    while (store_next(i, &key, &value, NULL) == 1) {
+    while (next_notes(i, &key, NULL) == 1) {
         OWNED char *name = memory_copy(key.data + 1, key.size - 1);
         override_add_name(names, name);
         is_found = is_found || text_same_path(name, target);
@@ -81,7 +96,9 @@ bool remote_notes_have(struct store *store, const char *target, struct buffer *n
 int remote_notes_retire(const struct disk *disk, const char *data_folder, struct store *store,
                         uint64_t store_id, struct error *e)
 {
-    int rc = store_has_any(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1}, e);
+    OWNED_ITERATOR *i = iterate_notes(store);
+    struct slice key;
+    int rc = next_notes(i, &key, e);
     return rc == 1 ? remote_notes_add_former(disk, data_folder, store_id, e) : rc;
 }
 

@@ -2,6 +2,7 @@
  * world. */
 #include "output_world.h"
 #include "pipeline/output/remote_notes.h"
+#include "pipeline/state/meta.h"
 
 static void notes_are_kept_by_target(void **state)
 {
@@ -37,6 +38,19 @@ static void the_newest_removed_stores_with_notes_are_remembered(void **state)
     assert_true(remote_notes_is_former(&w->disk, "data", 513));
 }
 
+static void another_key_with_the_same_letter_is_no_target(void **state)
+{
+    struct output_world *w = *state;
+    OWNED_BUFFER names = {.max = 100};
+    OWNED_BATCH *batch = store_batch_create();
+    meta_put(batch, meta_key(META_OUTAGES), (struct slice){"", 0});
+    assert_int_equal(store_write(w->store, batch, true, NULL), 0);
+    assert_false(remote_notes_have(w->store, "utages", &names));
+    assert_int_equal(names.size, 0);
+    assert_int_equal(remote_notes_retire(&w->disk, "data", w->store, 1, NULL), 0);
+    assert_false(remote_notes_is_former(&w->disk, "data", 1));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
 TEST_SUITE()
@@ -44,6 +58,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(notes_are_kept_by_target),
         TEST(the_newest_removed_stores_with_notes_are_remembered),
+        TEST(another_key_with_the_same_letter_is_no_target),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
