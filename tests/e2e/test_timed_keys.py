@@ -159,3 +159,21 @@ def test_a_migration_reaches_the_keys_of_slices(place):
     check_equal(states(job), {key: {"n": n} for key, n in before.items()}, "the states")
     job.once(pieces[2])
     check_equal(rows(place), wanted("timers", sum(pieces, [])), "the rows")
+
+
+SUMS = """events:map_to_pair(function(e) return e.k, e.n end):running({})
+   :reduce(function(a, b) return a + b end, {}):named("s"):to_files("out")"""
+
+
+@pytest.mark.gate("nil")
+@pytest.mark.parametrize("window", ["nil", '{ ttl = "2h" }'])
+def test_running_values_in_slices_are_migrated_once(place, window):
+    job = Job(place, SUMS.format('{ ttl = "1h" }', "{ version = 1 }"))
+    job.once([{"k": key, "n": 1} for key in range(SIZE)])
+    job.save(SUMS.format(window, "{ version = 2, migrate = function(n) return 2 * n end }"))
+    job.once([{"k": 0, "n": 10}])
+    job.once([{"k": key, "n": 100} for key in range(SIZE)])
+    sums = {key: 102 for key in range(SIZE)} | {0: 112}
+    check_equal(rows(place), collections.Counter(map(repr, (
+        *([key, 1] for key in sums), [0, 12], *map(list, sums.items())))), "the rows")
+    check_equal(states(job), sums, "the states")

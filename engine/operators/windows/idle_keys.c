@@ -172,6 +172,12 @@ static int check_key(struct idle_keys *k, struct slice key, const struct idle_ke
     if (old->is_expired) {
         return forget(k, key, old, e);
     }
+    if (!k->is_on) { /* a migration takes its slice away */
+        if (old->stored.is_in_slice && old->part.size > 0) {
+            state_put(STATE_OF(k->c->task), key_item_at(AREA_PANE, 0, key), old->part);
+        }
+        return 0;
+    }
     if (k->restarts ||
         (old->stored.exists && state_values_must_put(&k->values, &old->stored, old->last_ms))) {
         put_key(k, key, old, old->last_ms, old->part);
