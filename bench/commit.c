@@ -138,7 +138,6 @@ static void gather(struct bench *b, uint8_t commit)
     uint32_t i = 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         struct store_batch *batch = delta_batch(&b->delta, 0, shard);
-        size_t before = store_batch_bytes(batch);
         for (; i < b->change_count && b->changes[i].shard == shard; i++) {
             char value[VALUE_BYTES];
             memset(value, (int)(b->changes[i].number % 251), sizeof value);
@@ -146,7 +145,8 @@ static void gather(struct bench *b, uint8_t commit)
             store_batch_put(batch, STORE_STATE, (struct slice){b->changes[i].key, KEY_BYTES},
                             (struct slice){value, sizeof value});
         }
-        die_if(delta_check(&b->delta, 0, shard, before, &e), &e);
+        delta_added(&b->delta, 0, shard);
+        die_if(delta_end_shard(&b->delta, 0, shard, &e), &e);
     }
 }
 
