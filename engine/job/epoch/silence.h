@@ -54,7 +54,7 @@ void silence_committed(struct silence *s, bool is_stored);
 
 /** Whether the clock can give a stage something to do. */
 bool silence_affects(const struct graph_stage *s);
-/** Whether a stage has an entry by time or a held record at or after from_ms, and before end_ms. */
+/** Whether a stage has a deadline or a held record at or after from_ms, and before end_ms. */
 bool silence_finds_entries(const struct job *job, uint32_t stage, int64_t from_ms, int64_t end_ms);
 /** Whether any stage has something that waits for the clock. */
 bool silence_is_awaited(const struct job *job);

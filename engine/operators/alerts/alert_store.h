@@ -7,8 +7,8 @@
  *                4: the bad sample follows; 8: the samples have windows; 16: is_listed;
  *                32: is_awaited; 64: is_clearing, and `good` follows
  *     a sample   [start u64, end u64, is_filled u8], msgpack as a string
- *     the list   of a shard, in AREA_INDEX: an item for each key that fires or is silent, by its
- * `since` a note     of a shard: struct alert_note
+ *     the list   of a shard, in AREA_INDEX: the keys that fire or are silent, by their `since`
+ *     a note     of a shard: struct alert_note
  *
  * With the list and the note, counting or listing the keys that fire does not read all keys.
  *

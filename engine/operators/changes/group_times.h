@@ -52,7 +52,7 @@ void group_times_write(const struct group_times *times, const struct stage_task 
 /** Add a mark to a shuffle for each group that must run, and remove what has expired. */
 int group_times_mark(struct group_times *times, struct stage_chunk *c, bool marks_all,
                      struct mill_shuffle *marks, struct error *e);
-/** Whether the time of an entry by time has come. */
+/** Whether the time of an item by time has come. */
 bool group_times_is_due(const struct group_times *times, uint64_t deadline_ms);
 
 /* As in struct stage_ops. */

@@ -230,7 +230,7 @@ static int begin_group(struct group *g, struct error *e)
     return step(&g->changes, e);
 }
 
-/* Make sure that the group has only one entry by time, at or before its deadline. */
+/* Make sure that the group has only one item by time, at or before its deadline. */
 static void keep_deadline(struct group *g)
 {
     struct group_queue *q = g->queue;

@@ -14,5 +14,5 @@ bool with_state_waits_for_end(const struct stage_task *t);
 
 /** Returns which held records are due in the epoch. The caller adds what takes them. */
 struct held_release with_state_release(const struct graph_stage *stage, const struct stage_task *t);
-/** Returns the time before which entries by time are due, as with_state_is_idle sees it. */
+/** Returns the time before which timers are due, as with_state_is_idle sees it. */
 uint64_t with_state_timers_due(const struct graph_stage *stage, const struct stage_task *t);

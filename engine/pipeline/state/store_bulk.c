@@ -27,7 +27,7 @@ static const struct family {
     rocksdb_options_t *(*options)(rocksdb_cache_t *cache); /* NULL: it never gets files */
 } families[STORE_FAMILY_COUNT] = {
     [STORE_STATE] = {8 * MIB, store_state_options}, /* a memtable: this would be a file anyway */
-    [STORE_PARTS] = {4 * MIB, store_parts_options}, /* what a join writes ahead at a time */
+    [STORE_PARTS] = {4 * MIB, store_parts_options}, /* a smaller file is not worth its syncs */
 };
 
 static char *path_of(const struct rocksdb_store *s, uint64_t number)

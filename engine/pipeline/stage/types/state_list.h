@@ -36,7 +36,7 @@ int state_tag_remove_all(struct state_tag *s, struct error *e);
 
 struct timed_value {
     uint64_t time_ms;
-    struct slice value; /**< borrowed until the queue changes */
+    struct slice value; /**< borrowed until the list changes */
 };
 
 struct state_list_end {
@@ -69,7 +69,7 @@ static inline bool state_list_has_pages(const struct state_list *q)
 /* These return false if there is no value. */
 bool state_list_front(const struct state_list *q, struct timed_value *v);
 bool state_list_back(const struct state_list *q, struct timed_value *v);
-/** Go through a queue without pages. @param at  0 at first */
+/** Go through a list without pages. @param at  0 at first */
 bool state_list_next(const struct state_list *q, size_t *at, struct timed_value *v);
 
 /** Take the first value off a page. @return false: no whole value is left */

@@ -1,17 +1,17 @@
 /*
  * A value with a deadline, for each key of a shard: timers, ends of sessions, keys with a ttl. When
- * a deadline has come, the stage gets a *mark* of the key among its records. It must then put the
- * value again, or remove it.
+ * a deadline has come, the stage gets a *mark* of the key among its records. It must then remove
+ * the value, or put it again if state_values_must_put says so.
  *
  * A key may be marked early, or without having a value. So a deadline that moves on costs nothing
  * until the old one has come, and a busy key is scheduled once per timeout, not once per record.
  *
  * The type chooses how to store a key by the size of the epoch, and a stage never knows:
  *
- *     a small epoch          the value, and an item by time
- *     a large epoch          the value; keys with about the same deadline share a list
- * (due_lists.h) new keys of a large    values are written in bulk too, as a slice, and go with it
- *     state                  (pipeline/state/expiring/expiring.h). A key that changes leaves it
+ *   - In a small epoch: the value, and an item by time.
+ *   - In a large epoch: the value. Keys with about the same deadline share a list (due_lists.h).
+ *   - New keys of a large state: values are written in bulk too, as a slice, and go with it
+ *     (pipeline/state/expiring/expiring.h). A key that changes leaves its slice.
  *
  * Functions that read fail with MILL_ECORRUPT or MILL_EIO; those that mark, also as shuffle_add.
  * @thread as stage_ops.run; functions without a struct state_values: any
@@ -94,6 +94,9 @@ int state_values_get(struct state_values *v, struct slice key, struct stored_val
 
 /* --- changing; `old` is what the lookup has found of the key --- */
 
+/* `old` does not know of this epoch's changes. So a key that was put must not be removed with the
+ * same `old`: its value or its item by time would stay. */
+
 /** Whether a value that has not changed must be put all the same. */
 bool state_values_must_put(const struct state_values *v, const struct stored_value *old,
                            uint64_t deadline_ms);
@@ -106,8 +109,7 @@ void state_values_remove(struct state_values *v, struct slice key, const struct 
 
 /**
  * Have a key marked. @return when
- * @param is_exact  in the epoch in which the time comes, or earlier; else somewhat later is good
- * too
+ * @param is_exact  in the epoch in which the time comes, or earlier; else a little later will do
  */
 uint64_t state_values_schedule(struct state_values *v, struct slice key, double time_ms,
                                bool is_exact);
