@@ -3,6 +3,7 @@
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local flow = require "tidemill.analysis.flow"
+local harmless = require "tidemill.analysis.harmless"
 
 local M = {}
 
@@ -52,13 +53,18 @@ end
 ---@param protocol tidemill.Protocol
 ---@return boolean
 function M.always(frame, protocol)
-   local list, roles = frame.list, {}
+   local list, roles, known = frame.list, {}, {}
    if not keeps_to(list, protocol) then return false end
    for at, ins in ipairs(list) do roles[at] = role_of(list, ins, protocol) end
 
    local function goes_on(ins) return roles[ins.at] ~= "commits" end
    local function lends(at) return roles[at] == "lends" end
-   local function may_change(at) return frame.sites[at].may_change and not roles[at] end
+   -- Only the frame shows what a function __index does, and only harmless.lua loses no table.
+   local function may_change(at)
+      local f = frame.callee.code --[[@as function]]
+      return not roles[at]
+         and (frame.sites[at].may_change or not harmless.is(f, list, list[at], known))
+   end
 
    --- What can run before a commit, from those of some instructions that pass a test.
    local function onward(starts, test)

@@ -1,5 +1,6 @@
 --- What a call of a function does beside giving results, with all that it calls (frames.lua).
 local frames = require "tidemill.analysis.frames"
+local harmless = require "tidemill.analysis.harmless"
 local library = require "tidemill.analysis.library"
 
 local M = {}
@@ -12,7 +13,8 @@ local M = {}
 ---@field line integer
 
 ---@class tidemill.CallEffects
----@field outer tidemill.OuterChange[] the first change of each variable, in the order of the calls
+---@field outer tidemill.OuterChange[] the first likely change of each variable, in the calls' order
+---@field may_be_outer boolean? it may change a variable, even if that is not likely
 ---@field changes table<integer, true> the arguments, from 1, whose tables it may change
 ---@field keeps table<integer, true> those that it may put into a variable, whole or in part
 ---@field changes_tables boolean? it may change a table that it has not made
@@ -45,6 +47,7 @@ local function note_kept(keeps, objects, seen)
       if not seen[object] and not object.variable then
          seen[object] = true
          for _, set in pairs(object.stored) do note_kept(keeps, set, seen) end
+         note_kept(keeps, object.keys, seen)
          for _, set in ipairs(object.callee and object.callee.upvalues or {}) do
             note_kept(keeps, set, seen)
          end
@@ -52,17 +55,31 @@ local function note_kept(keeps, objects, seen)
    end
 end
 
+--- Whether a change may hit a table that the call has not made.
+---@param site tidemill.Site that has a change
+---@return boolean
+local function may_hit_old(site)
+   for _, target in ipairs(site.change.targets) do
+      if site.change.how == "writes into" and not target.is_new then return true end
+   end
+   return site.change.is_lost
+      or site.ins.op:find("^TSET") ~= nil and not harmless.writes_own(site.frame.list, site.ins)
+end
+
 ---@param effects tidemill.CallEffects
 ---@param site tidemill.Site that has a change
 ---@param seen table<tidemill.Variable, true>
 local function note_change(effects, site, seen)
-   for _, target in ipairs(site.change.targets) do
-      local variable = target.variable
-      effects.changes_tables = effects.changes_tables
-         or site.change.how == "writes into" and not target.is_new
+   local change = site.change --[[@as tidemill.Change]]
+   effects.may_be_outer = effects.may_be_outer or change.may_be_outer or change.is_lost
+   effects.changes_tables = effects.changes_tables or may_hit_old(site)
+   if change.may_be_outer then note_kept(effects.keeps, change.values, {}) end
+   for _, target in ipairs(change.targets) do
       if target.argument then effects.changes[target.argument] = true end
-      if variable then note_kept(effects.keeps, site.change.values, {}) end
-      if variable and not seen[variable] then
+   end
+   for _, target in ipairs(change.likely) do
+      local variable = target.variable --[[@as tidemill.Variable]]
+      if not seen[variable] then
          effects.outer[#effects.outer + 1], seen[variable] = M.describe(site, variable), true
       end
    end
@@ -77,6 +94,7 @@ local function note_loaded(effects, object)
       local effect = library.effect_of(value)
       effects.reads_clock = effects.reads_clock or effect.reads_clock
       effects.prints = effects.prints or effect.prints
+      effects.may_be_outer = effects.may_be_outer or effect.hides
    end
 end
 
@@ -86,7 +104,7 @@ function M.of(f)
    local effects = { outer = {}, changes = {}, keeps = {}, frames = {}, is_complete = true }
    local seen = {}
    if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end
-   effects.changes_tables = not effects.is_complete
+   effects.changes_tables, effects.may_be_outer = not effects.is_complete, not effects.is_complete
    for _, frame in ipairs(effects.frames) do
       for _, site in ipairs(frame.sites) do
          if site.change then note_change(effects, site, seen) end

@@ -153,6 +153,23 @@ function M.is_live(list, at, register)
    return false
 end
 
+--- The instructions in the scope of a local that a closure captures, or somewhat more. It ends at
+--- UCLO, but not at one that belongs to a `return`, a `break` or a `goto`.
+---@param list tidemill.Instruction[]
+---@param closure tidemill.Instruction that makes the closure
+---@param register integer
+---@return integer from
+---@return integer to
+function M.scope(list, closure, register)
+   local from = math.min(closure.at, (M.writers(list, closure, register)[1] or closure).at + 1)
+   for at = closure.at, #list - 1 do
+      local ins = list[at]
+      local closes = ins.op == "UCLO" and ins.a <= register and ins.goal == at + 1
+      if closes and not bytecode.returns(list[at + 1]) then return from, at end
+   end
+   return from, #list
+end
+
 --- Whether any instruction assigns to a parameter.
 ---@param list tidemill.Instruction[]
 ---@param register integer

@@ -8,6 +8,7 @@ local dumps = require "tidemill.analysis.dumps"
 local flow = require "tidemill.analysis.flow"
 local heap = require "tidemill.analysis.heap"
 local library = require "tidemill.analysis.library"
+local judge_changes = require("tidemill.analysis.targets").judge
 
 local ANY, add, add_all = heap.ANY, heap.add, heap.add_all
 
@@ -17,7 +18,7 @@ local SHARING_FROM = 2000 -- sites; with more, the calls of a function share a f
 local SITES_MAX = 6000 -- with more, further functions are not followed
 local WORK_MAX = 1e6 -- of heap.work; after that, only the first frame finishes its pass
 local VALUES_MAX = 32 -- arguments or results; a recursion with `...` could add them without end
-local OPEN_VALUES = 4 -- stand for an unknown number of values
+local OPEN_VALUES = 4 -- stand for an unknown number of new values
 
 ---@alias tidemill.Tuple tidemill.Set[] the arguments or results of a call
 
@@ -37,7 +38,6 @@ local OPEN_VALUES = 4 -- stand for an unknown number of values
 ---@field shared {register: integer, from: integer, to: integer, set: tidemill.Set}[] the locals
 ---   that closures can assign to, and the instructions in their scope
 ---@field loads table<tidemill.Variable, true> the variables that it names
----@field is_copy boolean its result is taken for a deep copy
 ---@field may_change boolean? one of its sites may
 
 ---@class tidemill.Site an instruction in a frame
@@ -51,6 +51,7 @@ local OPEN_VALUES = 4 -- stand for an unknown number of values
 ---@field members tidemill.Set? of a library function's first argument
 ---@field passed tidemill.Tuple? the results of a function that pcall calls
 ---@field made tidemill.Object?
+---@field variable tidemill.Variable? that it loads
 ---@field change tidemill.Change?
 ---@field may_change boolean? it may change a table that was there before the first frame
 
@@ -59,6 +60,9 @@ local OPEN_VALUES = 4 -- stand for an unknown number of values
 ---@field targets tidemill.Set
 ---@field values tidemill.Set that are stored
 ---@field effect tidemill.LibraryEffect? if the library makes it
+---@field likely tidemill.Object[] the targets in variables that it is likely to hit (targets.lua)
+---@field may_be_outer boolean? it may hit a variable
+---@field is_lost boolean? no table was found for it, so it may hit any
 
 ---@class tidemill.Run
 ---@field frames tidemill.Frame[] the first is that of the function itself
@@ -69,6 +73,7 @@ local OPEN_VALUES = 4 -- stand for an unknown number of values
 ---@field callees table<function, tidemill.Callee>
 ---@field variables table<string, tidemill.Set>
 ---@field iterator tidemill.Set the first result of pairs
+---@field thrown tidemill.Set the values of errors
 local Run = {}
 Run.__index = Run
 
@@ -80,12 +85,21 @@ local function nth(tuple, n)
    return tuple[n]
 end
 
---- Add the values of a tuple to another one, from a place on.
+--- Add the values of a tuple to another one, from a place on. The last place takes all the rest.
 ---@param into tidemill.Tuple
 ---@param first integer
 ---@param from tidemill.Tuple
 local function pass(into, first, from)
-   for i = 1, math.min(#from, VALUES_MAX - first) do add_all(nth(into, first + i - 1), from[i]) end
+   for i = 1, #from do add_all(nth(into, math.min(first + i - 1, VALUES_MAX)), from[i]) end
+end
+
+--- How many results an instruction takes.
+---@param ins tidemill.Instruction
+---@param open integer the answer if it passes all of them on
+---@return integer
+local function count_taken(ins, open)
+   if ins.op == "KSTR" or ins.op == "CAT" or ins.op:find("^TGET") then return 1 end
+   return (bytecode.returns(ins) or ins.b == 0) and open or ins.b - 1
 end
 
 --- Give values of which nothing is known.
@@ -93,7 +107,7 @@ end
 ---@param results tidemill.Tuple
 local function give_unknown(site, results)
    site.made = site.made or heap.new {}
-   for n = 1, OPEN_VALUES do add(nth(results, n), site.made) end
+   for n = 1, count_taken(site.ins, OPEN_VALUES) do add(nth(results, n), site.made) end
 end
 
 ---@param site tidemill.Site
@@ -108,11 +122,10 @@ end
 ---@param values tidemill.Set?
 ---@return tidemill.Change
 local function note_change(site, how, targets, values)
-   site.change = site.change or { how = how, targets = {}, values = {} }
+   site.change = site.change or { how = how, targets = {}, values = {}, likely = {} }
    add_all(site.change.values, values)
    for _, target in ipairs(targets) do
-      local is_possible = how == "assigns to" or not target.variable or target.may_be_table
-      if is_possible then add(site.change.targets, target) end
+      add(site.change.targets, target)
       if not target.is_new then mark_may_change(site) end
    end
    return site.change
@@ -146,26 +159,13 @@ end
 
 -- --- calls of the script's functions ---
 
---- Whether a function looks like a deep copy: it tests for "table", loops, and makes a table. Such
---- a function returns its argument too, but only if that is no table.
----@param list tidemill.Instruction[]
----@return boolean
-local function copies_deeply(list)
-   local tests, loops, makes = false, false, false
-   for _, ins in ipairs(list) do
-      tests, loops = tests or ins.literal == "table", loops or ins.op == "ITERL"
-      makes = makes or bytecode.makes_table(ins)
-   end
-   return tests and loops and makes
-end
-
 ---@param callee tidemill.Callee
 ---@param caller tidemill.Site?
 ---@return tidemill.Frame
 function Run:new_frame(callee, caller)
    local list = self.lists[callee.code] or bytecode.instructions(callee.code)
    local frame = { callee = callee, list = list, sites = {}, caller = caller, arguments = {},
-      results = {}, shared = {}, loads = {}, is_copy = copies_deeply(list) }
+      results = {}, shared = {}, loads = {} }
    for at, ins in ipairs(list) do
       frame.sites[at] = { frame = frame, ins = ins, operands = {}, results = {}, called = {},
          parts = {}, handlers = {} }
@@ -204,7 +204,7 @@ function Run:follow(site, callee, arguments, results)
    local frame = self:enter(site, callee, arguments)
    if not frame or frame.may_change then mark_may_change(site) end
    if not results then return end
-   if not frame or frame.is_copy then return give_unknown(site, results) end
+   if not frame then return give_unknown(site, results) end
    pass(results, 1, frame.results)
 end
 
@@ -240,6 +240,9 @@ local function apply_change(site, effect, arguments)
    end
    for _, target in ipairs(effect.stores == "metatable" and targets or {}) do
       heap.read(site, arguments[2] or {}, "__index", target.inherits)
+      for _, meta in ipairs(arguments[2] or {}) do
+         add_all(target.forwards, meta.stored.__newindex)
+      end
    end
    heap.store(targets, ANY, change.values)
    return targets
@@ -250,18 +253,21 @@ end
 ---@param arguments tidemill.Tuple
 ---@param results tidemill.Tuple
 function Run:apply_results(site, effect, arguments, results)
-   local gives, members = effect.gives, site.members
+   local gives = effect.gives
    if effect.passes then
       site.passed = site.passed or {}
       self:call(site, arguments[1], { unpack(arguments, effect.passes) }, site.passed)
+      add_all(nth(results, 2), self.thrown)
       return pass(results, 2, site.passed)
    end
    if gives == "arguments" then return pass(results, 1, arguments) end
    if gives == "iterator" then return pass(results, 1, { self.iterator, arguments[1] }) end
-   if not gives then return give_unknown(site, results) end
-   for _, set in ipairs(gives == "members" and { members } or arguments) do
-      for n = 1, OPEN_VALUES do add_all(nth(results, n), set) end
+   if not gives then give_unknown(site, results) end
+   local given = heap.given_by(effect, arguments, site.members)
+   for n = 1, count_taken(site.ins, gives and VALUES_MAX or OPEN_VALUES) do
+      add_all(nth(results, n), given)
    end
+   if effect.gives_key then heap.read_keys(arguments[1], nth(results, 1)) end
 end
 
 ---@param site tidemill.Site
@@ -270,6 +276,7 @@ end
 ---@param results tidemill.Tuple
 function Run:apply(site, effect, arguments, results)
    if effect.is_unknown then mark_may_change(site) end
+   heap.add_tables(self.thrown, arguments[effect.throws])
    if not arguments[1] then return give_unknown(site, results) end
    local members = site.members or {}
    site.members = members
@@ -292,12 +299,15 @@ function Run:call(site, objects, arguments, results)
    self:follow_all(site, objects, arguments, results)
    for _, object in ipairs(objects) do
       if not (object.callee or object.values[1]) then
+         self.is_cut = self.is_cut or object.is_new -- the __call of a new table is not followed
          self:apply(site, library.UNKNOWN, arguments, results)
       end
       for _, value in ipairs(object.values) do
          local handler = heap.metamethod(value, "__call")
          if library.is_of_script(handler) then
             self:follow(site, self:callee_of(handler), { { object }, unpack(arguments) }, results)
+         elseif library.is_coroutine(value) then
+            self:apply(site, library.RESUMES, { { object }, unpack(arguments) }, results)
          elseif not library.is_of_script(value) then
             self:apply(site, library.effect_of(value), arguments, results)
          end
@@ -340,7 +350,9 @@ end)
 on("KSTR CAT", function(_, site) give_unknown(site, site.results) end)
 on("RET RET1 RETM", function(_, site) pass(site.frame.results, 1, site.operands) end)
 on("UGET GGET", function(run, site, ins)
-   add_all(nth(site.results, 1), run:named_by(site.frame, ins))
+   local set = run:named_by(site.frame, ins)
+   site.variable = set.variable
+   add_all(nth(site.results, 1), set)
 end)
 
 on("USETV USETS USETN USETP GSET", function(run, site, ins)
@@ -369,6 +381,10 @@ on("TSETS TSETB TSETV TSETM", function(_, site, ins)
       note_change(site, "writes into", site.operands[1], site.operands[i])
       heap.store(site.operands[1], key_of(ins), site.operands[i])
    end
+   for _, object in ipairs(site.operands[1]) do
+      note_change(site, "writes into", object.forwards)
+      if ins.op == "TSETV" then add_all(object.keys, site.operands[3]) end
+   end
 end)
 
 on("CALL CALLM CALLT CALLMT ITERC ITERN", function(run, site, ins)
@@ -392,17 +408,15 @@ local function read(site, register, into)
    end
 end
 
---- The set for a local that a closure captures and that is assigned. Its scope ends at UCLO.
+--- The set for a local that a closure captures and that is assigned.
 ---@param site tidemill.Site that makes the closure
 ---@param register integer
 ---@return tidemill.Set
 local function share(site, register)
-   local list, from = site.frame.list, site.ins.at
    for _, one in ipairs(site.frame.shared) do
-      if one.register == register and from <= one.to then return one.set end
+      if one.register == register and site.ins.at <= one.to then return one.set end
    end
-   local to, set = from, {}
-   while to < #list and not (list[to].op == "UCLO" and list[to].a <= register) do to = to + 1 end
+   local set, from, to = {}, flow.scope(site.frame.list, site.ins, register)
    table.insert(site.frame.shared, { register = register, from = from, to = to, set = set })
    return set
 end
@@ -459,7 +473,7 @@ end
 ---@return boolean is_complete otherwise a limit was reached, and they show only a part
 function M.of(f)
    local run = setmetatable({ frames = {}, size = 0, lists = {}, callees = {}, variables = {},
-      iterator = { heap.new {} }, work_max = heap.work + WORK_MAX }, Run)
+      iterator = { heap.new {} }, thrown = {}, work_max = heap.work + WORK_MAX }, Run)
    heap.note(run.iterator[1], next)
    local first, info = run:new_frame(run:callee_of(f)), debug.getinfo(f, "u")
    for n = 1, info.nparams + (info.isvararg and OPEN_VALUES or 0) do
@@ -469,9 +483,9 @@ function M.of(f)
    repeat
       local before = heap.growth
       for _, frame in ipairs(run.frames) do run:step_through(frame) end
-      if heap.work > run.work_max then return run.frames, false end
-   until heap.growth == before
-   return run.frames, heap.overflows == overflows and not run.is_cut
+   until heap.growth == before or heap.work > run.work_max
+   judge_changes(run.frames)
+   return run.frames, heap.overflows == overflows and not run.is_cut and heap.work <= run.work_max
 end
 
 return M

@@ -26,13 +26,15 @@ M.ANY = ANY
 ---@field stored table<any, tidemill.Set> what the function puts into it, by key
 ---@field members table<any, tidemill.Object> what it had before, by key
 ---@field inherits tidemill.Set the __index of the metatables that the function gives it
+---@field forwards tidemill.Set the __newindex of those
+---@field keys tidemill.Set the computed keys that the function gives it
 ---@field values tidemill.Set the tables and functions that it is known to be
 ---@field depth integer
 ---@field is_new boolean? the function has made it
 ---@field callee tidemill.Callee? if it is a closure that the function has made
 ---@field argument integer? it is this argument, or a part of it
 ---@field variable tidemill.Variable? it is the value of this variable, or a part of it
----@field may_be_table boolean? with a variable
+---@field may_be_table boolean? with a variable; a coroutine counts too
 ---@field is_side_table boolean?
 ---@field parent tidemill.Object? with a variable: the object that it was first read from
 ---@field site tidemill.Site? where that happened
@@ -69,7 +71,7 @@ end
 ---@return tidemill.Object
 function M.new(object)
    object.stored, object.members, object.inherits, object.values = {}, {}, {}, {}
-   object.depth = object.depth or 0
+   object.forwards, object.keys, object.depth = {}, {}, object.depth or 0
    return object
 end
 
@@ -79,10 +81,37 @@ end
 function M.note(object, value)
    local is_table = type(value) == "table" and not rawequal(value, null)
    if is_table or type(value) == "function" then insert(object.values, value) end
-   if (is_table or value == nil) and not object.may_be_table then
+   if (is_table or value == nil or library.is_coroutine(value)) and not object.may_be_table then
       object.may_be_table, M.growth = true, M.growth + 1
    end
    object.is_side_table = object.is_side_table or library.is_side_table(value)
+end
+
+--- Add the objects of variables, and the new tables, among some objects to a set.
+---@param set tidemill.Set
+---@param objects tidemill.Set?
+function M.add_tables(set, objects)
+   for _, object in ipairs(objects or {}) do
+      if object.variable or object.is_new then M.add(set, object) end
+   end
+end
+
+--- The objects that each result of a library function may be, beside a new value. An unknown
+--- function may return the captured tables that it gets.
+---@param effect tidemill.LibraryEffect
+---@param arguments tidemill.Tuple
+---@param members tidemill.Set? of the first argument
+---@return tidemill.Set?
+function M.given_by(effect, arguments, members)
+   if effect.gives == "members" then return members end
+   local given = {}
+   for _, set in ipairs(arguments) do
+      for _, object in ipairs(set) do
+         local is_given = effect.gives or effect.is_unknown and object.may_be_table
+         given[#given + 1] = is_given and object or nil
+      end
+   end
+   return given
 end
 
 ---@param value any
@@ -93,17 +122,22 @@ function M.metamethod(value, name)
    return metatable and rawget(metatable, name)
 end
 
---- Note what `t[key]` gives now. ANY gives nil only if the table is empty.
+--- Note what `t[key]` gives now. ANY also gives the keys, and nil if the table is empty or huge.
 ---@param part tidemill.Object
 ---@param t table
 ---@param key any
 ---@return boolean is_found
 local function note_member(part, t, key)
    local count = 0
-   for _, value in next, key == ANY and t or { rawget(t, key) } do
+   for own_key, value in next, key == ANY and t or { rawget(t, key) } do
+      if count == MEMBERS_MAX or count > 0 and #part.values >= MEMBERS_MAX then
+         if type(value) == "function" then M.overflows = M.overflows + 1 end
+         M.note(part, nil)
+         break
+      end
+      if type(own_key) == "table" then M.note(part, own_key) end
       M.note(part, value)
       count = count + 1
-      if count == MEMBERS_MAX or #part.values >= MEMBERS_MAX then break end
    end
    return count > 0
 end
@@ -146,31 +180,28 @@ local function read_part(site, object, key, into, is_inherited)
    M.add(into, part)
 end
 
---- Read what the function has stored in an object. If it has set a member by its name, as after
---- copying defaults in a loop, that counts as replacing a captured table.
+--- Read what the function has stored in an object.
 ---@param object tidemill.Object
 ---@param key any
 ---@param into tidemill.Set
 local function read_stored(object, key, into)
    for stored_key, set in next, object.stored do
       local may_be_same = key == ANY or stored_key == ANY or stored_key == key
-      local is_replaced = stored_key == ANY and key ~= ANY and object.stored[key]
-      for _, member in ipairs(may_be_same and set or {}) do
-         if not (is_replaced and member.variable) then M.add(into, member) end
-      end
+      if may_be_same then M.add_all(into, set) end
    end
 end
 
---- Read what an object gets from the __index of its metatable. A computed key is taken to give no
---- table of a captured class: the class is a member of itself, so each list with methods would.
+--- Read what an object gets from the __index of its metatable. A captured class is a member of
+--- itself, so what a computed key gives of it is only one possibility beside an unknown value.
 ---@param site tidemill.Site
 ---@param parent tidemill.Object
 ---@param key any
 ---@param into tidemill.Set
 local function read_inherited(site, parent, key, into)
    read_stored(parent, key, into)
-   if parent.variable and key ~= ANY then return read_part(site, parent, key, into, true) end
-   if parent.is_new then return end
+   if parent.inherits[1] then M.overflows = M.overflows + 1 end -- a longer chain is not followed
+   if parent.variable then read_part(site, parent, key, into, true) end
+   if parent.is_new or parent.variable and key ~= ANY then return end
    parent.members[key] = parent.members[key]
       or M.new { argument = parent.argument, depth = DEPTH_MAX }
    M.add(into, parent.members[key])
@@ -193,6 +224,13 @@ function M.read(site, objects, key, into)
       read_stored(object, key, into)
       for _, parent in ipairs(object.inherits) do read_inherited(site, parent, key, into) end
    end
+end
+
+--- Add the keys that the function has given some objects to a set.
+---@param objects tidemill.Set
+---@param into tidemill.Set
+function M.read_keys(objects, into)
+   for _, object in ipairs(objects) do M.add_all(into, object.keys) end
 end
 
 ---@param objects tidemill.Set

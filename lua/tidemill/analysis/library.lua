@@ -15,17 +15,24 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field clears boolean? it empties the table
 ---@field stores "arguments"|"members"|"metatable"? what it puts there, of the other arguments
 ---@field gives "changed"|"members"|"iterator"|"arguments"|"any argument"? default: a new value
+---@field gives_key boolean? its first result is a key of its first argument
+---@field throws integer? the argument that it may raise as an error
 ---@field passes integer? it calls its first argument with the arguments from this one on
 ---@field calls_back boolean? it calls the functions that it gets with members of the first argument
 ---@field reads_clock boolean?
 ---@field prints boolean? a person would notice if it ran twice
 ---@field is_unknown boolean? no optimization may rely on what it leaves unchanged
+---@field hides boolean? it reaches tables or code in a way that is not followed
 
 local NONE, CLOCK, PRINTS = {}, { reads_clock = true }, { prints = true, is_unknown = true }
 local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator" }
 
 --- The effect of a function that nothing is known of.
 M.UNKNOWN = { calls_back = true, is_unknown = true }
+local HIDES = { calls_back = true, is_unknown = true, hides = true }
+
+--- The effect of resuming the coroutine that is the first argument.
+M.RESUMES = { changes = 1, key = "*", appends = true, is_unknown = true, hides = true }
 
 --- By the names that a script uses. "math.*" stands for the other functions of that table.
 ---@type table<string, tidemill.LibraryEffect>
@@ -40,18 +47,25 @@ local EFFECTS = {
    setmetatable = { changes = 1, key = "metatable", stores = "metatable", gives = "changed",
       is_unknown = true },
 
-   next = MEMBERS, rawget = MEMBERS, unpack = MEMBERS, getmetatable = MEMBERS,
+   ["coroutine.resume"] = M.RESUMES,
+
+   next = { gives = "members", gives_key = true }, rawget = MEMBERS, unpack = MEMBERS,
+   getmetatable = { gives = "members", hides = true },
    pairs = ITERATOR, ipairs = ITERATOR,
-   assert = { gives = "arguments" }, select = { gives = "any argument" },
+   error = { throws = 1 }, assert = { gives = "arguments", throws = 2 },
+   select = { gives = "any argument" },
    pcall = { passes = 2 }, xpcall = { passes = 3, calls_back = true },
    ["string.gsub"] = { calls_back = true },
 
-   error = NONE, rawequal = NONE, tonumber = NONE, tostring = NONE, type = NONE,
+   rawequal = NONE, tonumber = NONE, tostring = NONE, type = NONE,
    ["table.concat"] = NONE, ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE,
    ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
 
    ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,
    print = PRINTS, ["io.*"] = PRINTS, ["os.execute"] = PRINTS,
+
+   ["coroutine.*"] = HIDES, ["debug.*"] = HIDES, getfenv = HIDES, setfenv = HIDES, require = HIDES,
+   load = HIDES, loadstring = HIDES, loadfile = HIDES, dofile = HIDES,
 }
 
 local known = setmetatable({}, { __mode = "k" })
@@ -80,6 +94,15 @@ function M.is_of_script(value)
    if type(value) ~= "function" or known[value] then return false end
    local info = debug.getinfo(value, "S")
    return info.what ~= "C" and not info.source:find("^=tidemill%f[.%z]")
+end
+
+--- Whether a value is a coroutine, or a result of coroutine.wrap.
+---@param value any
+---@return boolean
+function M.is_coroutine(value)
+   if type(value) ~= "function" then return type(value) == "thread" end
+   return type(select(2, debug.getupvalue(value, 1)) or nil) == "thread"
+      and debug.getinfo(value, "S").what == "C"
 end
 
 --- Whether a value is a mill.table.

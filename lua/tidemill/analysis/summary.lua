@@ -18,6 +18,8 @@ local ASSIGNS = set_of "USETV USETN USETS USETP GSET"
 local IMPURE = set_of "GGET FNEW LOOP" -- a loop may never end
 local SCALARS = set_of "number string boolean"
 local PRINTING = set_of "print io execute"
+local UNFOLLOWED = set_of "__newindex __add __sub __mul __div __mod __pow __unm __concat __len \z
+   __eq __lt __le __tostring __pairs __ipairs __gc"
 
 ---@class tidemill.Summary
 ---@field f function? nil: nothing is known of it
@@ -76,6 +78,25 @@ local function changes_variable(f)
    return false
 end
 
+--- Whether a table has a metamethod of the script that the analysis does not follow, or a function
+--- sets one.
+---@param value function|table
+---@return boolean
+local function has_metamethod(value)
+   local found = false
+   if library.is_of_script(value) then
+      bytecode.each_function(value --[[@as function]], function(list)
+         for _, ins in ipairs(list) do found = found or UNFOLLOWED[ins.constant] or false end
+      end)
+   elseif type(value) == "table" then
+      for name in pairs(UNFOLLOWED) do
+         local method = rawget(value, name)
+         found = found or type(method) == "table" or library.is_of_script(method)
+      end
+   end
+   return found
+end
+
 --- The values that a function or a table leads to. A function of the library leads to none.
 ---@param value function|table
 ---@return table
@@ -95,13 +116,18 @@ end
 local function reach(f)
    local waiting = { f } ---@type any[]
    local seen = { [f] = true }
+   local function add(value)
+      local kind = type(value)
+      if (kind == "function" or kind == "table") and not seen[value] then
+         seen[value], waiting[#waiting + 1] = true, value
+      end
+   end
    for i, value in ipairs(waiting) do
       if i > VALUES_MAX then return nil end
-      for _, member in next, reached_by(value) do
-         local kind = type(member)
-         if (kind == "function" or kind == "table") and not seen[member] then
-            seen[member], waiting[#waiting + 1] = true, member
-         end
+      add(debug.getmetatable(value))
+      for key, member in next, reached_by(value) do
+         add(key)
+         add(member)
       end
    end
    return seen
@@ -120,21 +146,22 @@ local function names_print(f)
    return found
 end
 
---- A function is *tame* if it changes no variable. Then its arguments and results do not change
---- between its calls. No function that it can reach may change one directly either, since the
---- analysis relies on the present values of variables, and follows only some metamethods.
+--- A function is *tame* if it surely changes no variable. Then its arguments and results do not
+--- change between its calls. No function that it can reach may change one directly either, since
+--- the analysis relies on the present values of variables.
 ---@return table<any, true>? reached all that it can reach; nil if it is not tame
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
    local reached, prints = self.f and reach(self.f), false
    if not reached then return nil end
    for value in pairs(reached) do
+      if has_metamethod(value) then return nil end
       if library.is_of_script(value) then
          if changes_variable(value) then return nil end
          prints = prints or names_print(value)
       end
    end
-   if self:effects().outer[1] or not self:effects().is_complete then return nil end
+   if self:effects().may_be_outer then return nil end
    return reached, not (prints or self:effects().prints)
 end
 

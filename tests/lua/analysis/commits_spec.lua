@@ -5,7 +5,7 @@ require "half"
 local summary = require "tidemill.analysis.summary"
 
 local ENV = { math = math, string = string, table = table, ipairs = ipairs, tostring = tostring,
-   setmetatable = setmetatable }
+   setmetatable = setmetatable, pairs = pairs, unpack = unpack, pcall = pcall, error = error }
 
 local PROTOCOL = { object = 3, callback = 4, properties = { time = true },
    methods = { get = "lends", update = "commits", remove = "commits" } }
@@ -104,6 +104,13 @@ it("a function that may write into a state that it does not update is not", func
          local view = setmetatable({}, meta)
          meta.__index = state:get()
          view.list[1] = v
+      end,
+      function(_, _, state) local _, _, _, _, t = unpack(state:get()) t.n = 1 end,
+      function(_, _, state) for t in pairs { [state:get()] = true } do t.n = 1 end end,
+      function(_, _, state)
+         local ok, t = pcall(error, state:get())
+         t = ok and {} or t
+         t.n = 1
       end,
       function(_, v) return v end,
       print,

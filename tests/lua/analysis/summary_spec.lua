@@ -4,18 +4,20 @@ local summary = require "tidemill.analysis.summary"
 
 local seen = {} -- luacheck: ignore 241
 
-local function is_tame(f) return summary.of(f):tame() ~= nil end
+-- The functions see only some of the globals: those of the specs are many, and not tame.
+local ENV = { table = table, print = print, io = io, os = os, coroutine = coroutine,
+   getmetatable = getmetatable, setmetatable = setmetatable }
 
---- A function that sees only some of the globals: those of the specs are many, and not tame.
-local function compile(text)
-   local env = { table = table, print = print, io = io, os = os }
-   return setfenv(assert(loadstring(text, "@job.lua")), env)()
-end
+local function is_tame(f) return summary.of(f == print and f or setfenv(f, ENV)):tame() ~= nil end
+
+local function compile(text) return setfenv(assert(loadstring(text, "@job.lua")), ENV)() end
 
 describe("a function is tame", function()
    local limit = { n = 5 }
    local function keep(v) seen[1] = v end
    local function count(v) return #v + limit.n end
+   setfenv(keep, ENV)
+   setfenv(count, ENV)
 
    it("when neither it nor what it calls keeps anything", function()
       assert.is_true(is_tame(function(v) v.n = count(v) return v end))
@@ -38,6 +40,19 @@ describe("a function is tame", function()
       } do
          assert.is_false(is_tame(compile("local t = { list = {} } local function put(into, v) "
             .. "into[1] = v end return function(v) " .. body .. " end")), body)
+      end
+   end)
+
+   it("and is not when the analysis cannot tell", function()
+      for _, text in ipairs {
+         "local t = setmetatable({}, { __add = function(a) a.n = 1 end }) "
+            .. "return function(v) return t + v end",
+         "return function(v) return -setmetatable(v, { __unm = v.f }) end",
+         "local t = {} return function(v) coroutine.wrap(v)(t) end",
+         "local C = {} return function(v) getmetatable(setmetatable({ v }, C)).n = 1 end",
+         "return function() local t = {} t.unknown.n = 1 end",
+      } do
+         assert.is_false(is_tame(compile(text)), text)
       end
    end)
 end)

@@ -68,7 +68,7 @@ end
 ---@param site tidemill.Site
 local function mark_slot(ins, site)
    local change = site.change
-   local target = change and first_captured(change.targets)
+   local target = change and change.likely[1]
    if change and target then
       ins.write, ins.effect = effects.describe(site, target.variable), change.effect or {}
       local key = change.how == "assigns to" and "" or key_at(site, change.effect)
