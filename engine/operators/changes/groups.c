@@ -123,7 +123,7 @@ static int queue_group(struct group *g, struct queued *item, struct error *e)
         return 0;
     }
     char start[sizeof(uint64_t)];
-    struct key_item group;
+    struct key_item group = {0};
     int rc = item_of(item->group, &q->last_key, start, &group, e);
     item->lookup = rc == 0 ? state_lookup_add(&q->lookup, group) : NO_LOOKUP;
     return rc;

@@ -201,7 +201,7 @@ static int check_marked(void *context, struct merge *m, struct error *e)
 {
     struct idle_keys *k = context;
     const struct state_lookup *wanted = &k->values.lookup;
-    struct slice keys[STAGE_CHUNK_GROUPS_MAX];
+    struct slice keys[STAGE_CHUNK_GROUPS_MAX] = {0};
     const struct shuffle_entry *mark = NULL;
     int rc = 0;
     while (rc == 0 && (rc = merge_next(m, &mark, e)) == 1) {
