@@ -1,5 +1,7 @@
 #include "observe/inspect/state.h"
 
+#include <math.h>
+
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/key_value.h"
@@ -81,7 +83,7 @@ static int add_state(struct list *l, const struct key_state *k, struct error *e)
 uint32_t inspect_state_limit(struct slice request)
 {
     double limit = pack_find_number(request, "limit", LIMIT_DEFAULT);
-    return limit >= 0 && limit <= LIMIT_MAX ? (uint32_t)limit : LIMIT_DEFAULT;
+    return limit >= 0 ? (uint32_t)fmin(limit, LIMIT_MAX) : LIMIT_DEFAULT;
 }
 
 /*

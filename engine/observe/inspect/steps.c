@@ -1,5 +1,6 @@
 #include "observe/inspect/steps.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -241,7 +242,7 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
     struct inspection *x = memory_zero(1, sizeof *x);
     double limit = pack_find_number(request, "limit", LIMIT_DEFAULT);
     *x = (struct inspection){.runner = r, .done = done, .context = context};
-    x->limit = limit >= 0 && limit <= LIMIT_MAX ? (uint32_t)limit : LIMIT_DEFAULT;
+    x->limit = limit >= 0 ? (uint32_t)fmin(limit, LIMIT_MAX) : LIMIT_DEFAULT;
     x->options = r->now->job.options;
     buffer_init(&x->answer, LIMIT_CONTROL_ANSWER_BYTES);
     candidate_take_records(&x->candidate, r);

@@ -8,6 +8,8 @@ local count, duration = printing.count, printing.duration
 
 local M = {}
 
+local LIMIT_MAX = 1000 -- as in engine/observe/inspect/steps.c
+
 local function rows_of(step)
    if step.count == 0 then return "nothing" end
    local rows = printing.counted(step.count, "row")
@@ -71,6 +73,9 @@ end
 
 --- `tidemill peek JOB [STEP]`: what a step gives for the latest records.
 function M.peek(options)
+   if options.limit and options.limit > LIMIT_MAX then
+      engine.log("info", "--limit gives at most 1,000 rows for each step")
+   end
    return look_at_steps(options, { steps = options.step or "", limit = options.limit })
 end
 

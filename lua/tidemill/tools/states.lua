@@ -8,6 +8,8 @@ local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
+local LIMIT_MAX = 10000 -- as in engine/observe/inspect/state.c
+
 --- Replace {"$decimal": "1.5"} by its decimal, and with `are_all` also each number.
 ---@param key any
 ---@param are_all boolean?
@@ -169,6 +171,9 @@ end
 
 --- `tidemill state JOB [OPERATOR [KEY]]`
 function M.state(options)
+   if options.limit and options.limit > LIMIT_MAX then
+      engine.log("info", "--limit gives at most 10,000 states; go on with --after, or use --export")
+   end
    if print_by_room(options) then return 0 end
    return print_states(options)
 end
