@@ -398,7 +398,8 @@ local function counts_entries(list, write)
    return has_limit and write.write.how == "assigns to"
 end
 
---- Whether a helper that gets nothing but captured tables computes a value, as for the setup.
+--- Whether a helper that gets nothing but captured tables computes a value, as for the setup. An
+--- __index may get its key too, since it is called when a lookup has missed.
 ---@param lists tidemill.Accesses
 ---@param frame tidemill.Frame
 ---@param write table
@@ -407,11 +408,62 @@ local function sets_up(lists, frame, write)
    local list, f = lists[frame], frame.callee.code
    local info = frame.caller and type(f) == "function" and debug.getinfo(f, "u")
    if not info or info.isvararg then return false end
-   for register = 0, info.nparams - 1 do
+   for register = frame.caller.ins.op:find("^TGET") and 2 or 0, info.nparams - 1 do
       if input_of(list, flow.parameter(list, register)) then return false end
    end
    return not builds_on_old(lists, list, write, 1)
       and stores_result(list, write, flow.reached(list, 1))
+end
+
+-- --- the verdict ---
+
+-- The functions that read a list to its end, unless they get so many arguments.
+local READS_ALL = { concat = 4, unpack = 3, ipairs = 2, pairs = 2 }
+
+--- Whether a call may come to an instruction with fewer positions filled than another call has.
+---@param list table[]
+---@param write table of a position
+---@param reader table
+---@return boolean
+local function fills_unevenly(list, write, reader)
+   if write.op == "TSETB" then
+      return reached(list, 1, function(ins)
+         return not (ins.op == "TSETB" and ins.slot == write.slot and ins.c == write.c)
+      end)[reader.at] ~= nil
+   end
+   for _, index in ipairs(write.op == "TSETV" and origins(list, write, write.c) or {}) do
+      if index.op == "ADDVN" or not uses_only(list, index, {}) then return true end
+   end
+   return false
+end
+
+--- Whether any function empties or replaces the table of a write.
+---@param lists tidemill.Accesses
+---@param write table
+---@return boolean
+local function gets_emptied(lists, write)
+   for _, list in pairs(lists) do
+      for _, ins in ipairs(list) do
+         local is_around = ins.write and ins.slot ~= write.slot and begins(write.slot, ins.slot)
+         if is_around then return true end
+      end
+   end
+   return false
+end
+
+--- Whether a function reads a whole list, whose last positions an earlier call may have filled.
+---@param lists tidemill.Accesses
+---@param list table[]
+---@param write table
+---@return boolean
+local function reads_leftovers(lists, list, write)
+   if not write.slot:find("#/$") or gets_emptied(lists, write) then return false end
+   for _, ins in ipairs(list) do
+      local name = ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant
+      local reads_all = ins.op == "LEN" or #ins.reads <= (READS_ALL[name] or -1)
+      if reads_all and sees(ins, write) and fills_unevenly(list, write, ins) then return true end
+   end
+   return false
 end
 
 ---@param lists tidemill.Accesses
@@ -419,9 +471,10 @@ end
 ---@param write table
 ---@return boolean
 local function is_harmless(lists, frame, write)
-   return write.fills or write.effect.clears or evicts(lists[frame], write)
+   local is_class = write.op == "TSETS" and write.constant == "__index" and write.a == write.b
+   return is_class or write.fills or write.effect.clears or evicts(lists[frame], write)
       or counts_entries(lists[frame], write) or sets_up(lists, frame, write)
-      or is_scratch(lists, write)
+      or is_scratch(lists, write) and not reads_leftovers(lists, lists[frame], write)
 end
 
 --- Add the writes of a call that keep state: the first one for each variable.

@@ -26,6 +26,10 @@ it("state is refused, unless a comment says that it is meant", function()
       "if not t[e.k] then n = n + 1 t[e.k] = f(n) end", "if e.k ~= x then x, n = e.k, n + 1 end",
       "local k, v = f(e) t[k] = t[k] or f(v)", "t[1] = t[2] t[2] = e.v",
       "for k, v in pairs(e) do t[k] = v end f(t)",
+      "t[1] = e.a if e.bad then t[2] = 'bad' end f(table.concat(t))",
+      "for i = 1, e.n do t[i] = e.v end f(table.concat(t, ','))",
+      "for i, v in ipairs(e.list) do t[i] = v end f(#t)",
+      "local m = 0 for w in f(e) do m = m + 1 t[m] = w end f(unpack(t))",
    } do
       v2.refuses(job(body), "add -- lint: ignore T103")
       v2.passes(job(body) .. " -- lint: ignore T103")
@@ -53,6 +57,11 @@ it("caches, setup on first use, and scratch variables pass", function()
       "if not x then x = {} for i = 1, 9 do table.insert(x, i) end end",
       "for i = 1, e.n do t[i] = e.v end f(t)", "for i, v in ipairs(e.list) do t[i] = v end f(t)",
       "local m = 0 for w in f(e) do m = m + 1 t[m] = w end f(t, m)",
+      "t[1] = e.a if e.bad then t[2] = 'bad' else t[2] = '' end f(table.concat(t))",
+      "for i = 1, 3 do t[i] = e[i] end f(table.concat(t))",
+      "for i = 1, e.n do t[i] = e.v end f(table.concat(t, ',', 1, e.n))",
+      "table.clear(t) for i = 1, e.n do t[i] = e.v end f(table.concat(t))",
+      "for i = 1, e.n do t[i] = e.v end for i = e.n + 1, #t do t[i] = nil end f(unpack(t))",
       "table.clear(t) table.insert(t, e.v) f(t)", "t = {} t[e.k] = e.v f(t)",
       "for k in pairs(t) do t[k] = nil end t[e.k] = 1 f(t)",
       "for i = #t, 1, -1 do t[i] = nil end t[#t + 1] = e.v f(t)",
@@ -103,6 +112,17 @@ it("caches and scratch tables pass, however they are reached", function()
    } do
       v2.passes(HELPERS .. job(body))
    end
+end)
+
+it("a class that sets its own __index, and a cache behind __index, pass", function()
+   v2.passes("local P = {} function P:new(o) self.__index = self return setmetatable(o, self) end "
+      .. job("f(P:new { v = e.v })"))
+   local function behind_index(fill)
+      return "local c = 0 local m = setmetatable({}, { __index = function(m, k) " .. fill
+         .. " m[k] = v return v end }) " .. job("f(m[e.k])")
+   end
+   v2.passes(behind_index("local v = k:upper()"))
+   v2.refuses(behind_index("c = c + 1 local v = c"), "T103")
 end)
 
 it("a variable that functions share is judged as a whole", function()
