@@ -15,6 +15,7 @@ local M = {}
 ---@class tidemill.CallEffects
 ---@field outer tidemill.OuterChange[] the first likely change of each variable, in the calls' order
 ---@field may_be_outer boolean? it may change a variable, even if that is not likely
+---@field doubted table<table, tidemill.OuterChange> tables of variables that it only may change
 ---@field changes table<integer, true> the arguments, from 1, whose tables it may change
 ---@field keeps table<integer, true> those that it may put into a variable, whole or in part
 ---@field changes_tables boolean? it may change a table that it has not made
@@ -68,6 +69,15 @@ end
 
 ---@param effects tidemill.CallEffects
 ---@param site tidemill.Site that has a change
+---@param target tidemill.Object of a variable
+local function note_doubted(effects, site, target)
+   for _, value in ipairs(target.values) do
+      if type(value) == "table" then effects.doubted[value] = M.describe(site, target.variable) end
+   end
+end
+
+---@param effects tidemill.CallEffects
+---@param site tidemill.Site that has a change
 ---@param seen table<tidemill.Variable, true>
 local function note_change(effects, site, seen)
    local change = site.change --[[@as tidemill.Change]]
@@ -76,6 +86,7 @@ local function note_change(effects, site, seen)
    if change.may_be_outer then note_kept(effects.keeps, change.values, {}) end
    for _, target in ipairs(change.targets) do
       if target.argument then effects.changes[target.argument] = true end
+      if target.variable and not change.likely[1] then note_doubted(effects, site, target) end
    end
    for _, target in ipairs(change.likely) do
       local variable = target.variable --[[@as tidemill.Variable]]
@@ -101,7 +112,8 @@ end
 ---@param f function
 ---@return tidemill.CallEffects
 function M.of(f)
-   local effects = { outer = {}, changes = {}, keeps = {}, frames = {}, is_complete = true }
+   local effects = { outer = {}, doubted = {}, changes = {}, keeps = {}, frames = {},
+      is_complete = true }
    local seen = {}
    if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end
    effects.changes_tables, effects.may_be_outer = not effects.is_complete, not effects.is_complete

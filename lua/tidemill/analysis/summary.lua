@@ -110,9 +110,10 @@ local function reached_by(value)
    return list
 end
 
---- The tables and functions that a function can reach; nil if they are too many.
+--- The tables and functions that a function can reach.
 ---@param f function
----@return table<any, true>?
+---@return table<any, true>
+---@return boolean is_complete otherwise they are too many
 local function reach(f)
    local waiting = { f } ---@type any[]
    local seen = { [f] = true }
@@ -123,15 +124,19 @@ local function reach(f)
       end
    end
    for i, value in ipairs(waiting) do
-      if i > VALUES_MAX then return nil end
+      if i > VALUES_MAX then return seen, false end
       add(debug.getmetatable(value))
       for key, member in next, reached_by(value) do
          add(key)
          add(member)
       end
    end
-   return seen
+   return seen, true
 end
+
+--- The tables and functions that it can reach. If they are too many, only the nearest.
+---@return table<any, true>
+function Summary:reach() return self.f and (reach(self.f)) or {} end
 
 --- Whether a function, or one written inside it, names something that prints.
 ---@param f function
@@ -152,8 +157,9 @@ end
 ---@return table<any, true>? reached all that it can reach; nil if it is not tame
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
-   local reached, prints = self.f and reach(self.f), false
-   if not reached then return nil end
+   if not self.f then return nil end
+   local prints, reached, is_complete = false, reach(self.f)
+   if not is_complete then return nil end
    for value in pairs(reached) do
       if has_metamethod(value) then return nil end
       if library.is_of_script(value) then

@@ -57,16 +57,41 @@ function M.each(plan, visit)
    end
 end
 
+---@param change tidemill.OuterChange
+---@param operator table
+---@param f function
+---@return string
+local function warning_of(change, operator, f)
+   local is_near = debug.getinfo(f, "S").source:sub(2) == change.path
+   local place = (is_near and "line " or change.path .. ":") .. change.line
+   return operator.label .. " " .. M.text_of(change, place)
+end
+
+--- The tables that a plan's functions only may change, each with the warning for the case that they
+--- do. A variable that is known to change is left out: that is reported, or allowed as a cache.
+---@param plan table
+---@return table<table, string>
+function M.doubted(plan)
+   local found, is_known, warnings = {}, {}, {}
+   for _, operator in ipairs(plan.operators) do
+      for _, f in ipairs(M.functions_of(operator.node)) do
+         local effects = summary.of(f):effects()
+         for _, change in ipairs(effects.outer) do is_known[change.name] = true end
+         for t, change in pairs(effects.doubted) do found[t] = { change, operator, f } end
+      end
+   end
+   for t, where in pairs(found) do
+      if not is_known[where[1].name] then warnings[t] = warning_of(unpack(where)) end
+   end
+   return warnings
+end
+
 --- Warnings for all functions of a plan.
 ---@param plan table
 ---@return string[]
 function M.warnings(plan)
    local warnings = {}
-   M.each(plan, function(change, operator, f)
-      local is_near = debug.getinfo(f, "S").source:sub(2) == change.path
-      local place = (is_near and "line " or change.path .. ":") .. change.line
-      warnings[#warnings + 1] = operator.label .. " " .. M.text_of(change, place)
-   end)
+   M.each(plan, function(...) warnings[#warnings + 1] = warning_of(...) end)
    return warnings
 end
 

@@ -17,6 +17,7 @@ local spelling = require "tidemill.values.spelling"
 local stages = require "tidemill.api.stages"
 local tables = require "tidemill.api.tables"
 local views = require "tidemill.values.views"
+local watch = require "tidemill.compile.watch"
 
 local ffi, C = abi.ffi, abi.C
 local type, error = type, error
@@ -318,6 +319,7 @@ function M.link(plan, host)
    for i, segment in ipairs(plan.segments) do
       linked.segments[i] = needs_loop(plan, segment) and linker:compile(segment, false)
    end
+   watch.wrap(plan, linked.segments)
    for i, stage in ipairs(plan.stages) do
       local make_call = stages.of(stage.node).make_call
       linked.seals[i] = stage.node.combine == "lua" and not stage.node.ranked

@@ -231,3 +231,32 @@ def test_a_left_record_that_has_no_room_to_wait_is_a_dead_letter(place):
     jobs.run_once(place)
     check_equal(rows_of(place), [[1, 0, -1], [1, 1, -1]], "pairs")
     check(len(jobs.letters_of(place)) == 1, "not one letter")
+
+
+SHARING = """local NONE = {}
+events:key_by("k"):map_with_state(function(_, e, state)
+   local s = state:get() or { list = NONE }
+   %s
+   state:update(s)
+   return #s.list
+end, { order = "arrival" }):to_files("out")
+"""
+
+
+@pytest.mark.gate("True")
+@pytest.mark.parametrize("is_changed", [True, False])
+def test_a_captured_table_that_may_change_is_watched(place, is_changed):
+    place.write("in/a.json", "".join(f'{{"t":{i},"k":{i % 3}}}\n' for i in range(9)))
+    fresh = "" if is_changed else "if s.list == NONE then s.list = {} end "
+    jobs.script(place, SOURCE % 5000 + SHARING % (fresh + "s.list[#s.list + 1] = e.t"))
+    said = jobs.run_once(place, "job.lua").exits(0).err
+    check_equal('writes into the captured variable "NONE"' in said, is_changed, "the warning")
+
+
+def test_a_limit_beyond_the_largest_shows_as_many_states_as_possible(place):
+    place.write("in/a.json", "".join(f'{{"t":{i},"k":{i}}}\n' for i in range(10_050)))
+    jobs.script(place, SOURCE % 5000 + 'events:key_by("k"):running():count():to_files("out")')
+    jobs.run_once(place, "job.lua").exits(0)
+    shown = place.run("state", "job", "--json", "--limit", "10001").exits(0)
+    check_equal(len(shown.out.splitlines()), 10_000, "the states")
+    shown.says("at most 10,000")

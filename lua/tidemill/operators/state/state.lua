@@ -33,11 +33,23 @@ local NONE = {}
 local State = {}
 State.__index = State
 
---- The state; nil if there is none, or if it is mill.null.
+--- A value, with copies in place of the captured tables in it.
+local function unshared(v, outer, seen)
+   if type(v) ~= "table" or rawequal(v, null) or seen[v] then return v end
+   if outer[v] then return marshal.copy(v) end
+   seen[v] = true
+   for key, member in next, v do rawset(v, key, unshared(member, outer, seen)) end
+   return v
+end
+
+--- The state; nil if there is none, or if it is mill.null. The function may change what it gets, so
+--- after `update(DEFAULTS)` that must not be the table which all keys share.
 function State:get()
    if self.is_unread then
       self.value = self.read()
       self.is_unread = false
+   elseif self.is_foreign then
+      self.value, self.is_foreign = unshared(self.value, self.outer, {}), false
    end
    self.was_read = true
    return self.value
@@ -49,6 +61,7 @@ local function change(state, what, value, is_there)
    if state.timing_out then
       error(what .. ": the key times out; its state is removed", 0)
    end
+   if not rawequal(value, state.value) then state.is_foreign = type(value) == "table" end
    state.value, state.is_there, state.is_unread, state.changed = value, is_there, false, true
 end
 
@@ -171,7 +184,7 @@ end
 ---   between its calls, since the function is not tame (analysis/summary.lua)
 ---@param how table? is_frank: the function updates each table that it changed;
 ---   is_quiet: nobody sees it if a call runs twice; has_timers; migration: brings old states into
----   their present form (migration.lua)
+---   their present form (migration.lua); outer: what the function can reach, tame or not
 ---@return function begin(groups, i, last, key): returns the state object for the key of group i.
 ---   `last` is the group whose state the object holds
 ---@return function save(i): returns whether the object holds the state of group i now
@@ -194,7 +207,7 @@ function M.make(rt, shared, captured, how)
 
    local state = setmetatable({
       timing_out = false, changed = false, is_there = false, is_removed = false,
-      is_unread = false, was_read = false, time = 0,
+      is_unread = false, was_read = false, is_foreign = false, outer = how.outer or NONE, time = 0,
       has_timers = has_timers or false, call = call, name_buffer = shared.key,
    }, State)
 
@@ -225,7 +238,7 @@ function M.make(rt, shared, captured, how)
          end
       end
       if is_tame then marks.begin_noting() end
-      state.changed, state.is_removed, state.was_read = false, false, false
+      state.changed, state.is_removed, state.was_read, state.is_foreign = false, false, false, false
       state.time, state.timing_out = call.time_ms, call.kind == TIMEOUT
       if has_timers and call.kind == TIMER then
          state.woke_at, state.woke_for = call.woke_ms, name_of_timer()

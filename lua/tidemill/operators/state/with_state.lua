@@ -43,7 +43,7 @@ local function make_state(linker, node)
    local made, can = {}, shortcuts(node)
    made.begin, made.save, made.forget = state.make(linker.runtime, linker, can.captured, {
       is_frank = can.is_frank, is_quiet = can.is_quiet, has_timers = node.has_timers,
-      migration = migration.of(linker, node),
+      migration = migration.of(linker, node), outer = summary.of(node.fn):reach(),
    })
    return made
 end
