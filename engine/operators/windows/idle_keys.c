@@ -185,9 +185,9 @@ static int check_key(struct idle_keys *k, struct slice key, const struct idle_ke
     return 0;
 }
 
-static int check_wanted(struct idle_keys *k, const struct slice *keys, struct error *e)
+static int check_wanted(struct idle_keys *k, const struct slice *keys, uint32_t count,
+                        struct error *e)
 {
-    uint32_t count = k->values.lookup.count;
     int rc = look_up_wanted(k, e);
     for (uint32_t i = 0; i < count && rc == 0; i++) {
         struct idle_key old = idle_keys_found(k, i);
@@ -200,21 +200,24 @@ static int check_wanted(struct idle_keys *k, const struct slice *keys, struct er
 static int check_marked(void *context, struct merge *m, struct error *e)
 {
     struct idle_keys *k = context;
-    const struct state_lookup *wanted = &k->values.lookup;
-    struct slice keys[STAGE_CHUNK_GROUPS_MAX] = {0};
+    struct slice keys[STAGE_CHUNK_GROUPS_MAX];
+    uint32_t count = 0;
     const struct shuffle_entry *mark = NULL;
     int rc = 0;
     while (rc == 0 && (rc = merge_next(m, &mark, e)) == 1) {
         struct slice key = {mark->key, mark->key_size};
         rc = 0;
-        if (wanted->count > 0 && slice_equal(keys[wanted->count - 1], key)) {
+        if (count > 0 && slice_equal(keys[count - 1], key)) {
             continue;
         }
-        rc = wanted->count >= wanted->wanted ? check_wanted(k, keys, e) : 0;
-        keys[wanted->count] = stage_chunk_key(k->c, STATE_EMPTY, key);
+        if (count >= k->values.lookup.wanted) {
+            rc = check_wanted(k, keys, count, e);
+            count = 0;
+        }
+        keys[count++] = stage_chunk_key(k->c, STATE_EMPTY, key);
         state_values_want(&k->values, key);
     }
-    return rc == 0 && wanted->count > 0 ? check_wanted(k, keys, e) : rc;
+    return rc == 0 && count > 0 ? check_wanted(k, keys, count, e) : rc;
 }
 
 /* --- a shard --- */
