@@ -103,8 +103,15 @@ static int item_of(struct slice address, struct buffer *key, char start[sizeof(u
         return row_set_damaged(e);
     }
     bytes_put_u64(start, window.start_ms);
-    *item = key_item_named(key_item_at(AREA_GROUP, window.end_ms, buffer_slice(key)),
-                           (struct slice){start, window.end_ms == 0 ? 0 : sizeof(uint64_t)});
+    /* The key group is the address's own: a message to all shards has one key in each of them. */
+    *item = (struct key_item){
+        .key = buffer_slice(key),
+        .group = bytes_get_u16(address.data + sizeof window.end_ms) % KEY_GROUP_COUNT,
+        .area = AREA_GROUP,
+        .time_ms = window.end_ms,
+        .rest = {start, window.end_ms == 0 ? 0 : sizeof(uint64_t)},
+        .value = STATE_EMPTY,
+    };
     return 0;
 }
 
