@@ -202,7 +202,7 @@ def test_a_job_that_fails_ends_with_exit_code_1_each_time(place):
 
 
 @pytest.mark.parametrize("case", [c for c in FIRST_CASES if c.failpoint not in ENDS_WHEN_FULL] +
-                         [Case(BulkJoins, name) for name in BULK])
+                         [Case(BulkJoins, name) for name in BULK])  # where a worker writes ahead
 def test_a_full_disk_is_waited_for(place, case):
     scenario = case.make(place)
     end = scenario.run_once(failpoint=f"{case.failpoint}:enospc@1")

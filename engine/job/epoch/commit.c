@@ -32,6 +32,7 @@ int commit_open(struct commit *c, struct job *job, struct pool *pool, struct err
     recording_open(&c->recording);
     delta_init(&c->delta, job->data->store, job->graph->stage_count,
                failpoint_limit("TIDEMILL_TEST_DELTA_BYTES", LIMIT_DELTA_BYTES));
+    c->delta.is_logged = job->options.share != NULL;
     error_ratio_open(&c->ratio, &job->data->last, job->changes.is_new_text);
     int rc = rejects_open(&c->rejects, job, e);
     rc = rc == 0 ? skips_load(&c->skips, job, e) : rc;

@@ -28,13 +28,20 @@ void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size
 static void forget_batch(struct delta *d, uint32_t index)
 {
     store_batch_destroy(d->shards[index].batch);
-    d->shards[index] = (struct delta_shard){0};
+    d->shards[index] = (struct delta_shard){.parts = d->shards[index].parts};
+}
+
+static void forget_parts(struct delta_shard *s)
+{
+    store_batch_destroy(s->parts);
+    s->parts = NULL;
 }
 
 static void forget_batches(struct delta *d)
 {
     for (uint32_t i = 0; i < d->stage_count * SHARD_COUNT; i++) {
         forget_batch(d, i);
+        forget_parts(&d->shards[i]);
     }
     d->bytes = 0;
 }
@@ -61,6 +68,10 @@ int delta_begin(struct delta *d, uint64_t epoch, struct error *e)
 {
     forget_batches(d);
     int rc = d->fragment_count > 0 ? remove_fragments(d->store, d->epoch + 1, e) : 0;
+    if (rc == 0 && d->is_ahead) {
+        rc = parts_forget(d->store, epoch - 1, e);
+        d->is_ahead = rc != 0;
+    }
     d->has_failed = false;
     d->epoch = epoch;
     d->fragment_count = 0;
@@ -225,8 +236,45 @@ void delta_added(struct delta *d, uint32_t stage, uint32_t shard)
     check_shard(d, index);
 }
 
+/* Workers write at the same time, so the lock is taken only afterwards. */
+static void write_ahead(struct delta *d, struct store_batch *parts)
+{
+    struct error failure = {0};
+    int rc = store_write(d->store, parts, false, &failure);
+    store_batch_clear(parts);
+    LOCKED(&d->lock);
+    d->is_ahead = true;
+    if (rc != 0 && !d->has_failed) {
+        d->has_failed = true;
+        d->failure = failure;
+    }
+}
+
+void delta_put_part(struct delta *d, uint32_t stage, uint32_t shard, struct slice key,
+                    struct slice value)
+{
+    if (d->is_logged || d->forgets) {
+        store_batch_put(delta_batch(d, stage, shard), STORE_PARTS, key, value);
+        delta_added(d, stage, shard);
+        return;
+    }
+    struct delta_shard *s = &d->shards[stage * SHARD_COUNT + shard];
+    if (s->parts == NULL) {
+        s->parts = store_batch_create();
+    }
+    store_batch_put(s->parts, STORE_PARTS, key, value);
+    if (store_batch_bytes(s->parts) > d->bytes_max / SHARD_COUNT) {
+        write_ahead(d, s->parts);
+    }
+}
+
 int delta_end_shard(struct delta *d, uint32_t stage, uint32_t shard, struct error *e)
 {
+    struct delta_shard *s = &d->shards[stage * SHARD_COUNT + shard];
+    if (s->parts != NULL) {
+        store_batch_move(delta_batch(d, stage, shard), s->parts);
+        forget_parts(s);
+    }
     LOCKED(&d->lock);
     if (!d->forgets) {
         check_shard(d, stage * SHARD_COUNT + shard);
@@ -242,6 +290,7 @@ int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_r
 {
     bool in_fragments = is_in_fragments(d);
     for (uint32_t i = 0; i < d->stage_count * SHARD_COUNT; i++) {
+        check(d->shards[i].parts == NULL);
         if (in_fragments) {
             move_to_redo(d, i);
         } else if (d->shards[i].batch != NULL) {
@@ -325,6 +374,7 @@ static int finish_fragments(struct store *store, uint64_t epoch, struct error *e
 int delta_committed(struct delta *d, const struct epoch_record *record, struct error *e)
 {
     int rc = 0;
+    d->is_ahead = false;
     if (record->redo_fragments > 0 && d->store->viewed == NULL) {
         rc = apply_fragments(d->store, record, &d->sorted, e);
         rc = rc == 0 ? finish_fragments(d->store, record->number, e) : rc;

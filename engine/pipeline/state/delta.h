@@ -8,6 +8,8 @@
  *     add (worker, per stage and shard) ──► batch ─┬─► into the epoch's batch      (small)
  *                                                  └─► REDO (n, fragment), then applied (large)
  *
+ * New parts (parts.h) need no fragments: many of them are written ahead, to their own family.
+ *
  * delta_recover, on opening: fragments that the newest commit names are applied, perhaps a second
  * time, which does no harm. All other fragments are removed.
  *
@@ -28,6 +30,7 @@
 struct delta_shard {
     struct store_batch *batch; /**< NULL until used */
     size_t counted;            /**< of its bytes, in delta.bytes */
+    struct store_batch *parts; /**< new ones, until they are many or the shard ends; or NULL */
 };
 
 struct delta {
@@ -35,6 +38,7 @@ struct delta {
     uint64_t epoch;
     struct delta_shard *shards; /**< [stage * SHARD_COUNT + shard] */
     bool forgets;               /**< it is never committed, and keeps no large change */
+    bool is_logged;             /**< it goes to changelogs, so nothing is written ahead */
     uint32_t stage_count;
     size_t bytes_max;            /**< LIMIT_DELTA_BYTES; tests make it small */
     pthread_mutex_t lock;        /**< protects the fields below */
@@ -42,23 +46,28 @@ struct delta {
     uint32_t fragment_count;     /**< written to REDO */
     uint64_t checksum;           /**< over the fragments' checksums, in order */
     struct fragment_list sorted; /**< the fragments that have only changes of STATE */
-    bool has_failed;             /**< in writing a fragment: reopen the store before delta_begin */
+    bool is_ahead;               /**< parts were written, and their epoch is not committed */
+    bool has_failed;             /**< in such a write: reopen the store before delta_begin */
     struct error failure;
 };
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max);
 void delta_deinit(struct delta *d);
 
-/** Begin an epoch (again): forget all changes, and remove the fragments in REDO. */
+/** Begin an epoch (again): forget all changes, and remove those that were written. */
 int delta_begin(struct delta *d, uint64_t epoch, struct error *e);
 
 /** Where the changes of a shard are added; keys ascending. Valid until delta_added or
  *  delta_end_shard. */
 struct store_batch *delta_batch(struct delta *d, uint32_t stage, uint32_t shard);
 /** Call this after adding changes: it writes fragments if the shard's batch is too large. If that
- *  fails, it drops all further changes, and the next two functions return the error.
+ *  fails, it drops all further changes, and delta_end_shard and delta_commit_into return the error.
  *  @thread as delta_batch */
 void delta_added(struct delta *d, uint32_t stage, uint32_t shard);
+/** Add a part of this epoch, which the epoch must not remove again. Fails as delta_added.
+ *  @thread as delta_batch */
+void delta_put_part(struct delta *d, uint32_t stage, uint32_t shard, struct slice key,
+                    struct slice value);
 /** Call this when a stage has finished a shard. If the change goes to REDO, so does all that this
  *  stage and the earlier ones hold for the shard. @thread as delta_batch */
 int delta_end_shard(struct delta *d, uint32_t stage, uint32_t shard, struct error *e);

@@ -1,10 +1,11 @@
 /*
- * Values of STORE_PARTS: what an epoch added to large states. A part's key has the epoch, so the
- * files of different epochs do not overlap.
+ * Values of STORE_PARTS: what an epoch added to large states. A part's key has the epoch, and
+ * nobody reads the part before the epoch has committed something that names it. So an epoch may
+ * write its parts early, and its commit stays small. The parts of an epoch that never committed are
+ * removed.
  *
- * Releases up to 0.4.0 wrote parts before their epoch's commit. So a store that was killed may have
- * parts that nothing names. A cluster's store never has such parts, but it has those of other
- * instances' epochs.
+ * In a cluster, parts are neither written early nor removed: they must go to the changelog, and the
+ * store has parts of other instances' epochs.
  */
 #pragma once
 

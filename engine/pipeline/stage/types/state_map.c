@@ -27,8 +27,12 @@ static void change_item(const struct state_place *at, const struct key_item *ite
 {
     ITEM_KEY(room);
     check(item->key.size > 0);
-    place_change(at, item_key_family(item->area), item_key_make(&room, at->operator_number, item),
-                 value);
+    struct slice key = item_key_make(&room, at->operator_number, item);
+    if (item->area == AREA_PART && value.data != NULL && at->batch == NULL) {
+        delta_put_part(at->delta, at->stage, at->shard, key, value);
+        return;
+    }
+    place_change(at, item_key_family(item->area), key, value);
 }
 
 void state_put(const struct state_place *at, struct key_item item, struct slice value)

@@ -8,7 +8,9 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "pipeline/state/delta.h"
+#include "pipeline/state/keys.h"
 #include "pipeline/state/meta.h"
+#include "pipeline/state/parts.h"
 #include "testing.h"
 
 enum { STAGES = 2, KEYS = 40 };
@@ -330,6 +332,48 @@ static void fragments_that_are_applied_twice_are_no_harm(void **state)
     state_is(x, after);
 }
 
+/* --- parts --- */
+
+static int begin_with_parts(struct fixture *x, uint64_t epoch)
+{
+    assert_int_equal(delta_begin(&x->delta, epoch, NULL), 0);
+    for (int i = 0; i < KEYS; i++) {
+        char key[PART_KEY_HEADER_BYTES];
+        store_part_header(key, 1, part_number(epoch, 0), (uint16_t)i);
+        delta_put_part(&x->delta, 0, 0, (struct slice){key, sizeof key}, (struct slice){"v", 1});
+    }
+    return delta_end_shard(&x->delta, 0, 0, NULL);
+}
+
+static void parts_need_no_fragments_and_stay_only_if_committed(void **state)
+{
+    struct fixture *x = *state;
+    bool written = false;
+    assert_int_equal(begin_with_parts(x, 1), 0);
+    assert_int_equal(commit(x, 1, &x->record, &written), 0);
+    assert_int_equal(x->record.redo_fragments, 0);
+
+    assert_int_equal(begin_with_parts(x, 2), 0);
+    assert_int_equal(delta_begin(&x->delta, 2, NULL), 0);
+    assert_int_equal(count(x, STORE_PARTS), KEYS);
+
+    store_memory_fail(x->store, 3, MILL_ENOSPC);
+    assert_int_equal(begin_with_parts(x, 2), MILL_ENOSPC);
+    recover(x);
+    assert_int_equal(count(x, STORE_PARTS), KEYS);
+}
+
+static void parts_for_a_changelog_wait_for_the_commit(void **state)
+{
+    struct fixture *x = *state;
+    bool written = false;
+    x->delta.is_logged = true;
+    assert_int_equal(begin_with_parts(x, 1), 0);
+    assert_int_equal(count(x, STORE_PARTS), 0);
+    assert_int_equal(commit(x, 1, &x->record, &written), 0);
+    assert_int_equal(count(x, STORE_PARTS), KEYS);
+}
+
 /* --- damage --- */
 
 /* An epoch whose fragments are there and not applied. */
@@ -404,6 +448,9 @@ TEST_SUITE()
         SMALL(an_epoch_begun_again_forgets_what_it_had),
         cmocka_unit_test(it_is_whole_whenever_the_process_ends),
         SMALL(fragments_that_are_applied_twice_are_no_harm),
+        SMALL(parts_need_no_fragments_and_stay_only_if_committed),
+        LARGE(parts_need_no_fragments_and_stay_only_if_committed),
+        SMALL(parts_for_a_changelog_wait_for_the_commit),
         SMALL(a_fragment_that_is_missing_is_damage),
         SMALL(a_fragment_that_is_another_is_damage),
         SMALL(fragments_that_no_commit_names_are_removed),
