@@ -44,11 +44,17 @@ static inline void shuffle_entries_prefetch(const struct shuffle_entry *entries,
     }
     const struct shuffle_entry *next = &entries[sorted[AHEAD]];
     uint32_t size = kind_is_number(next->cell.kind) ? 0 : next->cell.len;
-    __builtin_prefetch(&entries[sorted[FAR]]);
-    __builtin_prefetch(&entries[sorted[FAR]].cell.ptr); /* it may end in the next line */
+    const char *far = (const char *)&entries[sorted[FAR]];
+    /* Nothing here is aligned, so the last byte may be in one more line. */
+    __builtin_prefetch(far);
+    __builtin_prefetch(far + sizeof *entries - 1);
     __builtin_prefetch(next->key);
+    __builtin_prefetch(next->key + next->key_size - 1);
     for (uint32_t at = 0; at < size && at < LINES_MAX * LINE; at += LINE) {
         __builtin_prefetch(next->cell.ptr + at);
+    }
+    if (size > 0) {
+        __builtin_prefetch(next->cell.ptr + size - 1);
     }
 }
 
