@@ -70,18 +70,15 @@ struct idle_key idle_keys_found(const struct idle_keys *k, uint32_t index)
     }
     const struct stage_task *t = k->c->task;
     int64_t now_ms = t->idle_ms >= 0 ? t->idle_ms : t->largest_ms; /* there may be no watermark */
-    struct idle_key old = {state_values_found(&k->values, index),
-                           .last_ms = (uint64_t)max_i64(now_ms, 0)};
-    if (old.stored.exists) {
-        old.part = slice_after(old.stored.bytes, IDLE_TIMES_BYTES);
-    }
-    if (old.stored.exists && k->is_trusted) {
-        old.last_ms = bytes_get_u64(old.stored.bytes.data);
-        old.is_expired = old.last_ms < k->since_ms;
-    } else {
-        old.stored.indexed_ms = 0;
-    }
-    return old;
+    struct stored_value s = state_values_found(&k->values, index);
+    bool is_known = s.exists && k->is_trusted;
+    uint64_t last_ms = is_known ? bytes_get_u64(s.bytes.data) : (uint64_t)max_i64(now_ms, 0);
+    return (struct idle_key){
+        .stored = {s.bytes, s.exists, s.is_in_slice, s.slice_ms, is_known ? s.indexed_ms : 0},
+        .last_ms = last_ms,
+        .part = s.exists ? slice_after(s.bytes, IDLE_TIMES_BYTES) : (struct slice){0},
+        .is_expired = is_known && last_ms < k->since_ms,
+    };
 }
 
 int idle_keys_get(struct idle_keys *k, struct slice key, struct idle_key *old, struct error *e)

@@ -194,7 +194,8 @@ static int look_up(struct window_run *w, struct error *e)
     state_lookup_clear(&w->lookup);
     for (uint32_t i = 0; i < w->c->group_count; i++) {
         if (may_be_stored(w, &w->c->h->chunk.groups[i])) {
-            (void)state_lookup_add(&w->lookup, pane_of(w, i));
+            struct key_item pane = pane_of(w, i);
+            (void)state_lookup_append(&w->lookup, &pane);
         }
     }
     int rc = idle_keys_look_up(&w->idle, e);
@@ -249,7 +250,8 @@ static int put(struct window_run *w, uint32_t i, struct error *e)
     if (w->idle.has_values) {
         idle_keys_put_group(&w->idle, i, buffer_slice(value));
     } else {
-        state_put(&w->lookup.at, pane_of(w, i), buffer_slice(value));
+        struct key_item pane = pane_of(w, i);
+        state_write(&w->lookup.at, &pane, buffer_slice(value));
     }
     return 0;
 }

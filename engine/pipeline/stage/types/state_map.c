@@ -22,8 +22,7 @@ int state_get(const struct state_place *at, struct key_item item, struct buffer 
     return rc == 0 ? 1 : rc == MILL_ENOENT ? 0 : rc;
 }
 
-static void change_item(const struct state_place *at, const struct key_item *item,
-                        struct slice value)
+void state_write(const struct state_place *at, const struct key_item *item, struct slice value)
 {
     ITEM_KEY(room);
     check(item->key.size > 0);
@@ -33,16 +32,6 @@ static void change_item(const struct state_place *at, const struct key_item *ite
         return;
     }
     place_change(at, item_key_family(item->area), key, value);
-}
-
-void state_put(const struct state_place *at, struct key_item item, struct slice value)
-{
-    change_item(at, &item, value.data != NULL ? value : STATE_EMPTY);
-}
-
-void state_remove(const struct state_place *at, struct key_item item)
-{
-    change_item(at, &item, PLACE_REMOVAL);
 }
 
 uint64_t state_part_time(uint64_t epoch, uint32_t kind)
@@ -78,11 +67,11 @@ void state_lookup_clear(struct state_lookup *l)
     arena_reset(&l->arena);
 }
 
-uint32_t state_lookup_add(struct state_lookup *l, struct key_item item)
+uint32_t state_lookup_append(struct state_lookup *l, const struct key_item *item)
 {
-    check(l->count <= l->keys_max && item.area != AREA_PART);
-    char *room = arena_alloc(&l->arena, item_key_bytes_max(&item));
-    l->keys[l->count] = item_key_write(room, l->at.operator_number, &item);
+    check(l->count <= l->keys_max && item->area != AREA_PART);
+    char *room = arena_alloc(&l->arena, item_key_bytes_max(item));
+    l->keys[l->count] = item_key_write(room, l->at.operator_number, item);
     return l->count++;
 }
 

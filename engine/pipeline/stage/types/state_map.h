@@ -17,10 +17,22 @@
 /** Replace the bytes of `value` with those of an item. @return 1; 0: there is no such item */
 int state_get(const struct state_place *at, struct key_item item, struct buffer *value,
               struct error *e);
-void state_put(const struct state_place *at, struct key_item item, struct slice value);
-void state_remove(const struct state_place *at, struct key_item item);
 
 #define STATE_EMPTY ((struct slice){"", 0}) /**< the value of an item that only has to exist */
+
+/** Put an item, or remove it if the value's data is NULL. On the path of each key, pass an item by
+ *  its address: copying one that was just made stalls the processor. */
+void state_write(const struct state_place *at, const struct key_item *item, struct slice value);
+
+static inline void state_put(const struct state_place *at, struct key_item item, struct slice value)
+{
+    state_write(at, &item, value.data != NULL ? value : STATE_EMPTY);
+}
+
+static inline void state_remove(const struct state_place *at, struct key_item item)
+{
+    state_write(at, &item, (struct slice){NULL, 0});
+}
 
 /** The time of an item of AREA_PART that an epoch writes. A key may get two: `kind` 0 and 1. */
 uint64_t state_part_time(uint64_t epoch, uint32_t kind);
@@ -47,7 +59,11 @@ void state_lookup_deinit(struct state_lookup *l);
 /** Forget the items. */
 void state_lookup_clear(struct state_lookup *l);
 /** Add an item, not of AREA_PART. Items must ascend; their bytes are copied. @return its index */
-uint32_t state_lookup_add(struct state_lookup *l, struct key_item item);
+uint32_t state_lookup_append(struct state_lookup *l, const struct key_item *item);
+static inline uint32_t state_lookup_add(struct state_lookup *l, struct key_item item)
+{
+    return state_lookup_append(l, &item);
+}
 int state_lookup_run(struct state_lookup *l, struct error *e);
 /** Returns the key of an item of AREA_VALUE that was added. */
 struct slice state_lookup_key(const struct state_lookup *l, uint32_t index);

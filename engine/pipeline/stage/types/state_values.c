@@ -138,19 +138,6 @@ int state_values_look_up(struct state_values *v, struct error *e)
     return rc;
 }
 
-struct stored_value state_values_found(const struct state_values *v, uint32_t index)
-{
-    struct slice bytes = v->lookup.found[index];
-    bool is_in_slice = v->has_slices && v->slice_times[index] != EXPIRING_NONE;
-    return (struct stored_value){
-        .bytes = bytes,
-        .exists = bytes.data != NULL,
-        .is_in_slice = is_in_slice,
-        .slice_ms = is_in_slice ? v->slice_times[index] : 0,
-        .indexed_ms = value_type_indexed_ms(v->type, bytes),
-    };
-}
-
 int state_values_get(struct state_values *v, struct slice key, struct stored_value *stored,
                      struct error *e)
 {
@@ -195,10 +182,9 @@ void state_values_store(struct state_values *v, struct slice key, const struct s
         expiring_remove(&v->slices, key, old->slice_ms, place_changes(&v->at));
         place_changed(&v->at);
     }
-    if (value.data != NULL) {
-        state_put(&v->at, key_item_at(AREA_VALUE, 0, key), value);
-    } else if (old->exists && !old->is_in_slice) {
-        state_remove(&v->at, key_item_at(AREA_VALUE, 0, key));
+    if (value.data != NULL || (old->exists && !old->is_in_slice)) {
+        struct key_item item = key_item_at(AREA_VALUE, 0, key);
+        state_write(&v->at, &item, value);
     }
 }
 

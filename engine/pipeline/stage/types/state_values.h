@@ -82,12 +82,24 @@ int state_values_end(struct state_values *v, struct error *e);
 /** Add a key to v->lookup. Keys must come in the order of a shuffle. */
 static inline void state_values_want(struct state_values *v, struct slice key)
 {
-    (void)state_lookup_add(&v->lookup, key_item_at(AREA_VALUE, 0, key));
+    struct key_item item = key_item_at(AREA_VALUE, 0, key);
+    (void)state_lookup_append(&v->lookup, &item);
 }
 /** Look up the keys that were added since the last call. */
 int state_values_look_up(struct state_values *v, struct error *e);
 /** Returns what the last lookup has found. @param index  among its keys */
-struct stored_value state_values_found(const struct state_values *v, uint32_t index);
+static inline struct stored_value state_values_found(const struct state_values *v, uint32_t index)
+{
+    struct slice bytes = v->lookup.found[index];
+    bool is_in_slice = v->has_slices && v->slice_times[index] != EXPIRING_NONE;
+    return (struct stored_value){
+        .bytes = bytes,
+        .exists = bytes.data != NULL,
+        .is_in_slice = is_in_slice,
+        .slice_ms = is_in_slice ? v->slice_times[index] : 0,
+        .indexed_ms = value_type_indexed_ms(v->type, bytes),
+    };
+}
 /** The three calls above, for one key. */
 int state_values_get(struct state_values *v, struct slice key, struct stored_value *stored,
                      struct error *e);

@@ -93,6 +93,12 @@ static inline uint32_t count_slots(const uint32_t *bucket, uint32_t mask, uint32
     return count;
 }
 
+static inline bool may_have_hash(const struct expiring_index *x, const uint32_t *bucket,
+                                 uint32_t hash)
+{
+    return count_slots(bucket, UINT32_MAX << x->place_bits, hash << x->place_bits) > 0;
+}
+
 /* Return the place of a slot's block if the slot may be that of the hash, else 0. */
 static inline uint32_t place_of(const struct expiring_index *x, uint32_t slot, uint32_t hash)
 {
@@ -150,6 +156,9 @@ static uint32_t remove_hash(struct expiring_index *x, uint32_t hash, uint64_t nu
     uint32_t found = 0;
     for (int which = 0; which < 2; which++) {
         uint32_t *bucket = bucket_of(x, hash, which);
+        if (!may_have_hash(x, bucket, hash)) {
+            continue;
+        }
         uint32_t used = BUCKET_SLOTS - count_slots(bucket, UINT32_MAX, 0);
         for (uint32_t i = used; i-- > 0;) {
             uint32_t place = place_of(x, bucket[i], hash);
@@ -206,7 +215,7 @@ struct expiring_block expiring_index_find(const struct expiring_index *x, uint32
     struct expiring_block best = {0, 0};
     for (int which = 0; which < 2 && x->slots != NULL; which++) {
         const uint32_t *bucket = bucket_of(x, hash, which);
-        bool may_have = count_slots(bucket, UINT32_MAX << x->place_bits, hash << x->place_bits) > 0;
+        bool may_have = may_have_hash(x, bucket, hash);
         for (int i = 0; i < BUCKET_SLOTS && may_have; i++) {
             uint32_t place = place_of(x, bucket[i], hash);
             if (place != 0) {
