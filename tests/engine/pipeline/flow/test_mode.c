@@ -2,7 +2,7 @@
  * the table, row by row. */
 #include <string.h>
 
-#include "job/start/mode.h"
+#include "pipeline/flow/mode.h"
 #include "testing.h"
 
 static void options_that_name_no_mode_are_live(void **state)

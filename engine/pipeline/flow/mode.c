@@ -1,4 +1,4 @@
-#include "job/start/mode.h"
+#include "pipeline/flow/mode.h"
 
 #include <stddef.h>
 
