@@ -337,9 +337,11 @@ static int load_position(struct rate_source *s, struct store *store, struct erro
 static int open_source(const struct source_options *o, struct source **result, struct error *e)
 {
     uint64_t rows = settings_count(&o->graph->settings, "rows");
+    bool is_virtual = o->mode.clock == MODE_CLOCK_VIRTUAL;
     /* A profile takes the rows as a test does, but runs to the end of the input. */
-    bool is_stepped = o->capture && (o->virtual_clock || o->queues_only || !o->once);
-    if (rows == 0 && o->once && !is_stepped) {
+    bool is_stepped = source_is_captured(o) &&
+                      (is_virtual || o->mode.input == MODE_INPUT_GIVEN || !o->mode.is_bounded);
+    if (rows == 0 && o->mode.is_bounded && !is_stepped) {
         return error_set(e, MILL_EINVAL,
                          "%s never ends, so --once would run forever: set a limit with rows = N",
                          o->label);
@@ -350,9 +352,9 @@ static int open_source(const struct source_options *o, struct source **result, s
     check(s->rate.rows_per_second > 0);
     s->rows = rows > 0 ? rows : UINT64_MAX;
     s->records_max = o->graph->records_max > 0 ? o->graph->records_max : UINT64_MAX;
-    s->takes_all = o->once && !o->virtual_clock;
+    s->takes_all = o->mode.is_bounded && !is_virtual;
     s->never_ends = is_stepped;
-    s->has_begun = o->virtual_clock;
+    s->has_begun = is_virtual;
     int rc = load_position(s, o->store, e);
     if (rc != 0) {
         close_source(&s->base);

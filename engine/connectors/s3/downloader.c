@@ -401,14 +401,14 @@ int downloader_open(const struct source_options *o, bool is_new, struct download
                     struct error *e)
 {
     const struct settings *settings = &o->graph->settings;
-    uint64_t timeout_ms = o->capture
+    uint64_t timeout_ms = source_is_captured(o)
                               ? LIMIT_S3_SAMPLE_WAIT_MS
                               : failpoint_limit("TIDEMILL_TEST_S3_READ_MS", LIMIT_S3_READ_WAIT_MS);
     struct downloader *d = memory_zero(1, sizeof *d);
     d->label = memory_text(o->label);
     d->pattern = memory_text(settings_text(settings, "pattern"));
     d->by_name = settings_flag(settings, "by_name");
-    d->timeout_us = o->once ? (int64_t)timeout_ms * 1000 : 0;
+    d->timeout_us = o->mode.is_bounded ? (int64_t)timeout_ms * 1000 : 0;
     d->is_new = is_new;
     condition_init(&d->stops);
     pthread_cond_init(&d->has_work, NULL);

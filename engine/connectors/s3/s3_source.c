@@ -488,7 +488,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->copies = object_copy_make_path(o->spill);
     file_watch_init(w, o->graph->target, settings_text(&s->settings, "pattern"));
     s->known.started_ms = clock_now_ms(&clock_machine); /* also with --clock virtual */
-    w->once = o->once;
+    w->once = o->mode.is_bounded;
     w->new_files_only = settings_flag(&s->settings, "new_files_only");
     w->list.by_name = settings_flag(&s->settings, "by_name");
     file_plan_init(&s->plan);

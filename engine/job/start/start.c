@@ -70,12 +70,8 @@ static struct source_options source_options_of(struct job *job, uint32_t index)
         .rejects = job_reports(job) ? &job->unread : NULL,
         .batches = queue == NULL ? NULL : queue->batches,
         .batch_count = queue == NULL ? 0 : queue->count,
-        .once = job_is_bounded(job),
+        .mode = job->options.mode,
         .keep_open = job->options.keep_open,
-        .virtual_clock = job_has_virtual_clock(job),
-        .capture = job_captures(job),
-        .queues_only = job_reads_given(job),
-        .is_tried = job->options.mode.tries_held,
     };
 }
 

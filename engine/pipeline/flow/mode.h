@@ -1,7 +1,7 @@
 /*
  * The modes in which a job runs. All use the same driver, stages and workers. The table in mode.c
  * gives each mode its properties. Only the code that opens a job names a mode; all other code asks
- * for a property, through job.h.
+ * for a property, mostly through job.h.
  *
  * A job has a copy of its mode's row. Its opener may replace the clock (--clock), and a fork also
  * takes is_bounded from the run that it repeats.

@@ -22,8 +22,9 @@ static const struct source_ops *find(const struct graph_source *g)
 static const struct source_ops *ops_of(const struct source_options *o)
 {
     const struct source_ops *ops = find(o->graph);
-    bool is_given = o->queues_only && !kind_can(o->graph->kind, CAPABILITY_MAKES_OWN_INPUT);
-    bool is_unheard = o->capture && o->graph->is_received;
+    bool is_given =
+        o->mode.input == MODE_INPUT_GIVEN && !kind_can(o->graph->kind, CAPABILITY_MAKES_OWN_INPUT);
+    bool is_unheard = source_is_captured(o) && o->graph->is_received;
     return is_given || is_unheard ? &source_queue : ops;
 }
 

@@ -288,7 +288,8 @@ static int open_source(const struct source_options *o, struct source **result, s
             .is_stream = is_text && !o->graph->is_received && graph_is_stream(o->graph, bytes),
         };
     }
-    int rc = o->is_tried ? 0 : position_load(o->store, 'q', o->store_id, &q->position, 1, e);
+    /* In a trial, the stored position is not one of `batches`. */
+    int rc = o->mode.tries_held ? 0 : position_load(o->store, 'q', o->store_id, &q->position, 1, e);
     if (rc < 0) {
         close_source(&q->base);
         return rc;

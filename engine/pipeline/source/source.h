@@ -26,6 +26,7 @@
 #include "pipeline/flow/catch_up.h"
 #include "pipeline/flow/figures.h"
 #include "pipeline/flow/graph.h"
+#include "pipeline/flow/mode.h"
 #include "pipeline/flow/reasons.h"
 #include "pipeline/flow/share.h"
 #include "pipeline/flow/watermark.h"
@@ -99,13 +100,15 @@ struct source_options {
     uint32_t batch_count;
     const struct source_recorded *recorded; /**< not NULL: read recorded batches, in a fork */
 
-    bool once;          /**< read what there is now; then the job ends */
-    bool keep_open;     /**< with once: the next run goes on with the same input */
-    bool virtual_clock; /**< time begins at 0 */
-    bool capture;       /**< epochs are run one by one, and no input is received */
-    bool queues_only;   /**< a test: `batches` are the input of every source */
-    bool is_tried;      /**< the trial of a reload: a stored position is not one of `batches` */
+    struct mode mode; /**< the job's. With MODE_INPUT_GIVEN, `batches` are the input */
+    bool keep_open;   /**< of a bounded mode: the next run goes on with the same input */
 };
+
+/** Whether the caller only looks at the rows. Reading then leaves no trace at a server. */
+static inline bool source_is_captured(const struct source_options *o)
+{
+    return o->mode.outputs == MODE_OUTPUTS_CAPTURED;
+}
 
 /** How a source's own thread tells the coordinator that next_block has more input. */
 struct source_wakeup {

@@ -32,7 +32,7 @@ static int begin(void **state)
     given_begin(&f->given, "rate", f->store);
     given_number(&f->given, "rows_per_second", 4);
     given_number(&f->given, "rows", 0);
-    f->given.options.virtual_clock = true;
+    f->given.options.mode.clock = MODE_CLOCK_VIRTUAL;
     f->given.options.index = 5;
     f->given.options.store_id = STORE_ID;
     reopen(f);
@@ -140,7 +140,7 @@ static void a_restart_takes_what_was_due_meanwhile(void **state)
 static void without_a_start_the_first_poll_is_it(void **state)
 {
     struct fixture *f = *state;
-    f->given.options.virtual_clock = false;
+    f->given.options.mode.clock = MODE_CLOCK_MACHINE;
     reopen(f);
     run(f, 5000, 0, 0);
     reopen(f);
@@ -231,8 +231,8 @@ static void with_once_all_are_taken_at_once(void **state)
 {
     struct fixture *f = *state;
     given_number(&f->given, "rows", 100000);
-    f->given.options.once = true;
-    f->given.options.virtual_clock = false;
+    f->given.options.mode.is_bounded = true;
+    f->given.options.mode.clock = MODE_CLOCK_MACHINE;
     reopen(f);
     plan(f, 0, 1 << 30);
     assert_true(f->source->ops->is_drained(f->source));

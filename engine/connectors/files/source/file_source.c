@@ -552,14 +552,14 @@ static void close_source(struct source *base)
 static void set_options(struct file_source *s, const struct source_options *o)
 {
     s->watch.still_ms = o->batch_ms < STILL_MS_MAX ? o->batch_ms : STILL_MS_MAX;
-    bool waits = graph_joins_lines(o->graph) && (!o->once || o->keep_open);
+    bool waits = graph_joins_lines(o->graph) && (!o->mode.is_bounded || o->keep_open);
     s->watch.record_wait_ms = waits ? o->graph->record_wait_ms : 0;
     s->watch.reading = s->lines.reading = file_reading_of(o->graph);
     if (s->kept != NULL) {
         s->kept->reading = s->watch.reading;
     }
     s->noted_us = -1;
-    s->may_turn_idle = o->idle_ms != 0 && o->idle_ms != WATERMARK_NEVER && !o->once;
+    s->may_turn_idle = o->idle_ms != 0 && o->idle_ms != WATERMARK_NEVER && !o->mode.is_bounded;
     s->watch.max_outage_ms = o->max_outage_ms;
     s->watch.ignores_folders = settings_flag(&o->graph->settings, "ignores_folders");
     s->watch.rejects = o->rejects;
@@ -575,7 +575,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     struct file_source *s = memory_zero(1, sizeof *s);
     s->base = (struct source){.ops = &source_files, .index = o->index, .store_id = o->store_id};
     file_watch_init(&s->watch, o->graph->target, settings_text(settings, "pattern"));
-    s->watch.once = o->once;
+    s->watch.once = o->mode.is_bounded;
     s->watch.is_recursive = settings_flag(settings, "recursive");
     s->watch.own = own_files_of(o->key, o->spill);
     s->watch.new_files_only = settings_flag(settings, "new_files_only");

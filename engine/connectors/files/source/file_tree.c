@@ -79,7 +79,7 @@ int file_tree_open(struct file_watch *w, const struct source_options *o, struct 
 {
     struct file_tree *t = *result = memory_zero(1, sizeof *t);
     t->w = w;
-    t->folders = folder_tree_open(w->folder, w->pattern, &w->own, !o->once);
+    t->folders = folder_tree_open(w->folder, w->pattern, &w->own, !o->mode.is_bounded);
     t->idle_ms = longest_idle_ms(o);
     t->batch_ms = o->batch_ms;
     return has_only_recent(t) ? recent_files_load(&t->recent, o->store, o->store_id, e) : 0;

@@ -331,7 +331,7 @@ static int open_client(struct discovery *s, const struct source_options *o, stru
         {"isolation.level", "read_committed"},
         {"session.timeout.ms", "1000"},
         {"socket.timeout.ms", "5000"},
-        {o->capture ? "group.id" : NULL, ""}, /* sampling the input leaves no trace */
+        {source_is_captured(o) ? "group.id" : NULL, ""}, /* sampling the input leaves no trace */
         {NULL, NULL},
     };
     struct kafka_client_spec spec = {RD_KAFKA_CONSUMER, o->label, &o->graph->settings,
@@ -341,8 +341,9 @@ static int open_client(struct discovery *s, const struct source_options *o, stru
 
 static int64_t timeout_us(const struct source_options *o)
 {
-    uint64_t ms = o->capture ? LIMIT_KAFKA_SAMPLE_WAIT_MS : LIMIT_KAFKA_ONCE_WAIT_MS;
-    return o->once ? (int64_t)failpoint_limit("TIDEMILL_TEST_KAFKA_WAIT_MS", ms) * 1000 : 0;
+    uint64_t ms = source_is_captured(o) ? LIMIT_KAFKA_SAMPLE_WAIT_MS : LIMIT_KAFKA_ONCE_WAIT_MS;
+    return o->mode.is_bounded ? (int64_t)failpoint_limit("TIDEMILL_TEST_KAFKA_WAIT_MS", ms) * 1000
+                              : 0;
 }
 
 int discovery_open(const struct source_options *o, bool is_new, struct discovery **result,
@@ -413,7 +414,7 @@ int discovery_probe(const struct source_options *o, bool is_new, struct error *e
 {
     struct source_options looking = *o;
     struct discovery *s = NULL;
-    looking.capture = true;
+    looking.mode.outputs = MODE_OUTPUTS_CAPTURED;
     int rc = discovery_open(&looking, is_new, &s, e);
     rc = rc == 0 ? await_partition_list(s, e) : rc;
     discovery_close(s);

@@ -460,7 +460,8 @@ static int open_client(struct fetcher *f, const struct source_options *o, struct
         {"check.crcs", "true"},
         {"fetch.error.backoff.ms", "200"},
         {"fetch.max.bytes", "4194304"},
-        {"fetch.wait.max.ms", o->once ? "10" : "100"}, /* a lane that starts waits this long */
+        {"fetch.wait.max.ms",
+         o->mode.is_bounded ? "10" : "100"}, /* a lane that starts waits this long */
         {"queued.max.messages.kbytes", "8192"},
         {"queued.min.messages", "20000"},
         {NULL, NULL},

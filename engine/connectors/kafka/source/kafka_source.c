@@ -539,8 +539,8 @@ static int open_source(const struct source_options *o, struct source **result, s
     struct kafka_source *s = memory_zero(1, sizeof *s);
     s->base = (struct source){.ops = &source_kafka, .index = o->index, .store_id = o->store_id};
     s->graph = o->graph;
-    s->block_queue = (struct block_queue){.positions = &s->positions, .once = o->once};
-    s->reports = !o->capture && o->share == NULL;
+    s->block_queue = (struct block_queue){.positions = &s->positions, .once = o->mode.is_bounded};
+    s->reports = !source_is_captured(o) && o->share == NULL;
     s->share = o->share;
     s->note = o->share == NULL ? NULL : text_format(POSITIONS_NOTE, o->identity);
     arena_init(&s->arena);

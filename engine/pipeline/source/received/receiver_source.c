@@ -449,7 +449,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     struct receiver_source *s = memory_zero(1, sizeof *s);
     s->base = (struct source){.ops = &source_received, .index = o->index, .store_id = o->store_id};
     s->name = memory_text(graph_source_name(o->graph));
-    s->once = o->once;
+    s->once = o->mode.is_bounded;
     s->idle_ms = o->idle_ms;
     s->is_table = o->graph->is_table;
     s->max_outage_ms = o->max_outage_ms;

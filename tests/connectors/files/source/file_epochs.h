@@ -78,7 +78,7 @@ static inline void restart(struct fixture *f)
 
 static inline void restart_once(struct fixture *f)
 {
-    f->given.options.once = true;
+    f->given.options.mode.is_bounded = true;
     restart(f);
 }
 

@@ -172,7 +172,7 @@ static void cut_after_listing(struct fixture *f)
     write_file(f->folder, "a", "one\ntwo\n");
     epoch(f, ALL);
     append_file(f->folder, "a", "three\n");
-    if (f->given.options.once) {
+    if (f->given.options.mode.is_bounded) {
         restart(f);
     }
     poll_now(f);
@@ -200,7 +200,7 @@ static void with_once_there_is_no_next_listing(void **state)
     struct fixture *f = *state;
     struct error e = {0};
     struct source_block block;
-    f->given.options.once = true;
+    f->given.options.mode.is_bounded = true;
     restart(f);
     cut_after_listing(f);
     assert_int_equal(f->source->ops->next_block(f->source, &block, &e), MILL_EREFUSED);

@@ -42,7 +42,7 @@ static void run_job(struct topic_world *w)
 {
     struct source *s = NULL;
     OWNED_BATCH *batch = store_batch_create();
-    w->options.once = w->options.capture = true;
+    w->options.mode = modes[MODE_PROFILE];
     assert_int_equal(source_open(&w->options, &s, &w->error), 0);
     assert_int_equal(s->ops->plan(s, UINT64_MAX, &(uint64_t){0}, NULL), 0);
     WAIT_UNTIL(take_all(s));

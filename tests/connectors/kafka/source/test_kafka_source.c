@@ -7,7 +7,7 @@
 static struct source *open_once(struct topic_world *w)
 {
     struct source *s = NULL;
-    w->options.once = w->options.capture = true;
+    w->options.mode = modes[MODE_PROFILE];
     assert_int_equal(source_open(&w->options, &s, &w->error), 0);
     return s;
 }

@@ -122,7 +122,7 @@ static void a_file_s_block_is_read_with_its_offsets(void **state)
     given_text(&given, "pattern", "*");
     given.graph.target = folder;
     given.options.batch_ms = 1;
-    given.options.once = true;
+    given.options.mode.is_bounded = true;
     struct source *source = NULL;
     struct source_block block;
     struct source_done done;

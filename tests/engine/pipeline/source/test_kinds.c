@@ -15,8 +15,8 @@ static const struct source_ops *ops_of(const char *kind, bool queues_only, bool 
     given_number(&given, "rows", 1);
     given_text(&given, "pattern", "*");
     given.graph.is_received = strcmp(kind, "listen") == 0;
-    given.options.queues_only = queues_only;
-    given.options.capture = capture;
+    given.options.mode.input = queues_only ? MODE_INPUT_GIVEN : MODE_INPUT_SOURCES;
+    given.options.mode.outputs = capture ? MODE_OUTPUTS_CAPTURED : MODE_OUTPUTS_PUBLISHED;
     assert_int_equal(source_open(&given.options, &source, NULL), 0);
     const struct source_ops *ops = source->ops;
     source->ops->close(source);

@@ -27,7 +27,7 @@ static int open_source(struct fixture *f, struct error *e)
     o->key = 42;
     o->log_file_bytes = 400;
     o->received_max = 1 << 30;
-    o->once = f->once;
+    o->mode.is_bounded = f->once;
     o->index = 5;
     o->store_id = STORE_ID;
     int rc = source_received.open(o, &f->source, e);
