@@ -42,19 +42,13 @@ static int run_to(struct look *l, uint64_t index, struct error *e)
  */
 static int find_newest(struct store *store, int64_t *newest_ms, struct error *e)
 {
-    struct store_key from = store_key_watermark(0);
-    struct store_key to = store_key_watermark(UINT16_MAX);
-    OWNED_ITERATOR *i =
-        store_iterate(store, STORE_META, store_key_slice(&from), store_key_slice(&to));
-    struct slice key;
-    struct slice value;
     int rc = 0;
     *newest_ms = INT64_MIN;
-    while (rc >= 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        if (key.size == from.size) {
+    FOR_EACH_META (m, store, META_WATERMARK, &rc, e) {
+        if (m.suffix.size == sizeof(uint16_t)) {
             struct watermark w;
             watermark_init(&w, &(struct watermark_options){0});
-            rc = watermark_decode(&w, value, e);
+            rc = watermark_decode(&w, m.value, e);
             int64_t ms = w.largest_ms > w.now_ms ? w.largest_ms : w.now_ms;
             *newest_ms = ms > *newest_ms ? ms : *newest_ms;
             watermark_deinit(&w);

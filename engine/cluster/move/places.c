@@ -65,7 +65,8 @@ static int spread_source(const struct job *job, uint32_t source, struct store_ba
                          struct error *e)
 {
     OWNED_BUFFER value = {.max = SIZE_MAX};
-    struct store_key key = store_key_position('p', number_of(job, IDENTITY_SOURCE, source));
+    struct store_key key =
+        meta_key_numbered(META_POSITION, number_of(job, IDENTITY_SOURCE, source));
     int rc = meta_find(job->data->store, key, &value, e);
     if (rc != 1) {
         return rc;
@@ -176,7 +177,7 @@ static int join_source(const struct job *job, uint32_t source, struct store_batc
                        identity_find(&job->identities, IDENTITY_SOURCE, source)->identity);
     }
     if (rc == 0 && begun != 0) {
-        meta_put(batch, store_key_position('p', number_of(job, IDENTITY_SOURCE, source)),
+        meta_put(batch, meta_key_numbered(META_POSITION, number_of(job, IDENTITY_SOURCE, source)),
                  encode_positions(&all, SHARDS_ALL, &value));
         rc = move_times(job, source, &all, FROM_NOTES, batch, e);
     }

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "connectors/http/delivery.h"
+#include "pipeline/state/meta.h"
 
 /* Version 0.2.0 numbered rows from 0 in each batch. Its data directories continue at this number,
  * far from the numbers used. */
@@ -24,7 +25,6 @@ struct http_output {
     struct remote remote;
     struct poster poster;
     struct delivery delivery;
-    char *count_key;
     uint64_t row_count; /* includes the rows of abandoned epochs */
     uint64_t in_batch;  /* row_count in the store batch that is being written */
     uint64_t stored;    /* row_count in the store */
@@ -32,34 +32,27 @@ struct http_output {
 
 /* --- preparing --- */
 
-static struct slice count_key(const struct http_output *h)
-{
-    return slice_of(h->count_key);
-}
-
 static int read_count(struct http_output *h, struct error *e)
 {
     const struct output *o = &h->remote.base;
     OWNED_BUFFER value = {.max = sizeof(uint64_t)};
-    int rc = store_get(o->env->store, STORE_META, count_key(h), &value, e);
-    if (rc == MILL_ENOENT) {
-        error_clear(e);
+    int rc = meta_find_named(o->env->store, META_NUMBERED_ROWS, o->graph->target, &value, e);
+    if (rc == 0) {
         h->row_count = o->env->epoch == 0 ? 0 : ROWS_UNCOUNTED;
         return 0;
     }
-    if (rc == MILL_ELIMIT || (rc == 0 && value.size != sizeof(uint64_t))) {
+    if (rc == MILL_ELIMIT || (rc == 1 && value.size != sizeof(uint64_t))) {
         return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged",
                          o->graph->target);
     }
-    h->row_count = rc == 0 ? bytes_get_u64(value.data) : 0;
-    return rc;
+    h->row_count = rc == 1 ? bytes_get_u64(value.data) : 0;
+    return rc < 0 ? rc : 0;
 }
 
 static int open_output(struct output *o, struct error *e)
 {
     struct http_output *h = (struct http_output *)o;
     h->poster.remote = &h->remote;
-    h->count_key = text_format("h%s", o->graph->target);
     int rc = remote_open(o, e);
     rc = rc == 0 ? read_count(h, e) : rc;
     h->stored = h->in_batch = h->row_count;
@@ -71,7 +64,6 @@ static void close_output(struct output *o)
     struct http_output *h = (struct http_output *)o;
     remote_close(o);
     delivery_deinit(&h->delivery);
-    memory_free(h->count_key);
 }
 
 static int prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
@@ -94,7 +86,8 @@ static int commit_into(struct output *o, struct store_batch *batch)
     if (h->in_batch != h->stored) {
         char value[sizeof(uint64_t)];
         bytes_put_u64(value, h->in_batch);
-        store_batch_put(batch, STORE_META, count_key(h), (struct slice){value, sizeof value});
+        meta_put_named(batch, META_NUMBERED_ROWS, o->graph->target,
+                       (struct slice){value, sizeof value});
     }
     return 0;
 }

@@ -236,7 +236,7 @@ static int commit_into(struct source *base, struct store_batch *batch, struct er
     }
     const uint64_t numbers[] = {s->at, s->rate.first, (uint64_t)s->rate.since_ms,
                                 s->rate.rows_per_second};
-    position_save(batch, 'n', base->store_id, numbers, NUMBER_COUNT);
+    position_save(batch, META_RATE_POSITION, base->store_id, numbers, NUMBER_COUNT);
     return 0;
 }
 
@@ -304,7 +304,7 @@ static int load_rate(struct store *store, uint16_t store_id, struct rate *rate, 
                      struct error *e)
 {
     uint64_t n[NUMBER_COUNT];
-    int rc = position_load(store, 'n', store_id, n, NUMBER_COUNT, e);
+    int rc = position_load(store, META_RATE_POSITION, store_id, n, NUMBER_COUNT, e);
     if (rc == 1 && (n[3] == 0 || n[1] > n[0])) {
         return error_set(e, MILL_ECORRUPT, "the record META n/%u of a source's position is damaged",
                          store_id);

@@ -4,14 +4,16 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "pipeline/state/meta.h"
 
 #define SKIP_BYTES_MAX ((size_t)(LIMIT_KEY_BYTES_MAX + 256))
 
-static struct slice skip_key(char bytes[5], uint32_t n)
+static struct store_key skip_key(uint32_t n)
 {
-    bytes[0] = 's';
-    bytes_put_u32(bytes + 1, n);
-    return (struct slice){bytes, 5};
+    struct store_key key = meta_key(META_SKIP);
+    bytes_put_u32(key.bytes + key.size, n);
+    key.size += sizeof n;
+    return key;
 }
 
 static int encode(uint64_t script_hash, uint64_t epoch, const struct host_skip *s, struct buffer *b)
@@ -71,11 +73,10 @@ int skips_save(struct skips *s, const struct job *job, uint64_t epoch, struct er
     OWNED_BATCH *batch = store_batch_create();
     OWNED_BUFFER value = {.max = SKIP_BYTES_MAX};
     for (uint32_t i = s->saved; i < s->next.count; i++) {
-        char key[5];
         buffer_clear(&value);
         int encoded = encode(job->script_hash, epoch, &s->next.items[i], &value);
         check(encoded == 0);
-        store_batch_put(batch, STORE_META, skip_key(key, s->now.count + i), buffer_slice(&value));
+        meta_put(batch, skip_key(s->now.count + i), buffer_slice(&value));
     }
     int rc = store_batch_bytes(batch) > 0 ? store_write(job->data->store, batch, true, e) : 0;
     s->saved = rc == 0 ? s->next.count : s->saved;
@@ -109,32 +110,25 @@ static bool decode(uint64_t script_hash, uint64_t epoch, struct slice bytes, str
 
 int skips_load(struct skips *s, const struct job *job, struct error *e)
 {
-    char from[5];
-    struct slice to = {"s\xff\xff\xff\xff", 5};
-    struct store_iterator *i = store_iterate(job->data->store, STORE_META, skip_key(from, 0), to);
-    struct slice key;
-    struct slice value;
-    int rc = store_next(i, &key, &value, e);
-    while (rc == 1) {
+    int rc = 0;
+    FOR_EACH_META (m, job->data->store, META_SKIP, &rc, e) {
         struct host_skip skip;
-        if (decode(job->script_hash, job->data->last.number + 1, value, &skip)) {
+        if (decode(job->script_hash, job->data->last.number + 1, m.value, &skip)) {
             if (skip.operator_id <= job->graph->operator_count) {
                 add(&s->now, &skip);
             }
             memory_free(skip.key);
         }
-        rc = store_next(i, &key, &value, e);
     }
-    store_iterate_end(i);
     return rc;
 }
 
 void skips_commit_into(const struct skips *s, struct store_batch *batch)
 {
     if (s->now.count > 0) {
-        char from[5];
-        struct slice to = {"s\xff\xff\xff\xff", 5};
-        store_batch_remove_range(batch, STORE_META, skip_key(from, 0), to);
+        struct store_key from = skip_key(0);
+        struct store_key to = skip_key(UINT32_MAX);
+        store_batch_remove_range(batch, STORE_META, store_key_slice(&from), store_key_slice(&to));
     }
 }
 

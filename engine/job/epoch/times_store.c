@@ -2,8 +2,7 @@
 #include "job/epoch/times.h"
 #include "pipeline/state/meta.h"
 
-#define RECORD_BYTES_MAX    256
-#define PARTITION_KEY_BYTES 13 /* store_key_watermark_partition; an event time's key is shorter */
+#define RECORD_BYTES_MAX 256
 
 /* --- META "forgotten": for each state with times.forgotten_ms, its number u16 and that u64 --- */
 
@@ -46,28 +45,17 @@ static void put_forgotten(const struct times *t, struct store_batch *batch)
 
 /* --- opening --- */
 
-/* Iterate over the stored entries of the event times from `first` up to, not including, `last`. */
-static struct store_iterator *iterate_events(const struct times *t, uint16_t first, uint16_t last)
-{
-    struct store_key from = store_key_watermark(first);
-    struct store_key to = store_key_watermark(last);
-    return store_iterate(t->job->data->store, STORE_META, store_key_slice(&from),
-                         store_key_slice(&to));
-}
-
 static int load_partitions(struct times *t, uint32_t event, struct error *e)
 {
-    uint16_t number = t->numbers[event];
-    OWNED_ITERATOR *i = iterate_events(t, number, (uint16_t)(number + 1));
-    struct slice key;
-    struct slice value;
+    struct watermark *w = &t->marks[event];
     int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        struct watermark *w = &t->marks[event];
-        rc = key.size == PARTITION_KEY_BYTES
-                 ? watermark_partition_decode(w, bytes_get_u16(key.data + 3),
-                                              bytes_get_u64(key.data + 5), value, e)
-                 : watermark_decode(w, value, e);
+    FOR_EACH_META (m, t->job->data->store, META_WATERMARK, &rc, e) {
+        if (bytes_get_u16(m.suffix.data) == t->numbers[event]) {
+            rc = m.suffix.size == META_PARTITION_BYTES
+                     ? watermark_partition_decode(w, bytes_get_u16(m.suffix.data + 2),
+                                                  bytes_get_u64(m.suffix.data + 4), m.value, e)
+                     : watermark_decode(w, m.value, e);
+        }
     }
     return rc;
 }
@@ -85,16 +73,12 @@ static bool is_in_script(const struct times *t, uint16_t number)
 /* Stored windows may reach as far as the event time of a branch that was removed or renamed. */
 static int load_gone(struct times *t, struct error *e)
 {
-    OWNED_ITERATOR *i = iterate_events(t, 0, UINT16_MAX);
-    struct slice key;
-    struct slice value;
     int rc = 0;
-    while (rc >= 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        bool is_mark = key.size != PARTITION_KEY_BYTES;
-        if (is_mark && !is_in_script(t, bytes_get_u16(key.data + 1))) {
+    FOR_EACH_META (m, t->job->data->store, META_WATERMARK, &rc, e) {
+        if (m.suffix.size == sizeof(uint16_t) && !is_in_script(t, bytes_get_u16(m.suffix.data))) {
             struct watermark w;
             watermark_init(&w, &(struct watermark_options){0});
-            rc = watermark_decode(&w, value, e);
+            rc = watermark_decode(&w, m.value, e);
             t->gone_ms = w.largest_ms > t->gone_ms ? w.largest_ms : t->gone_ms;
             watermark_deinit(&w);
         }

@@ -120,16 +120,11 @@ static int count_log(void *context, const char *name)
 /* Whether an epoch has read received input. In doubt, it has. */
 static bool has_read_received(struct data_folder *d, struct store *store)
 {
-    OWNED_ITERATOR *i =
-        store_iterate(store, STORE_META, (struct slice){"l", 1}, (struct slice){"m", 1});
-    struct slice key;
-    struct slice value;
     int rc = 0;
-    while ((rc = store_next(i, &key, &value, NULL)) == 1) {
+    FOR_EACH_META (m, store, META_LOG_POSITION, &rc, NULL) {
         uint64_t place[2] = {0}; /* of the text, and of the log's end */
-        if (meta_kind_of(key) == META_LOG_POSITION &&
-            (position_load(store, 'l', bytes_get_u16(key.data + 1), place, 2, NULL) < 0 ||
-             place[0] > 0)) {
+        if (position_load(store, m.kind, bytes_get_u16(m.suffix.data), place, 2, NULL) < 0 ||
+            place[0] > 0) {
             return true;
         }
     }

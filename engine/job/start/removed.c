@@ -103,7 +103,7 @@ void removed_logs_find(struct data_folder *d, struct identity_set *set, struct r
 void removed_logs_commit_into(const struct removed_logs *g, struct store_batch *batch)
 {
     for (uint32_t i = 0; i < g->count; i++) {
-        meta_remove(batch, store_key_position('l', g->numbers[i]));
+        meta_remove(batch, meta_key_numbered(META_LOG_POSITION, g->numbers[i]));
         meta_put(batch, meta_key(META_INPUT_GONE), (struct slice){"", 0});
     }
 }
@@ -118,11 +118,11 @@ void removed_logs_committed(struct removed_logs *g, struct data_folder *d)
 
 /* --- outputs --- */
 
-/* Mark the output numbers with which the keys of a range end. */
-static int mark_numbers(struct store *store, enum store_family family, struct slice from,
-                        struct slice to, bool *marks, struct error *e)
+/* Mark the numbers of the outputs that have waiting rows or an open file. */
+static int mark_numbers(struct store *store, bool *marks, struct error *e)
 {
-    OWNED_ITERATOR *i = store_iterate(store, family, from, to);
+    struct slice none = {"", 0};
+    OWNED_ITERATOR *i = store_iterate(store, STORE_OUTBOX, none, none);
     struct slice key;
     struct slice value;
     int rc = 0;
@@ -130,6 +130,9 @@ static int mark_numbers(struct store *store, enum store_family family, struct sl
         if (key.size > NUMBER_BYTES) {
             marks[bytes_get_u16(key.data + key.size - NUMBER_BYTES)] = true;
         }
+    }
+    FOR_EACH_META (m, store, META_ROLL, &rc, e) {
+        marks[bytes_get_u16(m.suffix.data)] = true;
     }
     return rc;
 }
@@ -149,12 +152,8 @@ int removed_forget(struct store *store, struct identity_set *set, struct error *
     if (set->count <= LIMIT_MEMBERS_KEPT) {
         return 0;
     }
-    struct slice none = {"", 0};
-    struct slice from = {"r", 1}; /* open files: META_ROLL */
-    struct slice to = {"s", 1};
     OWNED bool *marks = memory_zero(UINT16_MAX + 1, sizeof *marks);
-    int rc = mark_numbers(store, STORE_OUTBOX, none, none, marks, e);
-    rc = rc == 0 ? mark_numbers(store, STORE_META, from, to, marks, e) : rc;
+    int rc = mark_numbers(store, marks, e);
     if (rc == 0) {
         remove_unmarked(set, marks);
     }

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/state/meta.h"
 
 /* The limits of one attempt. A single manifest may be larger. */
 #define TAKE_COUNT_MAX    1024
@@ -24,8 +25,7 @@ struct lane *lane_create(struct slice label, uint16_t number, struct remote *rem
 {
     struct lane *l = memory_zero(1, sizeof *l);
     l->label = memory_copy(label.data, label.size);
-    l->key = remote != NULL ? text_format("x%s", remote->base.graph->target)
-                            : text_format("x#%u", number);
+    l->key = remote != NULL ? memory_text(remote->base.graph->target) : text_format("#%u", number);
     l->number = number;
     l->remote = remote;
     l->take_max = TAKE_COUNT_MAX;
@@ -269,14 +269,13 @@ bool lane_needs_commit(const struct lane *l)
 int lane_read_notes(struct lane *l, struct store *store, struct error *e)
 {
     OWNED_BUFFER value = {.max = NOTES_BYTES};
-    struct error why;
-    int rc = store_get(store, STORE_META, slice_of(l->key), &value, &why);
+    int rc = meta_find_named(store, META_DROPPED_ROWS, l->key, &value, e);
     if (rc == MILL_ELIMIT ||
-        (rc == 0 && value.size != NOTES_BYTES && value.size != SHORT_NOTES_BYTES)) {
+        (rc == 1 && value.size != NOTES_BYTES && value.size != SHORT_NOTES_BYTES)) {
         return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged", l->label);
     }
-    if (rc != 0) {
-        return rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", why.message);
+    if (rc != 1) {
+        return rc;
     }
     l->stored = (struct lane_notes){
         bytes_get_u64(value.data), bytes_get_u64(value.data + 8),
@@ -297,6 +296,6 @@ void lane_commit_into(struct lane *l, struct store_batch *batch)
         bytes_put_u64(value + 8, l->notes.sent_max);
         bytes_put_u64(value + 16, (uint64_t)l->notes.dropped_at_ms);
         size_t size = l->notes.dropped_rows > 0 ? NOTES_BYTES : SHORT_NOTES_BYTES;
-        store_batch_put(batch, STORE_META, slice_of(l->key), (struct slice){value, size});
+        meta_put_named(batch, META_DROPPED_ROWS, l->key, (struct slice){value, size});
     }
 }

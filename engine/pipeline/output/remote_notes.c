@@ -18,13 +18,12 @@
 void remote_notes_put(struct store_batch *batch, const char *target,
                       const struct remote_notes *notes)
 {
-    OWNED char *key = text_format("o%s", target);
     char value[NOTES_BYTES];
     bytes_put_u64(value, notes->published);
     bytes_put_u64(value + 8, notes->prepared);
     bytes_put_u64(value + 16, notes->without_id);
     bytes_put_u64(value + 24, notes->address);
-    store_batch_put(batch, STORE_META, slice_of(key), (struct slice){value, sizeof value});
+    meta_put_named(batch, META_REMOTE, target, (struct slice){value, sizeof value});
 }
 
 static struct remote_notes decode(const struct buffer *value)
@@ -43,48 +42,30 @@ static struct remote_notes decode(const struct buffer *value)
 int remote_notes_open(struct store *store, const char *target, struct remote_notes *notes,
                       struct error *e)
 {
-    OWNED char *key = text_format("o%s", target);
     OWNED_BUFFER value = {.max = NOTES_BYTES};
     *notes = (struct remote_notes){0};
-    int rc = store_get(store, STORE_META, slice_of(key), &value, e);
-    if (rc == MILL_ENOENT) {
+    int rc = meta_find_named(store, META_REMOTE, target, &value, e);
+    if (rc == 0) {
         OWNED_BATCH *batch = store_batch_create();
         remote_notes_put(batch, target, notes);
         return store_write(store, batch, true, e);
     }
     bool has_size = value.size == NOTES_BYTES || value.size == SHORT_NOTES_BYTES;
-    if (rc == MILL_ELIMIT || (rc == 0 && !has_size)) {
+    if (rc == MILL_ELIMIT || (rc == 1 && !has_size)) {
         return error_set(e, MILL_ECORRUPT, "the stored details of %s are damaged", target);
     }
-    if (rc == 0) {
+    if (rc == 1) {
         *notes = decode(&value);
     }
-    return rc;
-}
-
-static struct store_iterator *iterate_notes(struct store *store)
-{
-    return store_iterate(store, STORE_META, (struct slice){"o", 1}, (struct slice){"p", 1});
-}
-
-/* Other kinds of keys begin with the same letter. @return as store_next */
-static int next_notes(struct store_iterator *i, struct slice *key, struct error *e)
-{
-    struct slice value;
-    int rc = 0;
-    do {
-        rc = store_next(i, key, &value, e);
-    } while (rc == 1 && meta_kind_of(*key) != META_REMOTE);
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 bool remote_notes_have(struct store *store, const char *target, struct buffer *names)
 {
-    OWNED_ITERATOR *i = iterate_notes(store);
-    struct slice key;
     bool is_found = false;
-    while (next_notes(i, &key, NULL) == 1) {
-        OWNED char *name = memory_copy(key.data + 1, key.size - 1);
+    int rc = 0;
+    FOR_EACH_META (m, store, META_REMOTE, &rc, NULL) {
+        OWNED char *name = memory_copy(m.suffix.data, m.suffix.size);
         override_add_name(names, name);
         is_found = is_found || text_same_path(name, target);
     }
@@ -96,10 +77,11 @@ bool remote_notes_have(struct store *store, const char *target, struct buffer *n
 int remote_notes_retire(const struct disk *disk, const char *data_folder, struct store *store,
                         uint64_t store_id, struct error *e)
 {
-    OWNED_ITERATOR *i = iterate_notes(store);
-    struct slice key;
-    int rc = next_notes(i, &key, e);
-    return rc == 1 ? remote_notes_add_former(disk, data_folder, store_id, e) : rc;
+    int rc = 0;
+    FOR_EACH_META (any, store, META_REMOTE, &rc, e) {
+        return remote_notes_add_former(disk, data_folder, store_id, e);
+    }
+    return rc;
 }
 
 void remote_notes_read_former(const struct disk *disk, const char *data_folder, struct buffer *ids)

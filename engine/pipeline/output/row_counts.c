@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/state/meta.h"
 
 #define WARNING_PAUSE_US (60 * INT64_C(1000000))
 #define HEAD_BYTES       16
@@ -68,14 +69,12 @@ void row_counts_add_refused(struct row_counts *c, const struct graph_output *g, 
 int row_counts_load(struct row_counts *c, const struct graph_output *g, struct store *store,
                     struct error *e)
 {
-    OWNED char *key = text_format("y%s", g->target);
     OWNED_BUFFER value = {.max = STORED_BYTES_MAX};
-    struct error why;
-    int rc = store_get(store, STORE_META, slice_of(key), &value, &why);
-    if (rc != 0 && rc != MILL_ELIMIT) {
-        return rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", why.message);
+    int rc = meta_find_named(store, META_REFUSED_ROWS, g->target, &value, e);
+    if (rc != 1 && rc != MILL_ELIMIT) {
+        return rc;
     }
-    const char *end = rc == 0 && value.size > HEAD_BYTES
+    const char *end = rc == 1 && value.size > HEAD_BYTES
                           ? memchr(value.data + HEAD_BYTES, 0, value.size - HEAD_BYTES)
                           : NULL;
     if (end == NULL) {
@@ -98,7 +97,6 @@ void row_counts_commit_into(struct row_counts *c, const struct graph_output *g,
     if (c->in_batch == c->stored) {
         return;
     }
-    OWNED char *key = text_format("y%s", g->target);
     char value[STORED_BYTES_MAX];
     bytes_put_u64(value, c->in_batch);
     bytes_put_u64(value + 8, (uint64_t)t.refused_at_ms);
@@ -106,6 +104,6 @@ void row_counts_commit_into(struct row_counts *c, const struct graph_output *g,
     size_t reason_size = strlen(t.reason);
     memcpy(value + HEAD_BYTES, t.place, place_size);
     memcpy(value + HEAD_BYTES + place_size, t.reason, reason_size + 1);
-    store_batch_put(batch, STORE_META, slice_of(key),
-                    (struct slice){value, HEAD_BYTES + place_size + reason_size});
+    meta_put_named(batch, META_REFUSED_ROWS, g->target,
+                   (struct slice){value, HEAD_BYTES + place_size + reason_size});
 }

@@ -219,7 +219,7 @@ static int commit_into(struct source *base, struct store_batch *batch, struct er
     (void)e;
     struct queue_source *q = of(base);
     if (q->is_out) {
-        position_save(batch, 'q', base->store_id, &(uint64_t){q->position + 1}, 1);
+        position_save(batch, META_QUEUE_POSITION, base->store_id, &(uint64_t){q->position + 1}, 1);
     }
     return 0;
 }
@@ -289,7 +289,9 @@ static int open_source(const struct source_options *o, struct source **result, s
         };
     }
     /* In a trial, the stored position is not one of `batches`. */
-    int rc = o->mode.tries_held ? 0 : position_load(o->store, 'q', o->store_id, &q->position, 1, e);
+    int rc = o->mode.tries_held
+                 ? 0
+                 : position_load(o->store, META_QUEUE_POSITION, o->store_id, &q->position, 1, e);
     if (rc < 0) {
         close_source(&q->base);
         return rc;
@@ -369,7 +371,7 @@ static int open_earlier(struct source_earlier *base, struct store *store, uint16
 {
     struct queue_earlier *x = (struct queue_earlier *)base;
     uint64_t read = 0;
-    int rc = position_load(store, 'q', store_id, &read, 1, e);
+    int rc = position_load(store, META_QUEUE_POSITION, store_id, &read, 1, e);
     x->end = min_u64(read, ((const struct queue_finder *)base->finder)->count);
     if (read > x->end) {
         struct earlier_amount gone = earlier_count(read - x->end, "batch", "batches");

@@ -31,6 +31,7 @@
 #include "pipeline/flow/share.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/source/outage.h"
+#include "pipeline/state/meta.h"
 #include "pipeline/state/store.h"
 
 /** Where a block's records stand in the order of all records: source, then sequence. */
@@ -280,13 +281,13 @@ bool source_is_idle(const struct source *s);
 
 /**
  * Load how far committed epochs have read a source: some numbers in one record of the store, META
- * letter u16 source -> u64... (state/meta.h). The source decides what the numbers mean.
- * @param letter   of the kind of source
+ * kind u16 source -> u64... (state/meta.h). The source decides what the numbers mean.
+ * @param kind     one of the kinds of positions
  * @param numbers  out: `count` of them; zeros if there is no record
  * @return 1; 0: there is no record; MILL_ECORRUPT; MILL_EIO
  */
-int position_load(struct store *store, char letter, uint16_t source, uint64_t *numbers,
+int position_load(struct store *store, enum meta_kind kind, uint16_t source, uint64_t *numbers,
                   uint32_t count, struct error *e);
 /** Adds the record of position_load to an epoch's batch. */
-void position_save(struct store_batch *batch, char letter, uint16_t source, const uint64_t *numbers,
-                   uint32_t count);
+void position_save(struct store_batch *batch, enum meta_kind kind, uint16_t source,
+                   const uint64_t *numbers, uint32_t count);

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/memory.h"
+#include "base/text.h"
 
 #define META_ANY_BYTES SIZE_MAX
 
@@ -72,7 +74,9 @@ enum meta_kind meta_kind_of(struct slice key)
             found_size = size;
         }
     }
-    return found;
+    /* The keys of the folders "ext" and "ext2" begin like a script's, whose slot is no letter. */
+    bool has_slot = key.size > found_size && (uint8_t)key.data[found_size] < ' ';
+    return found == META_SCRIPT && !has_slot ? META_FOLDER : found;
 }
 
 struct store_key meta_key(enum meta_kind kind)
@@ -98,11 +102,6 @@ struct store_key store_key_history(uint64_t epoch)
     bytes_put_u64(k.bytes + k.size, epoch);
     k.size += sizeof epoch;
     return k;
-}
-
-struct store_key store_key_position(char letter, uint16_t source)
-{
-    return meta_key_numbered(meta_kind_of((struct slice){&letter, 1}), source);
 }
 
 struct store_key store_key_watermark(uint16_t event)
@@ -170,4 +169,54 @@ void meta_put(struct store_batch *b, struct store_key key, struct slice value)
 void meta_remove(struct store_batch *b, struct store_key key)
 {
     store_batch_remove(b, STORE_META, store_key_slice(&key));
+}
+
+static char *named_key(enum meta_kind kind, const char *name)
+{
+    check(meta_declarations[kind].suffix_max == META_ANY_BYTES);
+    return text_format("%s%s", meta_declarations[kind].name, name);
+}
+
+int meta_find_named(struct store *s, enum meta_kind kind, const char *name, struct buffer *value,
+                    struct error *e)
+{
+    OWNED char *key = named_key(kind, name);
+    struct error why = {0}; /* a missing key must leave `e` as it is */
+    int rc = store_get(s, STORE_META, slice_of(key), value, &why);
+    return rc == 0 ? 1 : rc == MILL_ENOENT ? 0 : error_set(e, rc, "%s", why.message);
+}
+
+void meta_put_named(struct store_batch *b, enum meta_kind kind, const char *name,
+                    struct slice value)
+{
+    OWNED char *key = named_key(kind, name);
+    store_batch_put(b, STORE_META, slice_of(key), value);
+}
+
+struct meta_cursor meta_cursor_open(struct store *s, enum meta_kind kind)
+{
+    struct store_key from = meta_key(kind);
+    struct store_key to = from;
+    to.bytes[to.size - 1]++;
+    return (struct meta_cursor){
+        .kind = kind,
+        .entries = store_iterate(s, STORE_META, store_key_slice(&from), store_key_slice(&to))};
+}
+
+bool meta_cursor_next(struct meta_cursor *c, int *rc, struct error *e)
+{
+    struct slice key;
+    while ((*rc = store_next(c->entries, &key, &c->value, e)) == 1) {
+        if (meta_kind_of(key) == c->kind) {
+            c->suffix = slice_after(key, strlen(meta_declarations[c->kind].name));
+            *rc = 0;
+            return true;
+        }
+    }
+    return false;
+}
+
+void meta_cursor_close(struct meta_cursor *c)
+{
+    store_iterate_end(c->entries);
 }

@@ -119,10 +119,9 @@ static inline struct slice store_key_slice(const struct store_key *k)
 struct store_key meta_key(enum meta_kind kind);
 struct store_key meta_key_numbered(enum meta_kind kind, uint16_t number);
 struct store_key store_key_history(uint64_t epoch);
-/** @param letter  the name of one of the kinds of positions */
-struct store_key store_key_position(char letter, uint16_t source);
 struct store_key store_key_watermark(uint16_t event);
 struct store_key store_key_watermark_partition(uint16_t event, uint16_t source, uint64_t partition);
+#define META_PARTITION_BYTES 12 /**< the suffix of that key */
 struct store_key store_key_replica(uint16_t operator_id, uint32_t shard);
 struct store_key store_key_script(uint8_t slot);
 struct store_key store_key_outbox(uint64_t epoch, uint16_t output);
@@ -137,3 +136,29 @@ int meta_find(struct store *s, struct store_key key, struct buffer *value, struc
 int meta_has(struct store *s, enum meta_kind kind, struct error *e);
 void meta_put(struct store_batch *b, struct store_key key, struct slice value);
 void meta_remove(struct store_batch *b, struct store_key key);
+
+/** As meta_find and meta_put, for a kind whose suffix is a path or a target. */
+int meta_find_named(struct store *s, enum meta_kind kind, const char *name, struct buffer *value,
+                    struct error *e);
+void meta_put_named(struct store_batch *b, enum meta_kind kind, const char *name,
+                    struct slice value);
+
+struct meta_cursor {
+    struct slice suffix; /**< borrowed until the next step, like the value */
+    struct slice value;
+    enum meta_kind kind;
+    struct store_iterator *entries;
+};
+
+/**
+ * A loop over the keys of one kind, in their order. It leaves out other kinds that begin alike.
+ * @param rc  an int *. The loop runs while it is 0; it gets the errors of store_next
+ */
+#define FOR_EACH_META(cursor, store, kind, rc, e)                                                  \
+    for (__attribute__((cleanup(meta_cursor_close))) struct meta_cursor cursor =                   \
+             meta_cursor_open(store, kind);                                                        \
+         *(rc) == 0 && meta_cursor_next(&(cursor), rc, e);)
+
+struct meta_cursor meta_cursor_open(struct store *s, enum meta_kind kind);
+bool meta_cursor_next(struct meta_cursor *c, int *rc, struct error *e);
+void meta_cursor_close(struct meta_cursor *c);

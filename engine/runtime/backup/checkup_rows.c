@@ -168,7 +168,8 @@ static int read_log(const struct reading *r, const struct identity *source, stru
                                      .name = source->identity,
                                      .key = r->env.store_id,
                                      .is_only_read = true};
-    int rc = meta_find(r->env.store, store_key_position('l', source->number), &position, e);
+    int rc =
+        meta_find(r->env.store, meta_key_numbered(META_LOG_POSITION, source->number), &position, e);
     if (rc < 0) {
         return rc;
     }
@@ -212,9 +213,8 @@ static void check_mark(const struct reading *r, const char *name)
 
 static bool is_claimed(struct store *store, const char *folder)
 {
-    OWNED char *key = text_format("t%s", folder);
     OWNED_BUFFER note = {.max = 16};
-    return store_get(store, STORE_META, (struct slice){key, strlen(key)}, &note, NULL) == 0 &&
+    return meta_find_named(store, META_FOLDER, folder, &note, NULL) == 1 &&
            slice_is(buffer_slice(&note), "claimed");
 }
 

@@ -37,19 +37,12 @@ void recent_files_note(struct recent_files *x, uint32_t serial)
 
 int recent_files_load(struct recent_files *x, struct store *store, uint16_t source, struct error *e)
 {
-    struct store_key from = store_key_watermark(0);
-    struct store_key to = store_key_watermark_partition(UINT16_MAX, UINT16_MAX, UINT64_MAX);
-    struct store_iterator *i =
-        store_iterate(store, STORE_META, store_key_slice(&from), store_key_slice(&to));
-    struct slice key;
-    struct slice value;
     int rc = 0;
-    while ((rc = store_next(i, &key, &value, e)) == 1) {
-        if (key.size == to.size && bytes_get_u16(key.data + from.size) == source) {
-            recent_files_note(x, (uint32_t)bytes_get_u64(key.data + key.size - sizeof(uint64_t)));
+    FOR_EACH_META (m, store, META_WATERMARK, &rc, e) {
+        if (m.suffix.size == META_PARTITION_BYTES && bytes_get_u16(m.suffix.data + 2) == source) {
+            recent_files_note(x, (uint32_t)bytes_get_u64(m.suffix.data + 4));
         }
     }
-    store_iterate_end(i);
     return rc;
 }
 

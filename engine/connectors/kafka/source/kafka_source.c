@@ -315,7 +315,7 @@ static int put_positions(struct kafka_source *s, uint32_t shards, struct store_b
     }
     struct slice bytes = {value.size > 0 ? value.data : "", value.size};
     if (s->share == NULL) {
-        meta_put(batch, store_key_position('p', s->base.store_id), bytes);
+        meta_put(batch, meta_key_numbered(META_POSITION, s->base.store_id), bytes);
         positions_put_histories(&s->positions, s->base.store_id, batch);
     } else {
         shard_note_put(batch, shards_next(shards, 0), s->note, bytes);

@@ -2,33 +2,21 @@
 
 #include <string.h>
 
-#include "base/check.h"
 #include "base/log.h"
+#include "pipeline/state/meta.h"
 
-#define PATH_BYTES_MAX   4096
 #define STORES_BYTES_MAX ((size_t)64 * 1024)
-
-struct slice folder_key(char letter, const char *folder, struct buffer *key)
-{
-    buffer_init(key, (size_t)2 * PATH_BYTES_MAX);
-    int rc = buffer_append_byte(key, (uint8_t)letter);
-    rc = rc == 0 ? buffer_append_text(key, folder) : rc;
-    check(rc == 0);
-    return buffer_slice(key);
-}
 
 int adoption_load(struct adoption *a, struct store *store, const char *folder, bool is_open,
                   struct error *e)
 {
     *a = (struct adoption){.is_open = is_open};
     buffer_init(&a->stores, STORES_BYTES_MAX);
-    struct buffer key;
-    int rc = store_get(store, STORE_META, folder_key('a', folder, &key), &a->stores, e);
-    buffer_deinit(&key);
-    if (rc == 0 && a->stores.size % STORE8_BYTES != 0) {
+    int rc = meta_find_named(store, META_ADOPTED, folder, &a->stores, e);
+    if (rc == 1 && a->stores.size % STORE8_BYTES != 0) {
         rc = error_set(e, MILL_ECORRUPT, "the record of what was adopted in %s is damaged", folder);
     }
-    return rc == MILL_ENOENT ? 0 : rc;
+    return rc < 0 ? rc : 0;
 }
 
 bool adoption_takes(struct adoption *a, const char *store8)
@@ -50,9 +38,7 @@ bool adoption_takes(struct adoption *a, const char *store8)
 
 void adoption_put(const struct adoption *a, const char *folder, struct store_batch *batch)
 {
-    struct buffer key;
-    store_batch_put(batch, STORE_META, folder_key('a', folder, &key), buffer_slice(&a->stores));
-    buffer_deinit(&key);
+    meta_put_named(batch, META_ADOPTED, folder, buffer_slice(&a->stores));
 }
 
 int adoption_save(struct adoption *a, struct store *store, const char *folder, struct error *e)

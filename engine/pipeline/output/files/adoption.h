@@ -21,12 +21,6 @@ struct adoption {
     bool is_changed;      /**< some of the stores are not in META yet */
 };
 
-/**
- * Returns the key of a folder's record in META.
- * @param key out, for buffer_deinit; the result borrows it
- */
-struct slice folder_key(char letter, const char *folder, struct buffer *key);
-
 /** @param is_open  --adopt was given for this folder. @return 0, MILL_ECORRUPT, MILL_EIO */
 int adoption_load(struct adoption *a, struct store *store, const char *folder, bool is_open,
                   struct error *e);

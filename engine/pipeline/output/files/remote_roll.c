@@ -205,14 +205,10 @@ bool remote_roll_keeps(const struct output *o, const char *name)
 
 int remote_roll_each(struct store *store, remote_roll_fn fn, void *context, struct error *e)
 {
-    OWNED_ITERATOR *i =
-        store_iterate(store, STORE_META, (struct slice){"R", 1}, (struct slice){"S", 1});
-    struct slice key;
-    struct slice value;
     int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
+    FOR_EACH_META (roll, store, META_REMOTE_ROLL, &rc, e) {
         struct manifest m;
-        rc = manifest_decode(value, &m, e);
+        rc = manifest_decode(roll.value, &m, e);
         rc = rc == 0 ? fn(context, &m) : rc;
     }
     return rc;

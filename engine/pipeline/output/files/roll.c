@@ -129,19 +129,10 @@ int roll_cut(const struct roll *r, const struct target *t, uint16_t output, XXH3
 /* META "r" u16: the record of an output's open file. */
 int open_file_each(struct store *store, open_file_fn fn, void *context, struct error *e)
 {
-    struct slice from = {"r", 1};
-    struct slice to = {"s", 1};
-    OWNED_ITERATOR *i = store_iterate(store, STORE_META, from, to);
-    struct slice key;
-    struct slice value;
     int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        if (key.size != meta_key_numbered(META_ROLL, 0).size) {
-            rc = 0; /* another key that begins with "r", such as "retried" */
-            continue;
-        }
-        struct open_file f = {.output = bytes_get_u16(key.data + 1)};
-        rc = roll_decode(value, &f, e);
+    FOR_EACH_META (m, store, META_ROLL, &rc, e) {
+        struct open_file f = {.output = bytes_get_u16(m.suffix.data)};
+        rc = roll_decode(m.value, &f, e);
         rc = rc == 0 ? fn(context, &f) : rc;
     }
     return rc;

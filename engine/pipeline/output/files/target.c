@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "pipeline/output/files/folder_lock.h"
 #include "pipeline/output/files/target_internal.h"
+#include "pipeline/state/meta.h"
 
 /* The first 8 hex digits of a store's id. */
 static void name_store(uint64_t store_id, char store8[STORE8_BYTES + 1])
@@ -265,23 +266,18 @@ static const char *const note_texts[] = {NULL, "claiming", "claimed"};
 /* @return an enum noted, or an error */
 static int read_note(const struct target *t, struct store *store, struct error *e)
 {
-    struct buffer key;
     OWNED_BUFFER value = {.max = 64};
-    int rc = store_get(store, STORE_META, folder_key('t', t->folder, &key), &value, e);
-    bool is_claiming = rc == 0 && slice_is(buffer_slice(&value), note_texts[NOTED_CLAIMING]);
-    buffer_deinit(&key);
-    if (rc == MILL_ENOENT) {
-        return NOTED_NOTHING;
+    int rc = meta_find_named(store, META_FOLDER, t->folder, &value, e);
+    if (rc != 1) {
+        return rc == 0 ? NOTED_NOTHING : rc;
     }
-    return rc != 0 ? rc : is_claiming ? NOTED_CLAIMING : NOTED_CLAIMED;
+    return slice_is(buffer_slice(&value), note_texts[NOTED_CLAIMING]) ? NOTED_CLAIMING
+                                                                      : NOTED_CLAIMED;
 }
 
 static void note_into(const struct target *t, struct store_batch *batch, enum noted noted)
 {
-    struct buffer key;
-    const char *text = note_texts[noted];
-    store_batch_put(batch, STORE_META, folder_key('t', t->folder, &key), slice_of(text));
-    buffer_deinit(&key);
+    meta_put_named(batch, META_FOLDER, t->folder, slice_of(note_texts[noted]));
 }
 
 static int note(const struct target *t, struct store *store, enum noted noted, struct error *e)
@@ -296,25 +292,12 @@ void target_note_into(const struct target *t, struct store_batch *batch)
     note_into(t, batch, NOTED_CLAIMING);
 }
 
-/* The keys of stored scripts are in the same range: "text" and a slot, which is no letter. */
-static bool is_note(struct slice key)
-{
-    bool is_script =
-        key.size == 5 && memcmp(key.data, "text", 4) == 0 && key.data[4] >= 0 && key.data[4] < ' ';
-    return key.size > 1 && !is_script;
-}
-
 int target_each(struct store *store, target_fn fn, void *context, struct error *e)
 {
-    struct slice from = {"t", 1};
-    struct slice to = {"u", 1};
-    OWNED_ITERATOR *i = store_iterate(store, STORE_META, from, to);
-    struct slice key = {"", 0};
-    struct slice value;
     int rc = 0;
-    while (rc == 0 && (rc = store_next(i, &key, &value, e)) == 1) {
-        OWNED char *folder = is_note(key) ? memory_copy(key.data + 1, key.size - 1) : NULL;
-        rc = folder == NULL ? 0 : fn(context, folder);
+    FOR_EACH_META (m, store, META_FOLDER, &rc, e) {
+        OWNED char *folder = memory_copy(m.suffix.data, m.suffix.size);
+        rc = fn(context, folder);
     }
     return rc;
 }

@@ -202,7 +202,7 @@ int positions_decode(struct positions *all, struct slice bytes, struct error *e)
 
 static struct store_key history_key(uint16_t source)
 {
-    struct store_key key = store_key_position('p', source);
+    struct store_key key = meta_key_numbered(META_POSITION, source);
     key.bytes[key.size++] = 'h';
     return key;
 }
@@ -233,7 +233,7 @@ static int load_histories(struct positions *all, struct store *store, uint16_t s
 int positions_load(struct positions *all, struct store *store, uint16_t source, struct error *e)
 {
     OWNED_BUFFER value = {.max = POSITIONS_BYTES_MAX};
-    int rc = meta_find(store, store_key_position('p', source), &value, e);
+    int rc = meta_find(store, meta_key_numbered(META_POSITION, source), &value, e);
     if (rc != 1) {
         return rc;
     }

@@ -279,7 +279,7 @@ static int commit_into(struct source *base, struct store_batch *batch, struct er
     check(s->in_flight == 0);
     if (s->next.text != s->committed.text || s->next.end != s->committed.end) {
         const uint64_t numbers[] = {s->next.text, s->next.end};
-        position_save(batch, 'l', base->store_id, numbers, 2);
+        position_save(batch, META_LOG_POSITION, base->store_id, numbers, 2);
     }
     return 0;
 }
@@ -413,7 +413,7 @@ static int load_committed(struct store *store, uint16_t store_id,
                           struct receiver_committed *committed, struct error *e)
 {
     uint64_t numbers[2];
-    int rc = position_load(store, 'l', store_id, numbers, 2, e);
+    int rc = position_load(store, META_LOG_POSITION, store_id, numbers, 2, e);
     *committed = (struct receiver_committed){.text = numbers[0], .end = numbers[1]};
     return rc < 0 ? rc : 0;
 }

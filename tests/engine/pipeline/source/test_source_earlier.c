@@ -5,10 +5,11 @@
 #include "pipeline/source/earlier_kind.h"
 #include "source_given.h"
 
-static void store_position(struct store *store, char letter, uint64_t number, uint32_t count)
+static void store_position(struct store *store, enum meta_kind kind, uint64_t number,
+                           uint32_t count)
 {
     OWNED_BATCH *batch = store_batch_create();
-    position_save(batch, letter, 0, (uint64_t[]){number, number}, count);
+    position_save(batch, kind, 0, (uint64_t[]){number, number}, count);
     assert_int_equal(store_write(store, batch, true, NULL), 0);
 }
 
@@ -26,7 +27,7 @@ static void a_queue_gives_the_batches_that_were_read(void **state)
     given.options.batch_count = 4;
     assert_string_equal(earlier_begin(&g, given.options), "");
     assert_string_equal(earlier_read(&g, 100), "");
-    store_position(store, 'q', 3, 1);
+    store_position(store, META_QUEUE_POSITION, 3, 1);
     assert_string_equal(earlier_begin(&g, given.options), "");
     assert_string_equal(earlier_read(&g, 100), "\x01");
     assert_string_equal(earlier_read(&g, 100), "\x02\x03");
@@ -48,7 +49,7 @@ static void received_input_is_missing_once_some_was_read(void **state)
     given_begin(&given, "listen", store);
     given.graph.is_received = true;
     assert_string_equal(earlier_begin(&g, given.options), "");
-    store_position(store, 'l', 1258291, 2);
+    store_position(store, META_LOG_POSITION, 1258291, 2);
     assert_string_equal(earlier_begin(&g, given.options),
                         "what listen has received is not kept (1.2 MiB)");
     assert_int_equal(earlier_feed(&g, 100), 0);

@@ -21,7 +21,7 @@ static void the_bytes_of_keys_are_fixed(void **state)
     key_is(meta_key(META_EPOCH), "epoch", 5);
     key_is(store_key_history(0x0102030405060708), "e\1\2\3\4\5\6\7\10", 9);
     key_is(meta_key_numbered(META_ROLL, 0xfffe), "r\xff\xfe", 3);
-    key_is(store_key_position('q', 0x0102), "q\1\2", 3);
+    key_is(meta_key_numbered(META_QUEUE_POSITION, 0x0102), "q\1\2", 3);
     key_is(store_key_watermark(0x0102), "w\1\2", 3);
     key_is(store_key_watermark_partition(0x0102, 0x0304, 0x05060708090a0b0c),
            "w\1\2\3\4\5\6\7\10\11\12\13\14", 13);
@@ -114,6 +114,7 @@ static void the_names_of_kinds_are_fixed(void **state)
     for (enum meta_kind kind = 0; kind < META_UNDECLARED; kind++) {
         struct store_key key = meta_key(kind);
         key_is(key, names[kind], strlen(names[kind]));
+        key = kind == META_SCRIPT ? store_key_script(0) : key;
         assert_int_equal(meta_kind_of(store_key_slice(&key)), kind);
     }
 }
@@ -156,6 +157,29 @@ static void a_move_keeps_only_the_script(void **state)
     }
 }
 
+static void a_loop_has_all_keys_of_its_kind_and_no_others(void **state)
+{
+    (void)state;
+    static const char *const folders[] = {"/out", "ext", "ext2", "\xff"};
+    struct store *store = store_create_memory();
+    OWNED_BATCH *batch = store_batch_create();
+    meta_put(batch, store_key_script(1), slice_of("other"));
+    meta_put(batch, meta_key(META_TABLE_MARKS), slice_of("other"));
+    meta_put(batch, meta_key(META_VERSION), slice_of("other"));
+    for (size_t i = 0; i < 4; i++) {
+        meta_put_named(batch, META_FOLDER, folders[i], slice_of(folders[i]));
+    }
+    int rc = store_write(store, batch, true, NULL);
+    size_t count = 0;
+    FOR_EACH_META (m, store, META_FOLDER, &rc, NULL) {
+        assert_true(slice_is(m.suffix, folders[count++ % 4]));
+        assert_true(slice_equal(m.suffix, m.value));
+    }
+    assert_int_equal(rc, 0);
+    assert_int_equal(count, 4);
+    store_close(store);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +190,7 @@ TEST_SUITE()
         cmocka_unit_test(the_names_of_kinds_are_fixed),
         cmocka_unit_test(a_key_is_of_the_kind_with_the_longest_name),
         cmocka_unit_test(other_keys_are_undeclared),
+        cmocka_unit_test(a_loop_has_all_keys_of_its_kind_and_no_others),
         cmocka_unit_test(a_move_keeps_only_the_script),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

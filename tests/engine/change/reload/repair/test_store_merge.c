@@ -40,7 +40,7 @@ static struct store *make(const char *name, uint64_t waiting)
     meta_put(b, meta_key(META_GRAPH), buffer_slice(&graph));
     store_batch_put(b, STORE_META, text(name), text(name));
     meta_put(b, meta_key_numbered(META_ROLLBACK_SCRIPT, 3), text(name));
-    meta_put(b, store_key_position('l', 1), text(name));
+    meta_put(b, meta_key_numbered(META_LOG_POSITION, 1), text(name));
     meta_put(b, store_key_watermark(9), text(name));
     meta_put(b, store_key_watermark_partition(9, 1, 7), text(name));
     store_batch_put(b, STORE_STATE, text("a key"), text(name));
@@ -86,7 +86,7 @@ static void each_half_comes_from_its_store(void **state)
     expect(fork, STORE_META, store_key_watermark(9), "fork");
     expect(fork, STORE_META, store_key_watermark_partition(9, 1, 7), "fork");
     expect(fork, STORE_META, meta_key_numbered(META_ROLLBACK_SCRIPT, 3), "fork");
-    expect(fork, STORE_META, store_key_position('l', 1), "job");
+    expect(fork, STORE_META, meta_key_numbered(META_LOG_POSITION, 1), "job");
     expect(fork, STORE_META, meta_key(META_JOB), "job");
     expect(fork, STORE_META, (struct store_key){"fork", 4}, NULL);
     expect(fork, STORE_OUTBOX, store_key_outbox(20, 4), "job");
