@@ -13,15 +13,9 @@
 #define READ_BYTES      ((size_t)(4 * MIB)) /* the span grows while less is read */
 #define READ_BYTES_MAX  ((size_t)2 << 30)
 
-static int compare_slices(struct slice a, struct slice b)
-{
-    return a.size == 0 || b.size == 0 ? (a.size > 0) - (b.size > 0)
-                                      : key_compare(a.data, a.size, b.data, b.size);
-}
-
 static int compare_keys(const struct key_item *a, uint16_t group, struct slice key)
 {
-    return a->group != group ? a->group - group : compare_slices(a->key, key);
+    return a->group != group ? a->group - group : slice_compare(a->key, key);
 }
 
 static int compare_items(const void *left, const void *right)
@@ -31,7 +25,7 @@ static int compare_items(const void *left, const void *right)
     int order = compare_keys(a, b->group, b->key);
     order = order != 0 ? order : a->area - b->area;
     order = order != 0 ? order : (a->time_ms > b->time_ms) - (a->time_ms < b->time_ms);
-    return order != 0 ? order : compare_slices(a->rest, b->rest);
+    return order != 0 ? order : slice_compare(a->rest, b->rest);
 }
 
 /* --- lists --- */

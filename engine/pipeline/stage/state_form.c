@@ -88,11 +88,9 @@ int state_subject_identities(struct store *store, struct identity_set *set, stru
 static int lower_watermark(struct state_subject *s, uint16_t event, bool ignores_clock,
                            struct error *e)
 {
-    OWNED_BUFFER record = {.max = KIB};
     struct watermark w;
     watermark_init(&w, &(struct watermark_options){0});
-    int rc = meta_find(s->store, store_key_watermark(event), &record, e);
-    rc = rc == 1 ? watermark_decode(&w, buffer_slice(&record), e) : rc;
+    int rc = watermark_load(&w, s->store, event, e);
     int64_t ms = ignores_clock ? watermark_without_clock(&w, w.earned_ms) : w.now_ms;
     s->watermark_ms = ms < s->watermark_ms ? ms : s->watermark_ms;
     watermark_deinit(&w);

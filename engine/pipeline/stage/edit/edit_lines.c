@@ -203,13 +203,11 @@ static int read_head(struct edit_lines *l, const struct state_line *line, struct
 static int take_watermark(struct edit_lines *l, const struct identity *member, struct slice record,
                           struct error *e)
 {
-    OWNED_BUFFER stored = {.max = KIB};
     struct watermark given;
     struct watermark own;
     watermark_init(&given, &(struct watermark_options){0});
     watermark_init(&own, &(struct watermark_options){0});
-    int rc = meta_find(l->store, store_key_watermark(member->number), &stored, e);
-    rc = rc == 1 ? watermark_decode(&own, buffer_slice(&stored), e) : rc;
+    int rc = watermark_load(&own, l->store, member->number, e);
     if (rc == 0 && watermark_decode(&given, record, NULL) != 0) {
         rc = error_set(e, MILL_EINVAL, "its \"stored\" belongs to another line");
     }

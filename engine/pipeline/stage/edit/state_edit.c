@@ -29,11 +29,9 @@ static int note_latest(struct edit_lines *l, int64_t latest_ms, struct error *e)
     OWNED_BUFFER record = {.max = KIB};
     struct watermark w;
     watermark_init(&w, &(struct watermark_options){0});
-    int rc = meta_find(l->store, store_key_watermark(0), &record, e);
-    rc = rc == 1 ? watermark_decode(&w, buffer_slice(&record), e) : rc;
+    int rc = watermark_load(&w, l->store, 0, e);
     w.largest_ms = latest_ms > w.largest_ms ? latest_ms : w.largest_ms;
     watermark_abandon(&w);
-    buffer_clear(&record);
     rc = rc == 0 ? watermark_encode(&w, &record) : rc;
     meta_put(l->batch, store_key_watermark(0), buffer_slice(&record));
     watermark_deinit(&w);

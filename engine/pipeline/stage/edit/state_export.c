@@ -77,11 +77,9 @@ static void add_identity(struct exporting *w, const struct identity *member)
 
 static int add_event(struct exporting *w, const struct identity *member, struct error *e)
 {
-    OWNED_BUFFER record = {.max = KIB};
     struct watermark mark;
     watermark_init(&mark, &(struct watermark_options){0});
-    int rc = meta_find(w->x->store, store_key_watermark(member->number), &record, e);
-    rc = rc == 1 ? watermark_decode(&mark, buffer_slice(&record), e) : rc;
+    int rc = watermark_load(&mark, w->x->store, member->number, e);
     begin_line(w, "event_time", member->identity);
     if (mark.now_ms != WATERMARK_NONE) {
         (void)!buffer_printf(&w->lines, ",\"watermark\":%" PRId64, mark.now_ms);
