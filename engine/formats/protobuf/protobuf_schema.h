@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "formats/protobuf/protobuf_wire.h"
 
 /** As in descriptor.proto. */
@@ -105,15 +106,7 @@ static inline const struct pb_field *pb_field_numbered(const struct pb_type *t, 
     if (number < PB_LOW_NUMBERS) {
         return t->by_low_number[number];
     }
-    uint32_t low = 0;
-    for (uint32_t high = t->field_count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (t->fields[middle].number < number) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = SEARCH_COUNT(i, t->field_count, t->fields[i].number < number);
     return low < t->field_count && t->fields[low].number == number ? &t->fields[low] : NULL;
 }
 

@@ -12,6 +12,7 @@
 #include "base/disk.h"
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "base/text.h"
 #include "base/tree.h"
 
@@ -23,16 +24,7 @@
 /* Return the index of the first item that is not smaller than `number`. */
 static uint32_t place_of(const struct past_numbers *list, uint64_t number)
 {
-    uint32_t low = 0;
-    for (uint32_t high = list->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (list->items[middle] < number) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, list->count, list->items[i] < number);
 }
 
 bool past_numbers_has(const struct past_numbers *list, uint64_t number)

@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/varint.h"
 
@@ -109,16 +110,9 @@ void matches_list_records(const struct matches *m, const struct match_span *span
 static const struct match_bundle_place *bundle_up_to(const struct matches *m, uint32_t most,
                                                      bool is_position)
 {
-    uint32_t low = 0;
-    for (uint32_t high = m->bundle_count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        const struct match_bundle_place *b = &m->bundles[middle];
-        if ((is_position ? b->position : b->record) <= most) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    const struct match_bundle_place *b = m->bundles;
+    uint32_t low =
+        SEARCH_COUNT(i, m->bundle_count, (is_position ? b[i].position : b[i].record) <= most);
     return low == 0 ? NULL : &m->bundles[low - 1];
 }
 

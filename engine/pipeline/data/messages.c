@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
@@ -122,17 +123,7 @@ uint32_t messages_find(const struct messages *m, size_t at, uint32_t guess)
     if (guess < m->count && m->entries[guess].at == at) {
         return guess;
     }
-    uint32_t low = 0;
-    uint32_t high = m->count;
-    while (high - low > 1) {
-        uint32_t middle = low + (high - low) / 2;
-        if (m->entries[middle].at <= at) {
-            low = middle;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_LAST(i, m->count, m->entries[i].at <= at);
 }
 
 /* --- as a batch --- */

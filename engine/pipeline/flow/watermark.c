@@ -5,6 +5,7 @@
 
 #include "base/memory.h"
 #include "base/min_max.h"
+#include "base/search.h"
 
 static struct watermark_basis no_basis(void)
 {
@@ -86,17 +87,7 @@ static int compare(const struct watermark_partition *p, uint16_t source, uint64_
 /* Returns the index that a partition has, or at which it must be inserted. */
 static uint32_t place_of(const struct watermark *w, uint16_t source, uint64_t partition)
 {
-    uint32_t low = 0;
-    uint32_t high = w->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (compare(&w->partitions[middle], source, partition) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, w->count, compare(&w->partitions[i], source, partition) < 0);
 }
 
 struct watermark_partition *watermark_find(struct watermark *w, uint16_t source, uint64_t partition)

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "base/unicode.h"
 #include "pipeline/format/lines/joiner.h"
 
@@ -324,11 +325,7 @@ int joined_reader_find_end(struct source_reader **readers, const struct source_b
 static uint64_t line(struct source_reader *base, uint64_t offset)
 {
     struct joined_reader *r = of(base);
-    uint32_t low = 0;
-    for (uint32_t high = r->messages.count; high - low > 1;) {
-        uint32_t middle = low + (high - low) / 2;
-        *(r->messages.entries[middle].offset <= offset ? &low : &high) = middle;
-    }
+    uint32_t low = SEARCH_LAST(i, r->messages.count, r->messages.entries[i].offset <= offset);
     if (r->first_line == 0) {
         r->first_line = r->lines->ops->line(r->lines, r->first_offset);
     }

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/min_max.h"
+#include "base/search.h"
 #include "base/text.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/source/earlier_kind.h"
@@ -119,11 +120,7 @@ static int next_messages(struct source_reader *base, struct source_piece *piece,
 static struct slice request_of_frame(struct source_reader *base, uint64_t offset)
 {
     const struct messages *all = &((struct message_reader *)base)->messages;
-    uint32_t low = 0;
-    for (uint32_t high = all->count; high - low > 1;) {
-        uint32_t middle = low + (high - low) / 2;
-        *(all->entries[middle].offset <= offset ? &low : &high) = middle;
-    }
+    uint32_t low = SEARCH_LAST(i, all->count, all->entries[i].offset <= offset);
     return all->count > 0 ? messages_get(all, low).headers : (struct slice){NULL, 0};
 }
 

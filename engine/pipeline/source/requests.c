@@ -1,5 +1,6 @@
 #include "pipeline/source/requests.h"
 
+#include "base/search.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 
@@ -111,15 +112,7 @@ const struct request_list *requests_unpack(struct slice *batch, struct arena *ar
 
 struct slice requests_find(const struct request_list *list, uint64_t offset)
 {
-    size_t low = 0;
     size_t count = list == NULL ? 0 : list->count;
-    for (size_t high = count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (list->entries[middle].end <= offset) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    size_t low = SEARCH_COUNT(i, count, list->entries[i].end <= offset);
     return low < count ? list->entries[low].request : (struct slice){NULL, 0};
 }

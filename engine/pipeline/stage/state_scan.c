@@ -1,6 +1,7 @@
 #include "pipeline/stage/state_scan.h"
 
 #include "base/hash.h"
+#include "base/search.h"
 #include "pipeline/data/key.h"
 
 void state_scan_open(struct state_scan *s, const struct stage_task *task)
@@ -69,16 +70,9 @@ static int compare_initial(const struct stage_initial *i, uint16_t key_group, st
 const struct stage_initial *state_initial_find(const struct stage_task *task, struct slice key)
 {
     uint16_t key_group = key_group_of(hash_key(key.data, key.size));
-    uint32_t low = 0;
-    uint32_t high = task->initial_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = compare_initial(&task->initial[middle], key_group, key);
-        if (order == 0) {
-            return &task->initial[middle];
-        }
-        low = order < 0 ? middle + 1 : low;
-        high = order < 0 ? high : middle;
-    }
-    return NULL;
+    const struct stage_initial *all = task->initial;
+    uint32_t at =
+        SEARCH_COUNT(i, task->initial_count, compare_initial(&all[i], key_group, key) < 0);
+    return at < task->initial_count && compare_initial(&all[at], key_group, key) == 0 ? &all[at]
+                                                                                      : NULL;
 }

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "job/epoch/retry/retry.h"
@@ -75,12 +76,7 @@ struct used_letters {
 static bool is_used(const struct used_letters *u, struct slice line)
 {
     uint64_t hash = hash_bytes(line.data, line.size);
-    size_t low = 0;
-    for (size_t high = u->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        low = u->items[middle].line_hash < hash ? middle + 1 : low;
-        high = u->items[middle].line_hash < hash ? high : middle;
-    }
+    size_t low = SEARCH_COUNT(i, u->count, u->items[i].line_hash < hash);
     size_t at = low < u->count ? low + u->matched[low] : low;
     if (at == u->count || u->items[at].line_hash != hash) {
         return false;

@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/min_max.h"
+#include "base/search.h"
 #include "pipeline/source/joined_reader.h"
 
 #define OPEN_FILES_MAX 64
@@ -134,16 +135,7 @@ bool file_plan_is_through(const struct file_plan *p)
 
 struct file_range *file_plan_find(const struct file_plan *p, uint64_t serial)
 {
-    uint32_t low = 0;
-    uint32_t high = p->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (p->ranges[middle].serial < serial) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
+    uint32_t low = SEARCH_COUNT(i, p->count, p->ranges[i].serial < serial);
     return low < p->count && p->ranges[low].serial == serial ? &p->ranges[low] : NULL;
 }
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "pipeline/source/files/file_name.h"
 #include "pipeline/state/meta.h"
 
@@ -39,17 +40,7 @@ static struct known_file *append(struct file_registry *r)
 
 uint32_t file_registry_place(const struct file_registry *r, uint32_t serial)
 {
-    uint32_t low = 0;
-    uint32_t high = r->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (r->files[middle].serial < serial) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, r->count, r->files[i].serial < serial);
 }
 
 struct known_file *file_registry_find(struct file_registry *r, uint32_t serial)

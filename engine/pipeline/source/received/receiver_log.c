@@ -9,6 +9,7 @@
 #include "base/failpoint.h"
 #include "base/lock.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "base/text.h"
 #include "pipeline/source/received/receiver_scan.h"
 
@@ -523,17 +524,7 @@ static struct receiver_position position_in(const struct receiver_file *g, uint6
 /* Counts the entries at or before an offset. @locks lock */
 static uint32_t count_entries(const struct receiver_log *l, uint64_t text)
 {
-    uint32_t low = 0;
-    uint32_t high = l->index_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (l->index[middle].text <= text) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, l->index_count, l->index[i].text <= text);
 }
 
 uint64_t receiver_log_border(struct receiver_log *l, uint64_t text)

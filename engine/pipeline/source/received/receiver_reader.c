@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/received/received_message.h"
 #include "pipeline/source/received/received_record.h"
@@ -397,11 +398,7 @@ static int next(struct source_reader *base, struct source_piece *piece, struct e
  * piece has no senders. */
 static const struct sender *find_sender(const struct receiver_reader *r, uint64_t offset)
 {
-    uint32_t low = 0;
-    for (uint32_t high = r->sender_count; high - low > 1;) {
-        uint32_t middle = low + (high - low) / 2;
-        *(r->senders[middle].from <= offset ? &low : &high) = middle;
-    }
+    uint32_t low = SEARCH_LAST(i, r->sender_count, r->senders[i].from <= offset);
     return r->sender_count == 0 ? NULL : &r->senders[low];
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/search.h"
 #include "pipeline/data/key.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger_entry.h"
@@ -252,16 +253,7 @@ static uint32_t find_given(const struct ledgers *all, uint32_t ledger, uint32_t 
         (low == 0 || is_before(&given->items[low - 1], ledger, group))) {
         return low;
     }
-    low = 0;
-    for (uint32_t high = given->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (is_before(&given->items[middle], ledger, group)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, given->count, is_before(&given->items[i], ledger, group));
 }
 
 /* Put the rows that a group has given to a ledger into all->bytes.
