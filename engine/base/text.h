@@ -47,6 +47,8 @@ void texts_add(struct texts *list, char *text);
 void texts_sort(struct texts *list);
 /** Free all texts, and the list. */
 void texts_clear(struct texts *list);
+/** A local list that is freed at the end of its block. */
+#define OWNED_TEXTS __attribute__((cleanup(texts_clear))) struct texts
 
 /** A macro's value as a string literal. */
 #define TEXT_OF(macro)     TEXT_QUOTED(macro)

@@ -70,8 +70,6 @@ int pg_publication_update(struct pg_catalog *c, const struct pg_table *tables, u
 
 /* --- for SQL --- */
 
-#define OWNED_TEXTS __attribute__((cleanup(texts_clear))) struct texts
-
 /** Run a query whose rows have `width` values. @param parameters  ends with NULL; may be NULL
  *  @return how many rows `values` has now, or an error */
 int pg_query(struct postgres *server, const char *query, const char *const *parameters,

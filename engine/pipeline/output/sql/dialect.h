@@ -58,8 +58,6 @@ struct sql_output {
     } trials[SHARD_COUNT];
 };
 
-#define OWNED_TEXTS __attribute__((cleanup(texts_clear))) struct texts
-
 /** @param parameters  end with NULL; may be NULL  @return as database_judge_error */
 static inline int dialect_run(struct sql_output *o, const char *statement,
                               const char *const *parameters, struct texts *values, struct error *e)
